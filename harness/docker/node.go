@@ -72,21 +72,10 @@ func (n *node) Start(ctx context.Context) error {
 // Signal sends the signal through the engine. Thaw and Freeze return when the engine has done it.
 func (n *node) Signal(ctx context.Context, s harness.Signal) error {
 	id, err := n.id()
-	if err == nil {
-		err = n.deliver(ctx, id, s)
-	}
-	if errdefs.IsNotImplemented(err) {
-		err = harness.Unsupported("the engine says: " + err.Error())
-	}
 	if err != nil {
-		return fmt.Errorf("%s node %s: %w", s, n.spec.Name, err)
+		return err
 	}
-	return nil
-}
-
-func (n *node) deliver(ctx context.Context, id string, s harness.Signal) error {
 	engine := n.site.runtime.engine
-	var err error
 	switch s {
 	case harness.Terminate:
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGTERM"})
@@ -108,6 +97,9 @@ func (n *node) deliver(ctx context.Context, id string, s harness.Signal) error {
 	default:
 		err = harness.Unsupported("no such signal")
 	}
+	if errdefs.IsNotImplemented(err) {
+		return harness.Unsupported("the engine says: " + err.Error())
+	}
 	return err
 }
 
@@ -120,31 +112,26 @@ func (n *node) thawed(ctx context.Context, id string) bool {
 func (n *node) Wait(ctx context.Context) (harness.Exit, error) {
 	id, err := n.id()
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("wait for node %s: %w", n.spec.Name, err)
+		return harness.Exit{}, err
 	}
 	code, err := n.site.runtime.wait(ctx, id)
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("wait for node %s: %w", n.spec.Name, err)
+		return harness.Exit{}, err
 	}
-	return n.exit(ctx, id, code)
-}
-
-// exit completes an exit code by what only an inspection tells.
-func (n *node) exit(ctx context.Context, id string, code int) (harness.Exit, error) {
 	found, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("inspect exit of node %s: %w", n.spec.Name, err)
+		return harness.Exit{}, fmt.Errorf("inspect its container: %w", err)
 	}
 	started, err := time.Parse(time.RFC3339Nano, found.Container.State.StartedAt)
 	if err == nil && started.IsZero() { // the engine made the container and could not start it
 		err = harness.ErrNeverStarted
 	}
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("wait for node %s: %w", n.spec.Name, err)
+		return harness.Exit{}, err
 	}
 	at, err := time.Parse(time.RFC3339Nano, found.Container.State.FinishedAt)
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("read exit time of node %s: %w", n.spec.Name, err)
+		return harness.Exit{}, fmt.Errorf("read its exit time: %w", err)
 	}
 	return harness.Exit{Code: code, OOM: found.Container.State.OOMKilled, At: at}, nil
 }
@@ -153,11 +140,11 @@ func (n *node) exit(ctx context.Context, id string, code int) (harness.Exit, err
 func (n *node) Endpoint(ctx context.Context) (harness.Endpoint, error) {
 	id, err := n.id()
 	if err != nil {
-		return harness.Endpoint{}, fmt.Errorf("find address of node %s: %w", n.spec.Name, err)
+		return harness.Endpoint{}, err
 	}
 	found, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
-		return harness.Endpoint{}, fmt.Errorf("inspect node %s: %w", n.spec.Name, err)
+		return harness.Endpoint{}, err
 	}
 	n.mu.Lock()
 	left := n.left
@@ -165,22 +152,18 @@ func (n *node) Endpoint(ctx context.Context) (harness.Endpoint, error) {
 	if left != nil && found.Container.State != nil && found.Container.State.Running {
 		return left.Endpoint, nil
 	}
-	endpoint, err := n.site.link.endpoint(found.Container, harness.ListenURLs(n.spec.Args))
-	if err != nil {
-		return harness.Endpoint{}, fmt.Errorf("find address of node %s: %w", n.spec.Name, err)
-	}
-	return endpoint, nil
+	return n.site.link.endpoint(found.Container, harness.ListenURLs(n.spec.Args))
 }
 
 // Logs returns standard output and standard error in one.
 func (n *node) Logs(ctx context.Context) (io.ReadCloser, error) {
 	id, err := n.id()
 	if err != nil {
-		return nil, fmt.Errorf("read log of node %s: %w", n.spec.Name, err)
+		return nil, err
 	}
 	logs, err := n.site.runtime.logs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true})
 	if err != nil {
-		return nil, fmt.Errorf("read log of node %s: %w", n.spec.Name, err)
+		return nil, err
 	}
 	return logs, nil
 }

@@ -2,7 +2,6 @@ package process
 
 import (
 	"context"
-	"fmt"
 	"net"
 	"strings"
 	"time"
@@ -33,7 +32,7 @@ func (n *node) relay() (*relay.Relay, error) {
 			return taken.relay, nil
 		}
 	}
-	return nil, fmt.Errorf("slow down the network of node %s: %w", n.spec.Name, harness.Unsupported("the run has no slow network"))
+	return nil, harness.Unsupported("the run has no slow network")
 }
 
 // Delay implements harness.Delaying.
