@@ -44,7 +44,7 @@ func (n *node) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if life, err := n.running(); err == nil {
-		return life.pid
+		return life.PID
 	}
 	return 0
 }

@@ -8,13 +8,9 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-)
 
-// files are the flags of a server and the client that it accepts.
-type files struct {
-	args   []string
-	client *Client
-}
+	"github.com/etcd-drill/etcd-drill/harness/pki"
+)
 
 // closedEgress lets the server reach its etcd and nothing else. The socket that it names does not exist.
 const closedEgress = `apiVersion: apiserver.k8s.io/v1beta1
@@ -39,19 +35,23 @@ func policy(writable bool) string {
 		fmt.Sprintf(line, user, `"nonResourcePath": "*"`, true)
 }
 
-// newFiles makes the folder of a server, with everything that its flags name.
-func newFiles(cfg Config, dir, address string) (files, error) {
+// writeFiles makes the folder of the server and the client that it accepts, and returns its flags.
+func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
-		return files{}, err
+		return nil, err
 	}
-	authority, pair, err := newAuthority(host)
+	authority, err := pki.NewAuthority("etcd-drill kube-apiserver")
 	if err != nil {
-		return files{}, err
+		return nil, err
+	}
+	pair, err := authority.Member("kube-apiserver", host)
+	if err != nil {
+		return nil, err
 	}
 	accounts, err := authority.Client("service accounts")
 	if err != nil {
-		return files{}, err
+		return nil, err
 	}
 	token := rand.Text()
 	contents := map[string][]byte{
@@ -65,15 +65,15 @@ func newFiles(cfg Config, dir, address string) (files, error) {
 		args = append(args, "--etcd-cafile=etcd-ca.pem", "--etcd-certfile=etcd.pem", "--etcd-keyfile=etcd-key.pem")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return files{}, err
+		return nil, err
 	}
 	for name, content := range contents {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
-			return files{}, err
+			return nil, err
 		}
 	}
-	client, err := newClient("https://"+address, token, authority.Certificate())
-	return files{args: args, client: client}, err
+	s.Client, err = newClient("https://"+address, token, authority.Certificate())
+	return args, err
 }
 
 // flagsOf returns the flags of a server that do not depend on its address.

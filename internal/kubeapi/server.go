@@ -19,7 +19,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness/pki"
 	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/loopback"
@@ -53,35 +52,33 @@ type Etcd struct {
 type Server struct {
 	*Client
 	release func() // the thread of the process, once
-	process *os.Process
-	ended   chan struct{}
-	state   *os.ProcessState // set when ended is closed
+	life    *subprocess.Life
 	log     string
 }
 
 // Start starts a kube-apiserver and does not wait until it answers. The caller stops it, before its etcd is stopped: a kube-apiserver
 // without an etcd does not end.
 func Start(ctx context.Context, cfg Config) (*Server, error) {
-	address, err := loopback.FreeAddress(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("start kube-apiserver: %w", err)
-	}
-	dir, err := filepath.Abs(cfg.Dir)
-	if err != nil {
-		return nil, fmt.Errorf("start kube-apiserver: %w", err)
-	}
-	files, err := newFiles(cfg, dir, address)
-	if err != nil {
-		return nil, fmt.Errorf("start kube-apiserver: %w", err)
-	}
-	s := &Server{Client: files.client, ended: make(chan struct{}), log: cfg.Log}
-	if err := s.run(cfg, dir, files.args); err != nil {
+	s := &Server{log: cfg.Log}
+	if err := s.start(ctx, cfg); err != nil {
 		return nil, fmt.Errorf("start kube-apiserver: %w", err)
 	}
 	return s, nil
 }
 
-func (s *Server) run(cfg Config, dir string, args []string) error {
+func (s *Server) start(ctx context.Context, cfg Config) error {
+	address, err := loopback.FreeAddress(ctx)
+	if err != nil {
+		return err
+	}
+	dir, err := filepath.Abs(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	args, err := s.writeFiles(cfg, dir, address)
+	if err != nil {
+		return err
+	}
 	log, err := os.OpenFile(s.log, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
@@ -98,12 +95,7 @@ func (s *Server) run(cfg Config, dir string, args []string) error {
 		s.release()
 		return err
 	}
-	s.process = cmd.Process
-	go func() {
-		_ = cmd.Wait() // the state says how it ended
-		s.state = cmd.ProcessState
-		close(s.ended)
-	}()
+	s.life = subprocess.Follow(cmd)
 	return nil
 }
 
@@ -113,24 +105,19 @@ const stopWithin = 10 * time.Second
 // Stop ends the server, and returns when it has ended. It may be called again.
 func (s *Server) Stop() error {
 	defer s.release()
-	select {
-	case <-s.ended:
+	if !s.life.Running() {
 		return nil
-	default:
 	}
-	err := subprocess.SignalGroup(s.process.Pid, syscall.SIGTERM)
-	select {
-	case <-s.ended:
-		return nil
-	case <-time.After(stopWithin):
-		err = errors.Join(err, subprocess.SignalGroup(s.process.Pid, syscall.SIGKILL))
+	err := errors.New("kube-apiserver did not end after SIGKILL")
+	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		err = errors.Join(err, subprocess.SignalGroup(s.life.PID, signal))
+		select {
+		case <-s.life.Ended:
+			return nil
+		case <-time.After(stopWithin):
+		}
 	}
-	select {
-	case <-s.ended:
-		return nil
-	case <-time.After(stopWithin):
-		return errors.Join(errors.New("kube-apiserver did not end after SIGKILL"), err)
-	}
+	return err
 }
 
 // Wait returns when the context ends, or the server by itself.
@@ -138,7 +125,7 @@ func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-s.ended:
+	case <-s.life.Ended:
 		return fmt.Errorf("kube-apiserver: %w", s.failure())
 	}
 }
@@ -147,10 +134,8 @@ func (s *Server) Wait(ctx context.Context) error {
 func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ...func(context.Context, *NotReadyError) error) error {
 	condition := await.Condition{Name: "kube-apiserver", Every: 100 * time.Millisecond, Within: within}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		select {
-		case <-s.ended:
+		if !s.life.Running() {
 			return await.Hopeless(s.failure())
-		default:
 		}
 		err := s.ready(ctx)
 		if stuck := new(NotReadyError); errors.As(err, &stuck) {
@@ -198,7 +183,7 @@ func (s *Server) ready(ctx context.Context) error {
 func (s *Server) failure() error {
 	text, err := os.ReadFile(s.log)
 	if err != nil {
-		return fmt.Errorf("it ended with %s", s.state)
+		return fmt.Errorf("it ended with %s", s.life.State)
 	}
 	last := ""
 	for line := range strings.Lines(string(text)) {
@@ -207,15 +192,5 @@ func (s *Server) failure() error {
 			last = strings.TrimSpace(cmp.Or(reason, line))
 		}
 	}
-	return fmt.Errorf("it ended with %s: %s", s.state, last)
-}
-
-// newAuthority makes the certificates of the server.
-func newAuthority(host string) (*pki.Authority, pki.Pair, error) {
-	authority, err := pki.NewAuthority("etcd-drill kube-apiserver")
-	if err != nil {
-		return nil, pki.Pair{}, err
-	}
-	pair, err := authority.Member("kube-apiserver", host)
-	return authority, pair, err
+	return fmt.Errorf("it ended with %s: %s", s.life.State, last)
 }

@@ -1,7 +1,6 @@
 package inside
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 )
 
 // startRequest says how to start etcd.
@@ -35,24 +35,9 @@ type Exit struct {
 
 // etcd is the one etcd of the pod. Its output is that of the container.
 type etcd struct {
-	mu   sync.Mutex
-	life *life // nil before the first start
-}
-
-// life is one process from its start to its end.
-type life struct {
-	cmd   *exec.Cmd
-	ended chan struct{} // closed when exit is set
-	exit  Exit
-}
-
-func (l *life) running() bool {
-	select {
-	case <-l.ended:
-		return false
-	default:
-		return true
-	}
+	mu     sync.Mutex
+	life   *subprocess.Life // nil before the first start
+	killed int              // killedForMemory at that start
 }
 
 var errNotRunning = errors.New("it is not running")
@@ -60,45 +45,26 @@ var errNotRunning = errors.New("it is not running")
 func (e *etcd) start(args []string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.life != nil && e.life.running() {
+	if e.life != nil && e.life.Running() {
 		return errors.New("it is running")
 	}
-	l := &life{cmd: exec.Command("etcd", args...), ended: make(chan struct{})} //nolint:noctx // it lives until it is signalled
-	l.cmd.Stdout, l.cmd.Stderr = os.Stdout, os.Stderr
+	cmd := exec.Command("etcd", args...) //nolint:noctx // it lives until it is signalled
+	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
 	killed := killedForMemory()
-	if err := l.cmd.Start(); err != nil {
+	if err := cmd.Start(); err != nil {
 		return err
 	}
-	e.life = l
-	go func() {
-		_ = l.cmd.Wait() // what it says is in the state
-		l.exit = Exit{Code: exitCode(l.cmd.ProcessState), At: time.Now()}
-		l.exit.OOM = l.exit.Code == 128+int(syscall.SIGKILL) && killedForMemory() > killed
-		close(l.ended)
-	}()
+	e.life, e.killed = subprocess.Follow(cmd), killed
 	return nil
-}
-
-func exitCode(state *os.ProcessState) int {
-	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
-		return 128 + int(status.Signal())
-	}
-	return state.ExitCode()
 }
 
 // killedForMemory counts the processes of this container that the kernel has killed for their memory; 0 where it does not say.
 func killedForMemory() (count int) {
 	for _, path := range []string{"/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"} {
-		file, err := os.Open(path)
-		if err != nil {
-			continue
+		text, _ := os.ReadFile(path) // each version of cgroups has one of them
+		for line := range strings.Lines(string(text)) {
+			_, _ = fmt.Sscanf(line, "oom_kill %d\n", &count) // other lines do not match
 		}
-		for lines := bufio.NewScanner(file); lines.Scan(); {
-			if number, found := strings.CutPrefix(lines.Text(), "oom_kill "); found {
-				count, _ = strconv.Atoi(number)
-			}
-		}
-		file.Close() //nolint:errcheck,gosec // only read
 	}
 	return count
 }
@@ -107,10 +73,10 @@ func killedForMemory() (count int) {
 func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.life == nil || !e.life.running() {
+	if e.life == nil || !e.life.Running() {
 		return errNotRunning
 	}
-	pid := e.life.cmd.Process.Pid
+	pid := e.life.PID
 	if err := unix.Kill(pid, signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
@@ -134,7 +100,7 @@ func (e *etcd) end(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		<-e.life.ended
+		<-e.life.Ended
 	}
 	return err
 }
@@ -150,14 +116,16 @@ func (s *server) signal(_ http.ResponseWriter, r *http.Request) error {
 // exit answers when etcd has ended.
 func (s *server) exit(w http.ResponseWriter, r *http.Request) error {
 	s.etcd.mu.Lock()
-	life := s.etcd.life
+	life, killed := s.etcd.life, s.etcd.killed
 	s.etcd.mu.Unlock()
 	if life == nil {
 		return errors.New("it was never started")
 	}
 	select {
-	case <-life.ended:
-		return json.NewEncoder(w).Encode(life.exit)
+	case <-life.Ended:
+		exit := Exit{Code: subprocess.ExitCode(life.State), At: life.At}
+		exit.OOM = exit.Code == 128+int(syscall.SIGKILL) && killedForMemory() > killed
+		return json.NewEncoder(w).Encode(exit)
 	case <-r.Context().Done():
 		return r.Context().Err()
 	}
@@ -181,6 +149,6 @@ func (s *server) run(w http.ResponseWriter, r *http.Request) error {
 	if cmd.ProcessState == nil {
 		return fmt.Errorf("run %s: %w", command[0], err)
 	}
-	w.Header().Set(codeTrailer, strconv.Itoa(exitCode(cmd.ProcessState)))
+	w.Header().Set(codeTrailer, strconv.Itoa(subprocess.ExitCode(cmd.ProcessState)))
 	return nil
 }
