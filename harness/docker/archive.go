@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path"
 
@@ -87,4 +88,32 @@ func packReplacement(w io.Writer) error {
 		archive.WriteHeader(&tar.Header{Name: folder.DataName, Typeflag: tar.TypeDir, Mode: 0o700}),
 	)
 	return errors.Join(err, archive.Close())
+}
+
+// readArchive returns the archive of a file or a directory of a container. One that is missing is an error wrapping fs.ErrNotExist.
+func (r *Runtime) readArchive(ctx context.Context, id, path string) (io.ReadCloser, error) {
+	found, err := r.engine.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: path})
+	if isAbsent(err) {
+		return nil, fmt.Errorf("%w: %w", fs.ErrNotExist, err)
+	}
+	return found.Content, err
+}
+
+// copyOut copies one regular file out of a container, which need not run.
+func (r *Runtime) copyOut(ctx context.Context, id, path string, to io.Writer) error {
+	archive, err := r.readArchive(ctx, id, path)
+	if err != nil {
+		return err
+	}
+	defer archive.Close() //nolint:errcheck // only read
+	entries := tar.NewReader(archive)
+	header, err := entries.Next()
+	if err != nil {
+		return err
+	}
+	if header.Typeflag != tar.TypeReg {
+		return errors.New("not a regular file")
+	}
+	_, err = io.Copy(to, entries)
+	return err
 }

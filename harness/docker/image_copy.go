@@ -1,7 +1,6 @@
 package docker
 
 import (
-	"archive/tar"
 	"context"
 	"errors"
 	"fmt"
@@ -44,19 +43,5 @@ func (r *Runtime) copyFromImage(ctx context.Context, image, path string, to io.W
 	if err != nil {
 		return err
 	}
-	found, err := r.engine.CopyFromContainer(ctx, name, client.CopyFromContainerOptions{SourcePath: path})
-	if err != nil {
-		return err
-	}
-	defer found.Content.Close() //nolint:errcheck // only read
-	archive := tar.NewReader(found.Content)
-	header, err := archive.Next()
-	if err != nil {
-		return err
-	}
-	if header.Typeflag != tar.TypeReg {
-		return errors.New("not a regular file")
-	}
-	_, err = io.Copy(to, archive)
-	return err
+	return r.copyOut(ctx, name, path, to)
 }

@@ -5,22 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/containerd/errdefs"
-	"github.com/moby/moby/api/pkg/stdcopy"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
-
-// tailLines is how much of its log an error about a node carries.
-const tailLines = 20
 
 // node is one container, made by the first start and kept for all others, so that its log spans them.
 type node struct {
@@ -161,40 +156,18 @@ func (n *node) Logs(ctx context.Context) (io.ReadCloser, error) {
 	if err != nil {
 		return nil, err
 	}
-	logs, err := n.site.runtime.logs(ctx, id, client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true})
-	if err != nil {
-		return nil, err
-	}
-	return logs, nil
-}
-
-// logs returns what the container has printed, standard output and standard error in one.
-func (r *Runtime) logs(ctx context.Context, id string, options client.ContainerLogsOptions) (io.ReadCloser, error) {
-	raw, err := r.engine.ContainerLogs(ctx, id, options)
-	if err != nil {
-		return nil, err
-	}
 	reader, writer := io.Pipe()
-	go func() {
-		_, err := stdcopy.StdCopy(writer, writer, raw)
-		writer.CloseWithError(errors.Join(err, raw.Close())) // a nil error ends the stream with io.EOF
-	}()
+	go func() { writer.CloseWithError(n.site.runtime.copyLogs(ctx, id, allLines, writer)) }()
 	return reader, nil
 }
 
 // tail returns the last lines of the log, to be put behind an error; nothing if there are none.
 func (n *node) tail(ctx context.Context, id string) string {
-	options := client.ContainerLogsOptions{ShowStdout: true, ShowStderr: true, Tail: strconv.Itoa(tailLines)}
-	logs, err := n.site.runtime.logs(ctx, id, options)
-	if err != nil {
+	var printed strings.Builder
+	if n.site.runtime.copyLogs(ctx, id, tailLines, &printed) != nil || printed.Len() == 0 {
 		return ""
 	}
-	defer logs.Close() //nolint:errcheck // only read
-	text, err := io.ReadAll(logs)
-	if err != nil || len(text) == 0 {
-		return ""
-	}
-	return "; last log lines:\n" + strings.TrimSpace(string(text))
+	return "; last log lines:\n" + strings.TrimSpace(printed.String())
 }
 
 func (n *node) id() (string, error) {

@@ -1,12 +1,11 @@
 package docker
 
 import (
-	"archive/tar"
 	"context"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"time"
@@ -63,8 +62,9 @@ func (s *site) probeSharing(ctx context.Context, folders *folders) (err error) {
 	if err != nil {
 		return err
 	}
-	read, err := s.runtime.readFile(ctx, probe.GetContainerID(), diskMount+"/"+name)
-	if err == nil && string(read) != word {
+	read := sha256.New() // another folder can have a file of any size
+	err = s.runtime.copyOut(ctx, probe.GetContainerID(), diskMount+"/"+name, read)
+	if err == nil && [sha256.Size]byte(read.Sum(nil)) != sha256.Sum256([]byte(word)) {
 		err = errors.New("the engine sees another folder under this path")
 	}
 	return err
@@ -82,18 +82,4 @@ func (r *Runtime) discard(ctx context.Context, container string) error {
 		return fmt.Errorf("remove container %s: %w", container, err)
 	}
 	return nil
-}
-
-// readFile reads a small file of a container.
-func (r *Runtime) readFile(ctx context.Context, id, path string) ([]byte, error) {
-	found, err := r.engine.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: path})
-	if err != nil {
-		return nil, err
-	}
-	defer found.Content.Close() //nolint:errcheck // only read
-	archive := tar.NewReader(found.Content)
-	if _, err := archive.Next(); err != nil {
-		return nil, err
-	}
-	return io.ReadAll(io.LimitReader(archive, 1<<20))
 }

@@ -10,7 +10,6 @@ import (
 	"path"
 	"time"
 
-	"github.com/containerd/errdefs"
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
@@ -71,49 +70,17 @@ func (d *volume) mount() mount.Mount {
 	}
 }
 
-func (d *volume) engine() *client.Client { return d.store.site.runtime.engine }
-
 // Fetch reads one file of the archive that the engine sends. There is no symbolic link to follow on the disk: etcd makes
 // none, and Put copies files only.
 func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 	err := folder.CheckPath(name)
 	if err == nil {
-		err = d.fetch(ctx, name, w)
+		err = d.store.site.runtime.copyOut(ctx, d.keeper, path.Join(dataDir, name), w)
 	}
 	if err != nil {
 		return fmt.Errorf("fetch %s from disk %s: %w", name, d.name, err)
 	}
 	return nil
-}
-
-func (d *volume) fetch(ctx context.Context, name string, w io.Writer) error {
-	archive, err := d.read(ctx, path.Join(diskMount, folder.DataName, name))
-	if err != nil {
-		return err
-	}
-	defer archive.Close() //nolint:errcheck // only read
-	entries := tar.NewReader(archive)
-	header, err := entries.Next()
-	if err != nil {
-		return err
-	}
-	if header.Typeflag != tar.TypeReg {
-		return errors.New("not a regular file")
-	}
-	_, err = io.Copy(w, entries)
-	return err
-}
-
-// read returns the archive of a file or directory.
-func (d *volume) read(ctx context.Context, path string) (io.ReadCloser, error) {
-	found, err := d.engine().CopyFromContainer(ctx, d.keeper, client.CopyFromContainerOptions{SourcePath: path})
-	if errdefs.IsNotFound(err) {
-		return nil, fmt.Errorf("%w: %w", fs.ErrNotExist, err)
-	}
-	if err != nil {
-		return nil, err
-	}
-	return found.Content, nil
 }
 
 // Put sends the file to the engine, in an archive with the folders on its way.
@@ -135,20 +102,6 @@ func (d *volume) Run(ctx context.Context, c harness.Command) error {
 	return d.store.site.runBeside(ctx, d, d.name, c)
 }
 
-// fill unpacks an archive whose one root is the data directory. If that fails half-way, no data directory remains.
-func (d *volume) fill(ctx context.Context, archive io.Reader) error {
-	_, err := d.engine().CopyToContainer(ctx, d.keeper, client.CopyToContainerOptions{
-		DestinationPath: diskMount,
-		Content:         archive,
-	})
-	if err == nil {
-		return nil
-	}
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
-	defer cancel()
-	return errors.Join(err, d.erase(cleanup))
-}
-
 // CopyTo passes the archive of one disk on to the other.
 func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	other, ok := to.(*volume)
@@ -165,13 +118,23 @@ func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	return nil
 }
 
+// copyTo leaves no data directory on the other disk if it fails half-way.
 func (d *volume) copyTo(ctx context.Context, other *volume) error {
-	archive, err := d.read(ctx, path.Join(diskMount, folder.DataName))
+	archive, err := d.store.site.runtime.readArchive(ctx, d.keeper, dataDir)
 	if err != nil {
 		return err
 	}
 	defer archive.Close() //nolint:errcheck // only read
-	return other.fill(ctx, archive)
+	_, err = d.store.site.runtime.engine.CopyToContainer(ctx, other.keeper, client.CopyToContainerOptions{
+		DestinationPath: diskMount,
+		Content:         archive,
+	})
+	if err == nil {
+		return nil
+	}
+	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	return errors.Join(err, other.erase(cleanup))
 }
 
 // Erase replaces the data directory by an empty one.
@@ -204,7 +167,7 @@ func (d *volume) erase(ctx context.Context) error {
 
 // requireEmpty accepts an empty data directory and none.
 func (d *volume) requireEmpty(ctx context.Context) error {
-	archive, err := d.read(ctx, path.Join(diskMount, folder.DataName))
+	archive, err := d.store.site.runtime.readArchive(ctx, d.keeper, dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
