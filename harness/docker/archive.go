@@ -33,7 +33,7 @@ const filesDir = "/etcd-drill"
 func (n *node) placeFiles(ctx context.Context, id string) error {
 	for name, content := range n.spec.Files {
 		err := n.site.runtime.copyIn(ctx, id, "/", func(w io.Writer) error {
-			return pack(w, n.site.store.user(), path.Join(filesDir, name)[1:], int64(len(content)), bytes.NewReader(content))
+			return pack(w, n.site.user(), path.Join(filesDir, name)[1:], int64(len(content)), bytes.NewReader(content))
 		})
 		if err != nil {
 			return fmt.Errorf("place file %s: %w", name, err)

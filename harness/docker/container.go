@@ -43,7 +43,7 @@ func (s *site) create(ctx context.Context, b box) (testcontainers.Container, err
 		// The ports are named so that testcontainers does not publish those that the image names on every address.
 		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
-			c.User = s.store.user()
+			c.User = s.user()
 			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 		},
 		HostConfigModifier: func(h *container.HostConfig) {

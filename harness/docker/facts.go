@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 
 	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/folder"
 )
 
 // Facts is what an engine tells about itself, for `etcd-drill doctor`.
@@ -63,15 +61,6 @@ func (r *Runtime) Shares(ctx context.Context, run *harness.Run) (err error) {
 	if err := errors.Join(err, ctx.Err()); err != nil {
 		return fmt.Errorf("make empty image: %w", err)
 	}
-	root, err := folder.Open(filepath.Join(run.WorkDir(), "disks"))
-	if err != nil {
-		return err
-	}
 	s := &site{runtime: r, run: run, image: ref}
-	folders := &folders{Root: root, site: s, rootless: r.has("rootless")}
-	s.store = folders
-	if err := s.probeSharing(ctx, folders); err != nil {
-		return fmt.Errorf("share %s with the engine: %w", root.Dir(), err)
-	}
-	return nil
+	return s.openStorage(ctx, SharingBind)
 }

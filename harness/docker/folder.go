@@ -11,35 +11,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/folder"
 )
 
-// folders makes disks that are folders of this machine. They are mounted into containers, which run as the current user, so that this user
-// owns all files.
-type folders struct {
-	*folder.Root
-	site     *site
-	rootless bool
-}
-
-// user is this process's. In a rootless engine that user is called root.
-func (f *folders) user() string {
-	if f.rootless {
+// user is the user that containers run as. On folders it is that of this process, so that it owns all files; in a rootless engine that
+// user is called root. A fresh volume belongs to root.
+func (s *site) user() string {
+	if s.folders == nil || s.runtime.has("rootless") {
 		return "0:0"
 	}
 	return strconv.Itoa(os.Getuid()) + ":" + strconv.Itoa(os.Getgid())
-}
-
-func (f *folders) newDisk(_ context.Context, name string) (mountable, error) {
-	disk, err := f.NewDisk(name)
-	if err != nil {
-		return nil, err
-	}
-	return &bound{Disk: disk, site: f.site, name: name}, nil
-}
-
-func (f *folders) erase() error { return f.Erase() }
-
-// lend mounts the file where the program looks for it.
-func (f *folders) lend(file, target string) *mount.Mount {
-	return &mount.Mount{Type: mount.TypeBind, Source: file, Target: target, ReadOnly: true}
 }
 
 // bound is a disk in a folder of this machine.

@@ -17,46 +17,41 @@ import (
 )
 
 // openStorage decides where disks lie. Folders of this machine are cheapest, and are taken if the engine sees them.
-func (s *site) openStorage(ctx context.Context) error {
-	cfg := s.runtime.cfg
-	if cfg.Sharing != SharingVolume {
-		root, err := folder.Open(filepath.Join(s.run.WorkDir(), "disks"))
-		if err != nil {
-			return err
-		}
-		folders := &folders{Root: root, site: s, rootless: s.runtime.has("rootless")}
-		s.store = folders
-		err = s.probeSharing(ctx, folders)
-		if err == nil {
-			return nil
-		}
-		if ctx.Err() != nil || cfg.Sharing == SharingBind {
-			return fmt.Errorf("share %s with the engine: %w", folders.Dir(), err)
-		}
-		cfg.Log.Info("folders are not shared with the engine, using volumes", "reason", err)
+func (s *site) openStorage(ctx context.Context, sharing Sharing) (err error) {
+	if sharing == SharingVolume {
+		return nil
 	}
-	s.store = &volumes{site: s}
+	if s.folders, err = folder.Open(filepath.Join(s.run.WorkDir(), "disks")); err != nil {
+		return err
+	}
+	if err := s.probeSharing(ctx); err != nil {
+		if ctx.Err() != nil || sharing == SharingBind {
+			return fmt.Errorf("share %s with the engine: %w", s.folders.Dir(), err)
+		}
+		s.runtime.cfg.Log.Info("folders are not shared with the engine, using volumes", "reason", err)
+		s.folders = nil
+	}
 	return nil
 }
 
 // probeSharing writes a random word into the folder of disks and reads it through the engine. A bind mount of a folder that
 // the engine's machine lacks is an error; one that exists there too but is another folder shows another content.
-func (s *site) probeSharing(ctx context.Context, folders *folders) (err error) {
+func (s *site) probeSharing(ctx context.Context) (err error) {
 	if s.runtime.has("userns") {
 		return errors.New("the engine maps user IDs (userns-remap), so the members' files would belong to another user")
 	}
 	const name = "shared"
 	word := rand.Text()
-	if err := os.WriteFile(filepath.Join(folders.Dir(), name), []byte(word), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(s.folders.Dir(), name), []byte(word), 0o600); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.Remove(filepath.Join(folders.Dir(), name))) }()
+	defer func() { err = errors.Join(err, os.Remove(filepath.Join(s.folders.Dir(), name))) }()
 	probeName := s.name("_probe")
 	defer func() { err = errors.Join(err, s.runtime.discard(ctx, probeName)) }()
 	probe, err := s.create(ctx, box{
 		name:    probeName,
 		labels:  s.labels(),
-		mounts:  []mount.Mount{{Type: mount.TypeBind, Source: folders.Dir(), Target: diskMount, ReadOnly: true}},
+		mounts:  []mount.Mount{{Type: mount.TypeBind, Source: s.folders.Dir(), Target: diskMount, ReadOnly: true}},
 		offline: true,
 	})
 	if err != nil {

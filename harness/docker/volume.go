@@ -18,21 +18,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
-// volumes makes disks that are volumes of the engine. Nothing of this machine needs to be visible there.
-type volumes struct{ site *site }
-
-// user is root: a fresh volume belongs to it, and no image tool is needed to change that.
-func (v *volumes) user() string { return "0:0" }
-
-func (v *volumes) erase() error { return nil } // the engine removes volumes by their label
-
-// lend has the file sent: nothing of this machine is visible to the engine.
-func (v *volumes) lend(string, string) *mount.Mount { return nil }
-
-// newDisk makes the volume and its keeper: a container that never starts and through which the engine reads and writes.
-func (v *volumes) newDisk(ctx context.Context, name string) (mountable, error) {
-	s := v.site
-	d := &volume{name: name, volume: s.name(name), store: v}
+// newVolume makes the volume and its keeper: a container that never starts and through which the engine reads and writes.
+func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
+	d := &volume{name: name, volume: s.name(name), site: s}
 	labels := s.labels(map[string]string{labelDisk: name})
 	if err := s.run.Note("volume", d.volume); err != nil {
 		return nil, err
@@ -56,7 +44,7 @@ type volume struct {
 	name   string
 	volume string
 	keeper string
-	store  *volumes
+	site   *site
 }
 
 var _ mountable = (*volume)(nil)
@@ -75,7 +63,7 @@ func (d *volume) mount() mount.Mount {
 func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 	err := folder.CheckPath(name)
 	if err == nil {
-		err = d.store.site.runtime.copyOut(ctx, d.keeper, path.Join(dataDir, name), w)
+		err = d.site.runtime.copyOut(ctx, d.keeper, path.Join(dataDir, name), w)
 	}
 	if err != nil {
 		return fmt.Errorf("fetch %s from disk %s: %w", name, d.name, err)
@@ -87,8 +75,8 @@ func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 func (d *volume) Put(ctx context.Context, name, file string) error {
 	err := folder.CheckPath(name)
 	if err == nil {
-		err = d.store.site.runtime.copyIn(ctx, d.keeper, diskMount, func(w io.Writer) error {
-			return packFile(w, d.store.user(), path.Join(folder.DataName, name), file)
+		err = d.site.runtime.copyIn(ctx, d.keeper, diskMount, func(w io.Writer) error {
+			return packFile(w, d.site.user(), path.Join(folder.DataName, name), file)
 		})
 	}
 	if err != nil {
@@ -99,13 +87,13 @@ func (d *volume) Put(ctx context.Context, name, file string) error {
 
 // Run runs the program in a container of its own.
 func (d *volume) Run(ctx context.Context, c harness.Command) error {
-	return d.store.site.runBeside(ctx, d, d.name, c)
+	return d.site.runBeside(ctx, d, d.name, c)
 }
 
 // CopyTo passes the archive of one disk on to the other.
 func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	other, ok := to.(*volume)
-	if !ok || other.store != d.store || other == d {
+	if !ok || other.site != d.site || other == d {
 		return fmt.Errorf("copy disk %s: the target is not another disk of this site", d.name)
 	}
 	err := other.requireEmpty(ctx)
@@ -120,12 +108,12 @@ func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 
 // copyTo leaves no data directory on the other disk if it fails half-way.
 func (d *volume) copyTo(ctx context.Context, other *volume) error {
-	archive, err := d.store.site.runtime.readArchive(ctx, d.keeper, dataDir)
+	archive, err := d.site.runtime.readArchive(ctx, d.keeper, dataDir)
 	if err != nil {
 		return err
 	}
 	defer archive.Close() //nolint:errcheck // only read
-	_, err = d.store.site.runtime.engine.CopyToContainer(ctx, other.keeper, client.CopyToContainerOptions{
+	_, err = d.site.runtime.engine.CopyToContainer(ctx, other.keeper, client.CopyToContainerOptions{
 		DestinationPath: diskMount,
 		Content:         archive,
 	})
@@ -159,7 +147,7 @@ const unlinkWithin = 30 * time.Second
 // erase needs no shell: the engine can be told to replace a directory by a file and the file by a directory, which removes
 // everything below (Docker API, PutContainerArchive, noOverwriteDirNonDir). The outcome is checked.
 func (d *volume) erase(ctx context.Context) error {
-	if err := d.store.site.runtime.copyIn(ctx, d.keeper, diskMount, packReplacement); err != nil {
+	if err := d.site.runtime.copyIn(ctx, d.keeper, diskMount, packReplacement); err != nil {
 		return err
 	}
 	return d.requireEmpty(ctx)
@@ -167,7 +155,7 @@ func (d *volume) erase(ctx context.Context) error {
 
 // requireEmpty accepts an empty data directory and none.
 func (d *volume) requireEmpty(ctx context.Context) error {
-	archive, err := d.store.site.runtime.readArchive(ctx, d.keeper, dataDir)
+	archive, err := d.site.runtime.readArchive(ctx, d.keeper, dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
