@@ -73,7 +73,7 @@ type Runtime struct {
 	engine   *client.Client
 	provider *testcontainers.DockerProvider
 	info     system.Info
-	id       string                     // what the engine calls itself, if it always calls itself the same
+	about    engineFacts
 	images   *await.Each[string, image] // by what Config.Etcd takes
 	stall    time.Duration              // how long a registry may send nothing
 }
@@ -141,12 +141,12 @@ func (r *Runtime) introduce(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("ask engine about itself: %w", err)
 	}
-	about, err := describeEngine(ctx, r.engine)
-	if err != nil {
+	r.info = info.Info
+	if r.about, err = describeEngine(ctx, r.engine); err != nil {
 		return err
 	}
-	if r.info = info.Info; !about.podman { // which draws a new ID for every answer (pkg/api/handlers/compat/info.go)
-		r.id = info.Info.ID
+	if r.about.podman { // which draws a new ID for every answer (pkg/api/handlers/compat/info.go)
+		r.info.ID = ""
 	}
 	r.provider, err = testcontainers.NewDockerProvider(
 		testcontainers.WithLogger(tclog.NewNoopLogger()),
@@ -164,7 +164,7 @@ func (r *Runtime) Name() string { return "docker" }
 
 // Engine tells the engine from others. Podman has no ID that lasts.
 func (r *Runtime) Engine() harness.Engine {
-	return harness.Engine{ID: r.id, Host: r.engine.DaemonHost()}
+	return harness.Engine{ID: r.info.ID, Host: r.engine.DaemonHost()}
 }
 
 // Close ends the connections to the engine. It leaves containers alone; those belong to a Site.

@@ -7,8 +7,6 @@ import (
 	"fmt"
 	"io"
 
-	"github.com/moby/moby/client"
-
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
@@ -21,14 +19,10 @@ type Facts struct {
 	Cgroup   string // "1" or "2"; empty if it does not say
 }
 
-// Facts asks the engine.
-func (r *Runtime) Facts(ctx context.Context) (Facts, error) {
-	about, err := describeEngine(ctx, r.engine)
-	if err != nil {
-		return Facts{}, err
-	}
+// Facts returns what the engine said when it was opened.
+func (r *Runtime) Facts(context.Context) (Facts, error) {
 	return Facts{
-		Host: r.engine.DaemonHost(), Name: about.name, API: r.engine.ClientVersion(), OS: about.os, Arch: about.arch,
+		Host: r.engine.DaemonHost(), Name: r.about.name, API: r.engine.ClientVersion(), OS: r.about.os, Arch: r.about.arch,
 		Cgroup: r.info.CgroupVersion,
 	}, nil
 }
@@ -43,14 +37,7 @@ func (r *Runtime) Shares(ctx context.Context, run *harness.Run) (err error) {
 	if err := run.Note("image", ref); err != nil {
 		return err
 	}
-	defer func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardWithin)
-		defer cancel()
-		_, gone := r.engine.ImageRemove(ctx, ref, client.ImageRemoveOptions{Force: true})
-		if !isAbsent(gone) {
-			err = errors.Join(err, gone)
-		}
-	}()
+	defer func() { err = errors.Join(err, r.discardImage(ctx, ref)) }()
 	whole, cancel := making(ctx)
 	defer cancel()
 	// It has the label of the images that DropImages removes, in case this program is killed before it removes it.

@@ -46,17 +46,13 @@ func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, er
 	if err != nil {
 		return harness.Prepared{}, err
 	}
-	engine, err := describeEngine(ctx, r.engine)
-	if err != nil {
-		return harness.Prepared{}, err
-	}
 	ref, err := r.onEngine(ctx, etcd)
 	if err != nil {
 		return harness.Prepared{}, err
 	}
-	request := release.Request{Version: etcd, OS: engine.os, Arch: engine.arch, CacheDir: r.cfg.CacheDir}
+	request := release.Request{Version: etcd, OS: r.about.os, Arch: r.about.arch, CacheDir: r.cfg.CacheDir}
 	_, built := release.Cached(request)
-	if ref != "" || built || !release.IsVersion(etcd) || r.hasLinked(etcd, engine) || r.pullQuickly(ctx, etcd) {
+	if ref != "" || built || !release.IsVersion(etcd) || r.hasLinked(etcd) || r.pullQuickly(ctx, etcd) {
 		return r.Prepare(ctx, etcd)
 	}
 	return harness.Prepared{}, fmt.Errorf("%w: %s", harness.ErrNotAtHand, etcd)
@@ -74,11 +70,7 @@ func (r *Runtime) pullQuickly(ctx context.Context, version string) bool {
 
 func (r *Runtime) prepared(ctx context.Context, etcd string) (image, error) {
 	return r.images.Do(ctx, etcd, func(ctx context.Context) (image, error) {
-		engine, err := describeEngine(ctx, r.engine)
-		if err != nil {
-			return image{}, err
-		}
-		found, err := r.prepareImage(ctx, etcd, engine)
+		found, err := r.prepareImage(ctx, etcd)
 		if ctx.Err() != nil {
 			return image{}, context.Cause(ctx)
 		}
@@ -91,8 +83,8 @@ func (r *Runtime) prepared(ctx context.Context, etcd string) (image, error) {
 }
 
 // prepareImage has the image print its version, which a release must have printed right.
-func (r *Runtime) prepareImage(ctx context.Context, etcd string, engine engineFacts) (image, error) {
-	ref, origin, err := r.findImage(ctx, etcd, engine)
+func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) {
+	ref, origin, err := r.findImage(ctx, etcd)
 	if err != nil {
 		return image{}, err
 	}
@@ -101,20 +93,17 @@ func (r *Runtime) prepareImage(ctx context.Context, etcd string, engine engineFa
 		err = fmt.Errorf("it holds etcd %s; remove it from the engine", version)
 	}
 	if err != nil && strings.HasPrefix(ref, ownImages) {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardWithin)
-		defer cancel()
-		_, gone := r.engine.ImageRemove(ctx, ref, client.ImageRemoveOptions{Force: true})
-		err = errors.Join(err, gone)
+		err = errors.Join(err, r.discardImage(ctx, ref))
 	}
 	if err != nil {
 		return image{}, fmt.Errorf("%s, %s: %w", ref, origin, err)
 	}
-	return image{ref: ref, prepared: harness.Prepared{Version: version, Origin: origin, Engine: engine.name}}, nil
+	return image{ref: ref, prepared: harness.Prepared{Version: version, Origin: origin, Engine: r.about.name}}, nil
 }
 
 // findImage takes a folder into the engine, and an image from the engine or its registry. A release is the official image if the engine has
 // it, or else the linked etcd if that is the same release. Any other is pulled, and built where it cannot be pulled.
-func (r *Runtime) findImage(ctx context.Context, etcd string, engine engineFacts) (ref, origin string, err error) {
+func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin string, err error) {
 	if release.IsFolder(etcd) {
 		ref, err = r.loadFolder(ctx, etcd, etcd)
 		return ref, etcd, err
@@ -122,11 +111,11 @@ func (r *Runtime) findImage(ctx context.Context, etcd string, engine engineFacts
 	if ref, err := r.onEngine(ctx, etcd); ref != "" || err != nil {
 		return ref, "found on the engine", err
 	}
-	if r.hasLinked(etcd, engine) {
+	if r.hasLinked(etcd) {
 		ref, err = r.loadLinked(ctx)
 		return ref, r.cfg.Linked.Origin(), err
 	}
-	request := release.Request{Version: etcd, OS: engine.os, Arch: engine.arch, CacheDir: r.cfg.CacheDir, Progress: r.cfg.Progress}
+	request := release.Request{Version: etcd, OS: r.about.os, Arch: r.about.arch, CacheDir: r.cfg.CacheDir, Progress: r.cfg.Progress}
 	var failures []error
 	if _, built := release.Cached(request); !built {
 		for _, name := range imageNames(etcd) {
@@ -210,24 +199,23 @@ func (r *Runtime) pull(ctx context.Context, ref string, stall time.Duration) err
 	defer timer.Stop()
 	stream, err := r.engine.ImagePull(watched, ref, client.ImagePullOptions{})
 	if err == nil {
-		for message, failure := range stream.JSONMessages(watched) { // which closes the stream
-			if err = failure; err == nil && message.Error != nil {
-				err = message.Error
-			}
-			if err != nil {
-				break
-			}
-			// The engine counts down aloud before it tries a layer again (moby's distribution/xfer/download.go); that is no news.
-			if !strings.HasPrefix(message.Status, "Retrying in") {
-				timer.Reset(stall)
-			}
-		}
+		err = readMessages(stream, func() { timer.Reset(stall) })
 	}
 	if watched.Err() != nil {
 		err = context.Cause(watched) // more telling than "context canceled"
 	}
 	if err != nil {
 		return fmt.Errorf("pull %s: %w", ref, err)
+	}
+	return nil
+}
+
+// discardImage removes an image that may not be there, even if ctx has ended.
+func (r *Runtime) discardImage(ctx context.Context, ref string) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardWithin)
+	defer cancel()
+	if _, err := r.engine.ImageRemove(ctx, ref, client.ImageRemoveOptions{Force: true}); !isAbsent(err) {
+		return err
 	}
 	return nil
 }

@@ -8,8 +8,8 @@ import (
 )
 
 // hasLinked tells whether the linked etcd is the one that is asked for, and can run on this engine.
-func (r *Runtime) hasLinked(etcd string, engine engineFacts) bool {
-	if !r.cfg.Linked.Is(etcd) || engine.os != runtime.GOOS || engine.arch != runtime.GOARCH {
+func (r *Runtime) hasLinked(etcd string) bool {
+	if !r.cfg.Linked.Is(etcd) || r.about.os != runtime.GOOS || r.about.arch != runtime.GOARCH {
 		return false
 	}
 	program, err := os.Open(r.cfg.Linked.Program)

@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/jsonstream"
@@ -72,21 +73,29 @@ func (r *Runtime) importImage(ctx context.Context, ref, label string, write func
 	answer, err := r.engine.ImageImport(ctx, client.ImageImportSource{Source: body, SourceName: "-"}, ref, client.ImageImportOptions{
 		Changes: []string{"LABEL " + labelImage + "=" + label, "ENV PATH=/usr/local/bin", `CMD ["etcd"]`},
 	})
+	if err == nil {
+		err = readMessages(answer, func() {})
+	}
 	if err != nil {
 		return fmt.Errorf("load image %s: %w", ref, err)
 	}
-	defer answer.Close()                         //nolint:errcheck // only read
-	for messages := json.NewDecoder(answer); ; { // to their end: an import can fail after its status 200
+	return nil
+}
+
+// readMessages reads the answer to a pull or an import to its end, because both can fail after their status 200, and closes it.
+func readMessages(answer io.ReadCloser, progressed func()) error {
+	defer answer.Close() //nolint:errcheck // only read
+	for messages := json.NewDecoder(answer); ; {
 		var m jsonstream.Message
-		err := messages.Decode(&m)
-		if errors.Is(err, io.EOF) {
+		switch err := messages.Decode(&m); {
+		case errors.Is(err, io.EOF):
 			return nil
-		}
-		if err == nil && m.Error != nil {
-			err = m.Error
-		}
-		if err != nil {
-			return fmt.Errorf("load image %s: %w", ref, err)
+		case err != nil:
+			return err
+		case m.Error != nil:
+			return m.Error
+		case !strings.HasPrefix(m.Status, "Retrying in"): // a countdown to the next try of a layer (moby's distribution/xfer/download.go)
+			progressed()
 		}
 	}
 }

@@ -28,7 +28,9 @@ func runtimeOn(t *testing.T, api *client.Client, etcd string) *Runtime {
 	t.Setenv("PATH", t.TempDir())
 	cfg := Config{Etcd: etcd, CacheDir: t.TempDir()}
 	check(t, complete(&cfg))
-	return &Runtime{cfg: cfg, engine: api, images: await.NewEach[string, image]("prepare image"), stall: 2 * time.Second}
+	about, err := describeEngine(t.Context(), api)
+	check(t, err)
+	return &Runtime{cfg: cfg, engine: api, about: about, images: await.NewEach[string, image]("prepare image"), stall: 2 * time.Second}
 }
 
 // folderOf makes a folder of files in place of programs; the fake engine takes their content for the version that they print.
@@ -222,9 +224,7 @@ func TestAFolderBecomesAnImageThatRuns(t *testing.T) {
 	r, err := New(t.Context(), OnTheGiven(t, Config{}))
 	NeedEngine(t, err)
 	t.Cleanup(func() { check(t, r.Close()) })
-	engine, err := describeEngine(t.Context(), r.engine)
-	check(t, err)
-	if !r.hasLinked(release.Default, engine) {
+	if !r.hasLinked(release.Default) {
 		t.Skip("the engine runs no programs of this machine")
 	}
 	folder := filepath.Join(t.TempDir(), "etcd")
