@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
@@ -20,8 +21,8 @@ type box struct {
 	args   []string
 	// offline boxes have no network: they are handles on their mounts, or programs that run beside the data.
 	offline bool
-	// aliases are the box's network names.
-	aliases []string
+	// hostname is the box's network name; empty for none.
+	hostname string
 	// program is what runs instead of etcd; empty for etcd.
 	program string
 	// image is another one than the site's; empty for the site's.
@@ -52,7 +53,7 @@ func (s *site) create(ctx context.Context, b box) (testcontainers.Container, err
 		},
 		EndpointSettingsModifier: func(settings map[string]*network.EndpointSettings) {
 			if !b.offline {
-				settings[s.link.name] = b.endpoint(s.link.id)
+				settings[s.link.name] = s.link.settings(b.hostname)
 			}
 		},
 		// testcontainers publishes every named port; its own hook has run when this one does.
@@ -95,6 +96,7 @@ func (s *site) confine(h *container.HostConfig, b box) {
 	}
 }
 
-func (b box) endpoint(networkID string) *network.EndpointSettings {
-	return &network.EndpointSettings{NetworkID: networkID, Aliases: b.aliases}
+// settings are those of a container in the network, under this name unless it is empty.
+func (l link) settings(hostname string) *network.EndpointSettings {
+	return &network.EndpointSettings{NetworkID: l.id, Aliases: strings.Fields(hostname)}
 }

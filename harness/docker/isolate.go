@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// seat is where a node was before it was isolated.
+// seat is where a running node is.
 type seat struct {
 	harness.Endpoint
 	address netip.Addr // in the site's network
@@ -26,22 +26,14 @@ func (n *node) isolate(ctx context.Context, id string) error {
 		return nil
 	}
 	engine, link := n.site.runtime.engine, n.site.link
-	found, err := engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	at, err := n.locate(ctx, id, nil)
 	if err != nil {
 		return err
-	}
-	endpoint, err := link.endpoint(found.Container, harness.ListenURLs(n.spec.Args))
-	if err != nil {
-		return err
-	}
-	at := found.Container.NetworkSettings.Networks[link.name]
-	if at == nil {
-		return fmt.Errorf("it is not in network %s", link.name)
 	}
 	if _, err := engine.NetworkDisconnect(ctx, link.id, client.NetworkDisconnectOptions{Container: id}); err != nil {
 		return fmt.Errorf("take it off network %s: %w", link.name, err)
 	}
-	n.left = &seat{Endpoint: endpoint, address: at.IPAddress}
+	n.left = &at
 	return nil
 }
 
@@ -53,7 +45,7 @@ func (n *node) reconnect(ctx context.Context, id string) error {
 		return nil
 	}
 	engine, link := n.site.runtime.engine, n.site.link
-	back := box{aliases: aliases(n.spec.Hostname)}.endpoint(link.id)
+	back := link.settings(n.spec.Hostname)
 	back.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: n.left.address}
 	_, err := engine.NetworkConnect(ctx, link.id, client.NetworkConnectOptions{Container: id, EndpointConfig: back})
 	if err != nil && ctx.Err() == nil {

@@ -4,10 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
-	"net/netip"
 	"os"
 	"regexp"
-	"slices"
 
 	"github.com/moby/moby/client"
 )
@@ -41,10 +39,7 @@ func (r *Runtime) joins(ctx context.Context, network string) bool {
 	}
 	here, err := net.InterfaceAddrs()
 	for _, at := range found.Container.NetworkSettings.Networks {
-		if err == nil && at.NetworkID == network && slices.ContainsFunc(here, func(a net.Addr) bool {
-			prefix, err := netip.ParsePrefix(a.String())
-			return err == nil && prefix.Addr() == at.IPAddress
-		}) {
+		if err == nil && at.NetworkID == network && hasIP(here, at.IPAddress) {
 			return true
 		}
 	}

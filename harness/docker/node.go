@@ -40,12 +40,12 @@ func (n *node) Start(ctx context.Context) error {
 	defer n.site.Leave()
 	if n.box == nil {
 		created, err := n.site.create(ctx, box{
-			name:    n.site.name(n.spec.Name),
-			labels:  n.site.labels(map[string]string{labelNode: n.spec.Name}),
-			mounts:  []mount.Mount{n.disk.mount()},
-			args:    n.spec.Args,
-			image:   n.image,
-			aliases: aliases(n.spec.Hostname),
+			name:     n.site.name(n.spec.Name),
+			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
+			mounts:   []mount.Mount{n.disk.mount()},
+			args:     n.spec.Args,
+			image:    n.image,
+			hostname: n.spec.Hostname,
 		})
 		if err != nil {
 			return fmt.Errorf("start node %s: %w", n.spec.Name, err)
@@ -137,17 +137,11 @@ func (n *node) Endpoint(ctx context.Context) (harness.Endpoint, error) {
 	if err != nil {
 		return harness.Endpoint{}, err
 	}
-	found, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
-	if err != nil {
-		return harness.Endpoint{}, err
-	}
 	n.mu.Lock()
 	left := n.left
 	n.mu.Unlock()
-	if left != nil && found.Container.State != nil && found.Container.State.Running {
-		return left.Endpoint, nil
-	}
-	return n.site.link.endpoint(found.Container, harness.ListenURLs(n.spec.Args))
+	at, err := n.locate(ctx, id, left)
+	return at.Endpoint, err
 }
 
 // Logs returns standard output and standard error in one.
@@ -177,11 +171,4 @@ func (n *node) id() (string, error) {
 		return "", harness.ErrNeverStarted
 	}
 	return n.box.GetContainerID(), nil
-}
-
-func aliases(hostname string) []string {
-	if hostname == "" {
-		return nil
-	}
-	return []string{hostname}
 }
