@@ -7,32 +7,31 @@ import (
 	"io"
 	"net"
 	"net/url"
-	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
 	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
-// dialInside connects to the program in the pod.
-func (p *pod) dialInside(ctx context.Context) (net.Conn, error) { return p.dial(ctx, "") }
-
-// dial connects to a port of the pod, or to the program in it if that is empty: through the API server and the input and output of
-// a process in the pod. That works from everywhere, also while the pod is cut off, and needs no right beyond pods/exec. The connection
-// outlives the context.
-func (p *pod) dial(ctx context.Context, port string) (net.Conn, error) {
+// relay connects the stream to a port of the pod, or to the program in it if that is empty, until one side ends: through the API server and
+// the input and output of a process in the pod. That works from everywhere, also while the pod is cut off, and needs only pods/exec.
+func (p *pod) relay(ctx context.Context, port string, stream io.ReadWriter) error {
 	query := url.Values{
 		"container": {memberContainer}, "command": inside.RelayCommand(port), "stdin": {"true"}, "stdout": {"true"}, "stderr": {"true"},
 	}
-	path := pathOf(p.namespace, "pods", p.name) + "/exec?" + query.Encode()
+	return p.runtime.api.Exec(ctx, pathOf(p.namespace, "pods", p.name)+"/exec?"+query.Encode(), stream)
+}
+
+// dialInside connects to the program in the pod. The connection outlives the context.
+func (p *pod) dialInside(ctx context.Context) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ours, theirs := net.Pipe()
-	t := &tunnel{Conn: ours, cancel: cancel, ended: make(chan struct{})}
+	t := &tunnel{Conn: ours, cancel: cancel}
 	go func() {
-		if err := p.runtime.api.Exec(ctx, path, theirs); err != nil {
-			t.reason = fmt.Errorf("run a program in pod %s: %w", p.name, err)
+		if err := p.relay(ctx, "", theirs); err != nil {
+			t.reason.Store(new(fmt.Errorf("run a program in pod %s: %w", p.name, err)))
 		}
-		close(t.ended)
 		theirs.Close() //nolint:errcheck,gosec // of a pipe it cannot fail
 	}()
 	return t, nil
@@ -42,8 +41,7 @@ func (p *pod) dial(ctx context.Context, port string) (net.Conn, error) {
 type tunnel struct {
 	net.Conn
 	cancel context.CancelFunc
-	ended  chan struct{} // closed when reason is set
-	reason error
+	reason atomic.Pointer[error] // nil unless the other side has failed
 }
 
 func (t *tunnel) Read(p []byte) (int, error) {
@@ -58,14 +56,8 @@ func (t *tunnel) Write(p []byte) (int, error) {
 
 // why returns the reason why the other side is gone, if that is what the error says.
 func (t *tunnel) why(err error) error {
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe) {
-		select {
-		case <-t.ended:
-			if t.reason != nil {
-				return t.reason
-			}
-		default:
-		}
+	if reason := t.reason.Load(); reason != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe)) {
+		return *reason
 	}
 	return err
 }
@@ -87,23 +79,13 @@ func (p *pod) forward(ctx context.Context, port string) (net.Listener, error) {
 			if err != nil {
 				return // it was closed
 			}
-			go p.pass(context.WithoutCancel(ctx), here, port)
+			go func() {
+				_ = p.relay(context.WithoutCancel(ctx), port, here) // the client sees the end of its connection
+				_ = here.Close()
+			}()
 		}
 	}()
 	return listener, nil
-}
-
-func (p *pod) pass(ctx context.Context, here net.Conn, port string) {
-	there, err := p.dial(ctx, port)
-	if err != nil {
-		here.Close() //nolint:errcheck,gosec // that is the answer
-		return
-	}
-	var once sync.Once
-	end := func() { here.Close(); there.Close() }      //nolint:errcheck,gosec // one end is the end of both
-	go func() { io.Copy(there, here); once.Do(end) }() //nolint:errcheck,gosec // the one who reads sees the end
-	io.Copy(here, there)                               //nolint:errcheck,gosec // the same
-	once.Do(end)
 }
 
 // reachWithin is how long the first member may take to accept a connection at its own address. After that all are reached through the
