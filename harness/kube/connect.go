@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -60,7 +61,8 @@ func (r *Runtime) checkRights(ctx context.Context) error {
 	if r.cfg.Namespace == "" {
 		wanted["namespaces"] = []string{"create", "list", "delete"}
 	}
-	missing := make(chan string, 100)
+	var mu sync.Mutex
+	var missing []string
 	work, ctx := errgroup.WithContext(ctx)
 	for resource, verbs := range wanted {
 		for _, verb := range verbs {
@@ -68,7 +70,9 @@ func (r *Runtime) checkRights(ctx context.Context) error {
 				kind, sub, _ := strings.Cut(resource, "/")
 				allowed, err := r.may(ctx, verb, kind, sub)
 				if err == nil && !allowed {
-					missing <- verb + " " + resource
+					mu.Lock()
+					defer mu.Unlock()
+					missing = append(missing, verb+" "+resource)
 				}
 				return err
 			})
@@ -77,8 +81,16 @@ func (r *Runtime) checkRights(ctx context.Context) error {
 	if err := work.Wait(); err != nil {
 		return fmt.Errorf("ask the cluster what this user may do: %w", err)
 	}
-	close(missing)
-	return refusal(missing, r.cfg.Namespace)
+	if len(missing) == 0 {
+		return nil
+	}
+	slices.Sort(missing)
+	if r.cfg.Namespace == "" {
+		return fmt.Errorf("%w in all namespaces: %s; name one with --namespace, in which the Role of deploy/role.yaml suffices",
+			ErrNoRights, strings.Join(missing, ", "))
+	}
+	return fmt.Errorf("%w in namespace %s: %s; the Role of deploy/role.yaml grants it",
+		ErrNoRights, r.cfg.Namespace, strings.Join(missing, ", "))
 }
 
 // may tells whether this user may do this to things of this kind.
@@ -102,20 +114,4 @@ func (r *Runtime) may(ctx context.Context, verb, kind, sub string) (bool, error)
 	var review struct{ Status struct{ Allowed bool } }
 	err = json.Unmarshal(answer, &review)
 	return review.Status.Allowed, err
-}
-
-func refusal(missing <-chan string, namespace string) error {
-	var all []string
-	for one := range missing {
-		all = append(all, one)
-	}
-	if len(all) == 0 {
-		return nil
-	}
-	slices.Sort(all)
-	if namespace == "" {
-		return fmt.Errorf("%w in all namespaces: %s; name one with --namespace, in which the Role of deploy/role.yaml suffices",
-			ErrNoRights, strings.Join(all, ", "))
-	}
-	return fmt.Errorf("%w in namespace %s: %s; the Role of deploy/role.yaml grants it", ErrNoRights, namespace, strings.Join(all, ", "))
 }

@@ -46,9 +46,7 @@ const loseWithin = 2 * time.Minute
 
 // LoseMachine has the command stop the node of the cluster, or cordons it and removes the member there. Then it gives up the volume.
 func (n *node) LoseMachine(ctx context.Context) error {
-	n.mu.Lock()
-	life, err := n.running()
-	n.mu.Unlock()
+	life, err := n.now()
 	if err == nil {
 		err = n.site.lose(ctx, life.pod.node)
 	}
@@ -91,10 +89,10 @@ func (s *site) lose(ctx context.Context, machine string) error {
 	if err := s.run.Note(kind, machine); err != nil {
 		return err
 	}
-	s.mu.Lock()
-	s.lost = append(s.lost, machine)
-	s.mu.Unlock()
 	if s.runtime.cfg.LoseNode != "" {
+		s.mu.Lock()
+		s.lost = append(s.lost, machine)
+		s.mu.Unlock()
 		return s.runtime.command(ctx, machine, actionStop)
 	}
 	return s.runtime.cordon(ctx, machine, fmt.Sprintf(`{"metadata":{"labels":{%q:%q}},"spec":{"unschedulable":true}}`, labelRun, s.run.ID()))
@@ -126,9 +124,7 @@ func (s *site) returnMachines(ctx context.Context) (err error) {
 	s.lost = nil
 	s.mu.Unlock()
 	for _, machine := range lost {
-		if s.runtime.cfg.LoseNode != "" {
-			err = errors.Join(err, s.runtime.command(ctx, machine, actionStart))
-		}
+		err = errors.Join(err, s.runtime.command(ctx, machine, actionStart))
 	}
 	return err
 }

@@ -1,12 +1,15 @@
 package kube
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/url"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 )
 
@@ -96,6 +99,16 @@ func (r *Runtime) patch(ctx context.Context, namespace, kind, name, patch string
 func (r *Runtime) delete(ctx context.Context, namespace, kind, name string) error {
 	_, err := r.api.Send(ctx, http.MethodDelete, pathOf(namespace, kind, name)+"?gracePeriodSeconds=0", "", nil)
 	return err
+}
+
+// discard deletes an object, and returns when Kubernetes knows of it no more. One that is not there is no error.
+func (r *Runtime) discard(ctx context.Context, namespace, kind, name string) error {
+	return await.Until(ctx, await.Condition{Name: "removal of " + kind + "/" + name, Within: discardWithin}, func(ctx context.Context) error {
+		if err := r.delete(ctx, namespace, kind, name); !isNotFound(err) {
+			return cmp.Or(err, errors.New("it is still there"))
+		}
+		return nil
+	})
 }
 
 func isNotFound(err error) bool { return kubeclient.IsStatus(err, http.StatusNotFound) }

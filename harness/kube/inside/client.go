@@ -17,29 +17,36 @@ import (
 )
 
 // Client asks the program in one pod.
-type Client struct{ http http.Client }
+type Client struct{ http *http.Transport }
 
 // NewClient returns a client whose connections are those of RelayCommand.
 func NewClient(dial func(ctx context.Context) (net.Conn, error)) *Client {
-	return &Client{http.Client{Transport: &http.Transport{
+	return &Client{&http.Transport{
 		WriteBufferSize: 256 << 10, // every write becomes a message of its own on the way
 		DialContext:     func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
-	}}}
+	}}
 }
 
 // Close gives back the connections.
 func (c *Client) Close() { c.http.CloseIdleConnections() }
 
-// ask returns the answer to a request. An error wraps fs.ErrNotExist if a file is not there.
-func (c *Client) ask(ctx context.Context, method, path, name string, body io.Reader) (*http.Response, error) {
-	if _, isFile := body.(io.Closer); isFile {
-		body = struct{ io.Reader }{body} // it is the caller's to close
+// ask returns the answer to a request. A body that is no io.Reader is sent as JSON. A missing file is an error wrapping fs.ErrNotExist.
+func (c *Client) ask(ctx context.Context, method, path, name string, body any) (*http.Response, error) {
+	var content io.Reader
+	if stream, ok := body.(io.Reader); ok {
+		content = io.NopCloser(stream) // it is the caller's to close
+	} else if body != nil {
+		text, err := json.Marshal(body)
+		if err != nil {
+			return nil, err
+		}
+		content = bytes.NewReader(text)
 	}
-	request, err := http.NewRequestWithContext(ctx, method, "http://pod"+path+"?name="+url.QueryEscape(name), body)
+	request, err := http.NewRequestWithContext(ctx, method, "http://pod"+path+"?name="+url.QueryEscape(name), content)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := c.http.Do(request)
+	answer, err := c.http.RoundTrip(request)
 	if ctx.Err() != nil {
 		if err == nil {
 			err = answer.Body.Close()
@@ -47,10 +54,6 @@ func (c *Client) ask(ctx context.Context, method, path, name string, body io.Rea
 		return nil, errors.Join(context.Cause(ctx), err)
 	}
 	if err != nil {
-		var wrapped *url.Error // which repeats the address
-		if errors.As(err, &wrapped) {
-			err = wrapped.Err
-		}
 		return nil, err
 	}
 	if answer.StatusCode == http.StatusOK {
@@ -68,7 +71,7 @@ func (c *Client) ask(ctx context.Context, method, path, name string, body io.Rea
 }
 
 // send sends a request that has an empty answer.
-func (c *Client) send(ctx context.Context, method, path, name string, body io.Reader) error {
+func (c *Client) send(ctx context.Context, method, path, name string, body any) error {
 	answer, err := c.ask(ctx, method, path, name, body)
 	if err != nil {
 		return err
@@ -77,7 +80,7 @@ func (c *Client) send(ctx context.Context, method, path, name string, body io.Re
 }
 
 // read is ask for answers in JSON.
-func (c *Client) read(ctx context.Context, method, path string, body io.Reader, value any) error {
+func (c *Client) read(ctx context.Context, method, path string, body any, value any) error {
 	answer, err := c.ask(ctx, method, path, "", body)
 	if err != nil {
 		return err
@@ -122,11 +125,7 @@ func (c *Client) SendProgram(ctx context.Context, name string, content io.Reader
 
 // Run runs a program beside the data, passes on what it prints, and returns its exit code. The program ends with the context.
 func (c *Client) Run(ctx context.Context, command []string, output io.Writer) (code int, err error) {
-	text, err := json.Marshal(command)
-	if err != nil {
-		return 0, err
-	}
-	answer, err := c.ask(ctx, http.MethodPost, "/run", "", bytes.NewReader(text))
+	answer, err := c.ask(ctx, http.MethodPost, "/run", "", command)
 	if err != nil {
 		return 0, err
 	}
@@ -142,11 +141,7 @@ func (c *Client) Run(ctx context.Context, command []string, output io.Writer) (c
 
 // Start starts etcd. It finds the files in FilesDir.
 func (c *Client) Start(ctx context.Context, args []string, files map[string][]byte) error {
-	text, err := json.Marshal(startRequest{args, files})
-	if err != nil {
-		return err
-	}
-	return c.send(ctx, http.MethodPost, "/start", "", bytes.NewReader(text))
+	return c.send(ctx, http.MethodPost, "/start", "", startRequest{args, files})
 }
 
 // Signal signals etcd.
@@ -161,9 +156,5 @@ func (c *Client) Exit(ctx context.Context) (exit Exit, err error) {
 
 // Packets does what package packets does, in the network of the pod.
 func (c *Client) Packets(ctx context.Context, request, answer any) error {
-	text, err := json.Marshal(request)
-	if err != nil {
-		return err
-	}
-	return c.read(ctx, http.MethodPost, "/packets", bytes.NewReader(text), answer)
+	return c.read(ctx, http.MethodPost, "/packets", request, answer)
 }

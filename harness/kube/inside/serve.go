@@ -7,6 +7,7 @@
 package inside
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -238,11 +239,8 @@ func (s *server) start(_ http.ResponseWriter, r *http.Request) error {
 	if err := os.RemoveAll(FilesDir); err != nil {
 		return err
 	}
-	if err := os.Mkdir(FilesDir, 0o700); err != nil {
-		return err
-	}
 	for name, content := range start.Files {
-		if err := os.WriteFile(filepath.Join(FilesDir, filepath.Base(name)), content, 0o600); err != nil {
+		if err := save(filepath.Join(FilesDir, filepath.Base(name)), 0o600, bytes.NewReader(content)); err != nil {
 			return fmt.Errorf("place file: %w", err)
 		}
 	}
