@@ -81,12 +81,7 @@ func (d *Disk) fetch(path string, w io.Writer) (err error) {
 	if err := CheckPath(path); err != nil {
 		return err
 	}
-	root, err := os.OpenRoot(d.Data())
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, root.Close()) }()
-	file, err := root.Open(path)
+	file, err := os.OpenInRoot(d.Data(), path)
 	if err != nil {
 		return err
 	}

@@ -17,7 +17,6 @@ import (
 	"crypto/x509/pkix"
 	"encoding/pem"
 	"fmt"
-	"math/big"
 	"net"
 	"time"
 )
@@ -114,12 +113,7 @@ func (a *Authority) issue(template *x509.Certificate) (Pair, error) {
 }
 
 func (a *Authority) sign(template, parent *x509.Certificate, public crypto.PublicKey) (*x509.Certificate, error) {
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, err
-	}
-	template.SerialNumber = serial.Add(serial, big.NewInt(1)) // never 0, which is none
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, a.key)
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, a.key) // which draws the serial number
 	if err != nil {
 		return nil, err
 	}

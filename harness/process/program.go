@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -25,14 +26,18 @@ type program struct {
 
 // prepare finds or builds the etcd that is asked for, once.
 func (r *Runtime) prepare(ctx context.Context, asked string) (program, error) {
-	etcd, err := release.Choose(asked, r.cfg.Etcd, func(etcd string) (string, error) {
-		given, err := r.prepared(ctx, etcd)
-		return given.version, err
-	})
+	etcd, err := r.choose(ctx, asked)
 	if err != nil {
 		return program{}, err
 	}
 	return r.prepared(ctx, etcd)
+}
+
+func (r *Runtime) choose(ctx context.Context, asked string) (string, error) {
+	return release.Choose(asked, r.cfg.Etcd, func(etcd string) (string, error) {
+		given, err := r.prepared(ctx, etcd)
+		return given.version, err
+	})
 }
 
 func (r *Runtime) prepared(ctx context.Context, etcd string) (program, error) {
@@ -135,11 +140,7 @@ func (l *limited) Write(p []byte) (int, error) {
 // environment is this process's without what would change an etcd: it takes every flag from a variable ETCD_… as well
 // (pkg/flags/flag.go, SetFlagsFromEnv), and tells systemd about itself.
 func environment() []string {
-	kept := []string{}
-	for _, variable := range os.Environ() {
-		if !strings.HasPrefix(variable, "ETCD") && !strings.HasPrefix(variable, "NOTIFY_SOCKET=") {
-			kept = append(kept, variable)
-		}
-	}
-	return kept
+	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
+		return strings.HasPrefix(variable, "ETCD") || strings.HasPrefix(variable, "NOTIFY_SOCKET=")
+	})
 }
