@@ -8,20 +8,20 @@ import (
 // Cut drops all packets that come from some members and all that go to some, until the next Cut. Without members it drops nothing. It fails
 // with an error wrapping ErrUnsupported where the runtime cannot do it.
 func (m *Member) Cut(ctx context.Context, from, to []*Member) error {
-	node, able := m.node.(Filtering)
-	if !able {
-		return m.wrap("cut off", Unsupported("this runtime cannot drop packets of members"))
-	}
-	return m.wrap("cut off", node.Cut(ctx, Cut{From: nodesOf(from), To: nodesOf(to)}))
+	return m.cut(ctx, "cut off", Cut{From: nodesOf(from), To: nodesOf(to)})
 }
 
 // LosePackets is Cut for so many of a hundred packets, at random.
 func (m *Member) LosePackets(ctx context.Context, percent int, from, to []*Member) error {
+	return m.cut(ctx, "lose packets of", Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent})
+}
+
+func (m *Member) cut(ctx context.Context, verb string, c Cut) error {
 	node, able := m.node.(Filtering)
 	if !able {
-		return m.wrap("lose packets of", Unsupported("this runtime cannot drop packets of members"))
+		return m.wrap(verb, Unsupported("this runtime cannot drop packets of members"))
 	}
-	return m.wrap("lose packets of", node.Cut(ctx, Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent}))
+	return m.wrap(verb, node.Cut(ctx, c))
 }
 
 // Dropped counts the packets that the last Cut or LosePackets has dropped.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -250,18 +251,16 @@ func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, within time
 	}
 	defer client.Close() //nolint:errcheck // it is asked nothing any more
 	busy, stop := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
+	var deleting sync.WaitGroup
+	defer deleting.Wait()
+	defer stop()
+	deleting.Go(func() {
 		_ = await.Until(busy, await.Condition{Name: "the member", Every: time.Second}, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, askVia)
 			defer cancel()
 			_, err := client.Delete(ctx, absentKey)
 			return errors.Join(errors.New("still joining"), err)
 		}) // it only ends by being stopped
-	}()
-	err = m.AwaitReady(ctx, c.id, within)
-	stop()
-	<-done
-	return err
+	})
+	return m.AwaitReady(ctx, c.id, within)
 }

@@ -75,10 +75,7 @@ type recordItem struct {
 
 // NewRun opens a run: it draws an ID, makes the work folder and takes the lock. The caller closes it.
 func NewRun(cfg RunConfig) (run *Run, err error) {
-	id := cfg.ID
-	if id == "" {
-		id = NewRunID()
-	}
+	id := cmp.Or(cfg.ID, NewRunID())
 	workDir, err := filepath.Abs(cfg.WorkDir)
 	if err != nil {
 		return nil, fmt.Errorf("open run: %w", err)
@@ -111,7 +108,7 @@ func newRecord(stateDir string, head recordHead) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("write run record: %w", err)
 	}
-	err = errors.Join(unix.Flock(int(record.Fd()), unix.LOCK_EX|unix.LOCK_NB), writeLine(record, head))
+	err = errors.Join(unix.Flock(int(record.Fd()), unix.LOCK_EX|unix.LOCK_NB), json.NewEncoder(record).Encode(head))
 	if err == nil {
 		err = os.Rename(hidden, final)
 	}
@@ -132,7 +129,7 @@ func (r *Run) WorkDir() string { return r.workDir }
 func (r *Run) Note(kind, name string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if err := writeLine(r.record, recordItem{Kind: kind, Name: name}); err != nil {
+	if err := json.NewEncoder(r.record).Encode(recordItem{Kind: kind, Name: name}); err != nil {
 		return fmt.Errorf("note %s %s in run record: %w", kind, name, err)
 	}
 	return nil
@@ -292,15 +289,6 @@ func (d *DeadRun) Bury() error {
 
 // Release gives up the lock and leaves the record for a later sweep.
 func (d *DeadRun) Release() error { return d.record.Close() }
-
-func writeLine(file *os.File, value any) error {
-	line, err := json.Marshal(value)
-	if err != nil {
-		return err
-	}
-	_, err = file.Write(append(line, '\n'))
-	return err
-}
 
 // FaultyDisks tells whether disks of this run must be able to misbehave.
 func (r *Run) FaultyDisks() bool { return r.faultyDisks }

@@ -12,7 +12,7 @@ func certificateOf(t *testing.T, s *Security, seat Seat) *x509.Certificate {
 	if err != nil {
 		t.Fatal(err)
 	}
-	files, err := s.files(seat, place)
+	files, err := s.MemberFiles(seat, place)
 	if err != nil {
 		t.Fatal(err)
 	}

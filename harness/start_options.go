@@ -92,16 +92,7 @@ func CtlFlags(place Place) []string {
 // ListenURLs returns where a member with these flags listens for clients and for peers; empty where they do not say. Of a flag
 // that is given twice etcd takes the last, and of several URLs this the first.
 func ListenURLs(args []string) Endpoint {
-	var listens Endpoint
-	for _, arg := range args {
-		name, value, _ := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		first, _, _ := strings.Cut(value, ",")
-		switch name {
-		case "listen-client-urls":
-			listens.Client = first
-		case "listen-peer-urls":
-			listens.Peer = first
-		}
-	}
-	return listens
+	client, _, _ := strings.Cut(flagOf(args, "listen-client-urls"), ",")
+	peer, _, _ := strings.Cut(flagOf(args, "listen-peer-urls"), ",")
+	return Endpoint{Client: client, Peer: peer}
 }

@@ -102,8 +102,5 @@ func removeMarked(dir string) error {
 			return err
 		}
 	}
-	if err := os.Remove(filepath.Join(dir, workMarker)); err != nil {
-		return err
-	}
-	return os.Remove(dir)
+	return os.RemoveAll(dir)
 }
