@@ -3,11 +3,15 @@ package faultydisk
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
+
+	"github.com/hanwen/go-fuse/v2/fs"
 )
 
 type server struct {
@@ -20,7 +24,7 @@ func (s *server) disk(name string) *disk {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.disks[name] == nil {
-		d := &disk{folder: filepath.Join(s.folder, name), files: map[uint64]*unsynced{}}
+		d := &disk{folder: filepath.Join(s.folder, name), files: map[uint64]*unsynced{}, reserved: map[*fs.Inode]int64{}}
 		d.changed = sync.NewCond(&d.mu)
 		s.disks[name] = d
 	}
@@ -45,7 +49,11 @@ type disk struct {
 	files   map[uint64]*unsynced // by inode
 	names   []renaming           // since the last sync, see names_linux.go
 	watch   watch
-	trouble trouble
+
+	hindered atomic.Int64        // operations that were delayed or refused since the state was set
+	room     int64               // bytes that a Full disk still takes
+	reserved map[*fs.Inode]int64 // the bytes of a file that have a place on the disk, written or not
+	opened   sync.Map            // has every open *file as a key
 }
 
 // unsynced is what was written to a file since it was last synced.
@@ -60,9 +68,12 @@ type content struct {
 	bytes        []byte
 }
 
+// set sets the state and counts anew.
 func (d *disk) set(state State) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	d.hindered.Store(0)
+	d.room = rand.Int64N(maxRoom/blockBytes) * blockBytes
 	var err error
 	if d.state = state; state == LostPower {
 		err, d.state = d.revert(), Works
@@ -87,30 +98,17 @@ func (d *disk) revert() (err error) {
 
 // do makes a change of the disk. Every operation that changes a file or its name comes through here, one at a time.
 func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno) syscall.Errno {
-	d.enter()
+	d.mu.Lock()
 	defer d.mu.Unlock()
-	if errno := d.refusal(); errno != 0 {
-		return errno
+	for d.state == Hangs {
+		d.changed.Wait()
+	}
+	if d.state == Fails {
+		return syscall.EIO
 	}
 	errno := change()
 	if errno == 0 {
 		d.made(ctx, op)
 	}
 	return errno
-}
-
-// enter takes the lock when the disk does not hang.
-func (d *disk) enter() {
-	d.mu.Lock()
-	for d.state == Hangs {
-		d.changed.Wait()
-	}
-}
-
-// refusal is why the disk makes no change.
-func (d *disk) refusal() syscall.Errno {
-	if d.state == Fails {
-		return syscall.EIO
-	}
-	return 0
 }

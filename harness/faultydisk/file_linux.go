@@ -33,17 +33,31 @@ func (f *file) path() string {
 // PassthroughFd keeps the kernel from writing to the file without asking.
 func (*file) PassthroughFd() (int, bool) { return 0, false }
 
+// Write writes what fits on the disk. The rest comes in a further call, which fails.
 func (f *file) Write(ctx context.Context, data []byte, offset int64) (written uint32, errno syscall.Errno) {
-	errno = f.change(ctx, Write, span{offset, offset + int64(len(data))}, func() (errno syscall.Errno) {
-		written, errno = f.LoopbackFile.Write(ctx, data, offset)
+	fits := f.take(offset, int64(len(data)))
+	if fits == 0 && len(data) > 0 {
+		return 0, f.counted(syscall.ENOSPC)
+	}
+	errno = f.change(ctx, Write, span{offset, offset + fits}, func() (errno syscall.Errno) {
+		written, errno = f.LoopbackFile.Write(ctx, data[:fits], offset)
 		return errno
 	})
-	return written, errno
+	return written, f.counted(errno)
 }
 
 func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) syscall.Errno {
+	if f.disk.is(Full) {
+		return f.counted(syscall.ENOSPC)
+	}
 	end := int64(offset + size)
-	return f.change(ctx, Allocate, span{end, end}, func() syscall.Errno { return f.LoopbackFile.Allocate(ctx, offset, size, mode) })
+	return f.counted(f.change(ctx, Allocate, span{end, end}, func() syscall.Errno {
+		errno := f.LoopbackFile.Allocate(ctx, offset, size, mode)
+		if errno == 0 {
+			f.disk.reserved[f.inode] = max(f.disk.reserved[f.inode], end)
+		}
+		return errno
+	}))
 }
 
 func (f *file) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
@@ -56,7 +70,8 @@ func (f *file) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOu
 
 func (f *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 	d := f.disk
-	return d.do(ctx, Operation{Do: Sync, Path: f.path()}, func() syscall.Errno {
+	d.waitSlowly()
+	return f.counted(d.do(ctx, Operation{Do: Sync, Path: f.path()}, func() syscall.Errno {
 		errno := f.LoopbackFile.Fsync(ctx, flags)
 		if errno != 0 {
 			return errno
@@ -67,7 +82,7 @@ func (f *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 		}
 		d.keepNames()
 		return 0
-	})
+	}))
 }
 
 // span is the part of a file that a change replaces. One that ends where it begins sets the size of the file and may cut off all that is

@@ -46,7 +46,9 @@ func (n *node) at(name string) (*disk, string) {
 // open returns the file that a handle stands for as one of its disk.
 func (d *disk) open(inode *fs.Inode, handle fs.FileHandle) fs.FileHandle {
 	if loop, ok := handle.(*fs.LoopbackFile); ok {
-		return hinder(&file{LoopbackFile: loop, disk: d, inode: inode}, inode)
+		f := &file{LoopbackFile: loop, disk: d, inode: inode}
+		d.opened.Store(f, nil)
+		return f
 	}
 	return handle
 }

@@ -53,11 +53,11 @@ func Serve(folder, path, name string, in io.Reader, out io.Writer) error {
 func (d *disk) answer(r request) (a answer) {
 	switch {
 	case r.Watch != nil:
-		d.begin(*r.Watch)
+		d.swap(watch{on: true, killAt: *r.Watch})
 	case r.Watched:
-		a.Made = d.end()
+		a.Made = d.swap(watch{})
 	case r.State == "":
-		a.Hindered = d.hindered()
+		a.Hindered = int(d.hindered.Load())
 	default:
 		if err := d.behave(r.State); err != nil {
 			a.Error = err.Error()

@@ -33,18 +33,11 @@ func (d *disk) made(ctx context.Context, op Operation) {
 	}
 }
 
-// begin starts a new list.
-func (d *disk) begin(killAt int) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.watch = watch{on: true, killAt: killAt}
-}
-
-// end returns the list.
-func (d *disk) end() []Operation {
+// swap replaces the watch, and returns the list of the one before.
+func (d *disk) swap(next watch) []Operation {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	made := d.watch.made
-	d.watch = watch{}
+	d.watch = next
 	return made
 }
