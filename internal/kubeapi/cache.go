@@ -5,8 +5,10 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"net/url"
+	"slices"
 	"sync"
 	"time"
 
@@ -51,9 +53,7 @@ func (c *Cache) Objects() (all []kubejudge.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, objects := range c.objects {
-		for _, object := range objects {
-			all = append(all, object)
-		}
+		all = slices.AppendSeq(all, maps.Values(objects))
 	}
 	return all
 }
@@ -99,7 +99,7 @@ func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 // watch applies changes until the connection ends. It returns the last revision that it has seen.
 func (c *Cache) watch(ctx context.Context, r Resource, revision string) (string, error) {
 	query := url.Values{"watch": {"true"}, "allowWatchBookmarks": {"true"}, "resourceVersion": {revision}}
-	answer, err := c.client.Open(ctx, http.MethodGet, r.path(r.Version, "", "")+"?"+query.Encode(), "", nil)
+	answer, err := c.client.Open(ctx, http.MethodGet, r.path("", "")+"?"+query.Encode(), "", nil)
 	if kubeclient.IsStatus(err, http.StatusGone) {
 		return revision, errExpired
 	}

@@ -46,7 +46,11 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked
 		return checked, err
 	}
 	checked.Ready = time.Since(began)
-	listing, err := server.List(ctx)
+	resources, err := server.Resources(ctx)
+	if err != nil {
+		return checked, fmt.Errorf("read objects through kube-apiserver: %w", err)
+	}
+	listed, err := server.List(ctx, resources)
 	if err != nil {
 		return checked, fmt.Errorf("read objects through kube-apiserver: %w", err)
 	}
@@ -54,8 +58,8 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked
 	if err != nil {
 		return checked, err
 	}
-	compared := kubejudge.Compare(before, after, listing.Objects)
-	if checked.Unread, err = server.Explain(ctx, listing, compared.Missing); err != nil {
+	compared := kubejudge.Compare(before, after, listed)
+	if checked.Unread, err = server.Explain(ctx, resources, compared.Missing); err != nil {
 		return checked, err
 	}
 	checked.Objects = compared.Same + len(compared.Missing) - len(checked.Unread)
@@ -96,7 +100,7 @@ func (c *Client) unreadable(ctx context.Context, reading kubejudge.Reading, stuc
 	if err != nil {
 		return nil //nolint:nilerr // it may answer later
 	}
-	unread, err := c.Explain(ctx, Listing{Resources: resources}, suspects)
+	unread, err := c.Explain(ctx, resources, suspects)
 	for _, one := range unread {
 		if one.Failed && err == nil {
 			return &unreadableError{one}

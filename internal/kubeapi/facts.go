@@ -1,6 +1,7 @@
 package kubeapi
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"strings"
@@ -35,18 +36,6 @@ const (
 // ReadFacts reads the facts from the etcd: from the pod that kubeadm and its likes run the API server in, or else from the newest kubelet.
 func ReadFacts(ctx context.Context, client clientv3.KV, prefix string) (Facts, error) {
 	var f Facts
-	read := func(path string, take func(kubejudge.Message)) error {
-		answer, err := client.Get(ctx, prefix+path, clientv3.WithPrefix(), clientv3.WithLimit(keysPerRead))
-		if err != nil {
-			return fmt.Errorf("read %s%s: %w", prefix, path, err)
-		}
-		for _, kv := range answer.Kvs {
-			if object, err := kubejudge.Stored(kv.Value); err == nil { // what cannot be read tells nothing
-				take(object)
-			}
-		}
-		return nil
-	}
 	for _, one := range []struct {
 		path string
 		take func(kubejudge.Message)
@@ -55,8 +44,14 @@ func ReadFacts(ctx context.Context, client clientv3.KV, prefix string) (Facts, e
 		{"/minions/", f.takeNode},
 		{"/servicecidrs/kubernetes", f.takeRange},
 	} {
-		if err := read(one.path, one.take); err != nil {
-			return f, err
+		answer, err := client.Get(ctx, prefix+one.path, clientv3.WithPrefix(), clientv3.WithLimit(keysPerRead))
+		if err != nil {
+			return f, fmt.Errorf("read %s%s: %w", prefix, one.path, err)
+		}
+		for _, kv := range answer.Kvs {
+			if object, err := kubejudge.Stored(kv.Value); err == nil { // what cannot be read tells nothing
+				one.take(object)
+			}
 		}
 	}
 	return f, nil
@@ -69,7 +64,7 @@ func (f *Facts) takePod(pod kubejudge.Message) {
 	}
 	image := string(container.First(containerImage))
 	if at := strings.LastIndex(image, ":"); at > strings.LastIndex(image, "/") {
-		if version := image[at+1:]; semver.IsValid(version) && newer(version, f.Version) {
+		if version := image[at+1:]; newer(version, f.Version) {
 			f.Version, f.Exact, f.Image = plain(version), true, image[:at]
 		}
 	}
@@ -81,23 +76,19 @@ func (f *Facts) takePod(pod kubejudge.Message) {
 }
 
 func (f *Facts) takeNode(node kubejudge.Message) {
-	if version := string(node.At(status, nodeInfo, kubeletVersion)); !f.Exact && semver.IsValid(version) && newer(version, f.Version) {
+	if version := string(node.At(status, nodeInfo, kubeletVersion)); !f.Exact && newer(version, f.Version) {
 		f.Version = plain(version)
 	}
 }
 
 func (f *Facts) takeRange(cidr kubejudge.Message) {
 	if ranges, err := kubejudge.Fields(cidr.First(spec)); err == nil && len(ranges[serviceCIDRs]) > 0 {
-		var all []string
-		for _, one := range ranges[serviceCIDRs] {
-			all = append(all, string(one))
-		}
-		f.ServiceRange = strings.Join(all, ",")
+		f.ServiceRange = string(bytes.Join(ranges[serviceCIDRs], []byte(",")))
 	}
 }
 
-// newer reports whether the version is above the other, which may be empty.
-func newer(version, other string) bool { return other == "" || semver.Compare(version, other) > 0 }
+// newer reports whether the version is valid and above the other, which may be empty.
+func newer(version, other string) bool { return semver.Compare(version, other) > 0 }
 
 // plain cuts what a distribution appends, as in "v1.36.3+k3s1".
 func plain(version string) string { return strings.TrimSuffix(version, semver.Build(version)) }

@@ -5,47 +5,20 @@ import (
 	"errors"
 	"net/url"
 	"strconv"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/kubejudge"
 )
 
-// Listing is everything that an API server lists.
-type Listing struct {
-	Resources []Resource
-	Objects   []kubejudge.Object
-	// Failed holds the reason for each resource that cannot be listed, by its name.
-	Failed map[string]error
-}
-
-// List reads all objects that the server can list.
-func (c *Client) List(ctx context.Context) (Listing, error) {
-	resources, err := c.Resources(ctx)
-	if err != nil {
-		return Listing{}, err
-	}
-	all := Listing{Resources: resources, Failed: map[string]error{}}
-	var mu sync.Mutex
-	work, workCtx := errgroup.WithContext(ctx)
-	work.SetLimit(atATime)
-	for _, r := range resources {
-		work.Go(func() error {
-			objects, _, err := c.listOne(workCtx, r)
-			mu.Lock()
-			defer mu.Unlock()
-			all.Objects = append(all.Objects, objects...)
-			var status *kubeclient.StatusError
-			if errors.As(err, &status) {
-				all.Failed[r.String()] = err
-				return nil
-			}
-			return err
-		})
-	}
-	return all, work.Wait()
+// List reads all objects of these resources. It leaves out a resource that the server refuses to list; Explain asks for its objects.
+func (c *Client) List(ctx context.Context, resources []Resource) ([]kubejudge.Object, error) {
+	return collect(ctx, resources, func(ctx context.Context, r Resource) ([]kubejudge.Object, error) {
+		objects, _, err := c.listOne(ctx, r)
+		if _, refused := errors.AsType[*kubeclient.StatusError](err); refused {
+			return nil, nil
+		}
+		return objects, err
+	})
 }
 
 // perPage is the number of objects in an answer.
@@ -70,7 +43,7 @@ func (c *Client) listOne(ctx context.Context, r Resource) (objects []kubejudge.O
 			Metadata struct{ ResourceVersion, Continue string }
 			Items    []item
 		}
-		if err := c.Get(ctx, r.path(r.Version, "", "")+"?"+query.Encode(), &page); err != nil {
+		if err := c.Get(ctx, r.path("", "")+"?"+query.Encode(), &page); err != nil {
 			return nil, "", err
 		}
 		for _, one := range page.Items {

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-
-	"golang.org/x/sync/errgroup"
 )
 
 // Resource is a kind of objects that the server can list.
@@ -25,12 +23,9 @@ func (r Resource) String() string {
 	return r.Name + "." + r.Group
 }
 
-// path returns the path of the resource in this version, or of one object.
-func (r Resource) path(version, namespace, name string) string {
-	path := "/apis/" + r.Group + "/" + version
-	if r.Group == "" {
-		path = "/api/" + version
-	}
+// path returns the path of the resource, or of one object.
+func (r Resource) path(namespace, name string) string {
+	path := groupVersion{r.Group, r.Version}.path()
 	if namespace != "" {
 		path += "/namespaces/" + namespace
 	}
@@ -43,6 +38,13 @@ func (r Resource) path(version, namespace, name string) string {
 
 // groupVersion is one version of a group, with its place in the order of the server.
 type groupVersion struct{ group, version string }
+
+func (v groupVersion) path() string {
+	if v.group == "" {
+		return "/api/" + v.version
+	}
+	return "/apis/" + v.group + "/" + v.version
+}
 
 // versions returns all versions that the server has, the preferred one of each group first.
 func (c *Client) versions(ctx context.Context) ([]groupVersion, error) {
@@ -75,16 +77,8 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	found := make([][]Resource, len(versions))
-	work, workCtx := errgroup.WithContext(ctx)
-	work.SetLimit(atATime)
-	for i, v := range versions {
-		work.Go(func() error {
-			found[i] = c.resourcesOf(workCtx, v)
-			return workCtx.Err()
-		})
-	}
-	if err := work.Wait(); err != nil {
+	found, err := collect(ctx, versions, c.resourcesOf)
+	if err != nil {
 		return nil, err
 	}
 	definitions, err := c.definitions(ctx)
@@ -93,7 +87,7 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	}
 	var all []Resource
 	known := map[string]bool{}
-	for _, r := range slices.Concat(found...) {
+	for _, r := range found {
 		r.Version = cmp.Or(definitions[r.String()], r.Version)
 		if !known[r.String()] {
 			known[r.String()] = true
@@ -104,11 +98,7 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 }
 
 // resourcesOf returns none for a group that does not answer.
-func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resource) {
-	path := "/apis/" + v.group + "/" + v.version
-	if v.group == "" {
-		path = "/api/" + v.version
-	}
+func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resource, err error) {
 	var list struct {
 		Resources []struct {
 			Name, Kind string
@@ -116,8 +106,8 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resourc
 			Verbs      []string
 		}
 	}
-	if err := c.Get(ctx, path, &list); err != nil {
-		return nil
+	if err := c.Get(ctx, v.path(), &list); err != nil {
+		return nil, ctx.Err()
 	}
 	for _, r := range list.Resources {
 		// Component statuses are stored nowhere. To list them, the server calls the controller manager and the scheduler of this machine.
@@ -125,7 +115,7 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resourc
 			all = append(all, Resource{Group: v.group, Version: v.version, Name: r.Name, Kind: r.Kind, Namespaced: r.Namespaced})
 		}
 	}
-	return all
+	return all, nil
 }
 
 // definitions returns the versions in which the objects of custom resources are stored, if they are served.

@@ -6,10 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
-	"sync"
-
-	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/kubejudge"
@@ -25,51 +21,36 @@ type Unread struct {
 
 // Explain asks for every object that was not listed. It returns those that cannot be read; the
 // others are fine, although their resource cannot be listed.
-func (c *Client) Explain(ctx context.Context, listing Listing, missing []kubejudge.Key) ([]Unread, error) {
-	var all []Unread
-	var mu sync.Mutex
-	work, workCtx := errgroup.WithContext(ctx)
-	work.SetLimit(atATime)
-	for _, key := range missing {
-		work.Go(func() error {
-			unread, err := c.explain(workCtx, listing, key)
-			if unread != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				all = append(all, *unread)
-			}
-			return err
-		})
-	}
-	err := work.Wait()
-	slices.SortFunc(all, func(a, b Unread) int { return strings.Compare(a.Path, b.Path) })
-	return all, err
+func (c *Client) Explain(ctx context.Context, resources []Resource, missing []kubejudge.Key) ([]Unread, error) {
+	return collect(ctx, missing, func(ctx context.Context, key kubejudge.Key) ([]Unread, error) {
+		return c.explain(ctx, resources, key)
+	})
 }
 
-func (c *Client) explain(ctx context.Context, listing Listing, key kubejudge.Key) (*Unread, error) {
-	at := slices.IndexFunc(listing.Resources, func(r Resource) bool { return holds(r, key) })
+func (c *Client) explain(ctx context.Context, resources []Resource, key kubejudge.Key) ([]Unread, error) {
+	at := slices.IndexFunc(resources, func(r Resource) bool { return holds(r, key) })
 	if at < 0 {
-		return &Unread{Key: key, Why: "kube-apiserver has no such resource"}, nil
+		return []Unread{{Key: key, Why: "kube-apiserver has no such resource"}}, nil
 	}
-	r := listing.Resources[at]
+	r := resources[at]
 	namespace, name := key.Place()
 	if !r.Namespaced {
 		namespace = ""
 	}
 	var got item
-	err := c.Get(ctx, r.path(r.Version, namespace, name), &got)
+	err := c.Get(ctx, r.path(namespace, name), &got)
 	var status *kubeclient.StatusError
 	switch {
 	case errors.As(err, &status) && status.Code == http.StatusNotFound:
-		return &Unread{Key: key, Resource: r.String(), Why: "kube-apiserver does not find it"}, nil
+		return []Unread{{Key: key, Resource: r.String(), Why: "kube-apiserver does not find it"}}, nil
 	case errors.As(err, &status):
-		return &Unread{Key: key, Resource: r.String(), Why: status.Message, Failed: status.Code == http.StatusInternalServerError}, nil
+		return []Unread{{Key: key, Resource: r.String(), Why: status.Message, Failed: status.Code == http.StatusInternalServerError}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", key.Path, err)
 	}
 	if object := got.object(r); object.Revision != key.Revision || !key.Sealed && object.UID != key.UID {
-		return &Unread{Key: key, Resource: r.String(), Why: fmt.Sprintf("kube-apiserver shows revision %d of it, and etcd has %d",
-			object.Revision, key.Revision)}, nil
+		return []Unread{{Key: key, Resource: r.String(), Why: fmt.Sprintf("kube-apiserver shows revision %d of it, and etcd has %d",
+			object.Revision, key.Revision)}}, nil
 	}
 	return nil, nil
 }

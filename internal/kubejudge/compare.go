@@ -6,6 +6,7 @@ package kubejudge
 
 import (
 	"cmp"
+	"path"
 	"slices"
 	"strings"
 )
@@ -33,10 +34,7 @@ type Object struct {
 
 // String names the object as kubectl does.
 func (o Object) String() string {
-	if o.Namespace == "" {
-		return o.Resource + " " + o.Name
-	}
-	return o.Resource + " " + o.Namespace + "/" + o.Name
+	return o.Resource + " " + path.Join(o.Namespace, o.Name)
 }
 
 // Comparison is the result of Compare, sorted by name.
@@ -143,10 +141,7 @@ func placeOf(path string) string {
 
 func (o Object) place() string {
 	resource, _, _ := strings.Cut(o.Resource, ".")
-	if o.Namespace == "" {
-		return resource + "/" + o.Name
-	}
-	return resource + "/" + o.Namespace + "/" + o.Name
+	return path.Join(resource, o.Namespace, o.Name)
 }
 
 // is reports whether the key holds this object, in any state.

@@ -103,23 +103,15 @@ func (m Message) At(path ...protowire.Number) []byte {
 func Fields(message []byte) (Message, error) {
 	found := Message{}
 	for len(message) > 0 {
-		number, kind, n := protowire.ConsumeTag(message)
+		number, kind, n := protowire.ConsumeField(message)
 		if n < 0 {
 			return nil, errors.Join(ErrForeign, protowire.ParseError(n))
 		}
-		message = message[n:]
-		if kind != protowire.BytesType {
-			if n = protowire.ConsumeFieldValue(number, kind, message); n < 0 {
-				return nil, errors.Join(ErrForeign, protowire.ParseError(n))
-			}
-			message = message[n:]
-			continue
+		if kind == protowire.BytesType {
+			_, _, tag := protowire.ConsumeTag(message)
+			value, _ := protowire.ConsumeBytes(message[tag:])
+			found[number] = append(found[number], value)
 		}
-		value, n := protowire.ConsumeBytes(message)
-		if n < 0 {
-			return nil, errors.Join(ErrForeign, protowire.ParseError(n))
-		}
-		found[number] = append(found[number], value)
 		message = message[n:]
 	}
 	return found, nil
