@@ -33,14 +33,14 @@ func (r *Running) Stop() (err error) {
 }
 
 // Start starts both on the cluster.
-func (p Place) Start(ctx context.Context, cluster *harness.Cluster, asked Asked) (r *Running, err error) {
+func (p Place) Start(ctx context.Context, cluster *harness.Cluster, asked Asked) (_ *Running, err error) {
 	cfg, version, err := p.Config(ctx, cluster, asked)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Writable = true
 	began := time.Now()
-	r = &Running{version: version}
+	r := &Running{version: version}
 	if r.Server, err = kubeapi.Start(ctx, cfg); err != nil {
 		return nil, err
 	}
