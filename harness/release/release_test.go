@@ -168,8 +168,9 @@ func TestOutputCountsLinesAndKeepsTheLast(t *testing.T) {
 			t.Fatalf("got %d, %v", n, err)
 		}
 	}
-	if last := o.last(); o.count() != keepBytes+2 || !strings.HasSuffix(last, "x\nnoise\nlast words") || len(last) > keepBytes {
-		t.Errorf("counted %d, kept %d bytes: …%q", o.count(), len(last), last[len(last)-30:])
+	last := strings.TrimSpace(string(o.text))
+	if o.lines.Load() != keepBytes+2 || !strings.HasSuffix(last, "x\nnoise\nlast words") || len(last) > keepBytes {
+		t.Errorf("counted %d, kept %d bytes: …%q", o.lines.Load(), len(last), last[len(last)-30:])
 	}
 }
 
