@@ -81,7 +81,7 @@ func (c *connection) connect(ctx context.Context, timeout time.Duration) error {
 	}
 	if c.client == nil || endpoint.Client != c.url {
 		c.close()
-		if c.client, err = harness.Dial(endpoint.Client, c.access.To(c.target.Name())); err != nil {
+		if c.client, err = harness.DialContext(ctx, endpoint.Client, c.access.To(c.target.Name())); err != nil {
 			return fmt.Errorf("dial %s: %w", c.target.Name(), err)
 		}
 		c.url = endpoint.Client
