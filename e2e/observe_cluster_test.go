@@ -3,7 +3,7 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"net"
+	"net/netip"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/pki"
+	"github.com/etcd-drill/etcd-drill/internal/loopback"
 )
 
 // foreign is a cluster that knows nothing of etcd-drill: the processes of shell scripts, see docs/examples/observe/cluster.sh.
@@ -39,24 +40,19 @@ func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
 		},
 	}
 	Expect(os.MkdirAll(f.dir, 0o700)).To(Succeed())
+	for _, name := range []string{"a", "b", "c", "d", "x", "y"} {
+		f.addresses[name] = must(loopback.FreeAddress(ctx))
+	}
 	for _, one := range change {
 		one(f)
 	}
 	var lines strings.Builder
-	for _, name := range []string{"a", "b", "c", "d", "x", "y"} {
-		f.addresses[name] = freePort()
-		fmt.Fprintf(&lines, "%s %s http://%s\n", name, f.url(name), freePort())
+	for name := range f.addresses {
+		fmt.Fprintf(&lines, "%s %s http://%s\n", name, f.url(name), must(loopback.FreeAddress(ctx)))
 	}
 	Expect(os.WriteFile(filepath.Join(f.dir, "addresses"), []byte(lines.String()), 0o600)).To(Succeed())
 	f.sh(ctx, "start a b c; put a /mine")
 	return f
-}
-
-func freePort() string {
-	GinkgoHelper()
-	listener := must(net.Listen("tcp", "127.0.0.1:0"))
-	defer listener.Close() //nolint:errcheck // only its port counts
-	return listener.Addr().String()
 }
 
 func (f *foreign) url(member string) string { return f.scheme + "://" + f.addresses[member] }
@@ -124,11 +120,12 @@ func (f *foreign) observe(ctx context.Context, u user, urls string, args ...stri
 	return p
 }
 
-// expectClean demands that the observer has left no key and no lease.
-func (f *foreign) expectClean(ctx context.Context) {
+// expectClean demands that the observer has left no key and no lease, and that the leases of others are there.
+func (f *foreign) expectClean(ctx context.Context, others ...clientv3.LeaseStatus) {
 	GinkgoHelper()
 	client := f.dial(ctx)
 	Expect(must(client.Get(ctx, "etcd-drill", clientv3.WithPrefix(), clientv3.WithKeysOnly())).Kvs).To(BeEmpty())
+	Expect(must(client.Leases(ctx)).Leases).To(ConsistOf(others))
 }
 
 // withTLS has clients speak TLS.
@@ -140,7 +137,11 @@ func withTLS(f *foreign) {
 		Expect(os.WriteFile(path, data, 0o600)).To(Succeed())
 		return path
 	}
-	server, client := must(authority.Member("member", "127.0.0.1")), must(authority.Client("observer"))
+	var hosts []string
+	for _, address := range f.addresses {
+		hosts = append(hosts, netip.MustParseAddrPort(address).Addr().String())
+	}
+	server, client := must(authority.Member("member", hosts...)), must(authority.Client("observer"))
 	ca, certificate, key := put("ca.pem", authority.Certificate()), put("client.pem", client.Certificate), put("client-key.pem", client.Key)
 	f.scheme = "https"
 	f.access.TLS = must(authority.ClientConfig(client))

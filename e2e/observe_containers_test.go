@@ -8,6 +8,8 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/loopback"
 )
 
 var _ = Describe("observe of a cluster in containers of another tool", Label("cli", "etcd", "full"), func() {
@@ -15,7 +17,10 @@ var _ = Describe("observe of a cluster in containers of another tool", Label("cl
 		onEngine()
 		image := newImage()
 		command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
-		addresses := []string{freePort(), freePort(), freePort()}
+		var addresses []string
+		for range 3 {
+			addresses = append(addresses, must(loopback.FreeAddress(ctx)))
+		}
 		script := func(ctx context.Context, what string) {
 			GinkgoHelper()
 			cmd := exec.CommandContext(ctx, "testdata/containers.sh", what)

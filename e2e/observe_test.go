@@ -11,7 +11,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/relay"
+	"github.com/etcd-drill/etcd-drill/internal/serving"
 )
 
 // soundly saves a snapshot, and restores all members from it.
@@ -37,8 +39,9 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		f.observe(ctx, u, f.urls()).Kill().Wait()
 		client := f.dial(ctx)
 		Expect(must(client.Get(ctx, "etcd-drill/observe/", clientv3.WithPrefix(), clientv3.WithCountOnly())).Count).To(BeNumerically(">", 50))
+		mine := must(client.Grant(ctx, 3600))
 		f.observe(ctx, u, f.urls()).Interrupt().Wait(limit)
-		f.expectClean(ctx)
+		f.expectClean(ctx, clientv3.LeaseStatus{ID: mine.ID})
 		Expect(must(client.Get(ctx, "/mine")).Kvs).To(HaveLen(1), "a key of others")
 	})
 
@@ -58,17 +61,35 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 3 of 3 members"))
 	})
 
-	It("works over TLS with a login", Label("full"), func(ctx SpecContext) {
+	DescribeTable("works over TLS with a login", Label("full"), func(ctx SpecContext, script string, after ...string) {
 		f := newForeign(ctx, withTLS)
 		f.sh(ctx, "on a user add root:secret-word; on a auth enable")
 		f.access.Login = harness.Login{User: "root", Password: "secret-word"}
 		f.env = append(f.env, "ETCDCTL_USER=root:secret-word")
 		f.flags = append(f.flags, "--user", "root:secret-word")
+		for _, member := range after {
+			f.flags = append(f.flags, "--after", f.url(member))
+		}
 		p := f.observe(ctx, newUser(), f.urls())
-		f.sh(ctx, soundly)
+		f.sh(ctx, script)
 		p.ends(ctx, 0)
 		p.expectSecret("secret-word")
 		f.expectClean(ctx)
+	},
+		Entry("if all members come back", soundly),
+		Entry("if a login waits for a member that stays away",
+			"on a snapshot save snapshot.db; stop a b c; members=c token=new; restore snapshot.db c; start c", "c"),
+	)
+
+	It("writes no key of its load to a cluster that is back at once under its old ID", Label("full"), func(ctx SpecContext) {
+		f := newForeign(ctx)
+		f.sh(ctx, "stop a b c; rm -r *.etcd; members=a; start a; put a /mine")
+		p := f.observe(ctx, newUser(), f.url("a"))
+		f.sh(ctx, `members=a; on a snapshot save snapshot.db; mkdir new; cp addresses new; (cd new; restore ../snapshot.db a)
+			stop a; rm -r a.etcd; mv new/a.etcd .; export ETCD_HEARTBEAT_INTERVAL=5 ETCD_ELECTION_TIMEOUT=25; start a`)
+		p.ends(ctx, 0)
+		first := <-f.dial(ctx).Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(p.report().Verdict.RestorePoint+1))
+		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(serving.Key(p.report().RunID)))
 	})
 
 	It("goes on after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
@@ -88,7 +109,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		var between []*relay.Relay
 		var urls []string
 		for _, member := range all {
-			listener := must(net.Listen("tcp", "127.0.0.1:0"))
+			listener := must(net.Listen("tcp", must(loopback.FreeAddress(ctx))))
 			between = append(between, relay.Start(listener, f.addresses[member]))
 			urls = append(urls, "http://"+listener.Addr().String())
 		}

@@ -12,6 +12,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
@@ -64,6 +66,10 @@ type Options struct {
 	LeaseTTL    time.Duration // of every lease, in whole seconds; 1 h if zero, so that leases outlive the drill
 	// Told, if set, lets clients read and watch beside the writers, and keeps what they are told.
 	Told *Recorder
+	// Admit, if set, is asked before each call of a worker. After an error the worker changes to the next member.
+	Admit func(context.Context, *clientv3.Client) error
+	// LeaseMark, unless 0, is the upper half of the ID of each lease that a worker grants.
+	LeaseMark int32
 	// Pause is the time between two calls of a worker; 0 for none.
 	Pause time.Duration
 	// DrainGrace is the time that Stop gives to calls in flight before it cancels them; 250 ms if zero.

@@ -112,6 +112,9 @@ func (s *stream) single(e edit) operation {
 // grant chooses the ID of the lease, so that it is known even if the response is lost.
 func (s *stream) grant() operation {
 	id := int64(s.random.Uint64N(1<<63-1)) + 1
+	if mark := s.options.LeaseMark; mark != 0 {
+		id = int64(mark)<<32 | id>>31
+	}
 	return operation{seq: s.seq, op: ledger.OpGrant, lease: id, ttl: int64(s.options.LeaseTTL / time.Second)}
 }
 

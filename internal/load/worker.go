@@ -48,6 +48,9 @@ func (w *worker) run(begins, calls context.Context) {
 	for begins.Err() == nil {
 		// The worker skips an unreachable member without a call, because a write that was never sent needs no entry.
 		client, err := w.connections[w.at].ready(begins, w.load.options.CallTimeout)
+		if admit := w.load.options.Admit; err == nil && admit != nil {
+			err = admit(begins, client)
+		}
 		if err != nil {
 			w.moveOn(begins)
 			continue

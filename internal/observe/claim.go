@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
+	"math/rand/v2"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/await"
@@ -20,17 +22,20 @@ const marker = "etcd-drill/observer"
 
 const markerTTL = 10 * time.Second
 
+// leaseMark is the upper half of the IDs of the leases of all observers. A lease without keys has no other trace of its owner.
+const leaseMark = 0x6472696c // "dril"
+
 // claim waits until no other observer writes to the cluster, and removes what dead ones have left.
 func (o *Observer) claim(ctx context.Context) error {
 	var lease clientv3.LeaseID
 	err := await.Until(ctx, await.Condition{Name: "the end of another observer", Every: time.Second, Within: 2 * markerTTL},
 		func(ctx context.Context) error {
 			return o.any(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
-				granted, err := client.Grant(ctx, int64(markerTTL/time.Second))
-				if err != nil {
+				lease = leaseMark<<32 | clientv3.LeaseID(rand.Uint32())
+				grant := &pb.LeaseGrantRequest{ID: int64(lease), TTL: int64(markerTTL / time.Second)}
+				if _, err := clientv3.RetryLeaseClient(client).LeaseGrant(ctx, grant); err != nil {
 					return err
 				}
-				lease = granted.ID
 				free := clientv3.Compare(clientv3.CreateRevision(marker), "=", 0)
 				claimed, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(marker, o.opts.RunID, clientv3.WithLease(lease))).Commit()
 				if err == nil && !claimed.Succeeded {
@@ -68,28 +73,38 @@ func (o *Observer) Close(ctx context.Context) (err error) {
 // remove removes the keys of all observers with their leases, and further keys.
 func (o *Observer) remove(ctx context.Context, endpoints []string, further ...string) error {
 	err := o.any(ctx, endpoints, func(ctx context.Context, client *clientv3.Client) error {
-		left, err := client.Get(ctx, Prefix, clientv3.WithPrefix(), clientv3.WithKeysOnly())
-		if err != nil {
-			return err
-		}
-		var leases []int64
-		for _, kv := range left.Kvs {
-			if kv.Lease != 0 && !slices.Contains(leases, kv.Lease) {
-				leases = append(leases, kv.Lease)
-			}
-		}
-		for _, lease := range leases {
-			_, _ = client.Revoke(ctx, clientv3.LeaseID(lease)) // one that is gone needs none
-		}
 		all := []clientv3.Op{clientv3.OpDelete(Prefix, clientv3.WithPrefix())}
 		for _, key := range further {
 			all = append(all, clientv3.OpDelete(key))
 		}
-		_, err = client.Txn(ctx).Then(all...).Commit()
-		return err
+		if _, err := client.Txn(ctx).Then(all...).Commit(); err != nil {
+			return err
+		}
+		return revokeUnused(ctx, client)
 	})
 	if err != nil {
 		return fmt.Errorf("remove the keys %s…: %w", Prefix, err)
+	}
+	return nil
+}
+
+// revokeUnused revokes the leases of observers. It leaves each lease that has a key, so it deletes no key of others whatever IDs they use.
+func revokeUnused(ctx context.Context, client *clientv3.Client) error {
+	all, err := client.Leases(ctx)
+	if err != nil {
+		return err
+	}
+	for _, lease := range all.Leases {
+		if lease.ID>>32 != leaseMark {
+			continue
+		}
+		found, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())
+		if err == nil && len(found.Keys) == 0 {
+			_, err = client.Revoke(ctx, lease.ID)
+		}
+		if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+			return err
+		}
 	}
 	return nil
 }

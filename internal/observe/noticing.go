@@ -47,6 +47,13 @@ func (n *noticing) state() (last time.Time, replaced bool) {
 	return n.last, n.replaced
 }
 
+// replace notes that a restored cluster has answered.
+func (n *noticing) replace() {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	n.replaced = true
+}
+
 // resume has the time of the last acknowledgement begin now.
 func (n *noticing) resume() {
 	n.mu.Lock()

@@ -16,6 +16,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -90,11 +91,11 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 	access.Cluster = now.Cluster
 	targets := make([]load.Target, 0, len(opts.Endpoints))
 	for _, endpoint := range opts.Endpoints {
-		targets = append(targets, target{endpoint, o})
+		targets = append(targets, target(endpoint))
 	}
 	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
 		Targets: targets, Access: access, Ledger: o.ledger, Keys: firstKeys, ValueBytes: valueBytes, Workers: workers, Pause: pause,
-		Distinct: true, Seed: uint64(time.Now().UnixNano()), DigestKey: opts.DigestKey,
+		Distinct: true, Seed: uint64(time.Now().UnixNano()), DigestKey: opts.DigestKey, Admit: o.admit, LeaseMark: leaseMark,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
@@ -103,30 +104,36 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 }
 
 // target is a client URL.
-type target struct {
-	url      string
-	observer *Observer
-}
+type target string
 
 // Name is the host, which its certificate names.
 func (t target) Name() string {
-	parsed, err := url.Parse(t.url)
+	parsed, err := url.Parse(string(t))
 	if err != nil {
-		return t.url
+		return string(t)
 	}
 	return parsed.Hostname()
 }
 
-var errClosed = errors.New("it is not known which cluster answers")
+// Endpoint implements load.Target.
+func (t target) Endpoint(context.Context) (harness.Endpoint, error) {
+	return harness.Endpoint{Client: string(t)}, nil
+}
 
-// Endpoint returns the URL if the old cluster answers there. The load asks before each new connection. A restored cluster can have the
-// same ID, but its raft log begins again.
-func (t target) Endpoint(ctx context.Context) (harness.Endpoint, error) {
-	now, err := t.observer.ask(ctx, t.url)
-	if last := t.observer.last.Load(); err == nil && (t.observer.closed.Load() || now.Cluster != last.Cluster || now.Applied < last.Applied) {
-		err = errClosed
+// admit returns nil if the old cluster answers the client. It is asked before each write, because gRPC connects again by itself. A restored
+// cluster can have the same ID, but its raft log begins again.
+func (o *Observer) admit(ctx context.Context, client *clientv3.Client) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	last := o.last.Load()
+	status, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
+	if errors.Is(err, harness.ErrForeignCluster) {
+		o.ledger.replace()
 	}
-	return harness.Endpoint{Client: t.url}, err
+	if err == nil && (o.closed.Load() || status.RaftAppliedIndex < last.Applied) {
+		return errors.New("it is not known which cluster answers")
+	}
+	return err
 }
 
 // AwaitReady returns when the cluster may be broken.
@@ -151,7 +158,9 @@ func (o *Observer) AwaitLost(ctx context.Context) (time.Time, error) {
 			o.closed.Store(true)
 			return nil
 		}
-		if time.Since(looked) > time.Second && time.Since(last) < time.Second {
+		if time.Since(looked) > time.Second && time.Since(last) < brief {
+			ctx, cancel := context.WithTimeout(ctx, brief) // the members may be down already, and only for a moment
+			defer cancel()
 			now, err := o.look(ctx, o.opts.Endpoints)
 			if last := o.last.Load(); err == nil && now.Cluster == last.Cluster && now.Applied > last.Applied {
 				o.last.Store(&now)
@@ -276,7 +285,7 @@ func (o *Observer) look(ctx context.Context, endpoints []string) (best View, err
 }
 
 func (o *Observer) ask(ctx context.Context, endpoint string) (View, error) {
-	client, err := harness.Dial(endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
+	client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
 	if err != nil {
 		return View{}, fmt.Errorf("%s: %w", endpoint, err)
 	}

@@ -25,8 +25,10 @@ start() { # NAME…
 
 stop() { # NAME…
   for m in "$@"; do
+    [ -e "$m.pid" ] || continue
     kill -9 "$(cat "$m.pid")" || true
     while ps -o stat= -p "$(cat "$m.pid")" | grep -q '^[^Z]'; do sleep 0.1; done
+    rm "$m.pid" # another process may get this ID
   done
 }
 
