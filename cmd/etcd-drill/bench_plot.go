@@ -25,8 +25,11 @@ type plotLine struct {
 	Points       []plotPoint
 }
 
-// draw draws the median times by size to an SVG file, a line for each name.
+// draw draws the median times by size to an SVG file, a line for each name. Without a path or a time it draws nothing.
 func (r *benchResults) draw(path string) error {
+	if path == "" || len(r.times) == 0 {
+		return nil
+	}
 	var lines []plotLine
 	var largest plotPoint
 	colours := []string{"#1f77b4", "#d62728", "#2ca02c", "#9467bd", "#ff7f0e", "#8c564b"}

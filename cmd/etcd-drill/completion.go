@@ -3,7 +3,9 @@ package main
 import (
 	_ "embed"
 	"fmt"
+	"slices"
 
+	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
 
 	"github.com/etcd-drill/etcd-drill/drill"
@@ -25,6 +27,17 @@ func flagValues() map[string][]string {
 		"keep":    {string(drill.KeepFailed), string(drill.KeepAll), string(drill.KeepNone)}, "write-out": {formatSimple, formatJSON},
 		"for": spec.Distributions(),
 	}
+}
+
+// checkValues refuses an unknown word in the flags that no other package checks.
+func checkValues(cmd *cobra.Command, _ []string) error {
+	for _, name := range []string{"write-out", "keep", "for"} {
+		flag, words := cmd.Flags().Lookup(name), flagValues()[name]
+		if flag != nil && flag.Value.String() != flag.DefValue && !slices.Contains(words, flag.Value.String()) {
+			return usage(fmt.Errorf("--%s %s: choose %s", name, flag.Value, english.WordSeries(words, "or")))
+		}
+	}
+	return nil
 }
 
 // completeValues has shells complete the values of flags, and not names of files in their place.

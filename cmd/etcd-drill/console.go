@@ -21,7 +21,6 @@ type console struct {
 	terminal bool
 	quiet    bool
 	stop     chan struct{}
-	stopped  chan struct{}
 
 	mu    sync.Mutex
 	head  string
@@ -37,19 +36,14 @@ const quietFor = 30 * time.Second
 func newConsole(out *os.File) *console {
 	c := &console{
 		out: out, terminal: term.IsTerminal(int(out.Fd())) && os.Getenv("CI") == "",
-		stop: make(chan struct{}), stopped: make(chan struct{}), since: time.Now(), last: time.Now(),
+		stop: make(chan struct{}), since: time.Now(), last: time.Now(),
 	}
 	go c.tick()
 	return c
 }
 
 func (c *console) tick() {
-	defer close(c.stopped)
-	every := time.Second
-	if c.terminal {
-		every = 100 * time.Millisecond
-	}
-	ticker := time.NewTicker(every)
+	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for {
 		select {
@@ -176,7 +170,6 @@ func (c *console) pause() {
 
 func (c *console) close() {
 	close(c.stop)
-	<-c.stopped
 	c.pause()
 }
 

@@ -2,13 +2,11 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/drill"
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
@@ -19,13 +17,8 @@ const allDisasters = "all"
 // disasters runs the disaster that the user chose, or all of them.
 func (r *rehearseCommand) disasters(ctx context.Context, flags *pflag.FlagSet) error {
 	others := []string{"members", "fault", "lose", "during", "load", "recovery", "restore-members", "dry-run", "count", "interrupt"}
-	for _, name := range others {
-		if flags.Changed(name) {
-			return usage(fmt.Errorf("--disaster goes without --%s", name))
-		}
-	}
-	if r.spec.Runbook == "" {
-		return usage(errors.New("--disaster tests your own restore; name it with --runbook"))
+	if name := firstGiven(flags, others...); name != "" {
+		return usage(fmt.Errorf("--disaster goes without --%s", name))
 	}
 	chosen := spec.Disasters()
 	if r.disaster != allDisasters {
@@ -52,7 +45,7 @@ func (r *rehearseCommand) disasters(ctx context.Context, flags *pflag.FlagSet) e
 		specs = append(specs, s)
 	}
 	r.table = r.disaster == allDisasters
-	return r.run(ctx, specs, r.goals(flags))
+	return r.run(ctx, specs...)
 }
 
 // possible leaves out the disasters that this machine cannot provoke.
@@ -63,7 +56,7 @@ func (d *drills) possible(ctx context.Context) error {
 	}
 	var specs []drill.Spec
 	for _, s := range d.specs {
-		if why := unable(s, abilities); why != nil {
+		if why := s.FaultTraits().Unable(abilities); why != nil {
 			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Why: why.Error()})
 			continue
 		}
@@ -71,12 +64,4 @@ func (d *drills) possible(ctx context.Context) error {
 	}
 	d.specs = specs
 	return nil
-}
-
-func unable(s drill.Spec, abilities harness.Abilities) error {
-	fault, err := s.ParseFault()
-	if err != nil {
-		return err
-	}
-	return fault.Traits().Unable(abilities)
 }

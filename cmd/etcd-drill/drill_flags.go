@@ -1,11 +1,10 @@
 package main
 
 import (
-	"crypto/rand"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"syscall"
 	"time"
@@ -27,10 +26,13 @@ type drillFlags struct {
 	out     string
 	metrics string
 	quiet   bool
-	keep    string
+	keep    drill.Keep
 	timeout time.Duration
-	rto     time.Duration
-	rpo     time.Duration
+
+	rto, rpo, canaryAge time.Duration
+	maxLost             int64
+	goals               drill.Goals // those of them that were given
+
 	table   bool             // the drills are shown in one table, each in a line
 	skipped []report.Skipped // disasters that are not in it
 	count   int              // how often the drills are repeated, see repeated; 0 for commands that do not repeat
@@ -51,13 +53,13 @@ func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	flags.BoolVar(&d.spec.TLS, "tls", false, "encrypt client and peer traffic with certificates made for the run")
 	flags.BoolVar(&d.spec.SeparateWAL, "separate-wal", false, "keep the write-ahead log outside of the data directory (etcd's --wal-dir)")
 	flags.Uint64Var(&d.spec.Seed, "seed", 0, "repeat the choices of an earlier run (default: random, printed in the report)")
-	flags.StringVar(&d.keep, "keep", string(keep), "keep the data directories of test clusters: failed, all or none")
+	flags.StringVar((*string)(&d.keep), "keep", string(keep), "keep the data directories of test clusters: failed, all or none")
 	durationVar(flags, &d.timeout, "timeout", 15*time.Minute, "give up after this time")
 	advanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }
 
-// settle checks the flags and completes the spec.
-func (d *drillFlags) settle(flags *pflag.FlagSet) error {
+// settle checks the flags and completes the spec and the goals.
+func (d *drillFlags) settle(flags *pflag.FlagSet) (err error) {
 	if err := positive(d.timeout); err != nil {
 		return err
 	}
@@ -78,7 +80,17 @@ func (d *drillFlags) settle(flags *pflag.FlagSet) error {
 	if !flags.Changed("seed") {
 		d.spec.Seed = drawSeed()
 	}
-	return errors.Join(d.output.check(nil, nil), requireEmpty(d.out))
+	d.goals = drill.Goals{
+		RTO:       ifGiven(flags, "rto", &d.rto),
+		RPO:       ifGiven(flags, "rpo", &d.rpo),
+		MaxLost:   ifGiven(flags, "max-lost", &d.maxLost),
+		CanaryAge: ifGiven(flags, "canary-max-age", &d.canaryAge),
+	}
+	if err := d.goals.Check(); err != nil {
+		return usage(err)
+	}
+	d.spec.Etcd, d.spec.RestoreEtcd, err = d.parse()
+	return errors.Join(err, requireEmpty(d.out))
 }
 
 // settleRunbook refuses a runbook that cannot be run, and runs the members where it can reach them, unless another runtime was chosen.
@@ -94,22 +106,12 @@ func (d *drillFlags) settleRunbook(chosen bool) error {
 	return nil
 }
 
-// console shows the progress unless the user wants none.
-func (d *drillFlags) console() *console {
-	c := newConsole(os.Stderr)
-	c.quiet = d.quiet
-	return c
-}
-
-func (d *drillFlags) goals(flags *pflag.FlagSet) drill.Goals {
-	var goals drill.Goals
-	if flags.Changed("rto") {
-		goals.RTO = &d.rto
+// ifGiven returns the value of a flag; nil if the flag was not set.
+func ifGiven[T any](flags *pflag.FlagSet, name string, value *T) *T {
+	if !flags.Changed(name) {
+		return nil
 	}
-	if flags.Changed("rpo") {
-		goals.RPO = &d.rpo
-	}
-	return goals
+	return value
 }
 
 // positive refuses a --timeout in which nothing can be done.
@@ -120,11 +122,8 @@ func positive(timeout time.Duration) error {
 	return nil
 }
 
-func drawSeed() uint64 {
-	var random [4]byte // short enough to be typed again
-	rand.Read(random[:])
-	return uint64(binary.BigEndian.Uint32(random[:]))
-}
+// drawSeed returns a seed that is short enough to be typed again.
+func drawSeed() uint64 { return uint64(rand.Uint32()) }
 
 // requireEmpty refuses a folder for the evidence that is not empty, before anything is made.
 func requireEmpty(out string) error {
@@ -142,13 +141,4 @@ func requireEmpty(out string) error {
 		return usage(fmt.Errorf("--out %s is not empty (%s); name another folder", out, entries[0].Name()))
 	}
 	return nil
-}
-
-// keepOf reads the --keep flag.
-func keepOf(text string) (drill.Keep, error) {
-	keep := drill.Keep(text)
-	if keep != drill.KeepFailed && keep != drill.KeepAll && keep != drill.KeepNone {
-		return "", usage(fmt.Errorf("unknown --keep %q: choose failed, all or none", text))
-	}
-	return keep, nil
 }

@@ -50,7 +50,6 @@ The file "ready" in the folder of --out says that the backup may be saved and th
 		RunE: o.do,
 	}
 	flags := cmd.Flags()
-	flags.SortFlags = false
 	flags.BoolVar(&o.writeToIt, "write-to-it", false, "required: allow writes to this cluster; never name a cluster in production")
 	flags.StringVar(&o.after, "after", "", "client URLs of the recovered cluster (default: the same)")
 	durationVar(flags, &o.within, "complete-within", 2*time.Minute, "fail if not all members have joined this long after the first write")
@@ -66,7 +65,7 @@ func (o *observeCommand) do(cmd *cobra.Command, args []string) (err error) {
 	if !o.writeToIt {
 		return usage(errors.New("observe writes to this cluster; if it is a test cluster, add --write-to-it"))
 	}
-	if err := errors.Join(positive(o.timeout), positive(o.within), o.check(nil, nil), requireEmpty(o.out)); err != nil {
+	if err := errors.Join(positive(o.timeout), positive(o.within), requireEmpty(o.out)); err != nil {
 		return err
 	}
 	living, err := o.living(args[0])

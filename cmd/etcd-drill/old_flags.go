@@ -106,10 +106,8 @@ func checkOf(flags *pflag.FlagSet) ([]string, error) {
 	if err == nil && (backup == "") == (len(endpoints) == 0) {
 		err = errors.New("give --snapshot or --endpoints, and not both")
 	}
-	for _, name := range []string{"source", "backup", "route"} {
-		if err == nil && flags.Changed(name) {
-			err = fmt.Errorf("--%s is for a cluster that etcd-drill breaks; leave it out to check a backup", name)
-		}
+	if name := firstGiven(flags, "source", "backup", "route"); err == nil && name != "" {
+		err = fmt.Errorf("--%s is for a cluster that etcd-drill breaks; leave it out to check a backup", name)
 	}
 	for i, endpoint := range endpoints { // as etcdctl completes them
 		switch {

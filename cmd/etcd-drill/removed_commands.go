@@ -63,7 +63,6 @@ func nothingToCompare(_ *cobra.Command, args []string) error {
 func (f former) command() *cobra.Command {
 	cmd := &cobra.Command{Use: f.name, Hidden: true, Args: f.args}
 	flags := cmd.Flags()
-	flags.SortFlags = false
 	if f.add != nil {
 		f.add(flags)
 	}

@@ -41,7 +41,6 @@ func newVersion() *cobra.Command {
 		GroupID: groupMachine,
 		Short:   "print the versions of etcd-drill and of the etcd that it runs",
 		Args:    noArgs,
-		PreRunE: out.check,
 		RunE: func(*cobra.Command, []string) error {
 			known := struct {
 				Version string `json:"version"`

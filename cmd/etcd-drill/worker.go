@@ -15,49 +15,24 @@ import (
 // workerCommand is how this program starts itself to open files of unknown health, which may end the process that does it.
 const workerCommand = "__worker"
 
-func newWorker() *cobra.Command {
-	return &cobra.Command{
-		Use:    workerCommand,
-		Hidden: true,
-		Args:   noArgs,
-		RunE: func(*cobra.Command, []string) error {
+// ownCommands are those with which this program starts itself: as a worker, in the network of a member to drop packets there, to show
+// faulty disks to members, and in the pod of a member.
+func ownCommands() []*cobra.Command {
+	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
+		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}
+	}
+	return []*cobra.Command{
+		hidden(workerCommand, noArgs, func(*cobra.Command, []string) error {
 			return offline.Serve(os.Stdin, os.Stdout, os.Stderr)
-		},
-	}
-}
-
-// newPackets is how this program runs in the network of a member, to drop packets there.
-func newPackets() *cobra.Command {
-	return &cobra.Command{
-		Use:    docker.PacketsCommand,
-		Hidden: true,
-		Args:   cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		}),
+		hidden(docker.PacketsCommand, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 			return packets.Serve(cmd.Context(), args[0], os.Stdout)
-		},
-	}
-}
-
-// newDisks is how this program shows faulty disks to members.
-func newDisks() *cobra.Command {
-	return &cobra.Command{
-		Use:    faultydisk.Command,
-		Hidden: true,
-		Args:   cobra.ExactArgs(3),
-		RunE: func(_ *cobra.Command, args []string) error {
+		}),
+		hidden(faultydisk.Command, cobra.ExactArgs(3), func(_ *cobra.Command, args []string) error {
 			return faultydisk.Serve(args[0], args[1], args[2], os.Stdin, os.Stdout)
-		},
-	}
-}
-
-// newPod is what this program does in the pod of a member.
-func newPod() *cobra.Command {
-	return &cobra.Command{
-		Use:    inside.Command,
-		Hidden: true,
-		Args:   cobra.ExactArgs(1),
-		RunE: func(cmd *cobra.Command, args []string) error {
+		}),
+		hidden(inside.Command, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 			return inside.Do(cmd.Context(), args[0], os.Stdin, os.Stdout)
-		},
+		}),
 	}
 }

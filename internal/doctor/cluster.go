@@ -12,12 +12,12 @@ import (
 const clusterWithin = 3 * time.Minute
 
 // examineCluster connects to the Kubernetes cluster, and starts a pod there to ask etcd for its version.
-func examineCluster(ctx context.Context, p Patient) []Finding {
+func examineCluster(ctx context.Context, cfg host.Config) []Finding {
 	ctx, cancel := context.WithTimeout(ctx, clusterWithin)
 	defer cancel()
 	cluster := Finding{What: "Kubernetes cluster", State: Yes, Means: "this user may run tests there"}
 	etcd := Finding{What: "etcd", State: Yes, Means: "members can run"}
-	opened, err := host.Open(ctx, p.Host)
+	opened, err := host.Open(ctx, cfg)
 	if err != nil {
 		cluster.State, cluster.Seen, cluster.Means, cluster.Fatal = No, oneLine(err), "nothing can run with --runtime kube", true
 		return []Finding{cluster}

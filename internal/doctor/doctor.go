@@ -1,12 +1,14 @@
 // Package doctor examines a machine: can drills run here, on what, and what is missing for more.
 //
-// Every finding was seen: an engine was asked, a folder written to. It must not know what a drill does;
-// what one needs is told to it.
+// Every finding was seen: an engine was asked, a folder written to.
 package doctor
 
 import (
 	"context"
+	"errors"
+	"path/filepath"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
@@ -39,29 +41,28 @@ type Diagnosis struct {
 	Findings      []Finding `json:"findings"`
 }
 
-// Patient says what to examine.
-type Patient struct {
-	Host host.Config
-	Room spec.Room // for a default drill
-	Dir  string    // where drills go
-	Dead []string  // interrupted runs that were not cleaned up
-}
-
-// Examine runs all checks, one after the other, and removes everything that it makes.
-func Examine(ctx context.Context, p Patient) (Diagnosis, error) {
+// Examine runs all checks, one after the other, and removes everything that it makes. dir is where drills go, and state is the
+// folder with the records of runs.
+func Examine(ctx context.Context, cfg host.Config, dir, state string) (Diagnosis, error) {
+	room, noRoom := spec.MeasureRoom(".", spec.DefaultSpec())
+	dead, noRecords := harness.DeadIDs(state)
+	dir, noDir := filepath.Abs(dir)
+	if err := errors.Join(noRoom, noRecords, noDir); err != nil {
+		return Diagnosis{}, err
+	}
 	d := Diagnosis{SchemaVersion: 1, CanRun: true, Runtime: string(host.Kube)}
-	if p.Host.Choice == host.Kube {
-		d.Findings = append(examineCluster(ctx, p), diskFinding(p))
+	if cfg.Choice == host.Kube {
+		d.Findings = append(examineCluster(ctx, cfg), diskFinding(room, dir))
 	} else {
-		engine, err := examineEngine(ctx, p)
+		engine, err := examineEngine(ctx, cfg)
 		if err != nil {
 			return Diagnosis{}, err
 		}
 		d.Runtime = string(engine.runtime)
-		d.Findings = append(d.Findings, engine.finding, etcdFinding(ctx, p.Host, engine))
-		d.Findings = append(d.Findings, diskFinding(p), memoryFinding(p.Room, engine.runtime == host.Process))
+		d.Findings = append(d.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
+		d.Findings = append(d.Findings, diskFinding(room, dir), memoryFinding(room, engine.runtime == host.Process))
 	}
-	d.Findings = append(d.Findings, folderFinding(p.Dir), deadFinding(p.Dead))
+	d.Findings = append(d.Findings, folderFinding(dir), deadFinding(dead))
 	for _, finding := range d.Findings {
 		if finding.Fatal {
 			d.CanRun, d.Runtime = false, ""

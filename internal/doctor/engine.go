@@ -21,16 +21,15 @@ type engine struct {
 // examineWithin bounds every question to an engine.
 const examineWithin = time.Minute
 
-func examineEngine(ctx context.Context, p Patient) (engine, error) {
+func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
 	ctx, cancel := context.WithTimeout(ctx, examineWithin)
 	defer cancel()
-	wanted, err := p.Host.Settled()
+	wanted, err := cfg.Settled()
 	if err != nil {
 		return engine{}, err
 	}
-	asked := p.Host
-	asked.Choice = host.Docker
-	opened, err := host.Open(ctx, asked)
+	cfg.Choice = host.Docker
+	opened, err := host.Open(ctx, cfg)
 	if err != nil {
 		return withoutEngine(wanted, err), nil
 	}

@@ -8,11 +8,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-func diskFinding(p Patient) Finding {
-	r := p.Room
+func diskFinding(r spec.Room, dir string) Finding {
 	disk := Finding{
 		What: "free disk", State: Yes, Means: "enough for a default rehearsal",
-		Seen: fmt.Sprintf("%s in %s; a default rehearsal takes up to %s", mebibytes(r.DiskFreeBytes), p.Dir, mebibytes(r.DiskNeedBytes)),
+		Seen: fmt.Sprintf("%s in %s; a default rehearsal takes up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
 	}
 	if r.DiskFreeBytes < r.DiskNeedBytes {
 		disk.State, disk.Fatal, disk.Means = No, true, "a default rehearsal cannot run"
