@@ -6,9 +6,9 @@ import (
 	"io"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -115,9 +115,8 @@ func shown(path string) string {
 	return recovery.QuotePath(path)
 }
 
-func (i *inspection) show(out io.Writer) error {
-	table := tabwriter.NewWriter(out, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(table, "FILE\tSAVED (UTC)\tREVISION\tKEYS\tCLUSTER\tDIFFERENCE TO THE FIRST")
+func writeInspection(w io.Writer, i inspection) error {
+	rows := [][]string{{"FILE", "SAVED (UTC)", "REVISION", "KEYS", "CLUSTER", "DIFFERENCE TO THE FIRST"}}
 	for _, row := range i.Backups {
 		saved := ""
 		at := row.backup.Saved
@@ -127,18 +126,13 @@ func (i *inspection) show(out io.Writer) error {
 		if !at.IsZero() {
 			saved = at.UTC().Format("2006-01-02 15:04")
 		}
-		fmt.Fprintf(table, "%s\t%s\t%s\n", shown(row.Path), saved, row.text(i.Backups[0]))
+		rows = append(rows, []string{shown(row.Path), saved, row.text(i.Backups[0])})
 	}
-	if err := table.Flush(); err != nil {
-		return err
-	}
+	lines := report.Aligned(rows)
 	for _, warning := range append(i.Backups[0].warnings(), i.notes...) {
-		if _, err := fmt.Fprintln(out, "Warning: "+strings.Map(plain, warning)); err != nil {
-			return err
-		}
+		lines = append(lines, "Warning: "+strings.Map(plain, warning))
 	}
-	_, err := fmt.Fprintln(out, i.advice)
-	return err
+	return report.WriteLines(w, append(lines, i.advice))
 }
 
 // text has the columns behind the time.

@@ -13,7 +13,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -97,12 +96,7 @@ func (o *observeCommand) do(cmd *cobra.Command, args []string) (err error) {
 	defer func() { err = errors.Join(err, observation.Close(ctx)) }()
 	r, failure := observation.Report(ctx)
 	console.pause()
-	if o.json() {
-		err = writeJSON(os.Stdout, r)
-	} else {
-		err = report.WriteText(os.Stdout, r, report.Style{Color: colored(os.Stdout)})
-	}
-	return errors.Join(err, reported(failure, r.Failure), resultOf(r.Result()))
+	return errors.Join(printResult(o.output, r, writeReport), reported(failure, r.Failure), resultOf(r.Result()))
 }
 
 // tell shows the phases, and marks in the folder that the cluster may be broken.

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // version names a build from sources without git: go build -ldflags "-X main.version=v1.2.3" ./cmd/etcd-drill
@@ -48,7 +49,7 @@ func newVersion() *cobra.Command {
 				Etcd    string `json:"etcd"`
 			}{toolVersion(), runtime.Version(), release.Default}
 			if out.json() {
-				return writeJSON(os.Stdout, known)
+				return report.WriteJSON(os.Stdout, known)
 			}
 			_, err := fmt.Printf("etcd-drill %s, built with %s\netcd %s, unless --etcd names another\n", known.Version, known.Go, known.Etcd)
 			return err

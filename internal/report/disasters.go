@@ -30,13 +30,13 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 	for _, one := range skipped {
 		rows = append(rows, []string{one.Disaster, "not tested", "", "", printable(one.Why)})
 	}
-	lines := aligned(rows)
+	lines := Aligned(rows)
 	for _, r := range s.Drills {
 		if r.Result() != Passed {
 			lines = append(lines, fmt.Sprintf("Report of %s: %s/report.html", r.Spec.Disaster, r.Folder))
 		}
 	}
-	return writeLines(w, lines)
+	return WriteLines(w, lines)
 }
 
 // Mistake names in a few words why the drill did not pass; empty if it did.

@@ -123,7 +123,7 @@ func WriteHistory(w io.Writer, h History) error {
 	for _, run := range h.Runs {
 		rows = append(rows, append(run.cells(), run.Fewer()))
 	}
-	return writeLines(w, append(aligned(rows), fmt.Sprintf("%s in %s, %s", count(int64(len(h.Runs)), "run"), h.Folder, size(h.Size))))
+	return WriteLines(w, append(Aligned(rows), fmt.Sprintf("%s in %s, %s", count(int64(len(h.Runs)), "run"), h.Folder, size(h.Size))))
 }
 
 //go:embed history.html

@@ -11,15 +11,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// WriteSummaryJSON writes the summary, with the reports it covers, as one indented JSON document.
-func WriteSummaryJSON(w io.Writer, s Summary) error { return encode(w, "summary", s) }
-
-func encode(w io.Writer, what string, value any) error {
+// WriteJSON writes a result as one indented JSON document.
+func WriteJSON(w io.Writer, value any) error {
 	encoder := json.NewEncoder(w)
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	if err := encoder.Encode(value); err != nil {
-		return fmt.Errorf("write %s as JSON: %w", what, err)
+		return fmt.Errorf("write result as JSON: %w", err)
 	}
 	return nil
 }
@@ -90,9 +88,7 @@ func list[T any](items []T) []T {
 // marshal encodes without escaping HTML, so that the setting of the outer encoder applies.
 func marshal(value any) ([]byte, error) {
 	var text bytes.Buffer
-	encoder := json.NewEncoder(&text)
-	encoder.SetEscapeHTML(false)
-	err := encoder.Encode(value)
+	err := WriteJSON(&text, value)
 	return text.Bytes(), err
 }
 

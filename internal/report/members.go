@@ -71,13 +71,13 @@ func notes(m verify.MemberSeen) (all []string) {
 	return all
 }
 
-// aligned returns the rows as lines, with columns of equal width.
-func aligned(rows [][]string) []string {
+// Aligned returns the rows as lines, with columns of equal width.
+func Aligned(rows [][]string) []string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
 		fmt.Fprintln(table, strings.Join(row, "\t")) //nolint:errcheck // a builder takes everything
 	}
 	table.Flush() //nolint:errcheck // the same
-	return strings.Split(text.String(), "\n")[:len(rows)]
+	return strings.FieldsFunc(text.String(), func(r rune) bool { return r == '\n' })
 }

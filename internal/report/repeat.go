@@ -12,7 +12,7 @@ func WriteLine(w io.Writer, r Report, took time.Duration, s Style) error {
 	if s.Color {
 		result = paint(result, r.Result())
 	}
-	return writeLines(w, []string{fmt.Sprintf("%*d/%d  %s  %4.0fs  seed %-10d  %s",
+	return WriteLines(w, []string{fmt.Sprintf("%*d/%d  %s  %4.0fs  seed %-10d  %s",
 		len(fmt.Sprint(r.Of)), r.Number, r.Of, result, took.Seconds(), r.Seed, printable(r.Title))})
 }
 
@@ -35,5 +35,5 @@ func WriteCount(w io.Writer, s Summary, wanted int) error {
 			text += fmt.Sprintf(", %d %s", results[result], result.word())
 		}
 	}
-	return writeLines(w, []string{text})
+	return WriteLines(w, []string{text})
 }

@@ -61,7 +61,7 @@ func TestARunReadsLikeTheDesignsSample(t *testing.T) {
 		}
 		return errors.Join(err, report.WriteSummary(w, summary))
 	}))
-	golden(t, "run.json", render(t, func(w io.Writer) error { return report.WriteSummaryJSON(w, summary) }))
+	golden(t, "run.json", render(t, func(w io.Writer) error { return report.WriteJSON(w, summary) }))
 }
 
 func TestEveryOutcomeHasItsText(t *testing.T) {
@@ -187,7 +187,7 @@ func (full) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 func TestAWriterThatFailsIsReported(t *testing.T) {
 	for name, err := range map[string]error{
 		"text":    report.WriteText(full{}, intactDrill(), report.Style{}),
-		"json":    report.WriteSummaryJSON(full{}, report.Summary{}),
+		"json":    report.WriteJSON(full{}, report.Summary{}),
 		"summary": report.WriteSummary(full{}, report.Summary{Left: report.Left{Unchecked: "no answer"}}),
 	} {
 		if !errors.Is(err, io.ErrShortWrite) {

@@ -60,7 +60,15 @@ func (s Summary) Outcome() verify.Outcome {
 
 // WriteSummary writes what is left behind; nothing if there is nothing left.
 func WriteSummary(w io.Writer, s Summary) error {
-	return writeLines(w, mapped(s.Left.texts(), printable))
+	return WriteLines(w, mapped(s.Left.texts(), printable))
+}
+
+// lines returns the text of all drills, and what is left behind.
+func (s Summary) lines() (lines []string) {
+	for _, r := range s.Drills {
+		lines = append(lines, r.lines(Style{})...)
+	}
+	return append(lines, mapped(s.Left.texts(), printable)...)
 }
 
 func (l Left) texts() []string {
