@@ -23,16 +23,12 @@ func (c *OwnCheck) result() Result {
 }
 
 func (c *OwnCheck) answer() answer {
-	a := answer{Question: "Your own check?", Short: "YES", Text: "it has passed", Class: Passed}
-	switch c.result() {
+	a := answer{Question: "Your own check?", Short: "YES", Text: "it has passed", Class: c.result(), More: mapped(c.Output, strings.TrimSpace)}
+	switch a.Class {
 	case Failed:
-		a.Short, a.Text, a.Class = "NO", c.Failure, Failed
+		a.Short, a.Text = "NO", c.Failure
 	case Unproved:
-		a.Short, a.Text, a.Class = "UNKNOWN", c.Undecided, Unproved
-	case Passed:
-	}
-	for _, line := range c.Output {
-		a.More = append(a.More, strings.TrimSpace(line))
+		a.Short, a.Text = "UNKNOWN", c.Undecided
 	}
 	return a
 }

@@ -3,6 +3,7 @@ package report
 import (
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -42,20 +43,13 @@ func NewSummary(drills []Report, elapsed time.Duration, left Left) Summary {
 
 // Outcome returns the worst outcome of all drills: damaged, then inconclusive, then intact. Without a drill it is inconclusive.
 func (s Summary) Outcome() verify.Outcome {
-	if len(s.Drills) == 0 {
-		return verify.Inconclusive
+	switch all := slices.Compact(mapped(s.Drills, Report.outcome)); {
+	case slices.Contains(all, verify.Damaged):
+		return verify.Damaged
+	case len(all) == 1 && all[0] == verify.Intact:
+		return verify.Intact
 	}
-	worst := verify.Intact
-	for _, drill := range s.Drills {
-		switch drill.outcome() {
-		case verify.Damaged:
-			return verify.Damaged
-		case verify.Intact:
-		default:
-			worst = verify.Inconclusive
-		}
-	}
-	return worst
+	return verify.Inconclusive
 }
 
 // WriteSummary writes what is left behind; nothing if there is nothing left.
