@@ -40,3 +40,14 @@ func fine(d time.Duration) string {
 		return seconds(d)
 	}
 }
+
+// known formats a value that is not zero, and returns none for zero.
+func known[T comparable](value T, format func(T) string, none string) string {
+	var zero T
+	if value == zero {
+		return none
+	}
+	return format(value)
+}
+
+func plain[T any](value T) string { return fmt.Sprint(value) }

@@ -49,9 +49,7 @@ func (r Report) Past() Past {
 		return p
 	}
 	p.Test, p.Size, p.Keys = cmp.Or(b.Inside, b.Given), b.SizeBytes, cmp.Or(p.Keys, b.Keys)
-	if age, unknown := r.backupAge(); unknown == "" {
-		p.Age = age
-	}
+	p.Age, _ = r.backupAge() // 0 if it is unknown
 	if p.series = b.Given; b.Inside == "" {
 		p.series = filepath.Dir(b.Given)
 	}
@@ -95,16 +93,10 @@ func NewHistory(folder string, size int64, runs []Past) History {
 
 // cells returns the columns of a run.
 func (p Past) cells() []string {
-	optional := func(known bool, text string) string {
-		if !known {
-			return "-"
-		}
-		return text
-	}
+	minute := func(at time.Time) string { return at.Format("2006-01-02 15:04") }
 	return []string{
-		optional(!p.At.IsZero(), p.At.UTC().Format("2006-01-02 15:04")), printable(oneLine(p.Test)), optional(p.Age > 0, days(p.Age)),
-		optional(p.Size > 0, size(p.Size)), optional(p.Keys > 0, fmt.Sprint(p.Keys)), string(p.Result),
-		optional(p.Recovery > 0, seconds(p.Recovery)),
+		known(p.At.UTC(), minute, "-"), oneLine(p.Test), known(p.Age, days, "-"), known(p.Size, size, "-"), known(p.Keys, plain, "-"),
+		string(p.Result), known(p.Recovery, seconds, "-"),
 	}
 }
 
@@ -143,11 +135,7 @@ const (
 )
 
 // bars show the recovery time of each run. One without a time has the full height and the colour of its result.
-func (h History) bars() (all []bar) {
-	longest := time.Duration(1)
-	for _, run := range h.Runs {
-		longest = max(longest, run.Recovery)
-	}
+func (h History) bars(longest time.Duration) (all []bar) {
 	width := historyWidth / float64(max(len(h.Runs), 20))
 	for i, run := range h.Runs {
 		height := historyHeight
@@ -168,13 +156,7 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 	for _, run := range h.Runs {
 		longest = max(longest, run.Recovery)
 	}
-	var document strings.Builder
-	functions := template.FuncMap{"cells": Past.cells}
-	err := template.Must(template.New("history").Funcs(functions).Parse(historyTemplate)).Execute(&document, map[string]any{
-		"History": h, "Bars": h.bars(), "Style": template.CSS(pageStyle), "Longest": seconds(longest), //nolint:gosec // our own style
+	return writePage(w, historyTemplate, template.FuncMap{"cells": Past.cells}, map[string]any{
+		"History": h, "Bars": h.bars(longest), "Style": template.CSS(pageStyle), "Longest": seconds(longest), //nolint:gosec // our own style
 	})
-	if err != nil {
-		return fmt.Errorf("write history as HTML: %w", err)
-	}
-	return write(w, "history as HTML", clean(document.String()))
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
@@ -23,26 +22,14 @@ func (r Report) members() []verify.MemberSeen {
 
 // memberTable returns the members as they were seen, with a head; nothing if none was looked for.
 func (r Report) memberTable() (rows [][]string) {
-	text := func(id fmt.Stringer, known bool) string {
-		if !known {
-			return ""
-		}
-		return id.String()
-	}
-	number := func(n uint64) string {
-		if n == 0 {
-			return ""
-		}
-		return strconv.FormatUint(n, 10)
-	}
 	for _, m := range r.members() {
-		leader := text(m.Leader, m.Leader != 0)
+		leader := known(m.Leader, plain, "")
 		if m.Member != 0 && m.Leader == 0 {
 			leader = "none"
 		}
 		rows = append(rows, []string{
-			cmp.Or(m.Name, m.Endpoint), text(m.Cluster, m.Cluster != 0), text(m.Member, m.Member != 0), leader, number(uint64(m.Revision)),
-			number(m.Applied), number(uint64(m.Hash)), m.Version, oneLine(strings.Join(notes(m), "; ")),
+			cmp.Or(m.Name, m.Endpoint), known(m.Cluster, plain, ""), known(m.Member, plain, ""), leader, known(m.Revision, plain, ""),
+			known(m.Applied, plain, ""), known(m.Hash, plain, ""), m.Version, oneLine(strings.Join(notes(m), "; ")),
 		})
 	}
 	if len(rows) > 0 {

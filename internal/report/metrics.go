@@ -25,15 +25,14 @@ func (s Summary) Metrics(at time.Time) (all []Metric) {
 	}
 	measured("recovery_seconds", "Time from the disaster, or from the opened backup, to the first write.", TargetRTO, float64(time.Second))
 	measured("lost_writes", "Acknowledged writes that the recovery lost.", TargetMaxLost, 1)
-	var slowest, largest Report
+	var slowest Report
+	var keys int64
 	oldest, met := time.Duration(-1), map[string]bool{}
 	for _, r := range s.Drills {
 		if r.RTO.Complete && r.RTO.Total >= slowest.RTO.Total {
 			slowest = r
 		}
-		if r.Verdict.Compared.Keys >= largest.Verdict.Compared.Keys {
-			largest = r
-		}
+		keys = max(keys, r.Verdict.Compared.Keys)
 		if r.Backup != nil {
 			if age, unknown := r.backupAge(); unknown == "" {
 				oldest = max(oldest, age)
@@ -51,7 +50,7 @@ func (s Summary) Metrics(at time.Time) (all []Metric) {
 	for name, took := range phases {
 		set("recovery_phase_seconds", "Time of a phase of the recovery.", took.Seconds(), map[string]string{"phase": name})
 	}
-	if keys := largest.Verdict.Compared.Keys; keys > 0 {
+	if keys > 0 {
 		set("keys", "Keys of the recovered cluster.", float64(keys), nil)
 	}
 	if oldest >= 0 {
