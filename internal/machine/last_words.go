@@ -3,7 +3,6 @@ package machine
 import (
 	"bufio"
 	"encoding/json"
-	"iter"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,8 +14,15 @@ const shownLines = 2
 // LastWords returns the last lines of a log that say why an etcd has ended, each with the name of the log. etcd logs them with the level
 // fatal or panic, and Go prints a panic. Without such lines they are the last errors of etcdctl and etcdutl.
 func LastWords(log string) (found []string) {
+	file, err := os.Open(log)
+	if err != nil {
+		return nil
+	}
+	defer file.Close() //nolint:errcheck // only read
 	var failed []string
-	for line := range linesOf(log) {
+	for lines := bufio.NewReader(file); err == nil; {
+		var line string
+		line, err = lines.ReadString('\n')
 		if text := lastWords(line); text != "" {
 			found = append(found, filepath.Base(log)+": "+text)
 		} else if strings.HasPrefix(line, "Error: ") {
@@ -39,21 +45,4 @@ func lastWords(line string) string {
 		return ""
 	}
 	return strings.TrimSuffix(entry.Level+": "+entry.Msg+": "+entry.Error, ": ")
-}
-
-// linesOf yields the lines of a file; none if it cannot be read.
-func linesOf(path string) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		file, err := os.Open(path)
-		if err != nil {
-			return
-		}
-		defer file.Close() //nolint:errcheck // only read
-		for lines := bufio.NewReader(file); ; {
-			line, err := lines.ReadString('\n')
-			if line != "" && !yield(line) || err != nil {
-				return
-			}
-		}
-	}
 }
