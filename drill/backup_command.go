@@ -22,7 +22,7 @@ func (d *Drill) store() string { return filepath.Join(d.run.WorkDir(), "store") 
 // saveByCommand runs the backup command of the user while the load writes. Processes that the command has started go on.
 func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Recovery) error {
 	name := spec.BackupName(d.spec.BackupCommand)
-	command, err := spec.BackupProgram(d.spec.BackupCommand)
+	command, err := spec.ProgramOf("--backup-command", d.spec.BackupCommand)
 	if err != nil {
 		return err
 	}

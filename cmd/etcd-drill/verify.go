@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -38,16 +37,7 @@ func (v *verifyFlags) set(opts *drill.Options) {
 }
 
 // find returns the program with its arguments. It takes what a runbook can be.
-func (v *verifyFlags) find() ([]string, error) {
-	if v.program == "" {
-		return nil, nil
-	}
-	words, err := spec.RunbookProgram(v.program)
-	if err != nil {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), "--runbook", "--verify"))
-	}
-	return words, nil
-}
+func (v *verifyFlags) find() ([]string, error) { return spec.ProgramOf("--verify", v.program) }
 
 // keptLines is how much of the output the report shows.
 const keptLines = 10

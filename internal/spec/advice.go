@@ -3,6 +3,8 @@ package spec
 import (
 	"fmt"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -39,11 +41,8 @@ func NotCarried(s recovery.Source, c recovery.Contents, members int, beyond int6
 	if n := len(s.Members); n > 0 {
 		say("member list: %d in the backup, %d in the restored cluster", n, members)
 	}
-	switch {
-	case c.Leases == 1:
-		say("remaining time of 1 lease: it starts again with its full TTL")
-	case c.Leases > 1:
-		say("remaining time of %d leases: each starts again with its full TTL", c.Leases)
+	if c.Leases > 0 {
+		say("remaining time of %d %s: each starts again with its full TTL", c.Leases, english.PluralWord(int(c.Leases), "lease", ""))
 	}
 	if s.AuthEnabled {
 		say("login tokens: clients must log in again")

@@ -14,11 +14,11 @@ func BackupName(command string) string {
 	return filepath.Base(command)
 }
 
-// BackupProgram returns the program of a backup command with its arguments. It takes what a runbook can be, see RunbookProgram.
-func BackupProgram(command string) ([]string, error) {
+// ProgramOf returns the program that a flag names, with its arguments. It takes what a runbook can be, see RunbookProgram.
+func ProgramOf(flag, command string) ([]string, error) {
 	words, err := RunbookProgram(command)
 	if err != nil {
-		return nil, errors.New(strings.ReplaceAll(err.Error(), "--runbook", "--backup-command"))
+		return nil, errors.New(strings.ReplaceAll(err.Error(), "--runbook", flag))
 	}
 	return words, nil
 }

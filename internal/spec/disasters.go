@@ -88,10 +88,7 @@ func (d Disaster) In(s Spec) Spec {
 
 // Variation returns that of the disaster; NoVariation if the spec names none.
 func (s Spec) Variation() Variation {
-	d, err := FindDisaster(s.Disaster)
-	if err != nil {
-		return NoVariation
-	}
+	d, _ := FindDisaster(s.Disaster) // an unknown one is empty
 	return d.Variation
 }
 
