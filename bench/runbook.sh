@@ -18,8 +18,9 @@ cleanup() {
 trap cleanup EXIT
 
 begin=$EPOCHREALTIME last=$EPOCHREALTIME
+# step NAME [END] prints the time since the last step.
 step() {
-  local now=$EPOCHREALTIME
+  local now=${2:-$EPOCHREALTIME}
   printf '%-28s %6.2f s\n' "$1" "$(awk "BEGIN { print $now - $last }")"
   last=$now
 }
@@ -49,11 +50,12 @@ members m /data/d --initial-cluster "$(initial_cluster m)" --initial-cluster-tok
 step "cluster of $n up"
 
 address=$(docker inspect -f '{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}' "$net-m1")
-"$LOAD" "http://$address:2379" "$keys" 256 >/dev/null
+"$LOAD" -endpoint "http://$address:2379" -keys "$keys" >/dev/null
 step "load $keys keys"
 
 for i in $(seq 2 "$n"); do docker kill "$net-m$i" >/dev/null; done
 step "kill $((n - 1))"
+lost=$last
 
 docker exec "$net-m1" etcdctl snapshot save /data/snapshot.db >/dev/null 2>&1
 step "snapshot save"
@@ -70,8 +72,11 @@ step "restore $n members"
 
 members r /data --initial-cluster "$(initial_cluster r)" --initial-cluster-token second
 step "restored cluster up"
+back=$last
 
 docker exec "$net-r1" etcdctl get /k/ --prefix --count-only -w fields | grep -q "\"Count\" : $keys$"
 step "count keys"
+last=$lost
+step RECOVERY "$back"
 last=$begin
 step TOTAL

@@ -1,14 +1,15 @@
 // Command load is the load of bench/runbook.sh: one put per key, random values, 64 writers at once.
 //
-// Usage: load ENDPOINT KEYS VALUE_BYTES
+// Usage: load -endpoint URL [-keys 10000] [-value-size 256]
 package main
 
 import (
 	"context"
 	"crypto/rand"
+	"flag"
 	"fmt"
 	"os"
-	"strconv"
+	"strings"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
@@ -17,25 +18,18 @@ import (
 const writers = 64
 
 func main() {
-	if err := run(context.Background(), os.Args[1:]); err != nil {
+	endpoint := flag.String("endpoint", "", "client URL of a member")
+	keys := flag.Int("keys", 10000, "number of keys")
+	size := flag.Int("value-size", 256, "bytes of a value")
+	flag.Parse()
+	if err := run(context.Background(), *endpoint, *keys, *size); err != nil {
 		fmt.Fprintln(os.Stderr, "load:", err)
 		os.Exit(1)
 	}
 }
 
-func run(ctx context.Context, args []string) error {
-	if len(args) != 3 {
-		return fmt.Errorf("usage: load ENDPOINT KEYS VALUE_BYTES, got %d arguments", len(args))
-	}
-	keys, err := strconv.Atoi(args[1])
-	if err != nil {
-		return fmt.Errorf("read KEYS: %w", err)
-	}
-	size, err := strconv.Atoi(args[2])
-	if err != nil {
-		return fmt.Errorf("read VALUE_BYTES: %w", err)
-	}
-	client, err := clientv3.New(clientv3.Config{Endpoints: []string{args[0]}})
+func run(ctx context.Context, endpoint string, keys, size int) error {
+	client, err := clientv3.New(clientv3.Config{Endpoints: strings.Fields(endpoint)})
 	if err != nil {
 		return fmt.Errorf("dial: %w", err)
 	}

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -9,9 +8,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -26,14 +25,13 @@ func timeDrill(ctx context.Context, o options) (times seconds, err error) {
 	out := filepath.Join(dir, "drill")
 	cmd := exec.CommandContext(ctx, o.drill, "rehearse", "--recovery", "snapshot", "--keys", fmt.Sprint(o.keys), "--keep", "none",
 		"--out", out, "--etcd", o.image, "-w", "json")
-	var stdout, stderr bytes.Buffer
-	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	begin := time.Now()
-	if err := cmd.Run(); err != nil {
-		return times, fmt.Errorf("run drill: %w\n%s", err, stderr.Bytes())
+	printed, err := output(cmd)
+	if err != nil {
+		return times, err
 	}
 	var summary report.Summary
-	if err := json.Unmarshal(stdout.Bytes(), &summary); err != nil {
+	if err := json.Unmarshal(printed, &summary); err != nil {
 		return times, fmt.Errorf("read drill's result: %w", err)
 	}
 	if len(summary.Drills) != 1 || summary.Outcome() != verify.Intact {
@@ -41,35 +39,23 @@ func timeDrill(ctx context.Context, o options) (times seconds, err error) {
 	}
 	one := summary.Drills[0]
 	outage, fence := one.Outage.Observed, one.Fence.Observed
-	judged, err := momentOf(drill.EventJudged, filepath.Join(out, "events.jsonl"))
-	if err != nil {
-		return times, err
+	fetch := slices.IndexFunc(one.RTO.Parts, func(p report.Part) bool { return p.Name == report.PartFetch })
+	proof := slices.IndexFunc(one.Phases, func(p report.Phase) bool { return p.Name == report.PhaseProof })
+	if fetch < 0 || proof < 0 || !one.RTO.Complete {
+		return times, errors.New("the drill's recovery is incomplete")
 	}
+	judged := one.Phases[proof].StartedAt.Add(one.Phases[proof].Duration)
 	times.total = (judged.Sub(begin) - outage - fence).Seconds()
 	times.note = fmt.Sprintf("windows: outage %.2f s, fence %.2f s", outage.Seconds(), fence.Seconds())
-	times.recovery, err = recoveryOf(one.RTO)
-	return times, err
+	times.recovery = (one.RTO.Total - one.RTO.Parts[fetch].After).Seconds()
+	return times, nil
 }
 
-// recoveryOf is the time from the start of the saving to the first acknowledged write.
-func recoveryOf(rto report.RTO) (float64, error) {
-	for _, part := range rto.Parts {
-		if part.Name == report.PartFetch && rto.Complete {
-			return (rto.Total - part.After).Seconds(), nil
-		}
+// output runs the command, and returns its standard output. An error holds all that it printed.
+func output(cmd *exec.Cmd) ([]byte, error) {
+	printed, err := cmd.Output()
+	if failed := new(exec.ExitError); errors.As(err, &failed) {
+		err = fmt.Errorf("run %s: %w\n%s%s", cmd.Path, err, printed, failed.Stderr)
 	}
-	return 0, errors.New("the drill's recovery is incomplete")
-}
-
-func momentOf(name drill.EventName, path string) (time.Time, error) {
-	events, err := drill.ReadEvents(path)
-	if err != nil {
-		return time.Time{}, err
-	}
-	for _, event := range events {
-		if event.Name == name {
-			return event.At, nil
-		}
-	}
-	return time.Time{}, fmt.Errorf("the drill has no event %q", name)
+	return printed, err
 }
