@@ -1,0 +1,31 @@
+package scenarios_test
+
+import (
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/faults"
+)
+
+// A member has joined as a learner and was promoted, as kubeadm does it. Only a start shows whether the promotion is on the disks.
+// The defect promotion-forgotten of e2e/testdata/defects.patch fails this scenario.
+var _ = Describe("all killed, one a promoted learner", Label("etcd", "disaster:all-killed-promoted"), func() {
+	It("every member has its vote after the start, and nothing is lost",
+		Label("via:restart", "size:3", "issue:etcd#19557"), func(ctx SpecContext) {
+			d := rehearse(ctx, drill.Spec{Members: 2, Fault: "kill", Lose: faults.All, Backup: drill.Before})
+			cluster := must(d.AddLearner(ctx, must(d.Start(ctx)), "m3"))
+			Expect(d.Promote(ctx, cluster, "m3")).To(Succeed())
+			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
+			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			outage := must(d.Inject(ctx, cluster, faults.Kill(faults.All)))
+			Expect(d.Heal(ctx, outage)).To(Succeed())
+
+			Expect(learners(ctx, cluster)).To(BeEmpty())
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
+			written := must(load.Stop(ctx))
+			Expect(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster})).To(BeIntact())
+		})
+})
