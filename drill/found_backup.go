@@ -18,18 +18,14 @@ import (
 // the newest snapshot of the old cluster.
 func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Source) (verify.Verdict, error) {
 	cluster := p.Restored.Cluster
-	at := readback.At{Revision: p.Restored.Canary.Revision - 1} // the last that the restore can own
-	var err error
-	if at.Compacted, err = readback.CompactedBy(ctx, cluster); err != nil {
+	at, err := readback.BeforeFirstWrite(ctx, cluster, p.Restored.Canary, p.runbook)
+	if err != nil {
 		return verify.Verdict{}, fmt.Errorf("gather evidence: %w", err)
 	}
-	bumped := at.Compacted >= at.Revision && at.Revision > known.RestorePoint
+	last := p.Restored.Canary.Revision - 1 // that the restore can own
+	bumped := at.Compacted >= last && last > known.RestorePoint
 	if bumped {
 		at.Source = p.least
-	}
-	if at.Compacted > at.Revision {
-		p.runbook.CompactedTo = at.Compacted
-		at = readback.Compaction{To: at.Compacted}.After(at)
 	}
 	evidence := verify.Evidence{
 		Outage: outageEvidence(p.Outage), Members: len(p.Plan.Members), Canary: p.Restored.Canary, Identity: restoredIdentity(*p),
@@ -59,7 +55,7 @@ func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Sou
 				"beside etcd, your programs have left these running, which are ended now: "+strings.Join(left, ", "))
 		}
 	}
-	if err := d.reader().Origin(ctx, d.opts.Worker, known, &evidence, bumped); err != nil {
+	if err := d.reader().Origin(ctx, known, &evidence, bumped); err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)
 	}
 	if evidence.Source != nil && evidence.Source.BumpedTo > 0 {

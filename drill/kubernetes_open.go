@@ -38,7 +38,7 @@ func (d *Drill) show(ctx context.Context, ready func(kubeconfig string)) (err er
 	if d, err = d.restoreReceived(ctx, &p); err != nil {
 		return err
 	}
-	contents, err := d.reader().Source(ctx, d.opts.Worker, p.Source, readback.SourceOf(p.Plan))
+	contents, err := d.reader().Source(ctx, p.Source, readback.SourceOf(p.Plan))
 	if err != nil {
 		return err
 	}

@@ -15,12 +15,12 @@ func (d *Drill) planOfRunbook(ctx context.Context, sources []recovery.Source, la
 		return err
 	}
 	if compacted.To < compacted.First {
-		p.Plan, _, err = d.reader().PlanOf(ctx, d.opts.Worker, sources, cluster, layout)
+		p.Plan, _, err = d.reader().PlanOf(ctx, sources, cluster, layout)
 		return err
 	}
 	p.runbook.CompactedTo = compacted.To
 	p.Plan = readback.PlanOfOthers(cluster, layout)
-	p.Plan.Source, p.Plan.BumpRevision, err = d.reader().PlanOfCompacted(ctx, d.opts.Worker, sources, cluster, compacted)
+	p.Plan.Source, p.Plan.BumpRevision, err = d.reader().PlanOfCompacted(ctx, sources, cluster, compacted)
 	return err
 }
 
@@ -28,7 +28,7 @@ func (d *Drill) planOfRunbook(ctx context.Context, sources []recovery.Source, la
 func (p Recovery) readAt() readback.At {
 	at := readback.AtStart(p.Plan)
 	if p.runbook != nil {
-		at = readback.Compaction{To: p.runbook.CompactedTo}.After(at)
+		at = at.AfterCompaction(p.runbook.CompactedTo)
 	}
 	return at
 }

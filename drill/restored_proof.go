@@ -19,7 +19,7 @@ func (d *Drill) verifyRestored(ctx context.Context, p Recovery) (verify.Verdict,
 	}
 	work, workCtx := errgroup.WithContext(ctx)
 	work.Go(func() error {
-		_, err := d.reader().Source(workCtx, d.opts.Worker, p.Source, plain.Source)
+		_, err := d.reader().Source(workCtx, p.Source, plain.Source)
 		return err
 	})
 	work.Go(func() (err error) {

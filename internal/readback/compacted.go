@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -21,22 +22,34 @@ type Compaction struct {
 	First int64 // the revision of the first write after the restore
 }
 
-// After returns the revision at which members are read if they were compacted.
-func (c Compaction) After(at At) At {
-	if c.To > at.Revision {
-		at.Revision, at.Compacted, at.keysOnly = c.To, c.To, true
+// AfterCompaction returns the revision at which members are read that were compacted up to this one.
+func (at At) AfterCompaction(to int64) At {
+	if to > at.Revision {
+		at.Revision, at.Compacted, at.keysOnly = to, to, true
 	}
 	return at
 }
 
+// BeforeFirstWrite returns the last revision that the load or a restore can own. If a runbook has compacted the cluster beyond it, it notes
+// that in the run and returns the revision of the compaction. run is nil without a runbook.
+func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.RunbookRun) (At, error) {
+	compacted, err := CompactedBy(ctx, cluster)
+	at := At{Revision: first.Revision - 1, Compacted: compacted}
+	if run != nil && compacted > at.Revision {
+		run.CompactedTo = compacted
+		at = at.AfterCompaction(compacted)
+	}
+	return at, err
+}
+
 // PlanOfCompacted is PlanOf for a cluster that was compacted after its first write. No hash tells its source, so its keys are compared.
 func (r Reader) PlanOfCompacted(
-	ctx context.Context, worker offline.Worker, sources []recovery.Source, restored *harness.Cluster, c Compaction,
+	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, c Compaction,
 ) (source recovery.Source, bump uint64, err error) {
 	m := restored.Members()[0]
 	source = sources[0]
 	if len(sources) > 1 {
-		if source, err = r.nearest(ctx, worker, sources, m, c); err != nil {
+		if source, err = r.nearest(ctx, sources, m, c); err != nil {
 			return source, 0, fmt.Errorf("find the restored source: %w", err)
 		}
 	}
@@ -54,9 +67,7 @@ func (r Reader) PlanOfCompacted(
 
 // nearest returns the source of which the member has most keys unchanged. It skips sources that are newer than the first write after the
 // restore.
-func (r Reader) nearest(
-	ctx context.Context, worker offline.Worker, sources []recovery.Source, m *harness.Member, c Compaction,
-) (best recovery.Source, err error) {
+func (r Reader) nearest(ctx context.Context, sources []recovery.Source, m *harness.Member, c Compaction) (best recovery.Source, err error) {
 	dir, err := os.MkdirTemp(r.Scratch, "compare-")
 	if err != nil {
 		return best, err
@@ -82,7 +93,7 @@ func (r Reader) nearest(
 			continue
 		}
 		keyspace, unchanged := filepath.Join(dir, fmt.Sprintf("keyspace-%d", i)), 0
-		if _, err := offline.Extract(ctx, worker, source, offline.Extraction{
+		if _, err := offline.Extract(ctx, r.Worker, source, offline.Extraction{
 			DigestKey: r.DigestKey, History: filepath.Join(dir, fmt.Sprintf("history-%d", i)), Keyspace: keyspace,
 		}); err != nil {
 			return best, err

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledgerfile"
@@ -17,9 +16,7 @@ import (
 // Origin finds the revision of the old cluster that the members in the evidence were restored to, and sets Evidence.Origin, whose Least the
 // caller has set. known is a later snapshot of the old cluster. If the members do not have the revisions of the old cluster, because they
 // were bumped or given anew, it sets Evidence.Source to what the old cluster had; otherwise the ledger says what each revision must hold.
-func (r Reader) Origin(
-	ctx context.Context, worker offline.Worker, known recovery.Source, evidence *verify.Evidence, bumped bool,
-) (err error) {
+func (r Reader) Origin(ctx context.Context, known recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
 	dir, err := os.MkdirTemp(r.Scratch, "known-")
 	if err != nil {
 		return err
@@ -27,10 +24,7 @@ func (r Reader) Origin(
 	old, scratch := runfolder.Folder(dir), &ledgerfile.Spill{Dir: dir}
 	defer func() { err = errors.Join(err, scratch.Close(), os.RemoveAll(dir)) }()
 	history, keyspace := old.Shows(runfolder.SourceName)
-	if err := os.MkdirAll(filepath.Dir(history), 0o700); err != nil {
-		return err
-	}
-	_, err = offline.Extract(ctx, worker, known, offline.Extraction{DigestKey: r.DigestKey, History: history, Keyspace: keyspace})
+	_, err = offline.Extract(ctx, r.Worker, known, offline.Extraction{DigestKey: r.DigestKey, History: history, Keyspace: keyspace})
 	if err != nil {
 		return err
 	}
@@ -61,30 +55,24 @@ func (r Reader) Origin(
 // keepOrigin stores the history of the old cluster up to the revision, and its keys there, in place of a backup.
 func (r Reader) keepOrigin(history ledger.Stream[ledger.Record], revision int64, scratch *ledgerfile.Spill) error {
 	toHistory, toKeyspace := r.Folder.Shows(runfolder.SourceName)
-	err := ledgerfile.Write(toHistory, func(write func(ledger.Record) error) error {
-		for record, err := range history {
-			if err != nil || record.Rev > revision {
-				return err
-			}
-			if err := write(record); err != nil {
-				return err
-			}
-		}
-		return nil
-	})
-	if err != nil {
+	if err := writeWhile(toHistory, history, func(record ledger.Record) bool { return record.Rev <= revision }); err != nil {
 		return err
 	}
 	keys, err := verify.KeyspaceAt(history, revision, scratch.File)
 	if err != nil {
 		return err
 	}
-	return ledgerfile.Write(toKeyspace, func(write func(ledger.Pair) error) error {
-		for pair, err := range keys {
-			if err != nil {
+	return writeWhile(toKeyspace, keys, func(ledger.Pair) bool { return true })
+}
+
+// writeWhile writes a stream to a file, up to the first line that is not wanted.
+func writeWhile[T ledger.Record | ledger.Pair](path string, lines ledger.Stream[T], wanted func(T) bool) error {
+	return ledgerfile.Write(path, func(write func(T) error) error {
+		for line, err := range lines {
+			if err != nil || !wanted(line) {
 				return err
 			}
-			if err := write(pair); err != nil {
+			if err := write(line); err != nil {
 				return err
 			}
 		}

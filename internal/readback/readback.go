@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math"
 	"os"
 	"time"
@@ -22,13 +21,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 // Reader reads into the folder of a run.
 type Reader struct {
 	Folder    runfolder.Folder
-	Scratch   string // a folder for files that are sorted
-	DigestKey []byte // of the digests of values
+	Scratch   string         // a folder for files that are sorted
+	Worker    offline.Worker // reads sources
+	DigestKey []byte         // of the digests of values
 	// FirstKey is the key of the first write to the recovered cluster, after the revision at which members are read.
 	FirstKey string
 }
@@ -132,7 +133,7 @@ func (r Reader) member(ctx context.Context, m *harness.Member, at At, extent ver
 	shown.ID, shown.ClusterID, shown.Revision = back.MemberID, back.ClusterID, back.Revision
 	history, keyspace := r.Folder.Shows(m.Name())
 	if errors.Is(err, load.ErrBehind) {
-		return shown, errors.Join(removeIfThere(history), removeIfThere(keyspace))
+		return shown, errors.Join(os.RemoveAll(history), os.RemoveAll(keyspace))
 	}
 	if err == nil && back.Disordered {
 		err = sortHistory(history, r.Scratch)
@@ -175,13 +176,6 @@ func (r Reader) into(
 		return readKeys()
 	})
 	return back, err
-}
-
-func removeIfThere(path string) error {
-	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
 }
 
 func readGap(ctx context.Context, client *clientv3.Client, asked load.GapSpec) (*verify.Gap, error) {

@@ -30,19 +30,16 @@ func PlanOfOthers(restored *harness.Cluster, layout harness.Layout) recovery.Pla
 // PlanOf describes a restore that the drill did not make: its source, and the revision to which it was bumped. found is false if the
 // cluster has the data of no source; the plan then names the first.
 func (r Reader) PlanOf(
-	ctx context.Context, worker offline.Worker, sources []recovery.Source, restored *harness.Cluster, layout harness.Layout,
+	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
 	plan = PlanOfOthers(restored, layout)
-	if restored.Size() == 0 {
-		return plan, false, errors.New("no member of the restored cluster can be read")
-	}
 	client, err := restored.Members()[0].Dial(ctx)
 	if err != nil {
 		return plan, false, err
 	}
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
 	for _, source := range sources {
-		source, bump, same, err := r.restoredFrom(ctx, worker, client, source)
+		source, bump, same, err := r.restoredFrom(ctx, client, source)
 		if err != nil {
 			return plan, false, err
 		}
@@ -58,7 +55,7 @@ func (r Reader) PlanOf(
 // restoredFrom tells by HashKV whether the member has the data of the source, and by how much its revision was bumped. If the member was
 // compacted since, so is the returned source: the hash and the history of both then begin at the same revision.
 func (r Reader) restoredFrom(
-	ctx context.Context, worker offline.Worker, client *clientv3.Client, source recovery.Source,
+	ctx context.Context, client *clientv3.Client, source recovery.Source,
 ) (_ recovery.Source, bump uint64, same bool, err error) {
 	at, bumpedTo := source.RestorePoint, int64(0)
 	hash, err := client.HashKV(ctx, client.Endpoints()[0], 0)
@@ -68,8 +65,7 @@ func (r Reader) restoredFrom(
 	if hash.CompactRevision > source.RestorePoint {
 		at, bumpedTo = hash.CompactRevision, hash.CompactRevision
 		bump = uint64(bumpedTo - source.LastRecord)
-	}
-	if bumpedTo == 0 {
+	} else {
 		source.Compacted = max(source.Compacted, hash.CompactRevision)
 	}
 	if hash, err = client.HashKV(ctx, client.Endpoints()[0], at); err != nil {
@@ -82,7 +78,7 @@ func (r Reader) restoredFrom(
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	compared := source
 	compared.Compacted = hash.CompactRevision // of a compacted revision etcd gives the hash that it had before the compaction
-	contents, err := offline.Extract(ctx, worker, compared, offline.Extraction{
+	contents, err := offline.Extract(ctx, r.Worker, compared, offline.Extraction{
 		DigestKey: r.DigestKey, History: filepath.Join(dir, "history"), Keyspace: filepath.Join(dir, "keyspace"), BumpedTo: bumpedTo,
 	})
 	return source, bump, contents.HashKV == hash.Hash, err

@@ -18,11 +18,9 @@ import (
 )
 
 // Source reads the source offline, and completes its description.
-func (r Reader) Source(
-	ctx context.Context, worker offline.Worker, src recovery.Source, into *verify.Source,
-) (recovery.Contents, error) {
+func (r Reader) Source(ctx context.Context, src recovery.Source, into *verify.Source) (recovery.Contents, error) {
 	history, keyspace := r.Folder.Shows(runfolder.SourceName)
-	contents, err := offline.Extract(ctx, worker, src, offline.Extraction{
+	contents, err := offline.Extract(ctx, r.Worker, src, offline.Extraction{
 		DigestKey: r.DigestKey, History: history, Keyspace: keyspace, BumpedTo: into.BumpedTo,
 		Leases: r.Folder.LeasesOf(runfolder.SourceName), State: r.Folder.State(runfolder.SourceName),
 	})

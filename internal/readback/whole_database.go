@@ -24,9 +24,7 @@ type candidate struct {
 // WholeDatabase returns the member whose database is to be restored, and those whose databases are damaged. It looks at the databases
 // alone, because people do not know which disks are damaged. If whole databases have different values, it returns a *DifferentError:
 // nothing shows which value is right.
-func (r Reader) WholeDatabase(
-	ctx context.Context, worker offline.Worker, cluster *harness.Cluster,
-) (best *harness.Member, damaged []string, err error) {
+func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (best *harness.Member, damaged []string, err error) {
 	dir := filepath.Join(r.Scratch, "databases")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("compare databases: %w", err)
@@ -39,7 +37,7 @@ func (r Reader) WholeDatabase(
 			return nil, nil, fmt.Errorf("compare databases: %w", err)
 		}
 		one := candidate{member: m, Digested: offline.Digested{Digests: path + ".digests"}}
-		one.Source, err = offline.Check(ctx, worker, recovery.DBCopy, path, offline.WithDigests(one.Digests))
+		one.Source, err = offline.Check(ctx, r.Worker, recovery.DBCopy, path, offline.WithDigests(one.Digests))
 		var bad *recovery.SourceError
 		switch {
 		case errors.As(err, &bad) && recovery.ProvedBad(err):
