@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/readback"
 	"github.com/etcd-drill/etcd-drill/internal/userprogram"
@@ -27,25 +25,11 @@ func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Sou
 	if bumped {
 		at.Source = p.least
 	}
-	evidence := verify.Evidence{
-		Outage: outageEvidence(p.Outage), Members: len(p.Plan.Members), Canary: p.Restored.Canary, Identity: restoredIdentity(*p),
-		Demands: verify.Demands{QuorumLoss: true, UnknownEntries: d.ledgerOf(p.Ledger).wasHit(p.Outage)},
-		Roster:  readback.Roster(cluster), Runbook: p.runbook, Origin: &verify.Origin{Least: p.least, Auth: d.spec.Auth},
-	}
-	if evidence.Members != cluster.Size() {
-		evidence.Roster = nil // the IDs of missing members are unknown
-	}
-	work, workCtx := errgroup.WithContext(ctx)
-	work.Go(func() (err error) {
-		evidence.Restored, err = d.reader().Members(workCtx, cluster, at, everything)
-		return err
-	})
-	work.Go(func() (err error) {
-		evidence.Fence, err = d.checkOldMember(workCtx, p.Outage, p.Restored)
-		return err
-	})
-	if err := work.Wait(); err != nil {
-		return verify.Verdict{}, fmt.Errorf("gather evidence: %w", err)
+	evidence := p.evidence()
+	evidence.Source, evidence.Origin = nil, &verify.Origin{Least: p.least, Auth: d.spec.Auth}
+	evidence.Outage, evidence.Demands = outageEvidence(p.Outage), d.demands(*p)
+	if err := d.gather(ctx, *p, at, &evidence); err != nil {
+		return verify.Verdict{}, err
 	}
 	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
 	d.ran = append(d.ran, readback.Versions(ctx, cluster, "")...)

@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/apiserver"
 	"github.com/etcd-drill/etcd-drill/internal/kubeapi"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // perKind is how many ConfigMaps are created, changed and deleted after the backup.
@@ -60,6 +61,12 @@ func (d *Drill) rehearseKubernetes(ctx context.Context) (r rehearsal, err error)
 	if err := errors.Join(k.Stop(), d.events.Emit(EventKubernetesAnswered, "%d objects", r.apiServer.Objects)); err != nil {
 		return r, err
 	}
-	r.verdict, err = d.verifyRestored(ctx, *p)
+	evidence := p.evidence()
+	evidence.Witness = verify.BySource
+	if err := d.gather(ctx, *p, p.readAt(), &evidence); err != nil {
+		return r, err
+	}
+	evidence.Source.State = nil // the kube-apiserver may have changed leases since the restore
+	r.verdict, err = d.judge(evidence, Ledger{})
 	return r, err
 }
