@@ -17,37 +17,31 @@ func (d *Drill) checkOldMember(ctx context.Context, outage *Outage, newCluster *
 	if d.spec.Runbook != "" && newCluster.ID() == outage.cluster.ID() {
 		return nil, nil
 	}
-	old, disk, err := d.oldMember(outage)
-	if err != nil {
-		return nil, err
+	old := d.oldMember(outage)
+	if old == nil {
+		return nil, errNothingLeft
 	}
-	return d.testFence(ctx, "old "+old.Name(), d.fenceTest(old, disk, outage, newCluster).Observe)
+	return d.testFence(ctx, "old", fence.Test{Old: outage.cluster, Member: old.member, Disk: old.disk, New: newCluster.Cluster})
 }
 
 // checkRemoved starts a removed member on its old data directory. The result is nil if no old directory is left.
-func (d *Drill) checkRemoved(ctx context.Context, outage *Outage, newCluster *RestoredCluster) (*verify.Fence, error) {
-	old, disk := d.removedMember(outage, newCluster)
+func (d *Drill) checkRemoved(ctx context.Context, outage *Outage, cluster *harness.Cluster) (*verify.Fence, error) {
+	old := d.removedMember(outage, cluster)
 	if old == nil {
 		return nil, nil
 	}
-	return d.testFence(ctx, "removed "+old.Name(), d.fenceTest(old, disk, outage, newCluster).ObserveRemoved)
-}
-
-func (d *Drill) fenceTest(old *harness.Member, disk harness.Disk, outage *Outage, newCluster *RestoredCluster) fence.Test {
-	return fence.Test{
-		Site: d.site, Old: outage.cluster, Member: old, Disk: disk, New: newCluster.Cluster,
-		Version: d.prepared.Version, Within: d.opts.ReadyWithin, Ending: 3, // of the lock in load.Hold, with the ends of lost ones
-	}
+	return d.testFence(ctx, "removed", fence.Test{Old: outage.cluster, Member: old.member, Disk: old.disk, New: cluster, Removed: true})
 }
 
 // testFence runs the test and keeps the log of the old member.
-func (d *Drill) testFence(
-	ctx context.Context, who string, observe func(context.Context) (*harness.Member, *verify.Fence, error),
-) (*verify.Fence, error) {
+func (d *Drill) testFence(ctx context.Context, kind string, test fence.Test) (*verify.Fence, error) {
+	test.Site, test.Version, test.Within = d.site, d.prepared.Version, d.opts.ReadyWithin
+	test.Ending = 3 // of the lock in load.Hold, with the ends of lost ones
+	who := kind + " " + test.Member.Name()
 	if err := d.events.Emit(EventFencing, "%s", who); err != nil {
 		return nil, err
 	}
-	returned, seen, err := observe(ctx)
+	returned, seen, err := test.Observe(ctx)
 	if returned != nil {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 		defer cancel()
@@ -63,45 +57,27 @@ func (d *Drill) testFence(
 var errNothingLeft = errors.New("observe fence: no old directory is left")
 
 // oldMember chooses the old member to start: a survivor that was stopped, else a victim that still has its data, else the directory that
-// was copied before the wipe.
-func (d *Drill) oldMember(outage *Outage) (*harness.Member, harness.Disk, error) {
-	if d.spec.Runbook != "" && outage.old != nil { // the runbook may have changed the other directories
-		return outage.old.member, outage.old.disk, nil
-	}
-	candidates := slices.Clone(outage.Survivors)
+// was copied before the wipe; nil for none.
+func (d *Drill) oldMember(outage *Outage) *oldData {
+	candidates := outage.members(outage.Survivors)
 	if !outage.Traits().Destroys {
-		candidates = append(candidates, outage.Victims...)
+		candidates = append(candidates, outage.members(outage.Victims)...)
 	}
-	if len(candidates) > 0 {
-		m, err := outage.cluster.Member(candidates[0])
-		if err != nil {
-			return nil, nil, err
-		}
-		return m, m.Disk(), nil
+	if len(candidates) == 0 || d.spec.Runbook != "" && outage.old != nil { // the runbook may have changed the other directories
+		return outage.old
 	}
-	if outage.old == nil {
-		return nil, nil, errNothingLeft
-	}
-	return outage.old.member, outage.old.disk, nil
+	return &oldData{candidates[0], candidates[0].Disk()}
 }
 
-// removedMember returns a member that was removed from the cluster and still has its directory.
-func (d *Drill) removedMember(outage *Outage, newCluster *RestoredCluster) (*harness.Member, harness.Disk) {
+// removedMember returns a member that was removed from the cluster and still has its directory; nil for none.
+func (d *Drill) removedMember(outage *Outage, cluster *harness.Cluster) *oldData {
 	if outage.Traits().Destroys || d.spec.Runbook != "" {
-		if outage.old != nil {
-			return outage.old.member, outage.old.disk
-		}
-		return nil, nil
+		return outage.old
 	}
-	for _, name := range slices.Concat(outage.Victims, outage.Survivors) {
-		m, err := outage.cluster.Member(name)
-		if err != nil {
-			continue
-		}
-		now, err := newCluster.Member(name)
-		if err == nil && now.ID() != m.ID() {
-			return m, m.Disk()
+	for _, m := range outage.members(slices.Concat(outage.Victims, outage.Survivors)) {
+		if now, err := cluster.Member(m.Name()); err == nil && now.ID() != m.ID() {
+			return &oldData{m, m.Disk()}
 		}
 	}
-	return nil, nil
+	return nil
 }

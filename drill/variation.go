@@ -23,11 +23,7 @@ func (d *Drill) beforeRunbook(ctx context.Context, outage *Outage) (layout harne
 	if d.spec.Variation() != spec.OldReturns {
 		return layout, nil
 	}
-	m, err := outage.cluster.Member(outage.Victims[0])
-	if err != nil {
-		return layout, err
-	}
-	return layout, m.Start(ctx)
+	return layout, outage.members(outage.Victims)[0].Start(ctx)
 }
 
 // restoreOnce has the runbook recover the cluster.

@@ -27,6 +27,8 @@ type Test struct {
 	Within  time.Duration // bounds the start of the old member
 	// Ending is how many leases of the new cluster may end meanwhile. Each end that deletes keys makes a revision.
 	Ending int64
+	// Removed is set if the member was removed from a cluster that goes on under its old ID.
+	Removed bool
 }
 
 // Observe observes both. The old member is killed before Observe returns it; it is nil if it did not start.
@@ -35,17 +37,23 @@ func (t Test) Observe(ctx context.Context) (returned *harness.Member, seen *veri
 	if returned, err = t.Member.Return(ctx, t.Site, t.Disk); err != nil {
 		return nil, nil, err
 	}
-	defer func() { err = errors.Join(err, kill(ctx, returned)) }()
-	seen = &verify.Fence{OldMember: t.Member.Name(), SizeOne: t.Old.Size() == 1, SetAside: t.Disk != t.Member.Disk()}
-	if err := t.watchOld(ctx, returned, seen); err != nil {
+	seen = &verify.Fence{OldMember: t.Member.Name(), Removed: t.Removed, SetAside: t.Disk != t.Member.Disk()}
+	if t.Removed {
+		err = watchRemoved(ctx, returned, seen)
+	} else {
+		defer func() { err = errors.Join(err, kill(ctx, returned)) }()
+		err = t.watchOld(ctx, returned, seen)
+	}
+	if err != nil {
 		return returned, nil, err
 	}
 	after := lookAtAll(ctx, t.New, before)
 	for i, m := range t.New.Members() {
-		answer := t.askBoth(ctx, m)
-		answer.Change = before[i].changeTo(after[i], t.Ending)
-		answer.Unchanged = answer.Change == ""
-		seen.Answers = append(seen.Answers, answer)
+		change := before[i].changeTo(after[i], t.Ending)
+		seen.Answers = append(seen.Answers, verify.FenceAnswer{Member: m.Name(), Unchanged: change == "", Change: change})
+		if !t.Removed {
+			t.askBoth(ctx, m, &seen.Answers[i])
+		}
 	}
 	return returned, seen, nil
 }
@@ -139,7 +147,7 @@ func (t Test) watchOld(ctx context.Context, returned *harness.Member, seen *veri
 	if err != nil {
 		return fmt.Errorf("observe fence: %w", err)
 	}
-	if seen.SizeOne {
+	if seen.SizeOne = t.Old.Size() == 1; seen.SizeOne {
 		if err := returned.AwaitReady(ctx, t.Old.ID(), t.Within); err != nil {
 			return fmt.Errorf("observe fence: %w", err)
 		}
@@ -174,10 +182,9 @@ func askOld(ctx context.Context, probe *harness.Probe, seen *verify.Fence) {
 
 // askBoth sends the new member a peer request under the old cluster ID and, as a control, one under the new. Without an answer the status
 // is 0.
-func (t Test) askBoth(ctx context.Context, m *harness.Member) verify.FenceAnswer {
+func (t Test) askBoth(ctx context.Context, m *harness.Member, answer *verify.FenceAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	answer := verify.FenceAnswer{Member: m.Name()}
 	if toOld, err := m.AskAsPeer(ctx, t.Old.ID(), t.Version); err == nil {
 		answer.ToOldID = toOld.Status
 	}
@@ -190,5 +197,24 @@ func (t Test) askBoth(ctx context.Context, m *harness.Member) verify.FenceAnswer
 	if toNew, err := m.StreamAsPeer(ctx, t.New.ID(), t.Version); err == nil {
 		answer.StreamToNewID = toNew.Status
 	}
-	return answer
+}
+
+// removedWithin bounds how long a removed member may run until its peers reject it.
+const removedWithin = 15 * time.Second
+
+// watchRemoved waits until a removed member exits by itself, and kills it otherwise. Its peers must reject it: they answer 410 Gone to a
+// removed member (server/etcdserver/api/rafthttp/http.go).
+func watchRemoved(ctx context.Context, returned *harness.Member, seen *verify.Fence) error {
+	start := time.Now()
+	waiting, cancel := context.WithTimeout(ctx, removedWithin)
+	defer cancel()
+	_, err := returned.Wait(waiting)
+	seen.Observed, seen.OldEnded = time.Since(start), err == nil
+	if !seen.OldEnded {
+		if err := errors.Join(ctx.Err(), kill(ctx, returned)); err != nil {
+			return err
+		}
+	}
+	seen.OldSaid, err = returned.Said(ctx, harness.RemovedNotice)
+	return err
 }
