@@ -22,10 +22,6 @@ func (d *Drill) store() string { return filepath.Join(d.run.WorkDir(), "store") 
 // saveByCommand runs the backup command of the user while the load writes. Processes that the command has started go on.
 func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Recovery) error {
 	name := spec.BackupName(d.spec.BackupCommand)
-	command, err := spec.ProgramOf("--backup-command", d.spec.BackupCommand)
-	if err != nil {
-		return err
-	}
 	if err := os.Mkdir(d.store(), 0o700); err != nil {
 		return fmt.Errorf("make store: %w", err)
 	}
@@ -33,7 +29,7 @@ func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Reco
 	if err != nil {
 		return err
 	}
-	saving, err := d.userProgram(ctx, d.spec.BackupCommand, command, h)
+	saving, err := d.userProgram(ctx, d.spec.BackupCommand, d.backupCommand, h)
 	if err != nil {
 		return err
 	}

@@ -5,9 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/readback"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -33,11 +31,9 @@ func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Sou
 	}
 	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
 	d.ran = append(d.ran, readback.Versions(ctx, cluster, "")...)
-	if site, ok := d.site.(harness.Workplace); ok {
-		if left := userprogram.Left(ctx, site.Environment()[0]); len(left) > 0 {
-			p.runbook.Warnings = append(p.runbook.Warnings,
-				"beside etcd, your programs have left these running, which are ended now: "+strings.Join(left, ", "))
-		}
+	if left := d.leftRunning(ctx); len(left) > 0 {
+		p.runbook.Warnings = append(p.runbook.Warnings,
+			"beside etcd, your programs have left these running, which are ended now: "+strings.Join(left, ", "))
 	}
 	if err := d.reader().Origin(ctx, known, &evidence, bumped); err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)

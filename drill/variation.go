@@ -2,12 +2,15 @@ package drill
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/serving"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/userprogram"
 )
@@ -26,13 +29,33 @@ func (d *Drill) beforeRunbook(ctx context.Context, outage *Outage) (layout harne
 	return layout, outage.members(outage.Victims)[0].Start(ctx)
 }
 
-// restoreOnce has the runbook recover the cluster.
+// restoreOnce has the runbook recover the cluster, and notes how the members are then.
 func (d *Drill) restoreOnce(ctx context.Context, h Handover, p *Recovery) error {
-	back, err := d.followRunbook(ctx, h, p)
+	first := report.PartRunbook
+	if p.runbook.People {
+		first = report.PartPeople
+	}
+	if err := errors.Join(d.events.Emit(EventPlanned, "by %s", p.runbook.Program), d.events.Emit(EventHandedOver, "%s", first)); err != nil {
+		return err
+	}
+	members, err := d.membersOf(h)
 	if err != nil {
 		return err
 	}
-	if p.Restored, err = d.attach(ctx, h, back, p); err != nil {
+	p.runbook.ExitCode = 0 // of an earlier restore
+	back, err := d.followRunbook(ctx, h, members, p.runbook)
+	if errors.Is(err, ErrNotServing) {
+		d.noteMembers(serving.Survey(ctx, members, ""), h, p)
+	}
+	if err != nil {
+		return err
+	}
+	seen := serving.AwaitJoined(ctx, members, string(back.Canary.Key), d.opts.ReadyWithin)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	d.noteMembers(seen, h, p)
+	if p.Restored, err = d.attach(ctx, members, seen, back); err != nil {
 		return err
 	}
 	p.runbook.Warnings, err = warnAbout(ctx, p.Restored, back)
