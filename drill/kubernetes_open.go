@@ -35,7 +35,7 @@ func (d *Drill) show(ctx context.Context, ready func(kubeconfig string)) (err er
 	if p.backup, err = d.receive(ctx); err != nil {
 		return err
 	}
-	if d, err = d.restoreReceived(ctx, &p); err != nil {
+	if err = d.restoreReceived(ctx, &p); err != nil {
 		return err
 	}
 	contents, err := d.reader().Source(ctx, p.Source, readback.SourceOf(p.Plan))

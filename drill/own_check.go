@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -48,10 +49,7 @@ func (d *Drill) checkByUser(ctx context.Context, r rehearsal) *report.OwnCheck {
 	if r.verdict.Outcome != verify.Intact {
 		return &report.OwnCheck{Undecided: "it did not run, because the data is not intact"}
 	}
-	within := d.opts.VerifyWithin
-	if within == 0 {
-		within = verifyWithin
-	}
+	within := cmp.Or(d.opts.VerifyWithin, verifyWithin)
 	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("it took longer than %s", within))
 	defer cancel()
 	cluster, err := d.recovered(ctx, r.proof.Restored.Cluster)
