@@ -8,17 +8,14 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/handover"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/runfolder"
-	"github.com/etcd-drill/etcd-drill/internal/running"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
-	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
 // interruptRestore loses a cluster, and interrupts its recovery at every operation that changes a file.
@@ -32,8 +29,8 @@ func (d *Drill) interruptRestore(ctx context.Context) (r rehearsal, err error) {
 	}
 	defer func() { err = errors.Join(err, finder.Close()) }()
 	var all []verify.Interruption
-	for _, one := range d.interruptions() {
-		result, err := d.interrupt(ctx, finder, &r.proof, one)
+	for _, size := range d.interruptedSizes() {
+		result, err := d.interrupt(ctx, finder, &r.proof, size)
 		if err != nil {
 			return r, err
 		}
@@ -63,43 +60,32 @@ func (r rehearsal) interrupted() *report.Interrupted {
 // lanesFor is how many leftovers are tried at a time. Members that never serve cost nothing but time.
 func lanesFor(size int) int { return max(12/size, 6) }
 
-// interruption is a part of a recovery that is interrupted.
-type interruption struct {
-	members  int
-	recovery func(context.Context, *interrupt.Finder, *Recovery, interrupt.Cluster) (interrupt.Recovery, error)
-}
-
-// interruptions returns the parts of the recovery that change files. A member is restored alone, and beside others that were restored.
-func (d *Drill) interruptions() []interruption {
-	alone := interruption{1, d.restoreToInterrupt}
+// interruptedSizes returns the sizes of the clusters whose recovery is interrupted. A member is restored alone, and beside others that were
+// restored.
+func (d *Drill) interruptedSizes() []int {
 	switch {
 	case d.spec.Runbook != "":
-		return []interruption{{d.spec.Members, d.runbookToInterrupt}}
-	case d.spec.Route == recovery.RouteForce:
-		return []interruption{{1, d.forceToInterrupt}}
-	case d.spec.Members == 1:
-		return []interruption{alone}
+		return []int{d.spec.Members}
+	case d.spec.Route == recovery.RouteForce || d.spec.Members == 1:
+		return []int{1}
 	}
-	return []interruption{alone, {d.spec.Members, d.restoreToInterrupt}}
+	return []int{1, d.spec.Members}
 }
 
-func (d *Drill) interrupt(ctx context.Context, f *interrupt.Finder, p *Recovery, one interruption) (verify.Interruption, error) {
-	if err := d.events.Emit(EventInterrupting, "%d members", one.members); err != nil {
+func (d *Drill) interrupt(ctx context.Context, f *interrupt.Finder, p *Recovery, size int) (verify.Interruption, error) {
+	if err := d.events.Emit(EventInterrupting, "%d members", size); err != nil {
 		return verify.Interruption{}, err
 	}
-	f.Logs = filepath.Join(string(d.folder), "interrupted", fmt.Sprintf("%d-members", one.members))
-	token := identity.FreshToken()
-	if d.spec.Runbook != "" {
-		token = running.UsualToken
-	}
+	f.Logs = filepath.Join(string(d.folder), "interrupted", fmt.Sprintf("%d-members", size))
+	token := d.newToken()
 	var all []interrupt.Recovery
-	for lane := range lanesFor(one.members) {
+	for lane := range lanesFor(size) {
 		places := interrupt.Lane{Placer: d.places(), Number: lane}
-		layout, err := harness.NewLayout(places, one.members, token)
+		layout, err := harness.NewLayout(places, size, token)
 		if err != nil {
 			return verify.Interruption{}, err
 		}
-		made, err := one.recovery(ctx, f, p, interrupt.Cluster{Layout: layout, Places: places})
+		made, err := d.toInterrupt(ctx, f, p, interrupt.Cluster{Layout: layout, Places: places})
 		if err != nil {
 			return verify.Interruption{}, err
 		}
@@ -113,23 +99,21 @@ func (d *Drill) interrupt(ctx context.Context, f *interrupt.Finder, p *Recovery,
 	return f.Find(ctx, all...)
 }
 
-// restoreToInterrupt returns the restore of the first member, beside the others that were restored before.
-func (d *Drill) restoreToInterrupt(
-	ctx context.Context, f *interrupt.Finder, p *Recovery, cluster interrupt.Cluster,
-) (interrupt.Recovery, error) {
+// toInterrupt returns the recovery of the spec: the runbook, the start of a member of the lost cluster with --force-new-cluster, or the
+// restore of the first member beside the others.
+func (d *Drill) toInterrupt(ctx context.Context, f *interrupt.Finder, p *Recovery, cluster interrupt.Cluster) (interrupt.Recovery, error) {
+	switch {
+	case d.spec.Runbook != "":
+		return d.runbookToInterrupt(ctx, f, p, cluster)
+	case d.spec.Route == recovery.RouteForce:
+		lost, _ := p.Down.Cluster.Members()[0].Local() // it is a plain process
+		return f.Force(cluster, lost.DataDir)
+	}
 	commands, flags, err := d.spec.InterruptedCommands(ctx, d.opts.Worker, p.Source, cluster.Layout, interrupt.DataDir, d.restoring.Version)
 	if err != nil {
 		return interrupt.Recovery{}, err
 	}
-	return f.Restore(interrupt.Restore{Cluster: cluster, Commands: commands, Flags: flags})
-}
-
-// forceToInterrupt returns the start of a member of the lost cluster with --force-new-cluster.
-func (d *Drill) forceToInterrupt(
-	_ context.Context, f *interrupt.Finder, p *Recovery, cluster interrupt.Cluster,
-) (interrupt.Recovery, error) {
-	lost, _ := p.Down.Cluster.Members()[0].Local() // it is a plain process
-	return f.Force(cluster, lost.DataDir)
+	return f.Restore(cluster, commands, flags)
 }
 
 func (d *Drill) runbookToInterrupt(
@@ -188,13 +172,6 @@ func (d *Drill) loseAll(ctx context.Context, p *Recovery) error {
 	if err != nil || d.spec.Source == recovery.SavedSnapshot {
 		return err
 	}
-	if err := d.makeBackupFolder(); err != nil {
-		return err
-	}
-	dead := old.Members()[0]
-	if err := fetch.Copy(ctx, dead.Disk(), d.folder.Backup()); err != nil {
-		return err
-	}
-	p.Source, err = d.check(ctx, recovery.DBCopy, dead.Name())
+	p.Source, err = d.copyDB(ctx, old.Members()[0])
 	return err
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -41,18 +42,14 @@ type Member struct {
 	Lost bool
 }
 
-// name returns the operation with paths in the data directory, if the recovery makes only one.
-func (r Recovery) name(op faultydisk.Operation) string {
-	if op == (faultydisk.Operation{}) {
+// lastOf names the operation after which the recovery was killed; empty if it was not begun. Its paths are those in the data directory, if
+// the recovery makes only one.
+func (r Recovery) lastOf(left leftover) string {
+	if len(left.made) == 0 {
 		return ""
 	}
-	var made []Member
-	for _, m := range r.Members {
-		if !m.Finished {
-			made = append(made, m)
-		}
-	}
-	if len(made) == 1 {
+	op := left.made[len(left.made)-1]
+	if made := r.unfinished(); len(made) == 1 {
 		for _, path := range []*string{&op.Path, &op.To} {
 			if *path == made[0].Data {
 				*path = "the data directory"
@@ -61,6 +58,11 @@ func (r Recovery) name(op faultydisk.Operation) string {
 		}
 	}
 	return op.String()
+}
+
+// unfinished returns the members that the recovery makes.
+func (r Recovery) unfinished() []Member {
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Finished })
 }
 
 // Finder looks for traps.
@@ -102,12 +104,7 @@ var ErrNoRecovery = errors.New("the recovery does not work without an interrupti
 // Find breaks a recovery off at every operation that leaves something new, and returns what became of it. The lanes are the same recovery
 // with members at different addresses, and are used side by side.
 func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interruption, error) {
-	result := verify.Interruption{PowerLoss: f.PowerLoss}
-	for _, m := range lanes[0].Members {
-		if m.Finished {
-			result.Beside++
-		}
-	}
+	result := verify.Interruption{PowerLoss: f.PowerLoss, Beside: len(lanes[0].Members) - len(lanes[0].unfinished())}
 	made, err := f.uninterrupted(ctx, lanes[0])
 	if err != nil {
 		return result, err
@@ -162,8 +159,8 @@ func (f *Finder) try(ctx context.Context, r Recovery, number int) (try verify.Le
 	if err != nil {
 		return try, err
 	}
-	try = verify.Leftover{Number: number, After: r.name(left.last())}
-	again, err := f.repeat(ctx, r, left)
+	try = verify.Leftover{Number: number, After: r.lastOf(left)}
+	again, err := f.run(ctx, r, left, 0)
 	if err != nil {
 		return try, err
 	}
@@ -189,14 +186,6 @@ type leftover struct {
 	failure error // of the program
 }
 
-// last is the operation after which the recovery was killed; none if it was not begun.
-func (l leftover) last() faultydisk.Operation {
-	if len(l.made) == 0 {
-		return faultydisk.Operation{}
-	}
-	return l.made[len(l.made)-1]
-}
-
 // never stands for the number of an operation: the recovery is not killed.
 const never = -1
 
@@ -218,11 +207,7 @@ func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (leftove
 	return f.run(ctx, r, left, max(number, 0))
 }
 
-// repeat runs the recovery again on the disk of an interrupted one.
-func (f *Finder) repeat(ctx context.Context, r Recovery, left leftover) (leftover, error) {
-	return f.run(ctx, r, left, 0)
-}
-
+// run runs the recovery on the disk, and kills it after the operation of this number; 0 for never.
 func (f *Finder) run(ctx context.Context, r Recovery, left leftover, killAt int) (leftover, error) {
 	if err := f.mount.Watch(left.disk, killAt); err != nil {
 		return left, err

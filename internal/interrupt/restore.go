@@ -12,25 +12,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Restore restores the members of a cluster by commands.
-type Restore struct {
-	Cluster
-	// Commands restore one member each into DataDir, in the folder of its machine.
-	Commands []string
-	// Flags are further ones for etcd.
-	Flags []string
-}
-
-// Restore returns the restore of the first member, beside the others that were restored before.
-func (f *Finder) Restore(restore Restore) (r Recovery, err error) {
-	if r.Members, err = restore.members(restore.Flags...); err != nil {
+// Restore returns the restore of the first member, beside the others that were restored before. The commands restore one member each into
+// DataDir, in the folder of its machine. The flags are further ones for etcd.
+func (f *Finder) Restore(cluster Cluster, commands, flags []string) (r Recovery, err error) {
+	if r.Members, err = cluster.members(flags...); err != nil {
 		return r, err
 	}
 	for i := range r.Members {
 		r.Members[i].Finished = i > 0
 	}
 	one := func(ctx context.Context, folder string, i int) error {
-		return f.shell(ctx, filepath.Join(folder, r.Members[i].Name), restore.Commands[i])
+		return f.shell(ctx, filepath.Join(folder, r.Members[i].Name), commands[i])
 	}
 	r.Run = func(ctx context.Context, folder string) error { return one(ctx, folder, 0) }
 	r.Before = func(ctx context.Context, folder string) error {
