@@ -1,6 +1,7 @@
 package recovery
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,31 +46,19 @@ type writer struct {
 	err    error
 }
 
+// seat returns a member of the layout. The plans check the names before.
 func (w *writer) seat(name string) harness.Seat {
-	i := slices.IndexFunc(w.layout.Seats, func(s harness.Seat) bool { return s.Name == name })
-	if i < 0 {
-		w.fail(fmt.Errorf("%w: no member %q", ErrBadLayout, name))
-		return harness.Seat{}
-	}
-	return w.layout.Seats[i]
+	return w.layout.Seats[slices.Index(w.layout.Names(), name)]
 }
 
 func (w *writer) place(name string) harness.Place {
 	place, err := w.places.Place(name)
-	w.fail(err)
+	w.err = cmp.Or(w.err, err)
 	return place
 }
 
-func (w *writer) fail(err error) {
-	if w.err == nil {
-		w.err = err
-	}
-}
-
 func (w *writer) add(step Step) {
-	if step.On == "" {
-		step.On = step.Member
-	}
+	step.On = cmp.Or(step.Via, step.Member)
 	w.steps = append(w.steps, step)
 }
 
@@ -115,14 +104,14 @@ func (w *writer) erase(name string) {
 }
 
 func (w *writer) remove(name, via string, id fmt.Stringer) {
-	w.add(Step{Do: DoRemove, Member: name, Via: via, On: via, Command: w.ctl(via, "member remove", id.String())})
+	w.add(Step{Do: DoRemove, Member: name, Via: via, Command: w.ctl(via, "member remove", id.String())})
 }
 
 // join writes down how a member comes to a cluster that has these others: empty, known to the others before it starts.
 func (w *writer) join(name, via string, others []string) {
 	seat := w.seat(name)
 	w.add(Step{
-		Do: DoAdd, Member: name, Via: via, On: via,
+		Do: DoAdd, Member: name, Via: via,
 		Command: w.ctl(via, "member add", Quote(name), "--peer-urls="+Quote(seat.PeerURL)),
 	})
 	w.start(DoStart, name, append(slices.Clone(others), name), "--initial-cluster-state=existing")

@@ -62,18 +62,11 @@ func Extract(ctx context.Context, w Worker, src recovery.Source, x Extraction) (
 		err = errors.New("the worker answered without contents")
 	}
 	if err != nil {
+		for _, path := range outputs {
+			err = errors.Join(err, os.RemoveAll(*path))
+		}
 		// A worker's death is not blamed on the source here: it passed Check, and this worker also writes.
-		return recovery.Contents{}, errors.Join(fmt.Errorf("extract %s: %w", src.Path, err), removeFiles(outputs))
+		return recovery.Contents{}, fmt.Errorf("extract %s: %w", src.Path, err)
 	}
 	return *resp.Contents, nil
-}
-
-func removeFiles(paths []*string) error {
-	var errs []error
-	for _, path := range paths {
-		if err := os.Remove(*path); !errors.Is(err, fs.ErrNotExist) {
-			errs = append(errs, err)
-		}
-	}
-	return errors.Join(errs...)
 }
