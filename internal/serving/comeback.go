@@ -3,7 +3,6 @@ package serving
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -31,27 +30,13 @@ func (c Comeback) WasEmpty(before int64) bool {
 
 // AwaitComeback writes to all endpoints until one acknowledges.
 func AwaitComeback(ctx context.Context, endpoints []string, access harness.Access, runID string) (Comeback, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	results := make(chan Comeback, len(endpoints))
-	reasons := make([]error, len(endpoints))
-	var trying sync.WaitGroup
-	for i, endpoint := range endpoints {
-		trying.Go(func() {
-			var back Comeback
-			if back, reasons[i] = writeAgain(ctx, endpoint, access, runID); reasons[i] == nil {
-				results <- back
-				cancel()
-			}
-		})
+	written, err := race(ctx, endpoints, func(ctx context.Context, endpoint string) (Comeback, error) {
+		return writeAgain(ctx, endpoint, access, runID)
+	})
+	if len(written) == 0 {
+		return Comeback{}, err
 	}
-	trying.Wait()
-	select {
-	case back := <-results:
-		return back, nil
-	default:
-		return Comeback{}, errors.Join(reasons...)
-	}
+	return written[0], nil
 }
 
 // writeAgain returns when the endpoint has acknowledged the canary. A write whose outcome is unknown is not made twice.

@@ -52,7 +52,6 @@ func lastStart(log string, since time.Time) (index int64, began bool) {
 	for line := range strings.Lines(log) {
 		var start struct {
 			TS    time.Time `json:"ts"`
-			Msg   string    `json:"msg"`
 			Index int64     `json:"commit-index"`
 		}
 		if strings.Contains(line, `"restarting local member"`) && json.Unmarshal([]byte(line), &start) == nil && start.TS.After(since) {

@@ -22,38 +22,40 @@ var ErrNotServing = errors.New("the restored cluster does not work")
 // AwaitLed returns a probe of the first member that knows a leader.
 func AwaitLed(ctx context.Context, cluster *harness.Cluster, within time.Duration) (*harness.Probe, error) {
 	ctx, end := context.WithCancelCause(ctx)
-	cancel := func() { end(nil) }
+	defer end(nil)
 	go watchForStrangers(ctx, cluster, end)
-	type result struct {
-		probe *harness.Probe
-		err   error
+	led, err := race(ctx, cluster.Members(), func(ctx context.Context, m *harness.Member) (*harness.Probe, error) {
+		return m.AwaitLed(ctx, within)
+	})
+	if len(led) == 0 {
+		return nil, err
 	}
-	results := make(chan result, cluster.Size())
-	for _, m := range cluster.Members() {
-		go func() {
-			probe, err := m.AwaitLed(ctx, within)
-			results <- result{probe, err}
-		}()
+	for _, later := range led[1:] {
+		later.Close()
 	}
-	var first *harness.Probe
-	var failures []error
-	for range cluster.Size() {
-		got := <-results
-		switch {
-		case got.err != nil:
-			failures = append(failures, got.err)
-		case first == nil:
-			first = got.probe
-			cancel() // ends the others
-		default:
-			got.probe.Close()
-		}
+	return led[0], nil
+}
+
+// race tries all at the same time, and ends the others when one has succeeded. It returns the results, the first one first, and the errors.
+func race[T, R any](ctx context.Context, all []T, try func(context.Context, T) (R, error)) (results []R, err error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	failures := make([]error, len(all))
+	var mu sync.Mutex
+	var trying sync.WaitGroup
+	for i, one := range all {
+		trying.Go(func() {
+			var result R
+			if result, failures[i] = try(ctx, one); failures[i] == nil {
+				mu.Lock()
+				defer mu.Unlock()
+				results = append(results, result)
+				cancel()
+			}
+		})
 	}
-	cancel()
-	if first == nil {
-		return nil, errors.Join(failures...)
-	}
-	return first, nil
+	trying.Wait()
+	return results, errors.Join(failures...)
 }
 
 // AwaitRead waits for the first linearizable read.

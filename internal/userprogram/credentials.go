@@ -1,6 +1,7 @@
 package userprogram
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -49,11 +50,7 @@ func (c Credentials) Write(places harness.Placer, members []harness.Seat) (env [
 			return nil, err
 		}
 	}
-	user := c.Root.User
-	if user == "" {
-		user = "client"
-	}
-	authority, certificate, key, err := c.Security.ClientFiles(user)
+	authority, certificate, key, err := c.Security.ClientFiles(cmp.Or(c.Root.User, "client"))
 	if err != nil {
 		return nil, err
 	}
