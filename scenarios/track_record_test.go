@@ -313,7 +313,7 @@ func (t *trial) conclude() {
 			}
 		}
 	}
-	result := must(guarantee.Judge(entries, must(t.told.Answers()), t.scratch))
+	result := must(guarantee.Judge(entries, t.told.Answers(), t.scratch))
 	for _, b := range result.Breaches {
 		t.find(b.Kind, b.Member, "%s", b.Text)
 	}

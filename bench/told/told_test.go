@@ -86,8 +86,7 @@ func writes(b *testing.B, cluster *harness.Cluster, told *load.Recorder) speed {
 	if told == nil {
 		return measured
 	}
-	answers, err := told.Answers()
-	check(b, err)
+	answers := told.Answers()
 	entries := ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(file.Name()) })
 	result, err := guarantee.Judge(entries, answers, func() (ledger.Spill, error) { return os.CreateTemp(b.TempDir(), "judge-") })
 	check(b, err)

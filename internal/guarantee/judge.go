@@ -76,11 +76,9 @@ func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (led
 			continue
 		}
 		seen[e.Worker] = max(seen[e.Worker], e.Revision)
-		if err := sorter.Add(step{At: seen[e.Worker], Entry: e}); err != nil {
-			return nil, err
-		}
+		sorter.Add(step{At: seen[e.Worker], Entry: e})
 	}
-	return sorter.Sorted()
+	return sorter.Sorted(), nil
 }
 
 // walk moves from one revision to the next of which anybody knows something.

@@ -14,8 +14,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"pgregory.net/rapid"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
 func opened(text string) func() (io.ReadCloser, error) {
@@ -252,6 +253,21 @@ func TestSortPassesErrorsOn(t *testing.T) {
 	broken := func(yield func(item, error) bool) { yield(item{}, errFull) }
 	if _, err := ledger.Sort(broken, byRank, nil); !errors.Is(err, errFull) {
 		t.Errorf("broken stream: %v", err)
+	}
+}
+
+// TestASorterWithoutScratchYieldsNoValue matters because Add reports nothing: a judge must not take a part of the values for all.
+func TestASorterWithoutScratchYieldsNoValue(t *testing.T) {
+	for _, count := range []int{20_000, 50_000} {
+		sorter := ledger.NewSorter(byRank, func() (ledger.Spill, error) { return nil, errFull })
+		for range count {
+			sorter.Add(item{})
+		}
+		for range 2 {
+			if got, err := collect(sorter.Sorted()); len(got) > 0 || !errors.Is(err, errFull) {
+				t.Errorf("%d items: got %d, and %v", count, len(got), err)
+			}
+		}
 	}
 }
 

@@ -35,11 +35,9 @@ func Sort[T any](in Stream[T], compare func(a, b T) int, scratch Scratch) (Strea
 		if err != nil {
 			return nil, err
 		}
-		if err := sorter.Add(value); err != nil {
-			return nil, err
-		}
+		sorter.Add(value)
 	}
-	return sorter.Sorted()
+	return sorter.Sorted(), sorter.err
 }
 
 // Sorter is Sort for values that arrive one by one, so that one pass over a stream can feed several. It is not safe for
@@ -52,6 +50,7 @@ type Sorter[T any] struct {
 	spill   Spill
 	end     int64 // of what was written to spill
 	runs    []run
+	err     error // of the spill
 }
 
 // run is one sorted part of the spill.
@@ -65,14 +64,16 @@ func NewSorter[T any](compare func(a, b T) int, scratch Scratch) *Sorter[T] {
 	return &Sorter[T]{compare: compare, scratch: scratch}
 }
 
-// Add takes one value.
-func (s *Sorter[T]) Add(value T) error {
+// Add takes one value. After an error of the scratch space it drops all values, and the stream of Sorted has only that error.
+func (s *Sorter[T]) Add(value T) {
 	s.count++
-	s.held = append(s.held, value)
-	if len(s.held) < runItems {
-		return nil
+	if s.err != nil {
+		return
 	}
-	return s.flush()
+	s.held = append(s.held, value)
+	if len(s.held) == runItems {
+		s.err = s.flush()
+	}
 }
 
 // Len returns how many values were added.
@@ -80,16 +81,16 @@ func (s *Sorter[T]) Len() int64 { return s.count }
 
 // Sorted returns all values in order. Nothing may be added afterwards. The stream can be read several times, also by
 // several readers at once.
-func (s *Sorter[T]) Sorted() (Stream[T], error) {
-	if len(s.runs) == 0 {
+func (s *Sorter[T]) Sorted() Stream[T] {
+	if s.count < runItems {
 		slices.SortStableFunc(s.held, s.compare)
-		return values(s.held), nil
+		return values(s.held)
 	}
-	if err := s.flush(); err != nil {
-		return nil, err
+	if s.err == nil {
+		s.err = s.flush()
 	}
 	s.held = nil
-	return s.merge, nil
+	return s.merge
 }
 
 // values streams a slice.
@@ -135,6 +136,10 @@ func (s *Sorter[T]) flush() (err error) {
 // merge is the stream over all runs.
 func (s *Sorter[T]) merge(yield func(T, error) bool) {
 	var zero T
+	if s.err != nil {
+		yield(zero, s.err)
+		return
+	}
 	var heads []*head[T] // by value
 	for i, r := range s.runs {
 		section := io.NewSectionReader(s.spill, r.offset, r.size)

@@ -28,7 +28,6 @@ type Recorder struct {
 	told    *ledger.Sorter[ledger.Told]
 	watches []ledger.Watch
 	count   int // of watches that have begun
-	failure error
 }
 
 // NewRecorder returns an empty Recorder. The key is that of the digests in the ledger of the same clients. What does not fit into memory
@@ -134,7 +133,7 @@ func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer 
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.keep(r.reads.Add(read))
+	r.reads.Add(read)
 }
 
 // hear keeps a change of which a watch was told.
@@ -142,26 +141,15 @@ func (r *Recorder) hear(told ledger.Told) {
 	raise(&r.newest, told.Record.Rev)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.keep(r.told.Add(told))
-}
-
-// keep remembers the first error. The caller holds the lock.
-func (r *Recorder) keep(err error) {
-	if r.failure == nil {
-		r.failure = err
-	}
+	r.told.Add(told)
 }
 
 // Answers returns everything when all clients have ended.
-func (r *Recorder) Answers() (ledger.Answers, error) {
+func (r *Recorder) Answers() ledger.Answers {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	reads, err := r.reads.Sorted()
-	r.keep(err)
-	told, err := r.told.Sorted()
-	r.keep(err)
 	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
-	return ledger.Answers{Begin: r.begin, Reads: reads, Told: told, Watches: r.watches}, r.failure
+	return ledger.Answers{Begin: r.begin, Reads: r.reads.Sorted(), Told: r.told.Sorted(), Watches: r.watches}
 }
 
 func pairOf(kv *mvccpb.KeyValue, digest string) ledger.Pair {

@@ -53,8 +53,7 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 	check(t, work.Wait())
 	_, err = l.Stop(t.Context())
 	check(t, err)
-	answers, err := told.Answers()
-	check(t, err)
+	answers := told.Answers()
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
 	result, err := guarantee.Judge(ledger.ReadEntries(open), answers, scratch)
 	check(t, err)

@@ -32,8 +32,7 @@ func TestWatchesOfOneStreamAreToldOfWhatEachAskedFor(t *testing.T) {
 	s.awaitTold(ctx, last.Header.Revision)
 	check(t, s.finish(ctx))
 
-	answers, err := told.Answers()
-	check(t, err)
+	answers := told.Answers()
 	got := map[int][]ledger.Key{}
 	for one, err := range answers.Told {
 		check(t, err)

@@ -29,9 +29,7 @@ func (b *book) begin(base *Base) error {
 			return err
 		}
 		change := ledger.Change{Key: pair.Key, Digest: pair.Digest, Lease: pair.Lease}
-		if err := b.early.Add(op{Key: pair.Key, Rev: pair.Mod, Change: change, Create: pair.Create, Version: pair.Version}); err != nil {
-			return err
-		}
+		b.early.Add(op{Key: pair.Key, Rev: pair.Mod, Change: change, Create: pair.Create, Version: pair.Version})
 	}
 	for lease, err := range orEmpty(base.Leases) {
 		if err != nil {
@@ -39,9 +37,7 @@ func (b *book) begin(base *Base) error {
 		}
 		left := min(lease.Left, lease.TTL)
 		earliest := base.At.Add(time.Duration(left) * time.Second)
-		if err := b.grants.Add(grant{Lease: lease.ID, Earliest: earliest.UnixNano(), Acknowledged: true, TTL: left}); err != nil {
-			return err
-		}
+		b.grants.Add(grant{Lease: lease.ID, Earliest: earliest.UnixNano(), Acknowledged: true, TTL: left})
 	}
 	return nil
 }

@@ -129,9 +129,7 @@ func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*book, error
 			b.skipped = fmt.Sprintf("worker %d: entry %d stands where %d should", e.Worker, e.Seq, due)
 		}
 		b.last[e.Worker] = e.Seq
-		if err := b.add(e); err != nil {
-			return nil, err
-		}
+		b.add(e)
 	}
 	return b, nil
 }
@@ -172,70 +170,55 @@ func later(a, b time.Time) time.Time {
 }
 
 // add puts an entry into the sorters that need it.
-func (b *book) add(e ledger.Entry) error {
-	w := write{Worker: e.Worker, Seq: e.Seq, Rev: b.seen[e.Worker], Return: e.Return.UnixNano()}
+func (b *book) add(e ledger.Entry) {
+	w := write{Worker: e.Worker, Seq: e.Seq, Rev: b.seen[e.Worker], Return: e.Return.UnixNano(), Effects: effects(e.Changes)}
 	acknowledged := e.Outcome == ledger.Acknowledged
 	if acknowledged {
 		b.seen[e.Worker] = max(w.Rev, e.Revision)
+		w.Rev = e.Revision
 	}
 	switch {
 	case e.Outcome == ledger.Refused:
-		return nil
 	case e.Op == ledger.OpGrant:
 		earliest := e.Call.Add(time.Duration(e.TTLSeconds) * time.Second)
 		if acknowledged {
-			if err := b.granted.Add(e); err != nil {
-				return err
-			}
+			b.granted.Add(e)
 		}
-		return b.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
+		b.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
 	case e.Op == ledger.OpRevoke:
-		if err := b.granted.Add(e); err != nil {
-			return err
-		}
-		return b.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
+		b.granted.Add(e)
+		b.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
 	case !acknowledged:
-		w.Effects = effects(e.Changes)
-		return b.addUnknown(w)
+		b.addUnknown(w)
 	case !e.Owns:
-		return nil
-	}
-	w.Rev, w.Effects = e.Revision, effects(e.Changes)
-	switch {
 	case w.Rev > b.ref.revision:
-		return cmp.Or(b.lost.Add(e), addOps(b.lostOps, w, false))
+		b.lost.Add(e)
+		addOps(b.lostOps, w, false)
 	case w.Rev <= b.ref.compacted:
-		return addOps(b.early, w, false)
+		addOps(b.early, w, false)
 	default:
-		return b.owned.Add(w)
+		b.owned.Add(w)
 	}
 }
 
-func (b *book) addUnknown(w write) error {
+func (b *book) addUnknown(w write) {
 	if b.ref.shared {
 		w.Rev = 0 // it may have reached the restored cluster, whose revisions are lower
 	}
 	if w.Rev < b.ref.compacted {
-		if err := addOps(b.early, w, true); err != nil {
-			return err
-		}
+		addOps(b.early, w, true)
 	}
 	if _, puts := anchorOf(w.Effects); puts {
-		return b.puts.Add(w)
+		b.puts.Add(w)
+		return
 	}
 	for _, c := range w.Effects {
-		if err := b.deletes.Add(candidate{Key: c.Key, Write: w}); err != nil {
-			return err
-		}
+		b.deletes.Add(candidate{Key: c.Key, Write: w})
 	}
-	return nil
 }
 
-func addOps(sorter *ledger.Sorter[op], w write, unknown bool) error {
+func addOps(sorter *ledger.Sorter[op], w write, unknown bool) {
 	for _, c := range w.Effects {
-		if err := sorter.Add(op{Key: c.Key, Rev: w.Rev, Change: c, Unknown: unknown}); err != nil {
-			return err
-		}
+		sorter.Add(op{Key: c.Key, Rev: w.Rev, Change: c, Unknown: unknown})
 	}
-	return nil
 }

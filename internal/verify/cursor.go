@@ -6,18 +6,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// sorted returns the values of a Sorter. An error of the sort is the first value of the stream.
-func sorted[T any](sorter *ledger.Sorter[T]) ledger.Stream[T] {
-	stream, err := sorter.Sorted()
-	if err != nil {
-		return func(yield func(T, error) bool) {
-			var zero T
-			yield(zero, err)
-		}
-	}
-	return stream
-}
-
 func orEmpty[T any](stream ledger.Stream[T]) ledger.Stream[T] {
 	if stream == nil {
 		return func(func(T, error) bool) {}

@@ -50,11 +50,12 @@ func newRest(scratch ledger.Scratch) *rest {
 	}
 }
 
-func (r *rest) add(l leftover) error {
+func (r *rest) add(l leftover) {
 	if _, puts := l.anchor(); puts {
-		return r.puts.Add(l)
+		r.puts.Add(l)
+		return
 	}
-	return r.tombstones.Add(l)
+	r.tombstones.Add(l)
 }
 
 // explainRest explains the leftovers by writes of unknown outcome and by expired leases, and reports the others.
@@ -70,11 +71,11 @@ func (j *judge) explainRest() error {
 // explainByPuts matches leftovers with unknown writes of the same puts. The load writes every value only once, so at most one write should
 // match, but the merge does not rely on it.
 func (j *judge) explainByPuts() error {
-	unknown := ledger.NewCursor(sorted(j.book.puts))
+	unknown := ledger.NewCursor(j.book.puts.Sorted())
 	defer unknown.Stop()
 	var near []write // unused unknown writes with the anchor of the current leftover
 	var nearest ledger.Record
-	for l, err := range sorted(j.rest.puts) {
+	for l, err := range j.rest.puts.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -83,9 +84,7 @@ func (j *judge) explainByPuts() error {
 		}
 		found := firstFit(near, l)
 		if found < 0 {
-			if err := j.rest.residue.Add(l); err != nil {
-				return err
-			}
+			j.rest.residue.Add(l)
 			continue
 		}
 		near = append(near[:found], near[found+1:]...)
@@ -136,10 +135,10 @@ func (j *judge) checkNumbers(l leftover) {
 // explainByDeletes matches leftovers that only delete with unknown writes that only delete. A tombstone does not name its write, so they
 // are matched by key and count. A write can only explain revisions above those that its worker had seen before the call.
 func (j *judge) explainByDeletes() error {
-	unknown := ledger.NewCursor(sorted(j.book.deletes))
+	unknown := ledger.NewCursor(j.book.deletes.Sorted())
 	defer unknown.Stop()
 	pool := deletePool{used: make(map[serial]options)}
-	for l, err := range sorted(j.rest.deletes) {
+	for l, err := range j.rest.deletes.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -148,9 +147,7 @@ func (j *judge) explainByDeletes() error {
 			j.explainedByUnknown(l)
 			continue
 		}
-		if err := j.rest.residue.Add(l); err != nil {
-			return err
-		}
+		j.rest.residue.Add(l)
 	}
 	return unknown.Err
 }

@@ -63,7 +63,7 @@ func (j *judge) checkGranted(want *side) error {
 	held := ledger.NewCursor(inOrder(orEmpty(want.leases), byLease, "leases of "+want.name))
 	defer held.Stop()
 	revoked := int64(0)
-	for e, err := range sorted(j.book.granted) {
+	for e, err := range j.book.granted.Sorted() {
 		if err != nil {
 			return err
 		}

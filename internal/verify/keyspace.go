@@ -20,8 +20,8 @@ func (j *judge) checkKeyspaces() error {
 		known := j.fold(w.history, key, older)
 		if known != nil {
 			j.checkFold(key, *known, found)
-		} else if err := j.checkOlder(key, found, older); err != nil {
-			return err
+		} else {
+			j.checkOlder(key, found, older)
 		}
 		if deleteWasLost(w.lostOps, key) && found != nil {
 			j.resurrected(key)
@@ -45,8 +45,8 @@ type keyWalk struct {
 
 func (j *judge) openKeyWalk() *keyWalk {
 	w := &keyWalk{
-		history: ledger.NewCursor(sorted(j.history)), keyspace: ledger.NewCursor(j.ref.keyspace),
-		early: ledger.NewCursor(sorted(j.book.early)), lostOps: ledger.NewCursor(sorted(j.book.lostOps)),
+		history: ledger.NewCursor(j.history.Sorted()), keyspace: ledger.NewCursor(j.ref.keyspace),
+		early: ledger.NewCursor(j.book.early.Sorted()), lostOps: ledger.NewCursor(j.book.lostOps.Sorted()),
 	}
 	for _, m := range j.ev.Restored {
 		if m.Name != j.ref.member && m.Keyspace != nil && m.ReadAt == j.ref.readAt() && !m.SameKeyspace {

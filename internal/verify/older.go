@@ -56,12 +56,13 @@ func recall(early *ledger.Cursor[op], key ledger.Key, found *ledger.Pair) older 
 }
 
 // checkOlder compares a key without a record above the compaction point with the older writes in the ledger.
-func (j *judge) checkOlder(key ledger.Key, found *ledger.Pair, o older) error {
+func (j *judge) checkOlder(key ledger.Key, found *ledger.Pair, o older) {
 	if j.bySource() && (found == nil || found.Mod <= j.ref.compacted) {
-		return nil // there is no ledger to compare it with
+		return // there is no ledger to compare it with
 	}
 	if found == nil {
-		return j.checkGone(key, o)
+		j.checkGone(key, o)
+		return
 	}
 	f := Finding{Key: key, Revision: found.Mod}
 	switch {
@@ -93,22 +94,20 @@ func (j *judge) checkOlder(key ledger.Key, found *ledger.Pair, o older) error {
 			"%q is in the keyspace of %s, modified at revision %d, which no write in the ledger explains",
 			key, j.ref.name(), found.Mod)
 	}
-	return nil
 }
 
 // checkGone is checkOlder for a missing key. An unknown delete or an expired lease may have removed it.
-func (j *judge) checkGone(key ledger.Key, o older) error {
+func (j *judge) checkGone(key ledger.Key, o older) {
 	switch {
 	case o.last == nil || o.last.Change.Delete || o.perhapsGone:
 	case o.last.Change.Lease != 0:
-		return j.vanished.Add(vanished{Lease: o.last.Change.Lease, Key: key, Rev: o.last.Rev})
+		j.vanished.Add(vanished{Lease: o.last.Change.Lease, Key: key, Rev: o.last.Rev})
 	case j.ref.compactedSince():
 		j.unsure++
 	default:
 		j.notes.damaged(claimPrefix, Finding{Kind: Missing, Key: key, Revision: o.last.Rev},
 			"%q was put at revision %d and never deleted; it is not in the keyspace of %s", key, o.last.Rev, j.ref.name())
 	}
-	return nil
 }
 
 func pairOf(r ledger.Record) ledger.Pair {

@@ -49,11 +49,9 @@ func FindOrigin(old ledger.Stream[ledger.Record], restored Shown, scratch ledger
 			return found, err
 		}
 		last = r.Rev
-		if err := byKeys.Add(r); err != nil {
-			return found, err
-		}
+		byKeys.Add(r)
 	}
-	history, keyspace := ledger.NewCursor(sorted(byKeys)), ledger.NewCursor(inOrder(restored.Keyspace, byKey, "restored keyspace"))
+	history, keyspace := ledger.NewCursor(byKeys.Sorted()), ledger.NewCursor(inOrder(restored.Keyspace, byKey, "restored keyspace"))
 	if err := found.walk(history, keyspace, steps); err != nil {
 		return found, err
 	}
@@ -100,9 +98,7 @@ func (o *Origin) walk(old *ledger.Cursor[ledger.Record], restored *ledger.Cursor
 				s.Keys = s.Match
 				o.Renumbered = o.Renumbered || now && pair.Mod != r.Rev
 			}
-			if err := steps.Add(s); err != nil {
-				return err
-			}
+			steps.Add(s)
 		}
 	}
 	return cmp.Or(old.Err, restored.Err)
@@ -112,7 +108,7 @@ func (o *Origin) walk(old *ledger.Cursor[ledger.Record], restored *ledger.Cursor
 func (o *Origin) choose(steps *ledger.Sorter[step], last int64) error {
 	var matches, most, known int64
 	at := int64(1) // an empty store is at revision 1
-	for s, err := range sorted(steps) {
+	for s, err := range steps.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -140,12 +136,10 @@ func (o *Origin) countTwice(history ledger.Stream[ledger.Record], scratch ledger
 		if r.Delete {
 			continue
 		}
-		if err := puts.Add(r); err != nil {
-			return err
-		}
+		puts.Add(r)
 	}
 	var before ledger.Record
-	for r, err := range sorted(puts) {
+	for r, err := range puts.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -169,12 +163,10 @@ func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch le
 		if r.Rev > revision {
 			break
 		}
-		if err := byKeys.Add(r); err != nil {
-			return nil, err
-		}
+		byKeys.Add(r)
 	}
 	return func(yield func(ledger.Pair, error) bool) {
-		records := ledger.NewCursor(sorted(byKeys))
+		records := ledger.NewCursor(byKeys.Sorted())
 		defer records.Stop()
 		for records.OK {
 			r := records.Take()

@@ -19,12 +19,10 @@ func FindOriginOfLoad(
 		}
 		w, unknown := write{Rev: e.Revision, Effects: effects(e.Changes)}, e.Outcome == ledger.Unknown
 		if unknown || e.Owns {
-			if err := addOps(ops, w, unknown); err != nil {
-				return found, err
-			}
+			addOps(ops, w, unknown)
 		}
 	}
-	changes, keys := ledger.NewCursor(sorted(ops)), ledger.NewCursor(inOrder(restored, byKey, "restored keyspace"))
+	changes, keys := ledger.NewCursor(ops.Sorted()), ledger.NewCursor(inOrder(restored, byKey, "restored keyspace"))
 	defer changes.Stop()
 	defer keys.Stop()
 	for changes.OK || keys.OK {
@@ -37,9 +35,7 @@ func FindOriginOfLoad(
 			all = append(all, changes.Take())
 		}
 		for _, t := range found.turnsOf(all, takePair(keys, key)) {
-			if err := turns.Add(t); err != nil {
-				return found, err
-			}
+			turns.Add(t)
 		}
 	}
 	return found, cmp.Or(changes.Err, keys.Err, found.chooseTurn(turns, first))
@@ -95,7 +91,7 @@ func (o *Origin) turnsOf(changes []op, pair *ledger.Pair) (turns []turn) {
 
 // chooseTurn sets Revision to that of the write after which most keys fit: of several the last one, up to a doubtful change.
 func (o *Origin) chooseTurn(turns *ledger.Sorter[turn], first int64) error {
-	all := ledger.NewCursor(sorted(turns))
+	all := ledger.NewCursor(turns.Sorted())
 	defer all.Stop()
 	fitting, most, doubtful := 0, 0, false
 	for all.OK && (all.Head.Rev < first || o.Renumbered) {

@@ -10,7 +10,7 @@ import (
 // exactly the changes of the acknowledged write that owns it. Revisions without such a write are left to explainRest. Without a ledger, only
 // missing revisions and records can be found.
 func (j *judge) checkPrefix() error {
-	owned := ledger.NewCursor(sorted(j.book.owned))
+	owned := ledger.NewCursor(j.book.owned.Sorted())
 	defer owned.Stop()
 	due := j.ref.first()
 	for g, err := range groups(j.ref.history, j.ref.compacted) {
@@ -18,18 +18,14 @@ func (j *judge) checkPrefix() error {
 			return err
 		}
 		for _, r := range g.Records {
-			if err := j.history.Add(r); err != nil {
-				return err
-			}
+			j.history.Add(r)
 		}
 		j.absent(owned, due, min(g.Rev, j.ref.revision+1))
 		var owners []write
 		for owned.OK && owned.Head.Rev == g.Rev {
 			owners = append(owners, owned.Take())
 		}
-		if err := j.checkRevision(g, owners, j.knownBy(owned)); err != nil {
-			return err
-		}
+		j.checkRevision(g, owners, j.knownBy(owned))
 		due = max(due, g.Rev+1)
 	}
 	j.absent(owned, due, j.ref.revision+1)
@@ -78,16 +74,16 @@ func (j *judge) gone(w write, c ledger.Change) {
 }
 
 // checkRevision compares one revision of the history with the acknowledged writes that own it. There should be exactly one.
-func (j *judge) checkRevision(g group, owners []write, knownBy int64) error {
+func (j *judge) checkRevision(g group, owners []write, knownBy int64) {
 	records := sortedByKey(g.Records)
 	if g.Rev > j.ref.revision {
 		j.phantoms(g.Rev, records, "which is above the restore point %d", j.ref.revision)
-		return nil
+		return
 	}
 	if j.bySource() {
 		j.compared.Revisions++
 		j.checkNumbers(leftover{Rev: g.Rev, Records: g.Records, Gap: hasGap(g.Records)})
-		return nil
+		return
 	}
 	best, shared := -1, 0
 	for i, w := range owners {
@@ -107,12 +103,12 @@ func (j *judge) checkRevision(g group, owners []write, knownBy int64) error {
 		}
 	}
 	if best < 0 {
-		return j.rest.add(leftover{Rev: g.Rev, Records: records, KnownBy: knownBy, Gap: hasGap(g.Records)})
+		j.rest.add(leftover{Rev: g.Rev, Records: records, KnownBy: knownBy, Gap: hasGap(g.Records)})
+		return
 	}
 	j.by.acknowledged++
 	j.compared.Revisions++
 	j.checkWrite(owners[best], records, hasGap(g.Records))
-	return nil
 }
 
 func (j *judge) usedTwice(w write, owners []write) {

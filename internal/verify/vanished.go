@@ -43,11 +43,11 @@ func (j *judge) checkVanished() error {
 	if side := j.sideOf(); side != nil && side.state != nil {
 		leases = inOrder(orEmpty(side.leases), byLease, "leases of "+side.name)
 	}
-	held, grants := ledger.NewCursor(leases), ledger.NewCursor(sorted(j.book.grants))
+	held, grants := ledger.NewCursor(leases), ledger.NewCursor(j.book.grants.Sorted())
 	defer held.Stop()
 	defer grants.Stop()
 	var granted grant
-	for v, err := range sorted(j.vanished) {
+	for v, err := range j.vanished.Sorted() {
 		if err != nil {
 			return err
 		}

@@ -79,9 +79,7 @@ func (x *extraction) readHistory(tx *bolt.Tx) error {
 		return forEachRecord(tx, func(r rawRecord) error {
 			x.hash.take(r)
 			v := x.editionOf(r)
-			if err := x.editions.Add(v); err != nil {
-				return err
-			}
+			x.editions.Add(v)
 			if v.Rev <= x.task.Source.Compacted {
 				return nil
 			}
@@ -105,13 +103,9 @@ func (x *extraction) editionOf(r rawRecord) edition {
 
 // writeKeyspace writes the keys whose last record is no tombstone. No record lies above the restore point.
 func (x *extraction) writeKeyspace() error {
-	editions, err := x.editions.Sorted()
-	if err != nil {
-		return err
-	}
-	all := ledger.NewCursor(editions)
+	all := ledger.NewCursor(x.editions.Sorted())
 	defer all.Stop()
-	err = ledgerfile.Write(x.task.Keyspace, func(write func(ledger.Pair) error) error {
+	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.Pair) error) error {
 		for all.OK {
 			v := all.Take()
 			if all.OK && all.Head.Key == v.Key {
@@ -132,8 +126,9 @@ func (x *extraction) writeLive(v edition, write func(ledger.Pair) error) error {
 	if v.Delete {
 		return nil
 	}
-	if err := x.hash.keep(v.Record); err != nil || v.Key == "" { // the placeholder of a bumped revision, which a later one replaces
-		return err
+	x.hash.keep(v.Record)
+	if v.Key == "" { // the placeholder of a bumped revision, which a later one replaces
+		return nil
 	}
 	if v.Lease != 0 {
 		x.attached[v.Lease] = append(x.attached[v.Lease], v.Key)

@@ -52,15 +52,15 @@ func (h *kvHash) add(at, value []byte) {
 }
 
 // keep notes the last record of a living key, which can be the placeholder of an earlier bump. The one of this bump comes after it.
-func (h *kvHash) keep(r ledger.Record) error {
+func (h *kvHash) keep(r ledger.Record) {
 	if r.Key == "" && h.bumped {
-		return nil
+		return
 	}
 	h.any = true
 	if r.Rev > h.compacted {
-		return nil
+		return
 	}
-	return h.kept.Add(mvcc.Revision{Main: r.Rev, Sub: r.Sub})
+	h.kept.Add(mvcc.Revision{Main: r.Rev, Sub: r.Sub})
 }
 
 // finish walks over the records again where some were compacted, and writes the hash down.
@@ -80,14 +80,10 @@ func (h *kvHash) finish(tx *bolt.Tx, into *recovery.Contents) error {
 }
 
 func (h *kvHash) addKept(tx *bolt.Tx) error {
-	sorted, err := h.kept.Sorted()
-	if err != nil {
-		return err
-	}
-	kept := ledger.NewCursor(sorted)
+	kept := ledger.NewCursor(h.kept.Sorted())
 	defer kept.Stop()
 	leaveOut := h.any || h.bumped
-	err = forEachRecord(tx, func(r rawRecord) error {
+	err := forEachRecord(tx, func(r rawRecord) error {
 		switch {
 		case r.rev.Main > h.revision:
 			return nil
