@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // CrashLoop kills the victims, starts them and kills them again, at a random moment of their start, and leaves them dead.
@@ -31,10 +32,7 @@ func (c crashing) Took(ctx context.Context, v Victim) error {
 		if err := v.Start(ctx); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(rand.N(crashedWithin)):
-		}
+		await.Rest(ctx, rand.N(crashedWithin))
 		if err := v.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // LosePower kills the victims and takes back what they had written and not synced, as when a machine loses its power. Right before, their
@@ -29,10 +30,7 @@ func (losingPower) Hit(ctx context.Context, v Victim) error {
 	if err := behave(ctx, v, faultydisk.Hangs); err != nil {
 		return err
 	}
-	select {
-	case <-ctx.Done():
-	case <-time.After(rand.N(hangWithin)):
-	}
+	await.Rest(ctx, rand.N(hangWithin))
 	return v.Signal(ctx, harness.Kill)
 }
 

@@ -3,6 +3,8 @@ package faults
 import (
 	"context"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // Roll kills the victims one after the other.
@@ -19,10 +21,8 @@ func (rolling) Traits() Traits {
 }
 
 func (r rolling) Hit(ctx context.Context, v Victim) error {
-	select {
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	case <-time.After(time.Duration(v.Index) * rollEvery):
-		return r.killing.Hit(ctx, v)
+	if err := await.Pause(ctx, time.Duration(v.Index)*rollEvery); err != nil {
+		return err
 	}
+	return r.killing.Hit(ctx, v)
 }

@@ -84,3 +84,17 @@ func unfulfilled(ctx context.Context, c Condition, waited time.Duration, last er
 	}
 	return fmt.Errorf("await %s: %w after %s; last reason: %w", c.Name, err, waited.Round(time.Millisecond), last)
 }
+
+// Pause returns after this time, or with the cause of the context when that ends first. It is for a time that is part of a drill, such as
+// the moment of a fault. To wait for something, use Until.
+func Pause(ctx context.Context, length time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(length):
+		return nil
+	}
+}
+
+// Rest is Pause for a caller that notices the end of the context in its next step.
+func Rest(ctx context.Context, length time.Duration) { _ = Pause(ctx, length) }

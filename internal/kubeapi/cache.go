@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/kubejudge"
 )
@@ -89,10 +90,7 @@ func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 				continue
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(retryAfter):
-		}
+		await.Rest(ctx, retryAfter)
 	}
 }
 

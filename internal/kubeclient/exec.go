@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/coder/websocket"
+
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // The channels of the protocol of kubectl exec: the first byte of each message (k8s.io/client-go/tools/remotecommand/websocket.go).
@@ -66,10 +68,7 @@ func ping(ctx context.Context, connection *websocket.Conn) {
 		if err != nil {
 			return
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pingEvery):
-		}
+		await.Rest(ctx, pingEvery)
 	}
 }
 

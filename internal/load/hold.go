@@ -9,6 +9,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // holdings are the keys that a client has while it holds a lock. Each time that it takes the lock, it writes them below a new prefix.
@@ -56,7 +58,7 @@ func (l *Load) Hold(ctx context.Context) (die func()) {
 				lock = u.hold(ctx, lock, once) // the next member may answer
 				c.suspect()
 			}
-			rest(ctx, firstPause)
+			await.Rest(ctx, firstPause)
 		}
 		for _, c := range members {
 			c.close()
@@ -88,7 +90,7 @@ func (u *user) hold(ctx context.Context, lock clientv3.LeaseID, taken func()) cl
 		if err != nil {
 			return lock
 		}
-		rest(ctx, renewEvery)
+		await.Rest(ctx, renewEvery)
 	}
 }
 

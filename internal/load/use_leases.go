@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 const (
@@ -62,7 +63,7 @@ func (u *user) twoLeases(ctx context.Context, first clientv3.LeaseID, ttl int64)
 	if err != nil {
 		return err
 	}
-	rest(ctx, keepAliveFirst) // without renewals, the long lease would end before the short one
+	await.Rest(ctx, keepAliveFirst) // without renewals, the long lease would end before the short one
 	short, err := u.grant(ctx, first, ttl)
 	if err != nil {
 		return err

@@ -29,10 +29,10 @@ type progress struct {
 // watchAll watches all keys through one member, from the revision at which the clients began. Each watch begins after the last revision of
 // the one before it.
 func (b *beside) watchAll(ctx context.Context, c *connection) {
-	for last := b.told.Began(); ctx.Err() == nil; rest(ctx, closedFor) {
+	for last := b.told.Began(); ctx.Err() == nil; await.Rest(ctx, closedFor) {
 		w, err := b.watch(ctx, c, WatchSpec{From: last + 1})
 		if err == nil {
-			rest(ctx, openFor)
+			await.Rest(ctx, openFor)
 			err = w.Await(ctx, b.told.Newest()) // the watch has its silence
 			last = max(last, b.told.End(w).Last, w.Shown().Cancelled-1)
 		}
@@ -56,7 +56,7 @@ func (b *beside) visit(ctx context.Context, members []*connection, random *rand.
 		if c := members[n%len(members)]; b.look(ctx, c, from, random) != nil {
 			c.suspect()
 		}
-		rest(ctx, betweenVisits)
+		await.Rest(ctx, betweenVisits)
 	}
 }
 
@@ -78,7 +78,7 @@ func (b *beside) look(ctx context.Context, c *connection, from int64, random *ra
 	if err != nil {
 		return err
 	}
-	rest(ctx, openFor)
+	await.Rest(ctx, openFor)
 	if due := b.told.shared.Load(); due >= from {
 		s.awaitTold(ctx, due)
 	}

@@ -8,8 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
 // worker makes one call at a time. It changes to the next member after a call that was not acknowledged.
@@ -63,7 +65,7 @@ func (w *worker) run(begins, calls context.Context) {
 		if entry.Outcome == ledger.Acknowledged {
 			w.pause = 0
 			if pause := w.load.options.Pause; pause > 0 {
-				rest(begins, pause)
+				await.Rest(begins, pause)
 			}
 			continue
 		}
@@ -140,5 +142,5 @@ func (w *worker) learn(o operation, revision int64) {
 func (w *worker) moveOn(begins context.Context) {
 	w.at = (w.at + 1) % len(w.connections)
 	w.pause = min(max(2*w.pause, firstPause), lastPause)
-	rest(begins, w.pause)
+	await.Rest(begins, w.pause)
 }

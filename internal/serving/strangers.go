@@ -20,11 +20,7 @@ const leaderlessFor = 5 * time.Second
 
 // watchForStrangers ends the wait for a leader if the members know members that are not of this cluster.
 func watchForStrangers(ctx context.Context, cluster *harness.Cluster, end context.CancelCauseFunc) {
-	select {
-	case <-ctx.Done():
-		return
-	case <-time.After(leaderlessFor):
-	}
+	await.Rest(ctx, leaderlessFor)
 	_ = await.Until(ctx, await.Condition{Name: "a member list", Every: time.Second}, func(ctx context.Context) error {
 		for _, m := range cluster.Members() {
 			strangers, err := strangersOf(ctx, cluster, m)

@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // Task is something that a member does, through a client of this member alone.
@@ -55,10 +56,5 @@ func Enter(
 		running.Go(func() { _ = onMember(ctx, m, do) }) // a fault may end it
 	}
 	wait = time.Duration(random.Int64N(int64(took)))
-	select {
-	case <-ctx.Done():
-		return wait, took, context.Cause(ctx)
-	case <-time.After(wait):
-		return wait, took, nil
-	}
+	return wait, took, await.Pause(ctx, wait)
 }
