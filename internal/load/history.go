@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -69,12 +67,8 @@ func (h *hearing) keep(event *clientv3.Event) error {
 	if kv.ModRevision != h.last {
 		h.last, h.sub = kv.ModRevision, 0
 	}
-	record := ledger.Record{Rev: kv.ModRevision, Sub: h.sub, Key: ledger.Key(kv.Key), Delete: event.Type == mvccpb.Event_DELETE}
-	if !record.Delete {
-		record.Digest = ledger.Digest(h.spec.DigestKey, kv.Value)
-		record.Create, record.Mod = kv.CreateRevision, kv.ModRevision
-		record.Version, record.Lease = kv.Version, kv.Lease
-	}
+	record := toldOf(0, event, h.digest).Record
+	record.Sub = h.sub
 	if err := h.spec.History(record); err != nil {
 		return fmt.Errorf("keep record %d/%d: %w", record.Rev, record.Sub, err)
 	}

@@ -8,7 +8,6 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -25,7 +24,6 @@ func (r *reading) keyspace(ctx context.Context) error {
 	if r.spec.Keyspace == nil {
 		return nil
 	}
-	digest := ledger.Digester(r.spec.DigestKey)
 	for from, limit := "\x00", firstPageKeys; ; {
 		resp, err := r.client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithSerializable(), clientv3.WithRev(r.spec.Revision),
 			clientv3.WithLimit(int64(limit)))
@@ -36,11 +34,7 @@ func (r *reading) keyspace(ctx context.Context) error {
 			return err
 		}
 		for _, kv := range resp.Kvs {
-			pair := ledger.Pair{
-				Key: ledger.Key(kv.Key), Digest: digest(kv.Value),
-				Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
-			}
-			if err := r.spec.Keyspace(pair); err != nil {
+			if err := r.spec.Keyspace(pairOf(kv, r.digest(kv.Value))); err != nil {
 				return fmt.Errorf("keep key number %d: %w", r.result.Keys+1, err)
 			}
 			r.result.Keys++

@@ -6,10 +6,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
 // ReadSpec says what to read from a member.
@@ -52,7 +53,7 @@ type Readback struct {
 // revisions. If the member has not reached the revision or lacks the later write, the error wraps ErrBehind, and the Readback has its IDs
 // and revision.
 func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Readback, error) {
-	r := reading{client: client, spec: spec}
+	r := reading{client: client, spec: spec, digest: ledger.Digester(spec.DigestKey)}
 	if err := r.all(ctx); err != nil {
 		return r.result, fmt.Errorf("read back at revision %d: %w", spec.Revision, err)
 	}
@@ -62,6 +63,7 @@ func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Read
 type reading struct {
 	client *clientv3.Client
 	spec   ReadSpec
+	digest func([]byte) string
 	result Readback
 }
 
