@@ -38,12 +38,12 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 	})
 	for range 20 {
 		check(t, subprocess.SignalGroup(pid, syscall.SIGSTOP))
-		until("the stop", func() error { return frozen(pid) })
+		until("the stop", func() error { return subprocess.Frozen(pid) })
 		if running := runningThreads(t, pid); len(running) > 0 {
 			t.Errorf("frozen, and threads %q run", running)
 		}
 		check(t, subprocess.SignalGroup(pid, syscall.SIGCONT))
-		if err := frozen(pid); err == nil {
+		if err := subprocess.Frozen(pid); err == nil {
 			t.Error("a thawed process is said to be frozen")
 		}
 	}

@@ -80,16 +80,8 @@ func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	if err := unix.Kill(pid, signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
-	return await.Until(ctx, await.Condition{Name: "its stop", Every: time.Millisecond}, func(context.Context) error {
-		var info unix.Siginfo
-		err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOWAIT|unix.WNOHANG, nil)
-		if err != nil {
-			return await.Hopeless(err)
-		}
-		if info.Signo == 0 {
-			return errors.New("some of its threads still run")
-		}
-		return nil
+	return await.Until(ctx, await.Condition{Name: "its stop", Every: time.Millisecond, Within: time.Minute}, func(context.Context) error {
+		return subprocess.Frozen(pid)
 	})
 }
 

@@ -1,6 +1,6 @@
 //go:build !linux
 
-package process
+package subprocess
 
 import (
 	"errors"
@@ -9,8 +9,8 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 )
 
-// frozen returns nil when the system says that the process has stopped.
-func frozen(pid int) error {
+// Frozen returns nil when the system says that the process has stopped.
+func Frozen(pid int) error {
 	found, err := process.NewProcess(int32(pid))
 	if err != nil {
 		return err

@@ -1,4 +1,4 @@
-package process
+package subprocess
 
 import (
 	"errors"
@@ -6,9 +6,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// frozen returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
+// Frozen returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
 // delivered, on a busy machine. WNOWAIT leaves the state of the child to the goroutine that waits for it.
-func frozen(pid int) error {
+func Frozen(pid int) error {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOWAIT|unix.WNOHANG, nil)
 	if err == nil && info.Signo == 0 {
