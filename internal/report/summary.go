@@ -73,7 +73,7 @@ func (l Left) texts() []string {
 		texts = append(texts, fmt.Sprintf("Left behind: %s; remove it with etcd-drill clean", strings.Join(l.Names, " ")))
 	}
 	if len(l.Kept) > 0 {
-		texts = append(texts, fmt.Sprintf("%s holds %s, with the data of failed runs. When no test runs, rm -r %s deletes all",
+		texts = append(texts, fmt.Sprintf("%s holds %s. When no test runs, rm -r %s deletes all",
 			l.Runs.Path, size(l.Runs.SizeBytes), l.Runs.Path))
 	}
 	return texts

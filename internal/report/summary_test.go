@@ -11,7 +11,7 @@ func TestARunThatKeptDataSaysHowToDeleteIt(t *testing.T) {
 	left := report.Left{Runs: report.Kept{Path: ".drill", SizeBytes: 1300 << 20}}
 	for want, kept := range map[string][]report.Kept{
 		"": nil,
-		".drill holds 1300 MiB, with the data of failed runs. When no test runs, rm -r .drill deletes all\n": {
+		".drill holds 1300 MiB. When no test runs, rm -r .drill deletes all\n": {
 			{Path: ".drill/1/work"}, {Path: ".drill/2/work"},
 		},
 	} {
