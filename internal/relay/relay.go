@@ -78,8 +78,9 @@ func (r *Relay) connect(from net.Conn) {
 		_ = from.Close()
 		return
 	}
-	stop := context.AfterFunc(r.ctx, func() { _, _ = from.Close(), to.Close() })
-	defer stop()
+	open, end := context.WithCancel(r.ctx)
+	defer end()
+	context.AfterFunc(open, func() { _, _ = from.Close(), to.Close() })
 	var both sync.WaitGroup
 	both.Go(func() { r.pass(from, to) })
 	both.Go(func() { r.pass(to, from) })
