@@ -37,7 +37,8 @@ func Sort[T any](in Stream[T], compare func(a, b T) int, scratch Scratch) (Strea
 		}
 		sorter.Add(value)
 	}
-	return sorter.Sorted(), sorter.err
+	sorted := sorter.Sorted()
+	return sorted, sorter.err
 }
 
 // Sorter is Sort for values that arrive one by one, so that one pass over a stream can feed several. It is not safe for
