@@ -228,8 +228,11 @@ func (j *judge) checkBranch(e ledger.Entry) {
 
 // condition describes a guard and the key that it compares.
 func (j *judge) condition(g ledger.Guard) string {
-	text := fmt.Sprintf("%s of %s %s %s", g.Field, target(ledger.Read{Key: g.Key, End: g.End}), g.Is, cmp.Or(g.Digest, fmt.Sprint(g.Number)))
-	if now, _ := j.get(g.Key); g.End == "" && isShared(g.Key) {
+	text := fmt.Sprintf("%s of %q %s %s", g.Field, g.Key, g.Is, cmp.Or(g.Digest, fmt.Sprint(g.Number)))
+	if g.End != "" {
+		return fmt.Sprintf("%s of all keys from %q %s %s", g.Field, g.Key, g.Is, cmp.Or(g.Digest, fmt.Sprint(g.Number)))
+	}
+	if now, _ := j.get(g.Key); isShared(g.Key) {
 		text += fmt.Sprintf("; the key had version %d and was modified at revision %d", now.Version, now.Mod)
 	}
 	return text

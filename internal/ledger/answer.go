@@ -90,6 +90,7 @@ func (w Watch) Wants(key Key, isDelete bool) bool {
 type Disorder struct {
 	Revision int64
 	After    int64 // the revision of which the watch had been told before; 0 if Revision lies before its start
+	Covered  bool  // After is the revision of a progress notification, which means that nothing is left up to there
 	Others   int
 }
 

@@ -38,7 +38,7 @@ func (o *order) take(revision int64) bool {
 	case revision < o.last, revision == o.open && o.open > 0:
 		o.breach(ledger.Disorder{Revision: revision, After: o.last})
 	case revision <= o.covered:
-		o.breach(ledger.Disorder{Revision: revision, After: o.covered})
+		o.breach(ledger.Disorder{Revision: revision, After: o.covered, Covered: true})
 	}
 	o.last = max(o.last, revision)
 	return true
