@@ -38,8 +38,8 @@ var _ = Describe("observe judges a recovery by others", Label("cli", "etcd", "pr
 				restore snapshot.db a b c; start a b c`,
 			says: "PASSED(?s:.*)no acknowledged write",
 		}),
-		Entry("starts the members on their data", Label("full"), procedure{
-			script: "stop a b c; start a b c",
+		Entry("starts the members on their data at once", Label("full"), procedure{
+			script: "kill -9 $(cat *.pid); stop a b c; start a b c",
 			says:   "PASSED(?s:.*)no acknowledged write",
 		}),
 		Entry("restores one member under its old ID, and adds the others anew", Label("full"), procedure{

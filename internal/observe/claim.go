@@ -65,6 +65,9 @@ func (o *Observer) Close(ctx context.Context) (err error) {
 	if o.running != nil {
 		err = o.Stop(ctx)
 	}
+	for _, link := range o.links {
+		_ = link.Close() // nothing was sent
+	}
 	o.alive()
 	o.keeping.Wait()
 	return errors.Join(err, o.remove(ctx, o.opts.After, marker))

@@ -18,6 +18,7 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc/connectivity"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
@@ -35,7 +36,7 @@ const (
 )
 
 // quiet is how long no write may be acknowledged until the cluster counts as lost. An election takes less. After the time of brief, it
-// also counts as lost if most endpoints refuse connections, so that a fast restart of all members is noticed.
+// also counts as lost if most members are down, so that a fast restart of all members is noticed.
 const (
 	quiet = 3 * time.Second
 	brief = 300 * time.Millisecond
@@ -57,6 +58,7 @@ type Observer struct {
 	opts    Options
 	running *load.Load
 	ledger  *noticing
+	links   []*clientv3.Client   // one to each endpoint, see isDown
 	closed  atomic.Bool          // nothing may be written until it is known which cluster answers
 	last    atomic.Pointer[View] // before the loss
 	down    bool                 // most members were down since
@@ -92,6 +94,11 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 	targets := make([]load.Target, 0, len(opts.Endpoints))
 	for _, endpoint := range opts.Endpoints {
 		targets = append(targets, target(endpoint))
+		link, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: opts.TLS})
+		if err != nil {
+			return nil, errors.Join(err, o.Close(ctx))
+		}
+		o.links = append(o.links, link)
 	}
 	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
 		Targets: targets, Access: access, Ledger: o.ledger, Keys: firstKeys, ValueBytes: valueBytes, Workers: workers, Pause: pause,
@@ -153,6 +160,9 @@ func (o *Observer) AwaitLost(ctx context.Context) (time.Time, error) {
 	looked := time.Now()
 	o.down = false
 	err := await.Until(ctx, await.Condition{Name: "an outage", Every: 100 * time.Millisecond}, func(ctx context.Context) error {
+		for _, link := range o.links {
+			link.ActiveConnection().Connect() // gRPC closes an idle connection
+		}
 		last, replaced := o.ledger.state()
 		if replaced || time.Since(last) > quiet || time.Since(last) > brief && o.mostAreDown(ctx) {
 			o.closed.Store(true)
@@ -180,23 +190,33 @@ func (o *Observer) mostAreDown(ctx context.Context) bool {
 	}
 	var down atomic.Int32
 	var asking sync.WaitGroup
-	for _, endpoint := range o.opts.Endpoints {
+	for _, link := range o.links {
 		asking.Go(func() {
-			parsed, err := url.Parse(endpoint)
-			if err != nil {
-				return
-			}
-			conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", parsed.Host)
-			if err != nil {
+			if isDown(ctx, link) {
 				down.Add(1)
-				return
 			}
-			_ = conn.Close()
 		})
 	}
 	asking.Wait()
 	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.opts.Endpoints)
 	return o.down
+}
+
+// isDown reports whether the connection to a member is broken, or a new one fails. A member that was started again accepts connections at
+// once, long before it serves them. A machine without power breaks none.
+func isDown(ctx context.Context, link *clientv3.Client) bool {
+	if link.ActiveConnection().GetState() != connectivity.Ready {
+		return true
+	}
+	parsed, err := url.Parse(link.Endpoints()[0])
+	if err != nil {
+		return false
+	}
+	conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", parsed.Host)
+	if err == nil {
+		_ = conn.Close() // nothing was sent
+	}
+	return err != nil
 }
 
 // AwaitBack returns when a member has a leader again. stalled is set if most members were up all the time, or only out of reach; then the
