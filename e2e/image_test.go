@@ -72,7 +72,8 @@ var _ = Describe("the archive of a release", Label("cli", "etcd", "full"), func(
 			ContainSubstring("tested on etcd "+release.Default+"; etcd 3.6 wrote the backup: --etcd 3.6 tests it there")))
 
 		files := strings.Fields(command(ctx, "tar", "-tzf", archive))
-		links := regexp.MustCompile(`\]\(([^):#]+)(?:#[^)]*)?\)`).FindAllStringSubmatch(string(must(os.ReadFile("../README.md"))), -1)
+		readme := command(ctx, "tar", "-xzOf", archive, name+"/README.md")
+		links := regexp.MustCompile(`\]\(([^):#]+)(?:#[^)]*)?\)`).FindAllStringSubmatch(readme, -1)
 		Expect(links).NotTo(BeEmpty())
 		for _, link := range links {
 			Expect(files).To(ContainElement(name+"/"+link[1]), "the README links to it")
