@@ -12,7 +12,7 @@ func stateDefects() []TableEntry {
 	more := Label("full")
 	return []TableEntry{
 		Entry("leases that are older than the leader", more, survivor, map[string]found{
-			"lease-forgotten-by-leader": {verify.LeaseLate, "after its client died"},
+			"lease-forgotten-by-leader": {verify.LeaseLate, "still has /use/held/"},
 		}),
 		Entry("permissions after a start", more, withUsers, map[string]found{"roles-not-loaded": {verify.Denied, "its roles allow it"}}),
 		Entry("a defragmentation of many records", more, large, map[string]found{"defrag-loses-records": {verify.Missing, ""}}),

@@ -7,11 +7,12 @@ import (
 	"strings"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 // held uses what clients had when they died with the cluster, see Hold. Nobody has touched their leases since.
@@ -114,5 +115,6 @@ func (u *user) endSession(ctx context.Context, keys holdings, session clientv3.L
 			return err
 		}
 	}
-	return u.want(ctx, keys.released(), true, verify.Missing, "deleted %s, which has no lease, when lease %x was revoked", keys.released(), session)
+	return u.want(ctx, keys.released(), true, verify.Missing,
+		"deleted %s, which has no lease, when lease %x was revoked", keys.released(), session)
 }
