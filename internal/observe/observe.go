@@ -327,7 +327,7 @@ func (o *Observer) any(ctx context.Context, endpoints []string, do func(context.
 	var reasons []error
 	for _, endpoint := range endpoints {
 		err := func() error {
-			client, err := harness.Dial(endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
+			client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
 			if err != nil {
 				return err
 			}

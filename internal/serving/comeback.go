@@ -41,7 +41,7 @@ func AwaitComeback(ctx context.Context, endpoints []string, access harness.Acces
 
 // writeAgain returns when the endpoint has acknowledged the canary. A write whose outcome is unknown is not made twice.
 func writeAgain(ctx context.Context, endpoint string, access harness.Access, runID string) (back Comeback, err error) {
-	client, err := harness.Dial(endpoint, access)
+	client, err := harness.DialContext(ctx, endpoint, access)
 	if err != nil {
 		return back, err
 	}
