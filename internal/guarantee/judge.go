@@ -12,8 +12,8 @@ import (
 )
 
 // Judge compares what the clients of a cluster were told with the ledger of their writes. The entries are in the order in which they were
-// written. Nothing is found if the clients have not begun; otherwise the first breach of each kind and member is. Large streams are sorted in
-// the scratch space.
+// written. Nothing is found if the clients have not begun; otherwise the first breach of each kind and member is. Large streams are sorted
+// in the scratch space.
 //
 // Revisions that no acknowledged write owns belong to writes without an answer, to leases that ended, or to others. Their changes are
 // taken from what the watches were told.

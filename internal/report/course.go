@@ -139,7 +139,8 @@ func (c *course) states() [buckets]string {
 	return states
 }
 
-// rate returns the acknowledged writes as an SVG path, with bars that are one unit wide and up to 100 high, and their highest rate per second.
+// rate returns the acknowledged writes as an SVG path, with bars that are one unit wide and up to 100 high, and their highest rate per
+// second.
 func (c *course) rate() (path string, perSecond float64) {
 	highest := slices.Max(c.acknowledged[:])
 	var bars strings.Builder

@@ -7,8 +7,8 @@ import (
 )
 
 // checkPrefix reads the history of the reference once. It must hold every revision above the compaction point and up to R, each with
-// exactly the changes of the acknowledged write that owns it. Revisions without such a write are left to explainRest. Without a ledger, only
-// missing revisions and records can be found.
+// exactly the changes of the acknowledged write that owns it. Revisions without such a write are left to explainRest. Without a ledger,
+// only missing revisions and records can be found.
 func (j *judge) checkPrefix() error {
 	owned := ledger.NewCursor(j.book.owned.Sorted())
 	defer owned.Stop()

@@ -35,8 +35,8 @@ type Server struct {
 	etcd   *embed.Etcd
 }
 
-// Start starts an etcd, with changed settings if there are any. A name and a peer URL of a restored layout may be given; then initial is its
-// cluster.
+// Start starts an etcd, with changed settings if there are any. A name and a peer URL of a restored layout may be given; then initial is
+// its cluster.
 func Start(t *testing.T, dir string, seat harness.Seat, initial string, changes ...func(*embed.Config)) *Server {
 	t.Helper()
 	config := embed.NewConfig()
