@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/frozen"
 	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 )
 
@@ -38,12 +39,12 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 	})
 	for range 20 {
 		check(t, subprocess.SignalGroup(pid, syscall.SIGSTOP))
-		until("the stop", func() error { return subprocess.Frozen(pid) })
+		until("the stop", func() error { return frozen.Check(pid) })
 		if running := runningThreads(t, pid); len(running) > 0 {
 			t.Errorf("frozen, and threads %q run", running)
 		}
 		check(t, subprocess.SignalGroup(pid, syscall.SIGCONT))
-		if err := subprocess.Frozen(pid); err == nil {
+		if err := frozen.Check(pid); err == nil {
 			t.Error("a thawed process is said to be frozen")
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/frozen"
 	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 )
 
@@ -81,7 +82,7 @@ func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 		return err
 	}
 	return await.Until(ctx, await.Condition{Name: "its stop", Every: time.Millisecond, Within: time.Minute}, func(context.Context) error {
-		return subprocess.Frozen(pid)
+		return frozen.Check(pid)
 	})
 }
 

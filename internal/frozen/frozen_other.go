@@ -1,6 +1,7 @@
 //go:build !linux
 
-package subprocess
+// Package frozen tells whether SIGSTOP has taken effect on a child process.
+package frozen
 
 import (
 	"errors"
@@ -9,8 +10,8 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 )
 
-// Frozen returns nil when the system says that the process has stopped.
-func Frozen(pid int) error {
+// Check returns nil when the system says that the process has stopped.
+func Check(pid int) error {
 	found, err := process.NewProcess(int32(pid))
 	if err != nil {
 		return err

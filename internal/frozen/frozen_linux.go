@@ -1,4 +1,5 @@
-package subprocess
+// Package frozen tells whether SIGSTOP has taken effect on a child process.
+package frozen
 
 import (
 	"errors"
@@ -6,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Frozen returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
+// Check returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
 // delivered, on a busy machine. WNOWAIT leaves the state of the child to the goroutine that waits for it.
-func Frozen(pid int) error {
+func Check(pid int) error {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOWAIT|unix.WNOHANG, nil)
 	if err == nil && info.Signo == 0 {
