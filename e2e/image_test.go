@@ -73,10 +73,10 @@ var _ = Describe("the archive of a release", Label("cli", "etcd", "full"), func(
 
 		files := strings.Fields(command(ctx, "tar", "-tzf", archive))
 		readme := command(ctx, "tar", "-xzOf", archive, name+"/README.md")
-		links := regexp.MustCompile(`\]\(([^):#]+)(?:#[^)]*)?\)`).FindAllStringSubmatch(readme, -1)
+		links := regexp.MustCompile("`([a-z]+/[^`]*)`").FindAllStringSubmatch(readme, -1)
 		Expect(links).NotTo(BeEmpty())
 		for _, link := range links {
-			Expect(files).To(ContainElement(name+"/"+link[1]), "the README links to it")
+			Expect(files).To(ContainElement(name+"/"+link[1]), "the README names it")
 		}
 	})
 })
