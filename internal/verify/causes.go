@@ -34,9 +34,10 @@ func (r RunbookRun) Causes() (found []Finding) {
 		outcome Outcome
 	}{
 		{when(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s ended with code %d", r.ExitCode), "Read runbook.log.", BadRunbook, Damaged},
+		{r.StillOld, "still running on data of the old cluster: %s", "Stop every old member before the restore.", BadRunbook, Damaged},
 		{r.Elsewhere, "another cluster ID than the other members: %s", again, Split, Damaged},
 		{slices.Concat(r.Alone, r.Apart), "clusters of their own, beside the one that was compared: %s", again, Split, Damaged},
-		{slices.Concat(r.StillOld, r.Restarted), "on data of the old cluster: %s", again, BadRunbook, Damaged},
+		{r.Restarted, "on data of the old cluster: %s", again, BadRunbook, Damaged},
 		{r.Unlinked, "the old process still runs, and its database file was deleted: %s",
 			"Stop every old member before the restore. At its next start it has other data.", BadRunbook, Damaged},
 		{r.StillListed, "the database still lists members of the old cluster: %s", again, BadRunbook, Damaged},
