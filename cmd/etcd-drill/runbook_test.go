@@ -50,7 +50,7 @@ func TestTheStepsAreThoseOfTheDistribution(t *testing.T) {
 	t.Parallel()
 	for key, want := range map[string]string{
 		"/registry/pods/kube-system/etcd-cp1":         "\nmkdir -p /etc/kubernetes/stopped && mv /etc/kubernetes/manifests/*.yaml ",
-		"/registry/pods/kube-system/etcd-manager-cp1": "\n# 1. Put --initial-cluster-state=existing into the unit of etcd ",
+		"/registry/pods/kube-system/etcd-manager-cp1": "\n# 2. Put --initial-cluster-state=existing into the unit of etcd ",
 		"/kubernetes.io/namespaces/openshift-etcd":    "cp backup.db chosen/snapshot.db && cp backup.tar.gz chosen/ && sudo ",
 		"/registry/clusterroles/system:talos-nodes":   "\ntalosctl -n IP bootstrap --recover-from=backup.db\n",
 	} {

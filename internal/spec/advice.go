@@ -16,6 +16,9 @@ func KubernetesAdvice(bump uint64, done bool, ahead int64) []string {
 		return nil
 	}
 	missed := fmt.Sprintf("Kubelets and controllers silently miss changes if more than %d revisions were written after the backup", bump)
+	if bump == 0 {
+		missed = "Kubelets and controllers silently miss changes if anything was written after the backup"
+	}
 	if done {
 		return []string{missed + ": restart the API servers, then controller managers, schedulers, kubelets and all other clients that watch."}
 	}
