@@ -8,8 +8,8 @@ import (
 
 // restoreAgain is the cure for most findings. It ends in one cluster with the data of one backup, whatever their reason is, and destroys
 // nothing.
-const restoreAgain = "Restore every member from one file, with one new --initial-cluster-token, into a new data directory, and start " +
-	"etcd on it: etcd-drill runbook BACKUP prints the commands. Keep the old directories."
+const restoreAgain = "Stop etcd on every machine. Restore every member from one file, with one new --initial-cluster-token, into a new " +
+	"data directory, and start etcd on it: etcd-drill runbook BACKUP prints the commands. Keep the old directories."
 
 // again returns the cure for this cluster. One that was restored before the check can hold what is in no backup.
 func (r RunbookRun) again() string {
