@@ -2,7 +2,7 @@
 # of a Service, and the Secret, which has a client certificate: that of root if authentication is enabled.
 #
 #   kubectl apply -f observe.yaml
-#   kubectl logs -f job/etcd-drill-observe | grep -m1 ^ready      # then save the backup, and break the cluster
+#   until kubectl logs job/etcd-drill-observe | grep ^ready; do sleep 2; done    # then save the backup, and break the cluster
 #   kubectl wait --for=condition=complete --timeout=1h job/etcd-drill-observe
 #   kubectl logs job/etcd-drill-observe
 apiVersion: batch/v1
