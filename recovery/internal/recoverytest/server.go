@@ -3,6 +3,7 @@ package recoverytest
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/url"
@@ -14,8 +15,10 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/loopback"
 )
 
@@ -81,6 +84,12 @@ func StartSingle(t *testing.T, ctx context.Context) (*Server, harness.Layout) {
 	layout := Layout(t, 1)
 	server := Start(t, t.TempDir(), layout.Seats[0], layout.InitialCluster())
 	server.AwaitReady(t, ctx)
+	Check(t, await.Until(ctx, await.Condition{Name: "the storage version"}, func(context.Context) error {
+		if schema.ReadStorageVersion(server.etcd.Server.Backend().ReadTx()) == nil {
+			return errors.New("etcd writes it up to 4 s after it is ready")
+		}
+		return nil
+	}))
 	return server, layout
 }
 
