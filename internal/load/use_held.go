@@ -51,16 +51,24 @@ func (u *user) useHeld(ctx context.Context, keys holdings, session clientv3.Leas
 
 // renew renews the lease of the session, which must then have its full time. It returns false if the lease does not exist.
 func (u *user) renew(ctx context.Context, keys holdings, session clientv3.LeaseID) (there bool, err error) {
-	called := time.Now()
-	_, err = u.client.KeepAliveOnce(ctx, session)
+	var called time.Time
+	var resp *clientv3.LeaseTimeToLiveResponse
+	// A member that is behind with its log refuses both requests for a while. Both may be repeated.
+	err = await.Until(ctx, await.Condition{Name: "a renewal", Within: time.Minute}, func(ctx context.Context) error {
+		called = time.Now()
+		_, err := u.client.KeepAliveOnce(ctx, session)
+		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
+			return await.Hopeless(err)
+		}
+		if err == nil {
+			resp, err = u.client.TimeToLive(ctx, session)
+		}
+		return err
+	})
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 		u.found(verify.Missing, 0, "does not have lease %x, to which %s is attached", session, keys.session())
 		return false, nil
 	}
-	if err != nil {
-		return false, err
-	}
-	resp, err := u.client.TimeToLive(ctx, session)
 	if err != nil {
 		return false, err
 	}

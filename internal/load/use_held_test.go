@@ -1,11 +1,28 @@
 package load
 
 import (
+	"context"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/harness"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
 )
+
+// behind refuses the first renewal, as a member does that has not applied its log yet.
+type behind struct {
+	clientv3.Lease
+	refused bool
+}
+
+func (b *behind) KeepAliveOnce(ctx context.Context, id clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
+	if b.refused {
+		return b.Lease.KeepAliveOnce(ctx, id)
+	}
+	b.refused = true
+	return nil, rpctypes.ErrGRPCTimeoutWaitAppliedIndex
+}
 
 func TestWhatAClientHeldIsUsedAfterAKill(t *testing.T) {
 	m := startMember(t)
@@ -17,6 +34,7 @@ func TestWhatAClientHeldIsUsedAfterAKill(t *testing.T) {
 	m.kill(t)
 	m.start(t)
 	client := m.dial(t)
+	client.Lease = &behind{Lease: client.Lease}
 	used := running.Use(t.Context(), client, m.name, Held())
 	check(t, used.Undone)
 	if len(used.Breaches) > 0 {
