@@ -172,7 +172,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 		p.ends(ctx, 0)
 		p.expectSecret("correct-horse")
 		p = onProcesses().run("check", backup, "--kubernetes", "--encryption-provider-config", wrong)
-		p.ends(ctx, 2)
+		p.ends(ctx, 1)
 		Expect(said(p)).To(ContainSubstring("secrets/default/password"))
 		p.expectNothingLeft(ctx)
 	})
