@@ -24,7 +24,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 // Sharing says where members keep their data.
@@ -74,8 +73,8 @@ type Runtime struct {
 	provider *testcontainers.DockerProvider
 	info     system.Info
 	about    engineFacts
-	images   *await.Each[string, image] // by what Config.Etcd takes
-	stall    time.Duration              // how long a registry may send nothing
+	images   *release.Stock[image]
+	stall    time.Duration // how long a registry may send nothing
 }
 
 var (
@@ -114,7 +113,8 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open docker runtime: %w", err)
 	}
-	r := &Runtime{cfg: cfg, engine: engine, images: await.NewEach[string, image]("prepare image"), stall: pullStall}
+	r := &Runtime{cfg: cfg, engine: engine, stall: pullStall}
+	r.images = r.newStock()
 	if err := r.introduce(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("open docker runtime: %w", err), engine.Close())
 	}

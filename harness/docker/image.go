@@ -24,25 +24,26 @@ type image struct {
 	prepared harness.Prepared
 }
 
-// prepare finds or makes the image of the etcd that is asked for, once.
-func (r *Runtime) prepare(ctx context.Context, asked string) (image, error) {
-	etcd, err := r.choose(ctx, asked)
-	if err != nil {
-		return image{}, err
-	}
-	return r.prepared(ctx, etcd)
+// newStock returns the stock of the images of this runtime.
+func (r *Runtime) newStock() *release.Stock[image] {
+	return release.NewStock(func(ctx context.Context, etcd string) (image, error) {
+		found, err := r.prepareImage(ctx, etcd)
+		if err != nil {
+			return image{}, fmt.Errorf("%w: %w", ErrNoImage, err)
+		}
+		r.cfg.Log.Debug("image prepared", "ref", found.ref, "version", found.prepared.Version, "origin", found.prepared.Origin)
+		return found, nil
+	}, func(found image) string { return found.prepared.Version })
 }
 
-func (r *Runtime) choose(ctx context.Context, asked string) (string, error) {
-	return release.Choose(asked, r.cfg.Etcd, func(etcd string) (string, error) {
-		given, err := r.prepared(ctx, etcd)
-		return given.prepared.Version, err
-	})
+// prepare finds or makes the image of the etcd that is asked for, once.
+func (r *Runtime) prepare(ctx context.Context, asked string) (image, error) {
+	return r.images.Prepare(ctx, asked, r.cfg.Etcd)
 }
 
 // AtHand implements harness.Stocked.
 func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, error) {
-	etcd, err := r.choose(ctx, etcd)
+	etcd, err := r.images.Choose(ctx, etcd, r.cfg.Etcd)
 	if err != nil {
 		return harness.Prepared{}, err
 	}
@@ -66,20 +67,6 @@ func (r *Runtime) pullQuickly(ctx context.Context, version string) bool {
 		}
 	}
 	return false
-}
-
-func (r *Runtime) prepared(ctx context.Context, etcd string) (image, error) {
-	return r.images.Do(ctx, etcd, func(ctx context.Context) (image, error) {
-		found, err := r.prepareImage(ctx, etcd)
-		if ctx.Err() != nil {
-			return image{}, context.Cause(ctx)
-		}
-		if err != nil {
-			return image{}, fmt.Errorf("%w: %w", ErrNoImage, err)
-		}
-		r.cfg.Log.Debug("image prepared", "ref", found.ref, "version", found.prepared.Version, "origin", found.prepared.Origin)
-		return found, nil
-	})
 }
 
 // prepareImage has the image print its version, which a release must have printed right.

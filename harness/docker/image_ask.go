@@ -36,17 +36,9 @@ func (r *Runtime) askImage(ctx context.Context, ref string) (string, error) {
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, askWithin, fmt.Errorf("no answer within %s", askWithin))
 	defer cancel()
-	version, err := r.askProgram(ctx, found.ID, "etcd", "--version")
+	version, err := release.AskVersion(func(program, arg string) (string, error) { return r.askProgram(ctx, found.ID, program, arg) })
 	if err != nil {
 		return "", err
-	}
-	restorer := release.Restorer(version)
-	other, err := r.askProgram(ctx, found.ID, restorer, "version")
-	if err != nil {
-		return "", err
-	}
-	if other != version {
-		return "", fmt.Errorf("its %s is of version %s, and its etcd of %s", restorer, other, version)
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
@@ -57,18 +49,12 @@ func (r *Runtime) askImage(ctx context.Context, ref string) (string, error) {
 
 // askProgram runs a program in a container without network, privileges or anything to write to. A runtime is prepared before its run opens,
 // so the container carries the ID of a run of its own, by which clean finds it if this program dies.
-func (r *Runtime) askProgram(ctx context.Context, image, program, arg string) (version string, err error) {
+func (r *Runtime) askProgram(ctx context.Context, image, program, arg string) (string, error) {
 	run := harness.NewRunID()
 	printed, err := r.runOnce(ctx, "etcd-drill-"+run+"-version", &container.Config{
 		Image: image, Entrypoint: []string{program}, Cmd: []string{arg}, Labels: map[string]string{labelRun: run},
 	}, &container.HostConfig{
 		NetworkMode: "none", ReadonlyRootfs: true, CapDrop: []string{"ALL"}, SecurityOpt: []string{"no-new-privileges"},
 	})
-	if err == nil {
-		version, err = release.ParseVersion(string(printed))
-	}
-	if err != nil {
-		return "", fmt.Errorf("run %s %s in the image: %w", program, arg, err)
-	}
-	return version, nil
+	return string(printed), err
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/await"
 )
 
 const (
@@ -30,7 +29,9 @@ func runtimeOn(t *testing.T, api *client.Client, etcd string) *Runtime {
 	check(t, complete(&cfg))
 	about, err := describeEngine(t.Context(), api)
 	check(t, err)
-	return &Runtime{cfg: cfg, engine: api, about: about, images: await.NewEach[string, image]("prepare image"), stall: 2 * time.Second}
+	r := &Runtime{cfg: cfg, engine: api, about: about, stall: 2 * time.Second}
+	r.images = r.newStock()
+	return r
 }
 
 // folderOf makes a folder of files in place of programs; the fake engine takes their content for the version that they print.
@@ -89,7 +90,7 @@ func TestImagesAreTakenInOrder(t *testing.T) {
 		},
 		"an image without etcdutl": {
 			etcd: "own/etcd:x", prepare: func(e *imageEngine) { e.has("own/etcd:x", map[string]string{"etcd": "3.5.1", "etcdctl": "3.5.1"}) },
-			says: []string{"own/etcd:x", "run etcdutl version in the image", "executable file not found"}, calls: asked,
+			says: []string{"own/etcd:x", "run etcdutl version", "executable file not found"}, calls: asked,
 		},
 		"an image of etcd 3.4": {
 			etcd: "own/etcd:x", prepare: func(e *imageEngine) { e.has("own/etcd:x", map[string]string{"etcd": "3.4.9", "etcdctl": "3.4.9"}) },
@@ -235,7 +236,7 @@ func TestAFolderBecomesAnImageThatRuns(t *testing.T) {
 	}
 	text := folderOf(t, t.TempDir(), of("no program"))
 	if _, err := r.Prepare(t.Context(), text); !errors.Is(err, ErrNoImage) ||
-		!strings.Contains(err.Error(), "run etcd --version in the image") {
+		!strings.Contains(err.Error(), "run etcd --version") {
 		t.Errorf("got %v", err)
 	}
 }

@@ -95,7 +95,7 @@ func TestInterruptedLookAtSharingLeavesNothing(t *testing.T) {
 		run, err := harness.NewRun(harness.RunConfig{StateDir: state, WorkDir: filepath.Join(t.TempDir(), "work")})
 		check(t, err)
 		err = interrupted(t, filepath.Join(state, run.ID()+".jsonl"), "container", func(ctx context.Context) error {
-			return s.runtime.Shares(ctx, run)
+			return (&site{runtime: s.runtime, run: run, image: s.image}).openStorage(ctx, SharingBind)
 		})
 		if err != nil && !errors.Is(err, context.Canceled) {
 			t.Errorf("a look that was interrupted returned %v", err)

@@ -18,7 +18,6 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 )
 
@@ -64,7 +63,7 @@ type Runtime struct {
 	home     string // the namespace of what belongs to no run
 	version  string // of the cluster
 	arch     string // of its machines, as Go names it
-	etcds    *await.Each[string, etcd]
+	etcds    *release.Stock[etcd]
 	reach    sync.Mutex
 	reached  *bool // whether this machine reaches the addresses of pods; nil before the first try
 }
@@ -98,7 +97,8 @@ func open(ctx context.Context, cfg Config) (*Runtime, error) {
 	if cfg.Progress == nil {
 		cfg.Progress = func(string) {}
 	}
-	r := &Runtime{cfg: cfg, etcds: await.NewEach[string, etcd]("prepare etcd")}
+	r := &Runtime{cfg: cfg}
+	r.etcds = release.NewStock(r.find, func(found etcd) string { return found.prepared.Version })
 	var err error
 	if r.template, err = readTemplate(cfg.PodTemplate); err != nil {
 		return nil, err

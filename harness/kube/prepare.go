@@ -28,14 +28,14 @@ func (r *Runtime) Prepare(ctx context.Context, etcd string) (harness.Prepared, e
 
 // AtHand implements harness.Stocked.
 func (r *Runtime) AtHand(ctx context.Context, asked string) (harness.Prepared, error) {
-	chosen, err := r.choose(ctx, asked)
+	chosen, err := r.etcds.Choose(ctx, asked, r.cfg.Etcd)
 	if err != nil {
 		return harness.Prepared{}, err
 	}
 	if _, built := release.Cached(r.request(chosen)); built || r.cfg.Linked.Is(chosen) || !release.IsVersion(chosen) {
 		return r.Prepare(ctx, chosen)
 	}
-	found, err := r.etcds.Do(ctx, chosen, func(ctx context.Context) (etcd, error) { return r.pull(ctx, chosen) })
+	found, err := r.etcds.Keep(ctx, chosen, r.pull)
 	if errors.Is(err, errNoPull) {
 		err = fmt.Errorf("%w: %w", harness.ErrNotAtHand, err)
 	}
@@ -43,28 +43,7 @@ func (r *Runtime) AtHand(ctx context.Context, asked string) (harness.Prepared, e
 }
 
 func (r *Runtime) prepare(ctx context.Context, asked string) (etcd, error) {
-	chosen, err := r.choose(ctx, asked)
-	if err != nil {
-		return etcd{}, err
-	}
-	return r.prepared(ctx, chosen)
-}
-
-func (r *Runtime) choose(ctx context.Context, asked string) (string, error) {
-	return release.Choose(asked, r.cfg.Etcd, func(text string) (string, error) {
-		given, err := r.prepared(ctx, text)
-		return given.prepared.Version, err
-	})
-}
-
-func (r *Runtime) prepared(ctx context.Context, text string) (etcd, error) {
-	return r.etcds.Do(ctx, text, func(ctx context.Context) (etcd, error) {
-		found, err := r.find(ctx, text)
-		if ctx.Err() != nil {
-			return etcd{}, context.Cause(ctx)
-		}
-		return found, err
-	})
+	return r.etcds.Prepare(ctx, asked, r.cfg.Etcd)
 }
 
 // find takes the linked etcd from the image of this program, and any other release from its official image. Where that cannot be pulled,
@@ -120,30 +99,14 @@ func (r *Runtime) ask(ctx context.Context, e etcd, origin string) (_ etcd, err e
 	if err != nil {
 		return e, err
 	}
-	version, err := p.version(ctx, "etcd", "--version")
-	if err != nil {
-		return e, err
-	}
-	restorer := release.Restorer(version)
-	other, err := p.version(ctx, restorer, "version")
-	if err == nil && other != version {
-		err = fmt.Errorf("its %s is of version %s, and its etcd of %s", restorer, other, version)
-	}
+	version, err := release.AskVersion(func(program, arg string) (string, error) {
+		var printed bytes.Buffer
+		code, err := p.inside.Run(ctx, []string{program, arg}, &printed)
+		if err == nil && code != 0 {
+			err = &harness.ExitError{Code: code}
+		}
+		return printed.String(), err
+	})
 	e.prepared = harness.Prepared{Version: version, Origin: origin, Engine: "Kubernetes " + strings.TrimPrefix(r.version, "v")}
 	return e, err
-}
-
-func (p *pod) version(ctx context.Context, program, arg string) (version string, err error) {
-	var printed bytes.Buffer
-	code, err := p.inside.Run(ctx, []string{program, arg}, &printed)
-	if err == nil && code != 0 {
-		err = &harness.ExitError{Code: code}
-	}
-	if err == nil {
-		version, err = release.ParseVersion(printed.String())
-	}
-	if err != nil {
-		return "", fmt.Errorf("run %s %s: %w", program, arg, err)
-	}
-	return version, nil
 }

@@ -1,6 +1,7 @@
 package process
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -11,14 +12,16 @@ import (
 	"runtime"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 )
 
 // withTools returns a folder with this etcd program and the tools of its version. A program that is named without its folder, as
 // by ETCD_DRILL_BINARY, may have no etcdutl beside it. Then the etcdutl of the same release is used, and origin says so.
 func (r *Runtime) withTools(ctx context.Context, etcd string) (folder, origin string, err error) {
-	version, err := askVersion(ctx, etcd, "--version")
-	if err != nil {
-		return "", "", err
+	printed, failed := subprocess.Ask(ctx, environment(), etcd, "--version")
+	version, err := release.ParseVersion(printed)
+	if err := cmp.Or(failed, err); err != nil {
+		return "", "", fmt.Errorf("run %s --version: %w", etcd, err)
 	}
 	beside := filepath.Dir(etcd)
 	if _, err := os.Stat(filepath.Join(beside, release.Restorer(version))); err == nil && filepath.Base(etcd) == "etcd" {

@@ -54,7 +54,7 @@ func TestAFolderThatIsNoEtcdIsRefused(t *testing.T) {
 		"no etcdutl":               {map[string]string{"etcd": "3.7.3", "etcdctl": "3.7.3"}, nil, "/etcdutl: no such file or directory"},
 		"etcd 3.4 without etcdctl": {map[string]string{"etcd": "3.4.23", "etcdutl": "3.7.3"}, nil, "/etcdctl: no such file or directory"},
 		"programs of two versions": {map[string]string{"etcd": "3.7.3", "etcdutl": "3.7.2"}, nil,
-			"etcdutl is of version 3.7.2, and the etcd beside it of 3.7.3"},
+			"its etcdutl is of version 3.7.2, and its etcd of 3.7.3"},
 		"a program without run bit": {whole, func(dir string) error { return os.Chmod(dir+"/etcdutl", 0o600) }, "/etcdutl: permission denied"},
 		"another architecture": {whole, func(dir string) error {
 			return os.WriteFile(dir+"/etcd", []byte("\x7fELF of another machine"), 0o700)

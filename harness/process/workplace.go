@@ -13,7 +13,7 @@ var _ harness.Workplace = (*site)(nil)
 
 // Programs implements harness.Workplace.
 func (s *site) Programs(ctx context.Context, version string) (string, error) {
-	found, err := s.runtime.prepare(ctx, version)
+	found, err := s.runtime.programs.Prepare(ctx, version, s.runtime.cfg.Etcd)
 	if err != nil || found.folder != "" {
 		return found.folder, err
 	}

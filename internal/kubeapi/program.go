@@ -1,7 +1,6 @@
 package kubeapi
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,6 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
-	"time"
 
 	"golang.org/x/mod/semver"
 
@@ -133,32 +131,21 @@ func (s Search) fromImage(ctx context.Context, image string) (Program, error) {
 	return Ask(ctx, path)
 }
 
-// answerWithin bounds how long a program may take to print its version.
-const answerWithin = 20 * time.Second
+var printedVersion = regexp.MustCompile(`(?m)^Kubernetes (v\d+\.\d+\.\d+\S*)`)
 
-var printedVersion = regexp.MustCompile(`^Kubernetes (v\d+\.\d+\.\d+\S*)`)
-
-// Ask has the program print its version. Another program may do anything instead, so it gets no input and a deadline.
+// Ask has the program print its version.
 func Ask(ctx context.Context, path string) (Program, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return Program{}, err
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, fmt.Errorf("no answer within %s", answerWithin))
-	defer cancel()
-	var printed bytes.Buffer
-	cmd := exec.CommandContext(ctx, path, "--version")
-	cmd.Dir, cmd.Env, cmd.Stdout, cmd.WaitDelay = os.TempDir(), []string{}, &printed, time.Second
-	subprocess.OwnGroup(cmd)
-	err = cmd.Run()
-	match := printedVersion.FindSubmatch(printed.Bytes())
+	printed, err := subprocess.Ask(ctx, []string{}, path, "--version")
+	match := printedVersion.FindStringSubmatch(printed)
 	switch {
-	case ctx.Err() != nil:
-		return Program{}, fmt.Errorf("%w: run %s --version: %w", ErrNoProgram, path, context.Cause(ctx))
 	case err != nil:
 		return Program{}, fmt.Errorf("%w: run %s --version: %w", ErrNoProgram, path, err)
 	case match == nil:
 		return Program{}, fmt.Errorf("%w: %s is another program: it does not print a version of Kubernetes", ErrNoProgram, path)
 	}
-	return Program{Path: path, Version: string(match[1])}, nil
+	return Program{Path: path, Version: match[1]}, nil
 }
