@@ -2,7 +2,6 @@ package drill
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -13,7 +12,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/readback"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/userprogram"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // store is the folder for the backups of the user's program.
@@ -117,14 +115,6 @@ type badBackupError struct{ text string }
 
 // Error returns the reason.
 func (b *badBackupError) Error() string { return b.text }
-
-// judgeBadBackup returns the verdict on a backup command that made no backup.
-func (d *Drill) judgeBadBackup(bad *badBackupError) (verify.Verdict, error) {
-	verdict := verify.Verdict{Outcome: verify.Damaged, FindingCount: 1, Findings: []verify.Finding{{
-		Kind: verify.BadBackup, Outcome: verify.Damaged, Text: bad.text + ": there is no backup, so nothing was broken and restored",
-	}}}
-	return verdict, errors.Join(d.folder.KeepVerdict(verdict), d.events.Emit(EventJudged, "%s", verdict.Outcome))
-}
 
 // handoverTo returns what a program of the user gets to restore the cluster as this layout, which has at least its members.
 func (d *Drill) handoverTo(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (Handover, error) {

@@ -39,8 +39,9 @@ func (d *Drill) interruptRestore(ctx context.Context) (r rehearsal, err error) {
 	if err := runfolder.WriteJSON(d.folder.Interrupted(), all); err != nil {
 		return r, err
 	}
-	r.interruptions, r.verdict = all, verify.JudgeInterruptions(all)
-	return r, errors.Join(d.folder.KeepVerdict(r.verdict), d.events.Emit(EventJudged, "%s", r.verdict.Outcome))
+	r.interruptions = all
+	r.verdict, err = d.folder.Conclude(d.events, verify.JudgeInterruptions(all))
+	return r, err
 }
 
 // interrupted counts the leftovers for the report.

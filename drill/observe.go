@@ -45,7 +45,6 @@ type Observed struct {
 type Observation struct {
 	asked     Observed
 	runID     string
-	began     time.Time
 	old       *running.Cluster
 	folder    runfolder.Folder
 	events    *runfolder.Events
@@ -72,7 +71,7 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 		asked.CompleteWithin = 2 * time.Minute
 	}
 	o = &Observation{
-		asked: asked, runID: cmp.Or(asked.RunID, harness.NewRunID()), began: time.Now(), digestKey: make([]byte, 32),
+		asked: asked, runID: cmp.Or(asked.RunID, harness.NewRunID()), digestKey: make([]byte, 32),
 		ready: make(chan struct{}), ended: make(chan struct{}),
 	}
 	rand.Read(o.digestKey)

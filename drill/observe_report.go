@@ -60,7 +60,8 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 	case err == nil:
 		err = o.judge(ctx, &out)
 	case o.isLost && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		out.Verdict, err = o.neverBack()
+		never := fmt.Sprintf("no client could write for %s: %v", time.Since(o.lostAt).Round(time.Second), o.err)
+		out.Verdict, err = o.folder.Conclude(o.events, verify.Failed(verify.Dead, never))
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && o.err != nil:
 		err = fmt.Errorf("%w: %s", ErrNoOutage, strings.Join(append(o.stalls, context.Cause(ctx).Error()), "; "))
 	}
@@ -94,19 +95,6 @@ func (o *Observation) noteOutage(ctx context.Context) error {
 		o.events.EmitAt(o.first.Sent, EventRead, ""), o.events.Emit(EventWritten, "revision %d", o.first.Canary.Revision))
 }
 
-// neverBack is the verdict on a cluster to which no client could write again.
-func (o *Observation) neverBack() (verify.Verdict, error) {
-	return o.keep(verify.Verdict{Outcome: verify.Damaged, FindingCount: 1, Findings: []verify.Finding{{
-		Kind: verify.Dead, Outcome: verify.Damaged,
-		Text: fmt.Sprintf("no client could write for %s: %v", time.Since(o.lostAt).Round(time.Second), o.err),
-	}}})
-}
-
-// keep stores a verdict without evidence.
-func (o *Observation) keep(verdict verify.Verdict) (verify.Verdict, error) {
-	return verdict, errors.Join(o.folder.KeepVerdict(verdict), o.events.Emit(EventJudged, "%s", verdict.Outcome))
-}
-
 // judge reads the members of the recovered cluster, and compares them.
 func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 	seen, err := o.awaitMembers(ctx)
@@ -117,7 +105,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 	out.Runbook = run
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		run.Note(run.Members)
-		out.Verdict, err = o.keep(verify.Verdict{Outcome: verify.Damaged}.WithCauses(run))
+		out.Verdict, err = o.folder.Conclude(o.events, verify.Verdict{Outcome: verify.Damaged}.WithCauses(run))
 		return err
 	}
 	if err != nil {

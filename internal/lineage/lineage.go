@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -28,25 +29,24 @@ type Lineage struct {
 const askLineageWithin = 5 * time.Second
 
 // Of asks the member for its lineage.
-func Of(ctx context.Context, m *harness.Member) (Lineage, error) {
+func Of(ctx context.Context, m *harness.Member) (Lineage, error) { return upTo(ctx, m, math.MaxInt64) }
+
+// upTo returns the lineage of the member up to this revision, or up to its last one if that is lower.
+func upTo(ctx context.Context, m *harness.Member, revision int64) (l Lineage, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askLineageWithin)
 	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {
-		return Lineage{}, err
+		return l, err
 	}
 	defer probe.Close()
 	read, err := probe.Read(ctx, harness.Serializable)
-	if err != nil {
-		return Lineage{}, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
+	if err == nil {
+		l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
+		l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
 	}
-	return lineageAt(ctx, probe, Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: read.Revision})
-}
-
-func lineageAt(ctx context.Context, probe *harness.Probe, l Lineage) (Lineage, error) {
-	var err error
-	if l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision); err != nil {
-		return l, fmt.Errorf("read lineage of %s: %w", l.Member, err)
+	if err != nil {
+		return l, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
 	}
 	return l, nil
 }
@@ -55,27 +55,14 @@ func lineageAt(ctx context.Context, probe *harness.Probe, l Lineage) (Lineage, e
 // the same cluster ID, the history is shorter or has another hash at the old revision. After a compaction in between, the hashes cannot be
 // compared, which is another error.
 func (l Lineage) Continues(ctx context.Context, m *harness.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, askLineageWithin)
-	defer cancel()
-	probe, err := m.Probe(ctx)
-	if err != nil {
-		return err
-	}
-	defer probe.Close()
-	read, err := probe.Read(ctx, harness.Serializable)
-	switch {
+	switch now, err := upTo(ctx, m, l.Revision); {
+	case now.Cluster != 0 && now.Cluster != l.Cluster:
+		return fmt.Errorf("compare lineages: %s is of cluster %s, %s was of %s", m.Name(), now.Cluster, l.Member, l.Cluster)
 	case err != nil:
-		return fmt.Errorf("read lineage of %s: %w", m.Name(), err)
-	case read.Cluster != l.Cluster:
-		return fmt.Errorf("compare lineages: %s is of cluster %s, %s was of %s", m.Name(), read.Cluster, l.Member, l.Cluster)
-	case read.Revision < l.Revision:
+		return err
+	case now.Revision < l.Revision:
 		return fmt.Errorf("compare lineages: %w %s: %s is at revision %d, %s was at %d before",
-			ErrTwoLineages, l.Cluster, m.Name(), read.Revision, l.Member, l.Revision)
-	}
-	now, err := lineageAt(ctx, probe, Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: l.Revision})
-	switch {
-	case err != nil:
-		return err
+			ErrTwoLineages, l.Cluster, m.Name(), now.Revision, l.Member, l.Revision)
 	case now.Compacted != l.Compacted:
 		return fmt.Errorf("compare lineages: %s is compacted at %d, %s was at %d, so their hashes cannot be compared",
 			m.Name(), now.Compacted, l.Member, l.Compacted)

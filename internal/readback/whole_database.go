@@ -75,7 +75,5 @@ func (e *DifferentError) Error() string {
 
 // Verdict has one finding.
 func (e *DifferentError) Verdict() verify.Verdict {
-	return verify.Verdict{Outcome: verify.Inconclusive, FindingCount: 1, Findings: []verify.Finding{
-		{Kind: verify.Diverged, Outcome: verify.Inconclusive, Text: e.Error()},
-	}}
+	return verify.Verdict{}.WithFirst(verify.Finding{Kind: verify.Diverged, Outcome: verify.Inconclusive, Text: e.Error()})
 }

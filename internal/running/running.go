@@ -89,9 +89,7 @@ func (c *Cluster) WithInconsistency(v verify.Verdict, reason error) verify.Verdi
 	if !found || slices.ContainsFunc(v.Findings, func(f verify.Finding) bool { return f.Kind == verify.Inconsistent }) {
 		return v
 	}
-	v.Outcome, v.FindingCount = verify.Damaged, v.FindingCount+1
-	v.Findings = append([]verify.Finding{f}, v.Findings...)
-	return v
+	return v.WithFirst(f)
 }
 
 // Taken describes the member that the snapshot was saved from.

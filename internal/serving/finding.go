@@ -37,8 +37,7 @@ func WithEnded(verdict verify.Verdict, endings []harness.Ending, err error) veri
 		verdict = verdict.WithEnded(e.Member, e.String(), e.Outside != "")
 	}
 	if errors.Is(err, ErrLostLog) {
-		verdict.Outcome, verdict.FindingCount = verify.Damaged, verdict.FindingCount+1
-		verdict.Findings = append([]verify.Finding{Finding(err)}, verdict.Findings...)
+		return verdict.WithFirst(Finding(err))
 	}
 	return verdict
 }

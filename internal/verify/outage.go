@@ -29,11 +29,6 @@ func (j *judge) checkOutage() {
 	}
 }
 
-// HelplessVerdict is that of a drill which ended early, after a member without a quorum did not do what it can do alone.
-func HelplessVerdict(wrong string) Verdict {
-	return Verdict{Outcome: Damaged, FindingCount: 1, Findings: []Finding{{Kind: Helpless, Outcome: Damaged, Text: wrong}}}
-}
-
 // checkCanary requires that the recovered cluster acknowledged a write above the restore point, and that every member has it.
 func (j *judge) checkCanary() {
 	if j.onlyRead() {
