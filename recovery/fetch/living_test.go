@@ -17,7 +17,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 	"github.com/etcd-drill/etcd-drill/recovery"
-	"github.com/etcd-drill/etcd-drill/recovery/internal/offlinetest"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
@@ -71,7 +70,7 @@ func TestALivingMemberIsAskedAndSaved(t *testing.T) {
 	if err := l.Save(ctx, best, path); err != nil {
 		t.Fatal(err)
 	}
-	source, contents := offlinetest.SourceAndContents(t, path, recovery.SavedSnapshot)
+	source, contents := sourceAndContents(t, path, recovery.SavedSnapshot)
 	said := l.Hashes(ctx, all, source.RestorePoint)
 	if len(said) != 1 || said[0].Fault != "" || said[0].HashKV != contents.HashKV || said[0].From != contents.CompactRevision {
 		t.Errorf("%+v, offline %d above %d", said, contents.HashKV, contents.CompactRevision)

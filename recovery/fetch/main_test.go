@@ -1,9 +1,47 @@
 package fetch
 
 import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/offlinetest"
+	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 func TestMain(m *testing.M) { offlinetest.Main(m) }
+
+// folderDisk is the harness.Disk of a data directory of this machine; Copy needs no more than Fetch.
+type folderDisk struct {
+	harness.Disk
+	Dir string
+}
+
+// Fetch implements harness.Disk.
+func (d folderDisk) Fetch(_ context.Context, path string, w io.Writer) error {
+	data, err := os.ReadFile(filepath.Join(d.Dir, path))
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(data)
+	return err
+}
+
+// sourceAndContents checks a backup and extracts from it, under recoverytest.DigestKey.
+func sourceAndContents(t *testing.T, path string, kind recovery.Kind) (recovery.Source, recovery.Contents) {
+	t.Helper()
+	ctx, worker, dir := recoverytest.Context(t), offlinetest.Worker(t), t.TempDir()
+	source, err := offline.Check(ctx, worker, kind, path)
+	recoverytest.Check(t, err)
+	contents, err := offline.Extract(ctx, worker, source, offline.Extraction{
+		DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
+		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s"),
+	})
+	recoverytest.Check(t, err)
+	return source, contents
+}

@@ -145,7 +145,7 @@ func TestSaveLeavesNothingBehindWhenItFails(t *testing.T) {
 
 func TestCopyLeavesNothingBehindWhenItFails(t *testing.T) {
 	dir := t.TempDir()
-	if err := Copy(t.Context(), recoverytest.Disk{Dir: t.TempDir()}, filepath.Join(dir, "db")); !errors.Is(err, fs.ErrNotExist) {
+	if err := Copy(t.Context(), folderDisk{Dir: t.TempDir()}, filepath.Join(dir, "db")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("got %v for a disk without a db", err)
 	}
 	recoverytest.AssertEmpty(t, dir)
@@ -164,7 +164,7 @@ func TestWhatIsStoredIsWhatTheMemberHas(t *testing.T) {
 		t.Errorf("saved %d bytes, last progress %d", size, progress)
 	}
 	server.Stop()
-	if err := Copy(ctx, recoverytest.Disk{Dir: server.Dir}, copied); err != nil {
+	if err := Copy(ctx, folderDisk{Dir: server.Dir}, copied); err != nil {
 		t.Fatal(err)
 	}
 	if recoverytest.DigestOf(t, copied) != recoverytest.DigestOf(t, filepath.Join(server.Dir, blob.DBFile)) {

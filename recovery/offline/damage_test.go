@@ -65,7 +65,7 @@ func TestEveryVariantIsInTheTable(t *testing.T) {
 
 func TestCheckNamesEveryDamage(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 300)
+	b := makeBackups(t, ctx, 300)
 	for _, way := range []struct {
 		name string
 		kind recovery.Kind
@@ -80,7 +80,7 @@ func TestCheckNamesEveryDamage(t *testing.T) {
 		for _, damage := range damages() {
 			t.Run(way.name+"/"+damage.variant, func(t *testing.T) {
 				worker := testWorker(t, "serve")
-				path := recoverytest.Spoiled(t, way.good, spoil.Of(damage.variant))
+				path := spoiledCopy(t, way.good, spoil.Of(damage.variant))
 				before, want := recoverytest.DigestOf(t, path), way.want(damage)
 				source, err := Check(ctx, worker, way.kind, path, way.opts...)
 				if want == nil && err != nil || !errors.Is(err, want) || recovery.ProvedBad(err) != (want != nil) {
@@ -110,8 +110,8 @@ func TestCheckNamesEveryDamage(t *testing.T) {
 
 func TestCheckWarnsOfADamagedMetaPage(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 20)
-	recoverytest.TouchByte(t, b.DB, 20)
+	b := makeBackups(t, ctx, 20)
+	touchByte(t, b.DB, 20)
 	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
 	if err != nil || len(source.Warnings) != 2 || !strings.Contains(source.Warnings[0], "meta page 0") {
 		t.Errorf("got %v and warnings %q, want that of the page and that of the missing hash", err, source.Warnings)
@@ -172,7 +172,7 @@ func TestATornCopyIsNotTheDatabaseOfAnotherProgram(t *testing.T) {
 
 func TestAWorkerThatDiesOfTheFileBlamesTheFile(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 300)
+	b := makeBackups(t, ctx, 300)
 	worker := testWorker(t, "panic")
 	_, err := Check(ctx, worker, recovery.DBCopy, b.DB)
 	var death *recovery.WorkerError
@@ -186,7 +186,7 @@ func TestAWorkerThatDiesOfTheFileBlamesTheFile(t *testing.T) {
 // An unfinished compaction: the point that a server shows is the scheduled one, and it also lifts the revision.
 func TestCheckCountsAScheduledCompaction(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 60)
+	b := makeBackups(t, ctx, 60)
 	scheduled := b.Live.Revision + 5
 	editMeta(t, b.DB, schema.ScheduledCompactKeyName, scheduled)
 	worker := testWorker(t, "serve")
@@ -202,7 +202,7 @@ func TestCheckCountsAScheduledCompaction(t *testing.T) {
 // A copy that was made while etcd wrote can be torn so that all its pages make sense.
 func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 60)
+	b := makeBackups(t, ctx, 60)
 	worker := testWorker(t, "serve")
 	warned := func() bool {
 		source, err := Check(ctx, worker, recovery.DBCopy, b.DB)
@@ -240,7 +240,7 @@ func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 
 func TestCheckWarnsOfALearner(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 10)
+	b := makeBackups(t, ctx, 10)
 	db, err := bolt.Open(b.DB, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)

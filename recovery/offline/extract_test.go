@@ -17,7 +17,7 @@ import (
 
 func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 400)
+	b := makeBackups(t, ctx, 400)
 	for kind, path := range map[recovery.Kind]string{recovery.SavedSnapshot: b.Snapshot, recovery.DBCopy: b.DB} {
 		t.Run(string(kind), func(t *testing.T) {
 			worker := testWorker(t, "serve")
@@ -48,8 +48,8 @@ func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
 				t.Errorf("HashKV %d compacted at %d; the server says %d at %d", contents.HashKV, contents.CompactRevision,
 					b.Live.Hash.Hash, b.Live.Hash.CompactRevision)
 			}
-			recoverytest.SameLines(t, recoverytest.Collect(t, ledger.ReadRecords(recoverytest.Opener(x.History))), b.Live.History)
-			recoverytest.SameLines(t, recoverytest.Collect(t, ledger.ReadPairs(recoverytest.Opener(x.Keyspace))), b.Live.Keyspace)
+			sameLines(t, collect(t, ledger.ReadRecords(openerOf(x.History))), b.Live.History)
+			sameLines(t, collect(t, ledger.ReadPairs(openerOf(x.Keyspace))), b.Live.Keyspace)
 			if contents.Records != int64(len(b.Live.History)) || contents.Keys != int64(len(b.Live.Keyspace)) {
 				t.Errorf("counted %+v", contents)
 			}
@@ -63,7 +63,7 @@ func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
 
 func TestExtractRefusesAChangedSourceAndLeavesNothing(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	b := recoverytest.MakeBackups(t, ctx, 20)
+	b := makeBackups(t, ctx, 20)
 	worker := testWorker(t, "serve")
 	source, err := Check(ctx, worker, recovery.DBCopy, b.DB)
 	if err != nil {
@@ -72,7 +72,7 @@ func TestExtractRefusesAChangedSourceAndLeavesNothing(t *testing.T) {
 	dir := t.TempDir()
 	x := Extraction{DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
 		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s")}
-	recoverytest.TouchByte(t, b.DB, -1)
+	touchByte(t, b.DB, -1)
 	if _, err := Extract(ctx, worker, source, x); !errors.Is(err, recovery.ErrSourceChanged) {
 		t.Errorf("got %v, want ErrSourceChanged", err)
 	}

@@ -73,7 +73,7 @@ func TestExtractTellsWhatThereIsBesideKeys(t *testing.T) {
 	wantLeases := []ledger.Lease{
 		{ID: -3, TTL: 60}, {ID: 5, TTL: 600, Keys: []ledger.Key{"a", "z"}}, {ID: 9, TTL: 3600, Keys: []ledger.Key{"moved"}},
 	}
-	leases := recoverytest.Collect(t, ledger.ReadLeases(recoverytest.Opener(x.Leases)))
+	leases := collect(t, ledger.ReadLeases(openerOf(x.Leases)))
 	if !reflect.DeepEqual(leases, wantLeases) || contents.Leases != 3 {
 		t.Errorf("leases: %+v, counted %d", leases, contents.Leases)
 	}

@@ -5,10 +5,8 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
-	"path/filepath"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -35,18 +33,4 @@ func Worker(t *testing.T) offline.Worker {
 	recoverytest.Check(t, err)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	return offline.Worker{Path: program, Env: []string{workerEnv + "=serve"}, Log: log, Scratch: t.TempDir()}
-}
-
-// SourceAndContents checks a backup and extracts from it, under recoverytest.DigestKey.
-func SourceAndContents(t *testing.T, path string, kind recovery.Kind) (recovery.Source, recovery.Contents) {
-	t.Helper()
-	ctx, worker, dir := recoverytest.Context(t), Worker(t), t.TempDir()
-	source, err := offline.Check(ctx, worker, kind, path)
-	recoverytest.Check(t, err)
-	contents, err := offline.Extract(ctx, worker, source, offline.Extraction{
-		DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
-		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s"),
-	})
-	recoverytest.Check(t, err)
-	return source, contents
 }

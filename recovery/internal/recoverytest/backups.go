@@ -5,13 +5,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
@@ -52,13 +50,6 @@ func Fill(t *testing.T, ctx context.Context, client *clientv3.Client, keys int) 
 	Check(t, err)
 }
 
-// Backups are one history as both kinds of source, and what the server showed of it.
-type Backups struct {
-	Snapshot, DB string
-	Member       identity.MemberID
-	Live         View
-}
-
 // View is what a server shows of its keyspace.
 type View struct {
 	Revision  int64
@@ -70,23 +61,6 @@ type View struct {
 
 // DigestKey keys the digests of values.
 func DigestKey() []byte { return []byte("a key of the test") }
-
-// MakeBackups fills a cluster of one with this many keys, and more, and takes both kinds of source from it as other tools would.
-func MakeBackups(t *testing.T, ctx context.Context, keys int) Backups {
-	t.Helper()
-	server, layout := StartSingle(t, ctx)
-	Fill(t, ctx, server.Client, keys)
-	dir := t.TempDir()
-	b := Backups{
-		Snapshot: filepath.Join(dir, "saved snapshot.db"), DB: filepath.Join(dir, "copy.db"),
-		Member: layout.MemberID(layout.Seats[0]),
-	}
-	SaveSnapshot(t, ctx, server.Client, b.Snapshot)
-	b.Live = LookAt(t, ctx, server.Client)
-	server.Stop()
-	PutFile(t, filepath.Join(server.Dir, "member", "snap", "db"), b.DB)
-	return b
-}
 
 // SaveSnapshot writes what the Snapshot RPC streams.
 func SaveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, path string) {

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"net/url"
 	"os"
 	"path/filepath"
@@ -117,20 +116,4 @@ func testURL(t *testing.T, text string) url.URL {
 	parsed, err := url.Parse(text)
 	Check(t, err)
 	return *parsed
-}
-
-// Disk is the harness.Disk of a data directory of this machine; fetch.Copy needs no more than Fetch.
-type Disk struct {
-	harness.Disk
-	Dir string
-}
-
-// Fetch implements harness.Disk.
-func (d Disk) Fetch(_ context.Context, path string, w io.Writer) error {
-	data, err := os.ReadFile(filepath.Join(d.Dir, path))
-	if err != nil {
-		return err
-	}
-	_, err = w.Write(data)
-	return err
 }

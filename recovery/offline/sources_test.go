@@ -1,0 +1,85 @@
+package offline
+
+import (
+	"context"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
+	"github.com/etcd-drill/etcd-drill/recovery/spoil"
+)
+
+// bothKinds are one history as both kinds of source, and what the server showed of it.
+type bothKinds struct {
+	Snapshot, DB string
+	Member       identity.MemberID
+	Live         recoverytest.View
+}
+
+// makeBackups fills a cluster of one with this many keys, and more, and takes both kinds of source from it as other tools would.
+func makeBackups(t *testing.T, ctx context.Context, keys int) bothKinds {
+	t.Helper()
+	server, layout := recoverytest.StartSingle(t, ctx)
+	recoverytest.Fill(t, ctx, server.Client, keys)
+	dir := t.TempDir()
+	b := bothKinds{
+		Snapshot: filepath.Join(dir, "saved snapshot.db"), DB: filepath.Join(dir, "copy.db"),
+		Member: layout.MemberID(layout.Seats[0]),
+	}
+	recoverytest.SaveSnapshot(t, ctx, server.Client, b.Snapshot)
+	b.Live = recoverytest.LookAt(t, ctx, server.Client)
+	server.Stop()
+	recoverytest.PutFile(t, filepath.Join(server.Dir, "member", "snap", "db"), b.DB)
+	return b
+}
+
+// collect reads a stream to its end.
+func collect[T any](t *testing.T, stream ledger.Stream[T]) []T {
+	t.Helper()
+	var values []T
+	for value, err := range stream {
+		recoverytest.Check(t, err)
+		values = append(values, value)
+	}
+	return values
+}
+
+// sameLines wants the same values, and more than none.
+func sameLines[T comparable](t *testing.T, got, want []T) {
+	t.Helper()
+	if len(got) != len(want) || len(want) == 0 {
+		t.Errorf("%d lines, want %d and more than none", len(got), len(want))
+	}
+	for i := range min(len(got), len(want)) {
+		if got[i] != want[i] {
+			t.Fatalf("line %d is %+v, want %+v", i, got[i], want[i])
+		}
+	}
+}
+
+// spoiledCopy writes a damaged copy of a source, which nobody may write to, and returns its path.
+func spoiledCopy(t *testing.T, good string, variant spoil.Variant) string {
+	t.Helper()
+	data, err := variant.Spoil(recoverytest.ReadAll(t, good))
+	path := filepath.Join(t.TempDir(), "source")
+	recoverytest.Check(t, err)
+	recoverytest.Check(t, os.WriteFile(path, data, 0o400))
+	return path
+}
+
+// touchByte changes a byte of a file; a negative place counts from the end.
+func touchByte(t *testing.T, path string, at int) {
+	t.Helper()
+	data := recoverytest.ReadAll(t, path)
+	data[(at+len(data))%len(data)] ^= 1
+	recoverytest.Check(t, os.WriteFile(path, data, 0o600))
+}
+
+// openerOf opens a file, as readers of streams want it.
+func openerOf(path string) func() (io.ReadCloser, error) {
+	return func() (io.ReadCloser, error) { return os.Open(path) }
+}
