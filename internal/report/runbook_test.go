@@ -15,7 +15,7 @@ func TestARestoreThatDidNotHappenIsSaidFirst(t *testing.T) {
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(text.String(), "title\nPASSED\nThe backup was not used: the members went on from their old data.\n") {
+	if !strings.HasPrefix(text.String(), "title\nPASSED\nThe backup was not used: the cluster went on from its old data.\n") {
 		t.Error(text.String())
 	}
 }
