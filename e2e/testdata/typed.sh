@@ -5,7 +5,11 @@
 # container that mounts nothing but this and the certificates.
 set -eu
 
-ready() { until etcdctl --cacert "$DRILL_CACERT" --cert "$DRILL_CERT" --key "$DRILL_KEY" endpoint health; do sleep 0.2; done; }
+ready() {
+  until ETCDCTL_ENDPOINTS=$DRILL_ENDPOINTS etcdctl --cacert "$DRILL_CACERT" --cert "$DRILL_CERT" --key "$DRILL_KEY" endpoint health; do
+    sleep 0.2
+  done
+}
 
 start_units() {
   for m in $DRILL_MEMBERS; do
@@ -55,7 +59,7 @@ node) become_node ;;
 esac
 [ "$1" != node ] || set -- --for kubeadm
 unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY # etcdctl refuses them beside flags
-export ETCDCTL_ENDPOINTS=$DRILL_ENDPOINTS
+[ "$1" != --for ] || export ETCDCTL_ENDPOINTS=$DRILL_ENDPOINTS # a real node listens at the default address
 
 "$PROGRAM" runbook "$DRILL_BACKUP" "$@" >steps
 while read -r line; do
@@ -66,6 +70,7 @@ while read -r line; do
     dir=DRILL_${line##* }_DATA_DIR
     (cd "${!dir%/*}" && eval "$line")
     ;;
+  *=URL) eval "${line%URL}${DRILL_ENDPOINTS%%,*}" ;;
   *) eval "$line" ;;
   esac
   case $line in
