@@ -96,7 +96,7 @@ func (p Past) cells() []string {
 	minute := func(at time.Time) string { return at.Format("2006-01-02 15:04") }
 	return []string{
 		known(p.At.UTC(), minute, "-"), oneLine(p.Test), known(p.Age, days, "-"), known(p.Size, size, "-"), known(p.Keys, plain, "-"),
-		string(p.Result), known(p.Recovery, seconds, "-"),
+		p.Result.word(), known(p.Recovery, seconds, "-"),
 	}
 }
 
