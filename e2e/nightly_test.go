@@ -63,7 +63,7 @@ var _ = Describe("a test every night", Label("cli", "etcd"), func() {
 
 		p := u.call("report", ".drill")
 		p.ends(ctx, 0)
-		Expect(string(p.Out.Contents())).To(And(MatchRegexp(`(?s)failed.*passed.*failed.*passed.*namespaces: 3 → 2, secrets: 3 → 2`),
+		Expect(string(p.Out.Contents())).To(And(MatchRegexp(`(?s)FAILED.*PASSED.*FAILED.*PASSED.*namespaces: 3 → 2, secrets: 3 → 2`),
 			ContainSubstring("4 runs in .drill")))
 		Expect(filepath.Join(u.home, ".drill", "history.html")).To(BeARegularFile())
 	})
