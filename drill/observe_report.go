@@ -142,10 +142,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 		return err
 	}
 	out.Spec.RestoreMembers = evidence.Members
-	out.Identity.NewCluster, out.Identity.NewMembers = seen.Cluster.ID(), map[string]identity.MemberID{}
-	for _, m := range cluster.Members() {
-		out.Identity.NewMembers[m.Name()] = m.ID()
-	}
+	out.Identity.NewCluster, out.Identity.NewMembers = seen.Cluster.ID(), readback.IDsByName(cluster)
 	if out.Verdict, err = o.folder.JudgeAndKeep(""); err != nil {
 		return err
 	}

@@ -109,16 +109,15 @@ func prepares(t *testing.T, rt harness.Runtime) {
 
 // bench is one run with its site, both closed with the test.
 type bench struct {
-	t       *testing.T
-	ctx     context.Context
-	runtime harness.Runtime
-	run     *harness.Run
-	site    harness.Site
+	t    *testing.T
+	ctx  context.Context
+	run  *harness.Run
+	site harness.Site
 }
 
 func newBench(t *testing.T, rt harness.Runtime) *bench {
 	t.Helper()
-	b := &bench{t: t, ctx: t.Context(), runtime: rt}
+	b := &bench{t: t, ctx: t.Context()}
 	var err error
 	b.run, err = harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	must(t, err)

@@ -1,6 +1,7 @@
 package readback
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -22,15 +23,8 @@ func SourceOf(plan recovery.Plan) *verify.Source {
 
 // KeptIdentity returns the old members of a cluster that continues, and the members that were added.
 func KeptIdentity(old, now *harness.Cluster) verify.Identity {
-	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old)}
-	for _, m := range now.Members() {
-		if !slices.Contains(id.OldMembers, m.ID()) {
-			if id.PlannedMembers == nil {
-				id.PlannedMembers = map[string]identity.MemberID{}
-			}
-			id.PlannedMembers[m.Name()] = m.ID()
-		}
-	}
+	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old), PlannedMembers: IDsByName(now)}
+	maps.DeleteFunc(id.PlannedMembers, func(_ string, member identity.MemberID) bool { return slices.Contains(id.OldMembers, member) })
 	return id
 }
 
@@ -39,6 +33,15 @@ func MemberIDs(cluster *harness.Cluster) []identity.MemberID {
 	var ids []identity.MemberID
 	for _, m := range cluster.Members() {
 		ids = append(ids, m.ID())
+	}
+	return ids
+}
+
+// IDsByName returns the IDs of all members by their names.
+func IDsByName(cluster *harness.Cluster) map[string]identity.MemberID {
+	ids := map[string]identity.MemberID{}
+	for _, m := range cluster.Members() {
+		ids[m.Name()] = m.ID()
 	}
 	return ids
 }

@@ -38,9 +38,8 @@ func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (be
 		}
 		one := candidate{member: m, Digested: offline.Digested{Digests: path + ".digests"}}
 		one.Source, err = offline.Check(ctx, r.Worker, recovery.DBCopy, path, offline.WithDigests(one.Digests))
-		var bad *recovery.SourceError
 		switch {
-		case errors.As(err, &bad) && recovery.ProvedBad(err):
+		case recovery.ProvedBad(err):
 			damaged = append(damaged, m.Name())
 		case err != nil:
 			return nil, nil, err

@@ -22,14 +22,7 @@ func WriteCount(w io.Writer, s Summary, wanted int) error {
 	for _, r := range s.Drills {
 		results[r.Result()]++
 	}
-	text := fmt.Sprintf(
-		"%d of %d rehearsals in %s: %d %s",
-		len(s.Drills),
-		wanted,
-		s.Elapsed.Round(time.Second),
-		results[Passed],
-		Passed.word(),
-	)
+	text := fmt.Sprintf("%d of %d rehearsals in %s: %d PASSED", len(s.Drills), wanted, s.Elapsed.Round(time.Second), results[Passed])
 	for _, result := range []Result{Failed, Unproved} {
 		if results[result] > 0 {
 			text += fmt.Sprintf(", %d %s", results[result], result.word())
