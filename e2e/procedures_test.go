@@ -68,7 +68,7 @@ var _ = Describe("observe judges a recovery by others", Label("cli", "etcd", "pr
 		Entry("restores the keys without their leases", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; members=x; restore snapshot.db x; start x
 				members=y; start y; put x /mine; put y /mine
-				on x make-mirror "$(client y)" >/dev/null 2>&1 & mirror=$!
+				etcdctl --endpoints "$(client x)" make-mirror "$(client y)" >/dev/null 2>&1 & mirror=$!
 				count() { on "$1" get "" --from-key --keys-only | grep -c .; }
 				until [ "$(count x)" = "$(count y)" ]; do sleep 0.2; done; kill $mirror
 				on y snapshot save copy.db; stop x y; members="a b c" token=new; restore copy.db a b c; start a b c`,
