@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// noteMembers notes the members as they were seen, with the last words of etcd. Those in the runbook's log belong to the member whose
-// address they name, or else to all that give no answer.
+// noteMembers notes the members as they were seen, with the fatal lines of etcd. A line in the runbook's log goes to the member
+// with the address in it. A line without an address goes to each member that gives no answer.
 func (d *Drill) noteMembers(seen []verify.MemberSeen, h Handover, p *Recovery) {
 	old, printed := append(d.lostMembers(), p.Source.MemberIDs()...), machine.LastWords(d.folder.RunbookLog())
 	for i, m := range h.Members {

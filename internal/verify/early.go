@@ -2,8 +2,8 @@ package verify
 
 import "slices"
 
-// WithFirst returns the verdict with these findings before its own, and with the worse outcome. It is for what a drill sees beside the
-// evidence.
+// WithFirst returns the verdict with these findings before its own, and with the worse outcome. Each finding must be Damaged or
+// Inconclusive. It is for findings that a drill makes beside the evidence.
 func (v Verdict) WithFirst(found ...Finding) Verdict {
 	for _, f := range found {
 		if v.Outcome != Damaged {
