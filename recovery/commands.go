@@ -1,14 +1,12 @@
 package recovery
 
 import (
-	"fmt"
-	"slices"
 	"strconv"
 	"strings"
-	"unicode"
-	"unicode/utf8"
 
 	"golang.org/x/mod/semver"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 )
 
 // Commands returns what a person would type to do the same by hand, quoted for a POSIX shell: for a RouteRestore one line for
@@ -70,47 +68,12 @@ func (p Plan) restoreArgs(member MemberPlan, source string) []string {
 	return args
 }
 
-// Quote returns a text as one word of a POSIX shell.
-func Quote(word string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=,@%+", r)
-	}
-	if word != "" && !slices.ContainsFunc([]rune(word), func(r rune) bool { return !plain(r) }) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
-}
+// Quote returns text as a single shell word that is safe to print. Text with control characters or invalid UTF-8 is written as $'...',
+// which bash, zsh and POSIX.1-2024 shells understand.
+func Quote(word string) string { return shell.Quote(word) }
 
-// QuotePath returns the name of a file as one word of a shell. No program takes it for a flag, and it has no control character: bash, zsh
-// and the POSIX shell of 2024 read what stands for one.
-func QuotePath(path string) string {
-	if strings.HasPrefix(path, "-") {
-		path = "./" + path
-	}
-	if IsPrintable(path) {
-		return Quote(path)
-	}
-	var text strings.Builder
-	for len(path) > 0 {
-		r, size := utf8.DecodeRuneInString(path)
-		switch {
-		case r == '\n':
-			text.WriteString(`\n`)
-		case r == '\'' || r == '\\':
-			text.WriteString(`\` + path[:size])
-		case IsPrintable(path[:size]):
-			text.WriteString(path[:size])
-		default:
-			for _, b := range []byte(path[:size]) {
-				fmt.Fprintf(&text, `\%03o`, b)
-			}
-		}
-		path = path[size:]
-	}
-	return "$'" + text.String() + "'"
-}
+// QuotePath is like Quote, but also keeps commands from mistaking the path for a flag.
+func QuotePath(path string) string { return shell.Path(path) }
 
-// IsPrintable reports whether a terminal shows the text as it is.
-func IsPrintable(text string) bool {
-	return utf8.ValidString(text) && !strings.ContainsFunc(text, func(r rune) bool { return !unicode.IsPrint(r) })
-}
+// IsPrintable reports whether a terminal displays text as it is, on one line.
+func IsPrintable(text string) bool { return shell.IsPrintable(text) }
