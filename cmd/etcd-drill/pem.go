@@ -11,16 +11,16 @@ import (
 	"golang.org/x/text/transform"
 )
 
-// readPEM reads the certificate or key file of a flag. It takes files as editors of other systems save them: with a byte-order mark, in
-// UTF-16, with other line ends, indented.
-func readPEM(flag, path string) ([]byte, error) {
+// readPEM reads a certificate or key file. origin is the flag or variable that specified it. The file may be indented, and may have a
+// byte order mark, UTF-16 encoding, or CR or CRLF line endings.
+func readPEM(origin, path string) ([]byte, error) {
 	raw, err := os.ReadFile(path)
 	if err != nil {
-		return nil, fmt.Errorf("read --%s: %w", flag, err)
+		return nil, fmt.Errorf("read %s: %w", origin, err)
 	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(transform.Nop), raw)
 	if err != nil {
-		return nil, fmt.Errorf("read --%s: %s: %w", flag, path, err)
+		return nil, fmt.Errorf("read %s: %s: %w", origin, path, err)
 	}
 	var lines []string
 	for line := range strings.SplitSeq(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(text)), "\n") {
@@ -28,27 +28,27 @@ func readPEM(flag, path string) ([]byte, error) {
 	}
 	text = []byte(strings.Join(lines, "\n") + "\n")
 	if block, _ := pem.Decode(text); block == nil {
-		return nil, fmt.Errorf("read --%s: %s holds no certificate or key in PEM", flag, path)
+		return nil, fmt.Errorf("read %s: %s holds no certificate or key in PEM format", origin, path)
 	}
 	return text, nil
 }
 
 // clientCertificate reads the files of --cert and --key.
 func (c *connection) clientCertificate() (tls.Certificate, error) {
-	cert, err := readPEM("cert", c.cert)
+	cert, err := readPEM(c.origin("cert"), c.cert)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
-	key, err := readPEM("key", c.key)
+	key, err := readPEM(c.origin("key"), c.key)
 	if err != nil {
 		return tls.Certificate{}, err
 	}
 	if block, _ := pem.Decode(key); strings.Contains(block.Type, "ENCRYPTED") || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
-		return tls.Certificate{}, fmt.Errorf("read --key: %s is locked with a password; unlock it first: openssl pkey -in FILE -out KEY", c.key)
+		return tls.Certificate{}, fmt.Errorf("read %s: %s is encrypted; decrypt it first: openssl pkey -in FILE -out KEY", c.origin("key"), c.key)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {
-		return tls.Certificate{}, fmt.Errorf("read --cert %s and --key %s: %w", c.cert, c.key, err)
+		return tls.Certificate{}, fmt.Errorf("read %s %s and %s %s: %w", c.origin("cert"), c.cert, c.origin("key"), c.key, err)
 	}
 	return pair, nil
 }
