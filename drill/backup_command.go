@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/handover"
+	"github.com/etcd-drill/etcd-drill/internal/machine"
 	"github.com/etcd-drill/etcd-drill/internal/readback"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/userprogram"
@@ -51,7 +53,8 @@ func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Reco
 			return err
 		}
 		if code != 0 {
-			return &badBackupError{fmt.Sprintf("%s ended with code %d", name, code)}
+			return cmp.Or[error](limitError(name, machine.LimitInLog(saving.Log)),
+				&badBackupError{fmt.Sprintf("%s ended with code %d", name, code)})
 		}
 		if err := d.checkStore(name); err != nil {
 			return err

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +46,9 @@ func (d *Drill) restoreOnce(ctx context.Context, h Handover, p *Recovery) error 
 	p.runbook.ExitCode = 0 // of an earlier restore
 	back, err := d.followRunbook(ctx, h, members, p.runbook)
 	if errors.Is(err, ErrNotServing) {
-		d.noteMembers(serving.Survey(ctx, members, ""), h, p)
+		seen := serving.Survey(ctx, members, "")
+		d.noteMembers(seen, h, p)
+		err = cmp.Or(d.runbookLimit(p.runbook, seen), err)
 	}
 	if err != nil {
 		return err
@@ -55,6 +58,9 @@ func (d *Drill) restoreOnce(ctx context.Context, h Handover, p *Recovery) error 
 		return context.Cause(ctx)
 	}
 	d.noteMembers(seen, h, p)
+	if err := d.runbookLimit(p.runbook, seen); err != nil {
+		return err
+	}
 	if p.Restored, err = d.attach(ctx, members, seen, back); err != nil {
 		return err
 	}

@@ -1,4 +1,4 @@
-// Package machine tells failures of the machine that runs etcd from failures of etcd and of its data.
+// Package machine distinguishes failures of the test machine from failures of etcd or its data.
 package machine
 
 import (
@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Ended is the error that a process ended although it was needed.
+// Ended is the error for a process that exited unexpectedly.
 type Ended struct { //nolint:errname // it says what a process did
 	Process string
 	Code    int
@@ -21,35 +21,17 @@ func (e *Ended) Error() string {
 	return fmt.Sprintf("%s ended with code %d; it printed last:\n%s", e.Process, e.Code, e.Last)
 }
 
-// killed is the exit code of a process that SIGKILL ended, as shells and container engines give it.
+// killed is the exit code that shells and container engines report after SIGKILL.
 const killed = 128 + 9
 
-// lack is a message of the kernel, of Go's runtime or of etcd about a machine that lacks something, and its meaning.
-type lack struct{ said, cause string }
-
-// lacks does not contain etcd's own limit, "mvcc: database space exceeded".
-func lacks() []lack {
-	return []lack{
-		{"no space left on device", "the disk is full"},
-		{"disk quota exceeded", "the disk quota of this user is used up"},
-		{"too many open files", "too few open files are allowed; see ulimit -n"},
-		{"file descriptor limit of etcd process is too low", "too few open files are allowed; see ulimit -n"},
-		{"failed to create new os thread", "too few processes are allowed; see ulimit -u"},
-		{"file too large", "the size of files is limited; see ulimit -f"},
-		{"cannot allocate memory", "there is not enough memory"},
-		{"out of memory", "there is not enough memory"},
-		{"read-only file system", "the file system is read-only"},
-		{"input/output error", "the disk has read or write errors"},
-	}
-}
-
-// Cause returns the reason if the machine, and not etcd, ended a process; it is empty if etcd ended by itself, for example by a panic. It
-// takes the exit code of the process and the last lines that it printed.
+// Cause returns the reason if the machine terminated a process, and "" if the process failed on its own, for example with a panic. It
+// takes the process's exit code and the last lines of its output.
 func Cause(code int, last string) string {
 	last = strings.ToLower(last)
-	for _, c := range lacks() {
-		if strings.Contains(last, c.said) {
-			return c.cause
+	for _, s := range shortages() {
+		if s.matches(last) {
+			cause, _ := s.describe()
+			return cause
 		}
 	}
 	if code == killed {
@@ -61,14 +43,14 @@ func Cause(code int, last string) string {
 	return ""
 }
 
-// Silent reports whether a process that ended gave no reason, although etcd logs one. If the machine ended another process at that time, it
-// probably ended this one, too, and its reason did not reach the log.
+// Silent reports whether a process exited without logging a reason, which etcd normally does. If the machine terminated another process
+// at the same time, it probably terminated this one too, before the reason reached the log.
 func Silent(last string) bool {
 	last = strings.ToLower(last)
 	return !strings.Contains(last, "panic") && !strings.Contains(last, "fatal")
 }
 
-// CauseOf returns the Cause of the first Ended in the error that has one. It is empty if there is none, or if any process ended by itself.
+// CauseOf returns the first Cause among the Ended errors in err. It returns "" if there is none, or if any process failed on its own.
 func CauseOf(err error) string {
 	first := ""
 	for _, e := range endedIn(err) {
@@ -98,11 +80,10 @@ func endedIn(err error) (all []*Ended) {
 	return all
 }
 
-// overloadedAt is the load average for each core above which times say little about etcd. A drill of five members alone stays below it.
+// overloadedAt is the load average per core above which timings say little about etcd. A five-member drill alone stays below it.
 const overloadedAt = 4
 
-// Overloaded describes the load of this machine if so many processes wait for a core that measured times say little; else it is empty, also
-// where the load is not known.
+// Overloaded describes the machine's load if it is too high for meaningful timings. It returns "" otherwise, or if the load is unknown.
 func Overloaded() string {
 	text, err := os.ReadFile("/proc/loadavg") // of Linux only
 	if err != nil {

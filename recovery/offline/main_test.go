@@ -40,7 +40,7 @@ func TestMain(m *testing.M) {
 	case "panic", "fault", "fatal", "overflow", "starve", "stop", "spin":
 		die(os.Getenv(workerEnv))
 	case "talks on":
-		fmt.Printf(`{"failure": {"why": "%s"}}`, strings.Repeat("and ", 5<<20))
+		_ = worker.Encode(os.Stdout, worker.Response{Failure: &worker.Failure{Why: strings.Repeat("and ", 5<<20)}}) // the parent reports it
 	case "mute":
 		fmt.Fprintln(os.Stderr, "nothing to say")
 	}

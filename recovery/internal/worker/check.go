@@ -15,6 +15,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.uber.org/zap"
 
+	"github.com/etcd-drill/etcd-drill/internal/machine"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -74,6 +75,9 @@ func viewDatabase(path string, view func(*bolt.Tx) error) error {
 		db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true, Timeout: lockWithin})
 		if errors.Is(err, bolterrors.ErrTimeout) {
 			return fmt.Errorf("open %s: a process holds it open: %w", path, err)
+		}
+		if machine.Exhausted(err) {
+			return fmt.Errorf("open %s: %w", path, err)
 		}
 		if err != nil {
 			return fmt.Errorf("%w: open: %w", recovery.ErrBadStructure, err)

@@ -8,6 +8,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
+	"github.com/etcd-drill/etcd-drill/internal/machine"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -31,21 +32,26 @@ type PeekTask struct {
 	Keys bool `json:"keys,omitempty"`
 }
 
-// peek returns a source for each path. The restore point of one that cannot be read is 0.
-func peek(task PeekTask) (resp Response) {
+// peek returns a source for each path, with restore point 0 if the database is unreadable. It fails only if the machine runs out of a
+// resource, because the caller would otherwise pass over a valid backup.
+func peek(task PeekTask) (resp Response, err error) {
 	for _, path := range task.Paths {
 		source := recovery.Source{Path: path}
 		read := peekAt
 		if task.Keys {
 			read = describe
 		}
-		if viewDatabase(path, func(tx *bolt.Tx) error { return read(tx, &source) }) != nil {
+		err := viewDatabase(path, func(tx *bolt.Tx) error { return read(tx, &source) })
+		if machine.Exhausted(err) {
+			return Response{}, err
+		}
+		if err != nil {
 			source.RestorePoint = 0
 		}
 		resp.Peeked = append(resp.Peeked, source)
 	}
 	if task.Older != "" {
-		_ = viewDatabase(task.Older, func(older *bolt.Tx) error { // one that cannot be read proves nothing
+		err = viewDatabase(task.Older, func(older *bolt.Tx) error {
 			return viewDatabase(task.Newer, func(newer *bolt.Tx) (err error) {
 				if task.Keys {
 					resp.MissingKeys, err = missingKeys(older, newer)
@@ -56,7 +62,10 @@ func peek(task PeekTask) (resp Response) {
 			})
 		})
 	}
-	return resp
+	if machine.Exhausted(err) {
+		return Response{}, err
+	}
+	return resp, nil // an unreadable database proves nothing
 }
 
 func peekAt(tx *bolt.Tx, source *recovery.Source) error {

@@ -2,31 +2,32 @@ package worker
 
 import (
 	"crypto/sha256"
-	"encoding/json"
+	"encoding/gob"
 	"errors"
 	"fmt"
 	"io"
 	"syscall"
 
+	"github.com/etcd-drill/etcd-drill/internal/machine"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Request is what a parent asks of a worker: one JSON value on its standard input. Exactly one task is set.
+// Request is the message that a parent sends to a worker's standard input. Exactly one task is set.
 type Request struct {
-	Check   *CheckTask   `json:"check,omitempty"`
-	Extract *ExtractTask `json:"extract,omitempty"`
-	Peek    *PeekTask    `json:"peek,omitempty"`
+	Check   *CheckTask
+	Extract *ExtractTask
+	Peek    *PeekTask
 }
 
 // CheckTask asks for the manifest of a source, of which Kind, Path and HashSkipped are set.
 type CheckTask struct {
-	Source recovery.Source `json:"source"`
+	Source recovery.Source
 	// Copy is a new file for the private copy of the worker, in a folder that the parent removes whatever becomes of the worker.
-	Copy string `json:"copy"`
+	Copy string
 	// Digests is a new file for the RecordDigest of every record; empty for none.
-	Digests string `json:"digests,omitempty"`
+	Digests string
 	// Canary is a key whose value is the time; empty for none.
-	Canary string `json:"canary,omitempty"`
+	Canary string
 }
 
 // RevisionBytes is the length of a revision in the keys of etcd's "key" bucket: two big-endian numbers and a separator
@@ -38,8 +39,8 @@ type RecordDigest [RevisionBytes + sha256.Size]byte
 
 // ExtractTask asks for what a source holds. No copy is made.
 type ExtractTask struct {
-	Source  recovery.Source `json:"source"`
-	Scratch string          `json:"scratch"` // a folder that the parent removes
+	Source  recovery.Source
+	Scratch string // a folder that the parent removes
 	Extraction
 }
 
@@ -50,25 +51,25 @@ type Extraction struct {
 	BumpedTo                         int64
 }
 
-// Response is what a worker says at its end: one JSON value on its standard output. A worker that dies says nothing.
+// Response is the message that a worker writes to its standard output before it exits. A worker that crashes writes none.
 type Response struct {
-	Source   *recovery.Source   `json:"source,omitempty"`
-	Contents *recovery.Contents `json:"contents,omitempty"`
-	Peeked   []recovery.Source  `json:"peeked,omitempty"`
+	Source   *recovery.Source
+	Contents *recovery.Contents
+	Peeked   []recovery.Source
 	// Forked answers for the two databases of a PeekTask.
-	Forked bool `json:"forked,omitempty"`
+	Forked bool
 	// MissingKeys answers for them if the task asks for Keys.
-	MissingKeys int64    `json:"missingKeys,omitempty"`
-	Failure     *Failure `json:"failure,omitempty"`
+	MissingKeys int64
+	Failure     *Failure
 }
 
 // Failure is an error on its way from the worker to the parent.
 type Failure struct {
-	Path  string `json:"path,omitempty"`
-	Fault string `json:"fault,omitempty"` // a name of recovery.FaultNames; empty for every other error
-	Why   string `json:"why"`
+	Path  string
+	Fault string // a name of recovery.FaultNames; empty for every other error
+	Why   string
 	// NoSpace is set if a file system was full.
-	NoSpace bool `json:"noSpace,omitempty"`
+	NoSpace bool
 }
 
 func failureOf(err error) *Failure {
@@ -93,7 +94,7 @@ func (f *Failure) Err() error {
 	if f.NoSpace {
 		return fmt.Errorf("%w: %s; free some, and try again", recovery.ErrNoSpace, f.Why)
 	}
-	return errors.New(f.Why)
+	return machine.ExplainLimit(errors.New(f.Why))
 }
 
 // ErrTooLong means that a message is longer than any should be.
@@ -103,10 +104,13 @@ var ErrTooLong = errors.New("message is too long")
 // cluster ever had.
 const maxMessageBytes = 16 << 20
 
-// Decode reads one of both messages. The error wraps ErrTooLong if it has more bytes than were read.
+// Encode writes a Request or a Response. The format is gob, because JSON would replace the bytes of a path that are not valid UTF-8.
+func Encode(out io.Writer, message any) error { return gob.NewEncoder(out).Encode(message) }
+
+// Decode reads a Request or a Response. The error wraps ErrTooLong if the message exceeds maxMessageBytes.
 func Decode(in io.Reader, message any) error {
 	limited := &io.LimitedReader{R: in, N: maxMessageBytes}
-	err := json.NewDecoder(limited).Decode(message)
+	err := gob.NewDecoder(limited).Decode(message)
 	if err != nil && limited.N == 0 {
 		return fmt.Errorf("%w: it has more than %d MiB", ErrTooLong, maxMessageBytes>>20)
 	}

@@ -1,7 +1,7 @@
 package worker
 
 import (
-	"encoding/json"
+	"bytes"
 	"errors"
 	"reflect"
 	"strings"
@@ -18,22 +18,30 @@ func TestAnAnswerMayNameManyMembers(t *testing.T) {
 	for id := range identity.MemberID(100_000) {
 		said.Source.Members = append(said.Source.Members, ledger.MemberSeat{ID: 1<<63 + id})
 	}
-	text, err := json.Marshal(said)
-	if err != nil {
-		t.Fatal(err)
-	}
 	var heard Response
-	if err := Decode(strings.NewReader(string(text)), &heard); err != nil || !reflect.DeepEqual(heard, said) {
-		t.Errorf("%d bytes: %v", len(text), err)
+	if err := Decode(encoded(t, said), &heard); err != nil || !reflect.DeepEqual(heard, said) {
+		t.Errorf("got %v", err)
 	}
 }
 
 func TestAMessageThatIsCutIsNotCalledTooLong(t *testing.T) {
 	var heard Response
-	if err := Decode(strings.NewReader(`{"took": 1`), &heard); err == nil || errors.Is(err, ErrTooLong) {
+	truncated := encoded(t, Response{Forked: true})
+	truncated.Truncate(truncated.Len() - 1)
+	if err := Decode(truncated, &heard); err == nil || errors.Is(err, ErrTooLong) {
 		t.Errorf("got %v", err)
 	}
-	if err := Decode(strings.NewReader(strings.Repeat(" ", maxMessageBytes)+"{}"), &heard); !errors.Is(err, ErrTooLong) {
-		t.Errorf("got %v of one that is too long", err)
+	long := Response{Failure: &Failure{Why: strings.Repeat(" ", maxMessageBytes)}}
+	if err := Decode(encoded(t, long), &heard); !errors.Is(err, ErrTooLong) {
+		t.Errorf("got %v, want ErrTooLong", err)
 	}
+}
+
+func encoded(t *testing.T, message any) *bytes.Buffer {
+	t.Helper()
+	var buffer bytes.Buffer
+	if err := Encode(&buffer, message); err != nil {
+		t.Fatal(err)
+	}
+	return &buffer
 }

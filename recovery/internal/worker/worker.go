@@ -1,9 +1,8 @@
 // Package worker is the side of the worker process: it opens databases and logs, on copies that are its own. With recovery/dataset it
-// is the only importer of etcd's server module and of bbolt. Request and Response are what worker and parent exchange, as JSON.
+// is the only importer of etcd's server module and of bbolt. Request and Response are the messages between worker and parent.
 package worker
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
@@ -21,7 +20,7 @@ func Answer(stdin io.Reader, stdout, stderr io.Writer) error {
 	go EndWith(stdin)
 	resp, err := do(req, newLogger(stderr))
 	resp.Failure = failureOf(err)
-	if err := json.NewEncoder(stdout).Encode(resp); err != nil {
+	if err := Encode(stdout, resp); err != nil {
 		return fmt.Errorf("write response: %w", err)
 	}
 	return nil
@@ -52,7 +51,7 @@ func do(req Request, lg *zap.Logger) (Response, error) {
 		contents, err := extract(*req.Extract)
 		return Response{Contents: contents}, err
 	case req.Peek != nil:
-		return peek(*req.Peek), nil
+		return peek(*req.Peek)
 	default:
 		return Response{}, fmt.Errorf("serve: the request holds no task")
 	}

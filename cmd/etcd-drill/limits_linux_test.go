@@ -1,0 +1,68 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// skipUnderRace skips a test that limits virtual memory, because the race detector reserves terabytes of it.
+func skipUnderRace(t *testing.T) {
+	t.Helper()
+	info, ok := debug.ReadBuildInfo()
+	if ok && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+		t.Skip("the race detector cannot start under ulimit -v")
+	}
+}
+
+func TestResourceLimitGivesNoVerdict(t *testing.T) {
+	skipUnderRace(t)
+	runbook := writeScript(t, "#!/bin/sh\nexec etcdutl snapshot restore \"$DRILL_BACKUP\" --data-dir restored\n")
+	for name, c := range map[string]struct {
+		limit string
+		args  []string
+	}{
+		"etcdutl cannot map the database":   {limit: "-v 8388608"},
+		"a runbook cannot map the database": {limit: "-v 8388608", args: []string{"--runbook", runbook}},
+		"the worker cannot copy the backup": {limit: "-f 200"},
+		"etcdutl cannot allocate the WAL":   {limit: "-f 20000"},
+		"etcd has too few file descriptors": {limit: "-n 64"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cmd := userCommand(t, append([]string{"check", realSnapshot(t), "--members", "1"}, c.args...)...)
+			output := requireExit(t, withLimit(cmd, c.limit), exitCannotRun)
+			requireContains(t, strings.Join(strings.Fields(output), " "), "ulimit "+c.limit[:2])
+		})
+	}
+}
+
+func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
+	skipUnderRace(t)
+	dir := t.TempDir()
+	backup{name: "db", values: "abc", unhashed: true}.write(t, dir)
+	backup{name: "older.db", values: "a", unhashed: true}.write(t, dir)
+	if err := os.Truncate(filepath.Join(dir, "db"), 8<<30); err != nil { // sparse
+		t.Fatal(err)
+	}
+	// The newer database cannot be mapped. That is no reason to fall back to the older one.
+	output := requireExit(t, withLimit(userCommand(t, "runbook", dir), "-v 4194304"), exitCannotRun)
+	requireContains(t, output, "ulimit -v")
+}
+
+func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
+	skipUnderRace(t)
+	data, err := os.ReadFile(realSnapshot(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	data[len(data)/2] ^= 1
+	path := filepath.Join(t.TempDir(), "corrupt.db")
+	if err := os.WriteFile(path, data, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	requireExit(t, userCommand(t, "check", path), exitDamaged)
+	requireExit(t, withLimit(userCommand(t, "check", path), "-v 8388608"), exitDamaged)
+}
