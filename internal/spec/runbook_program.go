@@ -1,7 +1,6 @@
 package spec
 
 import (
-	"bufio"
 	"errors"
 	"fmt"
 	"io"
@@ -16,23 +15,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// RunbookProgram returns the program of a runbook with its arguments. A runbook is a file, the name of a program, or a command with
-// arguments. A script that cannot run is an error that names the remedy.
-func RunbookProgram(runbook string) ([]string, error) {
-	info, err := os.Stat(runbook)
-	switch {
-	case err != nil:
-		return runbookCommand(runbook)
-	case info.IsDir():
-		return nil, fmt.Errorf("--runbook %s is a folder; name the program in it", runbook)
-	case info.Mode()&0o111 == 0:
-		return nil, notExecutable(runbook)
+// RunbookProgram is ProgramOf for --runbook.
+func RunbookProgram(runbook string) ([]string, error) { return ProgramOf("--runbook", runbook) }
+
+// ProgramOf returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
+// arguments. If it cannot run, the error gives the reason and the remedy.
+func ProgramOf(flag, command string) ([]string, error) {
+	words, err := resolveCommand(command)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
-	return startable(runbook)
+	return words, nil
 }
 
-// WorkingDir returns the folder in which a runbook or a backup command runs. A command with arguments runs where the user typed it. A
-// program alone runs in the work folder of the run: it may make folders there, and would find those of the run before.
+// WorkingDir returns the directory in which a runbook or a backup command runs. A command with arguments runs in the current directory. A
+// command without arguments runs in the run's work directory, so that it does not find the files that it created in an earlier run.
 func WorkingDir(command, work string) (string, error) {
 	if _, err := os.Stat(command); err == nil || len(strings.Fields(command)) < 2 {
 		return work, nil
@@ -40,76 +37,87 @@ func WorkingDir(command, work string) (string, error) {
 	return filepath.Abs(".")
 }
 
-func notExecutable(program string) error {
-	return fmt.Errorf("--runbook %s is not executable; run chmod +x %s", program, recovery.QuotePath(program))
+func resolveCommand(command string) ([]string, error) {
+	info, err := os.Stat(command)
+	switch {
+	case err != nil:
+		return splitCommand(command)
+	case info.IsDir():
+		return nil, fmt.Errorf("%s is a directory; specify a script in it", recovery.QuotePath(command))
+	case info.Mode()&0o111 == 0:
+		return nil, notExecutable(command)
+	}
+	return commandLine(nil, command)
 }
 
-// startable returns a program with its arguments. A script whose first line names no program runs in a shell: the kernel does not run it.
-func startable(program string, args ...string) ([]string, error) {
+func notExecutable(program string) error {
+	return fmt.Errorf("%[1]s is not executable; run chmod +x %[1]s", recovery.QuotePath(program))
+}
+
+// commandLine returns the words that run a program with these variable assignments and arguments. A script without a #! line runs in
+// /bin/sh, because the kernel would not run it.
+func commandLine(assignments []string, program string, args ...string) ([]string, error) {
 	path, err := filepath.Abs(program)
 	if err != nil {
 		return nil, err
 	}
-	first, err := firstLine(path)
+	head, err := readHead(path)
 	if err != nil {
-		return nil, fmt.Errorf("--runbook: %w", err)
+		return nil, err
 	}
 	words := append([]string{path}, args...)
-	line, hasInterpreter := strings.CutPrefix(first, "#!")
-	if !hasInterpreter {
-		if !strings.Contains(first, "\x00") { // which a program has
+	first, _, _ := strings.Cut(head, "\n")
+	if isBinary := strings.Contains(first, "\x00") && !isUTF16(head); !isBinary {
+		setsPath := slices.ContainsFunc(assignments, func(a string) bool { return strings.HasPrefix(a, "PATH=") })
+		if err := checkScript(program, head, !setsPath); err != nil {
+			return nil, fmt.Errorf("%s: %w", recovery.QuotePath(program), err)
+		}
+		if !strings.HasPrefix(head, "#!") {
 			words = append([]string{"/bin/sh"}, words...)
 		}
-		return words, nil
 	}
-	interpreter, _, _ := strings.Cut(strings.TrimLeft(line, " "), " ")
-	if _, err := os.Stat(interpreter); err != nil { // with the line ends of Windows, the name ends with \r
-		return nil, fmt.Errorf("--runbook %s: its first line names a program that is not here: %q", path, interpreter)
+	if len(assignments) > 0 {
+		words = slices.Concat([]string{"/usr/bin/env"}, assignments, words)
 	}
 	return words, nil
 }
 
-func firstLine(path string) (string, error) {
+// readHead returns the first 4 KiB of a file.
+func readHead(path string) (string, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return "", err
 	}
 	defer file.Close() //nolint:errcheck // only read
-	line, err := bufio.NewReader(io.LimitReader(file, 4096)).ReadString('\n')
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	return strings.TrimSuffix(line, "\n"), err
+	head, err := io.ReadAll(io.LimitReader(file, 4096))
+	return string(head), err
 }
 
-// variable is a setting before a command, as in a shell.
+// variable matches a shell's variable assignment.
 var variable = regexp.MustCompile(`^[A-Za-z_]\w*=`)
 
-// runbookCommand splits a command that is no file.
-func runbookCommand(command string) ([]string, error) {
+// splitCommand resolves a command that is not the name of a file.
+func splitCommand(command string) ([]string, error) {
 	words := strings.Fields(command)
 	if len(words) > 1 && strings.ContainsAny(command, "\"'`$|&;<>\\") {
-		return nil, errors.New("--runbook takes a program with plain arguments; put quotes, variables and pipes into a script")
+		return nil, errors.New("only plain arguments are supported; put quotes, variables and pipes into a script")
 	}
-	var settings []string
+	var assignments []string
 	for len(words) > 0 && variable.MatchString(words[0]) {
-		settings, words = append(settings, words[0]), words[1:]
+		assignments = append(assignments, words[0])
+		words = words[1:]
 	}
 	if len(words) == 0 {
-		return nil, errors.New("--runbook names no program")
+		return nil, errors.New("no command is specified")
 	}
 	program, err := exec.LookPath(words[0])
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return nil, notExecutable(words[0])
 	case err != nil && strings.Contains(words[0], "/"):
-		return nil, fmt.Errorf("--runbook: no such file: %s", words[0])
+		return nil, fmt.Errorf("no such file: %s", recovery.QuotePath(words[0]))
 	case err != nil:
-		return nil, fmt.Errorf("--runbook: no such file, and no program of this name in $PATH: %s", words[0])
+		return nil, fmt.Errorf("no such file, and no such command in $PATH: %s", recovery.Quote(words[0]))
 	}
-	started, err := startable(program, words[1:]...)
-	if len(settings) > 0 {
-		started = slices.Concat([]string{"/usr/bin/env"}, settings, started)
-	}
-	return started, err
+	return commandLine(assignments, program, words[1:]...)
 }
