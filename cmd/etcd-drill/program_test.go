@@ -15,7 +15,7 @@ const programEnv = "ETCD_DRILL_TEST_PROGRAM"
 func TestMain(m *testing.M) {
 	linked.Main()
 	// A worker that ran the tests would start further workers, without end.
-	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) {
+	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) || slices.Contains(os.Args, guardCommand) {
 		os.Exit(run(os.Args[1:]))
 	}
 	os.Exit(m.Run())

@@ -4,7 +4,8 @@ import (
 	"context"
 	"fmt"
 	"os"
-	"os/exec"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -12,11 +13,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/userprogram"
 )
 
-// verifyFlags name a program of the user that checks the recovered cluster.
+// verifyFlags specify a user's script that checks the recovered cluster.
 type verifyFlags struct {
 	program string
 	within  time.Duration
@@ -24,60 +27,87 @@ type verifyFlags struct {
 
 func (v *verifyFlags) add(flags *pflag.FlagSet) {
 	flags.StringVar(&v.program, "verify", "",
-		"program of yours that also checks the recovered cluster; it gets ETCDCTL_ENDPOINTS and the other variables of etcdctl")
-	durationVar(flags, &v.within, "verify-timeout", 5*time.Minute, "give up --verify after this time")
+		"script to run against the recovered cluster, with ETCDCTL_ENDPOINTS and etcdctl's other variables set")
+	durationVar(flags, &v.within, "verify-timeout", 5*time.Minute, "timeout for the --verify script")
 	advanced(flags, "verify-timeout")
 }
 
-// set has the drill run the program.
+// set makes the drill run the script. The run ID and the run directory must be set in opts.
 func (v *verifyFlags) set(opts *drill.Options) {
-	if v.program != "" {
-		opts.Verify, opts.VerifyWithin = v.run, v.within
+	if v.program == "" {
+		return
+	}
+	opts.VerifyWithin = v.within
+	opts.Verify = func(ctx context.Context, cluster drill.Recovered) error {
+		result, err := v.run(ctx, opts, cluster)
+		return v.judge(ctx, result, err)
 	}
 }
 
-// find returns the program with its arguments. It takes what a runbook can be.
+// find returns the script and its arguments.
 func (v *verifyFlags) find() ([]string, error) { return spec.ProgramOf("--verify", v.program) }
 
-// keptLines is how much of the output the report shows.
-const keptLines = 10
-
-// run runs the program. Its etcdctl is that of the user, or else the one in this program.
-func (v *verifyFlags) run(ctx context.Context, cluster drill.Recovered) (err error) {
-	undecided := func(err error) error { return &drill.OwnCheckError{Err: err, Undecided: true} }
+// run runs the script. The embedded etcdctl is appended to its $PATH, so an installed one takes precedence.
+func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userprogram.CheckResult, error) {
+	var none userprogram.CheckResult
 	words, err := v.find()
 	if err != nil {
-		return undecided(err)
+		return none, err
 	}
-	programs, err := os.MkdirTemp("", "etcd-drill-")
+	parent, err := filepath.Abs(runfolder.Folder(opts.Folder).Work()) // which clean removes after a killed run
 	if err != nil {
-		return undecided(err)
+		return none, err
 	}
-	defer os.RemoveAll(programs) //nolint:errcheck // links only
-	if err := linked.Etcd().Install(programs); err != nil {
-		return undecided(err)
+	if strings.ContainsRune(parent, os.PathListSeparator) { // $PATH cannot express it
+		parent = os.TempDir()
 	}
-	command := exec.CommandContext(ctx, words[0], words[1:]...) //nolint:gosec // the user wants it to run
-	command.Env = append(os.Environ(), "PATH="+os.Getenv("PATH")+string(os.PathListSeparator)+programs)
-	command.Env = append(command.Env, cluster.Environment...)
-	command.WaitDelay = time.Second
-	subprocess.OwnGroup(command)
-	printed, err := command.CombinedOutput()
-	if err == nil {
-		return nil
+	tools, err := os.MkdirTemp(parent, "etcd-drill-")
+	if err != nil {
+		return none, err
 	}
+	defer os.RemoveAll(tools) //nolint:errcheck // it contains only links
+	if err := linked.Etcd().Install(tools); err != nil {
+		return none, err
+	}
+	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + tools
+	return userprogram.Check{
+		RunID:   opts.RunID,
+		Command: words,
+		Env:     slices.Concat(withoutClusterVariables(os.Environ()), []string{path}, cluster.Environment),
+		Guard:   []string{linked.Etcd().Program, guardCommand},
+		Secrets: []string{cluster.Login.Password},
+	}.Run(ctx)
+}
+
+// withoutClusterVariables removes the variables that would make etcdctl connect to a different cluster, or load its certificates.
+func withoutClusterVariables(env []string) []string {
+	return slices.DeleteFunc(env, func(variable string) bool {
+		name, _, _ := strings.Cut(variable, "=")
+		return slices.Contains([]string{
+			"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY", "ETCDCTL_DISCOVERY_SRV", "ETCDCTL_DISCOVERY_SRV_NAME",
+		}, name)
+	})
+}
+
+// judge converts the outcome of run to the result of drill.Options.Verify.
+func (v *verifyFlags) judge(ctx context.Context, result userprogram.CheckResult, err error) error {
 	name := spec.BackupName(v.program)
-	failed := &drill.OwnCheckError{Err: fmt.Errorf("%s: %w", name, err)}
-	if lines := strings.Split(strings.TrimSpace(string(printed)), "\n"); len(printed) > 0 {
-		failed.Output = lines[max(len(lines)-keptLines, 0):]
-	}
+	failed := &drill.OwnCheckError{Output: result.Output, Undecided: true}
 	switch {
+	case err != nil:
+		failed.Err = machine.ExplainLimit(fmt.Errorf("run %s: %w", name, err))
+	case result.State.Success():
+		return nil
 	case ctx.Err() != nil:
-		failed.Err, failed.Undecided = fmt.Errorf("%s: %w", name, context.Cause(ctx)), true
-	case command.ProcessState == nil: // it could not start
-		failed.Undecided = true
-	case command.ProcessState.ExitCode() > 0:
-		failed.Err = fmt.Errorf("%s ended with code %d", name, command.ProcessState.ExitCode())
+		failed.Err = fmt.Errorf("%s: %w", name, context.Cause(ctx))
+	case result.Limit != "":
+		failed.Err = fmt.Errorf("%s ran into a limit of the test machine: %s", name, result.Limit)
+	case result.State.Exited():
+		failed.Err = fmt.Errorf("%s exited with code %d", name, result.State.ExitCode())
+		failed.Undecided = false
+	default:
+		failed.Err = fmt.Errorf("%s: %s", name, result.State)
+		failed.Undecided = false
 	}
 	return failed
 }

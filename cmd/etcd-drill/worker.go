@@ -9,14 +9,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
 	"github.com/etcd-drill/etcd-drill/harness/packets"
+	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// workerCommand is how this program starts itself to open files of unknown health, which may end the process that does it.
-const workerCommand = "__worker"
+const (
+	// workerCommand opens untrusted database files in a separate process, because they can crash it.
+	workerCommand = "__worker"
+	// guardCommand kills a --verify script's process group if etcd-drill is killed.
+	guardCommand = "__guard"
+)
 
-// ownCommands are those with which this program starts itself: as a worker, in the network of a member to drop packets there, to show
-// faulty disks to members, and in the pod of a member.
+// ownCommands returns the hidden commands with which etcd-drill starts itself: as a worker, as a guard, to drop packets in a member's
+// network, to serve faulty disks, and inside a member's pod.
 func ownCommands() []*cobra.Command {
 	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}
@@ -24,6 +29,9 @@ func ownCommands() []*cobra.Command {
 	return []*cobra.Command{
 		hidden(workerCommand, noArgs, func(*cobra.Command, []string) error {
 			return offline.Serve(os.Stdin, os.Stdout, os.Stderr)
+		}),
+		hidden(guardCommand, cobra.ExactArgs(1), func(_ *cobra.Command, args []string) error {
+			return subprocess.ServeGuard(args[0], os.Stdin)
 		}),
 		hidden(docker.PacketsCommand, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 			return packets.Serve(cmd.Context(), args[0], os.Stdout)

@@ -2,8 +2,10 @@ package userprogram
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/shirou/gopsutil/v4/process"
 
@@ -37,6 +39,18 @@ func KillEtcds(ctx context.Context, mark string) error {
 			return fmt.Errorf("%d still run", len(left))
 		}
 		return nil
+	})
+}
+
+// killAll kills every process that has inherited the mark, and returns when they have exited.
+func killAll(ctx context.Context, mark string) error {
+	condition := await.Condition{Name: "the script's child processes to exit", Within: 10 * time.Second}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
+		left, err := processes.Started(ctx, mark)
+		for _, one := range left {
+			err = errors.Join(err, fmt.Errorf("process %d is still running", one.Pid), one.KillWithContext(ctx))
+		}
+		return err
 	})
 }
 

@@ -1,4 +1,4 @@
-// Package userprogram runs programs of the user beside a test cluster: a command that makes backups, and a runbook.
+// Package userprogram runs the user's scripts next to a test cluster: backup commands, runbooks and --verify scripts.
 package userprogram
 
 import (
@@ -6,7 +6,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,28 +15,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Program is a program of the user with all that it gets.
+// Program is a runbook or a backup command, with its environment.
 type Program struct {
 	Site    harness.Workplace
-	Command []string // the program and its arguments
+	Command []string // the executable and its arguments
 	Env     []string
-	Dir     string // in which it runs
-	// Log is the file to which its output is appended.
+	Dir     string // the working directory
+	// Log is the file to which the output is appended. Only the beginning and the end of a large log are kept.
 	Log string
-	// Secrets are left out of the log.
+	// Secrets are masked in the log.
 	Secrets []string
-	// Step, if set, is called with the name of each step that the program prints.
+	// Step, if set, is called with the name of each step that the program prints, up to maxSteps.
 	Step func(name string)
 }
 
-// stepMark begins a line with which a program names its next step.
-const stepMark = "::step::"
+const (
+	// stepMark starts a line in which a program announces its next step.
+	stepMark = "::step::"
+	// maxSteps and maxStepRunes bound what steps add to the report.
+	maxSteps     = 1000
+	maxStepRunes = 200
+	// endMark is appended to a program's output when it has exited.
+	endMark = "\x00\n"
+)
 
-// endMark is written behind the output of a program when it has ended.
-const endMark = "\x00\n"
-
-// Run runs the program and returns its exit code. The log then has all that the program has printed. What the program started goes on until
-// the site is closed. When the context ends, the program is killed, and the error is the cause.
+// Run runs the program and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
+// the context is done, the program is killed and the error is the context's cause.
 func (p Program) Run(ctx context.Context) (code int, err error) {
 	output, logged, err := p.readOutput()
 	if err != nil {
@@ -60,18 +63,13 @@ func (p Program) Run(ctx context.Context) (code int, err error) {
 	return 0, nil
 }
 
-// readOutput returns a pipe whose lines go to the log. It is read until the last process has closed it, because members that the program
-// started in the background write there, too, and would end without a reader. logged is closed after the endMark.
+// readOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the program
+// started in the background also write to it, and would die without a reader. logged is closed after the endMark.
 func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err error) {
-	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, nil, err
 	}
-	var hidden []string
-	for _, secret := range p.Secrets {
-		hidden = append(hidden, secret, "[secret]")
-	}
-	hide := strings.NewReplacer(hidden...)
 	from, to, err := os.Pipe()
 	if err != nil {
 		return nil, nil, errors.Join(err, log.Close())
@@ -80,22 +78,32 @@ func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err erro
 	mark := sync.OnceFunc(func() { close(marked) })
 	go func() {
 		defer mark()
-		defer log.Close()  //nolint:errcheck // the log is for people
+		defer log.Close()  //nolint:errcheck // the verdict does not depend on the log
 		defer from.Close() //nolint:errcheck // only read
-		for lines := bufio.NewReader(from); ; {
-			line, err := lines.ReadString('\n')
-			line, last := strings.CutSuffix(hide.Replace(line), endMark)
-			_, _ = io.WriteString(log, line) // the log is for people; a full disk ends the drill elsewhere
-			if last {
-				mark()
-			}
-			if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && p.Step != nil {
-				p.Step(strings.TrimSpace(step))
-			}
-			if err != nil {
-				return
-			}
-		}
+		p.copyLines(log, bufio.NewReader(from), mark)
 	}()
 	return to, marked, nil
+}
+
+// copyLines copies the output to the log until EOF. It reports steps, and calls mark at the endMark.
+func (p Program) copyLines(log *os.File, output *bufio.Reader, mark func()) {
+	mask := masker(p.Secrets)
+	for steps := 0; ; {
+		line, truncated, marked, err := readLine(output)
+		line = mask.Replace(line)
+		if truncated {
+			line = markTruncated(line, p.Secrets)
+		}
+		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
+		if marked {
+			mark()
+		}
+		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && p.Step != nil && steps < maxSteps {
+			steps++
+			p.Step(fmt.Sprintf("%.*s", maxStepRunes, strings.TrimSpace(step)))
+		}
+		if err != nil {
+			return
+		}
+	}
 }

@@ -1,0 +1,157 @@
+package main
+
+import (
+	"bufio"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+)
+
+// lifeline is a named pipe that test scripts open and pass on to their children. It reaches EOF when all of them have exited.
+type lifeline struct {
+	path   string
+	reader *os.File
+	writer *os.File // prevents EOF before the script has opened the pipe
+}
+
+func newLifeline(t *testing.T) lifeline {
+	t.Helper()
+	l := lifeline{path: filepath.Join(t.TempDir(), "lifeline")}
+	err := syscall.Mkfifo(l.path, 0o600)
+	if err == nil {
+		l.reader, err = os.OpenFile(l.path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	}
+	if err == nil {
+		l.writer, err = os.OpenFile(l.path, os.O_WRONLY, 0)
+	}
+	if err == nil {
+		err = l.reader.SetReadDeadline(time.Now().Add(time.Minute)) // only reached if the test fails
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = errors.Join(l.reader.Close(), l.writer.Close()) }) // the writer may be closed already
+	return l
+}
+
+// script returns a script that starts an ordinary child, one without environment and one in a new session, and then runs the last line.
+func (l lifeline) script(t *testing.T, last string) string {
+	t.Helper()
+	return writeScript(t, "#!/bin/sh\nexec 3>'"+l.path+"'\nsleep 90 &\nenv -i sleep 90 &\nsetsid sh -c 'sleep 90 &'\n"+last+"\n")
+}
+
+func (l lifeline) requireAllExited(t *testing.T) {
+	t.Helper()
+	if err := l.writer.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.ReadAll(l.reader); err != nil {
+		t.Fatalf("a child of the script is still running: %v", err)
+	}
+}
+
+// runVerify runs a --verify script without a cluster.
+func runVerify(t *testing.T, script string, cluster drill.Recovered) error {
+	t.Helper()
+	opts := drill.Options{RunID: harness.NewRunID(), Folder: t.TempDir()}
+	if err := os.Mkdir(runfolder.Folder(opts.Folder).Work(), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	(&verifyFlags{program: script}).set(&opts)
+	return opts.Verify(t.Context(), cluster)
+}
+
+func TestVerifyScriptMayLeaveChildren(t *testing.T) {
+	l := newLifeline(t)
+	if err := runVerify(t, l.script(t, "exit 0"), drill.Recovered{}); err != nil {
+		t.Fatal(err)
+	}
+	l.requireAllExited(t)
+}
+
+func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
+	l := newLifeline(t)
+	tmp := t.TempDir()
+	check := userCommand(t, "check", realSnapshot(t), "--members", "1", "--verify", l.script(t, "echo started >&3; exec sleep 90"))
+	check.Env = append(check.Env, "TMPDIR="+tmp)
+	if err := check.Start(); err != nil {
+		t.Fatal(err)
+	}
+	_, err := bufio.NewReader(l.reader).ReadString('\n')
+	if err := errors.Join(err, check.Process.Kill()); err != nil {
+		t.Fatal(err)
+	}
+	_ = check.Wait() // it was killed
+	clean := userCommand(t, "clean")
+	clean.Env = check.Env
+	requireExit(t, clean, exitIntact)
+	l.requireAllExited(t)
+	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
+		t.Errorf("TMPDIR contains %v (%v)", left, err)
+	}
+}
+
+func TestVerifyOutputIsBounded(t *testing.T) {
+	for name, lines := range map[string]string{
+		"one long line":    `head -c 20000000 /dev/zero | tr '\0' x`,
+		"many lines":       `seq 1000000`,
+		"binary data":      `head -c 100000 /dev/urandom`,
+		"terminal escapes": `printf '\033[2J'`,
+	} {
+		err := runVerify(t, writeScript(t, "#!/bin/sh\n"+lines+"\necho the reason\nexit 1\n"), drill.Recovered{})
+		var failed *drill.OwnCheckError
+		if !errors.As(err, &failed) || failed.Undecided {
+			t.Fatalf("%s: got %v, want a failed check", name, err)
+		}
+		output := strings.Join(failed.Output, "\n")
+		if len(output) > 16<<10 || !strings.HasSuffix(output, "the reason") || strings.Contains(output, "\x1b") {
+			t.Errorf("%s: got %d bytes: %.100q", name, len(output), output)
+		}
+	}
+}
+
+func TestVerifyScriptThatHitsResourceLimitIsUndecided(t *testing.T) {
+	err := runVerify(t, writeScript(t, "#!/bin/sh\nulimit -n 4\nexec 3</dev/null\ncat </dev/null\n"), drill.Recovered{})
+	var failed *drill.OwnCheckError
+	if !errors.As(err, &failed) || !failed.Undecided || !strings.Contains(err.Error(), "ulimit -n") {
+		t.Errorf("got %v, want an undecided check", err)
+	}
+}
+
+func TestVerifyScriptDoesNotInheritCertificates(t *testing.T) {
+	for _, name := range []string{"ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"} {
+		t.Setenv(name, "gone.pem")
+	}
+	script := writeScript(t, "#!/bin/sh\ntest \"$ETCDCTL_CACERT$ETCDCTL_CERT$ETCDCTL_KEY\" = \"$WANT\"\n")
+	for _, env := range [][]string{nil, {"ETCDCTL_CACERT=ca.pem", "WANT=ca.pem"}} {
+		if err := runVerify(t, script, drill.Recovered{Environment: env}); err != nil {
+			t.Errorf("%q: %v", env, err)
+		}
+	}
+}
+
+func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
+	cmd := userCommand(t, "check", realSnapshot(t), "--members", "1", "--keep", "all", "--out", "run")
+	cmd.Path = "/bin/sh"
+	cmd.Args = append([]string{"sh", "-c", `umask 0 && mkdir run && exec "$@"`, "sh"}, cmd.Args...)
+	requireExit(t, cmd, exitIntact)
+	entries, err := os.ReadDir(filepath.Join(cmd.Dir, "run"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range entries {
+		if info, err := entry.Info(); err != nil || info.Mode()&fs.ModePerm&0o077 != 0 {
+			t.Errorf("other users can access %s (%v)", entry.Name(), err)
+		}
+	}
+}
