@@ -66,7 +66,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 			_, look, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
 			_, commands, _ := strings.Cut(hints[3], "\n")
 			return look + "\n" + commands
-		}, ContainSubstring("etcdctl snapshot save "), int64(100)),
+		}, ContainSubstring("etcdutl snapshot restore"), int64(100)),
 	)
 })
 

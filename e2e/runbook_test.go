@@ -44,11 +44,10 @@ var _ = Describe("the commands of a restore", Label("cli", "etcd"), func() {
 			return dataDir.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
 		Entry("runbook", func(u user, _ *program) string {
-			p := u.call("runbook", "backup.db", "--member", "a=http://127.0.0.1:2380", "--data-dir", "restored/")
-			p.Wait(limit)
-			restore := regexp.MustCompile(`(?m)^etcdutl snapshot restore .*$`).Find(p.Out.Contents())
-			Expect(restore).NotTo(BeEmpty())
-			return string(restore)
+			peer := "http://" + must(loopback.FreeAddress(context.Background()))
+			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/")
+			Expect(p.Wait(limit)).To(gexec.Exit(0))
+			return string(p.Out.Contents())
 		}),
 	)
 
@@ -67,13 +66,6 @@ var _ = Describe("the commands of a restore", Label("cli", "etcd"), func() {
 		Entry("three machines", "3", ""),
 		Entry("a node of kubeadm with a disk for etcd", Label("full"), "1", "kubeadm"),
 	)
-
-	It("name the server token of k3s first, which is not in the backup, and the command of k3s", Label("full"), func(ctx SpecContext) {
-		p := newUser().call("runbook", must(filepath.Abs("../recovery/testdata/k3s-snapshot")))
-		p.ends(ctx, 0)
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring("\n# 2. Have the server token at hand."),
-			MatchRegexp(`(?m)^k3s server --cluster-reset --cluster-reset-restore-path=/\S+k3s-snapshot `)))
-	})
 })
 
 // startOn starts etcd on a data directory, and returns a client of it.

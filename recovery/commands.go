@@ -27,7 +27,7 @@ func (p Plan) Commands() []string {
 func (p Plan) restoreCommands() []string {
 	lines := make([]string, 0, len(p.Members))
 	for _, member := range p.Members {
-		words := append([]string{p.tool()}, p.restoreArgs(member, p.Source.Path)...)
+		words := append([]string{p.Tool()}, p.restoreArgs(member, p.Source.Path)...)
 		for i, word := range words {
 			if words[i] = Quote(word); word == p.Source.Path {
 				words[i] = QuotePath(word)
@@ -38,8 +38,8 @@ func (p Plan) restoreCommands() []string {
 	return lines
 }
 
-// tool is the program that restores: etcdutl, and etcdctl before there was an etcdutl.
-func (p Plan) tool() string {
+// Tool returns the name of the command that restores the backup: etcdutl, or etcdctl for releases before 3.5.
+func (p Plan) Tool() string {
 	if minor := minorOf(p.Version); minor != "" && semver.Compare(minor, "v3.5") < 0 {
 		return "etcdctl"
 	}

@@ -35,7 +35,7 @@ type Step struct {
 }
 
 // String is the step as a line of a runbook.
-func (s Step) String() string { return s.Command + "  # on " + s.On }
+func (s Step) String() string { return s.Command + "  # on " + Quote(s.On) }
 
 // writer makes the steps of a plan.
 type writer struct {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -208,60 +207,6 @@ func TestANameWithALineBreakIsShownAsAShellReadsIt(t *testing.T) {
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Errorf("%q is missing: %v\n%s", want, err, out)
 		}
-	}
-}
-
-func TestRunbookWarnsBeforeTheFirstStep(t *testing.T) {
-	t.Parallel()
-	cmd := program(t, "runbook", "torn", "--member", "a=http://127.0.0.1:2380")
-	backup{name: "torn", values: "ab de", unhashed: true}.write(t, cmd.Dir)
-	if out, err := cmd.Output(); err != nil || !strings.HasPrefix(string(out), "# 1. Read this warning first: revision 4, above") {
-		t.Errorf("%v\n%s", err, out)
-	}
-}
-
-func TestTheRunbookUnpacksTheBackup(t *testing.T) {
-	t.Parallel()
-	for packing, pack := range map[string]string{
-		"gzip": "gzip -c < plain > packed", "gzip twice": "gzip -c < plain | gzip -c > packed", "base64": "base64 < plain > packed",
-		"tar, appended every night": "mkdir t && cd t && echo old > a.db && tar -cf ../packed a.db && cp ../plain a.db && tar -rf ../packed a.db",
-		"tar of a folder, gzip":     "mkdir -p 't/a b' && cp plain 't/a b/a.db' && tar -C t -czf packed .",
-		"zip":                       "mkdir t && cp plain 't/[a] b.db' && zip -qr packed.zip t && mv packed.zip packed",
-		"gzip in tar":               "gzip -c < plain > a.db.gz && tar -cf packed a.db.gz",
-		"tar in gzip in a folder":   "mkdir t && cp plain a.db && tar -czf t/a.tar.gz a.db && echo a > t/README && mv t packed",
-	} {
-		if _, err := exec.LookPath("zip"); packing == "zip" && err != nil {
-			continue
-		}
-		t.Run(packing, func(t *testing.T) {
-			t.Parallel()
-			cmd := program(t, "runbook", "packed", "--member", "a=http://127.0.0.1:2380")
-			backup{name: "plain", values: "abc"}.write(t, cmd.Dir)
-			shell := func(line string) {
-				sh := exec.CommandContext(t.Context(), "sh", "-c", line)
-				sh.Dir = cmd.Dir
-				if out, err := sh.CombinedOutput(); err != nil {
-					t.Errorf("%s: %s: %v %s", packing, line, err, out)
-				}
-			}
-			shell(pack)
-			out, err := cmd.Output()
-			_, rest, _ := strings.Cut(string(out), ", to backup.db.\n")
-			unpack, _, _ := strings.Cut(rest, "\n")
-			if err != nil || unpack == "" {
-				t.Errorf("%s: %v %s", packing, err, out)
-			}
-			shell(unpack + "; cmp plain backup.db")
-		})
-	}
-}
-
-func TestASecondRestoreStartsNoDataOfTheFirst(t *testing.T) {
-	t.Parallel()
-	cmd := program(t, "runbook", "plain", "--member", "a=http://127.0.0.1:2380", "--data-dir", "/d")
-	backup{name: "plain", values: "abc"}.write(t, cmd.Dir)
-	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), "if it has left /d/member.old, move that out of /d.") {
-		t.Errorf("%v %s", err, out)
 	}
 }
 

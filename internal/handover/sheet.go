@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -33,7 +34,11 @@ func (s Sheet) Write(folder, game string) error {
 	if err != nil {
 		return err
 	}
-	solution := strings.Join(commands, "\n")
+	var lines []string
+	for _, command := range commands {
+		lines = append(lines, shell.Wrap(command)...)
+	}
+	solution := strings.Join(shell.HereDocument("bash -ex", "END_OF_SOLUTION", lines), "\n")
 	survivors := "No member is running."
 	if len(s.Outage.Survivors) > 0 {
 		survivors = fmt.Sprintf("Still running: %s. That is no majority, so clients cannot write. "+
@@ -67,12 +72,16 @@ func (s Sheet) Write(folder, game string) error {
 
 // commands returns the commands that recover the cluster: from the surviving member with the most data, or else from the last backup.
 func (s Sheet) commands() ([]string, error) {
-	source, commands := s.Source, []string(nil)
+	source := s.Source
 	source.Path = s.Handover.Backup
+	commands := []string{
+		"test -e " + shell.Path(s.Handover.Backup) + " # only on the game day's host",
+		"test ! -e " + shell.Path(s.Handover.Members[0].DataDir+"-restored") + " # only once",
+	}
 	if survivors := s.survivors(); len(survivors) > 0 {
 		source = slices.MinFunc(survivors, recovery.Better)
 		source.Path = filepath.Join(filepath.Dir(s.Handover.Backup), "survivor.db")
-		commands = s.saveAndStop(source, survivors)
+		commands = append(commands, s.saveAndStop(source, survivors)...)
 	}
 	dirs := map[string]string{}
 	for _, m := range s.Handover.Members {
@@ -90,7 +99,7 @@ func (s Sheet) commands() ([]string, error) {
 			return nil, err
 		}
 		place.DataDir = dirs[seat.Name]
-		commands = append(commands, "etcd "+strings.Join(harness.Flags(plan.Layout, seat, place), " ")+" >/dev/null 2>&1 &")
+		commands = append(commands, "etcd "+shell.Join(harness.Flags(plan.Layout, seat, place)...)+" >/dev/null 2>&1 &")
 	}
 	return commands, nil
 }
@@ -106,7 +115,8 @@ func (s Sheet) saveAndStop(source recovery.Source, survivors []recovery.Source) 
 	var stop []string
 	for _, m := range s.Handover.Members {
 		if m.Name == source.Member { // the shell of a player has this variable, and etcdctl refuses it beside --endpoints
-			save = "ETCDCTL_ENDPOINTS=" + m.ClientURL + " etcdctl snapshot save " + recovery.QuotePath(source.Path)
+			save = fmt.Sprintf("test -e %[1]s || ETCDCTL_ENDPOINTS=%[2]s etcdctl snapshot save %[1]s", shell.Path(source.Path),
+				shell.Quote(m.ClientURL))
 		}
 		if slices.ContainsFunc(survivors, func(of recovery.Source) bool { return of.Member == m.Name }) {
 			stop = append(stop, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))

@@ -3,9 +3,8 @@ package interrupt
 import (
 	"context"
 	"fmt"
-	"strings"
 
-	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 )
 
 // startForced starts etcd in a new cluster, and stops it when it has taken a write.
@@ -25,15 +24,11 @@ func (f *Finder) Force(cluster Cluster, data string) (r Recovery, err error) {
 	}
 	m := &r.Members[0]
 	m.Lost = true
-	var flags []string
-	for _, flag := range m.Flags {
-		flags = append(flags, recovery.Quote(flag))
-	}
 	r.Before = func(ctx context.Context, folder string) error {
-		return f.shell(ctx, folder, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, recovery.QuotePath(data), m.Data))
+		return f.shell(ctx, folder, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, shell.Path(data), m.Data))
 	}
 	r.Run = func(ctx context.Context, folder string) error {
-		return f.shell(ctx, folder, fmt.Sprintf(startForced, strings.Join(flags, " "), m.Data, m.ClientURL, canaryKey))
+		return f.shell(ctx, folder, fmt.Sprintf(startForced, shell.Join(m.Flags...), m.Data, m.ClientURL, canaryKey))
 	}
 	return r, nil
 }

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -16,15 +15,6 @@ func TestASmallBumpOfKubernetesIsNamed(t *testing.T) {
 		if got := KubernetesAdvice(recovery.UsualBump, done, 11); len(got) != 0 {
 			t.Errorf("restored %t with the usual bump: %q", done, got)
 		}
-	}
-	source := recovery.Source{Kind: recovery.SavedSnapshot, Path: "backup.db", SHA256: "00", SizeBytes: 1, RestorePoint: 2, Keys: 1}
-	small := Runbook{BumpRevision: 100, Members: []harness.Seat{{Name: "a", PeerURL: "http://a:2380"}}}
-	if _, got, err := small.restores(source); err != nil || len(got) != 0 {
-		t.Errorf("runbook without Kubernetes: %q, %v", got, err)
-	}
-	source.Kubernetes = true
-	if _, got, err := small.restores(source); err != nil || len(got) != 1 || !strings.Contains(got[0].Title, "--bump-revision 1000000000") {
-		t.Errorf("runbook: %q, %v", got, err)
 	}
 }
 

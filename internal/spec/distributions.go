@@ -9,39 +9,50 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// distribution is a way in which people run etcd.
+// distribution is one way of running etcd.
 type distribution struct {
-	// Name is that of --for and of recovery.Source.
+	// Name is the value of --for and of recovery.Source.Distribution.
 	Name string
-	// Ctl begins a command of etcdctl there.
+	// Ctl is the start of an etcdctl command.
 	Ctl string
+	// OwnRestore is set if the distribution's own tool restores the backup, rather than etcdutl on every member.
+	OwnRestore bool
+	// WithoutSnapshot is set if that tool rejects a database copy. It tells the user what to do instead.
+	WithoutSnapshot string
 }
 
-// distributions has one row for each way in which people run etcd. The sources are, of kubeadm, GetEtcdPodSpec in
-// cmd/kubeadm/app/phases/etcd/local.go; of k3s its docs/cli/etcd-snapshot.md, and for the full path setupDataDirAndChdir in
-// pkg/server/server.go; of OpenShift bindata/etcd/cluster-restore.sh in cluster-etcd-operator, which takes the newest files of a folder;
-// of Talos the page on disaster recovery in its documentation.
+// distributions lists the supported distributions. Their steps are based on these sources:
+//
+//   - kubeadm: GetEtcdPodSpec in cmd/kubeadm/app/phases/etcd/local.go.
+//   - k3s: docs/cli/etcd-snapshot.md; setupDataDirAndChdir in pkg/server/server.go, which is why the backup's path must be absolute; and
+//     ETCD.Restore in pkg/etcd/etcd.go, which moves the old data away before it verifies the checksum.
+//   - OpenShift: bindata/etcd/cluster-restore.sh and disable-etcd.sh in cluster-etcd-operator, and the procedure "Restoring to a previous
+//     cluster state".
+//   - Talos: the disaster recovery guide, and siderolabs/talos#13655 for the ETCD partition.
 func distributions() []distribution {
 	const kubernetes, k3s = "/etc/kubernetes/pki/etcd/", "/var/lib/rancher/k3s/server/tls/etcd/"
 	return []distribution{
-		{"plain", "etcdctl"},
-		{"kubeadm", "etcdctl --cacert " + kubernetes + "ca.crt --cert " + kubernetes + "server.crt --key " + kubernetes + "server.key"},
-		{"k3s", "etcdctl --cacert " + k3s + "server-ca.crt --cert " + k3s + "client.crt --key " + k3s + "client.key"},
-		{"openshift", "oc exec -n openshift-etcd -c etcdctl POD -- etcdctl"},
-		{"talos", "talosctl -n IP etcd"},
+		{Name: "plain", Ctl: "etcdctl"},
+		{
+			Name: "kubeadm",
+			Ctl:  "etcdctl --cacert " + kubernetes + "ca.crt --cert " + kubernetes + "server.crt --key " + kubernetes + "server.key",
+		},
+		{
+			Name:       "k3s",
+			Ctl:        "etcdctl --cacert " + k3s + "server-ca.crt --cert " + k3s + "client.crt --key " + k3s + "client.key",
+			OwnRestore: true,
+			WithoutSnapshot: "Use a snapshot from k3s etcd-snapshot. If the data directory is still in place on a server, run " +
+				"`k3s server --cluster-reset` there without a restore path",
+		},
+		{
+			Name:       "openshift",
+			Ctl:        "oc exec -n openshift-etcd -c etcdctl POD -- etcdctl",
+			OwnRestore: true,
+			WithoutSnapshot: "Use a backup from cluster-backup.sh. If the data directory is still in place on a control-plane host, follow " +
+				"\"Quorum restoration\" in the OpenShift documentation",
+		},
+		{Name: "talos", Ctl: "talosctl -n IP etcd", OwnRestore: true},
 	}
-}
-
-//go:embed distributions
-var texts embed.FS
-
-// stepsOf returns the steps that restore a backup in a distribution. Empty lines separate them, and "$ " begins a command. Runbook.values
-// replaces the words in braces. members.txt restores into the data directory that etcd has, because that may be a volume or a disk. An
-// interruption leaves nothing on which etcd starts, and the same command restores then.
-func stepsOf(distribution string) string {
-	text, _ := texts.ReadFile("distributions/" + distribution + ".txt") // it is there
-	members, _ := texts.ReadFile("distributions/members.txt")
-	return strings.ReplaceAll(string(text), "{members}", string(members))
 }
 
 // Distributions returns the values of --for.
@@ -52,7 +63,72 @@ func Distributions() (names []string) {
 	return names
 }
 
-// distributionOf returns the row for a backup.
+// distributionOf returns the distribution that a backup comes from.
 func distributionOf(source recovery.Source) distribution {
 	return distributions()[max(slices.Index(Distributions(), cmp.Or(source.Distribution, "plain")), 0)]
+}
+
+// step is one step of a runbook.
+type step struct {
+	// Command has the title, and self-contained commands for programs that read the steps as JSON.
+	Command
+	// script is the bash code that performs the step on one host. A step without any is left to the user.
+	script []string
+	// scriptOnly marks a step that has no meaning outside the script.
+	scriptOnly bool
+}
+
+//go:embed distributions
+var templates embed.FS
+
+// templateLines returns the lines of an embedded file.
+func templateLines(name string) []string {
+	text, err := templates.ReadFile("distributions/" + name)
+	if err != nil {
+		panic(err) // the names are constants
+	}
+	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
+}
+
+// loadSteps reads the steps in the template NAME.txt and fills in the placeholders in braces. Empty lines separate the steps. A line is part
+// of the title unless it has one of these prefixes:
+//
+//	"$ "  a command
+//	"| "  a line of the script
+//	"~ "  the title of a script-only step
+//	"@"   the name of a template to include
+//
+// A placeholder with several lines becomes several commands, or several script lines with the same indentation.
+func loadSteps(name string, placeholders *strings.Replacer) []step {
+	var steps []step
+	var current step
+	for _, line := range append(templateLines(name+".txt"), "") {
+		text := placeholders.Replace(line)
+		switch {
+		case line == "" && current.Title != "":
+			steps = append(steps, current)
+			current = step{}
+		case strings.HasPrefix(line, "@"):
+			steps = append(steps, loadSteps(line[1:], placeholders)...)
+		case strings.HasPrefix(line, "$ "):
+			current.Commands = append(current.Commands, strings.Split(text[2:], "\n")...)
+		case strings.HasPrefix(line, "| "):
+			code := strings.TrimLeft(text[2:], " ")
+			current.script = append(current.script, indent(text[2:len(text)-len(code)], strings.Split(code, "\n"))...)
+		case strings.HasPrefix(line, "~ "):
+			current.scriptOnly = true
+			current.Title = text[2:]
+		default:
+			current.Title = strings.TrimSpace(current.Title + " " + text)
+		}
+	}
+	return steps
+}
+
+func indent(prefix string, lines []string) []string {
+	indented := make([]string, len(lines))
+	for i, line := range lines {
+		indented[i] = prefix + line
+	}
+	return indented
 }

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -52,7 +53,10 @@ func (s Spec) InterruptedCommands(
 ) (commands, flags []string, err error) {
 	if s.Interrupt == InterruptRunbook {
 		printed := Runbook{Backup: source.Path, Members: layout.Seats, DataDir: dataDir, BumpRevision: s.BumpRevision, Etcd: etcd}
-		commands, err := printed.Restores(ctx, worker)
+		script, err := printed.Script(ctx, worker)
+		for _, seat := range layout.Seats {
+			commands = append(commands, "ETCD_DRILL_MEMBER="+shell.Quote(seat.Name)+" "+script)
+		}
 		return commands, []string{ExistingState}, err
 	}
 	plan, err := recovery.NewPlan(source, harness.Layout{}, layout.Token, recovery.WithSeats(layout.Seats...),

@@ -1,9 +1,12 @@
 package spec
 
 import (
+	"strings"
+
 	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -26,10 +29,29 @@ func RestoreOptions(spec Spec, places harness.Placer, version string) ([]recover
 	return append(opts, recovery.WithSeats(layout.Seats...)), nil
 }
 
-// CommandsOf returns the commands of the plan, followed by those of the extra steps.
+// CommandsOf returns the plan's commands, followed by any that are needed after etcd has started.
 func CommandsOf(plan recovery.Plan) []string {
-	lines := plan.Commands()
-	for _, step := range StepsByHand(plan.Source) {
+	return append(plan.Commands(), commandsAfterStart(plan.Source)...)
+}
+
+// PlanText returns the contents of plan.txt. A shell that runs the file only restores the backup into new directories. It ignores every
+// command that would affect an etcd on the same host.
+func PlanText(plan recovery.Plan) string {
+	var lines []string
+	ignored := CommandsOf(plan)
+	if plan.Route == recovery.RouteRestore {
+		lines = plan.Commands()
+		ignored = commandsAfterStart(plan.Source)
+	}
+	if len(ignored) > 0 {
+		lines = append(lines, shell.Inert(ignored)...)
+	}
+	return strings.Join(lines, "\n") + "\n"
+}
+
+func commandsAfterStart(source recovery.Source) []string {
+	var lines []string
+	for _, step := range StepsByHand(source) {
 		if step.Run != "" {
 			lines = append(lines, step.Run+"  # when etcd runs")
 		}

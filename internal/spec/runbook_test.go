@@ -1,11 +1,13 @@
 package spec
 
 import (
+	"errors"
 	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
 )
 
 // TestMembersWithoutNamesOfTheirOwnCanBeNamed is about etcd's --name, which nothing forces to be unique.
@@ -13,9 +15,48 @@ func TestMembersWithoutNamesOfTheirOwnCanBeNamed(t *testing.T) {
 	source := recovery.Source{Kind: recovery.SavedSnapshot, Path: "backup.db", SHA256: "00", SizeBytes: 1, RestorePoint: 2, Keys: 1}
 	for _, names := range [][]string{{"default", "default"}, {"node 1", "node 2"}} {
 		seats := []harness.Seat{{Name: names[0], PeerURL: "http://a:2380"}, {Name: names[1], PeerURL: "http://b:2380"}}
-		r := Runbook{DataDir: "/data", Members: seats}
-		if _, _, err := r.restores(source); err == nil || !strings.Contains(err.Error(), "--member NAME=PEER-URL") {
-			t.Errorf("%q: %v", names, err)
+		_, err := Runbook{Backup: "backup.db", DataDir: "/data", Members: seats}.newProcedure(intake.Received{}, source)
+		if !errors.Is(err, recovery.ErrBadLayout) || !strings.Contains(err.Error(), "--member NAME=PEER-URL") {
+			t.Errorf("%q: got %v, want a bad layout and the remedy", names, err)
 		}
+	}
+}
+
+func TestRunbookBump(t *testing.T) {
+	for name, c := range map[string]struct {
+		runbook      Runbook
+		kubernetes   bool
+		restorePoint int64
+		want         uint64
+		note         string
+		err          error
+	}{
+		"default":              {want: recovery.UsualBump, note: "compacts the history"},
+		"Kubernetes":           {kubernetes: true, want: recovery.UsualBump, note: "compacts the history"},
+		"small for Kubernetes": {runbook: Runbook{BumpRevision: 100}, kubernetes: true, want: 100, note: "--bump-revision 1000000000"},
+		"no bump":              {runbook: Runbook{NoBump: true}, kubernetes: true, note: "silently miss changes"},
+		"first version":        {runbook: Runbook{Etcd: "3.5.10"}, want: recovery.UsualBump, note: "compacts the history"},
+		"too old":              {runbook: Runbook{Etcd: "3.5.9"}, note: "requires etcd 3.5.10"},
+		"too old, requested":   {runbook: Runbook{Etcd: "3.4.37", BumpRevision: 5}, err: ErrUsage},
+		"compacted far ahead":  {restorePoint: recovery.UsualBump + 7, want: 2 * recovery.UsualBump, note: "bumped by 2000000000"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			source := recovery.Source{
+				Kind:         recovery.SavedSnapshot,
+				SHA256:       "00",
+				RestorePoint: max(c.restorePoint, 2),
+				LastRecord:   2,
+				Kubernetes:   c.kubernetes,
+			}
+			c.runbook.Backup = "backup.db"
+			c.runbook.Members = []harness.Seat{{Name: "a", PeerURL: "http://a:2380"}}
+			p, err := c.runbook.newProcedure(intake.Received{}, source)
+			if !errors.Is(err, c.err) {
+				t.Fatalf("got error %v, want %v", err, c.err)
+			}
+			if notes := strings.Join(p.bumpNotes(), " "); err == nil && (p.plan.BumpRevision != c.want || !strings.Contains(notes, c.note)) {
+				t.Errorf("got bump %d with notes %q, want %d with %q", p.plan.BumpRevision, notes, c.want, c.note)
+			}
+		})
 	}
 }

@@ -1,68 +1,76 @@
 package intake
 
 import (
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 )
 
-// UnpackCommand returns the shell command that writes the unpacked backup to standard output. It extracts a file of an archive to the
-// folder "unpacked" first: of several with one name, the last one is left then. It is empty if no usual program unpacks the backup.
+// UnpackCommand returns a shell command that writes the extracted backup to standard output and leaves no files behind. It is empty if the
+// backup is not compressed or archived, or if no common tool can extract it.
 func (r Received) UnpackCommand() string {
-	file := recovery.QuotePath(filepath.Join(r.Given, r.Inside))
 	if r.streamed {
-		file = ""
+		return "" // a pipe cannot be read again
 	}
 	at := slices.IndexFunc(r.Packing, func(name string) bool { return name == "tar" || name == "zip" })
 	if at < 0 {
-		return decodeCommand(r.Packing, file)
+		return decodeCommand(r.Packing, shell.Path(filepath.Join(r.Given, r.Inside)))
 	}
 	name := strings.TrimPrefix(strings.TrimPrefix(r.Inside, r.archive.inside), "/")
-	listed := r.archive.names[name]
-	if r.streamed || listed == "" || listed[0] == '-' || strings.Contains(listed, `\`) || !recovery.IsPrintable(listed) {
-		return ""
-	}
-	const to = "unpacked"
-	file = recovery.QuotePath(filepath.Join(r.Given, r.archive.inside))
-	decode := decodeCommand(r.Packing[:at], file)
-	var extract string
-	switch {
-	case r.Packing[at] == "tar" && at == 0:
-		extract = "tar -xf " + file + " -C " + to + " " + recovery.Quote(listed)
-	case r.Packing[at] == "tar" && decode != "":
-		extract = decode + " | tar -xf - -C " + to + " " + recovery.Quote(listed)
-	case at == 0:
-		extract = "unzip -qo " + file + " " + recovery.Quote(globQuoted(listed)) + " -d " + to
-	default:
-		return ""
-	}
-	unpacked := recovery.QuotePath(path.Join(to, name))
-	read := "cat " + unpacked
+	extract := r.extractCommand(at, r.archive.names[name])
+	extracted := `"$dir"/` + shell.Quote(name)
+	read := "cat " + extracted
 	if inner := r.Packing[at+1:]; len(inner) > 0 {
-		if read = decodeCommand(inner, unpacked); read == "" {
-			return ""
-		}
+		read = decodeCommand(inner, extracted)
 	}
-	return "mkdir -p " + to + " && " + extract + " && " + read
+	if extract == "" || read == "" {
+		return ""
+	}
+	// An archive can have several entries with the same name. Extracting to a file keeps the last one, as Receive does.
+	return `(dir=$(mktemp -d ./extracted.XXXXXX) && trap 'rm -rf "$dir"' EXIT && ` + extract + " && " + read + ")"
 }
 
-// decodeCommand returns the shell command that decompresses a file, or standard input without one, to standard output. It is empty if one
-// of the formats is an archive, or has no usual program.
+// extractCommand returns a command that extracts an entry of the archive r.Packing[at] into the directory $dir. It is empty if no common
+// tool can do that.
+func (r Received) extractCommand(at int, entry string) string {
+	if entry == "" || strings.Contains(entry, `\`) { // implementations of tar and unzip treat backslashes differently
+		return ""
+	}
+	file := shell.Path(filepath.Join(r.Given, r.archive.inside))
+	untar := `tar -xf - -C "$dir" -- ` + shell.Quote(entry) // tar -f would take a file name with a colon for a remote host
+	decode := decodeCommand(r.Packing[:at], file)
+	switch {
+	case r.Packing[at] == "tar" && at == 0:
+		return untar + " < " + file
+	case r.Packing[at] == "tar" && decode != "":
+		return decode + " | " + untar
+	case at == 0 && entry[0] != '-' && shell.IsPrintable(entry):
+		return "unzip -qo " + file + " " + shell.Quote(globQuoted(entry)) + ` -d "$dir"`
+	}
+	return ""
+}
+
+// decodeCommand returns a command that decompresses a file, whose name is already quoted, to standard output. It is empty if one of the
+// formats is an archive or has no common tool.
 func decodeCommand(packings []string, file string) string {
-	programs := map[string]string{
-		"gz": "gunzip -c", "zst": "zstd -dc --long=31", "xz": "xz -dc", "bz2": "bunzip2 -c", "lz4": "lz4 -dc", "base64": "base64 -d",
+	tools := map[string]string{
+		"gz":     "gunzip -c",
+		"zst":    "zstd -dc --long=31",
+		"xz":     "xz -dc",
+		"bz2":    "bunzip2 -c",
+		"lz4":    "lz4 -dc",
+		"base64": "base64 -d",
 	}
 	var steps []string
 	for _, packing := range packings {
-		if programs[packing] == "" {
+		if tools[packing] == "" {
 			return ""
 		}
-		steps = append(steps, programs[packing])
+		steps = append(steps, tools[packing])
 	}
-	if len(steps) > 0 && file != "" {
+	if len(steps) > 0 {
 		steps[0] += " < " + file
 	}
 	return strings.Join(steps, " | ")

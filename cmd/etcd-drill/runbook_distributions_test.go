@@ -1,0 +1,165 @@
+package main
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"unicode/utf8"
+
+	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/api/v3/mvccpb"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
+)
+
+// writeSnapshotWithKey writes a snapshot of the member cp1 that contains key.
+func writeSnapshotWithKey(t *testing.T, dir, key string) {
+	t.Helper()
+	path := filepath.Join(dir, "backup.db")
+	backup{name: "backup.db", values: "abc", member: "cp1", unhashed: true}.write(t, dir)
+	change(t, path, func(tx *bolt.Tx) error {
+		record, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), CreateRevision: 5, ModRevision: 5, Version: 1})
+		revision := append(binary.BigEndian.AppendUint64(nil, 5), '_', 0, 0, 0, 0, 0, 0, 0, 0)
+		return errors.Join(err, tx.Bucket([]byte("key")).Put(revision, record))
+	})
+	data, err := os.ReadFile(path)
+	sum := sha256.Sum256(data)
+	if err := errors.Join(err, os.WriteFile(path, append(data, sum[:]...), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// expectInOrder checks that text contains all parts in this order, ignoring how it is wrapped.
+func expectInOrder(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	rest := strings.NewReplacer(" \\\n  ", " ", "\n# ", " ").Replace(text)
+	for _, part := range parts {
+		var found bool
+		if _, rest, found = strings.Cut(rest, part); !found {
+			t.Fatalf("%q is missing or out of order in\n%s", part, text)
+		}
+	}
+}
+
+func TestRunbookDetectsTheDistribution(t *testing.T) {
+	t.Parallel()
+	for key, want := range map[string][]string{
+		"/registry/pods/kube-system/etcd-cp1":         {"etcdutl snapshot restore", "crictl ps"},
+		"/registry/pods/kube-system/etcd-manager-cp1": {"--initial-cluster-state=existing", "systemctl stop etcd"},
+		"/kubernetes.io/namespaces/openshift-etcd":    {"every control-plane host", "/disable-etcd.sh", "/cluster-restore.sh"},
+		"/registry/clusterroles/system:talos-nodes":   {"dedicated ETCD partition", "bootstrap --recover-from=backup.db\n"},
+	} {
+		cmd := program(t, "runbook", "backup.db")
+		writeSnapshotWithKey(t, cmd.Dir, key)
+		out, err := cmd.Output()
+		if err != nil {
+			t.Fatalf("%s: %v", key, err)
+		}
+		expectInOrder(t, string(out), want...)
+		for line := range strings.Lines(string(out)) {
+			unsplittable := strings.HasPrefix(line, "drill=") || strings.Contains(line, "unsupportedConfigOverrides")
+			if utf8.RuneCountInString(line) > shell.Width+1 && !unsplittable {
+				t.Errorf("%s: line is longer than %d columns: %s", key, shell.Width, line)
+			}
+		}
+	}
+}
+
+func TestRunbookWithADatabaseCopy(t *testing.T) {
+	t.Parallel()
+	for distribution, want := range map[string]int{"k3s": exitCannotRun, "openshift": exitCannotRun, "talos": exitIntact} {
+		cmd := program(t, "runbook", "copy.db", "--for", distribution)
+		backup{name: "copy.db", values: "abc", unhashed: true}.write(t, cmd.Dir)
+		out, _ := cmd.Output() // the exit code is checked
+		code := cmd.ProcessState.ExitCode()
+		if code != want || (want == exitIntact) != strings.Contains(string(out), " --recover-skip-hash-check") {
+			t.Errorf("%s: got exit code %d, want %d, with steps only if they skip the hash check\n%s", distribution, code, want, out)
+		}
+	}
+}
+
+func TestK3sRunbookLeavesTheClusterToTheUser(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	snapshot, err := filepath.Abs("../../recovery/testdata/k3s-snapshot")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, command := range []string{"k3s", "systemctl", "mv"} {
+		h.fake(command, "touch ran")
+	}
+	h.mustRun("cp " + shell.Path(snapshot) + " .")
+	// k3s changes its working directory before it opens the snapshot.
+	for path, want := range map[string]string{"k3s-snapshot": `"$PWD"/k3s-snapshot`, snapshot: shell.Path(snapshot)} {
+		script := h.runbook(path)
+		expectInOrder(t, script, "the server token", "systemctl stop k3s", "--cluster-reset-restore-path="+want)
+		if err := h.expectNoChange(script, "k3s server --cluster-reset"); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+func TestOpenShiftRunbookPreparesTheChosenBackup(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	h.fake("sudo", "touch ran")
+	for day, values := range map[string]string{"10": "abc", "17": "abcd"} {
+		backup{name: "snapshot_2026-12-" + day + "_160000.db", values: values, member: "cp1"}.write(t, h.dir)
+	}
+	h.mustRun("echo 17 >static_kuberesources_2026-12-17_160000.tar.gz")
+	script := h.runbook("snapshot_2026-12-10_160000.db")
+	h.expectRefusal(script, "Cannot read static_kuberesources_2026-12-10_160000.tar.gz")
+	h.mustRun("echo 10 >static_kuberesources_2026-12-10_160000.tar.gz")
+	h.mustRun("set -e\n" + script + script + `test ! -e ran
+		cmp restore-*/snapshot*.db snapshot_2026-12-10_160000.db
+		test "$(cat restore-*/static_kuberesources*.tar.gz)" = 10`)
+}
+
+// kubeadmNode turns the host into a control-plane node whose /etc/kubernetes is the directory "kubernetes", and returns its runbook.
+func kubeadmNode(h *testHost) string {
+	h.fake("crictl", "cat running")
+	h.fake("systemctl", `echo "$@" >>systemctl.log`)
+	h.mustRun(`set -e; mkdir -p kubernetes/manifests; touch running kubernetes/manifests/{kube-apiserver,kube-vip}.yaml
+		printf '  - hostPath:\n      path: %s/data\n' "$PWD" >kubernetes/manifests/etcd.yaml`)
+	return strings.ReplaceAll(h.runbook("backup.db", "--for", "kubeadm"), "=/etc/kubernetes/", "=kubernetes/")
+}
+
+func TestKubeadmRunbookStopsAndStartsTheStaticPods(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := kubeadmNode(h)
+	h.mustRun("echo 1f0c9a7e >running")
+	if out, err := h.run(script); err == nil || !strings.Contains(out, "The static pods did not stop") {
+		t.Fatalf("got %v, want a timeout\n%s", err, out)
+	}
+	h.mustRun(`set -ex; test "$(cat data/member/snap/db)" = old; test "$(ls kubernetes/manifests)" = kube-vip.yaml; : >running`)
+
+	if out, err := h.run(script); err == nil || !strings.Contains(out, "etcd did not start") { // there is no kubelet
+		t.Fatalf("got %v, want a timeout\n%s", err, out)
+	}
+	h.expectRestored(script, h.peerURL)
+	h.mustRun(`set -ex; test ! -e kubernetes/stopped; ls kubernetes/manifests/{etcd,kube-apiserver}.yaml; grep kubelet systemctl.log`)
+	if err := h.expectNoChange("flock data/member/snap/db "+script, "already restored"); err != nil {
+		t.Errorf("running the script again with etcd running: %v", err)
+	}
+}
+
+func TestKubeadmRunbookRefusesANodeThatDoesNotMatch(t *testing.T) {
+	t.Parallel()
+	for change, want := range map[string]string{
+		"rm kubernetes/manifests/etcd.yaml":                              "Cannot read kubernetes/manifests/etcd.yaml",
+		"sed -i s,/data$,/data-restored, kubernetes/manifests/*":         "does not mount data",
+		"echo '    - --wal-dir=/wal' >>kubernetes/manifests/etcd.yaml":   "has --wal-dir",
+		"mkdir kubernetes/stopped; echo a >kubernetes/stopped/etcd.yaml": "etcd.yaml is in both",
+	} {
+		h := newTestHost(t)
+		script := kubeadmNode(h)
+		h.mustRun(change)
+		h.expectRefusal(script, want)
+	}
+}

@@ -1,0 +1,205 @@
+package main
+
+import (
+	"encoding/json"
+	"net"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
+)
+
+func TestRunbookRestoresOnlyTheLocalMemberOnce(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := h.runbook("backup.db")
+	h.mustRun(script)
+	h.expectRestored(script, h.peerURL)
+
+	h.mustRun("echo written since >>data/member/snap/db; rm backup.db")
+	if err := h.expectNoChange(script, "already restored"); err != nil {
+		t.Errorf("the second run failed: %v", err)
+	}
+	h.mustRun("rm -r data/member")
+	h.expectRefusal(script, "must not be used again")
+}
+
+func TestRunbookFindsTheLocalMember(t *testing.T) {
+	t.Parallel()
+	const remote = "http://192.0.2.2:2380"
+	t.Run("on a host without a member", func(t *testing.T) {
+		h := newTestHost(t)
+		h.peerURL = remote
+		h.expectRefusal(h.runbook("backup.db"), "ETCD_DRILL_MEMBER to one of: a b c")
+	})
+	t.Run("by host name", func(t *testing.T) {
+		h := newTestHost(t)
+		h.peerURL = remote
+		h.fake("hostname", `[ $# -gt 0 ] || echo c.example.com`)
+		script := h.runbook("backup.db")
+		h.mustRun(script)
+		h.expectRestored(script, "http://192.0.2.3:2380")
+	})
+	t.Run("by ETCD_DRILL_MEMBER", func(t *testing.T) {
+		h := newTestHost(t)
+		script := h.runbook("backup.db")
+		h.expectRefusal("ETCD_DRILL_MEMBER=unknown "+script, "ETCD_DRILL_MEMBER to one of")
+		h.mustRun("ETCD_DRILL_MEMBER=a " + script)
+		h.expectRestored(script, "http://192.0.2.1:2380")
+	})
+}
+
+func TestRunbookStopsAtTheFirstError(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := h.runbook("backup.db")
+	h.expectRefusal(script[:strings.Index(script, "cat <<")], "unexpected end of file")
+
+	h.mustRun("mv backup.db moved.db")
+	h.expectRefusal(script, "Cannot read backup.db")
+	backup{name: "backup.db", values: "abd", member: "b"}.write(t, h.dir)
+	h.expectRefusal(script, "differs from the backup")
+	h.mustRun("mv moved.db backup.db")
+
+	h.fake("etcdutl", `[ "$3" != --help ] || exec echo --bump-revision; mkdir -p "$5/member"; echo no space left; exit 1`)
+	h.expectRefusal(script, "no space left")
+	h.fake("etcdutl", "echo --data-dir")
+	h.expectRefusal(script, "no --bump-revision flag")
+}
+
+func TestRunbookWaitsForEtcdToStop(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := h.runbook("backup.db")
+	expectUntouched := func(out string, err error) {
+		t.Helper()
+		if err == nil || !strings.Contains(out, "etcd is still running") {
+			t.Fatalf("got %v, want a refusal\n%s", err, out)
+		}
+		h.mustRun(`test "$(cat data/member/snap/db)" = old`)
+	}
+	expectUntouched(h.run("flock data/member/snap/db " + script))
+	listener, err := net.Listen("tcp", strings.TrimPrefix(h.peerURL, "http://"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectUntouched(h.run(script))
+	if err := listener.Close(); err != nil {
+		t.Fatal(err)
+	}
+
+	// The lock is released when the script says that it is waiting.
+	h.mustRun("set -o pipefail; run() { ETCD_DRILL_WAIT=600 " + script + "}\n" +
+		"run_after_lock() { read -r _ <locked; run; }; mkfifo locked\n" +
+		"run_after_lock | { flock data/member/snap/db sh -c 'echo >locked; grep -q Waiting'; cat; }")
+	h.expectRestored(script, h.peerURL)
+}
+
+func TestRunbookFinishesAnInterruptedSwap(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := h.runbook("backup.db")
+	mv, err := exec.LookPath("mv")
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.fake("mv", `[ "$3" != data/member ] || exec kill -KILL $PPID; exec `+shell.Path(mv)+` "$@"`)
+	if out, err := h.run(script + "test -e data/member"); err == nil {
+		t.Fatalf("the script was not interrupted between the two renames\n%s", out)
+	}
+	h.fake("mv", "exec "+shell.Path(mv)+` "$@"`)
+	h.mustRun(script)
+	h.expectRestored(script, h.peerURL)
+}
+
+func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
+	t.Parallel()
+	const hostile = `$'a\ntouch hacked\n\e[2J$(touch hacked)\'.db'`
+	for name, c := range map[string]struct{ prepare, backup string }{
+		"gzip named backup.db": {"gzip -c <plain >backup.db", "backup.db"},
+		"with a leading ./":    {"gzip -c <plain >backup.db", "./backup.db"},
+		"gzip twice":           {"gzip -c <plain | gzip -c >packed", "packed"},
+		"base64":               {"base64 <plain >packed", "packed"},
+		"appended tar":         {"echo old >a.db && tar -cf packed a.db && cp plain a.db && tar -rf packed a.db", "packed"},
+		"tar with a colon":     {"tar -cf ./at-01:00.tar plain", "at-01:00.tar"},
+		"directory in tar.gz":  {"mkdir -p 't/a b' && cp plain 't/a b/a.db' && tar -C t -czf packed .", "packed"},
+		"zip":                  {"mkdir t && cp plain 't/[a] b.db' && zip -qr packed.zip t", "packed.zip"},
+		"gzip in tar":          {"gzip -c <plain >a.db.gz && tar -cf packed a.db.gz", "packed"},
+		"tar.gz in directory":  {"mkdir t && tar -czf t/a.tar.gz plain && echo a >t/README", "t"},
+		"data directory":       {"mkdir -p t/member/snap && head -c -32 plain >t/member/snap/db", "t"},
+		"hostile entry":        {"cp plain " + hostile + " && tar -cf packed " + hostile, "packed"},
+		"hostile file":         {"mkdir t && cp plain t/" + hostile, "t"},
+		"hostile gzip file":    {"mkdir t && gzip -c <plain >t/" + hostile, "t"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			if _, err := exec.LookPath("zip"); name == "zip" && err != nil {
+				t.Skip("zip is not installed")
+			}
+			h := newTestHost(t)
+			h.mustRun("cp backup.db plain && " + c.prepare)
+			before := h.files()
+			script := h.runbook(c.backup)
+			if lines := strings.Split(script, "\n"); slices.ContainsFunc(lines, func(line string) bool { return !shell.IsPrintable(line) }) {
+				t.Errorf("the script contains control characters: %q", script)
+			}
+			h.mustRun(script + script)
+			h.expectRestored(script, h.peerURL)
+			after := h.files()
+			for _, files := range []map[string]string{before, after} {
+				for path := range files {
+					if !strings.HasPrefix(path, "data/") && before[path] != after[path] {
+						t.Errorf("%q was created, changed or deleted", path)
+					}
+				}
+			}
+		})
+	}
+}
+
+// Programs take each member's command from the JSON output and run it on its own.
+func TestRunbookJSONHasSelfContainedCommands(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	h.mustRun("mv backup.db plain && gzip <plain >backup.db && cp backup.db original")
+	printed := h.runbook("backup.db", "-w", "json")
+	var steps []drill.Step
+	if err := json.Unmarshal([]byte(printed), &steps); err != nil {
+		t.Fatal(err)
+	}
+	var commands []string
+	for _, step := range steps {
+		commands = append(commands, slices.DeleteFunc(step.Commands, func(command string) bool {
+			return !strings.Contains(command, "gunzip") && !strings.HasSuffix(command, "  # on b")
+		})...)
+	}
+	script := strings.Join(commands, "\n")
+	h.mustRun(script + "\ncmp backup.db original")
+	h.expectRestored(printed, h.peerURL)
+	h.expectRefusal(script, "not empty")
+}
+
+func TestRunbookShowsWarningsBeforeAnyCommand(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	backup{name: "torn", values: "ab de", unhashed: true}.write(t, h.dir)
+	if header, _, _ := strings.Cut(h.runbook("torn"), "\n{\n"); !strings.Contains(header, "\n# Warning: revision 4") {
+		t.Errorf("the header lacks the warning:\n%s", header)
+	}
+}
+
+func TestPastedDryRunDoesNothing(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	printed, err := program(t, "rehearse", "--dry-run", "--fault", "kill").Output()
+	if err != nil || !strings.Contains(string(printed), "pkill") {
+		t.Fatalf("got %v, want commands that kill etcd\n%s", err, printed)
+	}
+	// Without a PATH, any command that the shell tried to run would only print an error.
+	if out := h.mustRun("PATH=/nonexistent\n" + string(printed)); out != "" {
+		t.Errorf("the shell ran commands:\n%s", out)
+	}
+}

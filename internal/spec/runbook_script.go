@@ -1,0 +1,107 @@
+package spec
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
+)
+
+// script returns the procedure as a bash script.
+//
+// The script is a here-document for a new bash process. When it is pasted, it therefore does not depend on the user's shell, options or
+// aliases, and an error does not end the user's session. The braces make bash read all of it first, so a partial copy runs nothing.
+func (p procedure) script() string {
+	steps := p.steps()
+	first := slices.IndexFunc(steps, func(s step) bool { return s.script != nil })
+	lines := shell.Comment("Restores etcd from " + p.description() + ". Run this script with bash, or paste it into a shell, as root or " +
+		"as the user that runs etcd. It stops at the first error and is safe to run again.")
+	notes := p.notes()
+	for _, step := range steps[:first] {
+		notes = append(notes, step.Title)
+	}
+	for _, note := range notes {
+		lines = slices.Concat(lines, []string{"#"}, shell.Comment(note))
+	}
+	lines = slices.Concat(lines, []string{"{", "set -euo pipefail"}, p.variables(), []string{""}, p.functions())
+	var manual []string
+	for i, step := range steps[first:] {
+		title := slices.Concat([]string{""}, shell.Comment(fmt.Sprintf("%d. %s", i+1, step.Title)))
+		if step.script != nil {
+			lines = slices.Concat(lines, title, step.script)
+			continue
+		}
+		manual = append(manual, title...)
+		for _, command := range step.Commands {
+			manual = append(manual, shell.Wrap(command)...)
+		}
+	}
+	manual = slices.Insert(manual, 0, "", "# The script does not run the following steps. Run them yourself, in order.")
+	lines = slices.Concat(lines, []string{""}, shell.HereDocument("cat", "END_OF_STEPS", manual), []string{"} </dev/null"})
+	return strings.Join(shell.HereDocument("bash", "END_OF_RUNBOOK", lines), "\n") + "\n"
+}
+
+// variables returns the assignments that the templates rely on.
+func (p procedure) variables() []string {
+	lines := []string{"backup=" + shell.Path(p.source.Path), "checksum=" + p.source.SHA256}
+	if distributionOf(p.source).OwnRestore {
+		return lines
+	}
+	lines = append(lines,
+		"data_dir="+shell.Path(p.DataDir),
+		"staging="+shell.Path(p.stagingDir()),
+		"old_data="+shell.Path(p.oldDataDir()),
+		"drill="+shell.Path(p.Executable),
+		"members=(",
+	)
+	for _, member := range p.plan.Members {
+		lines = append(lines, "  "+shell.Quote(member.Name+"="+member.PeerURL))
+	}
+	return append(lines, ")")
+}
+
+// functions returns the shell functions that the templates rely on.
+func (p procedure) functions() []string {
+	lines := slices.Concat(templateLines("common.sh"), []string{""}, p.extractFunction())
+	if distributionOf(p.source).OwnRestore {
+		return lines
+	}
+	return slices.Concat(lines, []string{""}, templateLines("member.sh"))
+}
+
+// extractFunction returns the shell function that creates the file $backup if it is a copy.
+func (p procedure) extractFunction() []string {
+	if !p.needsCopy() {
+		return []string{"extract_backup() { :; } # this backup is restored as it is"}
+	}
+	body := []string{`[[ ! -e $backup ]] || return 0`}
+	if command := p.copyCommand(); command != "" {
+		body = append(body, `scratch+=("$backup" "$backup.part")`)
+		body = append(body, shell.Wrap(`(umask 077 && `+command+` >"$backup.part") ||`)...)
+		body = append(body, `  fail "Cannot extract the backup. Copy it to this host, or provide the" \`, `    "database as $backup."`)
+		body = append(body, `mv "$backup.part" "$backup"`)
+	} else {
+		body = append(body, shell.Wrap(`fail 'Extract' `+shell.Quote(shell.Path(p.chosenFile()))+` "to $backup yourself."`)...)
+	}
+	return slices.Concat([]string{"extract_backup() {"}, indent("  ", body), []string{"}"})
+}
+
+// restoreLocal returns the script's command that restores this host's member into the staging directory.
+func (p procedure) restoreLocal() []string {
+	arguments := []string{
+		p.plan.Tool() + ` snapshot restore "$backup"`,
+		`--data-dir "$staging.part"`,
+		`--name "$member"`,
+		`--initial-advertise-peer-urls "$peer_url"`,
+		`--initial-cluster "$(IFS=, && echo "${members[*]}")"`,
+		"--initial-cluster-token " + string(p.token),
+	}
+	if p.plan.SkipHashCheck {
+		arguments = append(arguments, "--skip-hash-check")
+	}
+	if p.plan.BumpRevision > 0 {
+		arguments = append(arguments, fmt.Sprintf("--bump-revision %d --mark-compacted", p.plan.BumpRevision))
+	}
+	return strings.Split(strings.Join(arguments, " \\\n  "), "\n")
+}

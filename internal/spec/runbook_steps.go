@@ -1,0 +1,217 @@
+package spec
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+)
+
+// procedure is the planned restore of a verified backup.
+type procedure struct {
+	Runbook
+	received intake.Received
+	source   recovery.Source // Path is the file that the commands restore
+	token    identity.Token
+	plan     recovery.Plan // zero if the distribution has its own restore tool
+}
+
+// id is a random suffix for every file that the procedure creates, so that none can replace an existing file.
+func (p procedure) id() string { return string(p.token[len(p.token)-8:]) }
+
+// stagingDir is inside the data directory because that may be a mount point, and a rename cannot cross file systems.
+func (p procedure) stagingDir() string { return filepath.Join(p.DataDir, "restore-"+p.id()) }
+
+func (p procedure) oldDataDir() string { return filepath.Join(p.DataDir, "member.old-"+p.id()) }
+
+// chosenFile is the path of the database. If the database is inside an archive, the path does not exist.
+func (p procedure) chosenFile() string {
+	if p.received.Inside == "" {
+		return p.Backup
+	}
+	return filepath.Join(p.Backup, p.received.Inside)
+}
+
+// needsCopy reports whether the restore reads a copy of the chosen file. A database inside a data directory is copied because other hosts
+// may have a different database at the same path.
+func (p procedure) needsCopy() bool {
+	info, err := os.Stat(p.chosenFile())
+	return len(p.received.Packing) > 0 || p.received.Form == intake.FormDirectory || err != nil || !info.Mode().IsRegular()
+}
+
+// copyCommand returns a command that writes the database to standard output. It is empty if no common tool can do that.
+func (p procedure) copyCommand() string {
+	if len(p.received.Packing) == 0 && p.received.Form == intake.FormDirectory {
+		return "cat < " + shell.Path(p.chosenFile())
+	}
+	return p.received.UnpackCommand()
+}
+
+// description identifies the backup for the user.
+func (p procedure) description() string {
+	text := fmt.Sprintf("%s, revision %d", shell.Path(p.chosenFile()), p.source.RestorePoint)
+	taken := p.received.Saved
+	if !p.source.Heartbeat.IsZero() {
+		taken = p.source.Heartbeat
+	}
+	if !taken.IsZero() {
+		text += taken.UTC().Format(", taken on 2 January 2006 at 15:04 UTC")
+	}
+	return text
+}
+
+// notes returns what the user should know before the first step.
+func (p procedure) notes() []string {
+	var notes []string
+	for _, warning := range p.source.OtherWarnings() {
+		notes = append(notes, "Warning: "+warning+".")
+	}
+	if slices.Contains(p.source.Warnings, recovery.NoChecksum) {
+		notes = append(notes, "Prefer a snapshot from the same time if you have one, because "+recovery.NoChecksum+".")
+	}
+	if p.For == "" && p.source.Distribution != "" {
+		notes = append(notes, fmt.Sprintf("These are the steps for %s. If you run etcd differently, use --for with one of: %s.",
+			p.source.Distribution, strings.Join(Distributions(), ", ")))
+	}
+	notes = append(notes, p.bumpNotes()...)
+	for _, extra := range StepsByHand(p.source) {
+		if extra.Run == "" {
+			notes = append(notes, extra.String())
+		}
+	}
+	if !distributionOf(p.source).OwnRestore {
+		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same copy everywhere: each run of "+
+			"etcd-drill runbook generates a new cluster token, and members with different tokens do not form a cluster.")
+	}
+	return notes
+}
+
+// bumpNotes explains what the restore does to the revision.
+func (p procedure) bumpNotes() []string {
+	const missed = "Clients that watch can silently miss changes, so restart all of them after the restore."
+	bump := p.plan.BumpRevision
+	switch {
+	case distributionOf(p.source).OwnRestore:
+		return []string{"The restore tool of " + p.source.Distribution + " determines whether the revision is bumped. " +
+			"--bump-revision and --no-bump have no effect."}
+	case !canBump(p.Etcd):
+		return []string{fmt.Sprintf("The revision is not bumped, because that requires etcd %s or later. %s", firstBumpVersion, missed)}
+	case bump == 0:
+		return []string{"The revision is not bumped (--no-bump). " + missed}
+	}
+	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that clients that watch notice the restore. This compacts the "+
+		"history: earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
+	if p.source.Kubernetes {
+		notes = append(notes, KubernetesAdvice(bump, false, 0)...)
+	}
+	return notes
+}
+
+// steps returns the steps of the distribution, followed by those that this backup needs in addition.
+func (p procedure) steps() []step {
+	distribution := distributionOf(p.source)
+	placeholders := p.placeholders()
+	steps := loadSteps(distribution.Name, placeholders)
+	for _, extra := range StepsByHand(p.source) {
+		if extra.Run != "" {
+			steps = append(steps, step{Command: Command{Title: extra.Why, Commands: []string{extra.Run}}})
+		}
+	}
+	if version := p.source.DowngradeTo; version != "" {
+		steps = append(steps, step{Command: Command{
+			Title: "The backup was taken during a downgrade to " + version + ". If the cluster now runs a newer etcd, cancel the downgrade. " +
+				"Otherwise, later upgrades never finish. See docs/upgrade.md.",
+			Commands: []string{ctl(p.source, "downgrade cancel")},
+		}})
+	}
+	if distribution.OwnRestore {
+		return steps
+	}
+	return append(steps, loadSteps("compare", placeholders)...)
+}
+
+// commands returns the procedure for programs.
+func (p procedure) commands() []Command {
+	var commands []Command
+	for _, note := range p.notes() {
+		commands = append(commands, Command{Title: note})
+	}
+	if p.needsCopy() {
+		extract := Command{Title: fmt.Sprintf("Extract %s, to %s.", p.description(), p.source.Path)}
+		if command := p.copyCommand(); command != "" {
+			extract.Commands = []string{
+				fmt.Sprintf("[ -e %[1]s ] || (umask 077 && %[2]s > %[1]s.part && mv %[1]s.part %[1]s)", p.source.Path, command),
+			}
+		}
+		commands = append(commands, extract)
+	}
+	for _, step := range p.steps() {
+		if !step.scriptOnly {
+			commands = append(commands, step.Command)
+		}
+	}
+	return commands
+}
+
+// restores returns a command for each member that restores the backup and then swaps it in. Running it again fails without changing
+// anything, because etcdutl refuses a staging directory that is not empty.
+func (p procedure) restores() []string {
+	swap := fmt.Sprintf(" && touch %[1]s/ready && if [ -e %[2]s/member ]; then mv -T %[2]s/member %[3]s; fi && mv -T %[1]s/member %[2]s/member",
+		shell.Path(p.stagingDir()), shell.Path(p.DataDir), shell.Path(p.oldDataDir()))
+	commands := p.plan.Commands()
+	for i, member := range p.plan.Members {
+		commands[i] = onHost(member.Name, commands[i]+swap)
+	}
+	return commands
+}
+
+// placeholders returns the values for the templates. They are quoted for a shell.
+func (p procedure) placeholders() *strings.Replacer {
+	full := shell.Path(p.source.Path)
+	if !filepath.IsAbs(p.source.Path) {
+		full = `"$PWD"/` + full
+	}
+	skipHash := ""
+	if !p.source.Hashed() {
+		skipHash = " --recover-skip-hash-check"
+	}
+	newestFlag := "--data-dir"
+	if p.plan.BumpRevision > 0 {
+		newestFlag = "--bump-revision"
+	}
+	return strings.NewReplacer(
+		"{id}", p.id(),
+		"{backup}", shell.Path(p.source.Path),
+		"{full}", full,
+		"{resources}", shell.Path(p.staticResources()),
+		"{skip_hash}", skipHash,
+		"{dir}", shell.Path(p.DataDir),
+		"{staging}", shell.Path(p.stagingDir()),
+		"{old}", shell.Path(p.oldDataDir()),
+		"{ctl} ", ctl(p.source, ""),
+		"{tool}", p.plan.Tool(),
+		"{newest_flag}", newestFlag,
+		"{has_alarm}", strconv.FormatBool(len(p.source.Alarms) > 0),
+		"{restores}", strings.Join(p.restores(), "\n"),
+		"{restore_local}", strings.Join(p.restoreLocal(), "\n"),
+	)
+}
+
+// staticResources returns the path of the archive that OpenShift's cluster-backup.sh saved with the snapshot. If the snapshot is inside an
+// archive, the user extracts that file into the working directory.
+func (p procedure) staticResources() string {
+	dir, name := filepath.Split(p.chosenFile())
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
+		dir = ""
+	}
+	_, suffix, _ := strings.Cut(name, "snapshot")
+	suffix, _, _ = strings.Cut(suffix, ".db")
+	return dir + "static_kuberesources" + suffix + ".tar.gz"
+}
