@@ -45,14 +45,16 @@ var _ = Describe("a test every night", Label("cli", "etcd"), func() {
 		}
 
 		old := save(30*time.Hour, false)
-		night(1, `etcd_drill_passed{command="check"} 0`, `etcd_drill_target_met{command="check",target="rpo"} 0`)
+		night(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`,
+			`etcd_drill_target_met{command="check",name="etcd_drill",target="rpo"} 0`)
 
 		Expect(os.Remove(old)).To(Succeed())
 		good := save(time.Hour, false)
-		night(0, `etcd_drill_passed{command="check"} 1`, `etcd_drill_target_met{command="check",target="rto"} 1`)
+		night(0, `etcd_drill_passed{command="check",name="etcd_drill"} 1`,
+			`etcd_drill_target_met{command="check",name="etcd_drill",target="rto"} 1`)
 
 		damaged := save(time.Minute, true)
-		night(1, `etcd_drill_passed{command="check"} 0`)
+		night(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`)
 
 		Expect(os.Remove(damaged)).To(Succeed())
 		Expect(os.Remove(good)).To(Succeed())

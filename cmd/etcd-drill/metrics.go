@@ -1,29 +1,78 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
-	"maps"
+	"path/filepath"
+	"strings"
+	"unicode/utf8"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// writeMetrics writes a file for the textfile collector of Prometheus' node exporter. It replaces the file at once, so that no metric is
-// ever missing.
-func writeMetrics(file, command string, all []report.Metric) error {
+const (
+	metricsFlag     = "metrics"
+	metricsNameFlag = "metrics-name"
+	// metricsSuffix is the extension of the files that node exporter's textfile collector reads.
+	metricsSuffix = ".prom"
+)
+
+// withMetricsName adds --metrics-name to a command that has --metrics. The value is read by scanCommandLine.
+func withMetricsName(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().String(metricsNameFlag, "", `value of the "name" label in --metrics (default: the file's base name without .prom)`)
+	advanced(cmd.Flags(), metricsNameFlag)
+	return cmd
+}
+
+// metricsName returns the value of the label "name". If --metrics-name is invalid, it returns the default along with a usage error.
+func metricsName(line commandLine) (string, error) {
+	base := filepath.Base(line.flags[metricsFlag])
+	byDefault := cmp.Or(strings.TrimSuffix(base, metricsSuffix), base)
+	switch name := line.flags[metricsNameFlag]; {
+	case !line.has(metricsNameFlag):
+		return byDefault, nil
+	case !line.has(metricsFlag):
+		return byDefault, usage(errors.New("--metrics-name has no effect without a metrics file. Add --metrics FILE"))
+	case name == "" || strings.HasPrefix(name, "-"):
+		return byDefault, usage(errors.New("--metrics-name has no value. Check the command for an unset variable"))
+	default:
+		return name, nil
+	}
+}
+
+// gatherMetrics returns a registry with the metrics, each labeled with the command and the name of the job.
+func gatherMetrics(all []report.Metric, command, name string) (*prometheus.Registry, error) {
 	registry := prometheus.NewRegistry()
 	for _, m := range all {
-		labels := prometheus.Labels{"command": command}
-		maps.Copy(labels, m.Labels)
+		labels := prometheus.Labels{"command": command, "name": labelValue(name)}
+		for label, value := range m.Labels {
+			labels[label] = labelValue(value)
+		}
 		gauge := prometheus.NewGauge(prometheus.GaugeOpts{Name: m.Name, Help: m.Help, ConstLabels: labels})
 		gauge.Set(m.Value)
 		if err := registry.Register(gauge); err != nil {
-			return fmt.Errorf("write --metrics: %w", err)
+			return nil, err
 		}
 	}
-	if err := prometheus.WriteToTextfile(file, registry); err != nil {
-		return fmt.Errorf("write --metrics: %w", err)
+	return registry, nil
+}
+
+// labelValue percent-encodes the bytes that are not valid UTF-8, which Prometheus rejects. A replacement character would give two different
+// file names the same label.
+func labelValue(text string) string {
+	var value strings.Builder
+	for text != "" {
+		r, size := utf8.DecodeRuneInString(text)
+		if r == utf8.RuneError && size == 1 {
+			fmt.Fprintf(&value, "%%%02X", text[0])
+		} else {
+			value.WriteRune(r)
+		}
+		text = text[size:]
 	}
-	return nil
+	return value.String()
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestMetricsTellTheWorstOfARun(t *testing.T) {
+func TestMetricsReportTheWorstDrill(t *testing.T) {
 	passed := report.Report{
 		RunID: "1", Verdict: verify.Verdict{Outcome: verify.Intact, Compared: verify.Compared{Keys: 5, Revisions: 5}},
 		Outage: &verify.Outage{QuorumLost: true},
@@ -22,26 +22,41 @@ func TestMetricsTellTheWorstOfARun(t *testing.T) {
 			{Name: "restore", Duration: time.Second}, {Name: "restore", Duration: time.Second},
 		}},
 	}
-	failed, late := passed, time.Second
+	failed := passed
+	late := time.Second
 	failed.Verdict.Outcome = verify.Damaged
+	rejected := passed
+	rejected.OwnCheck = &report.OwnCheck{Failure: "exit code 1"}
 	for name, c := range map[string]struct {
 		drills []report.Report
 		want   []string
 	}{
 		"passed": {[]report.Report{passed}, []string{
-			`etcd_drill_passed{command="check"} 1`, `etcd_drill_last_run_timestamp_seconds{command="check"} 1000`,
-			`etcd_drill_recovery_phase_seconds{command="check",phase="restore"} 2`, `etcd_drill_lost_writes{command="check"} 0`,
-			`etcd_drill_recovery_seconds{command="check"} 3`, `etcd_drill_keys{command="check"} 5`,
+			`etcd_drill_passed{command="check",name="m"} 1`,
+			`etcd_drill_last_run_timestamp_seconds{command="check",name="m"} 1000`,
+			`etcd_drill_recovery_phase_seconds{command="check",name="m",phase="restore"} 2`,
+			`etcd_drill_lost_writes{command="check",name="m"} 0`,
+			`etcd_drill_recovery_seconds{command="check",name="m"} 3`,
+			`etcd_drill_keys{command="check",name="m"} 5`,
 		}},
-		"one of two failed": {[]report.Report{passed, failed}, []string{`etcd_drill_passed{command="check"} 0`}},
+		"one of two failed": {[]report.Report{passed, failed}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 		"a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &late})}, []string{
-			`etcd_drill_passed{command="check"} 0`, `etcd_drill_target_met{command="check",target="rto"} 0`,
+			`etcd_drill_passed{command="check",name="m"} 0`,
+			`etcd_drill_target_met{command="check",name="m",target="rto"} 0`,
 		}},
-		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check"} 0`}},
+		"a failed --verify script outranks a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &late}), rejected}, []string{
+			`etcd_drill_failure{command="check",name="m",reason="verification"} 1`,
+		}},
+		"the help texts of earlier releases": {[]report.Report{passed.Hold(report.Goals{RTO: &late})}, []string{
+			"# HELP etcd_drill_passed 1 if the last test passed, 0 if it failed or has no verdict.",
+			"# HELP etcd_drill_last_run_timestamp_seconds When the last test ended.",
+			"# HELP etcd_drill_target_met 1 if the target was met, 0 if it was missed or not measured.",
+		}},
+		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 	} {
 		file := filepath.Join(t.TempDir(), "etcd_drill.prom")
 		summary := report.NewSummary(c.drills, 0, report.Left{})
-		if err := writeMetrics(file, "check", summary.Metrics(time.Unix(1000, 0))); err != nil {
+		if err := (metricsFile{path: file, command: "check", name: "m"}).write(summary.Metrics(time.Unix(1000, 0))); err != nil {
 			t.Fatal(err)
 		}
 		text, err := os.ReadFile(file)

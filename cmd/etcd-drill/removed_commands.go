@@ -30,10 +30,12 @@ type former struct {
 }
 
 func formers() []former {
+	check := func() *cobra.Command { return withMetricsName(newCheck()) }
+	rehearse := func() *cobra.Command { return withMetricsName(newRehearse()) }
 	return []former{
-		{name: "run", now: []*cobra.Command{newRehearse(), newCheck()}, args: noBackup, add: addBackup, line: runOf},
-		{name: "plan", now: []*cobra.Command{newRehearse()}, args: noArgs, add: addRehearsal, line: with("--dry-run")},
-		{name: "compare", now: []*cobra.Command{newRehearse()}, args: nothingToCompare, add: addRehearsal, line: comparisonOf},
+		{name: "run", now: []*cobra.Command{rehearse(), check()}, args: noBackup, add: addBackup, line: runOf},
+		{name: "plan", now: []*cobra.Command{rehearse()}, args: noArgs, add: addRehearsal, line: with("--dry-run")},
+		{name: "compare", now: []*cobra.Command{rehearse()}, args: nothingToCompare, add: addRehearsal, line: comparisonOf},
 		{name: "verify", now: []*cobra.Command{newReport()}, args: oneArg, line: func(_ *pflag.FlagSet, args []string) ([]string, error) {
 			if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
 				return nil, fmt.Errorf("%s is no folder of a run; to test a backup: etcd-drill check %s", args[0], args[0])

@@ -10,9 +10,11 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Past is what stays of a run in a history.
+// Past is one run in a history.
 type Past struct {
 	Folder   string        `json:"folder"`
 	At       time.Time     `json:"at,omitzero"`
@@ -22,9 +24,10 @@ type Past struct {
 	Keys     int64         `json:"keys,omitempty"`                 // that were compared
 	Result   Result        `json:"result"`                         // "passed", "failed" or "unproved"
 	Recovery time.Duration `json:"recoveryNanoseconds,omitempty"`  // 0 if it was not measured
-	Fell     []string      `json:"fell,omitempty"`                 // what there is less of than in the backup before: "secrets: 412 → 37"
+	Fell     []string      `json:"fell,omitempty"`                 // counts that dropped since the previous backup: "secrets: 412 → 37"
+	Reason   string        `json:"reason,omitempty"`               // why the run did not pass
 
-	series string // the folder of the backup
+	series string // the directory of the backup
 	counts map[string]int64
 }
 
@@ -38,6 +41,7 @@ type History struct {
 // Past returns the line of this report in a history.
 func (r Report) Past() Past {
 	p := Past{Folder: r.Folder, Test: r.Title, Result: r.Result(), Keys: r.Verdict.Compared.Keys, At: r.RTO.SignalAt}
+	p.Reason = r.whyNotPassed()
 	if len(r.Phases) > 0 {
 		p.At = r.Phases[0].StartedAt
 	}
@@ -62,16 +66,44 @@ func (r Report) Past() Past {
 	return p
 }
 
+// whyNotPassed returns the reason for the result in one line, or "" if the drill passed. It never includes the output of the user's check,
+// which may contain secrets.
+func (r Report) whyNotPassed() string {
+	if r.Result() == Passed {
+		return ""
+	}
+	var reasons []string
+	if r.Hold(Goals{}).Result() != Passed {
+		switch {
+		case r.outcome() == verify.Intact && r.OwnCheck.result() != Passed:
+			reasons = append(reasons, r.OwnCheck.answer().Text)
+		case r.outcome() == verify.Intact && r.APIServer.result() != Passed:
+			reasons = append(reasons, r.APIServer.answer().Text)
+		case r.outcome() == verify.Intact && r.ofOtherCluster():
+			reasons = append(reasons, "the backup belongs to a different cluster")
+		default:
+			reasons = append(reasons, r.comesBack().Text)
+		}
+	}
+	for _, target := range r.Targets {
+		if target.result() == Failed || target.result() == Unproved && len(reasons) == 0 {
+			reasons = append(reasons, target.text())
+		}
+	}
+	return oneLine(strings.Join(reasons, "; "))
+}
+
 // Past returns the line of this comparison in a history.
 func (c Comparison) Past() Past {
 	p := Past{Folder: c.Folder, Test: fmt.Sprintf("%s, %d recoveries compared", c.Title, len(c.Ways)), Result: c.Result()}
+	p.Reason = oneLine(c.Failure)
 	if c.Outage != nil {
 		p.At = c.Outage.SignalAt
 	}
 	return p
 }
 
-// NewHistory sorts the runs and compares each backup with the one before from the same folder.
+// NewHistory sorts the runs and compares each backup with the previous one from the same directory.
 func NewHistory(folder string, size int64, runs []Past) History {
 	slices.SortStableFunc(runs, func(a, b Past) int { return a.At.Compare(b.At) })
 	before := map[string]map[string]int64{}
@@ -80,7 +112,7 @@ func NewHistory(folder string, size int64, runs []Past) History {
 			continue
 		}
 		for name, was := range before[run.series] {
-			// Events end by themselves after an hour.
+			// Kubernetes events expire after an hour.
 			if now := run.counts[name]; name != "events" && 10*now <= 9*was {
 				runs[i].Fell = append(runs[i].Fell, fmt.Sprintf("%s: %d → %d", name, was, now))
 			}
@@ -100,20 +132,26 @@ func (p Past) cells() []string {
 	}
 }
 
-// Fewer names the first things that the backup has less of.
-func (p Past) Fewer() string {
+// Details returns why the run did not pass, followed by the first few counts that dropped since the previous backup.
+func (p Past) Details() string {
 	const shown = 5
-	if more := len(p.Fell) - shown; more > 0 {
-		return printable(fmt.Sprintf("%s and %d more", strings.Join(p.Fell[:shown], ", "), more))
+	var details []string
+	if p.Reason != "" {
+		details = append(details, p.Reason)
 	}
-	return printable(strings.Join(p.Fell, ", "))
+	if more := len(p.Fell) - shown; more > 0 {
+		details = append(details, fmt.Sprintf("%s and %d more", strings.Join(p.Fell[:shown], ", "), more))
+	} else if len(p.Fell) > 0 {
+		details = append(details, strings.Join(p.Fell, ", "))
+	}
+	return printable(strings.Join(details, "; "))
 }
 
 // WriteHistory writes a line for each run.
 func WriteHistory(w io.Writer, h History) error {
-	rows := [][]string{{"TIME (UTC)", "TEST", "AGE", "SIZE", "KEYS", "RESULT", "RECOVERY", "FEWER THAN BEFORE"}}
+	rows := [][]string{{"TIME (UTC)", "TEST", "AGE", "SIZE", "KEYS", "RESULT", "RECOVERY", "DETAILS"}}
 	for _, run := range h.Runs {
-		rows = append(rows, append(run.cells(), run.Fewer()))
+		rows = append(rows, append(run.cells(), run.Details()))
 	}
 	return WriteLines(w, append(Aligned(rows), fmt.Sprintf("%s in %s, %s", count(int64(len(h.Runs)), "run"), h.Folder, size(h.Size))))
 }
@@ -121,20 +159,20 @@ func WriteHistory(w io.Writer, h History) error {
 //go:embed history.html
 var historyTemplate string
 
-// bar is a run in the picture.
+// bar is a run in the chart.
 type bar struct {
 	X, Y, Width, Height float64
 	Class               Result
 	Text                string
 }
 
-// The size of the picture.
+// The size of the chart.
 const (
 	historyWidth  = 1000.0
 	historyHeight = 200.0
 )
 
-// bars show the recovery time of each run. One without a time has the full height and the colour of its result.
+// bars show the recovery time of each run. A run without a recovery time gets a full-height bar.
 func (h History) bars(longest time.Duration) (all []bar) {
 	width := historyWidth / float64(max(len(h.Runs), 20))
 	for i, run := range h.Runs {
@@ -150,7 +188,7 @@ func (h History) bars(longest time.Duration) (all []bar) {
 	return all
 }
 
-// WriteHistoryHTML writes the history as one page with a picture.
+// WriteHistoryHTML writes the history as one page with a chart.
 func WriteHistoryHTML(w io.Writer, h History) error {
 	longest := time.Duration(0)
 	for _, run := range h.Runs {

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// commandLine is the result of a scan of the arguments that, unlike cobra's parser, continues after an error. It finds --metrics even if
+// an earlier flag is invalid.
+type commandLine struct {
+	cmd   *cobra.Command
+	flags map[string]string // the last value of each flag, by its long name
+	args  []string          // positional arguments
+}
+
+// scanCommandLine scans the arguments of the root command. It does not change the value of any flag.
+func scanCommandLine(root *cobra.Command, args []string) commandLine {
+	cmd, words, err := root.Find(args)
+	if err != nil { // cobra reports the same error when it executes the command
+		cmd = root
+		words = args
+	}
+	line := commandLine{cmd: cmd, flags: map[string]string{}}
+	for i := 0; i < len(words); i++ {
+		word := words[i]
+		if word == "--" {
+			line.args = append(line.args, words[i+1:]...)
+			break
+		}
+		if word == "-" || !strings.HasPrefix(word, "-") {
+			line.args = append(line.args, word)
+			continue
+		}
+		name, value, hasValue := splitFlag(cmd.Flags(), word)
+		if !hasValue && i+1 < len(words) && consumes(cmd.Flags(), name, words[i+1]) {
+			i++
+			value = words[i]
+		}
+		line.flags[name] = value
+	}
+	return line
+}
+
+// splitFlag returns the long name of the flag in word, and its value if the word includes one.
+func splitFlag(flags *pflag.FlagSet, word string) (name, value string, hasValue bool) {
+	if long, ok := strings.CutPrefix(word, "--"); ok {
+		return strings.Cut(long, "=")
+	}
+	if word == "-h" {
+		return "help", "", false
+	}
+	if flag := flags.ShorthandLookup(word[1:2]); flag != nil {
+		return flag.Name, strings.TrimPrefix(word[2:], "="), len(word) > 2
+	}
+	return word, "", false
+}
+
+// consumes reports whether the word after a flag is that flag's value. The metrics flags never are: in "--rpo $UNSET --metrics FILE", the
+// user still expects FILE to be written.
+func consumes(flags *pflag.FlagSet, name, next string) bool {
+	if nextName, _, _ := strings.Cut(next, "="); nextName == "--"+metricsFlag || nextName == "--"+metricsNameFlag {
+		return false
+	}
+	if flag := flags.Lookup(name); flag != nil {
+		return flag.NoOptDefVal == ""
+	}
+	return name != "help" && !strings.HasPrefix(next, "-")
+}
+
+func (c commandLine) has(flag string) bool {
+	_, given := c.flags[flag]
+	return given
+}
+
+// enabled reports whether a Boolean flag is set to true.
+func (c commandLine) enabled(flag string) bool {
+	value, err := strconv.ParseBool(c.flags[flag])
+	return c.has(flag) && (c.flags[flag] == "" || err == nil && value)
+}
+
+// informational reports whether the command line only asks for help, shell completions or a dry run.
+func (c commandLine) informational() bool {
+	if !c.cmd.HasParent() && len(c.args) > 0 { // cobra adds these commands only when it executes
+		if slices.Contains([]string{"help", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, c.args[0]) {
+			return true
+		}
+	}
+	return c.enabled("help") || c.cmd.Name() == "plan" || c.enabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
+}
+
+// runsTest reports whether the command is check or rehearse, or one of their deprecated names.
+func (c commandLine) runsTest() bool { return c.cmd.Flags().Lookup(metricsFlag) != nil }
+
+// command returns the value of the metrics label "command". A mistyped command counts as check, so that the alerts for backups fire.
+func (c commandLine) command() string {
+	if c.runsTest() && c.cmd.Name() != "check" && !c.has("snapshot") && !c.has("endpoints") {
+		return "rehearse"
+	}
+	return "check"
+}
+
+// backups returns the backups or clusters that were given. A valid check has exactly one.
+func (c commandLine) backups() []string {
+	var all []string
+	if c.cmd.Name() == "check" {
+		all = slices.Clone(c.args)
+	}
+	for _, flag := range []string{"snapshot", "endpoints"} {
+		if c.has(flag) {
+			all = append(all, c.flags[flag])
+		}
+	}
+	return all
+}

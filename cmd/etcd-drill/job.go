@@ -1,0 +1,126 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// job wraps one execution of a command and records its outcome, however it exits, so that an unattended test cannot fail silently. It is
+// the only writer of the metrics file.
+type job struct {
+	line    commandLine
+	metrics *metricsFile    // nil if there is no file to write
+	invalid error           // the usage error in the metrics flags, if any
+	summary *report.Summary // nil until the command has reported its drills
+
+	mu       sync.Mutex // serializes writes to the metrics file
+	finished bool       // the final metrics were written
+}
+
+func newJob(line commandLine) *job {
+	j := &job{line: line}
+	if line.informational() {
+		return j
+	}
+	name, err := metricsName(line)
+	if line.has(metricsFlag) {
+		if refusal := checkMetricsPath(line); refusal != nil {
+			err = refusal
+		} else {
+			j.metrics = &metricsFile{path: line.flags[metricsFlag], command: line.command(), name: name}
+		}
+	}
+	if line.runsTest() { // other commands reject the flags themselves
+		j.invalid = err
+	}
+	return j
+}
+
+type jobKey struct{}
+
+// recordSummary passes the results of the drills to the job that runs the command.
+func recordSummary(ctx context.Context, summary report.Summary) {
+	if j, ok := ctx.Value(jobKey{}).(*job); ok {
+		j.summary = &summary
+	}
+}
+
+// run executes the command and records the outcome. It returns the exit code and the error to print.
+func (j *job) run(ctx context.Context, execute func(context.Context) error) (int, error) {
+	defer j.abort() // takes effect only during a panic
+	err := j.invalid
+	if err == nil {
+		err = execute(context.WithValue(ctx, jobKey{}, j))
+	}
+	code := exitCode(ctx, err)
+	var recordErr error
+	if code != exitIntact && j.line.runsTest() && !j.line.informational() {
+		recordErr = j.recordUnstarted(code, errors.Join(context.Cause(ctx), err))
+	}
+	writeErr := j.finish(code)
+	if writeErr != nil && code == exitIntact {
+		code = exitCannotRun
+	}
+	return code, errors.Join(err, recordErr, writeErr)
+}
+
+// finish writes the final metrics. They report success only if the exit code is 0.
+func (j *job) finish(code int) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.finished = true
+	if j.metrics == nil || j.summary == nil && code == exitIntact { // such as --version
+		return nil
+	}
+	var summary report.Summary
+	if j.summary != nil {
+		summary = *j.summary
+	}
+	// The exit code can be worse than the reports, for example if the cleanup failed.
+	switch {
+	case code == exitDamaged && summary.Result() != report.Failed:
+		summary.Drills = append(summary.Drills, report.Report{Verdict: verify.Verdict{Outcome: verify.Damaged}})
+	case code != exitIntact && summary.Result() == report.Passed:
+		summary.Drills = append(summary.Drills, report.Report{})
+	}
+	return j.metrics.write(summary.Metrics(time.Now()))
+}
+
+// abort writes metrics without a verdict, unless the final metrics have been written. Call it when the process may exit before run returns.
+func (j *job) abort() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if j.metrics == nil || j.finished {
+		return
+	}
+	if err := j.metrics.write(report.Summary{}.Metrics(time.Now())); err != nil {
+		printError(err)
+	}
+}
+
+// catchFatalSignals makes sure that the metrics are written before a signal terminates the process without a cleanup.
+func (j *job) catchFatalSignals() {
+	if j.metrics == nil {
+		return
+	}
+	outliveReaders()
+	fatal := make(chan os.Signal, 1)
+	signal.Notify(fatal, syscall.SIGQUIT, syscall.SIGABRT)
+	go func() {
+		received := <-fatal
+		j.abort()
+		signal.Stop(fatal) // the Go runtime handles the signal again: it prints all stacks and exits
+		if err := syscall.Kill(os.Getpid(), received.(syscall.Signal)); err != nil {
+			printError(fmt.Errorf("raise %s: %w", received, err))
+		}
+	}()
+}

@@ -1,0 +1,97 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+)
+
+// recordUnstarted reports a test that failed before it had a run directory to GitHub and to the history. It does nothing if the test has
+// stored its own result.
+func (j *job) recordUnstarted(code int, reason error) error {
+	hasDirectory := func(r report.Report) bool { return r.Folder != "" }
+	if errors.As(reason, new(resultError)) || j.summary != nil && slices.ContainsFunc(j.summary.Drills, hasDirectory) {
+		return nil
+	}
+	title := j.line.command()
+	if backups := j.line.backups(); len(backups) == 1 && backups[0] != "" {
+		title = backups[0]
+	}
+	unstarted := report.Report{
+		SchemaVersion: report.SchemaVersion,
+		ToolVersion:   toolVersion(),
+		Number:        1,
+		Of:            1,
+		Title:         redactURLs(title),
+		Phases:        []report.Phase{{Name: report.PhasePrepare, StartedAt: time.Now()}},
+		Failure:       redactURLs(reason.Error()),
+	}
+	if j.summary == nil {
+		tellGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Left{}))
+	}
+	id := harness.NewRunID()
+	dir := j.unstartedDir(id, code == exitUsage && !j.missingPath(reason))
+	if dir == "" {
+		return nil
+	}
+	err := runfolder.KeepUnstarted(dir, id, unstarted)
+	if errors.Is(err, runfolder.ErrNotEmpty) {
+		return nil // --out holds an earlier result, which must not be replaced
+	}
+	if err == nil && !j.line.has("out") {
+		_, err = runfolder.KeepHistory(drillsDir, "")
+	}
+	if err != nil {
+		return fmt.Errorf("record the failure in the history: %w", err)
+	}
+	return nil
+}
+
+// unstartedDir returns the run directory for a test that did not start, or "" if the test is not recorded.
+//
+// A command with --metrics is unattended, so its failures are recorded. Without --metrics, a failure is only added to an existing history.
+// A mistyped command never fills --out, which must still be empty for the corrected command.
+func (j *job) unstartedDir(id string, mistyped bool) string {
+	unattended := j.metrics != nil
+	switch {
+	case j.line.has("out") && unattended && !mistyped:
+		return j.line.flags["out"]
+	case j.line.has("out"):
+		return ""
+	case unattended, !mistyped && runfolder.Folder(drillsDir).Exists():
+		return filepath.Join(drillsDir, id)
+	}
+	return ""
+}
+
+// missingPath reports whether the command failed because the backup or another file does not exist.
+func (j *job) missingPath(err error) bool {
+	if backups := j.line.backups(); len(backups) == 1 && !j.line.has("endpoints") && backups[0] != "-" && !isURL(tidyURLs(backups[0])) {
+		_, statErr := os.Stat(backups[0])
+		err = errors.Join(err, statErr)
+	}
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// urlCredentials matches the parts of a URL that can hold credentials: the user information and the query.
+var urlCredentials = regexp.MustCompile(`://[^/\s]*@|\?[^\s"]*=[^\s"]*`)
+
+// redactURLs removes credentials from the URLs in text, because users upload run directories.
+func redactURLs(text string) string {
+	return urlCredentials.ReplaceAllStringFunc(text, func(match string) string {
+		if strings.HasPrefix(match, "?") {
+			return "?xxxxx"
+		}
+		return "://xxxxx@"
+	})
+}

@@ -1,0 +1,136 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+var errNotMetrics = errors.New("the file exists and is not an etcd-drill metrics file")
+
+// metricsFile is the file that --metrics specifies.
+type metricsFile struct {
+	path    string
+	command string // value of the label "command"
+	name    string // value of the label "name"
+}
+
+// checkMetricsPath returns a usage error if the value of --metrics is, or may be, something other than a metrics file. That happens when an
+// unset variable makes --metrics take the next word as its value.
+func checkMetricsPath(line commandLine) error {
+	path := line.flags[metricsFlag]
+	hasSuffix := strings.HasSuffix(path, metricsSuffix)
+	if path == "" || strings.HasPrefix(path, "-") && !hasSuffix {
+		return usage(errors.New("--metrics is empty or has no file name. Check the command for an unset variable"))
+	}
+	refuse := func(problem error) error {
+		return usage(fmt.Errorf("--metrics %s: %w. Specify a separate file, such as --metrics etcd_drill.prom",
+			recovery.QuotePath(path), problem))
+	}
+	if slices.ContainsFunc(line.backups(), func(backup string) bool { return sameDestination(backup, path) }) {
+		return refuse(errors.New("this is the backup to check"))
+	}
+	hasMetrics, err := holdsMetrics(path)
+	if errors.Is(err, errNotMetrics) {
+		return refuse(err)
+	}
+	if !hasMetrics && !hasSuffix && line.command() == "check" && len(line.backups()) == 0 {
+		return refuse(errors.New("no backup was given, so this path may be the backup"))
+	}
+	return nil // an inaccessible path does not prevent the test; write reports it
+}
+
+// write replaces the file atomically with a world-readable one. It follows symbolic links.
+func (f metricsFile) write(all []report.Metric) error {
+	registry, err := gatherMetrics(all, f.command, f.name)
+	if err == nil {
+		_, err = holdsMetrics(f.path) // the file may have appeared during the test
+	}
+	if err == nil {
+		err = prometheus.WriteToTextfile(followLinks(f.path), registry)
+	}
+	if err == nil {
+		return nil
+	}
+	if errno := syscall.Errno(0); errors.As(err, &errno) {
+		err = errno // omit the name of the temporary file
+	}
+	return fmt.Errorf("cannot write --metrics %s: %w. Specify a file in an existing directory that this user can write to",
+		recovery.QuotePath(f.path), err)
+}
+
+// maxMetricsSize is far more than etcd-drill writes. It keeps a large backup from being read into memory.
+const maxMetricsSize = 1 << 20
+
+// metricsSample matches a sample in the Prometheus text format.
+var metricsSample = regexp.MustCompile(`^[a-zA-Z_:][\w:]*(\{.*\})? +([-+]?[\d.][\d.eE+-]*|[-+]?Inf|NaN)( +-?\d+)?$`)
+
+// holdsMetrics reports whether the file contains metrics from etcd-drill. The error is nil only if the file is safe to replace: it contains
+// such metrics, is empty, or does not exist.
+func holdsMetrics(path string) (bool, error) {
+	info, err := os.Stat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, err
+	case info.IsDir():
+		return false, syscall.EISDIR
+	case !info.Mode().IsRegular() || info.Size() > maxMetricsSize:
+		return false, errNotMetrics
+	}
+	text, err := os.ReadFile(path)
+	if err != nil || len(text) == 0 {
+		return false, err
+	}
+	found := false
+	for line := range strings.Lines(string(text)) {
+		line = strings.TrimSpace(line)
+		if line != "" && !strings.HasPrefix(line, "#") && !metricsSample.MatchString(line) {
+			return false, errNotMetrics
+		}
+		found = found || strings.HasPrefix(line, report.MetricPrefix)
+	}
+	if !found {
+		return false, errNotMetrics
+	}
+	return true, nil
+}
+
+// followLinks returns the path that a write to path would reach. Unlike with filepath.EvalSymlinks, the file need not exist.
+func followLinks(path string) string {
+	const maxLinks = 40 // as on Linux
+	for range maxLinks {
+		dir, base := filepath.Split(path)
+		if resolved, err := filepath.EvalSymlinks(dir); err == nil {
+			path = filepath.Join(resolved, base)
+		}
+		target, err := os.Readlink(path)
+		if err != nil {
+			break // not a link
+		}
+		if !filepath.IsAbs(target) {
+			target = filepath.Dir(path) + string(filepath.Separator) + target
+		}
+		path = target
+	}
+	return path
+}
+
+// sameDestination reports whether two paths lead to the same file, which need not exist.
+func sameDestination(a, b string) bool {
+	absA, errA := filepath.Abs(a)
+	absB, errB := filepath.Abs(b)
+	return errA == nil && errB == nil && followLinks(absA) == followLinks(absB)
+}

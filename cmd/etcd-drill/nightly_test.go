@@ -1,0 +1,345 @@
+package main
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// lastNight is the metrics file of a test that passed.
+const lastNight = "# TYPE etcd_drill_passed gauge\netcd_drill_passed{command=\"check\"} 1\n"
+
+// jobDir is the working directory of a nightly job.
+type jobDir struct {
+	t    *testing.T
+	path string
+}
+
+func newJobDir(t *testing.T) jobDir { return jobDir{t: t, path: t.TempDir()} }
+
+func (d jobDir) check(err error) {
+	d.t.Helper()
+	if err != nil {
+		d.t.Fatal(err)
+	}
+}
+
+func (d jobDir) join(name string) string { return filepath.Join(d.path, name) }
+
+func (d jobDir) write(name, text string) {
+	d.t.Helper()
+	d.check(os.WriteFile(d.join(name), []byte(text), 0o600))
+}
+
+func (d jobDir) read(name string) string {
+	d.t.Helper()
+	text, err := os.ReadFile(d.join(name))
+	d.check(err)
+	return string(text)
+}
+
+func (d jobDir) names() []string {
+	d.t.Helper()
+	names, err := fs.Glob(os.DirFS(d.path), "*")
+	d.check(err)
+	return names
+}
+
+// command returns etcd-drill with the words of line as its arguments. The word EMPTY stands for an empty argument.
+func (d jobDir) command(line string) *exec.Cmd {
+	args := strings.Fields(line)
+	for i := range args {
+		args[i] = strings.TrimPrefix(args[i], "EMPTY")
+	}
+	cmd := program(d.t, args...)
+	cmd.Env = append(cmd.Env, envRuntime+"=process", envEtcd+"=", envActions+"=", envSummary+"=", envOutput+"=",
+		"ETCD_DRILL_STATE_DIR="+cmd.Dir, "HOME="+d.path, "ETCD_DRILL_CACHE_DIR="+filepath.Join(cmd.Dir, "cache"))
+	cmd.Dir = d.path
+	return cmd
+}
+
+// run runs a command line, checks its exit code and returns its output.
+func (d jobDir) run(line string, want int) string {
+	d.t.Helper()
+	return d.expectExit(d.command(line), want)
+}
+
+func (d jobDir) expectExit(cmd *exec.Cmd, want int) string {
+	d.t.Helper()
+	out, err := cmd.CombinedOutput()
+	if code := cmd.ProcessState.ExitCode(); code != want {
+		d.t.Fatalf("%q: exit code %d (%v), want %d:\n%s", cmd.Args[1:], code, err, want, out)
+	}
+	return string(out)
+}
+
+func (d jobDir) expectSeries(file, want string) {
+	d.t.Helper()
+	if text := d.read(file); !slices.Contains(strings.Split(text, "\n"), want) {
+		d.t.Errorf("%q does not contain %s:\n%s", file, want, text)
+	}
+}
+
+func (d jobDir) history(dir string) []report.Past {
+	d.t.Helper()
+	var history report.History
+	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, exitIntact)), &history))
+	return history.Runs
+}
+
+func TestEveryFailureReplacesTheMetrics(t *testing.T) {
+	for line, code := range map[string]int{
+		"check missing.db --metrics m.prom":                               exitUsage,
+		"check missing/ --metrics=m.prom":                                 exitUsage,
+		"check missing.db --metrics=~/m.prom":                             exitUsage,
+		"check EMPTY --metrics m.prom":                                    exitUsage,
+		"check --metrics m.prom":                                          exitUsage,
+		"check bad.db bad.db --metrics m.prom":                            exitUsage,
+		"check bad.db --unknown --metrics m.prom":                         exitUsage,
+		"check bad.db --metrics m.prom -x":                                exitUsage,
+		"check bad.db --dry-run --metrics m.prom":                         exitUsage,
+		"check bad.db --rpo soon --metrics m.prom":                        exitUsage,
+		"check bad.db --rpo --metrics m.prom":                             exitUsage,
+		"check bad.db --metrics m.prom --rpo":                             exitUsage,
+		"check bad.db --metrics other.prom -w yaml --metrics m.prom":      exitUsage,
+		"check bad.db --metrics m.prom --metrics-name=":                   exitUsage,
+		"check bad.db --metrics m.prom --out .":                           exitUsage,
+		"--metrics m.prom check missing.db":                               exitUsage,
+		"chek bad.db --metrics m.prom":                                    exitUsage,
+		"run --snapshot missing.db --metrics m.prom":                      exitUsage,
+		"rehearse --members 10 --metrics m.prom":                          exitUsage,
+		"rehearse --dry-run=false --recovery all --metrics m.prom":        exitUsage,
+		"check https://127.0.0.1:23999 --cacert no.crt --metrics m.prom":  exitCannotRun,
+		"check bad.db --metrics m.prom --timeout 1ns":                     exitCannotRun,
+		"check bad.db --metrics m.prom --verify ./missing.sh --members 1": exitCannotRun,
+		"check bad.db --metrics m.prom":                                   exitDamaged,
+	} {
+		t.Run(line, func(t *testing.T) {
+			d := newJobDir(t)
+			d.write("m.prom", lastNight)
+			d.write("bad.db", corruptBackup(d))
+			d.run(line, code)
+			command := "check"
+			if strings.HasPrefix(line, "rehearse") {
+				command = "rehearse"
+			}
+			d.expectSeries("m.prom", `etcd_drill_passed{command="`+command+`",name="m"} 0`)
+			if info, err := os.Stat(d.join("m.prom")); err != nil || info.Mode().Perm() != 0o644 {
+				t.Errorf("node exporter cannot read the file: %v, %v", info, err)
+			}
+		})
+	}
+}
+
+func validBackup(d jobDir) string {
+	d.t.Helper()
+	scratch := newJobDir(d.t)
+	backup{name: "valid.db", values: "abc", member: "a"}.write(d.t, scratch.path)
+	return scratch.read("valid.db")
+}
+
+func corruptBackup(d jobDir) string {
+	d.t.Helper()
+	data := []byte(validBackup(d))
+	data[len(data)-1] ^= 1
+	return string(data)
+}
+
+func TestSignalsReplaceTheMetrics(t *testing.T) {
+	for signal, code := range map[syscall.Signal]int{syscall.SIGTERM: exitInterrupted, syscall.SIGQUIT: exitCannotRun} {
+		d := newJobDir(t)
+		d.write("m.prom", lastNight)
+		cmd := d.command("check - --metrics m.prom")
+		input, err := cmd.StdinPipe()
+		d.check(err)
+		d.check(cmd.Start())
+		// The write exceeds the pipe's buffer, so it returns only after the command has started to read the backup.
+		_, err = input.Write(append([]byte(validBackup(d)), make([]byte, 4<<20)...))
+		d.check(errors.Join(err, cmd.Process.Signal(signal)))
+		if err := cmd.Wait(); cmd.ProcessState.ExitCode() != code {
+			t.Errorf("%s: %v, want exit code %d", signal, err, code)
+		}
+		d.expectSeries("m.prom", `etcd_drill_passed{command="check",name="m"} 0`)
+	}
+}
+
+func TestHelpAndDryRunsLeaveTheMetrics(t *testing.T) {
+	for line, code := range map[string]int{
+		"check missing.db --metrics m.prom --help":         exitIntact,
+		"check -h --metrics m.prom":                        exitIntact,
+		"check --metrics m.prom --help-all":                exitIntact,
+		"__complete check --metrics m.prom":                exitIntact,
+		"rehearse --dry-run --metrics m.prom":              exitIntact,
+		"rehearse --dry-run --members 10 --metrics m.prom": exitUsage,
+		"plan --members 10 --metrics m.prom":               exitUsage,
+		"check -- --metrics m.prom":                        exitUsage,
+	} {
+		d := newJobDir(t)
+		d.write("m.prom", lastNight)
+		d.run(line, code)
+		if d.read("m.prom") != lastNight || len(d.names()) != 1 {
+			t.Errorf("%s changed the directory: %q\n%s", line, d.names(), d.read("m.prom"))
+		}
+	}
+}
+
+func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
+	d := newJobDir(t)
+	files := map[string]string{
+		"bad.db":   corruptBackup(d),
+		"empty.db": "",
+		"apt.prom": "apt_upgrades_pending 3\n",
+		"notes.md": "Expect this line:\n" + lastNight,
+	}
+	for name, text := range files {
+		d.write(name, text)
+	}
+	d.check(errors.Join(os.Symlink("bad.db", d.join("link.prom")), syscall.Mkfifo(d.join("pipe.prom"), 0o600)))
+	before := d.names()
+	for _, line := range []string{
+		"check bad.db --metrics bad.db",
+		"check --metrics bad.db",
+		"check --metrics empty.db",
+		"check --metrics missing.db",
+		"check empty.db --metrics ./empty.db",
+		"check missing.db --metrics missing.db",
+		"check bad.db --metrics apt.prom",
+		"check bad.db --metrics notes.md",
+		"check bad.db --metrics link.prom",
+		"check bad.db --metrics pipe.prom",
+		"check bad.db --metrics --quiet",
+		"check bad.db --metrics EMPTY",
+		"check bad.db --metrics-name main",
+		"run --snapshot empty.db --metrics empty.db",
+		"inspect --metrics bad.db",
+	} {
+		d.run(line, exitUsage)
+		for name, text := range files {
+			if d.read(name) != text {
+				t.Fatalf("%s overwrote %s", line, name)
+			}
+		}
+		if after := d.names(); !slices.Equal(after, before) {
+			t.Fatalf("%s created a file: %q", line, after)
+		}
+	}
+}
+
+func TestMetricsFollowSymbolicLinks(t *testing.T) {
+	d := newJobDir(t)
+	d.check(errors.Join(os.Mkdir(d.join("collector"), 0o700), os.Symlink("collector/m.prom", d.join("m.prom"))))
+	for range 2 { // the target does not exist the first time
+		d.run("check missing.db --metrics m.prom", exitUsage)
+		d.expectSeries("collector/m.prom", `etcd_drill_passed{command="check",name="m"} 0`)
+	}
+}
+
+func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
+	d := newJobDir(t)
+	d.write("bad.db", corruptBackup(d))
+	for line, code := range map[string]int{
+		"check bad.db --metrics missing/m.prom":     exitDamaged,
+		"check bad.db --metrics .":                  exitDamaged,
+		"check missing.db --metrics missing/m.prom": exitUsage,
+	} {
+		if out := d.run(line, code); !strings.Contains(out, "write --metrics") {
+			t.Errorf("%s does not report the file:\n%s", line, out)
+		}
+	}
+}
+
+func TestEachJobHasItsOwnSeries(t *testing.T) {
+	d := newJobDir(t)
+	d.write("bad.db", corruptBackup(d))
+	for _, c := range []struct{ line, file, name string }{
+		{"check bad.db", "main.prom", "main"},
+		{"check bad.db", "events.prom", "events"},
+		{"check bad.db", ".prom", ".prom"},
+		{"check bad.db", `a"b.txt`, `a\"b.txt`},
+		{"check bad.db --metrics-name m\xe4rz", "main.prom", "m%E4rz"},
+		{"check missing.db --metrics-name=prod", "main.prom", "prod"},
+		{"run --snapshot bad.db --metrics-name old", "main.prom", "old"},
+	} {
+		code := exitDamaged
+		if strings.Contains(c.line, "missing") {
+			code = exitUsage
+		}
+		d.run(c.line+" --metrics "+d.join(c.file), code)
+		d.expectSeries(c.file, `etcd_drill_passed{command="check",name="`+c.name+`"} 0`)
+	}
+}
+
+func TestMissingPathsGetAHistoryRow(t *testing.T) {
+	d := newJobDir(t)
+	d.write("bad.db", corruptBackup(d))
+	rows := 0
+	for _, c := range []struct {
+		line   string
+		code   int
+		reason string // part of the new row's reason; empty if no row is added
+	}{
+		{"check missing.db --metrics m.prom", exitUsage, "missing.db"},
+		{"check unmounted/backups", exitUsage, "unmounted/backups"},
+		{"check https://127.0.0.1:23999 --cacert missing.crt", exitCannotRun, "missing.crt"},
+		{"check bad.db --verify ./missing.sh", exitCannotRun, "missing.sh"},
+		{"check bad.db --typo --metrics m.prom", exitUsage, "--typo"},
+		{"check bad.db --typo", exitUsage, ""},
+		{"check missing.db --out elsewhere", exitUsage, ""},
+		{"check bad.db --metrics m.prom", exitDamaged, " "},
+	} {
+		d.run(c.line, c.code)
+		if c.reason != "" {
+			rows++
+		}
+		runs := d.history(drillsDir)
+		if len(runs) != rows {
+			t.Fatalf("%s: %d rows, want %d", c.line, len(runs), rows)
+		}
+		last := runs[rows-1]
+		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitIntact), c.reason) {
+			t.Errorf("%s: %+v", c.line, last)
+		}
+		d.run("report "+runs[0].Folder, exitCannotRun)
+	}
+	if !strings.Contains(d.read(".drill/history.html"), "missing.crt") {
+		t.Error("the history page does not show the reason")
+	}
+	d.run("check missing.db --metrics m.prom --out runs/1", exitUsage)
+	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.Unproved {
+		t.Errorf("history of --out: %+v", runs)
+	}
+}
+
+func TestHistoryRowsOmitCredentials(t *testing.T) {
+	d := newJobDir(t)
+	d.run("check s3://user:hunter2@bucket/etcd.db?signature=hunter2 --metrics m.prom", exitUsage)
+	d.run("check --password hunter2 --metrics m.prom", exitUsage)
+	d.check(filepath.WalkDir(d.join(drillsDir), func(path string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		text, err := os.ReadFile(path)
+		if bytes.Contains(text, []byte("hunter2")) {
+			t.Errorf("%s contains the password", path)
+		}
+		return err
+	}))
+}
+
+func TestMissingBackupSetsTheGitHubOutputs(t *testing.T) {
+	d := newJobDir(t)
+	cmd := d.command("check missing.db --out run")
+	cmd.Env = append(cmd.Env, envOutput+"=outputs")
+	d.expectExit(cmd, exitUsage)
+	d.expectSeries("outputs", "result=unproved")
+}
