@@ -1,5 +1,6 @@
-# Checks the newest backup every night, in the namespace of role.yaml. The Job fails if the backup is bad or too old, or the restore takes too
-# long. The volume etcd-drill-reports has the metrics for Prometheus and .drill/history.html with all nights.
+# Checks the newest backup every night, in the namespace of role.yaml. The Job fails if the backup is missing, corrupt or too old, or if
+# the restore takes too long. The etcd-drill-reports volume holds the metrics file and the history page, .drill/history.html.
+# Nothing scrapes that volume by default; see "Alerts" in docs/kubernetes.md.
 #
 #   kubectl apply -n etcd-drill -f nightly.yaml
 apiVersion: v1
@@ -27,8 +28,9 @@ spec:
         spec:
           serviceAccountName: etcd-drill
           restartPolicy: Never
+          terminationGracePeriodSeconds: 180 # after SIGTERM, etcd-drill needs up to 2.5 minutes to clean up and store the result
           initContainers:
-            - name: clean # what an earlier pod left, and reports older than 30 days
+            - name: clean # removes resources left by earlier pods, and evidence older than 30 days
               image: &image etcd-drill:devel
               args: [clean, --runtime=kube, --namespace=$(NAMESPACE), --older-than=720h]
               env: &env
@@ -48,7 +50,7 @@ spec:
             - name: check
               image: *image
               args: [check, /backups, --runtime=kube, --namespace=$(NAMESPACE), --rpo=25h, --rto=5m, --metrics=/drill/etcd_drill.prom]
-              # With a program of yours in the image: --verify=/my-check. See docs/nightly.md.
+              # To run your own check, add it to the image and pass --verify=/my-check. See docs/nightly.md.
               env: *env
               securityContext: *user
               volumeMounts: *mounts
