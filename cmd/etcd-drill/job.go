@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 	"time"
+	"unicode/utf8"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -57,6 +58,10 @@ func recordSummary(ctx context.Context, summary report.Summary) {
 // run executes the command and records the outcome. It returns the exit code and the error to print.
 func (j *job) run(ctx context.Context, execute func(context.Context) error) (int, error) {
 	defer j.abort() // takes effect only during a panic
+	if j.metrics != nil && !utf8.ValidString(j.metrics.path) {
+		// Node exporter 1.5 puts the path into a label of its own and panics.
+		printError(errors.New("warning: the --metrics path is not valid UTF-8, which can crash node exporter. Rename the file"))
+	}
 	err := j.invalid
 	if err == nil {
 		err = execute(context.WithValue(ctx, jobKey{}, j))
