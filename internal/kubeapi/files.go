@@ -12,14 +12,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
 
-// closedEgress lets the server reach its etcd and nothing else. The socket that it names does not exist.
+// closedEgress lets the server reach its etcd and nothing else. The socket does not exist. Its path is relative, because
+// YAML cannot hold every directory name.
 const closedEgress = `apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
   - name: cluster
-    connection: {proxyProtocol: HTTPConnect, transport: {uds: {udsName: %[1]s}}}
+    connection: {proxyProtocol: HTTPConnect, transport: {uds: {udsName: closed.sock}}}
   - name: controlplane
-    connection: {proxyProtocol: HTTPConnect, transport: {uds: {udsName: %[1]s}}}
+    connection: {proxyProtocol: HTTPConnect, transport: {uds: {udsName: closed.sock}}}
   - name: etcd
     connection: {proxyProtocol: Direct}
 `
@@ -57,7 +58,7 @@ func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 	contents := map[string][]byte{
 		"server.pem": pair.Certificate, "server-key.pem": pair.Key, "accounts-key.pem": accounts.Key, "accounts.pem": accounts.Certificate,
 		"tokens.csv": []byte(token + "," + user + "," + user + "\n"), "policy.jsonl": []byte(policy(cfg.Writable)),
-		"egress.yaml": fmt.Appendf(nil, closedEgress, filepath.Join(dir, "closed.sock")),
+		"egress.yaml": []byte(closedEgress),
 	}
 	args := append(flagsOf(cfg), "--bind-address="+host, "--secure-port="+port)
 	if len(cfg.Etcd.Authority) > 0 {

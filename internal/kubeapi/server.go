@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/await"
 	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/machine"
 	"github.com/etcd-drill/etcd-drill/internal/subprocess"
 )
 
@@ -29,8 +30,8 @@ import (
 type Config struct {
 	Program string // path of a kube-apiserver
 	RunID   string // of the run that the process belongs to
-	Dir     string // for its files, which the caller removes
-	Log     string // path of a new file for what it prints
+	Dir     string // directory for its files, which the caller removes
+	Log     string // path of a new file for its output, without encryption keys
 	Etcd    Etcd
 	// ServiceRange is the --service-cluster-ip-range of the cluster.
 	ServiceRange string
@@ -51,22 +52,35 @@ type Etcd struct {
 // Server is a running kube-apiserver.
 type Server struct {
 	*Client
-	release func() // the thread of the process, once
+	release func() // releases the thread that started the process; idempotent
 	life    *subprocess.Life
-	log     string
+
+	// logged is closed when all output is in the log. reason and logErr are set by then.
+	logged chan struct{}
+	reason string
+	logErr error
 }
 
-// Start starts a kube-apiserver and does not wait until it answers. The caller stops it, before its etcd is stopped: a kube-apiserver
-// without an etcd does not end.
+// Start starts a kube-apiserver without waiting for it to respond. The caller must stop it before stopping etcd, because a kube-apiserver
+// does not shut down without etcd.
 func Start(ctx context.Context, cfg Config) (*Server, error) {
-	s := &Server{log: cfg.Log}
+	s := &Server{}
 	if err := s.start(ctx, cfg); err != nil {
 		return nil, fmt.Errorf("start kube-apiserver: %w", err)
 	}
 	return s, nil
 }
 
-func (s *Server) start(ctx context.Context, cfg Config) error {
+func (s *Server) start(ctx context.Context, cfg Config) (err error) {
+	var secrets *redactor
+	if cfg.Encryption != "" {
+		if secrets, err = readEncryption(cfg.Encryption); err != nil {
+			return err
+		}
+		if cfg.Encryption, err = filepath.Abs(cfg.Encryption); err != nil { // the server runs in a different directory
+			return err
+		}
+	}
 	address, err := loopback.FreeAddress(ctx)
 	if err != nil {
 		return err
@@ -79,15 +93,19 @@ func (s *Server) start(ctx context.Context, cfg Config) error {
 	if err != nil {
 		return err
 	}
-	log, err := os.OpenFile(s.log, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	output, err := s.openLog(cfg.Log, secrets)
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // the process has a handle of its own
+	defer output.Close() //nolint:errcheck // the process has its own descriptor
 	name := subprocess.Name(cfg.RunID, "kube-apiserver")
 	cmd := &exec.Cmd{
-		Path: cfg.Program, Args: append([]string{name}, args...), Dir: dir, Stdout: log, Stderr: log,
-		Env: []string{subprocess.NameVariable + "=" + name, "HOME=" + dir, "TMPDIR=" + dir}, // no proxy, no kubeconfig
+		Path:   cfg.Program,
+		Args:   append([]string{name}, args...),
+		Dir:    dir,
+		Stdout: output,
+		Stderr: output,
+		Env:    []string{subprocess.NameVariable + "=" + name, "HOME=" + dir, "TMPDIR=" + dir}, // no proxy, no kubeconfig
 	}
 	starter := subprocess.NewStarter()
 	s.release = sync.OnceFunc(starter.Close)
@@ -99,16 +117,56 @@ func (s *Server) start(ctx context.Context, cfg Config) error {
 	return nil
 }
 
-// stopWithin is how long a kube-apiserver may take to end by itself.
+// openLog creates the log and returns a pipe to it. The server never gets the file itself, because its errors can quote encryption keys.
+func (s *Server) openLog(path string, secrets *redactor) (*os.File, error) {
+	log, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	from, to, err := os.Pipe()
+	if err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	s.logged = make(chan struct{})
+	go func() {
+		defer close(s.logged)
+		reason, err := copyLog(log, from, secrets)
+		s.reason = reason
+		s.logErr = errors.Join(err, log.Close(), from.Close())
+	}()
+	return to, nil
+}
+
+// awaitLog waits until the output of a server that has exited is in the log.
+func (s *Server) awaitLog() (reason string, err error) {
+	select {
+	case <-s.logged:
+		return s.reason, s.logErr
+	case <-time.After(stopWithin):
+		return "", errors.New("a child process of kube-apiserver is still running")
+	}
+}
+
+// stopWithin is how long a kube-apiserver may take to exit after a signal.
 const stopWithin = 10 * time.Second
 
-// Stop ends the server, and returns when it has ended. It may be called again.
+// Stop stops the server, and returns when it has exited and its log is complete. It is idempotent.
 func (s *Server) Stop() error {
 	defer s.release()
+	if err := s.terminate(); err != nil {
+		return err
+	}
+	if _, err := s.awaitLog(); err != nil {
+		return fmt.Errorf("write kube-apiserver log: %w", err)
+	}
+	return nil
+}
+
+func (s *Server) terminate() error {
 	if !s.life.Running() {
 		return nil
 	}
-	err := errors.New("kube-apiserver did not end after SIGKILL")
+	err := errors.New("kube-apiserver did not exit after SIGKILL")
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		err = errors.Join(err, subprocess.SignalGroup(s.life.PID, signal))
 		select {
@@ -120,7 +178,7 @@ func (s *Server) Stop() error {
 	return err
 }
 
-// Wait returns when the context ends, or the server by itself.
+// Wait returns when the context is done or the server exits.
 func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
@@ -130,7 +188,7 @@ func (s *Server) Wait(ctx context.Context) error {
 	}
 }
 
-// AwaitReady waits until the server says that it is ready, or one of these returns an error when it is asked why it is not.
+// AwaitReady waits until the server is ready. While it is not, each doubt is called, and an error from one of them ends the wait.
 func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ...func(context.Context, *NotReadyError) error) error {
 	condition := await.Condition{Name: "kube-apiserver", Every: 100 * time.Millisecond, Within: within}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
@@ -149,16 +207,16 @@ func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ..
 	})
 }
 
-// NotReadyError is the answer of a server that listens and is not ready.
+// NotReadyError is the response of a server that is listening but not ready.
 type NotReadyError struct{ Failing []string } // the names of its checks
 
-// onlyCaches reports whether the server does everything, and only waits until its caches are filled.
+// onlyCaches reports whether the server is only waiting for its caches to fill.
 func (n *NotReadyError) onlyCaches() bool { return slices.Equal(n.Failing, []string{"informer-sync"}) }
 
-// Error names the checks.
+// Error lists the failing checks.
 func (n *NotReadyError) Error() string { return "not ready: " + strings.Join(n.Failing, ", ") }
 
-// ready names the checks of the server that fail.
+// ready returns a NotReadyError if any of the server's readiness checks fail.
 func (s *Server) ready(ctx context.Context) error {
 	_, err := s.Send(ctx, http.MethodGet, "/readyz?verbose", "", nil)
 	var status *kubeclient.StatusError
@@ -179,18 +237,8 @@ func (s *Server) ready(ctx context.Context) error {
 	return &NotReadyError{Failing: failing}
 }
 
-// failure tells why the process has ended, from the end of its log.
+// failure describes why the process exited.
 func (s *Server) failure() error {
-	text, err := os.ReadFile(s.log)
-	if err != nil {
-		return fmt.Errorf("it ended with %s", s.life.State)
-	}
-	last := ""
-	for line := range strings.Lines(string(text)) {
-		_, reason, failed := strings.Cut(line, `"command failed" err=`)
-		if failed || strings.HasPrefix(line, "Error: ") || strings.HasPrefix(line, "F") || strings.HasPrefix(line, "panic: ") {
-			last = strings.TrimSpace(cmp.Or(reason, line))
-		}
-	}
-	return fmt.Errorf("it ended with %s: %s", s.life.State, last)
+	reason, _ := s.awaitLog() // Stop reports the error
+	return machine.ExplainLimit(fmt.Errorf("it exited (%s): %s", s.life.State, cmp.Or(reason, "its log gives no reason")))
 }
