@@ -2,11 +2,14 @@ package drill
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/serving"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -23,10 +26,27 @@ func (d *Drill) runbookLimit(run *verify.RunbookRun, members []verify.MemberSeen
 	return limitError(run.Program, limit)
 }
 
-// limitError returns the error for a user's script that ran into a resource limit, or nil if limit is empty.
-func limitError(script, limit string) error {
+// explainByLimit attributes a failure to a member that exited because of a resource limit, so that it no longer wraps ErrNotServing. A
+// member can exit after its startup was awaited, and the failure is then only a timeout. Evidence of lost or diverged data still counts.
+func explainByLimit(err error, exited []harness.Ending) error {
+	at := slices.IndexFunc(exited, func(member harness.Ending) bool { return machine.Limit(member.Log) != "" })
+	if err == nil || at < 0 || serving.Finding(err).Kind != verify.Dead {
+		return err
+	}
+	limit := machine.Limit(exited[at].Log)
+	switch {
+	case errors.Is(err, ErrNotServing):
+		return fmt.Errorf("%w: %s", limitError(exited[at].Member, limit), err.Error())
+	case strings.Contains(err.Error(), limit):
+		return err
+	}
+	return fmt.Errorf("%w: %w", limitError(exited[at].Member, limit), err)
+}
+
+// limitError returns the error for a script or a member that ran into a resource limit, or nil if limit is empty.
+func limitError(process, limit string) error {
 	if limit == "" {
 		return nil
 	}
-	return fmt.Errorf("%s ran into a limit of the test machine: %s", script, limit)
+	return fmt.Errorf("%s ran into a limit of the test machine: %s", process, limit)
 }
