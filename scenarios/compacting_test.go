@@ -21,7 +21,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -34,13 +34,13 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "B16", "disaster:quo
 		func(ctx SpecContext, prefix string) {
 			// It sleeps after its first hundred records, here and on the new members.
 			d := rehearse(ctx, drill.Spec{
-				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After, LeaseTTL: revocable,
+				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After,
 			}, "--"+prefix+"compaction-batch-limit=100", "--"+prefix+"compaction-sleep-interval=1h")
 			old := must(d.Start(ctx))
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
-			last := tombstone(ctx, old.Members()[0])
+			last := revokeLease(ctx, old.Members()[0], written)
 			point := last - last/4
 			compact(ctx, old.Members()[0], point)
 			Expect(settled(ctx, old)).To(Succeed())
@@ -76,13 +76,13 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "B16", "disaster:quo
 	It("a store keeps its revision where nothing but the compaction point tells of it",
 		Label("via:compacted-to-the-end", "issue:etcd#17780"), func(ctx SpecContext) {
 			d := rehearse(ctx, drill.Spec{
-				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.After, LeaseTTL: revocable,
+				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.After,
 			})
 			old := must(d.Start(ctx))
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
-			last := tombstone(ctx, old.Members()[0])
+			last := revokeLease(ctx, old.Members()[0], written)
 			compact(ctx, old.Members()[0], last, clientv3.WithCompactPhysical())
 			Expect(settled(ctx, old)).To(Succeed())
 
@@ -146,26 +146,40 @@ func dropRecords(from, to string, revision int64) error {
 	return errors.Join(err, db.Close())
 }
 
-// revocable is longer than any drill, so that no lease ends by itself, and so short that the judge, who does not know how long a disaster
-// takes to strike, cannot tell a revocation from that.
-const revocable = 5 * time.Minute
-
-// tombstone revokes a lease of the load, which deletes its keys, and returns the revision of the tombstones. The judge knows
-// such a revision by the lease.
-func tombstone(ctx context.Context, m *harness.Member) int64 {
+// revokeLease revokes one of the workload's leases, which deletes its keys, and returns the revision of the tombstones. It records the
+// revocation in the ledger: without that entry, the evidence would be that of an etcd that lost the lease before its TTL had passed.
+func revokeLease(ctx context.Context, m *harness.Member, written drill.Ledger) int64 {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
 	defer client.Close() //nolint:errcheck // every call has been answered by then
-	var leased ledger.Lease
-	must(load.ReadState(ctx, client, func(l ledger.Lease) error {
-		if len(l.Keys) > 0 {
-			leased = l
-		}
-		return nil
-	}))
-	Expect(leased.Keys).NotTo(BeEmpty())
-	must(client.Revoke(ctx, clientv3.LeaseID(leased.ID)))
-	return must(client.Get(ctx, "any", clientv3.WithCountOnly())).Header.Revision
+	leases := leasesWithKeys(ctx, client)
+	Expect(leases).NotTo(BeEmpty())
+	entry := ledger.Entry{
+		Op:      ledger.OpRevoke,
+		Lease:   leases[0].ID,
+		Outcome: ledger.Acknowledged,
+		Call:    time.Now(),
+	}
+	entry.Revision = must(client.Revoke(ctx, clientv3.LeaseID(entry.Lease))).Header.Revision
+	entry.Return = time.Now()
+	appendToLedger(written.Path, entry)
+	return entry.Revision
+}
+
+// appendToLedger adds an entry to a closed ledger, as the only write of a new worker.
+func appendToLedger(path string, entry ledger.Entry) {
+	GinkgoHelper()
+	var extended bytes.Buffer
+	writer := ledger.NewWriter(&extended)
+	for e, err := range ledger.ReadEntries(runfolder.Opener(path)) {
+		Expect(err).NotTo(HaveOccurred())
+		Expect(writer.Append(e)).To(Succeed())
+		entry.Worker = max(entry.Worker, e.Worker+1)
+	}
+	entry.Seq = 1
+	Expect(writer.Append(entry)).To(Succeed())
+	Expect(writer.End()).To(Succeed())
+	Expect(os.WriteFile(path, extended.Bytes(), 0o600)).To(Succeed())
 }
 
 func compact(ctx context.Context, m *harness.Member, point int64, opts ...clientv3.CompactOption) {

@@ -24,8 +24,9 @@ var _ = Describe("all killed, leases running", Label("etcd", "B4", "disaster:all
 	It("a lease starts again with its full TTL, can be kept alive, and takes its keys with it when it is revoked",
 		Label("via:snapshot", "size:3", "issue:etcd#9395", "issue:etcd#13294", "issue:etcd#17132", "issue:kubernetes#86812"),
 		func(ctx SpecContext) {
+			const ttl = 30 * time.Minute // not the default, and longer than the spec may run
 			d := rehearse(ctx, drill.Spec{
-				Members: 3, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before, LeaseTTL: revocable,
+				Members: 3, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before, LeaseTTL: ttl,
 			})
 			old := must(d.Start(ctx))
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
@@ -48,8 +49,8 @@ var _ = Describe("all killed, leases running", Label("etcd", "B4", "disaster:all
 			leases := leasesWithKeys(ctx, client)
 			Expect(len(leases)).To(BeNumerically(">=", 2), "the source must carry leases")
 			for _, l := range leases {
-				Expect(l.TTL).To(Equal(int64(revocable / time.Second)))
-				Expect(time.Duration(l.Left+1)*time.Second+time.Since(begun)).To(BeNumerically(">=", revocable), "whenever it was granted")
+				Expect(l.TTL).To(Equal(int64(ttl / time.Second)))
+				Expect(time.Duration(l.Left+1)*time.Second+time.Since(begun)).To(BeNumerically(">=", ttl), "whenever it was granted")
 			}
 			kept, revoked := leases[0], leases[1]
 			Expect(must(client.KeepAliveOnce(ctx, clientv3.LeaseID(kept.ID))).TTL).To(Equal(kept.TTL))

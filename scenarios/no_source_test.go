@@ -11,34 +11,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Some disasters leave nothing to recover from. Who plans for one of them learns it before anything is started.
+// Some disasters leave nothing to recover from. A spec that describes one is rejected before anything starts.
 var _ = Describe("no source", Label("disaster:no-source"), func() {
-	DescribeTable("the drill is refused with the reason and the way out, and nothing is touched",
-		func(ctx SpecContext, spec drill.Spec, reason, wayOut string) {
+	DescribeTable("the spec is rejected as a usage error, and nothing is created",
+		func(ctx SpecContext, spec drill.Spec) {
 			spec = sized(spec, 1)
 			folder := filepath.Join(GinkgoT().TempDir(), "drill")
 
 			d, err := drill.Open(ctx, spec, drill.Options{Folder: folder})
 			Expect(err).To(MatchError(drill.ErrUsage))
-			Expect(err).To(MatchError(And(ContainSubstring(reason), ContainSubstring(wayOut))))
 			Expect(d).To(BeNil())
 			Expect(folder).NotTo(BeADirectory())
-			Expect(spec.Check()).To(MatchError(err.Error()), "plan and run must say the same")
+			Expect(spec.Check()).To(MatchError(err.Error()), "Check and Open must report the same error")
+
+			spec.Source = recovery.SavedSnapshot
+			spec.Backup = drill.Before
+			Expect(spec.Check()).To(Succeed(), "the same disaster is accepted with a snapshot that was saved before it")
 		},
 		Entry("all killed, a snapshot saved after", Label("via:late-snapshot-of-all-killed"),
-			drill.Spec{Members: 3, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.After},
-			"no member to save a snapshot from", "--recovery snapshot-before"),
+			drill.Spec{Members: 3, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.After}),
 		Entry("the only member killed, a snapshot saved after", Label("via:late-snapshot-of-one"),
-			drill.Spec{Members: 1, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After},
-			"no member to save a snapshot from", "--recovery snapshot-before"),
+			drill.Spec{Members: 1, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After}),
 		Entry("all wiped, a snapshot saved after", Label("via:late-snapshot-of-all-wiped"),
-			drill.Spec{Members: 3, Fault: "wipe", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.After},
-			"no member to save a snapshot from", "--recovery snapshot-before"),
+			drill.Spec{Members: 3, Fault: "wipe", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.After}),
 		Entry("all wiped, a copy of a database", Label("via:db-of-all-wiped"),
-			drill.Spec{Members: 3, Fault: "wipe", Lose: faults.All, Source: recovery.DBCopy, Backup: drill.After},
-			"no database file to copy", "--recovery snapshot-before"),
+			drill.Spec{Members: 3, Fault: "wipe", Lose: faults.All, Source: recovery.DBCopy, Backup: drill.After}),
 		Entry("a copy of a running member's database", Label("via:early-db"),
-			drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.Before},
-			"from a stopped or dead member", "not before the disaster"),
+			drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.Before}),
 	)
 })

@@ -55,7 +55,10 @@ func revokedFirst(a, b ledger.Entry) int {
 // endedBefore is how long before the source was taken a lease must still have had to run, to be certainly in it.
 const endedBefore = time.Minute
 
-// checkGranted requires of the source every acknowledged lease that was granted before its last revision. Later ones are lost writes.
+// checkGranted requires the source to contain every acknowledged lease, unless the lease may have expired or the ledger records its
+// revocation. A grant does not advance the revision: its response carries the revision of the preceding write
+// (server/etcdserver/apply/backend.go, LeaseGrant). A missing lease is therefore corruption only if the source contains a later revision.
+// Otherwise the backup may have been taken before the grant, which is then a lost write.
 func (j *judge) checkGranted(want *side) error {
 	if j.ev.Source.Taken.At.IsZero() || !j.book.usable() {
 		return nil
@@ -80,7 +83,8 @@ func (j *judge) checkGranted(want *side) error {
 		}
 		if e.Revision < j.ref.revision { // a write came after the grant, and is there
 			j.notes.damaged(claimState, Finding{Kind: Missing, Revision: e.Revision},
-				"%s ends at revision %d and does not have lease %s, whose grant was acknowledged at revision %d",
+				"%s ends at revision %d and does not have lease %s, which was granted at revision %d. "+
+					"Its TTL had not passed, and the ledger records no revocation",
 				want.name, j.ref.revision, leaseID(e.Lease), e.Revision)
 			continue
 		}

@@ -67,6 +67,47 @@ func TestALostGrantIsALostWrite(t *testing.T) {
 	}
 }
 
+// TestMissingLeaseNeedsRecordedRevocation judges a source that lacks a lease whose TTL had not passed. Only a revocation that etcd may have
+// applied explains this. Without one, etcd has lost the lease.
+func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {
+	now := time.Unix(1_700_000_000, 0)
+	for name, c := range map[string]struct {
+		revocations []ledger.Entry
+		want        Outcome
+	}{
+		"acknowledged revocation":         {[]ledger.Entry{{Lease: 77, Outcome: ledger.Acknowledged}}, Intact},
+		"revocation with unknown outcome": {[]ledger.Entry{{Lease: 77, Outcome: ledger.Unknown}}, Intact},
+		"rejected revocation":             {[]ledger.Entry{{Lease: 77, Outcome: ledger.Refused}}, Damaged},
+		"revocation of a different lease": {[]ledger.Entry{{Lease: 76, Outcome: ledger.Acknowledged}}, Damaged},
+		"no revocation":                   {nil, Damaged},
+	} {
+		t.Run(name, func(t *testing.T) {
+			s := newSides()
+			s.ev.Source.Taken.At = now.Add(10 * time.Second)
+			s.entries = append(s.entries, ledger.Entry{
+				Worker:     7,
+				Op:         ledger.OpGrant,
+				Lease:      77,
+				TTLSeconds: 300,
+				Outcome:    ledger.Acknowledged,
+				Revision:   s.restorePoint() - 1,
+				Call:       now,
+				Return:     now,
+			})
+			for _, e := range c.revocations {
+				e.Worker = 8
+				e.Op = ledger.OpRevoke
+				e.Call = now.Add(time.Second)
+				s.entries = append(s.entries, e)
+			}
+			v := s.verdict(t)
+			if v.Outcome != c.want || c.want == Damaged && (len(v.Findings) != 1 || v.Findings[0].Kind != Missing) {
+				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
+			}
+		})
+	}
+}
+
 func TestAMemberThatEndedByItselfIsNamed(t *testing.T) {
 	for outside, want := range map[bool]Outcome{false: Damaged, true: Inconclusive} {
 		v := judged(t, newWorld(seeded(3), ordinary)).WithEnded("m2", "panic: no such page", outside)
