@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -21,7 +20,8 @@ import (
 
 // Observed says which cluster Observe writes to, and where it comes back.
 type Observed struct {
-	// Endpoints are the client URLs of the members, or the address of a Service in front of them.
+	// Endpoints are the client URLs of the members, or the address of a Service in front of them. Writes go only to Endpoints and
+	// After, never to the URLs that the members advertise.
 	Endpoints []string
 	// After are the client URLs of the members of the restored cluster; the same if empty.
 	After []string
@@ -52,6 +52,7 @@ type Observation struct {
 	digestKey []byte
 	observer  *observe.Observer
 	end       context.CancelFunc
+	sameURLs  bool // Observed.After was empty
 
 	ready, ended chan struct{}
 
@@ -62,6 +63,8 @@ type Observation struct {
 	goesOn bool      // on the data of the old cluster
 	first  serving.Comeback
 	err    error // why the observation ended early
+
+	memberURLs []string // verified URLs at which the members are expected to recover, see findMembers
 }
 
 // Observe begins to write to the cluster: a few keys below the prefix etcd-drill/, which Close removes again. It reads and writes no other
@@ -75,11 +78,11 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 		ready: make(chan struct{}), ended: make(chan struct{}),
 	}
 	rand.Read(o.digestKey)
-	if o.old, err = running.Choose(ctx, o.living(asked.Endpoints)); err != nil {
+	if o.old, err = o.surveyGiven(ctx); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
-	o.asked.Endpoints = o.allEndpoints(ctx)
 	if len(asked.After) == 0 {
+		o.sameURLs = true
 		o.asked.After = o.asked.Endpoints
 	}
 	if o.folder, o.events, err = runfolder.Make(asked.Folder, asked.Notify); err != nil {
@@ -105,23 +108,6 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 	return o, nil
 }
 
-// allEndpoints returns the client URLs of all members in place of a single one, which can be that of a load balancer.
-func (o *Observation) allEndpoints(ctx context.Context) (all []string) {
-	if len(o.asked.Endpoints) > 1 {
-		return o.asked.Endpoints
-	}
-	for _, m := range o.old.From.List {
-		if len(m.ClientURLs) > 0 {
-			all = append(all, m.ClientURLs[0])
-		}
-	}
-	members, err := o.living(all).Survey(ctx)
-	if err != nil || slices.ContainsFunc(members, func(m fetch.MemberStatus) bool { return m.Fault != "" }) {
-		return o.asked.Endpoints // they cannot be reached from here
-	}
-	return all
-}
-
 func (o *Observation) living(endpoints []string) fetch.Living {
 	return fetch.Living{Endpoints: endpoints, TLS: o.asked.TLS, Login: o.asked.Login}
 }
@@ -136,6 +122,9 @@ func (o *Observation) options() observe.Options {
 // follow goes through the phases until clients can write to the restored cluster.
 func (o *Observation) follow(ctx context.Context) (err error) {
 	if err := o.observer.AwaitReady(ctx); err != nil {
+		return err
+	}
+	if err := o.findMembers(ctx); err != nil {
 		return err
 	}
 	if err := o.events.Emit(EventFilled, ""); err != nil {

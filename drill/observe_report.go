@@ -22,7 +22,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/running"
 	"github.com/etcd-drill/etcd-drill/internal/serving"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -153,7 +152,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 func (o *Observation) awaitMembers(ctx context.Context) (seen running.Restored, err error) {
 	complete := await.Condition{Name: "all members", Every: time.Second, Within: o.asked.CompleteWithin}
 	_ = await.Until(ctx, complete, func(ctx context.Context) error {
-		now, failure := running.LookAt(ctx, o.living(o.asked.After), recovery.Source{})
+		now, failure := o.lookAtRecovered(ctx)
 		if ctx.Err() != nil && seen.Run != nil {
 			return ctx.Err() // they had no time to answer
 		}

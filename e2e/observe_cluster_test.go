@@ -27,13 +27,14 @@ type foreign struct {
 	scheme    string
 	flags     []string // of observe, for TLS
 	access    harness.Access
+	setup     string // script that starts the cluster
 }
 
 // newForeign starts a cluster of the members a, b and c. Those named d, x and y have addresses, too.
 func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
 	GinkgoHelper()
 	f := &foreign{
-		dir: newFolder("foreign"), scheme: "http", addresses: map[string]string{},
+		dir: newFolder("foreign"), scheme: "http", addresses: map[string]string{}, setup: "start a b c; put a /mine",
 		env: []string{
 			"PATH=" + linkedFolder() + ":" + os.Getenv("PATH"), "ETCD_UNSAFE_NO_FSYNC=true",
 			"ETCDCTL_DIAL_TIMEOUT=1m", "ETCDCTL_COMMAND_TIMEOUT=1m", // a login takes seconds on a busy machine
@@ -51,7 +52,7 @@ func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
 		fmt.Fprintf(&lines, "%s %s http://%s\n", name, f.url(name), must(loopback.FreeAddress(ctx)))
 	}
 	Expect(os.WriteFile(filepath.Join(f.dir, "addresses"), []byte(lines.String()), 0o600)).To(Succeed())
-	f.sh(ctx, "start a b c; put a /mine")
+	f.sh(ctx, f.setup)
 	return f
 }
 

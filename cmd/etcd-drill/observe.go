@@ -37,7 +37,7 @@ func newObserve() *cobra.Command {
 When clients can write again, the data of every member is compared with the record.
 
 It writes to the cluster: at most 40 small keys each second, below etcd-drill/, which it removes at the end.
-Others may use the cluster, too.
+Writes go only to URLS and --after, never to the URLs that members advertise. Others may use the cluster, too.
 
 The file "ready" in the folder of --out says that the backup may be saved and the cluster be broken.`,
 		Example: `  etcd-drill observe https://A:2379,https://B:2379,https://C:2379 --write-to-it --out run \

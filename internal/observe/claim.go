@@ -65,9 +65,7 @@ func (o *Observer) Close(ctx context.Context) (err error) {
 	if o.running != nil {
 		err = o.Stop(ctx)
 	}
-	for _, link := range o.links {
-		_ = link.Close() // nothing was sent
-	}
+	o.closeLinks()
 	o.alive()
 	o.keeping.Wait()
 	return errors.Join(err, o.remove(ctx, o.opts.After, marker))

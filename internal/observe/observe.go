@@ -58,7 +58,7 @@ type Observer struct {
 	opts    Options
 	running *load.Load
 	ledger  *noticing
-	links   []*clientv3.Client   // one to each endpoint, see isDown
+	links   []*clientv3.Client   // one to each monitored URL, see isDown
 	closed  atomic.Bool          // nothing may be written until it is known which cluster answers
 	last    atomic.Pointer[View] // before the loss
 	down    bool                 // most members were down since
@@ -94,11 +94,9 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 	targets := make([]load.Target, 0, len(opts.Endpoints))
 	for _, endpoint := range opts.Endpoints {
 		targets = append(targets, target(endpoint))
-		link, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: opts.TLS})
-		if err != nil {
-			return nil, errors.Join(err, o.Close(ctx))
-		}
-		o.links = append(o.links, link)
+	}
+	if err := o.dialLinks(ctx, opts.Endpoints); err != nil {
+		return nil, errors.Join(err, o.Close(ctx))
 	}
 	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
 		Targets: targets, Access: access, Ledger: o.ledger, Keys: firstKeys, ValueBytes: valueBytes, Workers: workers, Pause: pause,
@@ -108,6 +106,43 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 		return nil, errors.Join(err, o.Close(ctx))
 	}
 	return o, nil
+}
+
+// Monitor replaces the URLs whose connections show whether a majority of the members is down. No request is sent to them. It must be called
+// before AwaitLost.
+func (o *Observer) Monitor(ctx context.Context, urls []string) error {
+	if err := o.dialLinks(ctx, urls); err != nil {
+		return err
+	}
+	return await.Until(ctx, await.Condition{Name: "connections to all members", Within: time.Minute}, func(context.Context) error {
+		for _, link := range o.links {
+			link.ActiveConnection().Connect()
+			if state := link.ActiveConnection().GetState(); state != connectivity.Ready {
+				return fmt.Errorf("the connection to %s is in state %s", link.Endpoints()[0], state)
+			}
+		}
+		return nil
+	})
+}
+
+// dialLinks replaces the monitoring connections. They do not log in.
+func (o *Observer) dialLinks(ctx context.Context, urls []string) error {
+	o.closeLinks()
+	for _, endpoint := range urls {
+		link, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS})
+		if err != nil {
+			return err
+		}
+		o.links = append(o.links, link)
+	}
+	return nil
+}
+
+func (o *Observer) closeLinks() {
+	for _, link := range o.links {
+		_ = link.Close() // nothing was sent
+	}
+	o.links = nil
 }
 
 // target is a client URL.
@@ -198,7 +233,7 @@ func (o *Observer) mostAreDown(ctx context.Context) bool {
 		})
 	}
 	asking.Wait()
-	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.opts.Endpoints)
+	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.links)
 	return o.down
 }
 

@@ -26,9 +26,14 @@ type Restored struct {
 
 // LookAt describes a cluster that somebody else has restored from this source. It only reads.
 func LookAt(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
+	members, err := survey(ctx, living, discoverByID)
+	return describe(ctx, living, source, members, err)
+}
+
+// describe converts the results of survey.
+func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
 	run := &verify.RunbookRun{Program: "the restore", ReadOnly: true}
 	found := Restored{Run: run}
-	members, err := survey(ctx, living)
 	run.Members = seen(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
 		return found, fmt.Errorf("%w; a restore brings back the passwords of the time of the backup", err)

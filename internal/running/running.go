@@ -27,7 +27,7 @@ type Cluster struct {
 
 // Choose asks the members of a running cluster, and chooses the one to read. Beside a *fetch.SeparateError it returns the members.
 func Choose(ctx context.Context, living fetch.Living) (*Cluster, error) {
-	members, err := survey(ctx, living)
+	members, err := survey(ctx, living, discoverByID)
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		return &Cluster{Living: living, Members: members, From: members[0]}, err
 	}

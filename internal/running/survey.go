@@ -3,7 +3,6 @@ package running
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"net/netip"
 	"net/url"
@@ -12,37 +11,51 @@ import (
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// survey asks the members that the user has named, and then the others of their member list, at the client URLs there. It returns all of
-// them, also beside an error.
-func survey(ctx context.Context, living fetch.Living) (members []fetch.MemberStatus, err error) {
+// A discovery returns the statuses of the given URLs, extended by those of the advertised client URLs. If a member responds at several
+// URLs, the first one is used.
+type discovery func(ctx context.Context, living fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus
+
+// discoverByID implements discovery. It trusts an advertised URL if the expected member ID and cluster ID respond there, and checks this
+// before it sends a password.
+func discoverByID(ctx context.Context, living fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus {
+	from := listSource(given)
+	var urls []string
+	for _, m := range from.List {
+		if !answers(given, m) {
+			urls = append(urls, reachable(m.ClientURLs, living.Endpoints)...)
+		}
+	}
+	advertised := screen(ctx, living, urls, func(url string) (fetch.MemberStatus, bool) {
+		if living.Login == (harness.Login{}) {
+			return fetch.MemberStatus{}, true
+		}
+		status := identify(ctx, living, url)
+		return status, status.Cluster == from.Cluster && advertises(from.List, status)
+	})
+	for i, status := range advertised {
+		if status.Fault == "" && !advertises(from.List, status) {
+			advertised[i] = unexpected(status)
+		}
+	}
+	return append(given, advertised...)
+}
+
+// survey returns the status of the members at the given URLs and of the other members in their member list. It returns the statuses
+// together with an error, too.
+func survey(ctx context.Context, living fetch.Living, discover discovery) (members []fetch.MemberStatus, err error) {
 	members, err = living.Survey(ctx)
 	if err != nil {
 		return oncePerMember(members), err
 	}
-	list, others := listOf(members), living
-	others.Endpoints = nil
-	for _, m := range list {
-		if !answers(members, m) {
-			others.Endpoints = append(others.Endpoints, reachable(m.ClientURLs, living.Endpoints)...)
-		}
-	}
-	if len(others.Endpoints) > 0 {
-		more, _ := others.Survey(ctx) // the answers have the faults, too
-		for _, v := range more {
-			if v.Fault == "" && !slices.Contains(fetch.Listed(list, v.Member).GetClientURLs(), v.Endpoint) {
-				other := fmt.Sprintf("member %s of cluster %s answers at %s", v.Member, v.Cluster, v.Endpoint)
-				v = fetch.MemberStatus{Endpoint: v.Endpoint, Fault: other}
-			}
-			members = append(members, v)
-		}
-	}
-	members = oncePerMember(members)
+	list := listSource(members).List
+	members = oncePerMember(discover(ctx, living, members))
 	for _, m := range list {
 		silent := fetch.MemberStatus{Fault: "the member list has no client URL that leads to it from here"}
 		members = slices.DeleteFunc(members, func(v fetch.MemberStatus) bool {
@@ -61,14 +74,14 @@ func survey(ctx context.Context, living fetch.Living) (members []fetch.MemberSta
 	return members, fetch.CheckOne(members)
 }
 
-// listOf returns the first member list that a member has told.
-func listOf(members []fetch.MemberStatus) []*pb.Member {
+// listSource returns the first status that includes a member list, or the zero value.
+func listSource(members []fetch.MemberStatus) fetch.MemberStatus {
 	for _, m := range members {
 		if m.List != nil {
-			return m.List
+			return m
 		}
 	}
-	return nil
+	return fetch.MemberStatus{}
 }
 
 func answers(members []fetch.MemberStatus, m *pb.Member) bool {
