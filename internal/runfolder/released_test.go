@@ -16,8 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// testdata has runs that each release stored, without the logs of etcd: a comparison with its six recoveries (not of a24684d), and single
-// runs.
+// testdata contains runs stored by each release, without etcd's logs. The first two releases also stored a comparison of six recoveries.
 
 func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
 	for release, runs := range map[string]map[string]report.Result{
@@ -26,13 +25,21 @@ func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
 		},
 		"c787beb": {"passed": report.Passed, "late": report.Failed, "own": report.Passed, "refused": report.Failed},
 		"a24684d": {"lost": report.Failed, "own": report.Passed, "refused": report.Failed},
+		"14a0c9d3": {
+			"passed":   report.Passed,
+			"own":      report.Passed,
+			"observed": report.Passed,
+			"lost":     report.Failed,
+			"refused":  report.Failed,
+		},
 	} {
 		dir := unpack(t, release)
 		for run, want := range runs {
 			t.Run(release+" "+run, func(t *testing.T) { opensWhole(t, filepath.Join(dir, run), want) })
 		}
 		recoveries, err := filepath.Glob(filepath.Join(dir, "compare/routes/*"))
-		if err != nil || len(recoveries) != 6 && release != "a24684d" {
+		hasComparison := release == "0efc070" || release == "c787beb"
+		if err != nil || hasComparison && len(recoveries) != 6 {
 			t.Errorf("%s: recoveries %q, %v", release, recoveries, err)
 		}
 		for _, run := range recoveries {
