@@ -35,7 +35,13 @@ const envEtcd = "ETCD_DRILL_ETCD"
 
 func TestE2E(t *testing.T) {
 	RegisterFailHandler(Fail)
-	RunSpecs(t, "e2e", AroundNode(func(ctx context.Context, body func(context.Context)) {
+	skip, err := otherShares(PreviewSpecs("e2e"), os.Getenv(envShare))
+	if err != nil {
+		t.Fatal(err)
+	}
+	config, _ := GinkgoConfiguration()
+	config.SkipStrings = append(config.SkipStrings, skip...)
+	RunSpecs(t, "e2e", config, AroundNode(func(ctx context.Context, body func(context.Context)) {
 		ctx, cancel := context.WithTimeout(ctx, limit)
 		defer cancel()
 		body(ctx)
