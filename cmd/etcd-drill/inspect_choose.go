@@ -9,12 +9,13 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// The outcomes that are not success; what they are about was printed.
+// The unsuccessful outcomes. The table has the details.
 var (
 	errUnsound  = errors.New("the newest backup is damaged")
 	errDoubtful = errors.New("the newest backup is unknown, could not be checked or has no keys")
@@ -33,6 +34,8 @@ func (i *inspection) choose() error {
 		return nil
 	}
 	i.Backups = slices.DeleteFunc(i.Backups, func(row inspected) bool { return !slices.Contains(all, row.backup) })
+	intake.Sort(all) // the checks have revealed heartbeats and archive entry times
+	slices.SortFunc(i.Backups, func(a, b inspected) int { return slices.Index(all, a.backup) - slices.Index(all, b.backup) })
 	choice, err := intake.Choose(all, i.differ)
 	if err != nil {
 		return err
@@ -82,7 +85,7 @@ func (i *inspection) compareWithFirst() error {
 	return nil
 }
 
-// advise says what to restore. If the newest backup cannot be, that is the one before.
+// advise says what to restore. If the newest backup is unusable, it recommends the previous one.
 func (i *inspection) advise(doubt string) {
 	hasKeys := func(row inspected) bool { return row.Source != nil && row.Source.Keys > 0 }
 	newest, at := i.Backups[0], slices.IndexFunc(i.Backups, hasKeys)
@@ -101,50 +104,38 @@ func (i *inspection) advise(doubt string) {
 	}
 	i.Restore = i.Backups[at].Path
 	if at > 0 {
-		i.advice = shown(newest.Path) + " is the newest backup, and nothing can be restored from it.\n"
+		i.advice = intake.DisplayName(newest.Path) + " is the newest backup, and nothing can be restored from it.\n"
 	}
-	i.advice += fmt.Sprintf("Restore every member from %s; etcd-drill runbook %s prints the commands.", shown(i.Restore),
+	i.advice += fmt.Sprintf("Restore every member from %s; etcd-drill runbook %s prints the commands.", intake.DisplayName(i.Restore),
 		recovery.QuotePath(i.Restore))
 }
 
-// shown is the name of a backup for people: as it is, or as a shell reads it if it has a line break, for example.
-func shown(path string) string {
-	if recovery.IsPrintable(path) {
-		return path
-	}
-	return recovery.QuotePath(path)
-}
-
 func writeInspection(w io.Writer, i inspection) error {
-	rows := [][]string{{"FILE", "SAVED (UTC)", "REVISION", "KEYS", "CLUSTER", "DIFFERENCE TO THE FIRST"}}
+	rows := [][]string{{"FILE", "SAVED (UTC)", "BASED ON", "REVISION", "KEYS", "CLUSTER", "DIFFERENCE TO THE FIRST"}}
 	for _, row := range i.Backups {
 		saved := ""
-		at := row.backup.Saved
-		if row.Source != nil && !row.Source.Heartbeat.IsZero() { // a copy does not change it
-			at = row.Source.Heartbeat
+		if !row.AgeSince.IsZero() {
+			saved = row.AgeSince.UTC().Format("2006-01-02 15:04")
 		}
-		if !at.IsZero() {
-			saved = at.UTC().Format("2006-01-02 15:04")
-		}
-		rows = append(rows, []string{shown(row.Path), saved, row.text(i.Backups[0])})
+		rows = append(rows, []string{intake.DisplayName(row.Path), saved, row.AgeSource.Description(), row.text(i.Backups[0])})
 	}
 	lines := report.Aligned(rows)
 	for _, warning := range append(i.Backups[0].warnings(), i.notes...) {
-		lines = append(lines, "Warning: "+strings.Map(plain, warning))
+		lines = append(lines, "Warning: "+shell.Escape(warning))
 	}
 	return report.WriteLines(w, append(lines, i.advice))
 }
 
-// text has the columns behind the time.
+// text returns the columns from REVISION on.
 func (i inspected) text(first inspected) string {
 	if i.Source == nil {
-		return "\t\t\t" + strings.Map(plain, i.Problem)
+		return "\t\t\t" + shell.Escape(i.Problem)
 	}
 	var members []string
 	for _, member := range i.Source.Members {
 		members = append(members, member.Name)
 	}
-	cluster := strings.Map(plain, strings.Join(members, ","))
+	cluster := shell.Escape(strings.Join(members, ","))
 	return fmt.Sprintf("%d\t%d\t%s\t%s", i.Source.RestorePoint, i.Source.Keys, cluster, i.difference(first))
 }
 
@@ -164,7 +155,7 @@ func (i inspected) difference(first inspected) string {
 	return "none"
 }
 
-// warnings are those of the newest backup.
+// warnings returns the warnings about this backup.
 func (i inspected) warnings() []string {
 	if i.Source == nil {
 		return nil

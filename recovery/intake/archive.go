@@ -10,20 +10,20 @@ import (
 	"time"
 )
 
-// archive has what a command needs to extract one file.
+// archive has the details that a printed command needs to extract one file.
 type archive struct {
-	inside string            // its path in the given folder; empty if it was given itself
-	names  map[string]string // of its files as it lists them, by the paths to which they are extracted
+	inside string            // its path in the given directory; empty if the archive itself was given
+	names  map[string]string // entry names, by extracted path
 }
 
 // archived is a regular file in an archive.
 type archived struct {
 	listed   string // its name in the archive
-	modified time.Time
+	modified stamp
 	open     func() (io.ReadCloser, error)
 }
 
-// path returns where to extract the file, which never leaves a folder. Some programs on Windows write backslashes into zip archives.
+// path returns a relative path that cannot escape the extraction directory. Some programs on Windows write backslashes into zip archives.
 func (a archived) path() string {
 	name := a.listed
 	if !strings.Contains(name, "/") {
@@ -45,14 +45,14 @@ func untar(from io.Reader, each func(archived) error) error {
 		isFolder := strings.HasSuffix(header.Name, "/") // an incremental archive has them as files
 		if header.FileInfo().Mode().IsRegular() && header.Linkname == "" && !isFolder {
 			open := func() (io.ReadCloser, error) { return io.NopCloser(in), nil }
-			if err := each(archived{header.Name, header.ModTime, open}); err != nil {
+			if err := each(archived{header.Name, exactStamp(header.ModTime, FromArchive), open}); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// errSealed marks a file that only a password opens.
+// errSealed marks a password-protected entry.
 var errSealed = errors.New("the archive is encrypted")
 
 func unzip(from io.ReaderAt, size int64, each func(archived) error) error {
@@ -60,14 +60,27 @@ func unzip(from io.ReaderAt, size int64, each func(archived) error) error {
 	if err != nil {
 		return err
 	}
+	var magic [len(zipSpanMagic)]byte
+	if _, err := from.ReadAt(magic[:], 0); err != nil {
+		return err
+	}
+	joined := &joinedZip{from: from, next: int64(len(magic))}
 	for _, file := range in.File {
+		open := file.Open
+		if string(magic[:]) == zipSpanMagic {
+			if open, err = joined.locate(file); err != nil {
+				return err
+			}
+		}
 		if !file.Mode().IsRegular() {
 			continue
 		}
 		if file.Flags&1 != 0 {
 			return errSealed
 		}
-		if err := each(archived{file.Name, file.Modified, file.Open}); err != nil {
+		modified := exactStamp(file.Modified, FromArchive)
+		modified.zoneless = file.Modified.Location() == time.UTC // archive/zip uses UTC only if there is no extended timestamp
+		if err := each(archived{file.Name, modified, open}); err != nil {
 			return err
 		}
 	}

@@ -2,7 +2,10 @@ package intake
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -10,156 +13,193 @@ import (
 )
 
 const (
-	// roundWithin is how far apart the backups of one round are, such as those of all members.
-	roundWithin = 30 * time.Minute
-	// nearWithin is how far apart two backups are if either can be the newest.
+	// setWithin is the period within which backups form one set, such as the backups of all members.
+	setWithin = 30 * time.Minute
+	// nearWithin is the period within which backups of different clusters make the choice ambiguous.
 	nearWithin = 24 * time.Hour
-	// maxCompared is with how many others the records of the newest backup are compared. Each comparison takes a process.
+	// maxCompared limits how many backups have their records compared with the newest one. Each comparison starts a process.
 	maxCompared = 20
+	// maxUnreadableWarnings limits how many unreadable paths get a warning of their own.
+	maxUnreadableWarnings = 5
 )
 
-// Choice is the answer to the question which of several backups is the newest.
+// Choice is the result of Choose.
 type Choice struct {
-	// Newest is the backup to test or to restore. Nothing can be restored from it if it has a Problem.
+	// Newest is the backup to test or to restore. It cannot be restored if it has a Problem.
 	Newest *Backup
-	// Doubt names another one that can be the newest, and says why; empty if there is none.
+	// Doubt explains which other backup could be the newest, and why. It is empty if the choice is certain.
 	Doubt    string
 	Warnings []string
+
+	rival *Backup // the subject of Doubt
 }
 
-// Choose finds the newest of several backups, which are sorted by time. Of each job the last one counts, also if it is damaged. Those
-// within half an hour are one round, and the highest revision of the newest round is the answer. differ reports whether two backups have
-// other data at one revision.
-func Choose(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choice, err error) {
-	all = counting(all)
+// Choose finds the newest of one or more backups. The last backup of each job counts, even if it is corrupt. Those taken within 30
+// minutes of the newest form a set, from which the highest revision is chosen. differ reports whether two backups have different data at
+// the same revision.
+func Choose(all []*Backup, differ func(a, b *Backup) (bool, error)) (Choice, error) {
+	all = slices.Clone(all)
+	Sort(all)
+	isMeant := meantAmong(all)
+	candidates := slices.DeleteFunc(slices.Clone(all), func(b *Backup) bool { return b.readErr != nil && !isMeant(b) })
+	if len(candidates) == 0 {
+		dir := slices.IndexFunc(all, func(b *Backup) bool { return b.isDir }) // more likely to hold a backup than a stray file
+		return Choice{Newest: all[max(dir, 0)]}, nil
+	}
+	c, err := chooseAmong(eligible(candidates), differ)
+	if err == nil {
+		c.reportUnreadable(all, isMeant)
+	}
+	return c, err
+}
+
+func chooseAmong(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choice, err error) {
 	jobs := jobsOf(all)
-	round := jobs[0].last.Saved.Add(-roundWithin)
 	best := slices.MaxFunc(jobs, func(a, b *job) int {
-		return cmp.Or(cmp.Compare(a.rank(round), b.rank(round)), cmp.Compare(a.last.Source.RaftIndex, b.last.Source.RaftIndex))
+		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.last.Source.RaftIndex, b.last.Source.RaftIndex))
 	})
 	c.Newest = best.last
-	if !isWhole(c.Newest) {
-		if at := slices.IndexFunc(all, isWhole); at >= 0 && best.whole == nil {
-			c.doubt(all[at], c.Newest.unusable()+", and no other file shows its cluster")
+	if !isUsable(c.Newest) {
+		if at := slices.IndexFunc(all, isUsable); at >= 0 && best.usable == nil {
+			c.doubt(all[at], c.Newest.unidentified())
 		}
 		return c, nil
 	}
 	for i, other := range jobs {
 		switch {
-		case other == best || c.Newest.Saved.Sub(other.last.Saved) > nearWithin:
+		case other == best || !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > nearWithin:
 			continue
-		case other.whole == nil && !other.last.Saved.Before(round):
-			c.doubt(other.last, other.last.unusable()+", and no other file shows its cluster")
+		case other.usable == nil && other.inNewestSet:
+			c.doubt(other.last, other.last.unidentified())
 			return c, nil
-		case !isWhole(other.last):
+		case !isUsable(other.last) && other.last.readErr == nil: // see reportUnreadable
 			c.Warnings = append(c.Warnings, other.last.unusable())
 		}
-		if other.whole == nil {
+		if other.usable == nil {
 			continue
 		}
-		fact := c.Newest.unlike(other.whole)
-		if fact == "" && i <= maxCompared {
-			if isOther, err := differ(c.Newest, other.whole); err != nil {
+		conflict := c.Newest.conflict(other.usable)
+		if conflict == "" && i <= maxCompared {
+			if differs, err := differ(c.Newest, other.usable); err != nil {
 				return c, err
-			} else if isOther {
-				fact = other.whole.Name + " has other data at the same revision"
+			} else if differs {
+				conflict = DisplayName(other.usable.Name) + " has other data at the same revision"
 			}
 		}
-		if fact != "" {
-			c.doubt(other.whole, fact)
+		if conflict != "" && !c.Newest.supersedes(other.usable) {
+			c.doubt(other.usable, conflict)
 			return c, nil
+		}
+		if conflict != "" { // a restore explains it, but so would two clusters with the same peer URLs
+			c.Warnings = append(c.Warnings, conflict)
 		}
 	}
 	for _, older := range all {
-		if fact := c.Newest.unlike(older); fact != "" {
-			c.Warnings = append(c.Warnings, fact)
-			break // the others are older
+		if conflict := c.Newest.conflict(older); conflict != "" {
+			if !slices.Contains(c.Warnings, conflict) {
+				c.Warnings = append(c.Warnings, conflict)
+			}
+			break // the remaining backups are older still
 		}
 	}
 	return c, nil
 }
 
-func (c *Choice) doubt(other *Backup, fact string) {
-	c.Doubt = fmt.Sprintf("%s or %s can be the newest backup: %s", c.Newest.Name, other.Name, fact)
+func (c *Choice) doubt(rival *Backup, reason string) {
+	c.rival = rival
+	c.Doubt = fmt.Sprintf("%s or %s can be the newest backup: %s", DisplayName(c.Newest.Name), DisplayName(rival.Name), reason)
 }
 
-// counting leaves out data directories in use, and those that were put aside unless nothing else is whole.
-func counting(all []*Backup) []*Backup {
+// reportUnreadable accounts for every path that could not be read. One that may hide a newer backup puts the choice in doubt, and the
+// others become warnings.
+func (c *Choice) reportUnreadable(all []*Backup, isMeant func(*Backup) bool) {
+	count := 0
+	for _, one := range all {
+		if one.readErr == nil || one == c.Newest || one == c.rival {
+			continue
+		}
+		problem := fmt.Sprintf("%s cannot be read (%s)", DisplayName(one.Name), one.Problem)
+		if c.Doubt == "" && c.Newest.readErr == nil && one.mayHideNewer(c.Newest, isMeant(one)) {
+			c.doubt(one, problem)
+			continue
+		}
+		if count++; count <= maxUnreadableWarnings {
+			c.Warnings = append(c.Warnings, problem)
+		}
+	}
+	if count > maxUnreadableWarnings {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%d paths in total cannot be read", count))
+	}
+}
+
+// mayHideNewer reports whether an unreadable path could be, or contain, a backup that is newer than the chosen one. An unreadable backup
+// file with a known time has already taken part in the choice.
+func (b *Backup) mayHideNewer(chosen *Backup, isMeant bool) bool {
+	if !b.isDir {
+		return isMeant && b.Saved.IsZero() && !errors.Is(b.readErr, fs.ErrNotExist)
+	}
+	base := filepath.Base(b.Name)
+	isOlder := !b.Saved.IsZero() && b.Saved.Before(chosen.Saved) && b.Saved.Before(chosen.listed.At)
+	return !isOlder && base != "lost+found" && !asideName.MatchString(base)
+}
+
+// eligible drops data directories that are in use, and those that were moved aside unless nothing else is usable.
+func eligible(all []*Backup) []*Backup {
 	for _, least := range []kind{kindAside, kindInUse} {
-		counts := slices.DeleteFunc(slices.Clone(all), func(b *Backup) bool { return b.kind >= least })
-		if slices.ContainsFunc(counts, isWhole) || least == kindInUse && len(counts) > 0 {
-			return counts
+		left := slices.DeleteFunc(slices.Clone(all), func(b *Backup) bool { return b.kind >= least })
+		if slices.ContainsFunc(left, isUsable) || least == kindInUse && len(left) > 0 {
+			return left
 		}
 	}
 	return all
 }
 
-// job has the backups whose names differ only in the time: the last one, and the newest one from which something can be restored; nil for
-// none.
-type job struct{ last, whole *Backup }
+func isUsable(b *Backup) bool { return b.Problem == "" }
 
-// rank orders jobs by their last backup: first of all it is of the round that begins at this time, then its cluster is known, then it is
-// whole, then it has the highest revision.
-func (j *job) rank(round time.Time) int64 {
-	switch {
-	case j.last.Saved.Before(round):
-		return 0
-	case j.whole == nil:
-		return 1
-	case !isWhole(j.last):
-		return 2
+// supersedes reports whether Kubernetes heartbeats prove that b is a later state of the same cluster than other. A restore changes member
+// IDs and may lower the revision, but the members keep their peer URLs.
+func (b *Backup) supersedes(other *Backup) bool {
+	if !isUsable(b) || b.Source.Heartbeat.IsZero() || other.Source.Heartbeat.IsZero() {
+		return false
 	}
-	return 3 + j.last.Source.RestorePoint
-}
-
-// jobsOf returns the jobs, the newest first. In a job the names tell which backup is the last one: a copy changes the times of files.
-func jobsOf(all []*Backup) (jobs []*job) {
-	known := map[string]*job{}
-	for _, one := range all {
-		j := known[one.job]
-		if j == nil {
-			j = &job{last: one}
-			known[one.job], jobs = j, append(jobs, j)
-		}
-		if one.named.After(j.last.named) {
-			j.last = one
-		}
-		if j.whole == nil && isWhole(one) {
-			j.whole = one
-		}
+	lead := b.Source.Heartbeat.Sub(other.Source.Heartbeat)
+	if b.SharesMember(other) {
+		return lead > clockJitter // otherwise the revision is the better evidence
 	}
-	return jobs
+	return lead > 0 && slices.ContainsFunc(b.Source.Members, func(m ledger.MemberSeat) bool {
+		return slices.ContainsFunc(other.Source.Members, func(n ledger.MemberSeat) bool {
+			return slices.ContainsFunc(m.PeerURLs, func(url string) bool { return slices.Contains(n.PeerURLs, url) })
+		})
+	})
 }
 
-func newestFirst(a, b *Backup) int {
-	return cmp.Or(b.Saved.Compare(a.Saved), cmp.Compare(a.Name, b.Name))
-}
-
-func isWhole(b *Backup) bool { return b.Problem == "" }
-
-// unlike says what shows that another backup is not an earlier one of the same cluster; empty for nothing. One without a record can be of
-// any.
-func (b *Backup) unlike(other *Backup) string {
-	revision, highest := b.Source.RestorePoint, other.Source.RestorePoint
+// conflict describes the evidence that other is not an earlier backup of the same cluster. It is empty if there is none. A backup
+// without records can belong to any cluster.
+func (b *Backup) conflict(other *Backup) string {
+	revision := b.Source.RestorePoint
+	otherRevision := other.Source.RestorePoint
 	switch {
-	case !isWhole(other) || highest <= 1:
+	case !isUsable(other) || otherRevision <= 1:
 		return ""
 	case !b.SharesMember(other):
-		return other.Name + " lists other members than " + b.Name
-	case highest > revision:
-		return fmt.Sprintf("%s has the higher revision %d, and %s has %d", other.Name, highest, b.Name, revision)
+		return DisplayName(other.Name) + " lists other members than " + DisplayName(b.Name)
+	case otherRevision > revision:
+		return fmt.Sprintf("%s has the higher revision %d, and %s has %d", DisplayName(other.Name), otherRevision, DisplayName(b.Name), revision)
 	}
 	return ""
 }
 
-// SharesMember reports whether two backups list a member in common. One without a list can be of any cluster.
+// SharesMember reports whether two backups have a member ID in common. A backup without a member list can belong to any cluster.
 func (b *Backup) SharesMember(other *Backup) bool {
-	one, members := b.Source.Members, other.Source.Members
-	return len(one) == 0 || len(members) == 0 || slices.ContainsFunc(one, func(m ledger.MemberSeat) bool {
-		return slices.ContainsFunc(members, func(n ledger.MemberSeat) bool { return m.ID == n.ID })
+	mine := b.Source.Members
+	theirs := other.Source.Members
+	return len(mine) == 0 || len(theirs) == 0 || slices.ContainsFunc(mine, func(m ledger.MemberSeat) bool {
+		return slices.ContainsFunc(theirs, func(n ledger.MemberSeat) bool { return m.ID == n.ID })
 	})
 }
 
 func (b *Backup) unusable() string {
-	return fmt.Sprintf("%s cannot be restored (%s)", b.Name, b.Problem)
+	return fmt.Sprintf("%s cannot be restored (%s)", DisplayName(b.Name), b.Problem)
 }
+
+func (b *Backup) unidentified() string { return b.unusable() + ", and no other file shows its cluster" }

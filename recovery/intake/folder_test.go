@@ -222,7 +222,7 @@ func TestTheNewestBackupInAFolder(t *testing.T) {
 		"an error message, rotated": {[]packedFile{at("etcd.db.1", one, 5), at("etcd.db", []byte("Error: deadline exceeded\n"), 6)},
 			nameOne + "etcd.db cannot be restored (not an etcd backup", ""},
 		"split": {[]packedFile{yesterday, at("etcd.db.gz.aa", gzipped(t, four)[:1000], 6), at("etcd.db.gz.ab", gzipped(t, four)[1000:], 6)},
-			nameOne + "etcd.db.gz.aa cannot be restored", ""},
+			"etcd.db.gz.aa is part of a split file", ""},
 
 		// Two clusters.
 		"of two jobs": {[]packedFile{at("main/a.db", two, 1), at("events/a.db", h.strange, 1)}, nameOne + "events/a.db lists other members", ""},
@@ -243,7 +243,7 @@ func TestTheNewestBackupInAFolder(t *testing.T) {
 			yesterday.name, ""},
 		"an encrypted key":              {[]packedFile{yesterday, at("etcd-ca.key.age", sealed, 6)}, yesterday.name, ""},
 		"a link to the newest":          {[]packedFile{yesterday, {name: "latest", link: yesterday.name}}, yesterday.name, ""},
-		"a link to nothing":             {[]packedFile{yesterday, {name: "latest", link: "gone"}}, yesterday.name, ""},
+		"a link to nothing":             {[]packedFile{yesterday, {name: "latest", link: "gone"}}, yesterday.name, "latest cannot be read"},
 		"old versions of a file server": {[]packedFile{yesterday, at(".snapshot/etcd-2026-12-20.db", four[:9000], 6)}, yesterday.name, ""},
 		"a save in progress":            {[]packedFile{yesterday, at("etcd-2026-12-20.db.part", four[:9000], 6)}, yesterday.name, ""},
 		"a copy in progress":            {[]packedFile{yesterday, at(".etcd-2026-12-20.db.Xa81Zq", four[:9000], 6)}, yesterday.name, ""},
@@ -345,45 +345,6 @@ func asNobody(t *testing.T) {
 	setUser := func(id uintptr) { _, _, _ = unix.RawSyscall(unix.SYS_SETFSUID, id, 0, 0) } // it returns the user before, and no error
 	setUser(nobody)
 	t.Cleanup(func() { setUser(0) })
-}
-
-func TestTimesInNames(t *testing.T) {
-	for name, want := range map[string]string{
-		"2026-12-17T16:00:00Z_etcd":                  "2026-12-17T16:00:00Z",
-		"snapshot_2026-12-17_160000.db":              "2026-12-17T16:00:00Z",
-		"db-2026-12-17_16-00":                        "2026-12-17T16:00:00Z",
-		"2026-12-17T16:00:00Z-000001/etcd.backup.gz": "2026-12-17T16:00:00Z",
-		"etcd-20261217160000.db":                     "2026-12-17T16:00:00Z",
-		"etcd-2026-12-17_04-00-PM.db":                "2026-12-17T16:00:00Z",
-		"etcd-2026-12-17_12-05-AM.db":                "2026-12-17T00:05:00Z",
-		"etcd-snapshot-ip-10-0-1-23-1797523200":      "2026-12-17T16:00:00Z",
-		"Full-00000000-00012345-1797523200.gz":       "2026-12-17T16:00:00Z",
-		"2026/12/17/etcd.db":                         "2026-12-17T00:00:00Z",
-		"etcd-30112026-0115.db":                      "",
-		"etcd-1000000631.db":                         "",
-		"backup-7.db":                                "",
-	} {
-		if at, _ := dateIn(name); at.IsZero() != (want == "") || want != "" && at.Format(time.RFC3339) != want {
-			t.Errorf("%s: %s, want %s", name, at, want)
-		}
-	}
-}
-
-// TestACopyChangesTheTimeOfAFile is about names in any time zone.
-func TestACopyChangesTheTimeOfAFile(t *testing.T) {
-	for name, c := range map[string]struct{ modified, want string }{
-		"etcd-2026-12-20_03-00.db": {"2026-12-20T08:00:00Z", "2026-12-20T08:00:00Z"}, // New York
-		"etcd-2026-12-20.db":       {"2026-12-21T04:00:00Z", "2026-12-21T04:00:00Z"}, // the same, at 23:00
-		"etcd-2026-12-19_03-00.db": {"2026-12-20T03:00:00Z", "2026-12-19T03:00:00Z"},
-		"etcd-2026-12-18.db":       {"2026-12-20T03:00:00Z", "2026-12-18T00:00:00Z"},
-		"etcd.db":                  {"2026-12-20T03:00:00Z", "2026-12-20T03:00:00Z"},
-	} {
-		modified, err := time.Parse(time.RFC3339, c.modified)
-		named, _ := dateIn(name)
-		if got := savedAt(named, modified).Format(time.RFC3339); err != nil || got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
-		}
-	}
 }
 
 func TestTheDataDirectoryOfARunningMemberDoesNotCount(t *testing.T) {

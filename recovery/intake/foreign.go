@@ -3,39 +3,41 @@ package intake
 import (
 	"bytes"
 	"errors"
-	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// kind says what a file is, by its beginning.
+// kind classifies a file by its first bytes.
 type kind int
 
 const (
 	kindOther    kind = iota // text, certificates, checksums; also what cannot be read
-	kindForeign              // of another program
+	kindForeign              // belongs to a different program
 	kindSealed               // encrypted
-	kindPacked               // it may contain a database
-	kindDatabase             // also a damaged one
+	kindPacked               // compressed or archived; may contain a database
+	kindDatabase             // possibly corrupt
 	kindMember               // the database of a data directory
-	kindAside                // that of one which was put aside
-	kindInUse                // that of a member that runs
+	kindAside                // the database of a data directory that was moved aside
+	kindInUse                // the database of a running member
 )
 
-// kindOf reads the beginning of a file.
+// kindOf classifies a file.
 func kindOf(name string) (kind, error) {
 	file, err := os.Open(name)
 	if err != nil {
 		return kindOther, err
 	}
 	defer func() { _ = file.Close() }() // read only
-	content, err := peel(file)
+	reader := &watchedReader{from: file}
+	content, err := peel(reader)
+	if reader.err != nil {
+		return kindOther, reader.err
+	}
 	known := formatOf(content.head)
 	switch {
 	case isDatabase(content.head) && len(content.packing) == 0:
@@ -50,35 +52,63 @@ func kindOf(name string) (kind, error) {
 	return kindOther, err
 }
 
-// format is one that only the user can open.
+// watchedReader remembers a read error, which peel does not return while it only looks ahead.
+type watchedReader struct {
+	from io.Reader
+	err  error
+}
+
+// Read implements io.Reader.
+func (w *watchedReader) Read(data []byte) (int, error) {
+	n, err := w.from.Read(data)
+	if err != nil && !errors.Is(err, io.EOF) {
+		w.err = err
+	}
+	return n, err
+}
+
+// format is a file format that etcd-drill recognizes but cannot open.
 type format struct {
-	is     string
-	next   string // what to do, with FILE for the path
-	sealed bool   // a backup may be in it
-	begins []string
+	is      string // completes the sentence "FILE is ..."
+	next    string // the remedy
+	command string // writes the content of FILE to standard output; empty if there is no usual command
+	sealed  bool   // the file may contain a backup
+	begins  []string
+}
+
+func encrypted(tool, command string, begins ...string) format {
+	return format{is: "encrypted with " + tool, next: "decrypt it first", command: command, sealed: true, begins: begins}
 }
 
 func formats() []format {
-	const openssl = "decrypt it first, with the options that encrypted it: openssl enc -d %s-aes-256-cbc -pbkdf2 -in FILE | etcd-drill check -"
+	openssl := func(flags, begins string) format {
+		f := encrypted("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", begins)
+		f.next += ", with the options that encrypted it"
+		return f
+	}
 	return []format{
-		{"encrypted with age", "decrypt it first: age -d -i KEY FILE | etcd-drill check -", true,
-			[]string{"age-encryption.org/", "-----BEGIN AGE ENCRYPTED FILE-----"}},
-		{"encrypted with gpg", "decrypt it first: gpg -d FILE | etcd-drill check -", true, []string{
-			"-----BEGIN PGP MESSAGE-----", "\x85\x01\x0c\x03", "\x85\x01\x8c\x03", "\x85\x02\x0c\x03", "\x84\x5e\x03", "\x8c\x0d\x04",
-		}},
-		{"encrypted with openssl", fmt.Sprintf(openssl, ""), true, []string{"Salted__"}},
-		{"encrypted with openssl", fmt.Sprintf(openssl, "-a "), true, []string{"U2FsdGVkX1"}}, // the same in base64
-		{"encrypted with ansible-vault", "decrypt it first: ansible-vault decrypt --output - FILE | etcd-drill check -", true,
-			[]string{"$ANSIBLE_VAULT;"}},
-		{"encrypted with sops", "decrypt it first: sops -d --input-type binary --output-type binary FILE | etcd-drill check -", true,
-			[]string{"{\n\t\"data\": \"ENC[", "data: ENC["}},
-		{"packed in a format that etcd-drill does not know", "unpack it first", true, []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"}},
-		{"an SQLite database", "a k3s server without --cluster-init uses it instead of etcd, so there is no etcd to restore", false,
-			[]string{"SQLite format 3\x00"}},
+		encrypted("age", "age -d -i KEY FILE", "age-encryption.org/", "-----BEGIN AGE ENCRYPTED FILE-----"),
+		encrypted("gpg", "gpg -d FILE",
+			"-----BEGIN PGP MESSAGE-----", "\x85\x01\x0c\x03", "\x85\x01\x8c\x03", "\x85\x02\x0c\x03", "\x84\x5e\x03", "\x8c\x0d\x04"),
+		openssl("", "Salted__"),
+		openssl("-a ", "U2FsdGVkX1"), // the same in base64
+		encrypted("ansible-vault", "ansible-vault decrypt --output - FILE", "$ANSIBLE_VAULT;"),
+		encrypted("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
+		{
+			is:     "packed in a format that etcd-drill does not know",
+			next:   "unpack it first",
+			sealed: true,
+			begins: []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"},
+		},
+		{
+			is:     "an SQLite database",
+			next:   "a k3s server without --cluster-init uses it instead of etcd, so there is no etcd to restore",
+			begins: []string{"SQLite format 3\x00"},
+		},
 	}
 }
 
-// formatOf recognises a format by the beginning of a file; nil if it is unknown.
+// formatOf returns the format that starts with these bytes, or nil.
 func formatOf(head []byte) *format {
 	for _, f := range formats() {
 		if slices.ContainsFunc(f.begins, func(begin string) bool { return bytes.HasPrefix(head, []byte(begin)) }) {
@@ -88,18 +118,18 @@ func formatOf(head []byte) *format {
 	return nil
 }
 
-// noneError is about what holds no backup, not even an encrypted one.
+// noneError marks a file that contains no backup, not even an encrypted one.
 type noneError struct{ error }
 
-// Unwrap returns the error itself.
+// Unwrap returns the original error.
 func (e noneError) Unwrap() error { return e.error }
 
-// refuseForeign says what a file is that begins like this and is no database of etcd.
+// refuseForeign returns the error for a file that is not an etcd database. head is its first bytes.
 func (u *unpacking) refuseForeign(name string, head []byte) error {
 	f := formatOf(head)
 	switch {
 	case f != nil && f.sealed:
-		return u.refuse("%s; %s", f.is, u.withFile(f.next, ""))
+		return u.refuse("%s; %s", f.is, u.remedy(f))
 	case f != nil:
 		return noneError{u.refuse("%s; %s", f.is, f.next)}
 	case onlyZeros(name):
@@ -112,18 +142,18 @@ func (u *unpacking) refuseForeign(name string, head []byte) error {
 	return noneError{u.refuse("not an etcd backup: its content looks like %s", content)}
 }
 
-// withFile returns advice with the path of what is being read in place of FILE, or of a file in it. What is packed is unpacked first.
-func (u *unpacking) withFile(advice, name string) string {
+// remedy says how to open the file that is being read. A file inside an archive has no path that a command could use.
+func (u *unpacking) remedy(f *format) string {
 	switch {
 	case len(u.found.Packing) > 0:
-		return "unpack it, and " + advice
-	case u.found.streamed:
-		return strings.ReplaceAll(advice, "FILE", "-")
+		return "extract it, and " + f.next
+	case f.command == "":
+		return f.next
 	}
-	return strings.ReplaceAll(advice, "FILE", recovery.QuotePath(filepath.Join(u.display(), name)))
+	return f.next + ": " + u.feed(strings.Replace(f.command, "FILE", u.operand(), 1))
 }
 
-// onlyZeros reports whether a file has no other bytes, as after a crash or on a full disk.
+// onlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.
 func onlyZeros(name string) bool {
 	file, err := os.Open(name)
 	if err != nil {

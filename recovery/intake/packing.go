@@ -28,6 +28,8 @@ const (
 	maxPackings = 8
 	// zstdWindow limits the memory for a file compressed with "zstd --long".
 	zstdWindow = 128 << 20
+	// zipMagic starts a zip archive.
+	zipMagic = "PK\x03\x04"
 )
 
 // packing is a format around a backup: an archive, or a stream to decode.
@@ -48,7 +50,8 @@ func packings() []packing {
 		{"xz", "\xfd7zXZ\x00", func(r io.Reader) (io.Reader, error) { return xz.NewReader(r, 0) }},
 		{"bz2", "BZh", func(r io.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
 		{"lz4", "\x04\x22\x4d\x18", func(r io.Reader) (io.Reader, error) { return &lz4Frames{in: bufio.NewReader(r)}, nil }},
-		{"zip", "PK\x03\x04", nil},
+		{"zip", zipMagic, nil},
+		{"zip", zipSpanMagic, nil},
 	}
 }
 
@@ -136,7 +139,8 @@ type peeled struct {
 	*bufio.Reader
 	head    []byte
 	packing []string
-	archive string // the format; empty if it is no archive
+	stamps  []stamp // the times in gzip headers
+	archive string  // the format; empty if it is no archive
 }
 
 func peel(from io.Reader) (p peeled, err error) {
@@ -154,6 +158,9 @@ func peel(from io.Reader) (p peeled, err error) {
 		p.packing = append(p.packing, next.name)
 		if from, err = next.open(p.Reader); err != nil {
 			return p, err
+		}
+		if compressed, ok := from.(*gzip.Reader); ok {
+			p.stamps = append(p.stamps, exactStamp(compressed.ModTime, FromArchive))
 		}
 	}
 	return p, nil // whoever unpacks it counts again

@@ -39,8 +39,8 @@ func TestTheBackupOfEveryToolIsFound(t *testing.T) {
 		},
 		"OpenShift, two days": {
 			files: []packedFile{
-				db(t, "snapshot_2026-12-17_160000.db", 0), {"static_kuberesources_2026-12-17_160000.tar.gz", resources, "", monday()},
-				db(t, "snapshot_2026-12-16_160000.db", 1), {"static_kuberesources_2026-12-16_160000.tar.gz", resources, "", monday()},
+				db(t, "snapshot_2026-12-17_160000.db", 5), {"static_kuberesources_2026-12-17_160000.tar.gz", resources, "", monday()},
+				db(t, "snapshot_2026-12-16_160000.db", 6), {"static_kuberesources_2026-12-16_160000.tar.gz", resources, "", monday()},
 			},
 			inside: "snapshot_2026-12-17_160000.db", form: FormSnapshot,
 		},
@@ -53,11 +53,11 @@ func TestTheBackupOfEveryToolIsFound(t *testing.T) {
 			inside: "member/snap/db", form: FormDirectory,
 		},
 		"snapshots of k3s, copied in another order": {
-			files:  []packedFile{db(t, "etcd-snapshot-a-1797523200", 1), db(t, "etcd-snapshot-a-1797609600", 0), db(t, "on-demand-a-1797500000", 2)},
+			files:  []packedFile{db(t, "etcd-snapshot-a-1797523200", 7), db(t, "etcd-snapshot-a-1797609600", 6), db(t, "on-demand-a-1797500000", 8)},
 			inside: "etcd-snapshot-a-1797609600", form: FormSnapshot,
 		},
 		"snapshots of Bitnami, copied in another order": {
-			files:  []packedFile{db(t, "db-2026-12-17_09-30", 1), db(t, "db-2026-12-17_16-00", 0)},
+			files:  []packedFile{db(t, "db-2026-12-17_09-30", 6), db(t, "db-2026-12-17_16-00", 5)},
 			inside: "db-2026-12-17_16-00", form: FormSnapshot,
 		},
 	})

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+type inspectJSON struct {
+	Restore string
+	Older   int
+	Backups []struct {
+		AgeSince  time.Time
+		AgeSource string
+	}
+}
+
+func runInspectJSON(t *testing.T, cmd *exec.Cmd) (found inspectJSON) {
+	t.Helper()
+	out, err := cmd.Output()
+	if err == nil {
+		err = json.Unmarshal(out, &found)
+	}
+	if err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	return found
+}
+
+func TestInspectReportsTheAgeSource(t *testing.T) {
+	t.Parallel()
+	at := time.Now().Add(-12 * time.Hour).Truncate(time.Second)
+	name := at.UTC().Format("etcd-20060102T150405Z.db")
+	cmd := program(t, "inspect", ".", "-w", "json")
+	cmd.Env = append(cmd.Env, "TZ=Asia/Tokyo")
+	backup{name: name, values: "abc"}.write(t, cmd.Dir)
+	if got := runInspectJSON(t, cmd).Backups[0]; !got.AgeSince.Equal(at) || got.AgeSource != "name" {
+		t.Errorf("got %+v, want %s from the name", got, at)
+	}
+}
+
+// The files have no dates and were copied together, so only their revisions give the order.
+func TestInspectFindsTheNewestBeyondItsLimit(t *testing.T) {
+	t.Parallel()
+	cmd := program(t, "inspect", ".", "-w", "json")
+	backup{name: "newest.db", values: "abcd"}.write(t, cmd.Dir)
+	earlier := time.Now().Add(-time.Minute)
+	if err := os.Chtimes(filepath.Join(cmd.Dir, "newest.db"), earlier, earlier); err != nil {
+		t.Fatal(err)
+	}
+	for i := range maxInspected {
+		backup{name: fmt.Sprintf("copy%d.db", i), values: "abc"}.write(t, cmd.Dir)
+	}
+	if found := runInspectJSON(t, cmd); found.Restore != "newest.db" || found.Older != 1 {
+		t.Errorf("restore %q, %d older", found.Restore, found.Older)
+	}
+}
+
+func TestInspectHintJoinsASplitBackup(t *testing.T) {
+	t.Parallel()
+	cmd := program(t, "inspect", ".")
+	backup{name: "whole", values: "abc"}.write(t, cmd.Dir)
+	shell := func(script string) string {
+		t.Helper()
+		sh := exec.CommandContext(t.Context(), "sh", "-c", script)
+		sh.Dir = cmd.Dir
+		sh.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+		out, err := sh.CombinedOutput()
+		if err != nil {
+			t.Fatalf("%s: %v\n%s", script, err, out)
+		}
+		return string(out)
+	}
+	shell("split -b 4096 whole etcd.db. && mv whole whole.tmp")
+	out, err := cmd.Output()
+	_, hint, _ := strings.Cut(string(out), "Join the parts first: ")
+	hint, _, _ = strings.Cut(hint, "\n")
+	if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(hint, "etcd-drill inspect") {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	for range 2 {
+		shell(strings.Replace(hint, "etcd-drill inspect", "cmp whole.tmp", 1))
+	}
+}
+
+func TestInspectEscapesNames(t *testing.T) {
+	t.Parallel()
+	cmd := program(t, "inspect", ".")
+	backup{name: "a\x1b[2J\nx.db", values: "abcd", member: "m1"}.write(t, cmd.Dir)
+	backup{name: "b\x1b[2J\nx.db", values: "abc", member: "m2"}.write(t, cmd.Dir)
+	if out, err := cmd.CombinedOutput(); strings.Contains(string(out), "\x1b") || strings.Contains(string(out), "\nx.db") {
+		t.Errorf("%v\n%q", err, out)
+	}
+}

@@ -1,0 +1,123 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"time"
+)
+
+// The values of Backup.AgeSource. They match the time sources of package intake, which applies the age rule.
+const (
+	ageFromCanary    = "canary"
+	ageFromHeartbeat = "heartbeat"
+	ageFromName      = "name"
+	ageFromArchive   = "archive"
+	ageFromModified  = "modified"
+)
+
+// maxFuture is how far in the future a backup's time may be and still count as now. A local time can be this far ahead of UTC.
+const maxFuture = 14 * time.Hour
+
+// backupAge returns the age of the backup at the start of the drill, or the reason why it is unknown.
+func (r Report) backupAge() (age time.Duration, unknown string) {
+	b := r.Backup
+	since, source := b.ageBasis()
+	switch {
+	case len(r.Phases) == 0:
+		return 0, "the backup was not read"
+	case b.Canary != "" && source != ageFromCanary:
+		return 0, fmt.Sprintf("the key %q does not show the time", b.Canary)
+	case b.Canary == "" && b.Taken != nil:
+		return 0, "the snapshot was saved for this test"
+	case b.Canary == "" && b.Mistimed != "":
+		return 0, b.Mistimed
+	case source == "":
+		return 0, "nothing in the backup tells its age"
+	}
+	age = r.Phases[0].StartedAt.Round(0).Sub(since.Round(0)) // Round(0) removes the monotonic clock
+	if age < -maxFuture {
+		return 0, "its time is in the future"
+	}
+	return max(age, 0), ""
+}
+
+// ageBasis returns the time from which the age is measured, and its source. The source is empty if there is no such time.
+//
+// Reports of earlier releases have no AgeSource. For them, it returns the time that those releases used, so that a stored run keeps its
+// age.
+func (b *Backup) ageBasis() (since time.Time, source string) {
+	const firstYear = 2015 // earlier times stand for "unknown"
+	saved := cmp.Or(b.Saved, b.Modified)
+	switch {
+	case b.AgeSource != "":
+		return b.AgeSince, b.AgeSource
+	case !b.Heartbeat.IsZero() && b.Canary != "":
+		return b.Heartbeat, ageFromCanary
+	case !b.Heartbeat.IsZero():
+		return b.Heartbeat, ageFromHeartbeat
+	case saved.Year() < firstYear:
+		return time.Time{}, ""
+	case saved.Equal(b.Modified):
+		return saved, ageFromModified
+	}
+	return saved, ageFromName
+}
+
+// AgeEvidence describes the source of the backup's age, for example "the time in its name". It is empty if there is none.
+func (b *Backup) AgeEvidence() string {
+	_, source := b.ageBasis()
+	switch {
+	case source == ageFromCanary:
+		return fmt.Sprintf("the time under the key %q", b.Canary)
+	case b.Taken != nil:
+		return ""
+	case source == ageFromHeartbeat:
+		return "the newest Kubernetes heartbeat"
+	case source == ageFromName:
+		return "the time in its name"
+	case source == ageFromArchive:
+		return "the time of its archive entry"
+	case source == ageFromModified && b.Form == "directory":
+		return "the modification time of its newest file"
+	case source == ageFromModified:
+		return "the file's modification time"
+	}
+	return source
+}
+
+// losesSinceBackup answers "How much is lost?" for a backup without a record of the writes. The answer is its age, if known.
+func (r Report) losesSinceBackup() (short, text string) {
+	age, unknown := r.backupAge()
+	if unknown != "" {
+		return "UNKNOWN", "whatever was written after the backup; " + unknown
+	}
+	since, source := r.Backup.ageBasis()
+	if source == ageFromCanary || source == ageFromHeartbeat {
+		return days(age), "since " + r.Backup.AgeEvidence() + " in the backup, " + stamp(since)
+	}
+	text = "since the backup was saved, " + stamp(since) + ", based on " + r.Backup.AgeEvidence()
+	if source == ageFromModified {
+		text += ", which a copy can change"
+	}
+	return days(age), text
+}
+
+// ageLines states the backup's age and its source, for answers that are about something else. It returns nil if the age is unknown.
+func (r Report) ageLines() []string {
+	if r.Backup == nil {
+		return nil
+	}
+	age, unknown := r.backupAge()
+	if unknown != "" {
+		return nil
+	}
+	return []string{"the backup is " + days(age) + " old, based on " + r.Backup.AgeEvidence()}
+}
+
+// days formats an age.
+func days(age time.Duration) string {
+	if age < 48*time.Hour {
+		return age.Round(time.Second).String()
+	}
+	return count(int64(age/(24*time.Hour)), "day")
+}

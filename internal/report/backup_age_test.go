@@ -1,0 +1,46 @@
+package report
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestResultStatesTheAgeSource(t *testing.T) {
+	limit := 2 * time.Hour
+	for source, want := range map[string]string{
+		ageFromHeartbeat: "heartbeat", ageFromName: "its name", ageFromArchive: "archive entry", ageFromModified: "modification time",
+	} {
+		for _, against := range []*Difference{nil, {}} {
+			r := ownSample()
+			r.Phases = []Phase{{Name: PhaseTake, StartedAt: begin(), Duration: time.Second}}
+			r.Backup.Modified = begin()
+			r.Backup.AgeSince = begin().Add(-12 * time.Hour)
+			r.Backup.AgeSource = source
+			r.Backup.Against = against
+			r = r.Hold(Goals{RPO: &limit})
+			if target := r.Targets[0]; r.Result() != Failed || *target.Measured != int64(12*time.Hour) {
+				t.Errorf("%s: %s", source, target.text())
+			}
+			var text, page strings.Builder
+			if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), want) {
+				t.Errorf("%s: %v\n%s", source, err, text.String())
+			}
+			if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), want) {
+				t.Errorf("%s is missing in the HTML report: %v", source, err)
+			}
+		}
+	}
+}
+
+// Earlier releases preferred the modification time to a name that was less than 14 hours older.
+func TestStoredRunKeepsItsAge(t *testing.T) {
+	r := ownSample()
+	r.Phases = []Phase{{Name: PhaseTake, StartedAt: begin(), Duration: time.Second}}
+	r.Backup.Named = begin().Add(-12 * time.Hour)
+	r.Backup.Modified = begin().Add(-time.Minute)
+	r.Backup.Saved = r.Backup.Modified
+	if age, unknown := r.backupAge(); age != time.Minute || unknown != "" {
+		t.Errorf("got %s, %q", age, unknown)
+	}
+}

@@ -1,0 +1,42 @@
+package intake
+
+import (
+	"errors"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// DisplayName returns a file name for a message or a table. A name with a newline, a terminal escape or another unprintable character is
+// quoted as for a shell, and any other name is returned unchanged.
+func DisplayName(name string) string {
+	if recovery.IsPrintable(name) {
+		return name
+	}
+	return recovery.QuotePath(name)
+}
+
+// escapedError is an error whose message is escaped.
+type escapedError struct{ err error }
+
+// Error implements error.
+func (e escapedError) Error() string { return shell.Escape(e.err.Error()) }
+
+// Unwrap returns the original error.
+func (e escapedError) Unwrap() error { return e.err }
+
+// escapeError makes an error safe to print. Callers also print the fields of a *recovery.SourceError, so those are escaped in place.
+func escapeError(err error) error {
+	if err == nil || recovery.IsPrintable(err.Error()) {
+		return err
+	}
+	var bad *recovery.SourceError
+	if errors.As(err, &bad) {
+		bad.Path = DisplayName(bad.Path)
+		bad.Why = shell.Escape(bad.Why)
+		if bad.Cause != nil {
+			bad.Cause = escapedError{bad.Cause}
+		}
+	}
+	return escapedError{err}
+}

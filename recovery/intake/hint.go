@@ -1,0 +1,54 @@
+package intake
+
+import (
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// maxListedParts is how many parts a command lists by name if a pattern can replace them.
+const maxListedParts = 4
+
+// feed returns a shell command that passes the output of producer to the command that the user ran. It never writes to an existing file.
+func (u *unpacking) feed(producer string) string {
+	if u.in.Command == "" || u.in.Command == "check" {
+		return producer + " | etcd-drill check -"
+	}
+	return `backup=$(mktemp) && ` + producer + ` > "$backup" && etcd-drill ` + u.in.Command + ` "$backup"`
+}
+
+// operand returns the file that is being read as a shell word.
+func (u *unpacking) operand() string {
+	if u.found.streamed {
+		return "-"
+	}
+	return recovery.QuotePath(u.display())
+}
+
+// splitProblem completes the sentence "FILE is ..." for a part of a split file.
+func (u *unpacking) splitProblem(s *splitFile) string {
+	switch {
+	case u.entries != nil:
+		return "part of a split file. Extract the archive, then join the parts"
+	case s.incomplete:
+		return "either truncated or part of a split file with missing parts. Put all parts in one directory, then run the command again"
+	}
+	return "part of a split file. Join the parts first: " + u.feed("cat "+s.operands())
+}
+
+// operands returns the parts as shell words, in order.
+func (s *splitFile) operands() string {
+	if len(s.parts) > maxListedParts && s.prefix != "" {
+		wildcards := strings.Repeat("?", len(s.parts[0])-len(s.prefix))
+		if matches, err := filepath.Glob(globQuoted(s.prefix) + wildcards); err == nil && slices.Equal(matches, s.parts) {
+			return recovery.QuotePath(s.prefix) + wildcards
+		}
+	}
+	var words []string
+	for _, part := range s.parts {
+		words = append(words, recovery.QuotePath(part))
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,76 @@
+package intake
+
+import (
+	"slices"
+	"time"
+)
+
+// job is a series of backups whose names differ only in the time.
+type job struct {
+	last        *Backup
+	usable      *Backup // the newest backup that can be restored; nil if there is none
+	inNewestSet bool    // last is among the backups that were taken at about the same time as the newest one
+}
+
+// jobsOf groups sorted backups into jobs, newest first.
+func jobsOf(all []*Backup) (jobs []*job) {
+	known := map[string]*job{}
+	for _, one := range all {
+		j := known[one.job]
+		if j == nil {
+			j = &job{last: one}
+			known[one.job] = j
+			jobs = append(jobs, j)
+		}
+		if j.usable == nil && isUsable(one) {
+			j.usable = one
+		}
+	}
+	slices.SortFunc(jobs, func(a, b *job) int { return newestFirst(a.last, b.last) })
+	markNewestSet(jobs, time.Now())
+	return jobs
+}
+
+// markNewestSet sets inNewestSet. A backup whose time is unknown or in the future could have been taken at any time, so it joins the set
+// and its revision decides.
+func markNewestSet(jobs []*job, now time.Time) {
+	hasTime := func(j *job) bool { return !j.last.Saved.IsZero() && j.last.Saved.Sub(now) <= maxZoneOffset }
+	newest := jobs[max(slices.IndexFunc(jobs, hasTime), 0)]
+	latestHeartbeat := slices.MaxFunc(jobs, func(a, b *job) int { return a.last.Source.Heartbeat.Compare(b.last.Source.Heartbeat) })
+	for _, j := range jobs {
+		switch {
+		case !hasTime(j):
+			j.inNewestSet = !hasTime(newest) || j.last.readErr == nil
+		case isUsable(j.last) && latestHeartbeat.last.supersedes(j.last):
+			j.inNewestSet = false
+		default:
+			j.inNewestSet = j.last.takenWith(newest.last)
+		}
+	}
+}
+
+// takenWith reports whether b belongs to the same set as the newest backup. If only one of the two has a time from its content, the other
+// one's time may be that of a copy, so their listed times are compared as well.
+func (b *Backup) takenWith(newest *Backup) bool {
+	if newest.Saved.Sub(b.Saved) <= setWithin {
+		return true
+	}
+	return b.hasInnerTime() != newest.hasInnerTime() && newest.listed.At.Sub(b.listed.At).Abs() <= setWithin
+}
+
+// hasInnerTime reports whether the backup's time comes from its content: a heartbeat, an archive entry or a gzip header.
+func (b *Backup) hasInnerTime() bool { return !b.Saved.Equal(b.listed.At) }
+
+// rank orders jobs by their last backup. The criteria are, in order: it is in the newest set, its cluster is known, it is usable, and it
+// has the highest revision.
+func (j *job) rank() int64 {
+	switch {
+	case !j.inNewestSet:
+		return 0
+	case j.usable == nil:
+		return 1
+	case !isUsable(j.last):
+		return 2
+	}
+	return 3 + j.last.Source.RestorePoint
+}

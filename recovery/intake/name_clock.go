@@ -1,0 +1,78 @@
+package intake
+
+import (
+	"regexp"
+	"strings"
+	"time"
+)
+
+const (
+	hourPattern     = `(?i)^(?:[-_ ]at[-_ ]|[-_., T]{0,3})([01]\d|2[0-3])`
+	fractionPattern = `(?:[.,]\d{1,9}|[-_]?\d{3})?`
+)
+
+// In each pattern, the last group is the character after the match, which stands in for a lookahead.
+var (
+	colonClock = regexp.MustCompile(hourPattern + `:([0-5]\d)(?::([0-5]\d)` + fractionPattern + `)?(\D|$)`)
+	otherClock = regexp.MustCompile(hourPattern + `(?:[-._h]?([0-5]\d)(?:[-._m]?([0-5]\d)s?` + fractionPattern + `)?)?(\D|$)`)
+	halfOfDay  = regexp.MustCompile(`(?i)^[-_. ]?([ap])\.?m([^a-z]|$)`)
+	zoneOffset = regexp.MustCompile(`(?i)^(?:[-_. ]?(?:UTC|GMT)|[_ ])?([-+])(0\d|1[0-4])(?:[-:_]?(00|30|45))?(\D|$)`)
+	zoneHours  = regexp.MustCompile(`(?i)^[-_. ]?(?:UTC|GMT)([-+])(\d)()(\D|$)`)
+	zoneUTC    = regexp.MustCompile(`(?i)^(?:Z|[-_. ]?(?:UTC|GMT))([^a-z]|$)`)
+)
+
+// clock is a time of day in a name.
+type clock struct {
+	sinceMidnight time.Duration // in UTC unless zoneless is set; it can be negative or exceed a day
+	zoneless      bool
+	length        int // of the text
+}
+
+// parseClock parses the time of day that follows a date, such as T16:00:00Z, -1600, _04-00-PM or T18:00:00+02:00.
+func parseClock(text string) (clock, bool) {
+	m := colonClock.FindStringSubmatch(text)
+	if m == nil {
+		m = otherClock.FindStringSubmatch(text)
+	}
+	if m == nil {
+		return clock{}, false
+	}
+	hour := number(m[1])
+	length := matchLength(m)
+	if half := halfOfDay.FindStringSubmatch(text[length:]); half != nil && hour <= 12 {
+		hour %= 12
+		if strings.EqualFold(half[1], "p") {
+			hour += 12
+		}
+		length += matchLength(half)
+	}
+	offset, zoneLength := parseZone(text[length:])
+	local := time.Duration(hour)*time.Hour + time.Duration(number(m[2]))*time.Minute + time.Duration(number(m[3]))*time.Second
+	return clock{sinceMidnight: local - offset, zoneless: zoneLength == 0, length: length + zoneLength}, true
+}
+
+// parseZone parses the zone that text starts with. The length is 0 if there is none. Abbreviations such as CST are not unique, so they
+// do not count as a zone.
+func parseZone(text string) (offset time.Duration, length int) {
+	m := zoneOffset.FindStringSubmatch(text)
+	if m != nil && m[1] == "-" && m[3] == "" && text[0] == '-' && !zoneUTC.MatchString(text) { // -01 is more likely a counter
+		m = nil
+	}
+	if m == nil {
+		m = zoneHours.FindStringSubmatch(text)
+	}
+	if m != nil {
+		offset = time.Duration(number(m[2]))*time.Hour + time.Duration(number(m[3]))*time.Minute
+		if m[1] == "-" {
+			offset = -offset
+		}
+		return offset, matchLength(m)
+	}
+	if m := zoneUTC.FindStringSubmatch(text); m != nil {
+		return 0, matchLength(m)
+	}
+	return 0, 0
+}
+
+// matchLength returns the length of a match without its last group.
+func matchLength(m []string) int { return len(m[0]) - len(m[len(m)-1]) }

@@ -1,0 +1,285 @@
+package intake
+
+import (
+	"archive/zip"
+	"bytes"
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"maps"
+	"net/http"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
+)
+
+// maxMissingParts is the largest gap between two parts of one split file. A larger gap means that the next file is unrelated.
+const maxMissingParts = 3
+
+// minDatabaseBytes is the size of an empty bbolt database, which has four pages.
+const minDatabaseBytes = 16 << 10
+
+var (
+	// A part's name is a prefix, a counter and an optional extension: etcd.db.gz.001, etcd.part1.rar, etcd.z01, xaa.
+	numberedPart = regexp.MustCompile(`(?is)^(.*part)(\d{1,4})(\.[a-z0-9.]+)$|^(.*\D)?(\d{1,5})()$`)
+	letteredPart = regexp.MustCompile(`(?s)^(.*)([a-z]{2})$`)
+	// certainPart matches names that only a splitting tool writes. Log rotation also writes etcd.db.1, so that name is not enough.
+	certainPart = regexp.MustCompile(`(?i)(?:^x|[-._]|part)a{1,4}[a-z]$|part[-._]?\d+(?:\.[a-z0-9.]+)?$|\.z\d\d$|(?:^x|\D\.)0\d{1,3}$`)
+)
+
+// splitFile is a backup that was split into several files.
+type splitFile struct {
+	prefix     string   // of the paths of all parts
+	parts      []string // in order
+	incomplete bool     // at least one part is missing
+}
+
+// part is a file whose name ends in a counter.
+type part struct {
+	path    string
+	counter int // "aa" is 1, like the first numbered part
+}
+
+// partSeries identifies the files whose names differ only in the counter.
+type partSeries struct {
+	prefix, extension string
+	lettered          bool
+}
+
+func parsePart(file string) (partSeries, part, bool) {
+	dir, name := filepath.Split(file)
+	if m := numberedPart.FindStringSubmatch(name); m != nil {
+		return partSeries{prefix: dir + m[1] + m[4], extension: m[3]}, part{file, number(m[2] + m[5])}, true
+	}
+	if m := letteredPart.FindStringSubmatch(name); m != nil {
+		return partSeries{prefix: dir + m[1], lettered: true}, part{file, int(m[2][0]-'a')*26 + int(m[2][1]-'a') + 1}, true
+	}
+	return partSeries{}, part{}, false
+}
+
+// findSplit returns the split files among these paths. Names select the candidates, and content decides: the first part starts a backup
+// that it does not finish, and the other parts do not start one.
+func (u *unpacking) findSplit(paths []string) (found []*splitFile) {
+	series := map[partSeries][]part{}
+	for _, file := range paths {
+		if key, p, ok := parsePart(file); ok {
+			series[key] = append(series[key], p)
+		}
+	}
+	for key, parts := range series {
+		slices.SortFunc(parts, func(a, b part) int { return cmp.Compare(a.counter, b.counter) })
+		split := u.splitOf(key, parts)
+		if split == nil {
+			continue
+		}
+		if stem, ok := strings.CutSuffix(key.prefix, ".z"); ok && !key.lettered { // "zip -s" calls its last part NAME.zip
+			hasLast := slices.Contains(paths, stem+".zip")
+			split.incomplete = !hasLast || parts[len(split.parts)-1].counter != len(split.parts)
+			if hasLast {
+				split.parts = append(split.parts, stem+".zip")
+			}
+		}
+		found = append(found, split)
+	}
+	return found
+}
+
+// splitOf returns the split file that a sorted series starts with, or nil.
+func (u *unpacking) splitOf(key partSeries, series []part) *splitFile {
+	first := series[0]
+	isCertain := certainPart.MatchString(filepath.Base(first.path))
+	if first.counter > 1 && !isCertain {
+		return nil
+	}
+	split := &splitFile{prefix: key.prefix, parts: []string{first.path}}
+	for i, next := range series[1:] {
+		gap := next.counter - series[i].counter - 1
+		if gap < 0 || gap > maxMissingParts || !isContinuation(next.path) {
+			break
+		}
+		split.parts = append(split.parts, next.path)
+		split.incomplete = split.incomplete || gap > 0
+	}
+	isAlone := len(split.parts) == 1
+	split.incomplete = split.incomplete || isAlone
+	switch {
+	case isAlone && (!isCertain || len(series) > 1 && !key.lettered): // the next file is a backup of its own
+		return nil
+	case isContinuation(first.path): // the first part is missing
+		split.incomplete = true
+		isText := strings.HasPrefix(http.DetectContentType(headOf(first.path)), "text/") // such as a rotated log
+		if isCertain && !isText && first.counter > 0 && (first.counter > 1 || !key.lettered && !isAlone) {
+			return split
+		}
+		return nil
+	case first.counter > 1:
+		return nil
+	case !isAlone && key.lettered && startsBackup(headOf(first.path)), u.endsEarly(first.path):
+		return split
+	}
+	return nil
+}
+
+// headOf returns the first bytes of a file. It returns nil after an error, which the code that reads the backup reports.
+func headOf(name string) []byte {
+	if !isFile(name) {
+		return nil
+	}
+	file, err := os.Open(name)
+	if err != nil {
+		return nil
+	}
+	defer func() { _ = file.Close() }() // read only
+	head, err := io.ReadAll(io.LimitReader(file, headBytes))
+	if err != nil {
+		return nil
+	}
+	return head
+}
+
+// startsBackup reports whether these bytes start a database or another known format. The first byte of a bbolt page is its number, which
+// tells the start of a database from its second meta page.
+func startsBackup(head []byte) bool {
+	return hasMagic(head, 0) && head[0] == 0 || packingOf(head) != nil || formatOf(head) != nil
+}
+
+// isContinuation reports whether a file could be a later part of a split file.
+func isContinuation(name string) bool {
+	head := headOf(name)
+	return len(head) > 0 && !startsBackup(head)
+}
+
+// endsEarly reports whether a file starts a backup without finishing it. That is assumed for formats that cannot be opened.
+func (u *unpacking) endsEarly(name string) bool {
+	head := headOf(name)
+	if formatOf(head) != nil {
+		return true
+	}
+	if !startsBackup(head) {
+		return false
+	}
+	if bytes.HasPrefix(head, []byte(zipMagic)) || bytes.HasPrefix(head, []byte(zipSpanMagic)) {
+		archive, err := zip.OpenReader(name)
+		return err != nil || archive.Close() != nil
+	}
+	return u.decodingEndsEarly(name)
+}
+
+// decodingEndsEarly reports whether a database, a tar archive or a compressed stream is incomplete.
+func (u *unpacking) decodingEndsEarly(name string) bool {
+	trial := *u
+	trial.written = 0
+	trial.in.Progress = nil
+	file, err := os.Open(name)
+	if err != nil {
+		return false // the code that reads the backup reports it
+	}
+	defer func() { _ = file.Close() }() // read only
+	content, err := peel(file)
+	if err == nil && content.archive == "tar" {
+		err = untar(io.TeeReader(content, limited{&trial, io.Discard}), func(archived) error { return nil })
+	}
+	if err == nil && len(content.packing) > 0 {
+		err = trial.copy(io.Discard, content)
+	}
+	if err != nil {
+		return trial.written <= trial.in.MaxBytes && !errors.As(err, new(*fs.PathError))
+	}
+	if content.archive != "" {
+		return false
+	}
+	if len(content.packing) > 0 { // base64 has no end marker
+		return content.packing[0] == "base64" && len(content.packing) == 1 && blob.KindOf(trial.written) != recovery.SavedSnapshot
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return false
+	}
+	isAligned := info.Size()%512 == 0 || blob.KindOf(info.Size()) == recovery.SavedSnapshot
+	return !isAligned || blob.IsCut(name) || info.Size() < minDatabaseBytes
+}
+
+// mergeParts replaces the parts of each split file with one backup, which cannot be restored as it is.
+func (u *unpacking) mergeParts(files []*Backup) []*Backup {
+	byPath := map[string]*Backup{}
+	for _, one := range files {
+		if one.readErr == nil && one.kind < kindMember {
+			byPath[one.path] = one
+		}
+	}
+	merged := map[*Backup]bool{}
+	for _, split := range u.findSplit(slices.Collect(maps.Keys(byPath))) {
+		first := byPath[split.parts[0]]
+		if base := filepath.Base(first.path); first.kind < kindSealed && !mayBeSplitBackup(base) {
+			continue
+		}
+		if split.joinedAmong(byPath) {
+			merged[first] = true
+		}
+		first.split = split
+		first.kind = kindPacked
+		first.db = ""
+		first.Problem = u.splitProblem(split)
+		stem := filepath.Base(split.stem())
+		if parsed := parseName(filepath.ToSlash(filepath.Join(filepath.Dir(first.Name), stem))); parsed.last.length > 0 {
+			first.job = parsed.job
+			first.inName = parsed.last
+		}
+		for _, later := range split.parts[1:] {
+			merged[byPath[later]] = true
+		}
+	}
+	return slices.DeleteFunc(files, func(one *Backup) bool { return merged[one] })
+}
+
+// mayBeSplitBackup reports whether a part in which no backup is recognizable has a name that suggests one.
+func mayBeSplitBackup(name string) bool {
+	return backupName.MatchString(name) && !otherName.MatchString(name) || len(name) == len("xaa") && name[0] == 'x'
+}
+
+// stem returns the probable path of the file before it was split.
+func (s *splitFile) stem() string {
+	return strings.TrimRight(strings.TrimSuffix(strings.TrimRight(s.prefix, "-._"), "part"), "-._")
+}
+
+// joinedAmong reports whether the joined file is stored next to the parts, which makes them redundant.
+func (s *splitFile) joinedAmong(files map[string]*Backup) bool {
+	var size int64
+	for _, part := range s.parts {
+		size += files[part].info.Size()
+	}
+	joined := files[s.stem()]
+	return joined != nil && !s.incomplete && joined.info.Size() == size
+}
+
+// splitAround returns the split file that a file is a part of, or nil.
+func (u *unpacking) splitAround(file string) (*splitFile, error) {
+	key, p, ok := parsePart(file)
+	stem, isZip := strings.CutSuffix(file, ".zip")
+	switch {
+	case isZip && isFile(stem+".z01"):
+		key = partSeries{prefix: stem + ".z"}
+	case !ok || p.counter > 1 && !isContinuation(file):
+		return nil, nil
+	}
+	dir := filepath.Dir(file)
+	entries, err := os.ReadDir(dir)
+	paths := []string{file}
+	for _, entry := range entries {
+		if sibling := filepath.Join(dir, entry.Name()); sibling != file && strings.HasPrefix(sibling, key.prefix) {
+			paths = append(paths, sibling)
+		}
+	}
+	for _, split := range u.findSplit(paths) {
+		if slices.Contains(split.parts, file) {
+			return split, nil
+		}
+	}
+	return nil, err
+}
