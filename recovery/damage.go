@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io/fs"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 )
 
 // What offline.Check finds wrong with a source. All but ErrUnreadable prove that the source is bad, see ProvedBad.
@@ -43,7 +45,9 @@ type SourceError struct {
 }
 
 // Error says what was tried, why it failed, and what to do next.
-func (e *SourceError) Error() string {
+func (e *SourceError) Error() string { return shell.Escape(e.text()) }
+
+func (e *SourceError) text() string {
 	if e.Fault == ErrNotBackup { //nolint:errorlint // a fault is one of the sentinels, never wrapped
 		if e.Why == "" { // a folder
 			return strings.TrimSuffix("no etcd backup in "+e.Path+": "+e.Reason(), ": ")

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -38,7 +39,7 @@ func formers() []former {
 		{name: "compare", now: []*cobra.Command{rehearse()}, args: nothingToCompare, add: addRehearsal, line: comparisonOf},
 		{name: "verify", now: []*cobra.Command{newReport()}, args: oneArg, line: func(_ *pflag.FlagSet, args []string) ([]string, error) {
 			if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-				return nil, fmt.Errorf("%s is no folder of a run; to test a backup: etcd-drill check %s", args[0], args[0])
+				return nil, fmt.Errorf("%s is no folder of a run; to test a backup: etcd-drill check %s", args[0], shell.Path(args[0]))
 			}
 			return []string{"report", args[0], "--output=" + os.DevNull}, nil
 		}},
@@ -48,7 +49,7 @@ func formers() []former {
 // noBackup refuses arguments, which the command never took, with the command that takes a backup.
 func noBackup(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage(fmt.Errorf("etcd-drill run takes no arguments, got %q; to test a backup: etcd-drill check %s", args[0], args[0]))
+		return usage(fmt.Errorf("etcd-drill run takes no arguments, got %q; to test a backup: etcd-drill check %s", args[0], shell.Path(args[0])))
 	}
 	return nil
 }

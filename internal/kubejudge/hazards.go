@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/shell"
 )
 
 // Settings are the objects of a backup that can stop a restored cluster.
@@ -97,7 +99,7 @@ func (s Settings) webhook(w Webhooks) string {
 			blocked = append(blocked, "writes to "+strings.Join(rule.Resources, ", "))
 		}
 		return fmt.Sprintf("Webhook %s blocks %s until %s/%s runs. It has no ready endpoint in the backup. If its pods do not start: "+
-			"kubectl delete %s %s", w.Metadata.Name, strings.Join(blocked, " and "), at.Namespace, at.Name, w.Resource, w.Metadata.Name)
+			"kubectl delete %s", w.Metadata.Name, strings.Join(blocked, " and "), at.Namespace, at.Name, shell.Join(w.Resource, w.Metadata.Name))
 	}
 	return ""
 }

@@ -10,7 +10,8 @@ import (
 func WriteLine(w io.Writer, r Report, took time.Duration, s Style) error {
 	result := fmt.Sprintf("%-10s", r.Result().word())
 	if s.Color {
-		result = paint(result, r.Result())
+		word := r.Result().word()
+		result = paint(word, r.Result()) + result[len(word):]
 	}
 	return WriteLines(w, []string{fmt.Sprintf("%*d/%d  %s  %4.0fs  seed %-10d  %s",
 		len(fmt.Sprint(r.Of)), r.Number, r.Of, result, took.Seconds(), r.Seed, printable(r.Title))})
