@@ -31,6 +31,7 @@ func Show(ctx context.Context, spec Spec, opts Options, ready func(kubeconfig st
 }
 
 func (d *Drill) show(ctx context.Context, ready func(kubeconfig string)) (err error) {
+	d.command = "open"
 	var p Recovery
 	if p.backup, err = d.receive(ctx); err != nil {
 		return err

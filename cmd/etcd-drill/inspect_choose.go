@@ -123,7 +123,7 @@ func writeInspection(w io.Writer, i inspection) error {
 	for _, warning := range append(i.Backups[0].warnings(), i.notes...) {
 		lines = append(lines, "Warning: "+shell.Escape(warning))
 	}
-	return report.WriteLines(w, append(lines, i.advice))
+	return report.WriteLines(w, append(lines, strings.Split(i.advice, "\n")...))
 }
 
 // text returns the columns from REVISION on.

@@ -57,12 +57,8 @@ func (p procedure) copyCommand() string {
 // description identifies the backup for the user.
 func (p procedure) description() string {
 	text := fmt.Sprintf("%s, revision %d", shell.Path(p.chosenFile()), p.source.RestorePoint)
-	taken := p.received.Saved
-	if !p.source.Heartbeat.IsZero() {
-		taken = p.source.Heartbeat
-	}
-	if !taken.IsZero() {
-		text += taken.UTC().Format(", taken on 2 January 2006 at 15:04 UTC")
+	if taken := p.received.Time(p.source); !taken.At.IsZero() {
+		text += taken.At.UTC().Format(", taken on 2 January 2006 at 15:04 UTC") + " (" + taken.Source.Description() + ")"
 	}
 	return text
 }
