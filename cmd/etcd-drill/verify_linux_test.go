@@ -155,3 +155,19 @@ func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
 		}
 	}
 }
+
+func TestGameDayShellDoesNotInheritCertificates(t *testing.T) {
+	bin := t.TempDir()
+	seen := filepath.Join(bin, "seen")
+	if err := os.Symlink(writeScript(t, "#!/bin/sh\nprintf %s \"$ETCDCTL_CACERT\" >'"+seen+"'\n"), filepath.Join(bin, "bash")); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("PATH", bin)
+	t.Setenv("ETCDCTL_CACERT", "gone.pem")
+	if err := join(t.Context(), t.TempDir(), drill.Shell{}); err != nil {
+		t.Fatal(err)
+	}
+	if value, err := os.ReadFile(seen); err != nil || len(value) > 0 {
+		t.Errorf("ETCDCTL_CACERT is %q (%v)", value, err)
+	}
+}
