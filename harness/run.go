@@ -66,6 +66,8 @@ type recordHead struct {
 	WorkDir string    `json:"workDir"`
 	Runtime string    `json:"runtime,omitempty"`
 	Engine  Engine    `json:"engine,omitzero"`
+	// WorkDirBytes is the exact WorkDir: a JSON string cannot hold a path that is not valid UTF-8. Older records do not have it.
+	WorkDirBytes []byte `json:"workDirBytes,omitempty"`
 }
 
 type recordItem struct {
@@ -85,6 +87,7 @@ func NewRun(cfg RunConfig) (run *Run, err error) {
 	}
 	record, err := newRecord(cfg.StateDir, recordHead{
 		Run: id, PID: os.Getpid(), Started: time.Now(), WorkDir: workDir, Runtime: cfg.Runtime, Engine: cfg.Engine,
+		WorkDirBytes: []byte(workDir),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open run: %w", err)
@@ -267,7 +270,9 @@ func openDead(path string) (*DeadRun, error) {
 			continue // the line that was being written when the run died
 		}
 		if first {
-			run.WorkDir, run.Runtime, run.Engine = line.WorkDir, cmp.Or(line.Runtime, run.Runtime), line.Engine
+			run.WorkDir = cmp.Or(string(line.WorkDirBytes), line.WorkDir)
+			run.Runtime = cmp.Or(line.Runtime, run.Runtime)
+			run.Engine = line.Engine
 			continue
 		}
 		run.Things = append(run.Things, line.Kind+" "+line.Name)
