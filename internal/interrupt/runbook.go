@@ -6,13 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/process"
 	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/userprogram"
 )
 
 // Runbook is a program of the user that restores all members, on machines without data, and starts them.
@@ -64,17 +65,13 @@ func (f *Finder) runbook(ctx context.Context, b Runbook, folder string, look fun
 	if err != nil {
 		return err
 	}
-	log, err := os.OpenFile(b.Log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return err
-	}
-	defer log.Close() //nolint:errcheck // it is for people
 	within, cancel := context.WithTimeoutCause(ctx, runbookWithin,
 		fmt.Errorf("the runbook still runs after %s; have it start etcd in the background, and end", runbookWithin))
 	defer cancel()
-	command := exec.CommandContext(within, b.Command[0], b.Command[1:]...) //nolint:gosec // the user wants it to run
-	command.Env, command.Dir, command.Stdout, command.Stderr = env, cmp.Or(b.Dir, work), log, log
-	err = f.Site.RunProgram(within, command)
+	code, err := userprogram.Program{Site: f.Site, Command: b.Command, Env: env, Dir: cmp.Or(b.Dir, work), Log: b.Log}.Run(within)
+	if err == nil && code != 0 {
+		err = &harness.ExitError{Code: code}
+	}
 	mark := env[0]
 	if err == nil {
 		look(mark)
