@@ -34,7 +34,9 @@ type (
 var ErrTwoLineages = lineage.ErrTwoLineages
 
 // LineageOf asks the member for its lineage.
-func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) { return lineage.Of(ctx, m) }
+func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
+	return lineage.LineageOf(ctx, m)
+}
 
 // The profiles of a load.
 const (

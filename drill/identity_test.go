@@ -22,7 +22,7 @@ func TestAMemberMayKeepItsIDIfTheOthersAreNew(t *testing.T) {
 		want     bool
 	}{{cluster(1, 8, 9), true}, {cluster(1, 2, 3), false}, {cluster(7, 8, 9), false}, {cluster(1), false}} {
 		p := Recovery{
-			Down: &Down{Cluster: cluster(1, 2, 3)}, Restored: &RestoredCluster{Cluster: c.restored}, runbook: &verify.RunbookRun{},
+			Down: &Down{Cluster: cluster(1, 2, 3)}, Restored: &RestoredCluster{Cluster: c.restored}, runbook: &verify.ExternalRecovery{},
 		}
 		if got := restoredIdentity(p).Rejoined; got != c.want {
 			t.Errorf("%v: %t", c.restored.Members(), got)

@@ -20,17 +20,17 @@ import (
 
 // interruptRestore loses a cluster, and interrupts its recovery at every operation that changes a file.
 func (d *Drill) interruptRestore(ctx context.Context) (r rehearsal, err error) {
-	if err := d.loseAll(ctx, &r.proof); err != nil {
+	if err := d.loseAll(ctx, &r.recovery); err != nil {
 		return r, err
 	}
-	finder, err := d.newFinder(ctx, r.proof.Source)
+	finder, err := d.newFinder(ctx, r.recovery.Source)
 	if err != nil {
 		return r, err
 	}
 	defer func() { err = errors.Join(err, finder.Close()) }()
 	var all []verify.Interruption
 	for _, size := range d.interruptedSizes() {
-		result, err := d.interrupt(ctx, finder, &r.proof, size)
+		result, err := d.interrupt(ctx, finder, &r.recovery, size)
 		if err != nil {
 			return r, err
 		}

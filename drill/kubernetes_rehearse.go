@@ -16,7 +16,7 @@ const perKind = 10
 
 // rehearseKubernetes has a kube-apiserver, and a client that caches all its objects, run on while their etcd is lost and restored.
 func (d *Drill) rehearseKubernetes(ctx context.Context) (r rehearsal, err error) {
-	p := &r.proof
+	p := &r.recovery
 	old, err := d.Start(ctx)
 	if err != nil {
 		return r, err
@@ -24,7 +24,7 @@ func (d *Drill) rehearseKubernetes(ctx context.Context) (r rehearsal, err error)
 	if err := d.events.Emit(EventAskingKubernetes, ""); err != nil {
 		return r, err
 	}
-	k, err := d.apiServer().Start(ctx, old, apiserver.Asked{Server: d.spec.Kubernetes.Server, Encryption: d.spec.Kubernetes.Encryption})
+	k, err := d.apiServer().Start(ctx, old, apiserver.Options{Server: d.spec.Kubernetes.Server, Encryption: d.spec.Kubernetes.Encryption})
 	if err != nil {
 		return r, err
 	}

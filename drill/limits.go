@@ -15,8 +15,8 @@ import (
 
 // runbookLimit returns an error if the runbook or one of its members failed and their logs show a resource limit of the test machine.
 // Such a failure says nothing about the runbook or the backup.
-func (d *Drill) runbookLimit(run *verify.RunbookRun, members []verify.MemberSeen) error {
-	if run.ExitCode == 0 && !slices.ContainsFunc(members, func(m verify.MemberSeen) bool { return m.Fault != "" }) {
+func (d *Drill) runbookLimit(run *verify.ExternalRecovery, members []verify.MemberStatus) error {
+	if run.ExitCode == 0 && !slices.ContainsFunc(members, func(m verify.MemberStatus) bool { return m.Fault != "" }) {
 		return nil
 	}
 	limit := machine.LimitInLog(d.folder.RunbookLog())

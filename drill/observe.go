@@ -61,7 +61,7 @@ type Observation struct {
 	lostAt time.Time // the last acknowledged write
 	stalls []string  // outages before it in which most members were up
 	goesOn bool      // on the data of the old cluster
-	first  serving.Comeback
+	first  serving.FirstWrite
 	err    error // why the observation ended early
 
 	memberURLs []string // verified URLs at which the members are expected to recover, see findMembers

@@ -150,7 +150,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 
 // awaitMembers returns the recovered cluster when all members have joined it, or as it is after CompleteWithin.
 func (o *Observation) awaitMembers(ctx context.Context) (seen running.Restored, err error) {
-	complete := await.Condition{Name: "all members", Every: time.Second, Within: o.asked.CompleteWithin}
+	complete := await.Condition{Name: "all members", Interval: time.Second, Timeout: o.asked.CompleteWithin}
 	_ = await.Until(ctx, complete, func(ctx context.Context) error {
 		now, failure := o.lookAtRecovered(ctx)
 		if ctx.Err() != nil && seen.Run != nil {
@@ -169,9 +169,9 @@ func (o *Observation) awaitMembers(ctx context.Context) (seen running.Restored, 
 
 // nameSilent returns the members as they were seen, and notes as missing what does not answer at the addresses that were named. Where a
 // listed member is missing, they are its own.
-func nameSilent(run *verify.RunbookRun) (members []verify.MemberSeen) {
+func nameSilent(run *verify.ExternalRecovery) (members []verify.MemberStatus) {
 	isListed := func(name string) bool {
-		return slices.ContainsFunc(run.Members, func(m verify.MemberSeen) bool { return m.Name == name && m.Member != 0 })
+		return slices.ContainsFunc(run.Members, func(m verify.MemberStatus) bool { return m.Name == name && m.Member != 0 })
 	}
 	var silent []string
 	for _, name := range run.Unreached {
@@ -184,7 +184,7 @@ func nameSilent(run *verify.RunbookRun) (members []verify.MemberSeen) {
 		run.Missing = silent
 		return run.Members
 	}
-	return slices.DeleteFunc(run.Members, func(m verify.MemberSeen) bool { return slices.Contains(silent, m.Name) })
+	return slices.DeleteFunc(run.Members, func(m verify.MemberStatus) bool { return slices.Contains(silent, m.Name) })
 }
 
 // withPrefix returns the cluster with clients that see the keys of this run only.

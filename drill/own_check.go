@@ -52,7 +52,7 @@ func (d *Drill) checkByUser(ctx context.Context, r rehearsal) *report.OwnCheck {
 	within := cmp.Or(d.opts.VerifyWithin, verifyWithin)
 	ctx, cancel := context.WithTimeoutCause(ctx, within, fmt.Errorf("it took longer than %s", within))
 	defer cancel()
-	cluster, err := d.recovered(ctx, r.proof.Restored.Cluster)
+	cluster, err := d.recovered(ctx, r.recovery.Restored.Cluster)
 	if err == nil {
 		_ = d.events.Emit(EventOwnCheck, "") // a full disk ends the drill elsewhere
 		err = d.opts.Verify(ctx, cluster)

@@ -16,13 +16,13 @@ import (
 
 // noteMembers notes the members as they were seen, with the fatal lines of etcd. A line in the runbook's log goes to the member
 // with the address in it. A line without an address goes to each member that gives no answer.
-func (d *Drill) noteMembers(seen []verify.MemberSeen, h Handover, p *Recovery) {
-	old, printed := append(d.lostMembers(), p.Source.MemberIDs()...), machine.LastWords(d.folder.RunbookLog())
+func (d *Drill) noteMembers(seen []verify.MemberStatus, h Handover, p *Recovery) {
+	old, printed := append(d.lostMembers(), p.Source.MemberIDs()...), machine.FatalLines(d.folder.RunbookLog())
 	for i, m := range h.Members {
 		seen[i].InBackup = slices.Contains(old, seen[i].Member)
 		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(m.DataDir), "*.log")) // a folder with a pattern in its name only hides its logs
 		for _, log := range append(logs, filepath.Join(d.run.WorkDir(), m.Name+".log")) {
-			seen[i].Log = append(seen[i].Log, machine.LastWords(log)...)
+			seen[i].Log = append(seen[i].Log, machine.FatalLines(log)...)
 		}
 		for _, line := range printed {
 			named := slices.IndexFunc(h.Members, func(m handover.Member) bool { return namesAddress(line, m) })
@@ -41,7 +41,7 @@ func namesAddress(line string, m handover.Member) bool {
 
 // noteSurvivors notes the old processes that run on a deleted database, and those that run in place of a restored member: they lack the
 // first write, or etcdutl has restored a member and an etcd has ended at their address.
-func (d *Drill) noteSurvivors(h Handover, run *verify.RunbookRun) {
+func (d *Drill) noteSurvivors(h Handover, run *verify.ExternalRecovery) {
 	for i, m := range h.Members {
 		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil {
 			continue

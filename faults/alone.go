@@ -65,14 +65,14 @@ func (w watches) wrong(ctx context.Context, alone func(context.Context) error) s
 		}
 	default:
 	}
-	err := await.Until(ctx, await.Condition{Name: "the end of a watch", Within: endsWithin}, func(ctx context.Context) error {
+	err := await.Until(ctx, await.Condition{Name: "the end of a watch", Timeout: endsWithin}, func(ctx context.Context) error {
 		select {
 		case <-w.needs: //nolint:errcheck // whatever ended it
 			return nil
 		default:
 		}
 		if err := alone(ctx); err != nil {
-			return await.Hopeless(err)
+			return await.Permanent(err)
 		}
 		return errGoesOn
 	})

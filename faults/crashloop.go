@@ -32,7 +32,7 @@ func (c crashing) Took(ctx context.Context, v Victim) error {
 		if err := v.Start(ctx); err != nil {
 			return err
 		}
-		await.Rest(ctx, rand.N(crashedWithin))
+		await.Sleep(ctx, rand.N(crashedWithin))
 		if err := v.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}

@@ -61,7 +61,7 @@ func awaitHindered(ctx context.Context, v Victim) error {
 
 // awaitCount returns when the runtime has counted the first effect of a fault.
 func awaitCount(ctx context.Context, what string, count func(context.Context) (int, error)) error {
-	return await.Until(ctx, await.Condition{Name: what, Within: hinderedWithin}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: what, Timeout: hinderedWithin}, func(ctx context.Context) error {
 		n, err := count(ctx)
 		if err == nil && n == 0 {
 			err = errors.New("there are none")

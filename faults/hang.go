@@ -33,7 +33,7 @@ func (hanging) Took(ctx context.Context, v Victim) error {
 		return err
 	}
 	defer probe.Close()
-	return await.Until(ctx, await.Condition{Name: v.Name() + " without a disk", Within: 30 * time.Second}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: v.Name() + " without a disk", Timeout: 30 * time.Second}, func(ctx context.Context) error {
 		asked, cancel := context.WithTimeout(ctx, readWithin)
 		defer cancel()
 		if _, err := probe.Read(asked, harness.Linearizable); err == nil {

@@ -43,7 +43,7 @@ func (l lagging) Took(ctx context.Context, v Victim) error {
 		return err
 	}
 	needed := health.Applied + kept
-	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Every: 50 * time.Millisecond, Within: lagWithin},
+	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Interval: 50 * time.Millisecond, Timeout: lagWithin},
 		func(ctx context.Context) error {
 			health, err := healthOf(ctx, v.Spared[0])
 			if err == nil && health.Applied <= needed {

@@ -30,7 +30,7 @@ func (losingPower) Hit(ctx context.Context, v Victim) error {
 	if err := behave(ctx, v, faultydisk.Hangs); err != nil {
 		return err
 	}
-	await.Rest(ctx, rand.N(hangWithin))
+	await.Sleep(ctx, rand.N(hangWithin))
 	return v.Signal(ctx, harness.Kill)
 }
 

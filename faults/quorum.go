@@ -139,7 +139,7 @@ func watchSurvivor(ctx context.Context, m *harness.Member, window time.Duration)
 	defer watches.end()
 	struck := time.Now()
 	var unread time.Time // since when it has answered no serializable read, although it answers and has no leader
-	err = await.Until(ctx, await.Condition{Name: m.Name() + " without quorum", Every: time.Millisecond},
+	err = await.Until(ctx, await.Condition{Name: m.Name() + " without quorum", Interval: time.Millisecond},
 		func(ctx context.Context) error {
 			notAlone := aliveWithoutLeader(ctx, probe)
 			if !errors.Is(notAlone, errUnread) {
@@ -157,7 +157,7 @@ func watchSurvivor(ctx context.Context, m *harness.Member, window time.Duration)
 			asked, cancel := context.WithTimeout(ctx, patience)
 			defer cancel()
 			if _, err := probe.Read(asked, harness.Linearizable); err == nil {
-				return await.Hopeless(keptError{fmt.Sprintf("%s answered a linearizable read %s after the fault took effect",
+				return await.Permanent(keptError{fmt.Sprintf("%s answered a linearizable read %s after the fault took effect",
 					m.Name(), time.Since(struck).Round(time.Millisecond))})
 			}
 			if !unread.IsZero() && time.Since(unread) > unreadWithin {

@@ -24,7 +24,7 @@ func (s silencing) Traits() Traits { return s.traits }
 func (s silencing) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, s.hit) }
 
 func (s silencing) Took(ctx context.Context, v Victim) error {
-	return await.Until(ctx, await.Condition{Name: v.Name() + " " + s.traits.Past, Within: 10 * time.Second}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: v.Name() + " " + s.traits.Past, Timeout: 10 * time.Second}, func(ctx context.Context) error {
 		return silentFor(ctx, v.Member, 500*time.Millisecond)
 	})
 }

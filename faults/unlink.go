@@ -42,7 +42,7 @@ func (unlinking) Took(ctx context.Context, v Victim) error {
 		return err
 	}
 	defer probe.Close()
-	return await.Until(ctx, await.Condition{Name: v.Name() + " serving without its directory", Within: servesWithin},
+	return await.Until(ctx, await.Condition{Name: v.Name() + " serving without its directory", Timeout: servesWithin},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, readWithin)
 			defer cancel()

@@ -30,7 +30,7 @@ func (a Access) repeat(
 	ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
 	var said error
-	waited := await.Until(ctx, await.Condition{Name: "an answer", Within: a.Patience}, func(ctx context.Context) error {
+	waited := await.Until(ctx, await.Condition{Name: "an answer", Timeout: a.Patience}, func(ctx context.Context) error {
 		err := invoke(ctx, method, req, reply, conn, opts...)
 		if code := status.Code(err); said != nil && (code == codes.DeadlineExceeded || code == codes.Canceled) {
 			return said // that the wait was cut off hides why there was need of it

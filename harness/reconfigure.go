@@ -132,7 +132,7 @@ func idAt(ctx context.Context, client *clientv3.Client, peerURL string) (identit
 // nothing. After an election or a timeout the change may have been made, and done is what etcd says when it is then asked for again.
 func reconfigure(ctx context.Context, what string, within time.Duration, done error, ask func(context.Context) error) error {
 	open := false // whether an earlier request may have been granted
-	return await.Until(ctx, await.Condition{Name: what, Every: 200 * time.Millisecond, Within: within}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: what, Interval: 200 * time.Millisecond, Timeout: within}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, askVia)
 		defer cancel()
 		err := ask(ctx)
@@ -148,7 +148,7 @@ func reconfigure(ctx context.Context, what string, within time.Duration, done er
 				return err
 			}
 		}
-		return await.Hopeless(err)
+		return await.Permanent(err)
 	})
 }
 
@@ -255,7 +255,7 @@ func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, within time
 	defer deleting.Wait()
 	defer stop()
 	deleting.Go(func() {
-		_ = await.Until(busy, await.Condition{Name: "the member", Every: time.Second}, func(ctx context.Context) error {
+		_ = await.Until(busy, await.Condition{Name: "the member", Interval: time.Second}, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, askVia)
 			defer cancel()
 			_, err := client.Delete(ctx, absentKey)

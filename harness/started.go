@@ -72,7 +72,7 @@ func AwaitGone(ctx context.Context, clientURL string) error {
 		address = parsed.Host
 	}
 	answered := time.Now()
-	condition := await.Condition{Name: "the end of the server at " + clientURL, Every: 500 * time.Millisecond}
+	condition := await.Condition{Name: "the end of the server at " + clientURL, Interval: 500 * time.Millisecond}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		conn, err := (&net.Dialer{Timeout: time.Second}).DialContext(ctx, "tcp", address)
 		if err == nil {

@@ -71,7 +71,7 @@ func writes(b *testing.B, cluster *harness.Cluster, told *load.Recorder) speed {
 	file, err := os.CreateTemp(b.TempDir(), "ledger-")
 	check(b, err)
 	options := load.Options{
-		Access: cluster.Access(), Ledger: ledger.NewWriter(file), Seed: uint64(time.Now().UnixNano()), DigestKey: []byte("bench"), Told: told,
+		Access: cluster.Access(), Ledger: ledger.NewWriter(file), Seed: uint64(time.Now().UnixNano()), DigestKey: []byte("bench"), Recorder: told,
 	}
 	for _, m := range cluster.Members() {
 		options.Targets = append(options.Targets, m)

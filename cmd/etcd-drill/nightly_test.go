@@ -90,7 +90,7 @@ func (d jobDir) expectSeries(file, want string) {
 	}
 }
 
-func (d jobDir) history(dir string) []report.Past {
+func (d jobDir) history(dir string) []report.RunSummary {
 	d.t.Helper()
 	var history report.History
 	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, exitIntact)), &history))

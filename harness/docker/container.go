@@ -13,8 +13,8 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// box says what container to make.
-type box struct {
+// containerSpec says what container to make.
+type containerSpec struct {
 	name   string
 	labels map[string]string
 	mounts []mount.Mount
@@ -30,7 +30,7 @@ type box struct {
 }
 
 // create makes a container that is not running. It is never attached to a network that the request does not name.
-func (s *site) create(ctx context.Context, b box) (testcontainers.Container, error) {
+func (s *site) create(ctx context.Context, b containerSpec) (testcontainers.Container, error) {
 	if err := s.run.Note("container", b.name); err != nil {
 		return nil, err
 	}
@@ -82,7 +82,7 @@ func (s *site) create(ctx context.Context, b box) (testcontainers.Container, err
 }
 
 // confine sets what the engine grants to the box: its mounts, one network, a log that is kept whole, no restart.
-func (s *site) confine(h *container.HostConfig, b box) {
+func (s *site) confine(h *container.HostConfig, b containerSpec) {
 	h.Mounts = b.mounts
 	h.LogConfig = container.LogConfig{Type: "json-file"}
 	h.NetworkMode = "none"

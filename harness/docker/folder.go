@@ -20,28 +20,28 @@ func (s *site) user() string {
 	return strconv.Itoa(os.Getuid()) + ":" + strconv.Itoa(os.Getgid())
 }
 
-// bound is a disk in a folder of this machine.
-type bound struct {
+// bindDisk is a disk in a folder of this machine.
+type bindDisk struct {
 	*folder.Disk
 	site *site
 	name string
 }
 
-var _ mountable = (*bound)(nil)
+var _ mountable = (*bindDisk)(nil)
 
 // mount is of the kind that fails if the engine's machine lacks the folder, instead of making an empty one there.
-func (d *bound) mount() mount.Mount {
+func (d *bindDisk) mount() mount.Mount {
 	return mount.Mount{Type: mount.TypeBind, Source: d.Dir(), Target: diskMount}
 }
 
 // Run runs the program in a container of its own.
-func (d *bound) Run(ctx context.Context, c harness.Command) error {
+func (d *bindDisk) Run(ctx context.Context, c harness.Command) error {
 	return d.site.runBeside(ctx, d, d.name, c)
 }
 
 // CopyTo copies to another folder of the same site.
-func (d *bound) CopyTo(ctx context.Context, to harness.Disk) error {
-	if other, ok := to.(*bound); ok {
+func (d *bindDisk) CopyTo(ctx context.Context, to harness.Disk) error {
+	if other, ok := to.(*bindDisk); ok {
 		return d.Disk.CopyTo(ctx, other.Disk)
 	}
 	return d.Disk.CopyTo(ctx, nil)

@@ -39,7 +39,7 @@ func (n *node) Start(ctx context.Context) error {
 	}
 	defer n.site.Leave()
 	if n.box == nil {
-		created, err := n.site.create(ctx, box{
+		created, err := n.site.create(ctx, containerSpec{
 			name:     n.site.name(n.spec.Name),
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
 			mounts:   []mount.Mount{n.disk.mount()},

@@ -48,7 +48,7 @@ func (s *site) probeSharing(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, os.Remove(filepath.Join(s.folders.Dir(), name))) }()
 	probeName := s.name("_probe")
 	defer func() { err = errors.Join(err, s.runtime.discard(ctx, probeName)) }()
-	probe, err := s.create(ctx, box{
+	probe, err := s.create(ctx, containerSpec{
 		name:    probeName,
 		labels:  s.labels(),
 		mounts:  []mount.Mount{{Type: mount.TypeBind, Source: s.folders.Dir(), Target: diskMount, ReadOnly: true}},

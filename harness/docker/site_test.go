@@ -52,7 +52,7 @@ func TestWhatIsBeingMadeWhenARunIsInterruptedIsRemoved(t *testing.T) {
 		if err != nil && !errors.Is(err, context.Canceled) {
 			t.Errorf("a site that was interrupted while it was opened returned %v", err)
 		}
-		late := await.Until(t.Context(), await.Condition{Name: "something late", Every: 50 * time.Millisecond, Within: time.Second},
+		late := await.Until(t.Context(), await.Condition{Name: "something late", Interval: 50 * time.Millisecond, Timeout: time.Second},
 			func(ctx context.Context) error {
 				left, err := s.runtime.Left(ctx, run.ID())
 				if err == nil && len(left) == 0 {
@@ -75,7 +75,7 @@ func interrupted(t *testing.T, record, kind string, do func(context.Context) err
 	defer interrupt()
 	done := make(chan error, 1)
 	go func() { done <- do(ctx) }()
-	check(t, await.Until(t.Context(), await.Condition{Name: "the note of a " + kind, Every: time.Millisecond},
+	check(t, await.Until(t.Context(), await.Condition{Name: "the note of a " + kind, Interval: time.Millisecond},
 		func(context.Context) error {
 			if !slices.ContainsFunc(notes(t, record), func(note string) bool { return strings.HasPrefix(note, kind+" ") }) {
 				return errors.New("it has not been noted")
@@ -232,7 +232,7 @@ func TestStartTellsTheEnginesReason(t *testing.T) {
 	check(t, err)
 	made, err := s.NewNode(t.Context(), harness.NodeSpec{Name: "m1", Disk: disk})
 	check(t, err)
-	dir := disk.(*bound).Dir()
+	dir := disk.(*bindDisk).Dir()
 	check(t, os.Remove(dir))
 	err = made.Start(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "m1") || !strings.Contains(err.Error(), dir) {

@@ -31,7 +31,7 @@ const (
 func (r *Runtime) remove(ctx context.Context, runID string, what extent) (int, error) {
 	var removed atomic.Int64
 	found := client.Filters{}.Add("label", labelRun+"="+runID)
-	condition := await.Condition{Name: "the removal of run " + runID, Every: 100 * time.Millisecond, Within: 30 * time.Second}
+	condition := await.Condition{Name: "the removal of run " + runID, Interval: 100 * time.Millisecond, Timeout: 30 * time.Second}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		var errs []error
 		for _, sweep := range r.sweeps(found, what) {
@@ -39,7 +39,7 @@ func (r *Runtime) remove(ctx context.Context, runID string, what extent) (int, e
 		}
 		err := errors.Join(errs...)
 		if client.IsErrConnectionFailed(err) {
-			return await.Hopeless(err)
+			return await.Permanent(err)
 		}
 		return err
 	})

@@ -31,7 +31,7 @@ func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
 	if err != nil {
 		return nil, fmt.Errorf("create volume %s: %w", d.volume, err)
 	}
-	keeper, err := s.create(ctx, box{name: s.name("_disk." + name), labels: labels, mounts: []mount.Mount{d.mount()}, offline: true})
+	keeper, err := s.create(ctx, containerSpec{name: s.name("_disk." + name), labels: labels, mounts: []mount.Mount{d.mount()}, offline: true})
 	if err != nil {
 		return nil, err
 	}
@@ -135,7 +135,7 @@ func (d *volume) Erase(ctx context.Context) error {
 
 // Unlink replaces the data directory by an empty one, also while etcd runs on it: the engine does not check that.
 func (d *volume) Unlink(ctx context.Context) error {
-	gone := await.Condition{Name: "deletion of its data", Within: unlinkWithin} // a file can be made meanwhile
+	gone := await.Condition{Name: "deletion of its data", Timeout: unlinkWithin} // a file can be made meanwhile
 	if err := await.Until(ctx, gone, d.erase); err != nil {
 		return fmt.Errorf("unlink disk %s: %w", d.name, err)
 	}

@@ -183,7 +183,7 @@ const unlinkWithin = 10 * time.Second
 
 // Unlink destroys the data directory under whoever works in it. A file that was made in the meantime is removed, too.
 func (d *Disk) Unlink(ctx context.Context) error {
-	gone := await.Condition{Name: "deletion of " + d.Data(), Every: time.Millisecond, Within: unlinkWithin}
+	gone := await.Condition{Name: "deletion of " + d.Data(), Interval: time.Millisecond, Timeout: unlinkWithin}
 	err := await.Until(ctx, gone, func(context.Context) error { return os.RemoveAll(d.Data()) })
 	if err != nil {
 		return fmt.Errorf("unlink disk %s: %w", d.name, err)

@@ -136,7 +136,7 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 	text, err := json.Marshal(job)
 	must(d.t, err)
 	d.create(text)
-	end := await.Condition{Name: "the end of job " + name, Every: time.Second, Within: 5 * time.Minute}
+	end := await.Condition{Name: "the end of job " + name, Interval: time.Second, Timeout: 5 * time.Minute}
 	err = await.Until(ctx, end, func(ctx context.Context) error {
 		var job struct {
 			Status struct{ Succeeded, Failed int }

@@ -103,7 +103,7 @@ func (r *Runtime) delete(ctx context.Context, namespace, kind, name string) erro
 
 // discard deletes an object, and returns when Kubernetes knows of it no more. One that is not there is no error.
 func (r *Runtime) discard(ctx context.Context, namespace, kind, name string) error {
-	return await.Until(ctx, await.Condition{Name: "removal of " + kind + "/" + name, Within: discardWithin}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: "removal of " + kind + "/" + name, Timeout: discardWithin}, func(ctx context.Context) error {
 		if err := r.delete(ctx, namespace, kind, name); !isNotFound(err) {
 			return cmp.Or(err, errors.New("it is still there"))
 		}

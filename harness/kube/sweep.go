@@ -21,19 +21,19 @@ const (
 // kinds are those of what runs make, in the order in which they are removed.
 func kinds() []string { return []string{"pods", "services", claims, namespaces} }
 
-// thing is something on the cluster that carries the label of a run.
-type thing struct {
+// resource is something on the cluster that carries the label of a run.
+type resource struct {
 	kind string
 	metadata
 }
 
-func (t thing) String() string {
+func (t resource) String() string {
 	return strings.TrimSuffix(t.kind, "s") + " " + t.Namespace + "/" + t.Name
 }
 
 // labelled returns what a selector finds: in the namespace that was given, and else in all in which this user may look. A namespace that
 // is being removed is as good as gone: Kubernetes waits for seconds before it does it.
-func (r *Runtime) labelled(ctx context.Context, selector string) (all []thing, err error) {
+func (r *Runtime) labelled(ctx context.Context, selector string) (all []resource, err error) {
 	for _, kind := range kinds() {
 		if kind == namespaces && r.cfg.Namespace != "" {
 			continue
@@ -44,7 +44,7 @@ func (r *Runtime) labelled(ctx context.Context, selector string) (all []thing, e
 		}
 		for _, item := range found.Items {
 			if kind != namespaces || item.Metadata.DeletionTimestamp == nil {
-				all = append(all, thing{kind, item.Metadata})
+				all = append(all, resource{kind, item.Metadata})
 			}
 		}
 	}
@@ -54,7 +54,7 @@ func (r *Runtime) labelled(ctx context.Context, selector string) (all []thing, e
 // remove removes what carries the run's label, returns when it is gone, and tells how many things that were.
 func (r *Runtime) remove(ctx context.Context, runID string) (removed int, err error) {
 	cordoned := r.uncordon(ctx, runID)
-	condition := await.Condition{Name: "the removal of run " + runID, Every: 100 * time.Millisecond, Within: time.Minute}
+	condition := await.Condition{Name: "the removal of run " + runID, Interval: 100 * time.Millisecond, Timeout: time.Minute}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		found, err := r.labelled(ctx, labelRun+"="+runID)
 		if err != nil {

@@ -97,7 +97,7 @@ func (r *Runtime) reaches(ctx context.Context, address string) bool {
 	r.reach.Lock()
 	defer r.reach.Unlock()
 	if r.reached == nil {
-		direct := !r.cfg.Forward && await.Until(ctx, await.Condition{Name: address, Within: reachWithin}, func(ctx context.Context) error {
+		direct := !r.cfg.Forward && await.Until(ctx, await.Condition{Name: address, Timeout: reachWithin}, func(ctx context.Context) error {
 			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 			if err == nil {
 				err = conn.Close()

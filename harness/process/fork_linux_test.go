@@ -75,19 +75,19 @@ func TestProcessesLiveAsLongAsTheHarness(t *testing.T) {
 	check(t, err)
 
 	// A signal that follows a thread would have come by now.
-	held := await.Condition{Name: "half a second", Every: 10 * time.Millisecond}
+	held := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
 	begin := time.Now()
 	check(t, await.Until(t.Context(), held, func(context.Context) error {
 		switch {
 		case !runs(pid, "sleep"):
-			return await.Hopeless(errors.New("the process ended before the harness did"))
+			return await.Permanent(errors.New("the process ended before the harness did"))
 		case time.Since(begin) < 500*time.Millisecond:
 			return errors.New("not yet")
 		}
 		return nil
 	}))
 	check(t, harness.Process.Kill())
-	gone := await.Condition{Name: "the end of the process", Every: 5 * time.Millisecond}
+	gone := await.Condition{Name: "the end of the process", Interval: 5 * time.Millisecond}
 	check(t, await.Until(t.Context(), gone, func(context.Context) error {
 		if runs(pid, "sleep") {
 			return errors.New("it outlived the harness")

@@ -28,7 +28,7 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 		_ = spinner.Wait() // it was killed
 	}()
 	until := func(name string, do func() error) {
-		condition := await.Condition{Name: name, Every: time.Millisecond}
+		condition := await.Condition{Name: name, Interval: time.Millisecond}
 		check(t, await.Until(t.Context(), condition, func(context.Context) error { return do() }))
 	}
 	until("eight threads at work", func() error {
@@ -39,12 +39,12 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 	})
 	for range 20 {
 		check(t, subprocess.SignalGroup(pid, syscall.SIGSTOP))
-		until("the stop", func() error { return frozen.Check(pid) })
+		until("the stop", func() error { return frozen.CheckStopped(pid) })
 		if running := runningThreads(t, pid); len(running) > 0 {
 			t.Errorf("frozen, and threads %q run", running)
 		}
 		check(t, subprocess.SignalGroup(pid, syscall.SIGCONT))
-		if err := frozen.Check(pid); err == nil {
+		if err := frozen.CheckStopped(pid); err == nil {
 			t.Error("a thawed process is said to be frozen")
 		}
 	}

@@ -27,7 +27,7 @@ func sleeper(t *testing.T, name string) (pid int) {
 		_ = cmd.Wait()
 	})
 	// Linux shows the arguments of a process a moment after its start.
-	check(t, await.Until(t.Context(), await.Condition{Name: "its name", Every: time.Millisecond}, func(context.Context) error {
+	check(t, await.Until(t.Context(), await.Condition{Name: "its name", Interval: time.Millisecond}, func(context.Context) error {
 		if !runs(cmd.Process.Pid, name) {
 			return errors.New("it has none")
 		}

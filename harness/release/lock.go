@@ -29,7 +29,7 @@ func Lock(ctx context.Context, path string, progress func(string)) (unlock func(
 		case errors.Is(err, unix.EINTR):
 			return err
 		case err != nil:
-			return await.Hopeless(err)
+			return await.Permanent(err)
 		}
 		return nil
 	}
@@ -40,7 +40,7 @@ func Lock(ctx context.Context, path string, progress func(string)) (unlock func(
 		return fmt.Sprintf("waiting for another run to release %s, %s", path, waited)
 	})
 	defer stop()
-	if err := await.Until(ctx, await.Condition{Name: "the lock " + path, Every: 100 * time.Millisecond}, take); err != nil {
+	if err := await.Until(ctx, await.Condition{Name: "the lock " + path, Interval: 100 * time.Millisecond}, take); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
 	return file.Close, nil // which gives the lock back

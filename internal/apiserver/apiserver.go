@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Place says where a kube-apiserver runs, and how it reaches its etcd.
-type Place struct {
+// Env says where a kube-apiserver runs, and how it reaches its etcd.
+type Env struct {
 	RunID    string
 	Dir      string            // for its files
 	Log      string            // a new file for what it prints
@@ -25,11 +25,11 @@ type Place struct {
 	User     string            // of etcd; empty for none
 }
 
-// Asked is what the user says of the kube-apiserver, see spec.Kubernetes. An empty prefix is the default.
-type Asked struct{ Server, Encryption, Prefix string }
+// Options is what the user says of the kube-apiserver, see spec.Kubernetes. An empty prefix is the default.
+type Options struct{ Server, Encryption, Prefix string }
 
 // Read reads every object of the cluster through a kube-apiserver. That writes to the cluster. Beside an error it returns what is known.
-func (p Place) Read(ctx context.Context, cluster *harness.Cluster, asked Asked) (*report.APIServer, error) {
+func (p Env) Read(ctx context.Context, cluster *harness.Cluster, asked Options) (*report.APIServer, error) {
 	result := &report.APIServer{}
 	cfg, version, err := p.Config(ctx, cluster, asked)
 	if err != nil {
@@ -49,7 +49,7 @@ func (p Place) Read(ctx context.Context, cluster *harness.Cluster, asked Asked) 
 }
 
 // Config returns how to start a kube-apiserver on the cluster, and its version.
-func (p Place) Config(ctx context.Context, cluster *harness.Cluster, asked Asked) (kubeapi.Config, string, error) {
+func (p Env) Config(ctx context.Context, cluster *harness.Cluster, asked Options) (kubeapi.Config, string, error) {
 	member := cluster.Members()[0]
 	cfg := kubeapi.Config{
 		RunID: p.RunID, Dir: filepath.Join(p.Dir, "apiserver"), Log: p.Log,

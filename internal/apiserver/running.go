@@ -33,7 +33,7 @@ func (r *Running) Stop() (err error) {
 }
 
 // Start starts both on the cluster.
-func (p Place) Start(ctx context.Context, cluster *harness.Cluster, asked Asked) (_ *Running, err error) {
+func (p Env) Start(ctx context.Context, cluster *harness.Cluster, asked Options) (_ *Running, err error) {
 	cfg, version, err := p.Config(ctx, cluster, asked)
 	if err != nil {
 		return nil, err
@@ -84,7 +84,7 @@ func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (held k
 	}
 	defer client.Close() //nolint:errcheck // every call has been answered by then
 	began := time.Now()
-	condition := await.Condition{Name: "the same objects everywhere", Every: time.Second, Within: healWithin}
+	condition := await.Condition{Name: "the same objects everywhere", Interval: time.Second, Timeout: healWithin}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		now, err := r.cache.Compare(ctx, clientv3.KV(client), kubeapi.DefaultPrefix, r.resources)
 		if err != nil {
@@ -95,7 +95,7 @@ func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (held k
 		case held.Equal():
 			return nil
 		case held.Ahead && time.Since(began) > staleFor:
-			return await.Hopeless(errDiffers)
+			return await.Permanent(errDiffers)
 		}
 		return errDiffers
 	})

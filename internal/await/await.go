@@ -15,10 +15,10 @@ import (
 type Condition struct {
 	// Name completes the sentence "await …", for example "m1 answers".
 	Name string
-	// Every is the pause between two attempts; 50 ms if zero.
-	Every time.Duration
-	// Within bounds the whole wait in addition to the context; no bound of its own if zero.
-	Within time.Duration
+	// Interval is the pause between two attempts; 50 ms if zero.
+	Interval time.Duration
+	// Timeout bounds the whole wait in addition to the context; no bound of its own if zero.
+	Timeout time.Duration
 }
 
 // hopeless marks a reason that no further attempt can change.
@@ -26,24 +26,24 @@ type hopeless struct{ error }
 
 func (h hopeless) Unwrap() error { return h.error }
 
-// Hopeless wraps a reason that waiting longer cannot change; Until returns at once when an attempt reports it.
-func Hopeless(reason error) error { return hopeless{reason} }
+// Permanent wraps a reason that waiting longer cannot change; Until returns at once when an attempt reports it.
+func Permanent(reason error) error { return hopeless{reason} }
 
 // Until calls attempt until it returns nil. The error of an attempt is the reason why the condition does not hold yet;
 // when the wait ends unfulfilled, the last reason is part of the error, beside the context's.
 //
 // An attempt receives a context that ends with the wait.
 func Until(ctx context.Context, c Condition, attempt func(context.Context) error) error {
-	if c.Every <= 0 {
-		c.Every = 50 * time.Millisecond
+	if c.Interval <= 0 {
+		c.Interval = 50 * time.Millisecond
 	}
-	if c.Within > 0 {
+	if c.Timeout > 0 {
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, c.Within)
+		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
 	start := time.Now()
-	timer := time.NewTimer(c.Every)
+	timer := time.NewTimer(c.Interval)
 	defer timer.Stop()
 	var last error
 	for {
@@ -56,11 +56,11 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 			if errors.As(reason, &h) {
 				return fmt.Errorf("await %s: %w", c.Name, h.error)
 			}
-			if last == nil || !cutOff(ctx, c.Every) {
+			if last == nil || !cutOff(ctx, c.Interval) {
 				last = reason
 			}
 		}
-		timer.Reset(c.Every)
+		timer.Reset(c.Interval)
 		select {
 		case <-ctx.Done():
 			return unfulfilled(ctx, c, time.Since(start), last)
@@ -96,5 +96,5 @@ func Pause(ctx context.Context, length time.Duration) error {
 	}
 }
 
-// Rest is Pause for a caller that notices the end of the context in its next step.
-func Rest(ctx context.Context, length time.Duration) { _ = Pause(ctx, length) }
+// Sleep is Pause for a caller that notices the end of the context in its next step.
+func Sleep(ctx context.Context, length time.Duration) { _ = Pause(ctx, length) }

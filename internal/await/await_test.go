@@ -11,7 +11,7 @@ import (
 
 func TestUntilReturnsWhenTheConditionHolds(t *testing.T) {
 	tries := 0
-	err := Until(t.Context(), Condition{Name: "three tries", Every: time.Millisecond}, func(context.Context) error {
+	err := Until(t.Context(), Condition{Name: "three tries", Interval: time.Millisecond}, func(context.Context) error {
 		if tries++; tries < 3 {
 			return errors.New("not yet")
 		}
@@ -25,7 +25,7 @@ func TestUntilReturnsWhenTheConditionHolds(t *testing.T) {
 func TestUntilNamesConditionAndLastReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("the port is closed")
-		err := Until(t.Context(), Condition{Name: "m1 ready", Every: time.Millisecond, Within: 20 * time.Millisecond},
+		err := Until(t.Context(), Condition{Name: "m1 ready", Interval: time.Millisecond, Timeout: 20 * time.Millisecond},
 			func(context.Context) error { return reason })
 		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, reason) {
 			t.Errorf("error hides its causes: %v", err)
@@ -41,7 +41,7 @@ func TestUntilKeepsTheReasonBeforeTheCut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("no leader")
 		first := true
-		err := Until(t.Context(), Condition{Name: "x", Every: time.Millisecond, Within: 50 * time.Millisecond},
+		err := Until(t.Context(), Condition{Name: "x", Interval: time.Millisecond, Timeout: 50 * time.Millisecond},
 			func(ctx context.Context) error {
 				if first {
 					first = false
@@ -61,7 +61,7 @@ func TestUntilKeepsTheReasonBeforeACutThatSomebodyElseNoticed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("no leader")
 		first := true
-		err := Until(t.Context(), Condition{Name: "x", Every: 20 * time.Millisecond, Within: 100 * time.Millisecond},
+		err := Until(t.Context(), Condition{Name: "x", Interval: 20 * time.Millisecond, Timeout: 100 * time.Millisecond},
 			func(ctx context.Context) error {
 				if first {
 					first = false
@@ -80,9 +80,9 @@ func TestUntilKeepsTheReasonBeforeACutThatSomebodyElseNoticed(t *testing.T) {
 func TestUntilGivesUpWhenHopeless(t *testing.T) {
 	reason := errors.New("the process has ended")
 	tries := 0
-	err := Until(t.Context(), Condition{Name: "x", Every: time.Hour}, func(context.Context) error {
+	err := Until(t.Context(), Condition{Name: "x", Interval: time.Hour}, func(context.Context) error {
 		tries++
-		return Hopeless(reason)
+		return Permanent(reason)
 	})
 	if !errors.Is(err, reason) || tries != 1 {
 		t.Errorf("ended after %d tries with %v", tries, err)

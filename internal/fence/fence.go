@@ -16,8 +16,8 @@ import (
 // window is how long an old member is watched beside the new cluster.
 const window = 2 * time.Second
 
-// Test starts an old member on its old data beside the complete new cluster, without a network name.
-type Test struct {
+// FenceCheck starts an old member on its old data beside the complete new cluster, without a network name.
+type FenceCheck struct {
 	Site    harness.Site
 	Old     *harness.Cluster
 	Member  *harness.Member // of the old cluster
@@ -32,7 +32,7 @@ type Test struct {
 }
 
 // Observe observes both. The old member is killed before Observe returns it; it is nil if it did not start.
-func (t Test) Observe(ctx context.Context) (returned *harness.Member, seen *verify.Fence, err error) {
+func (t FenceCheck) Observe(ctx context.Context) (returned *harness.Member, seen *verify.Fence, err error) {
 	before := lookAtAll(ctx, t.New, nil)
 	if returned, err = t.Member.Return(ctx, t.Site, t.Disk); err != nil {
 		return nil, nil, err
@@ -106,7 +106,7 @@ func lookAtAll(ctx context.Context, newCluster *harness.Cluster, before []look) 
 		if before != nil {
 			at = before[i].reading.Revision
 		}
-		err := await.Until(ctx, await.Condition{Name: m.Name() + " to answer", Within: answersWithin}, func(ctx context.Context) (err error) {
+		err := await.Until(ctx, await.Condition{Name: m.Name() + " to answer", Timeout: answersWithin}, func(ctx context.Context) (err error) {
 			seen, err = lookAt(ctx, m, at)
 			return err
 		})
@@ -135,8 +135,8 @@ func lookAt(ctx context.Context, m *harness.Member, at int64) (seen look, err er
 
 // watchOld waits until the old member's peer port answers, which proves that it runs, and then observes its client port. The old member of
 // a cluster of one leads itself and serves clients, so it must only have the old cluster ID.
-func (t Test) watchOld(ctx context.Context, returned *harness.Member, seen *verify.Fence) error {
-	err := await.Until(ctx, await.Condition{Name: "old " + returned.Name() + " at its peer port", Within: t.Within},
+func (t FenceCheck) watchOld(ctx context.Context, returned *harness.Member, seen *verify.Fence) error {
+	err := await.Until(ctx, await.Condition{Name: "old " + returned.Name() + " at its peer port", Timeout: t.Within},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
@@ -158,7 +158,7 @@ func (t Test) watchOld(ctx context.Context, returned *harness.Member, seen *veri
 	}
 	defer probe.Close()
 	start := time.Now()
-	return await.Until(ctx, await.Condition{Name: "the end of the fence's window", Within: 10 * window},
+	return await.Until(ctx, await.Condition{Name: "the end of the fence's window", Timeout: 10 * window},
 		func(ctx context.Context) error {
 			askOld(ctx, probe, seen)
 			if seen.Observed = time.Since(start); seen.Observed < window {
@@ -182,7 +182,7 @@ func askOld(ctx context.Context, probe *harness.Probe, seen *verify.Fence) {
 
 // askBoth sends the new member a peer request under the old cluster ID and, as a control, one under the new. Without an answer the status
 // is 0.
-func (t Test) askBoth(ctx context.Context, m *harness.Member, answer *verify.FenceAnswer) {
+func (t FenceCheck) askBoth(ctx context.Context, m *harness.Member, answer *verify.FenceAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	if toOld, err := m.AskAsPeer(ctx, t.Old.ID(), t.Version); err == nil {

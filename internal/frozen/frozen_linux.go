@@ -7,9 +7,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Check returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
+// CheckStopped returns nil when all threads of the child have stopped. That can be milliseconds after the signal was
 // delivered, on a busy machine. WNOWAIT leaves the state of the child to the goroutine that waits for it.
-func Check(pid int) error {
+func CheckStopped(pid int) error {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, pid, &info, unix.WSTOPPED|unix.WNOWAIT|unix.WNOHANG, nil)
 	if err == nil && info.Signo == 0 {

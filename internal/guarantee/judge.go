@@ -17,7 +17,7 @@ import (
 //
 // Revisions that no acknowledged write owns belong to writes without an answer, to leases that ended, or to others. Their changes are
 // taken from what the watches were told.
-func Judge(entries ledger.Stream[ledger.Entry], answers ledger.Answers, scratch ledger.Scratch) (verify.Clients, error) {
+func Judge(entries ledger.Stream[ledger.Entry], answers ledger.ClientHistory, scratch ledger.Scratch) (verify.Clients, error) {
 	if answers.Begin.Revision == 0 {
 		return verify.Clients{}, nil
 	}
@@ -29,7 +29,7 @@ func Judge(entries ledger.Stream[ledger.Entry], answers ledger.Answers, scratch 
 		model: newModel(answers.Begin), leases: map[int64]*lease{}, left: map[ledger.Key]left{}, previous: previous{}, waiting: answers.Watches,
 	}
 	err = j.walk(follow(steps, func(s step) int64 { return s.At }),
-		follow(answers.Told, func(t ledger.Told) int64 { return t.Record.Rev }),
+		follow(answers.Told, func(t ledger.WatchEvent) int64 { return t.Record.Rev }),
 		follow(answers.Reads, func(r ledger.Read) int64 { return r.At }))
 	if err != nil {
 		return verify.Clients{}, fmt.Errorf("judge clients: %w", err)
@@ -82,7 +82,7 @@ func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (led
 }
 
 // walk moves from one revision to the next of which anybody knows something.
-func (j *judge) walk(steps *follower[step], told *follower[ledger.Told], reads *follower[ledger.Read]) error {
+func (j *judge) walk(steps *follower[step], told *follower[ledger.WatchEvent], reads *follower[ledger.Read]) error {
 	defer steps.Stop()
 	defer told.Stop()
 	defer reads.Stop()
@@ -111,8 +111,8 @@ func (j *judge) walk(steps *follower[step], told *follower[ledger.Told], reads *
 }
 
 // advance makes the changes of the next revision and compares them with what the watches were told.
-func (j *judge) advance(steps []step, told []ledger.Told) {
-	before := map[ledger.Key]ledger.Pair{}
+func (j *judge) advance(steps []step, told []ledger.WatchEvent) {
+	before := map[ledger.Key]ledger.KeyValue{}
 	for key, h := range j.keys {
 		if !h.vague {
 			before[key] = h.now()
@@ -132,7 +132,7 @@ func (j *judge) advance(steps []step, told []ledger.Told) {
 		}
 		for _, s := range steps[owner+1:] {
 			if s.owns() {
-				j.found.add(verify.Breach{Kind: verify.Lost, Revision: j.at}, "%s and %s were both acknowledged at revision %d: one of them is lost",
+				j.found.add(verify.Violation{Kind: verify.Lost, Revision: j.at}, "%s and %s were both acknowledged at revision %d: one of them is lost",
 					nameOf(by), nameOf(s.Entry), j.at)
 			}
 		}
@@ -185,7 +185,7 @@ func headOf(e ledger.Entry, key ledger.Key) string {
 }
 
 // union returns all changes of which any watch was told.
-func union(told []ledger.Told) []ledger.Record {
+func union(told []ledger.WatchEvent) []ledger.Record {
 	var all []ledger.Record
 	for _, t := range told {
 		if !slices.ContainsFunc(all, func(r ledger.Record) bool { return r.Key == t.Record.Key }) {
@@ -223,7 +223,7 @@ func (j *judge) checkBranch(e ledger.Entry) {
 	}
 	text := fmt.Sprintf("%s took the branch %q at revision %d, but its condition %s: %s",
 		nameOf(e), took, e.Revision, why, strings.Join(conditions, ", and "))
-	j.found.add(verify.Breach{Kind: verify.WrongBranch, Revision: e.Revision}, "%s", text)
+	j.found.add(verify.Violation{Kind: verify.WrongBranch, Revision: e.Revision}, "%s", text)
 }
 
 // condition describes a guard and the key that it compares.

@@ -13,9 +13,9 @@ import (
 // run is what clients of a sound etcd did and were told. Each test changes one thing.
 type run struct {
 	writes  []ledger.Entry
-	answers ledger.Answers
+	answers ledger.ClientHistory
 	reads   []ledger.Read
-	told    []ledger.Told
+	told    []ledger.WatchEvent
 }
 
 const (
@@ -51,33 +51,33 @@ func sound() *run {
 		{Op: ledger.OpRevoke, Outcome: ledger.Acknowledged, Revision: 8, Lease: 7, Call: start},
 		prefix,
 	}
-	pair := func(key ledger.Key, digest string, create, mod, version, lease int64) ledger.Pair {
-		return ledger.Pair{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
+	pair := func(key ledger.Key, digest string, create, mod, version, lease int64) ledger.KeyValue {
+		return ledger.KeyValue{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
 	}
-	gone := func(key ledger.Key) ledger.Pair { return ledger.Pair{Key: key} }
+	gone := func(key ledger.Key) ledger.KeyValue { return ledger.KeyValue{Key: key} }
 	for _, c := range []struct {
 		revision  int64
-		now, then ledger.Pair
+		now, then ledger.KeyValue
 	}{
-		{2, pair(a1, "v2", 2, 2, 1, 0), ledger.Pair{}},
-		{3, pair(b1, "v3", 3, 3, 1, 7), ledger.Pair{}},
-		{4, pair(a2, "v4", 4, 4, 1, 7), ledger.Pair{}},
+		{2, pair(a1, "v2", 2, 2, 1, 0), ledger.KeyValue{}},
+		{3, pair(b1, "v3", 3, 3, 1, 7), ledger.KeyValue{}},
+		{4, pair(a2, "v4", 4, 4, 1, 7), ledger.KeyValue{}},
 		{5, pair(a1, "v5", 2, 5, 2, 0), pair(a1, "v2", 2, 2, 1, 0)},
-		{5, pair("/w00/k", "own", 5, 5, 1, 0), ledger.Pair{}},
+		{5, pair("/w00/k", "own", 5, 5, 1, 0), ledger.KeyValue{}},
 		{6, pair(a2, "v6", 4, 6, 2, 0), pair(a2, "v4", 4, 4, 1, 7)},
-		{7, pair("/w01/k", "unknown", 7, 7, 1, 0), ledger.Pair{}},
+		{7, pair("/w01/k", "unknown", 7, 7, 1, 0), ledger.KeyValue{}},
 		{8, gone(b1), pair(b1, "v3", 3, 3, 1, 7)},
 		{9, gone(a1), pair(a1, "v5", 2, 5, 2, 0)},
 		{9, gone(a2), pair(a2, "v6", 4, 6, 2, 0)},
 	} {
 		for watch := 1; watch <= 2; watch++ {
 			p := c.now
-			r.told = append(r.told, ledger.Told{Watch: watch, Before: c.then, Received: start.Add(time.Minute).UnixNano(), Record: ledger.Record{
+			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Before: c.then, Received: start.Add(time.Minute).UnixNano(), Record: ledger.Record{
 				Rev: c.revision, Key: p.Key, Delete: p.Mod == 0, Digest: p.Digest, Create: p.Create, Mod: p.Mod, Version: p.Version, Lease: p.Lease,
 			}})
 		}
 	}
-	all := func(revision int64, pairs ...ledger.Pair) ledger.Read {
+	all := func(revision int64, pairs ...ledger.KeyValue) ledger.Read {
 		return ledger.Read{
 			Member: "m2", Key: ledger.SharedPrefix, End: "/hot0", Floor: revision, Revision: revision, At: revision,
 			Pairs: pairs, Count: int64(len(pairs)),
@@ -91,7 +91,7 @@ func sound() *run {
 		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
 		all(9),
 	}
-	r.answers = ledger.Answers{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
+	r.answers = ledger.ClientHistory{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
 		{ID: 1, Member: "m1", From: 2, Last: 9, Before: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
 	}}
 	return r
@@ -119,7 +119,7 @@ func (r *run) judge(t *testing.T) verify.Clients {
 
 // hush removes what the watches were told of a key at a revision.
 func (r *run) hush(revision int64, key ledger.Key) {
-	r.told = slices.DeleteFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev == revision && t.Record.Key == key })
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == revision && t.Record.Key == key })
 }
 
 func TestASoundRunIsComparedAndNothingIsFound(t *testing.T) {
@@ -135,7 +135,7 @@ func TestEachBrokenPromiseHasItsName(t *testing.T) {
 		r := sound()
 		c.change(r)
 		result := r.judge(t)
-		if len(result.Breaches) == 0 || slices.ContainsFunc(result.Breaches, func(b verify.Breach) bool { return b.Kind != c.rule }) {
+		if len(result.Breaches) == 0 || slices.ContainsFunc(result.Breaches, func(b verify.Violation) bool { return b.Kind != c.rule }) {
 			t.Errorf("%s: found %v, want only %s", name, result.Breaches, c.rule)
 		}
 	}
@@ -173,18 +173,18 @@ func brokenPromises() map[string]broken {
 			r.hush(9, a2)
 			r.writes[9].Changes[1].Void = true
 			r.reads[2].Pairs, r.reads[2].Count = r.reads[2].Pairs[:1], 1
-			at := slices.IndexFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev == 8 })
+			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
 			for _, kept := range slices.Clone(r.told[at : at+2]) {
-				kept.Record.Key, kept.Before = a2, ledger.Pair{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
+				kept.Record.Key, kept.Before = a2, ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
 				r.told = slices.Insert(r.told, at, kept)
 			}
 		}},
 		"a lease that ends without a revocation": {verify.LeaseEarly, func(r *run) { r.writes = slices.Delete(r.writes, 8, 9) }},
 		"a watch that misses a change": {verify.WatchGap, func(r *run) {
-			r.told = slices.DeleteFunc(r.told, func(t ledger.Told) bool { return t.Watch == 2 && t.Record.Rev == 6 })
+			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 6 })
 		}},
 		"a watch that misses a write without an answer": {verify.WatchGap, func(r *run) {
-			r.told = slices.DeleteFunc(r.told, func(t ledger.Told) bool { return t.Watch == 2 && t.Record.Rev == 7 })
+			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
 		}},
 		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.hush(5, "/w00/k") }},
 		"a watch with another value":                {verify.WatchWrong, func(r *run) { r.told[0].Record.Digest = "x" }},
@@ -192,12 +192,12 @@ func brokenPromises() map[string]broken {
 		"a watch with another previous value":       {verify.WatchWrong, func(r *run) { r.told[6].Before.Digest = "x" }},
 		"watches that get no previous values": {verify.WatchWrong, func(r *run) {
 			for i := range r.told {
-				r.told[i].Before = ledger.Pair{}
+				r.told[i].Before = ledger.KeyValue{}
 			}
 			for id := 3; id < 30; id++ { // more watches of the same
 				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, Before: true})
-				at := slices.IndexFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev == 9 })
-				r.told = slices.Insert(r.told, at, ledger.Told{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
+				at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+				r.told = slices.Insert(r.told, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
 			}
 		}},
 		"a watch out of order": {verify.WatchOrder, func(r *run) {
@@ -206,7 +206,7 @@ func brokenPromises() map[string]broken {
 		"an answer with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
 		"a change that is told twice at once":          {verify.WatchOrder, func(r *run) { r.told = slices.Insert(r.told, 0, r.told[0]) }},
 		"changes of a transaction in another order": {verify.WatchOrder, func(r *run) {
-			at := slices.IndexFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev == 9 })
+			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
 			r.told[at], r.told[at+2] = r.told[at+2], r.told[at]
 		}},
 		"a change that a watch does not want": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
@@ -238,17 +238,17 @@ func TestDeletesWithoutAnAnswerAreNoEndOfALease(t *testing.T) {
 	del(a1, b1)
 	del(a1)
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke || e.Revision == 9 })
-	r.told = slices.DeleteFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev >= 8 })
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev >= 8 })
 	r.reads = r.reads[:2]
 	for watch := 1; watch <= 2; watch++ {
 		for _, c := range []struct {
 			revision int64
 			key      ledger.Key
 		}{{8, a1}, {9, b1}} {
-			r.told = append(r.told, ledger.Told{Watch: watch, Record: ledger.Record{Rev: c.revision, Key: c.key, Delete: true}})
+			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Record: ledger.Record{Rev: c.revision, Key: c.key, Delete: true}})
 		}
 	}
-	slices.SortStableFunc(r.told, func(a, b ledger.Told) int { return int(a.Record.Rev - b.Record.Rev) })
+	slices.SortStableFunc(r.told, func(a, b ledger.WatchEvent) int { return int(a.Record.Rev - b.Record.Rev) })
 	if result := r.judge(t); len(result.Breaches) != 0 {
 		t.Errorf("found %v", result.Breaches)
 	}
@@ -258,8 +258,8 @@ func TestDeletesWithoutAnAnswerAreNoEndOfALease(t *testing.T) {
 // lease 7 deletes nothing, and both answers have revision 8.
 func TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt(t *testing.T) {
 	r := sound()
-	then := ledger.Pair{Key: b1, Digest: "v3", Create: 3, Mod: 3, Version: 1, Lease: 7}
-	now := ledger.Pair{Key: b1, Digest: "v7", Create: 3, Mod: 7, Version: 2, Lease: 5}
+	then := ledger.KeyValue{Key: b1, Digest: "v3", Create: 3, Mod: 3, Version: 1, Lease: 7}
+	now := ledger.KeyValue{Key: b1, Digest: "v7", Create: 3, Mod: 7, Version: 2, Lease: 5}
 	grant, revoke := r.writes[0], r.writes[8]
 	grant.Lease, revoke.Lease = 5, 5
 	r.writes[7] = ledger.Entry{
@@ -299,12 +299,12 @@ func TestAWatchOfOneKeyDoesNotKnowTheOrder(t *testing.T) {
 	r.writes = slices.Delete(r.writes, 6, 7) // a2 keeps its lease
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Revision == 9 })
 	r.reads = r.reads[:1]
-	r.told = slices.DeleteFunc(r.told, func(t ledger.Told) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
 	for _, c := range []struct {
 		watch int
 		key   ledger.Key
 	}{{0, b1}, {1, a2}, {1, b1}, {2, a2}, {2, b1}} {
-		r.told = append(r.told, ledger.Told{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
+		r.told = append(r.told, ledger.WatchEvent{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
 	}
 	r.answers.Watches[0].Last, r.answers.Watches[1].Last = 8, 8
 	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})

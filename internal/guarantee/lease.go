@@ -19,7 +19,7 @@ type lease struct {
 
 // leaseEnd returns the lease that ended at this revision, or 0 if something else may have deleted the keys. A lease takes all of its keys
 // with it, and no other (server/lease/lessor.go, Revoke).
-func (j *judge) leaseEnd(steps []step, changes []ledger.Record, told []ledger.Told) (id int64) {
+func (j *judge) leaseEnd(steps []step, changes []ledger.Record, told []ledger.WatchEvent) (id int64) {
 	if slices.ContainsFunc(changes, func(c ledger.Record) bool { return !c.Delete || !isShared(c.Key) || j.history(c.Key).vague }) ||
 		j.deletedWithoutAnswer(changes) {
 		return 0
@@ -39,14 +39,14 @@ func (j *judge) leaseEnd(steps []step, changes []ledger.Record, told []ledger.To
 	}
 	for _, c := range changes {
 		if h := j.keys[c.Key]; h.had(id) {
-			j.found.add(verify.Breach{Kind: verify.LeaseKept, Revision: j.at},
+			j.found.add(verify.Violation{Kind: verify.LeaseKept, Revision: j.at},
 				"%q was deleted at revision %d with lease %016x, although revision %d had put it without that lease", c.Key, j.at, id, h.now().Mod)
 		}
 	}
-	received := slices.MinFunc(told, func(a, b ledger.Told) int { return cmp.Compare(a.Received, b.Received) }).Received
+	received := slices.MinFunc(told, func(a, b ledger.WatchEvent) int { return cmp.Compare(a.Received, b.Received) }).Received
 	early := known.granted.Add(time.Duration(known.seconds) * time.Second).Sub(time.Unix(0, received))
 	if early > 0 && !revoked && !known.revoked {
-		j.found.add(verify.Breach{Kind: verify.LeaseEarly, Revision: j.at},
+		j.found.add(verify.Violation{Kind: verify.LeaseEarly, Revision: j.at},
 			"lease %016x ended at revision %d, %s before its time: it was granted for %d s", id, j.at, early.Round(time.Second), known.seconds)
 	}
 	return id
@@ -92,12 +92,12 @@ func (j *judge) noteRevocation(s step) {
 type left struct {
 	revision int64
 	by       string
-	pair     ledger.Pair
+	pair     ledger.KeyValue
 	watch    ledger.Watch // that should have been told; the zero value for none
 }
 
 // expect compares the keys that must be deleted together with those of which the watches were told, and returns the changes that are sure.
-func (j *judge) expect(keys []ledger.Key, changes []ledger.Record, told []ledger.Told, by string) []ledger.Record {
+func (j *judge) expect(keys []ledger.Key, changes []ledger.Record, told []ledger.WatchEvent, by string) []ledger.Record {
 	if len(told) == 0 {
 		return changes
 	}
@@ -106,7 +106,7 @@ func (j *judge) expect(keys []ledger.Key, changes []ledger.Record, told []ledger
 		return changes
 	}
 	for _, key := range keys {
-		if !slices.ContainsFunc(told, func(t ledger.Told) bool { return t.Record.Key == key }) {
+		if !slices.ContainsFunc(told, func(t ledger.WatchEvent) bool { return t.Record.Key == key }) {
 			j.suspect(key, by, j.active[at])
 			changes = slices.DeleteFunc(changes, func(c ledger.Record) bool { return c.Key == key })
 		}
@@ -132,14 +132,14 @@ func (j *judge) settle(r ledger.Read) {
 		if !h.vague || !r.Covers(key) { // it was put again
 			continue
 		}
-		at := slices.IndexFunc(r.Pairs, func(p ledger.Pair) bool { return p.Key == key })
+		at := slices.IndexFunc(r.Pairs, func(p ledger.KeyValue) bool { return p.Key == key })
 		if at >= 0 {
-			j.found.add(verify.Breach{Kind: verify.KeysLeft, Member: r.Member, Revision: l.revision},
+			j.found.add(verify.Violation{Kind: verify.KeysLeft, Member: r.Member, Revision: l.revision},
 				"%s at revision %d has left %q: %s returned it at revision %d", l.by, l.revision, key, r.Member, r.At)
 			h.add(l.revision, l.pair, "")
 		} else {
 			j.gap(l.watch, ledger.Record{Rev: l.revision, Key: key, Delete: true})
-			h.add(l.revision, ledger.Pair{}, "")
+			h.add(l.revision, ledger.KeyValue{}, "")
 		}
 		delete(j.left, key)
 	}

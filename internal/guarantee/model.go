@@ -24,8 +24,8 @@ type history struct {
 // state is what a key held from a revision on.
 type state struct {
 	from int64
-	pair ledger.Pair // Mod is 0 if the key did not exist
-	head string      // of the value, see ledger.ValueHead; empty if nobody knows it
+	pair ledger.KeyValue // Mod is 0 if the key did not exist
+	head string          // of the value, see ledger.ValueHead; empty if nobody knows it
 	// passing is set if the key may have been changed between this state and the next one.
 	passing bool
 }
@@ -50,13 +50,13 @@ func (m *model) history(key ledger.Key) *history {
 	return m.keys[key]
 }
 
-func (h *history) now() ledger.Pair { return h.states[len(h.states)-1].pair }
+func (h *history) now() ledger.KeyValue { return h.states[len(h.states)-1].pair }
 
 // get returns a key as it is now; sure is false if its state is not known.
-func (m *model) get(key ledger.Key) (now ledger.Pair, sure bool) {
+func (m *model) get(key ledger.Key) (now ledger.KeyValue, sure bool) {
 	h := m.keys[key]
 	if h == nil {
-		return ledger.Pair{}, true
+		return ledger.KeyValue{}, true
 	}
 	return h.now(), !h.vague
 }
@@ -71,7 +71,7 @@ func (m *model) doubt() {
 // put changes a key at the current revision. What etcd computes of the state before is 0 if that is not known.
 func (m *model) put(key ledger.Key, digest string, lease int64, head string) {
 	h := m.history(key)
-	next := ledger.Pair{Key: key, Digest: digest, Create: m.at, Mod: m.at, Version: 1, Lease: lease}
+	next := ledger.KeyValue{Key: key, Digest: digest, Create: m.at, Mod: m.at, Version: 1, Lease: lease}
 	switch now := h.now(); {
 	case h.vague, now.Mod > 0 && now.Version == 0:
 		next.Create, next.Version = 0, 0
@@ -81,9 +81,9 @@ func (m *model) put(key ledger.Key, digest string, lease int64, head string) {
 	h.add(m.at, next, head)
 }
 
-func (m *model) remove(key ledger.Key) { m.history(key).add(m.at, ledger.Pair{}, "") }
+func (m *model) remove(key ledger.Key) { m.history(key).add(m.at, ledger.KeyValue{}, "") }
 
-func (h *history) add(at int64, pair ledger.Pair, head string) {
+func (h *history) add(at int64, pair ledger.KeyValue, head string) {
 	h.states[len(h.states)-1].passing = h.vague
 	h.vague = false
 	if len(h.states) == keptStates {
@@ -128,13 +128,13 @@ func (m *model) allow(g ledger.Guard) (holds, sure bool) {
 		}
 	}
 	if !there {
-		holds = m.compare(g, ledger.Pair{}, &sure)
+		holds = m.compare(g, ledger.KeyValue{}, &sure)
 	}
 	return holds, sure
 }
 
 // compare compares a key with a guard. It sets sure to false if a field is not known.
-func (m *model) compare(g ledger.Guard, now ledger.Pair, sure *bool) bool {
+func (m *model) compare(g ledger.Guard, now ledger.KeyValue, sure *bool) bool {
 	var order int
 	switch g.Field {
 	case ledger.FieldValue:
@@ -166,7 +166,7 @@ func (m *model) compare(g ledger.Guard, now ledger.Pair, sure *bool) bool {
 }
 
 // compareValue tells which value is greater by their heads, if both are known.
-func (m *model) compareValue(g ledger.Guard, now ledger.Pair, sure *bool) int {
+func (m *model) compareValue(g ledger.Guard, now ledger.KeyValue, sure *bool) int {
 	if now.Digest == g.Digest {
 		return 0
 	}

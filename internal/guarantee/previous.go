@@ -9,7 +9,7 @@ import (
 type previous map[bool]struct{ asked, came int }
 
 // checkPrevious compares the previous value of a change with the one that the watch was told.
-func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.Pair, told ledger.Told) {
+func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyValue, told ledger.WatchEvent) {
 	if !w.Before {
 		return
 	}
@@ -34,7 +34,7 @@ const fewPrevious = 20
 func (j *judge) concludePrevious() {
 	for isDelete, what := range map[bool]string{false: "puts", true: "deletes"} {
 		if n := j.previous[isDelete]; n.came == 0 && n.asked > fewPrevious {
-			j.found.add(verify.Breach{Kind: verify.WatchWrong}, "watches asked for the previous values of %d %s and got none", n.asked, what)
+			j.found.add(verify.Violation{Kind: verify.WatchWrong}, "watches asked for the previous values of %d %s and got none", n.asked, what)
 		}
 	}
 }

@@ -14,9 +14,9 @@ func orders() *model {
 	m := newModel(ledger.Begin{Revision: 1})
 	m.at = 9
 	for _, s := range []state{
-		{pair: ledger.Pair{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, head: "w02 s000001 "},
-		{pair: ledger.Pair{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}, head: "w10 s000002 "},
-		{pair: ledger.Pair{Key: b1, Digest: "v4", Create: 4, Mod: 4, Version: 2}, head: "w02 s000003 "},
+		{pair: ledger.KeyValue{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, head: "w02 s000001 "},
+		{pair: ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}, head: "w10 s000002 "},
+		{pair: ledger.KeyValue{Key: b1, Digest: "v4", Create: 4, Mod: 4, Version: 2}, head: "w02 s000003 "},
 	} {
 		s.from = s.pair.Mod
 		m.keys[s.pair.Key] = &history{states: []state{s}}
@@ -32,9 +32,9 @@ func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
 		more bool
 	}{
 		{"greatest key first", ledger.Read{Descending: true}, []ledger.Key{b1, a2, a1}, false},
-		{"by version, equal ones as they came", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.Pair{{Key: b1}, {Key: a2}}},
+		{"by version, equal ones as they came", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.KeyValue{{Key: b1}, {Key: a2}}},
 			[]ledger.Key{b1, a2, a1}, false},
-		{"any of two equal ones", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.Pair{{Key: b1}}}, []ledger.Key{b1}, true},
+		{"any of two equal ones", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
 		{"newest first", ledger.Read{SortBy: ledger.FieldModified, Descending: true, Limit: 2}, []ledger.Key{a1, a2}, true},
 		{"last created", ledger.Read{SortBy: ledger.FieldCreated, Limit: 1}, []ledger.Key{a1}, true},
 		{"by value", ledger.Read{SortBy: ledger.FieldValue}, []ledger.Key{a1, b1, a2}, false},
@@ -81,13 +81,13 @@ func TestAnAnswerThatDependsOnOtherThingsIsNotJudged(t *testing.T) {
 
 // TestAReadInATransactionShowsItsPuts adds reads to the transaction that made revision 5.
 func TestAReadInATransactionShowsItsPuts(t *testing.T) {
-	before := ledger.Pair{Key: a1, Digest: "v2", Create: 2, Mod: 2, Version: 1}
-	after := ledger.Pair{Key: a1, Digest: "v5", Create: 2, Mod: 5, Version: 2}
+	before := ledger.KeyValue{Key: a1, Digest: "v2", Create: 2, Mod: 2, Version: 1}
+	after := ledger.KeyValue{Key: a1, Digest: "v5", Create: 2, Mod: 5, Version: 2}
 	read := ledger.Read{Member: "m1", Key: a1, Revision: 5, At: 5, Within: true, Count: 1}
 	first, previous, last := read, read, read
-	first.Later, first.Pairs = []ledger.Key{a1, "/w00/k"}, []ledger.Pair{before}
+	first.Later, first.Pairs = []ledger.Key{a1, "/w00/k"}, []ledger.KeyValue{before}
 	previous.Previous, previous.Later, previous.Pairs = true, first.Later, first.Pairs
-	last.Pairs = []ledger.Pair{after}
+	last.Pairs = []ledger.KeyValue{after}
 	r := sound()
 	r.reads = slices.Insert(r.reads, 1, first, previous, last)
 	if result := r.judge(t); len(result.Breaches) > 0 || result.Reads != 7 {

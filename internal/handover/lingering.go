@@ -24,7 +24,7 @@ func AwaitLingering(
 	since := time.Now() // when the last change was seen
 	served := false
 	var stuck error
-	err := await.Until(ctx, await.Condition{Name: "the end of the runbook", Every: time.Second}, func(ctx context.Context) error {
+	err := await.Until(ctx, await.Condition{Name: "the end of the runbook", Interval: time.Second}, func(ctx context.Context) error {
 		up := 0
 		for _, endpoint := range endpoints {
 			switch {

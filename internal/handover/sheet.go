@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Sheet describes the disaster of a game day, and the commands that recover the cluster.
-type Sheet struct {
+// Solution describes the disaster of a game day, and the commands that recover the cluster.
+type Solution struct {
 	Handover Handover
 	Outage   *faults.Outage
 	Seed     uint64
@@ -29,7 +29,7 @@ type Sheet struct {
 }
 
 // Write writes the sheet for the leader of the game day to the folder of the run, and the hints for the players to that of the game.
-func (s Sheet) Write(folder, game string) error {
+func (s Solution) Write(folder, game string) error {
 	commands, err := s.commands()
 	if err != nil {
 		return err
@@ -71,7 +71,7 @@ func (s Sheet) Write(folder, game string) error {
 }
 
 // commands returns the commands that recover the cluster: from the surviving member with the most data, or else from the last backup.
-func (s Sheet) commands() ([]string, error) {
+func (s Solution) commands() ([]string, error) {
 	source := s.Source
 	source.Path = s.Handover.Backup
 	commands := []string{
@@ -105,12 +105,12 @@ func (s Sheet) commands() ([]string, error) {
 }
 
 // survivors returns the databases of the members that still run.
-func (s Sheet) survivors() []recovery.Source {
+func (s Solution) survivors() []recovery.Source {
 	return slices.DeleteFunc(slices.Clone(s.Remains), func(of recovery.Source) bool { return !slices.Contains(s.Outage.Survivors, of.Member) })
 }
 
 // saveAndStop returns the commands that save the source from its member, and then stop all survivors.
-func (s Sheet) saveAndStop(source recovery.Source, survivors []recovery.Source) []string {
+func (s Solution) saveAndStop(source recovery.Source, survivors []recovery.Source) []string {
 	var save string
 	var stop []string
 	for _, m := range s.Handover.Members {

@@ -33,7 +33,7 @@ func (f *Finder) judge(ctx context.Context, members []*started) (worst verify.En
 	for _, m := range members {
 		go m.write(writing)
 	}
-	clear := await.Condition{Name: "members that serve, end or give up", Every: 100 * time.Millisecond, Within: clearWithin}
+	clear := await.Condition{Name: "members that serve, end or give up", Interval: 100 * time.Millisecond, Timeout: clearWithin}
 	err = await.Until(ctx, clear, func(ctx context.Context) error {
 		worst = verify.Ending{Kind: verify.Complete}
 		var unclear error
@@ -73,7 +73,7 @@ func (f *Finder) endingOf(ctx context.Context, m *started, members []*started) (
 
 // write writes through the member until it has acknowledged one write, and so has applied it.
 func (s *started) write(ctx context.Context) {
-	_ = await.Until(ctx, await.Condition{Name: "a write", Every: 100 * time.Millisecond}, func(ctx context.Context) error {
+	_ = await.Until(ctx, await.Condition{Name: "a write", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // etcd itself gives up after 7
 		defer cancel()
 		_, err := s.client.Put(ctx, canaryKey, "written")
@@ -146,9 +146,9 @@ func (s *started) said() string {
 // refusal says why a member has ended. It is an error if that was not its own decision.
 func (s *started) refusal() (verify.Ending, error) {
 	said := strings.TrimSpace(s.said())
-	reason := cmp.Or(strings.Join(machine.LastWords(s.log), "; "), said[strings.LastIndex(said, "\n")+1:])
+	reason := cmp.Or(strings.Join(machine.FatalLines(s.log), "; "), said[strings.LastIndex(said, "\n")+1:])
 	if cause := machine.Cause(s.code, reason); cause != "" {
-		return verify.Ending{}, await.Hopeless(fmt.Errorf("%s ended with code %d, because the test machine failed: %s", s.Name, s.code, cause))
+		return verify.Ending{}, await.Permanent(fmt.Errorf("%s ended with code %d, because the test machine failed: %s", s.Name, s.code, cause))
 	}
 	return verify.Ending{Kind: verify.Refused, Member: s.Name, Text: reason}, nil
 }

@@ -81,7 +81,7 @@ func (f *Finder) runbook(ctx context.Context, b Runbook, folder string, look fun
 
 // learnFlags notes how the runbook has started the members. One that it has started in another way keeps the flags that it had.
 func learnFlags(ctx context.Context, members []Member, folder, mark string) {
-	started := await.Condition{Name: "etcd", Within: 10 * time.Second} // the runbook may end before it runs
+	started := await.Condition{Name: "etcd", Timeout: 10 * time.Second} // the runbook may end before it runs
 	_ = await.Until(ctx, started, func(context.Context) error {
 		missing := len(members)
 		running, err := process.Started(ctx, mark)
@@ -131,7 +131,7 @@ func flagsOf(args []string, folder, usual string) (data string, others []string)
 
 // end kills what the runbook has started, and returns when it has ended.
 func end(ctx context.Context, mark string) error {
-	gone := await.Condition{Name: "the end of what the runbook has started", Within: 10 * time.Second}
+	gone := await.Condition{Name: "the end of what the runbook has started", Timeout: 10 * time.Second}
 	return await.Until(ctx, gone, func(ctx context.Context) error {
 		left, err := process.Started(ctx, mark)
 		for _, one := range left {

@@ -90,7 +90,7 @@ func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 				continue
 			}
 		}
-		await.Rest(ctx, retryAfter)
+		await.Sleep(ctx, retryAfter)
 	}
 }
 

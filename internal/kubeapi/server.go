@@ -53,7 +53,7 @@ type Etcd struct {
 type Server struct {
 	*Client
 	release func() // releases the thread that started the process; idempotent
-	life    *subprocess.Life
+	life    *subprocess.Process
 
 	// logged is closed when all output is in the log. reason and logErr are set by then.
 	logged chan struct{}
@@ -190,16 +190,16 @@ func (s *Server) Wait(ctx context.Context) error {
 
 // AwaitReady waits until the server is ready. While it is not, each doubt is called, and an error from one of them ends the wait.
 func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ...func(context.Context, *NotReadyError) error) error {
-	condition := await.Condition{Name: "kube-apiserver", Every: 100 * time.Millisecond, Within: within}
+	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: within}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		if !s.life.Running() {
-			return await.Hopeless(s.failure())
+			return await.Permanent(s.failure())
 		}
 		err := s.ready(ctx)
 		if stuck := new(NotReadyError); errors.As(err, &stuck) {
 			for _, doubt := range doubts {
 				if reason := doubt(ctx, stuck); reason != nil {
-					return await.Hopeless(reason)
+					return await.Permanent(reason)
 				}
 			}
 		}

@@ -17,7 +17,7 @@ const configMaps = "/api/v1/namespaces/default/configmaps"
 
 // AwaitNamespace waits until the server has made the namespace, which it does after it is ready.
 func (c ConfigMaps) AwaitNamespace(ctx context.Context) error {
-	condition := await.Condition{Name: "namespace default", Within: time.Minute}
+	condition := await.Condition{Name: "namespace default", Timeout: time.Minute}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		_, err := c.Send(ctx, http.MethodGet, "/api/v1/namespaces/default", "", nil)
 		return err

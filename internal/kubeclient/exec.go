@@ -68,7 +68,7 @@ func ping(ctx context.Context, connection *websocket.Conn) {
 		if err != nil {
 			return
 		}
-		await.Rest(ctx, pingEvery)
+		await.Sleep(ctx, pingEvery)
 	}
 }
 

@@ -30,7 +30,7 @@ type Read struct {
 	Floor int64
 	// Revision is that of the answer's header. At is the revision whose keys were read: the same one unless an older one was requested.
 	Revision, At int64
-	Pairs        []Pair
+	Pairs        []KeyValue
 	Count        int64
 	More         bool
 }
@@ -54,13 +54,13 @@ func (r Read) Covers(key Key) bool {
 	return key == r.Key || key > r.Key && (key < r.End || r.End == FromKey)
 }
 
-// Told is one change of which a watch was told.
-type Told struct {
+// WatchEvent is one change of which a watch was told.
+type WatchEvent struct {
 	Watch    int // the Watch.ID
 	Record   Record
 	Received int64 // in nanoseconds since 1970
 	// Before is the previous value of the key, if the watch asked for it; the zero Pair if the key did not exist.
-	Before Pair
+	Before KeyValue
 }
 
 // Watch describes a watch when it has ended.
@@ -103,13 +103,13 @@ type Silence struct {
 // Begin is the state of the shared keys when the clients of a cluster began.
 type Begin struct {
 	Revision int64 // 0 if no member has answered
-	Pairs    []Pair
+	Pairs    []KeyValue
 }
 
-// Answers is what readers and watchers beside a load were told.
-type Answers struct {
+// ClientHistory is what readers and watchers beside a load were told.
+type ClientHistory struct {
 	Begin   Begin
-	Reads   Stream[Read] // by At
-	Told    Stream[Told] // by revision, then by watch, in the order in which they came
-	Watches []Watch      // by From
+	Reads   Stream[Read]       // by At
+	Told    Stream[WatchEvent] // by revision, then by watch, in the order in which they came
+	Watches []Watch            // by From
 }

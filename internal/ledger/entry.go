@@ -119,8 +119,8 @@ type Record struct {
 	Lease   int64  `json:"l,omitempty"`
 }
 
-// Pair is one key of a keyspace at a fixed revision. A keyspace is sorted by Key, bytewise, without duplicates.
-type Pair struct {
+// KeyValue is one key of a keyspace at a fixed revision. A keyspace is sorted by Key, bytewise, without duplicates.
+type KeyValue struct {
 	Key     Key    `json:"k"`
 	Digest  string `json:"d"`
 	Create  int64  `json:"cr"`
@@ -130,4 +130,4 @@ type Pair struct {
 }
 
 // Compare orders pairs by key.
-func (p Pair) Compare(q Pair) int { return cmp.Compare(p.Key, q.Key) }
+func (p KeyValue) Compare(q KeyValue) int { return cmp.Compare(p.Key, q.Key) }

@@ -140,7 +140,7 @@ func TestRecordsAndPairsComeBackAsWritten(t *testing.T) {
 	number := rapid.Int64()
 	rapid.Check(t, func(t *rapid.T) {
 		var records []ledger.Record
-		var pairs []ledger.Pair
+		var pairs []ledger.KeyValue
 		for range rapid.IntRange(0, 5).Draw(t, "count") {
 			r := ledger.Record{
 				Rev: number.Draw(t, "rev"), Sub: number.Draw(t, "sub"), Key: keys.Draw(t, "key"), Delete: rapid.Bool().Draw(t, "delete"),
@@ -148,7 +148,7 @@ func TestRecordsAndPairsComeBackAsWritten(t *testing.T) {
 				Version: number.Draw(t, "version"), Lease: number.Draw(t, "lease"),
 			}
 			records = append(records, r)
-			pairs = append(pairs, ledger.Pair{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Mod, Version: r.Version, Lease: r.Lease})
+			pairs = append(pairs, ledger.KeyValue{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Mod, Version: r.Version, Lease: r.Lease})
 		}
 		var history, keyspace bytes.Buffer
 		if err := errors.Join(write(&history, records), write(&keyspace, pairs)); err != nil {
@@ -165,7 +165,7 @@ func TestRecordsAndPairsComeBackAsWritten(t *testing.T) {
 	})
 }
 
-func write[T ledger.Record | ledger.Pair](to io.Writer, values []T) error {
+func write[T ledger.Record | ledger.KeyValue](to io.Writer, values []T) error {
 	lines := ledger.NewLineWriter[T](to)
 	for _, v := range values {
 		if err := lines.Append(v); err != nil {

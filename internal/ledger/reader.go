@@ -22,8 +22,8 @@ func ReadRecords(open func() (io.ReadCloser, error)) Stream[Record] {
 }
 
 // ReadPairs returns the keyspace that a LineWriter wrote; its errors are those of ReadEntries.
-func ReadPairs(open func() (io.ReadCloser, error)) Stream[Pair] {
-	return readAll[Pair]("keyspace", open)
+func ReadPairs(open func() (io.ReadCloser, error)) Stream[KeyValue] {
+	return readAll[KeyValue]("keyspace", open)
 }
 
 // ReadLeases returns the leases that a LineWriter wrote; its errors are those of ReadEntries.

@@ -21,13 +21,13 @@ const bufferBytes = 64 << 10
 
 // LineWriter writes values as JSON lines. It is not safe for concurrent use. After the writer below has failed, every call returns its
 // error.
-type LineWriter[T Entry | Record | Pair | Lease] struct {
+type LineWriter[T Entry | Record | KeyValue | Lease] struct {
 	out   *bufio.Writer
 	lines *json.Encoder
 }
 
 // NewLineWriter returns a LineWriter on w.
-func NewLineWriter[T Entry | Record | Pair | Lease](w io.Writer) *LineWriter[T] {
+func NewLineWriter[T Entry | Record | KeyValue | Lease](w io.Writer) *LineWriter[T] {
 	out := bufio.NewWriterSize(w, bufferBytes)
 	return &LineWriter[T]{out: out, lines: json.NewEncoder(out)}
 }

@@ -11,7 +11,7 @@ import (
 
 // Write makes a file, and the folders on the way, and calls produce with the function that adds to it. After an error of produce the
 // stream reads as unended.
-func Write[T ledger.Record | ledger.Pair | ledger.Lease](path string, produce func(write func(T) error) error) error {
+func Write[T ledger.Record | ledger.KeyValue | ledger.Lease](path string, produce func(write func(T) error) error) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}

@@ -28,8 +28,10 @@ type Lineage struct {
 // askLineageWithin bounds the questions to one member.
 const askLineageWithin = 5 * time.Second
 
-// Of asks the member for its lineage.
-func Of(ctx context.Context, m *harness.Member) (Lineage, error) { return upTo(ctx, m, math.MaxInt64) }
+// LineageOf asks the member for its lineage.
+func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
+	return upTo(ctx, m, math.MaxInt64)
+}
 
 // upTo returns the lineage of the member up to this revision, or up to its last one if that is lower.
 func upTo(ctx context.Context, m *harness.Member, revision int64) (l Lineage, err error) {

@@ -158,7 +158,7 @@ func (b book) entries(t testing.TB) []ledger.Entry {
 type view struct {
 	Readback
 	records []ledger.Record
-	pairs   []ledger.Pair
+	pairs   []ledger.KeyValue
 }
 
 // readBack makes the later write, too.
@@ -171,7 +171,7 @@ func readBack(ctx context.Context, client *clientv3.Client, revision, compacted 
 	v.Readback, err = ReadBack(ctx, client, ReadSpec{
 		Revision: revision, Compacted: compacted, DigestKey: digestKey(), Later: "later",
 		History:  func(r ledger.Record) error { v.records = append(v.records, r); return nil },
-		Keyspace: func(p ledger.Pair) error { v.pairs = append(v.pairs, p); return nil },
+		Keyspace: func(p ledger.KeyValue) error { v.pairs = append(v.pairs, p); return nil },
 	})
 	return v, err
 }

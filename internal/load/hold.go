@@ -58,7 +58,7 @@ func (l *Load) Hold(ctx context.Context) (die func()) {
 				lock = u.hold(ctx, lock, once) // the next member may answer
 				c.suspect()
 			}
-			await.Rest(ctx, firstPause)
+			await.Sleep(ctx, firstPause)
 		}
 		for _, c := range members {
 			c.close()
@@ -77,7 +77,7 @@ func (l *Load) Hold(ctx context.Context) (die func()) {
 
 // hold renews the lock until the member does not answer, and returns it. If the lock was lost, or is 0, it is taken again. So no second
 // one is held.
-func (u *user) hold(ctx context.Context, lock clientv3.LeaseID, taken func()) clientv3.LeaseID {
+func (u *prober) hold(ctx context.Context, lock clientv3.LeaseID, taken func()) clientv3.LeaseID {
 	for {
 		call, cancel := context.WithTimeout(ctx, u.load.options.CallTimeout)
 		_, err := u.client.KeepAliveOnce(call, lock)
@@ -90,12 +90,12 @@ func (u *user) hold(ctx context.Context, lock clientv3.LeaseID, taken func()) cl
 		if err != nil {
 			return lock
 		}
-		await.Rest(ctx, renewEvery)
+		await.Sleep(ctx, renewEvery)
 	}
 }
 
 // take takes the lock and makes the other keys.
-func (u *user) take(ctx context.Context) (lock clientv3.LeaseID, err error) {
+func (u *prober) take(ctx context.Context) (lock clientv3.LeaseID, err error) {
 	lock = clientv3.LeaseID(time.Now().UnixNano())
 	session := lock + 1
 	keys := holdings(fmt.Sprintf("%s%x/", heldPrefix, int64(lock)))

@@ -48,7 +48,7 @@ func TestReadBackLosesNoKey(t *testing.T) {
 func TestReadBackEndsWithItsReceiver(t *testing.T) {
 	full, kept := errors.New("disk full"), 0
 	_, err := ReadBack(t.Context(), startFilled(t).dial(t), ReadSpec{
-		Revision: manyKeys + 1, DigestKey: digestKey(), Keyspace: func(ledger.Pair) error {
+		Revision: manyKeys + 1, DigestKey: digestKey(), Keyspace: func(ledger.KeyValue) error {
 			if kept++; kept > 20 {
 				return full
 			}

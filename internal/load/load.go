@@ -65,7 +65,7 @@ type Options struct {
 	CallTimeout time.Duration // for one call; 1 s if zero
 	LeaseTTL    time.Duration // of every lease, in whole seconds; 1 h if zero, so that leases outlive the drill
 	// Told, if set, lets clients read and watch beside the writers, and keeps what they are told.
-	Told *Recorder
+	Recorder *Recorder
 	// Admit, if set, is asked before each call of a worker. After an error the worker changes to the next member.
 	Admit func(context.Context, *clientv3.Client) error
 	// LeaseMark, unless 0, is the upper half of the ID of each lease that a worker grants.
@@ -96,7 +96,7 @@ type Tally struct {
 type Load struct {
 	options Options
 	told    *Recorder // without readers and watchers it only helps the writers to choose guards
-	beside  *beside   // nil without readers and watchers
+	beside  *readers  // nil without readers and watchers
 
 	acknowledged, refused, unknown, owned atomic.Int64
 	users                                 atomic.Int64 // that have worked beside the workers
@@ -127,7 +127,7 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 	begins, endBegins := context.WithCancel(calls)
 	l.endCalls, l.endBegins = endCalls, endBegins
 
-	if l.told = options.Told; l.told == nil {
+	if l.told = options.Recorder; l.told == nil {
 		l.told = NewRecorder(options.DigestKey, nil)
 	}
 	var running sync.WaitGroup
@@ -136,7 +136,7 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 	for _, target := range options.Targets {
 		targets = append(targets, &address{Target: target})
 	}
-	if options.Told != nil {
+	if options.Recorder != nil {
 		l.beside = startBeside(ctx, options, targets)
 	}
 	for index := range options.Workers {
@@ -164,9 +164,9 @@ func Start(ctx context.Context, options Options) (*Load, error) {
 	return l, nil
 }
 
-// AwaitTold waits until the watches beside the load have been told of everything that was acknowledged until now. It gives up when a member
+// WaitForWatches waits until the watches beside the load have been told of everything that was acknowledged until now. It gives up when a member
 // is away, or has had the changes for 20 s without telling them, which its Recorder then shows.
-func (l *Load) AwaitTold(ctx context.Context) {
+func (l *Load) WaitForWatches(ctx context.Context) {
 	if l.beside != nil {
 		l.beside.awaitTold(ctx)
 	}

@@ -274,7 +274,7 @@ func TestAKilledProgramLeavesItsLedger(t *testing.T) {
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	m.signal(t, syscall.SIGSTOP) // the next entries would fill the buffer
-	check(t, await.Until(ctx, await.Condition{Name: "the ledger on disk", Within: 30 * time.Second}, func(context.Context) error {
+	check(t, await.Until(ctx, await.Condition{Name: "the ledger on disk", Timeout: 30 * time.Second}, func(context.Context) error {
 		found, end := int64(0), error(nil)
 		for _, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(file.Name()) }) {
 			if end = err; err == nil {

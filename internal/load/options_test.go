@@ -25,7 +25,7 @@ func TestNoOptionOfARequestIsForgotten(t *testing.T) {
 	seen := &requests{used: map[string]bool{}}
 	m := seen.serve(t)
 	told := NewRecorder(digestKey(), func() (ledger.Spill, error) { return os.CreateTemp(t.TempDir(), "told-") })
-	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newBook(), Keys: 3000, Seed: 5, DigestKey: digestKey(), Told: told})
+	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newBook(), Keys: 3000, Seed: 5, DigestKey: digestKey(), Recorder: told})
 	check(t, err)
 	used := l.Use(ctx, m.dial(t), m.name, Leases(), Compaction())
 	check(t, used.Undone)

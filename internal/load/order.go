@@ -106,7 +106,7 @@ func awaitTold(
 			now := time.Now()
 			switch {
 			case err != nil && now.Sub(answered) > awayAfter:
-				return await.Hopeless(fmt.Errorf("%w: %w", ErrAway, err))
+				return await.Permanent(fmt.Errorf("%w: %w", ErrAway, err))
 			case err != nil:
 				silent = 0
 				return err
@@ -117,7 +117,7 @@ func awaitTold(
 			}
 			if silent > silentAfter {
 				silence = ledger.Silence{Due: revision, For: silentAfter}
-				return await.Hopeless(fmt.Errorf("it is at revision %d, and its member has had the other for %s", at, silentAfter))
+				return await.Permanent(fmt.Errorf("it is at revision %d, and its member has had the other for %s", at, silentAfter))
 			}
 			answered = now
 			return fmt.Errorf("it is at revision %d", at)
@@ -131,7 +131,7 @@ func (w *Watcher) position() (int64, error) {
 	defer w.mu.Unlock()
 	select {
 	case <-w.ended:
-		return w.order.reached(), await.Hopeless(fmt.Errorf("the watch has ended: compacted at %d, %s", w.shown.Cancelled, w.shown.Failure))
+		return w.order.reached(), await.Permanent(fmt.Errorf("the watch has ended: compacted at %d, %s", w.shown.Cancelled, w.shown.Failure))
 	default:
 		return w.order.reached(), nil
 	}

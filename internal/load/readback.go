@@ -26,7 +26,7 @@ type ReadSpec struct {
 	// history only of small stores: for every thousand revisions that it sends, etcd reads the whole remaining history
 	// (server/storage/mvcc/watchable_store.go, syncWatchers).
 	History  func(ledger.Record) error
-	Keyspace func(ledger.Pair) error
+	Keyspace func(ledger.KeyValue) error
 	// Later is a key that the caller has put after Revision. Its event proves the end of the history. It is required only with History.
 	Later string
 }

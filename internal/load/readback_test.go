@@ -31,8 +31,8 @@ func TestReadBackLeavesOutWhatNobodyReceives(t *testing.T) {
 	if back.Records+back.Keys != 0 || back.HashKV != whole.HashKV || back.Revision != 52 {
 		t.Errorf("%+v", back)
 	}
-	var keys []ledger.Pair
-	_, err = ReadBack(ctx, client, ReadSpec{Revision: 51, DigestKey: digestKey(), Keyspace: func(p ledger.Pair) error {
+	var keys []ledger.KeyValue
+	_, err = ReadBack(ctx, client, ReadSpec{Revision: 51, DigestKey: digestKey(), Keyspace: func(p ledger.KeyValue) error {
 		keys = append(keys, p)
 		return nil
 	}})
@@ -67,14 +67,14 @@ func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
 	for _, row := range []struct {
 		revision, compacted int64
 		records             []ledger.Record
-		pairs               []ledger.Pair
+		pairs               []ledger.KeyValue
 	}{
 		{1, 0, nil, nil},
-		{4, -1, records[:5], []ledger.Pair{
+		{4, -1, records[:5], []ledger.KeyValue{
 			{Key: "b", Digest: d("3"), Create: 2, Mod: 4, Version: 2}, {Key: "c", Digest: d("4"), Create: 4, Mod: 4, Version: 1},
 		}},
-		{6, 3, records[2:], []ledger.Pair{{Key: "b", Digest: d("5"), Create: 2, Mod: 5, Version: 3}}},
-		{6, 6, nil, []ledger.Pair{{Key: "b", Digest: d("5"), Create: 2, Mod: 5, Version: 3}}},
+		{6, 3, records[2:], []ledger.KeyValue{{Key: "b", Digest: d("5"), Create: 2, Mod: 5, Version: 3}}},
+		{6, 6, nil, []ledger.KeyValue{{Key: "b", Digest: d("5"), Create: 2, Mod: 5, Version: 3}}},
 	} {
 		v, err := readBack(ctx, client, row.revision, row.compacted)
 		check(t, err)
@@ -126,14 +126,14 @@ func TestReadBackStopsAtItsRevisionWhileWritesGoOn(t *testing.T) {
 }
 
 // fold returns the keyspace that a history leaves.
-func fold(records []ledger.Record) map[ledger.Key]ledger.Pair {
-	keys := make(map[ledger.Key]ledger.Pair)
+func fold(records []ledger.Record) map[ledger.Key]ledger.KeyValue {
+	keys := make(map[ledger.Key]ledger.KeyValue)
 	for _, r := range records {
 		if r.Delete {
 			delete(keys, r.Key)
 			continue
 		}
-		keys[r.Key] = ledger.Pair{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Mod, Version: r.Version, Lease: r.Lease}
+		keys[r.Key] = ledger.KeyValue{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Mod, Version: r.Version, Lease: r.Lease}
 	}
 	return keys
 }
@@ -168,7 +168,7 @@ func TestReadBackTellsWhyItCannotRead(t *testing.T) {
 	_, err = ReadBack(ctx, client, ReadSpec{
 		Revision: 6, Compacted: 4, Later: "later",
 		History:  func(ledger.Record) error { return stop },
-		Keyspace: func(ledger.Pair) error { return nil },
+		Keyspace: func(ledger.KeyValue) error { return nil },
 	})
 	if !errors.Is(err, stop) {
 		t.Errorf("a receiver that fails: %v", err)

@@ -25,7 +25,7 @@ type Recorder struct {
 	mu      sync.Mutex
 	begin   ledger.Begin
 	reads   *ledger.Sorter[ledger.Read]
-	told    *ledger.Sorter[ledger.Told]
+	told    *ledger.Sorter[ledger.WatchEvent]
 	watches []ledger.Watch
 	count   int // of watches that have begun
 }
@@ -36,7 +36,7 @@ func NewRecorder(digestKey []byte, scratch ledger.Scratch) *Recorder {
 	return &Recorder{
 		digestKey: digestKey,
 		reads:     ledger.NewSorter(func(a, b ledger.Read) int { return cmp.Compare(a.At, b.At) }, scratch),
-		told: ledger.NewSorter(func(a, b ledger.Told) int {
+		told: ledger.NewSorter(func(a, b ledger.WatchEvent) int {
 			return cmp.Or(cmp.Compare(a.Record.Rev, b.Record.Rev), cmp.Compare(a.Watch, b.Watch))
 		}, scratch),
 	}
@@ -137,7 +137,7 @@ func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer 
 }
 
 // hear keeps a change of which a watch was told.
-func (r *Recorder) hear(told ledger.Told) {
+func (r *Recorder) hear(told ledger.WatchEvent) {
 	raise(&r.newest, told.Record.Rev)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -145,15 +145,15 @@ func (r *Recorder) hear(told ledger.Told) {
 }
 
 // Answers returns everything when all clients have ended.
-func (r *Recorder) Answers() ledger.Answers {
+func (r *Recorder) Answers() ledger.ClientHistory {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
-	return ledger.Answers{Begin: r.begin, Reads: r.reads.Sorted(), Told: r.told.Sorted(), Watches: r.watches}
+	return ledger.ClientHistory{Begin: r.begin, Reads: r.reads.Sorted(), Told: r.told.Sorted(), Watches: r.watches}
 }
 
-func pairOf(kv *mvccpb.KeyValue, digest string) ledger.Pair {
-	return ledger.Pair{
+func pairOf(kv *mvccpb.KeyValue, digest string) ledger.KeyValue {
+	return ledger.KeyValue{
 		Key: ledger.Key(kv.Key), Digest: digest, Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
 	}
 }

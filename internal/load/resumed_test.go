@@ -31,7 +31,7 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "told-") }
 	told := NewRecorder(digestKey(), scratch)
 	l, err := Start(t.Context(), Options{
-		Targets: []Target{m}, Ledger: b, Seed: 7, DigestKey: digestKey(), Told: told, LeaseTTL: time.Hour,
+		Targets: []Target{m}, Ledger: b, Seed: 7, DigestKey: digestKey(), Recorder: told, LeaseTTL: time.Hour,
 	})
 	check(t, err)
 	var made atomic.Int64

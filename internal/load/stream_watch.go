@@ -92,12 +92,12 @@ func createRequest(w ledger.Watch, id int64) *pb.WatchCreateRequest {
 
 // await returns when all watches are so. It fails when the stream has ended or the member does not answer for readTimeout.
 func (s *watchStream) await(ctx context.Context, name string, so func(*streamWatch) bool) error {
-	return await.Until(ctx, await.Condition{Name: name, Every: time.Millisecond, Within: readTimeout}, func(context.Context) error {
+	return await.Until(ctx, await.Condition{Name: name, Interval: time.Millisecond, Timeout: readTimeout}, func(context.Context) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for _, w := range s.watches {
 			if !so(w) && s.failure != nil {
-				return await.Hopeless(s.failure)
+				return await.Permanent(s.failure)
 			}
 			if !so(w) {
 				return errors.New("the member has not answered")
@@ -221,11 +221,11 @@ func (s *watchStream) position() (at int64, err error) {
 	for _, w := range s.watches {
 		at = min(at, w.order.reached())
 		if w.cancelled {
-			err = await.Hopeless(errors.New("the watch was cancelled"))
+			err = await.Permanent(errors.New("the watch was cancelled"))
 		}
 	}
 	if s.failure != nil {
-		err = await.Hopeless(s.failure)
+		err = await.Permanent(s.failure)
 	}
 	return at, err
 }

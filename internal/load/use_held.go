@@ -16,7 +16,7 @@ import (
 )
 
 // held uses what clients had when they died with the cluster, see Hold. Nobody has touched their leases since.
-func (u *user) held(ctx context.Context) error {
+func (u *prober) held(ctx context.Context) error {
 	resp, err := u.client.Get(ctx, heldPrefix, clientv3.WithPrefix())
 	if err != nil {
 		return err
@@ -33,7 +33,7 @@ func (u *user) held(ctx context.Context) error {
 	return nil
 }
 
-func (u *user) useHeld(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
+func (u *prober) useHeld(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
 	if there, err := u.renew(ctx, keys, session); err != nil || !there {
 		return err
 	}
@@ -50,15 +50,15 @@ func (u *user) useHeld(ctx context.Context, keys holdings, session clientv3.Leas
 }
 
 // renew renews the lease of the session, which must then have its full time. It returns false if the lease does not exist.
-func (u *user) renew(ctx context.Context, keys holdings, session clientv3.LeaseID) (there bool, err error) {
+func (u *prober) renew(ctx context.Context, keys holdings, session clientv3.LeaseID) (there bool, err error) {
 	var called time.Time
 	var resp *clientv3.LeaseTimeToLiveResponse
 	// A member that is behind with its log refuses both requests for a while. Both may be repeated.
-	err = await.Until(ctx, await.Condition{Name: "a renewal", Within: time.Minute}, func(ctx context.Context) error {
+	err = await.Until(ctx, await.Condition{Name: "a renewal", Timeout: time.Minute}, func(ctx context.Context) error {
 		called = time.Now()
 		_, err := u.client.KeepAliveOnce(ctx, session)
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-			return await.Hopeless(err)
+			return await.Permanent(err)
 		}
 		if err == nil {
 			resp, err = u.client.TimeToLive(ctx, session)
@@ -80,12 +80,12 @@ func (u *user) renew(ctx context.Context, keys holdings, session clientv3.LeaseI
 
 // awaitFree waits until the key of a lock is gone. It returns false if that does not happen. Only time counts in which the member answers
 // under one leader, because a new leader extends the lease.
-func (u *user) awaitFree(ctx context.Context, lock string) (free bool, err error) {
+func (u *prober) awaitFree(ctx context.Context, lock string) (free bool, err error) {
 	held := errors.New("the lock is held")
 	var term uint64
 	var waited time.Duration
 	last := time.Now()
-	err = await.Until(ctx, await.Condition{Name: lock + " to be free", Every: 100 * time.Millisecond, Within: 10 * endsWithin},
+	err = await.Until(ctx, await.Condition{Name: lock + " to be free", Interval: 100 * time.Millisecond, Timeout: 10 * endsWithin},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, useTimeout)
 			defer cancel()
@@ -103,7 +103,7 @@ func (u *user) awaitFree(ctx context.Context, lock string) (free bool, err error
 				term, waited = resp.Header.RaftTerm, 0
 			case waited > lockTTL*time.Second+endsWithin:
 				u.outlived(ctx, lock, clientv3.LeaseID(resp.Kvs[0].Lease), waited-lockTTL*time.Second)
-				return await.Hopeless(held)
+				return await.Permanent(held)
 			}
 			return held
 		})
@@ -114,7 +114,7 @@ func (u *user) awaitFree(ctx context.Context, lock string) (free bool, err error
 }
 
 // endSession revokes the lease of the session. Its keys must go, and no other.
-func (u *user) endSession(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
+func (u *prober) endSession(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
 	if _, err := u.write(ctx, operation{op: ledger.OpRevoke, lease: int64(session)}); err != nil {
 		return err
 	}

@@ -36,14 +36,14 @@ type shortLease struct {
 	until time.Time
 }
 
-func (u *user) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (shortLease, error) {
+func (u *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (shortLease, error) {
 	called := time.Now()
 	a, err := u.write(ctx, operation{op: ledger.OpGrant, lease: int64(id), ttl: ttl})
 	return shortLease{id: id, until: called.Add(a.ttl)}, err
 }
 
 // leases lets one lease end and keeps another one alive. Only the key that is attached to the first one may go.
-func (u *user) leases(ctx context.Context) error {
+func (u *prober) leases(ctx context.Context) error {
 	first := clientv3.LeaseID(time.Now().UnixNano()) // unlike those of the workers, and of an earlier use that is in the backup
 	for ttl := int64(shortTTL); ; ttl *= 2 {
 		err := u.twoLeases(ctx, first, ttl)
@@ -57,13 +57,13 @@ func (u *user) leases(ctx context.Context) error {
 // errEnded marks a lease that ended in time, but before its key was written or it was renewed.
 var errEnded = errors.New("the lease had ended")
 
-func (u *user) twoLeases(ctx context.Context, first clientv3.LeaseID, ttl int64) error {
+func (u *prober) twoLeases(ctx context.Context, first clientv3.LeaseID, ttl int64) error {
 	const ending, released, kept = "/use/lease/ends", "/use/lease/put-again-without", "/use/lease/kept-alive"
 	long, err := u.grant(ctx, first+1, ttl)
 	if err != nil {
 		return err
 	}
-	await.Rest(ctx, keepAliveFirst) // without renewals, the long lease would end before the short one
+	await.Sleep(ctx, keepAliveFirst) // without renewals, the long lease would end before the short one
 	short, err := u.grant(ctx, first, ttl)
 	if err != nil {
 		return err
@@ -102,9 +102,9 @@ func (u *user) twoLeases(ctx context.Context, first clientv3.LeaseID, ttl int64)
 }
 
 // awaitEnd keeps the long lease alive until the key of the short one is gone. It returns true if that does not happen.
-func (u *user) awaitEnd(ctx context.Context, key string, short shortLease, long *shortLease) (alive bool, err error) {
+func (u *prober) awaitEnd(ctx context.Context, key string, short shortLease, long *shortLease) (alive bool, err error) {
 	condition := await.Condition{
-		Name: fmt.Sprintf("the end of lease %x", short.id), Every: keepAliveEvery, Within: time.Until(short.until) + endsWithin,
+		Name: fmt.Sprintf("the end of lease %x", short.id), Interval: keepAliveEvery, Timeout: time.Until(short.until) + endsWithin,
 	}
 	reached := errors.New("the key is still there")
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
@@ -134,7 +134,7 @@ func (u *user) awaitEnd(ctx context.Context, key string, short shortLease, long 
 }
 
 // has tells whether the key exists, by a linearizable read.
-func (u *user) has(ctx context.Context, key string) (there bool, revision int64, err error) {
+func (u *prober) has(ctx context.Context, key string) (there bool, revision int64, err error) {
 	resp, err := u.client.Get(ctx, key)
 	if err != nil {
 		return false, 0, err

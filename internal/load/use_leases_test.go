@@ -28,7 +28,7 @@ func TestLeasesAreGrantedAgainIfTheyEndBeforeTheyAreUsed(t *testing.T) {
 	check(t, err)
 	t.Cleanup(func() { check(t, client.Close()) })
 	running := &Load{options: Options{Ledger: newBook()}, told: NewRecorder(digestKey(), nil)}
-	u := &user{load: running, client: client, member: m.name, digest: ledger.Digester(digestKey())}
+	u := &prober{load: running, client: client, member: m.name, digest: ledger.Digester(digestKey())}
 	check(t, u.leases(t.Context()))
 	if len(u.wrong) > 0 {
 		t.Errorf("found %+v in a sound etcd", u.wrong)

@@ -27,7 +27,7 @@ type Watcher struct {
 	digest func([]byte) string
 
 	mu      sync.Mutex
-	shown   Shown
+	shown   WatchState
 	order   order
 	silence ledger.Silence
 	cache   map[ledger.Key]cached // nil without one
@@ -42,13 +42,13 @@ type WatchSpec struct {
 	From   int64
 	Caches bool
 	// Told, if set, is called with every change that does not lie before From. The Watch in it is ID.
-	Told      func(ledger.Told)
+	Told      func(ledger.WatchEvent)
 	ID        int
 	DigestKey []byte // of the values given to Told
 }
 
-// Shown is what a Watcher has received.
-type Shown struct {
+// WatchState is what a Watcher has received.
+type WatchState struct {
 	// Last is the last revision that it received from the first cluster, Resumed the last from any.
 	Last, Resumed int64
 	// Heard are the revisions from other clusters than the first, in order.
@@ -115,7 +115,7 @@ func (w *Watcher) Close() {
 func (w *Watcher) Move(clientURL string) { w.client.SetEndpoints(clientURL) }
 
 // Shown returns what was received until now.
-func (w *Watcher) Shown() Shown {
+func (w *Watcher) Shown() WatchState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	shown := w.shown
@@ -195,8 +195,8 @@ func (w *Watcher) take(resp clientv3.WatchResponse) {
 	}
 }
 
-func toldOf(watch int, event *clientv3.Event, digest func([]byte) string) ledger.Told {
-	told := ledger.Told{Watch: watch, Received: time.Now().UnixNano(), Record: ledger.Record{
+func toldOf(watch int, event *clientv3.Event, digest func([]byte) string) ledger.WatchEvent {
+	told := ledger.WatchEvent{Watch: watch, Received: time.Now().UnixNano(), Record: ledger.Record{
 		Rev: event.Kv.ModRevision, Key: ledger.Key(event.Kv.Key), Delete: event.Type == mvccpb.Event_DELETE,
 	}}
 	if !told.Record.Delete {

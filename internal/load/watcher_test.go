@@ -40,7 +40,7 @@ func writeKeys(t *testing.T, ctx context.Context, client *clientv3.Client, value
 	return last
 }
 
-func awaitShown(t *testing.T, ctx context.Context, b *Watcher, what string, there func(Shown) bool) Shown {
+func awaitShown(t *testing.T, ctx context.Context, b *Watcher, what string, there func(WatchState) bool) WatchState {
 	t.Helper()
 	check(t, await.Until(ctx, await.Condition{Name: what}, func(context.Context) error {
 		if s := b.Shown(); !there(s) {
@@ -59,7 +59,7 @@ func TestAClusterThatIsBehindIsDeafToItsWatchersUntilItPassesThem(t *testing.T) 
 	both := watchBoth(t, ctx, old)
 	last := writeKeys(t, ctx, client, "lost", 20)
 	both.each(func(_ string, b *Watcher) {
-		awaitShown(t, ctx, b, "all of the old cluster", func(s Shown) bool { return s.Last == last })
+		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
 	})
 	old.kill(t)
 	both.each(func(_ string, b *Watcher) { b.Move(newCluster.url) })
@@ -67,7 +67,7 @@ func TestAClusterThatIsBehindIsDeafToItsWatchersUntilItPassesThem(t *testing.T) 
 	client = newCluster.dial(t)
 	end := writeKeys(t, ctx, client, "new", int(last)+5)
 	both.each(func(name string, b *Watcher) {
-		s := awaitShown(t, ctx, b, "the end", func(s Shown) bool { return s.Resumed == end })
+		s := awaitShown(t, ctx, b, "the end", func(s WatchState) bool { return s.Resumed == end })
 		if s.Failure != "" || s.Cancelled != 0 || s.Listed != 1 || s.Last != last || len(s.Clusters) != 2 {
 			t.Errorf("%s: %+v", name, s)
 		}
@@ -93,7 +93,7 @@ func TestAClusterThatHasCompactedCancelsItsWatchersAndAnInformerListsAgain(t *te
 	both := watchBoth(t, ctx, old)
 	last := writeKeys(t, ctx, old.dial(t), "lost", 20)
 	both.each(func(_ string, b *Watcher) {
-		awaitShown(t, ctx, b, "all of the old cluster", func(s Shown) bool { return s.Last == last })
+		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
 	})
 	client := newCluster.dial(t)
 	point := writeKeys(t, ctx, client, "new", 60)
@@ -110,9 +110,9 @@ func TestAClusterThatHasCompactedCancelsItsWatchersAndAnInformerListsAgain(t *te
 	if s := both.plain.Shown(); s.Cancelled != point || len(s.Heard) != 0 || s.Failure != "" {
 		t.Errorf("watcher: %+v", s)
 	}
-	awaitShown(t, ctx, both.informer, "the second list", func(s Shown) bool { return s.Listed == 2 })
+	awaitShown(t, ctx, both.informer, "the second list", func(s WatchState) bool { return s.Listed == 2 })
 	end := writeKeys(t, ctx, client, "newer", 3)
-	s := awaitShown(t, ctx, both.informer, "the end", func(s Shown) bool { return s.Resumed == end })
+	s := awaitShown(t, ctx, both.informer, "the end", func(s WatchState) bool { return s.Resumed == end })
 	if s.Cancelled != point || s.Failure != "" || !slices.Equal(s.Heard, []int64{end - 2, end - 1, end}) {
 		t.Errorf("informer: %+v", s)
 	}
@@ -134,7 +134,7 @@ func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
 		if !caching {
 			<-b.Ended()
 		}
-		s := awaitShown(t, ctx, b, "its end, or the list", func(s Shown) bool { return s.Cancelled != 0 && (!caching || s.Listed == 1) })
+		s := awaitShown(t, ctx, b, "its end, or the list", func(s WatchState) bool { return s.Cancelled != 0 && (!caching || s.Listed == 1) })
 		if s.Cancelled != point || s.Last != point-5 || s.Failure != "" {
 			t.Errorf("%s: %+v", name, s)
 		}
@@ -146,7 +146,7 @@ func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
 	deaf, err := NewWatcher(ctx, member.dial(t), WatchSpec{From: point + 4})
 	check(t, err)
 	end := writeKeys(t, ctx, client, "newer", 5)
-	s := awaitShown(t, ctx, deaf, "the end", func(s Shown) bool { return s.Resumed == end })
+	s := awaitShown(t, ctx, deaf, "the end", func(s WatchState) bool { return s.Resumed == end })
 	if s.Cancelled != 0 || !slices.Equal(s.Heard, []int64{end - 1, end}) {
 		t.Errorf("a revision that was seen before: %+v", s)
 	}

@@ -28,11 +28,11 @@ type progress struct {
 
 // watchAll watches all keys through one member, from the revision at which the clients began. Each watch begins after the last revision of
 // the one before it.
-func (b *beside) watchAll(ctx context.Context, c *connection) {
-	for last := b.told.Began(); ctx.Err() == nil; await.Rest(ctx, closedFor) {
+func (b *readers) watchAll(ctx context.Context, c *connection) {
+	for last := b.told.Began(); ctx.Err() == nil; await.Sleep(ctx, closedFor) {
 		w, err := b.watch(ctx, c, WatchSpec{From: last + 1})
 		if err == nil {
-			await.Rest(ctx, openFor)
+			await.Sleep(ctx, openFor)
 			err = w.Await(ctx, b.told.Newest()) // the watch has its silence
 			last = max(last, b.told.End(w).Last, w.Shown().Cancelled-1)
 		}
@@ -43,7 +43,7 @@ func (b *beside) watchAll(ctx context.Context, c *connection) {
 }
 
 // visit makes short watches of the shared keys through one member after the other, which begin in the past, now or in the future.
-func (b *beside) visit(ctx context.Context, members []*connection, random *rand.Rand) {
+func (b *readers) visit(ctx context.Context, members []*connection, random *rand.Rand) {
 	began := b.told.Began()
 	for n := 0; ctx.Err() == nil; n++ {
 		newest, from := b.told.Newest(), int64(0)
@@ -56,12 +56,12 @@ func (b *beside) visit(ctx context.Context, members []*connection, random *rand.
 		if c := members[n%len(members)]; b.look(ctx, c, from, random) != nil {
 			c.suspect()
 		}
-		await.Rest(ctx, betweenVisits)
+		await.Sleep(ctx, betweenVisits)
 	}
 }
 
 // look opens a stream of watches through a member for a short time.
-func (b *beside) look(ctx context.Context, c *connection, from int64, random *rand.Rand) error {
+func (b *readers) look(ctx context.Context, c *connection, from int64, random *rand.Rand) error {
 	client, err := c.ready(ctx, readTimeout)
 	if err != nil {
 		return nil //nolint:nilerr // the connection knows
@@ -78,7 +78,7 @@ func (b *beside) look(ctx context.Context, c *connection, from int64, random *ra
 	if err != nil {
 		return err
 	}
-	await.Rest(ctx, openFor)
+	await.Sleep(ctx, openFor)
 	if due := b.told.shared.Load(); due >= from {
 		s.awaitTold(ctx, due)
 	}
@@ -98,7 +98,7 @@ func drawWatch(w ledger.Watch, random *rand.Rand) ledger.Watch {
 	return w
 }
 
-func (b *beside) watch(ctx context.Context, c *connection, spec WatchSpec) (*Watcher, error) {
+func (b *readers) watch(ctx context.Context, c *connection, spec WatchSpec) (*Watcher, error) {
 	client, err := c.ready(ctx, readTimeout)
 	if err != nil {
 		return nil, err
@@ -115,14 +115,14 @@ func (b *beside) watch(ctx context.Context, c *connection, spec WatchSpec) (*Wat
 
 // awaitTold waits until watches of all keys have been told of everything that was acknowledged until now. A member whose watches do not
 // come further is not waited for.
-func (b *beside) awaitTold(ctx context.Context) {
+func (b *readers) awaitTold(ctx context.Context) {
 	select {
 	case <-b.begun:
 	default:
 		return // no member has answered
 	}
 	due := b.told.Newest()
-	_ = await.Until(ctx, await.Condition{Name: "watches to be told of everything", Every: 20 * time.Millisecond, Within: 2 * silentAfter},
+	_ = await.Until(ctx, await.Condition{Name: "watches to be told of everything", Interval: 20 * time.Millisecond, Timeout: 2 * silentAfter},
 		func(context.Context) error {
 			b.mu.Lock()
 			defer b.mu.Unlock()

@@ -65,7 +65,7 @@ func (w *worker) run(begins, calls context.Context) {
 		if entry.Outcome == ledger.Acknowledged {
 			w.pause = 0
 			if pause := w.load.options.Pause; pause > 0 {
-				await.Rest(begins, pause)
+				await.Sleep(begins, pause)
 			}
 			continue
 		}
@@ -102,7 +102,7 @@ func (w *worker) call(ctx context.Context, client *clientv3.Client, o operation)
 	if !entry.Else {
 		w.learn(o, entry.Revision)
 	}
-	if w.load.options.Told == nil {
+	if w.load.options.Recorder == nil {
 		return entry
 	}
 	for _, r := range a.reads {
@@ -114,7 +114,7 @@ func (w *worker) call(ctx context.Context, client *clientv3.Client, o operation)
 
 // ask adds reads of shared keys to a transaction that changes some.
 func (w *worker) ask(o *operation) {
-	if w.load.options.Told == nil || !strings.HasPrefix(o.edits[0].key, ledger.SharedPrefix) {
+	if w.load.options.Recorder == nil || !strings.HasPrefix(o.edits[0].key, ledger.SharedPrefix) {
 		return
 	}
 	for range 1 + w.random.IntN(2) {
@@ -142,5 +142,5 @@ func (w *worker) learn(o operation, revision int64) {
 func (w *worker) moveOn(begins context.Context) {
 	w.at = (w.at + 1) % len(w.connections)
 	w.pause = min(max(2*w.pause, firstPause), lastPause)
-	await.Rest(begins, w.pause)
+	await.Sleep(begins, w.pause)
 }

@@ -11,9 +11,9 @@ import (
 // shownLines is how many lines of a log are shown.
 const shownLines = 2
 
-// LastWords returns the last lines of a log that say why an etcd has ended, each with the name of the log. etcd logs them with the level
+// FatalLines returns the last lines of a log that say why an etcd has ended, each with the name of the log. etcd logs them with the level
 // fatal or panic, and Go prints a panic. Without such lines they are the last errors of etcdctl and etcdutl.
-func LastWords(log string) (found []string) {
+func FatalLines(log string) (found []string) {
 	file, err := os.Open(log)
 	if err != nil {
 		return nil

@@ -29,7 +29,7 @@ func TestTheReasonOfAnEtcdThatEndedIsFound(t *testing.T) {
 		if err := os.WriteFile(log, text, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if got := LastWords(log); !slices.Equal(got, want) {
+		if got := FatalLines(log); !slices.Equal(got, want) {
 			t.Errorf("%q: %q", logged, got)
 		}
 	}

@@ -10,14 +10,14 @@ import (
 	"strings"
 )
 
-// Ended is the error for a process that exited unexpectedly.
-type Ended struct { //nolint:errname // it says what a process did
+// ExitError is the error for a process that exited unexpectedly.
+type ExitError struct { //nolint:errname // it says what a process did
 	Process string
 	Code    int
 	Last    string // the last lines that it printed
 }
 
-func (e *Ended) Error() string {
+func (e *ExitError) Error() string {
 	return fmt.Sprintf("%s ended with code %d; it printed last:\n%s", e.Process, e.Code, e.Last)
 }
 
@@ -66,10 +66,10 @@ func CauseOf(err error) string {
 	return first
 }
 
-func endedIn(err error) (all []*Ended) {
+func endedIn(err error) (all []*ExitError) {
 	switch e := err.(type) { //nolint:errorlint // every error of the tree is looked at
-	case *Ended:
-		return []*Ended{e}
+	case *ExitError:
+		return []*ExitError{e}
 	case interface{ Unwrap() []error }:
 		for _, one := range e.Unwrap() {
 			all = append(all, endedIn(one)...)

@@ -34,8 +34,8 @@ func TestCauseTellsTheMachineFromEtcd(t *testing.T) {
 }
 
 func TestCauseOfWantsThatNoProcessEndedByItself(t *testing.T) {
-	killed, panicked := &Ended{"m1", 137, "info: ready"}, &Ended{"m2", 2, "panic: no such page"}
-	full := &Ended{"m2", 1, "fatal: no space left on device"}
+	killed, panicked := &ExitError{"m1", 137, "info: ready"}, &ExitError{"m2", 2, "panic: no such page"}
+	full := &ExitError{"m2", 1, "fatal: no space left on device"}
 	for name, c := range map[string]struct {
 		err  error
 		want string
@@ -44,8 +44,8 @@ func TestCauseOfWantsThatNoProcessEndedByItself(t *testing.T) {
 		"panicked":       {panicked, ""},
 		"both":           {errors.Join(killed, panicked), ""},
 		"neither":        {errors.New("no answer"), ""},
-		"one is silent":  {errors.Join(&Ended{"m1", 1, "warn: slow"}, full), "m2: the disk is full"},
-		"one is corrupt": {errors.Join(&Ended{"m1", 1, "fatal: database corrupt"}, full), ""},
+		"one is silent":  {errors.Join(&ExitError{"m1", 1, "warn: slow"}, full), "m2: the disk is full"},
+		"one is corrupt": {errors.Join(&ExitError{"m1", 1, "fatal: database corrupt"}, full), ""},
 	} {
 		if got := CauseOf(c.err); c.want == "" && got != "" || !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

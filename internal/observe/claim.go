@@ -28,7 +28,7 @@ const leaseMark = 0x6472696c // "dril"
 // claim waits until no other observer writes to the cluster, and removes what dead ones have left.
 func (o *Observer) claim(ctx context.Context) error {
 	var lease clientv3.LeaseID
-	err := await.Until(ctx, await.Condition{Name: "the end of another observer", Every: time.Second, Within: 2 * markerTTL},
+	err := await.Until(ctx, await.Condition{Name: "the end of another observer", Interval: time.Second, Timeout: 2 * markerTTL},
 		func(ctx context.Context) error {
 			return o.any(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				lease = leaseMark<<32 | clientv3.LeaseID(rand.Uint32())
@@ -50,7 +50,7 @@ func (o *Observer) claim(ctx context.Context) error {
 	alive, end := context.WithCancel(context.WithoutCancel(ctx))
 	o.alive = end
 	o.keeping.Go(func() {
-		_ = await.Until(alive, await.Condition{Name: "the end of the observer", Every: markerTTL / 4}, func(ctx context.Context) error {
+		_ = await.Until(alive, await.Condition{Name: "the end of the observer", Interval: markerTTL / 4}, func(ctx context.Context) error {
 			return errors.Join(errors.New("it goes on"), o.any(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				_, err := client.KeepAliveOnce(ctx, lease)
 				return err

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load"
 )
 
-// noticing is a ledger that notices the answers of a restored cluster.
-type noticing struct {
+// restoreDetector is a ledger that notices the answers of a restored cluster.
+type restoreDetector struct {
 	load.Ledger
 
 	mu       sync.Mutex
@@ -21,7 +21,7 @@ type noticing struct {
 }
 
 // Append implements load.Ledger. A write that the restored cluster has acknowledged says nothing of the old one, so its outcome is unknown.
-func (n *noticing) Append(e ledger.Entry) error {
+func (n *restoreDetector) Append(e ledger.Entry) error {
 	n.mu.Lock()
 	switch {
 	case e.Outcome == ledger.Unknown && strings.Contains(e.Reason, harness.ErrForeignCluster.Error()):
@@ -41,21 +41,21 @@ func (n *noticing) Append(e ledger.Entry) error {
 }
 
 // state returns the time of the last acknowledgement, and whether a restored cluster has answered.
-func (n *noticing) state() (last time.Time, replaced bool) {
+func (n *restoreDetector) state() (last time.Time, replaced bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.last, n.replaced
 }
 
 // replace notes that a restored cluster has answered.
-func (n *noticing) replace() {
+func (n *restoreDetector) replace() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.replaced = true
 }
 
 // resume has the time of the last acknowledgement begin now.
-func (n *noticing) resume() {
+func (n *restoreDetector) resume() {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	n.last = time.Now()

@@ -35,7 +35,7 @@ func TestAnswersOfARestoredClusterAreNoticed(t *testing.T) {
 		"no answer":                     {ledger.Entry{Outcome: ledger.Unknown, Reason: "deadline exceeded"}, false, ledger.Unknown},
 	} {
 		written := &kept{}
-		n := &noticing{Ledger: written}
+		n := &restoreDetector{Ledger: written}
 		for _, e := range []ledger.Entry{answer(0, 2, 10), c.last} {
 			if err := n.Append(e); err != nil {
 				t.Fatal(err)

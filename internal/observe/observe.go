@@ -57,7 +57,7 @@ type Options struct {
 type Observer struct {
 	opts    Options
 	running *load.Load
-	ledger  *noticing
+	ledger  *restoreDetector
 	links   []*clientv3.Client   // one to each monitored URL, see isDown
 	closed  atomic.Bool          // nothing may be written until it is known which cluster answers
 	last    atomic.Pointer[View] // before the loss
@@ -80,7 +80,7 @@ func (o Options) Access() harness.Access {
 
 // Start removes what dead observers have left, and starts to write. An error means that nothing is left to close.
 func Start(ctx context.Context, opts Options) (*Observer, error) {
-	o := &Observer{opts: opts, ledger: &noticing{Ledger: ledger.NewWriter(opts.Ledger)}}
+	o := &Observer{opts: opts, ledger: &restoreDetector{Ledger: ledger.NewWriter(opts.Ledger)}}
 	now, err := o.look(ctx, opts.Endpoints)
 	if err != nil {
 		return nil, err
@@ -114,7 +114,7 @@ func (o *Observer) Monitor(ctx context.Context, urls []string) error {
 	if err := o.dialLinks(ctx, urls); err != nil {
 		return err
 	}
-	return await.Until(ctx, await.Condition{Name: "connections to all members", Within: time.Minute}, func(context.Context) error {
+	return await.Until(ctx, await.Condition{Name: "connections to all members", Timeout: time.Minute}, func(context.Context) error {
 		for _, link := range o.links {
 			link.ActiveConnection().Connect()
 			if state := link.ActiveConnection().GetState(); state != connectivity.Ready {
@@ -194,7 +194,7 @@ func (o *Observer) AwaitReady(ctx context.Context) error {
 func (o *Observer) AwaitLost(ctx context.Context) (time.Time, error) {
 	looked := time.Now()
 	o.down = false
-	err := await.Until(ctx, await.Condition{Name: "an outage", Every: 100 * time.Millisecond}, func(ctx context.Context) error {
+	err := await.Until(ctx, await.Condition{Name: "an outage", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
 		for _, link := range o.links {
 			link.ActiveConnection().Connect() // gRPC closes an idle connection
 		}
@@ -257,7 +257,7 @@ func isDown(ctx context.Context, link *clientv3.Client) bool {
 // AwaitBack returns when a member has a leader again. stalled is set if most members were up all the time, or only out of reach; then the
 // load goes on.
 func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
-	led := await.Condition{Name: "a member with a leader", Every: 200 * time.Millisecond}
+	led := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
 	err = await.Until(ctx, led, func(ctx context.Context) error {
 		o.mostAreDown(ctx)
 		now, err := o.look(ctx, o.opts.After)

@@ -32,7 +32,7 @@ func (at At) AfterCompaction(to int64) At {
 
 // BeforeFirstWrite returns the last revision that the load or a restore can own. If a runbook has compacted the cluster beyond it, it notes
 // that in the run and returns the revision of the compaction. run is nil without a runbook.
-func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.RunbookRun) (At, error) {
+func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.ExternalRecovery) (At, error) {
 	compacted, err := CompactedBy(ctx, cluster)
 	at := At{Revision: first.Revision - 1, Compacted: compacted}
 	if run != nil && compacted > at.Revision {
@@ -77,10 +77,10 @@ func (r Reader) nearest(ctx context.Context, sources []recovery.Source, m *harne
 	if err != nil {
 		return best, err
 	}
-	defer client.Close()                //nolint:errcheck // nothing is lost by closing
-	now := map[ledger.Key]ledger.Pair{} // of a test cluster, so they are few
+	defer client.Close()                    //nolint:errcheck // nothing is lost by closing
+	now := map[ledger.Key]ledger.KeyValue{} // of a test cluster, so they are few
 	spec := load.ReadSpec{Revision: c.To, Compacted: c.To, DigestKey: r.DigestKey}
-	spec.Keyspace = func(one ledger.Pair) error {
+	spec.Keyspace = func(one ledger.KeyValue) error {
 		now[one.Key] = one
 		return nil
 	}

@@ -62,11 +62,11 @@ func (r Reader) keepOrigin(history ledger.Stream[ledger.Record], revision int64,
 	if err != nil {
 		return err
 	}
-	return writeWhile(toKeyspace, keys, func(ledger.Pair) bool { return true })
+	return writeWhile(toKeyspace, keys, func(ledger.KeyValue) bool { return true })
 }
 
 // writeWhile writes a stream to a file, up to the first line that is not wanted.
-func writeWhile[T ledger.Record | ledger.Pair](path string, lines ledger.Stream[T], wanted func(T) bool) error {
+func writeWhile[T ledger.Record | ledger.KeyValue](path string, lines ledger.Stream[T], wanted func(T) bool) error {
 	return ledgerfile.Write(path, func(write func(T) error) error {
 		for line, err := range lines {
 			if err != nil || !wanted(line) {

@@ -99,7 +99,7 @@ const settledWithin = 5 * time.Second
 // settle replaces the revision of each member by a later one at which all members agree. A write in flight or the end of a lease can raise
 // the revision between the reading of two members. If the members never agree, the judge sees it.
 func settle(ctx context.Context, cluster *harness.Cluster, shown []verify.Member) error {
-	_ = await.Until(ctx, await.Condition{Name: "one revision", Every: 100 * time.Millisecond, Within: settledWithin},
+	_ = await.Until(ctx, await.Condition{Name: "one revision", Interval: 100 * time.Millisecond, Timeout: settledWithin},
 		func(ctx context.Context) error {
 			for i, m := range cluster.Members() {
 				revision, err := m.Revision(ctx)
@@ -155,8 +155,8 @@ func (r Reader) into(
 		return err
 	}
 	readKeys := func() error {
-		return ledgerfile.Write(keyspace, func(pair func(ledger.Pair) error) error {
-			spec.Keyspace = func(one ledger.Pair) error {
+		return ledgerfile.Write(keyspace, func(pair func(ledger.KeyValue) error) error {
+			spec.Keyspace = func(one ledger.KeyValue) error {
 				if r.FirstKey != "" && string(one.Key) == r.FirstKey { // a compaction has made it part of what is read
 					return nil
 				}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestEachDisasterHasALineWithTheMistake(t *testing.T) {
-	failed := func(disaster string, run *verify.RunbookRun, findings ...verify.Finding) Report {
+	failed := func(disaster string, run *verify.ExternalRecovery, findings ...verify.Finding) Report {
 		for i := range findings {
 			findings[i].Outcome = verify.Damaged
 		}
@@ -20,7 +20,7 @@ func TestEachDisasterHasALineWithTheMistake(t *testing.T) {
 	}
 	drills := []Report{
 		{Spec: Spec{Disaster: "quorum-killed"}, Verdict: verify.Verdict{Outcome: verify.Intact, Loss: verify.Loss{Writes: 7}}},
-		{Spec: Spec{Disaster: "rolling-kill"}, Verdict: verify.Verdict{Outcome: verify.Intact}, Runbook: &verify.RunbookRun{WentOn: true}},
+		{Spec: Spec{Disaster: "rolling-kill"}, Verdict: verify.Verdict{Outcome: verify.Intact}, Runbook: &verify.ExternalRecovery{WentOn: true}},
 		failed("all-killed", nil, verify.Finding{Kind: verify.Dead, Text: "1 of 3 members show the new write"},
 			verify.Finding{Kind: verify.Split, Text: "another cluster ID than the other members: m2, m3"}),
 		failed("all-wiped", nil, verify.Finding{Kind: verify.StaleID, Text: "runs under cluster ID 1"}),

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Past is one run in a history.
-type Past struct {
+// RunSummary is one run in a history.
+type RunSummary struct {
 	Folder   string        `json:"folder"`
 	At       time.Time     `json:"at,omitzero"`
 	Test     string        `json:"test"`                           // the backup that was tested, or the drill in one line
@@ -33,14 +33,14 @@ type Past struct {
 
 // History lists runs, the oldest first.
 type History struct {
-	Folder string `json:"folder"`
-	Size   int64  `json:"sizeBytes"` // of the folder
-	Runs   []Past `json:"runs"`
+	Folder string       `json:"folder"`
+	Size   int64        `json:"sizeBytes"` // of the folder
+	Runs   []RunSummary `json:"runs"`
 }
 
 // Past returns the line of this report in a history.
-func (r Report) Past() Past {
-	p := Past{Folder: r.Folder, Test: r.Title, Result: r.Result(), Keys: r.Verdict.Compared.Keys, At: r.RTO.SignalAt}
+func (r Report) Past() RunSummary {
+	p := RunSummary{Folder: r.Folder, Test: r.Title, Result: r.Result(), Keys: r.Verdict.Compared.Keys, At: r.RTO.SignalAt}
 	p.Reason = r.whyNotPassed()
 	if len(r.Phases) > 0 {
 		p.At = r.Phases[0].StartedAt
@@ -94,8 +94,8 @@ func (r Report) whyNotPassed() string {
 }
 
 // Past returns the line of this comparison in a history.
-func (c Comparison) Past() Past {
-	p := Past{Folder: c.Folder, Test: fmt.Sprintf("%s, %d recoveries compared", c.Title, len(c.Ways)), Result: c.Result()}
+func (c Comparison) Past() RunSummary {
+	p := RunSummary{Folder: c.Folder, Test: fmt.Sprintf("%s, %d recoveries compared", c.Title, len(c.Ways)), Result: c.Result()}
 	p.Reason = oneLine(c.Failure)
 	if c.Outage != nil {
 		p.At = c.Outage.SignalAt
@@ -104,8 +104,8 @@ func (c Comparison) Past() Past {
 }
 
 // NewHistory sorts the runs and compares each backup with the previous one from the same directory.
-func NewHistory(folder string, size int64, runs []Past) History {
-	slices.SortStableFunc(runs, func(a, b Past) int { return a.At.Compare(b.At) })
+func NewHistory(folder string, size int64, runs []RunSummary) History {
+	slices.SortStableFunc(runs, func(a, b RunSummary) int { return a.At.Compare(b.At) })
 	before := map[string]map[string]int64{}
 	for i, run := range runs {
 		if run.counts["keys"] == 0 { // no backup was read
@@ -124,7 +124,7 @@ func NewHistory(folder string, size int64, runs []Past) History {
 }
 
 // cells returns the columns of a run.
-func (p Past) cells() []string {
+func (p RunSummary) cells() []string {
 	minute := func(at time.Time) string { return at.Format("2006-01-02 15:04") }
 	return []string{
 		known(p.At.UTC(), minute, "-"), oneLine(p.Test), known(p.Age, days, "-"), known(p.Size, size, "-"), known(p.Keys, plain, "-"),
@@ -133,7 +133,7 @@ func (p Past) cells() []string {
 }
 
 // Details returns why the run did not pass, followed by the first few counts that dropped since the previous backup.
-func (p Past) Details() string {
+func (p RunSummary) Details() string {
 	const shown = 5
 	var details []string
 	if p.Reason != "" {
@@ -194,7 +194,7 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 	for _, run := range h.Runs {
 		longest = max(longest, run.Recovery)
 	}
-	return writePage(w, historyTemplate, template.FuncMap{"cells": Past.cells}, map[string]any{
+	return writePage(w, historyTemplate, template.FuncMap{"cells": RunSummary.cells}, map[string]any{
 		"History": h, "Bars": h.bars(longest), "Style": template.CSS(pageStyle), "Longest": seconds(longest), //nolint:gosec // our own style
 	})
 }

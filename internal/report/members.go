@@ -10,7 +10,7 @@ import (
 )
 
 // members returns the members of the restored cluster or, if there is none, of the running one from which the backup was saved.
-func (r Report) members() []verify.MemberSeen {
+func (r Report) members() []verify.MemberStatus {
 	switch {
 	case r.Runbook != nil:
 		return r.Runbook.Members
@@ -39,7 +39,7 @@ func (r Report) memberTable() (rows [][]string) {
 }
 
 // notes returns what is unusual about a member, and the last lines of its log that say "fatal" or "panic".
-func notes(m verify.MemberSeen) (all []string) {
+func notes(m verify.MemberStatus) (all []string) {
 	if m.Fault != "" {
 		all = append(all, m.Fault)
 	}

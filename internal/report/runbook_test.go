@@ -10,7 +10,7 @@ import (
 )
 
 func TestARestoreThatDidNotHappenIsSaidFirst(t *testing.T) {
-	r := Report{Title: "title", Runbook: &verify.RunbookRun{WentOn: true}, Verdict: verify.Verdict{Outcome: verify.Intact}}
+	r := Report{Title: "title", Runbook: &verify.ExternalRecovery{WentOn: true}, Verdict: verify.Verdict{Outcome: verify.Intact}}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
@@ -22,8 +22,8 @@ func TestARestoreThatDidNotHappenIsSaidFirst(t *testing.T) {
 
 // TestFindingAdviceAndHeadlineAreOneRow is about a cluster that was never written to, so that only the causes tell what is wrong.
 func TestFindingAdviceAndHeadlineAreOneRow(t *testing.T) {
-	run := verify.RunbookRun{Program: "restore.sh"}
-	run.Note([]verify.MemberSeen{
+	run := verify.ExternalRecovery{Program: "restore.sh"}
+	run.Note([]verify.MemberStatus{
 		{Name: "m1", Cluster: 7, Member: 1, Leader: 1, Revision: 41},
 		{Name: "m2", Fault: "connection refused", Log: []string{"listen tcp 127.0.0.1:2380: bind: address already in use"}},
 	})
@@ -46,7 +46,7 @@ func TestFindingAdviceAndHeadlineAreOneRow(t *testing.T) {
 
 // TestDamageIsNotHiddenBehindAnAdvice has lost data beside a mistake of the runbook.
 func TestDamageIsNotHiddenBehindAnAdvice(t *testing.T) {
-	r := Report{Runbook: &verify.RunbookRun{}, Verdict: verify.Verdict{
+	r := Report{Runbook: &verify.ExternalRecovery{}, Verdict: verify.Verdict{
 		Outcome: verify.Damaged, FindingCount: 2, Compared: verify.Compared{Keys: 40},
 		Findings: []verify.Finding{
 			{Kind: verify.Missing, Outcome: verify.Damaged, Member: "m1", Text: "a key is gone"},
@@ -78,7 +78,7 @@ func TestDataIsNotWrongBecauseEtcdEnded(t *testing.T) {
 }
 
 func TestDataThatIsAllThereIsSaidWithoutAVerdict(t *testing.T) {
-	r := Report{Runbook: &verify.RunbookRun{Old: true}, Spec: Spec{Members: 1}, Verdict: verify.Verdict{
+	r := Report{Runbook: &verify.ExternalRecovery{Old: true}, Spec: Spec{Members: 1}, Verdict: verify.Verdict{
 		Outcome: verify.Inconclusive, Compared: verify.Compared{Keys: 40, Members: 1}, Findings: []verify.Finding{{Text: "its own backup"}},
 	}}
 	if a := r.comesBack(); a.Text != "its own backup; but at the revision of the backup it had the same data: 40 keys on 1 of 1 members; "+
@@ -90,7 +90,7 @@ func TestDataThatIsAllThereIsSaidWithoutAVerdict(t *testing.T) {
 // TestClientsAreNotRestartedOnAClusterWithoutTheData is about a cluster that was restored before the check.
 func TestClientsAreNotRestartedOnAClusterWithoutTheData(t *testing.T) {
 	r := Report{
-		Runbook: &verify.RunbookRun{ReadOnly: true}, Backup: &Backup{Advice: []string{"Restart the API servers."}},
+		Runbook: &verify.ExternalRecovery{ReadOnly: true}, Backup: &Backup{Advice: []string{"Restart the API servers."}},
 		Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.NotRestored, Outcome: verify.Damaged}}},
 	}
 	if got := r.nextSteps(); len(got) > 0 {

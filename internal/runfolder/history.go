@@ -12,13 +12,13 @@ import (
 
 // History reads the results of all runs below a folder. A file that is no result is passed over.
 func History(dir string) (report.History, error) {
-	var runs []report.Past
+	var runs []report.RunSummary
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {
 			return err
 		}
 		f := Folder(path)
-		var past report.Past
+		var past report.RunSummary
 		var compared report.Comparison
 		if r, err := f.readReport(); err == nil {
 			past = r.Past()

@@ -62,7 +62,7 @@ func TestAHistoryOutlivesItsEvidence(t *testing.T) {
 }
 
 func TestAHistoryNamesWhatFell(t *testing.T) {
-	night := func(day int, given string, secrets, namespaces int64) report.Past {
+	night := func(day int, given string, secrets, namespaces int64) report.RunSummary {
 		return report.Report{
 			Phases: []report.Phase{{StartedAt: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)}},
 			Backup: &report.Backup{Given: given, Inside: "x.db", Keys: 1000, Kubernetes: &ledger.Kubernetes{Resources: []ledger.Resource{
@@ -70,7 +70,7 @@ func TestAHistoryNamesWhatFell(t *testing.T) {
 			}}},
 		}.Past()
 	}
-	history := report.NewHistory("", 0, []report.Past{
+	history := report.NewHistory("", 0, []report.RunSummary{
 		night(3, "/a", 37, 4), night(1, "/a", 410, 5), night(2, "/a", 412, 5), night(2, "/b", 1, 1),
 	})
 	last := history.Runs[3]

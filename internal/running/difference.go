@@ -17,7 +17,7 @@ import (
 type Backup struct {
 	Source   recovery.Source
 	Contents recovery.Contents
-	Keys     ledger.Stream[ledger.Pair] // sorted
+	Keys     ledger.Stream[ledger.KeyValue] // sorted
 	// DigestKey is that of the digests in Keys.
 	DigestKey []byte
 }
@@ -55,11 +55,11 @@ func (c *Cluster) ComparePresent(ctx context.Context, backup Backup) error {
 type changesSince struct {
 	report.Difference
 	restorePoint int64
-	latest       []ledger.Pair // of those that have not changed
+	latest       []ledger.KeyValue // of those that have not changed
 }
 
 // count compares two keyspaces, which are sorted.
-func (c *changesSince) count(backup, running ledger.Stream[ledger.Pair]) error {
+func (c *changesSince) count(backup, running ledger.Stream[ledger.KeyValue]) error {
 	c.Resources, c.Keys = map[string]report.Changes{}, []ledger.Key{}
 	old := ledger.NewCursor(backup)
 	defer old.Stop()
@@ -84,7 +84,7 @@ func (c *changesSince) count(backup, running ledger.Stream[ledger.Pair]) error {
 }
 
 // compare compares a key of the running cluster with the same key of the backup, if that has it.
-func (c *changesSince) compare(old, now ledger.Pair, there bool) {
+func (c *changesSince) compare(old, now ledger.KeyValue, there bool) {
 	switch {
 	case there && old.Create == now.Create && old.Mod == now.Mod && old.Version == now.Version:
 		c.keepLatest(old)
@@ -102,7 +102,7 @@ func (c *changesSince) compare(old, now ledger.Pair, there bool) {
 // Two clusters that were restored from one backup have its values in common, and differ in later ones.
 const maxValues = 1000
 
-func (c *changesSince) keepLatest(pair ledger.Pair) {
+func (c *changesSince) keepLatest(pair ledger.KeyValue) {
 	c.latest = append(c.latest, pair)
 	if len(c.latest) >= 2*maxValues {
 		c.cutLatest()
@@ -110,7 +110,7 @@ func (c *changesSince) keepLatest(pair ledger.Pair) {
 }
 
 func (c *changesSince) cutLatest() {
-	slices.SortFunc(c.latest, func(a, b ledger.Pair) int { return cmp.Compare(b.Mod, a.Mod) })
+	slices.SortFunc(c.latest, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
 	c.latest = c.latest[:min(len(c.latest), maxValues)]
 }
 

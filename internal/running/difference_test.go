@@ -8,8 +8,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-func stream(pairs ...ledger.Pair) ledger.Stream[ledger.Pair] {
-	return func(yield func(ledger.Pair, error) bool) {
+func stream(pairs ...ledger.KeyValue) ledger.Stream[ledger.KeyValue] {
+	return func(yield func(ledger.KeyValue, error) bool) {
 		for _, pair := range pairs {
 			if !yield(pair, nil) {
 				return
@@ -18,15 +18,15 @@ func stream(pairs ...ledger.Pair) ledger.Stream[ledger.Pair] {
 	}
 }
 
-func written(key string, create, mod int64) ledger.Pair {
-	return ledger.Pair{Key: ledger.Key(key), Create: create, Mod: mod, Version: mod - create + 1}
+func written(key string, create, mod int64) ledger.KeyValue {
+	return ledger.KeyValue{Key: ledger.Key(key), Create: create, Mod: mod, Version: mod - create + 1}
 }
 
 func TestWhatARunningClusterHasChangedSinceABackup(t *testing.T) {
 	const pod, secret = "/registry/pods/default/web", "/registry/secrets/default/a"
 	backup := stream(written("/a", 2, 2), written("/b", 3, 3), written(pod, 4, 5), written("/z", 6, 6))
 	for name, c := range map[string]struct {
-		running ledger.Stream[ledger.Pair]
+		running ledger.Stream[ledger.KeyValue]
 		want    changesSince
 	}{
 		"nothing": {backup, changesSince{Difference: report.Difference{Revision: 6}}},

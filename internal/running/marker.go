@@ -100,7 +100,7 @@ func (k Marker) checkRevision(ctx context.Context, living fetch.Living, from fet
 		return err
 	}
 	var revision int64
-	caughtUp := await.Condition{Name: fmt.Sprintf("revision %d", before.Header.Revision), Within: requestTimeout}
+	caughtUp := await.Condition{Name: fmt.Sprintf("revision %d", before.Header.Revision), Timeout: requestTimeout}
 	err = await.Until(ctx, caughtUp, func(ctx context.Context) error {
 		if revision = identify(ctx, living, url).Revision; revision < before.Header.Revision {
 			return fmt.Errorf("the server is at revision %d", revision)

@@ -19,20 +19,20 @@ var errOnlyLearners = errors.New("only learners answer, and their data cannot be
 type Restored struct {
 	Cluster *harness.Cluster // its voting members that answer
 	// Run describes the members. It is also set beside an error.
-	Run *verify.RunbookRun
+	Run *verify.ExternalRecovery
 	// Now is the same cluster, to read the keys that it has now.
 	Now *Cluster
 }
 
-// LookAt describes a cluster that somebody else has restored from this source. It only reads.
-func LookAt(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
+// InspectRestored describes a cluster that somebody else has restored from this source. It only reads.
+func InspectRestored(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
 	members, err := survey(ctx, living, discoverByID)
 	return describe(ctx, living, source, members, err)
 }
 
 // describe converts the results of survey.
 func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
-	run := &verify.RunbookRun{Program: "the restore", ReadOnly: true}
+	run := &verify.ExternalRecovery{Program: "the restore", ReadOnly: true}
 	found := Restored{Run: run}
 	run.Members = seen(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
@@ -60,7 +60,7 @@ func describe(ctx context.Context, living fetch.Living, source recovery.Source, 
 
 // noteSilent notes the voting members that were not compared. Such a member is missing if the others have no connection with it, either.
 // Otherwise it may run, and only not answer here.
-func (c *Cluster) noteSilent(ctx context.Context, run *verify.RunbookRun) {
+func (c *Cluster) noteSilent(ctx context.Context, run *verify.ExternalRecovery) {
 	run.Missing = nil
 	silent := slices.DeleteFunc(slices.Clone(c.Members), func(m fetch.MemberStatus) bool { return m.Fault == "" || m.Learner })
 	if len(silent) == 0 {

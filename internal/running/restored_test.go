@@ -30,7 +30,7 @@ func TestTheClusterOfTheBackupItself(t *testing.T) {
 			m.header.Revision, m.applied = end+2, c.applied[i]
 			i++
 		})
-		if seen, err := LookAt(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Run.Old != c.own {
+		if seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Run.Old != c.own {
 			t.Errorf("%s: %+v, %v", name, seen.Run, err)
 		}
 	}
@@ -49,7 +49,7 @@ func TestNoLeaderAndAlarms(t *testing.T) {
 	} {
 		_, urls := cluster(t, 1, []int64{9}, func(m *member) { m.leader, m.errors = c.leader, c.errors })
 		living := fetch.Living{Endpoints: urls}
-		seen, err := LookAt(t.Context(), living, recovery.Source{})
+		seen, err := InspectRestored(t.Context(), living, recovery.Source{})
 		if err != nil || (len(seen.Run.Leaderless) > 0) != (c.leader == 0) || (len(seen.Run.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
 			t.Errorf("%s: %+v, %v", name, seen.Run, err)
 		}
@@ -65,7 +65,7 @@ func TestNoLeaderAndAlarms(t *testing.T) {
 
 func TestALearnerAloneIsNotCompared(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20}, func(m *member) { m.learner, m.list = true, nil })
-	if _, err := LookAt(t.Context(), fetch.Living{Endpoints: urls}, recovery.Source{}); !errors.Is(err, errOnlyLearners) {
+	if _, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, recovery.Source{}); !errors.Is(err, errOnlyLearners) {
 		t.Error(err)
 	}
 }
@@ -91,7 +91,7 @@ func TestMembersThatWereNotRestoredAlike(t *testing.T) {
 func TestAVotingMemberThatNeverStartedIsMissing(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	*list[1] = pb.Member{ID: 2, PeerURLs: []string{"http://b:2380"}}
-	seen, err := LookAt(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
+	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Run.Missing, []string{"http://b:2380"}) {
 		t.Errorf("%+v, %v", seen.Run, err)
 	}

@@ -45,11 +45,11 @@ func Choose(ctx context.Context, living fetch.Living) (*Cluster, error) {
 }
 
 // HashesAt asks the members for their HashKV at the revision of the snapshot.
-func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.Said {
+func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberHash {
 	if c == nil {
 		return nil
 	}
-	said := []verify.Said{}
+	said := []verify.MemberHash{}
 	for _, s := range c.Hashes(ctx, c.Members, revision) {
 		one := saidBy(s.Member)
 		one.HashKV, one.From, one.Fault = s.HashKV, s.From, s.Fault
@@ -59,8 +59,8 @@ func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.Said {
 }
 
 // saidBy returns the raft index and revision of a member, without a HashKV.
-func saidBy(v fetch.MemberStatus) verify.Said {
-	said := verify.Said{Member: cmp.Or(v.Name, v.Endpoint), Fault: "it was not asked"}
+func saidBy(v fetch.MemberStatus) verify.MemberHash {
+	said := verify.MemberHash{Member: cmp.Or(v.Name, v.Endpoint), Fault: "it was not asked"}
 	if v.Settled {
 		said.Applied, said.Revision = v.Applied, v.Revision
 	}
@@ -69,7 +69,7 @@ func saidBy(v fetch.MemberStatus) verify.Said {
 
 // inconsistent returns the finding that members hold different data; found is false for none.
 func (c *Cluster) inconsistent() (f verify.Finding, found bool) {
-	var said []verify.Said
+	var said []verify.MemberHash
 	for _, member := range c.Members {
 		said = append(said, saidBy(member))
 	}

@@ -119,7 +119,7 @@ func (c *Cluster) connected(ctx context.Context) (all map[identity.MemberID]bool
 }
 
 // seen describes the members for the judge and the report.
-func seen(members []fetch.MemberStatus, backup recovery.Source) (all []verify.MemberSeen) {
+func seen(members []fetch.MemberStatus, backup recovery.Source) (all []verify.MemberStatus) {
 	for _, m := range members {
 		var alarms []string
 		for _, text := range m.Errors { // alarms, and that it has no leader (Status in server/etcdserver/api/v3rpc/maintenance.go)
@@ -127,7 +127,7 @@ func seen(members []fetch.MemberStatus, backup recovery.Source) (all []verify.Me
 				alarms = append(alarms, strings.TrimSpace(alarm))
 			}
 		}
-		all = append(all, verify.MemberSeen{
+		all = append(all, verify.MemberStatus{
 			Name: cmp.Or(m.Name, m.Endpoint), Endpoint: m.Endpoint, Fault: m.Fault, Cluster: m.Cluster, Member: m.Member, Leader: m.Leader,
 			Revision: m.Revision, Applied: m.Applied, Version: m.Version, Learner: m.Learner, Alarms: alarms,
 			InBackup: slices.Contains(backup.MemberIDs(), m.Member),

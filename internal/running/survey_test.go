@@ -45,11 +45,11 @@ func closed(t *testing.T) string {
 
 func TestMembersThatWereNotNamedAreAskedToo(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20, 20, 17}, nil)
-	seen, err := LookAt(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{Members: []ledger.MemberSeat{{ID: 3}}})
+	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{Members: []ledger.MemberSeat{{ID: 3}}})
 	if err != nil || len(seen.Run.Members) != 3 || seen.Cluster.Size() != 3 {
 		t.Fatalf("%+v, %v", seen.Run, err)
 	}
-	want := verify.MemberSeen{
+	want := verify.MemberStatus{
 		Name: "c", Endpoint: urls[2], Cluster: 9, Member: 3, Leader: 1, Revision: 17, Applied: 30, InBackup: true,
 	}
 	if got := seen.Run.Members[2]; !reflect.DeepEqual(got, want) {
@@ -83,7 +83,7 @@ func TestASilentMember(t *testing.T) {
 			list[2].ClientURLs = urls[2:]
 			for n := 1; n <= len(urls); n++ {
 				living := fetch.Living{Endpoints: urls[:n]}
-				seen, err := LookAt(t.Context(), living, recovery.Source{})
+				seen, err := InspectRestored(t.Context(), living, recovery.Source{})
 				if err != nil || len(seen.Run.Members) != 3 || seen.Run.Members[2].Fault == "" {
 					t.Fatalf("%d URLs: %+v, %v", n, seen.Run, err)
 				}
@@ -104,7 +104,7 @@ func TestASilentMember(t *testing.T) {
 func TestANamedAddressOfNoMember(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20}, func(m *member) { m.links = []uint64{} })
 	stray := closed(t)
-	seen, err := LookAt(t.Context(), fetch.Living{Endpoints: append(urls, stray)}, recovery.Source{})
+	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: append(urls, stray)}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Run.Unreached, []string{stray}) || len(seen.Run.Missing) > 0 {
 		t.Errorf("%+v, %v", seen.Run, err)
 	}
@@ -118,7 +118,7 @@ func TestAMemberWhoseCertificateIsNotTrusted(t *testing.T) {
 	defer other.Close()
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	list[1].ClientURLs = []string{other.URL}
-	seen, err := LookAt(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
+	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || len(seen.Run.Refused) != 1 || len(seen.Run.Missing)+len(seen.Run.Unreached) > 0 {
 		t.Errorf("%+v, %v", seen.Run, err)
 	}
@@ -128,7 +128,7 @@ func TestAnotherMemberAtTheURLOfOne(t *testing.T) {
 	_, old := cluster(t, 8, []int64{90}, nil)
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	list[1].ClientURLs = old
-	seen, err := LookAt(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
+	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Run.Missing, []string{"b"}) ||
 		!strings.Contains(seen.Run.Members[1].Fault, "member 1 of cluster 8 answers") {
 		t.Errorf("%+v, %v", seen.Run, err)
@@ -139,7 +139,7 @@ func TestSeparateClustersAreDamageWhetherRestoredOrNot(t *testing.T) {
 	_, one := cluster(t, 8, []int64{90}, nil)
 	_, other := cluster(t, 9, []int64{20, 20}, nil)
 	living := fetch.Living{Endpoints: append(one, other...)}
-	seen, restored := LookAt(t.Context(), living, recovery.Source{})
+	seen, restored := InspectRestored(t.Context(), living, recovery.Source{})
 	if len(seen.Run.Members) != 3 {
 		t.Errorf("%+v", seen.Run)
 	}
@@ -158,7 +158,7 @@ func TestAClusterOfItsOwnAtTheURLOfAMember(t *testing.T) {
 	// After --force-new-cluster:
 	alone := member{header: &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 25}, list: list[1:], leader: 2}
 	list[1].ClientURLs = []string{serve(t, alone)}
-	if _, err := LookAt(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{}); !errors.Is(err, fetch.ErrOtherCluster) {
+	if _, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{}); !errors.Is(err, fetch.ErrOtherCluster) {
 		t.Error(err)
 	}
 }

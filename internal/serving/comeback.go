@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Comeback is the first write to a cluster that others recover.
-type Comeback struct {
+// FirstWrite is the first write to a cluster that others recover.
+type FirstWrite struct {
 	Canary verify.Canary
 	Sent   time.Time
 	// Applied is the number of raft entries that the member had applied just after it.
@@ -23,24 +23,24 @@ type Comeback struct {
 
 // WasEmpty reports whether the cluster came back without data, if the old one was at this revision before. Each revision takes a raft
 // entry, and the raft log begins again with a restore: if there are more revisions than entries, some are those of a backup.
-func (c Comeback) WasEmpty(before int64) bool {
+func (c FirstWrite) WasEmpty(before int64) bool {
 	began, entries := c.Canary.Revision-1, int64(c.Applied)
 	return began == 1 && before > 1 || began <= entries && before > entries
 }
 
 // AwaitComeback writes to all endpoints until one acknowledges.
-func AwaitComeback(ctx context.Context, endpoints []string, access harness.Access, runID string) (Comeback, error) {
-	written, err := race(ctx, endpoints, func(ctx context.Context, endpoint string) (Comeback, error) {
+func AwaitComeback(ctx context.Context, endpoints []string, access harness.Access, runID string) (FirstWrite, error) {
+	written, err := race(ctx, endpoints, func(ctx context.Context, endpoint string) (FirstWrite, error) {
 		return writeAgain(ctx, endpoint, access, runID)
 	})
 	if len(written) == 0 {
-		return Comeback{}, err
+		return FirstWrite{}, err
 	}
 	return written[0], nil
 }
 
 // writeAgain returns when the endpoint has acknowledged the canary. A write whose outcome is unknown is not made twice.
-func writeAgain(ctx context.Context, endpoint string, access harness.Access, runID string) (back Comeback, err error) {
+func writeAgain(ctx context.Context, endpoint string, access harness.Access, runID string) (back FirstWrite, err error) {
 	client, err := harness.DialContext(ctx, endpoint, access)
 	if err != nil {
 		return back, err

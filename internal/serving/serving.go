@@ -19,8 +19,8 @@ import (
 // ErrNotServing marks a cluster that does not work, for a reason of its own.
 var ErrNotServing = errors.New("the restored cluster does not work")
 
-// AwaitLed returns a probe of the first member that knows a leader.
-func AwaitLed(ctx context.Context, cluster *harness.Cluster, within time.Duration) (*harness.Probe, error) {
+// WaitLeader returns a probe of the first member that knows a leader.
+func WaitLeader(ctx context.Context, cluster *harness.Cluster, within time.Duration) (*harness.Probe, error) {
 	ctx, end := context.WithCancelCause(ctx)
 	defer end(nil)
 	go watchForStrangers(ctx, cluster, end)
@@ -60,13 +60,13 @@ func race[T, R any](ctx context.Context, all []T, try func(context.Context, T) (
 
 // AwaitRead waits for the first linearizable read.
 func AwaitRead(ctx context.Context, first *harness.Probe, within time.Duration) error {
-	return await.Until(ctx, await.Condition{Name: "first linearizable read", Every: 10 * time.Millisecond, Within: within},
+	return await.Until(ctx, await.Condition{Name: "first linearizable read", Interval: 10 * time.Millisecond, Timeout: within},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
 			_, err := first.Read(ctx, harness.Linearizable)
 			if errors.Is(err, rpctypes.ErrPermissionDenied) {
-				return await.Hopeless(err)
+				return await.Permanent(err)
 			}
 			return err
 		})
@@ -78,13 +78,13 @@ func Key(runID string) string { return "etcd-drill/canary/" + runID }
 // Write waits until the cluster acknowledges the first write of this run.
 func Write(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
 	canary := verify.Canary{Key: ledger.Key(Key(runID))}
-	err := await.Until(ctx, await.Condition{Name: "first acknowledged write", Every: 10 * time.Millisecond, Within: time.Minute},
+	err := await.Until(ctx, await.Condition{Name: "first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
 			response, err := probe.Client().Put(ctx, string(canary.Key), runID)
 			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
-				return await.Hopeless(
+				return await.Permanent(
 					fmt.Errorf("%w: the backup contains an alarm, and a restore keeps it; remove its cause, then run etcdctl alarm disarm", err),
 				)
 			}

@@ -20,8 +20,8 @@ const leaderlessFor = 5 * time.Second
 
 // watchForStrangers ends the wait for a leader if the members know members that are not of this cluster.
 func watchForStrangers(ctx context.Context, cluster *harness.Cluster, end context.CancelCauseFunc) {
-	await.Rest(ctx, leaderlessFor)
-	_ = await.Until(ctx, await.Condition{Name: "a member list", Every: time.Second}, func(ctx context.Context) error {
+	await.Sleep(ctx, leaderlessFor)
+	_ = await.Until(ctx, await.Condition{Name: "a member list", Interval: time.Second}, func(ctx context.Context) error {
 		for _, m := range cluster.Members() {
 			strangers, err := strangersOf(ctx, cluster, m)
 			if err != nil {

@@ -26,10 +26,10 @@ const noLeader = "etcdserver: no leader"
 
 // Survey asks all members once what they know of themselves. One that lacks the key has that as its fault; "" is for no key. A member
 // without a leader may serve no client. It then tells its cluster ID to other members.
-func Survey(ctx context.Context, all *harness.Cluster, key string) []verify.MemberSeen {
+func Survey(ctx context.Context, all *harness.Cluster, key string) []verify.MemberStatus {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
-	seen := make([]verify.MemberSeen, all.Size())
+	seen := make([]verify.MemberStatus, all.Size())
 	var asking sync.WaitGroup
 	for i, m := range all.Members() {
 		asking.Go(func() {
@@ -52,7 +52,7 @@ func Survey(ctx context.Context, all *harness.Cluster, key string) []verify.Memb
 	return seen
 }
 
-func ask(ctx context.Context, m *harness.Member, key string, seen *verify.MemberSeen) error {
+func ask(ctx context.Context, m *harness.Member, key string, seen *verify.MemberStatus) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	client, err := m.Dial(ctx)
@@ -85,15 +85,15 @@ func ask(ctx context.Context, m *harness.Member, key string, seen *verify.Member
 
 // AwaitJoined waits until all members show the write and are one cluster, and returns them as they were seen last. It gives up early on
 // members that are clusters of their own.
-func AwaitJoined(ctx context.Context, all *harness.Cluster, key string, within time.Duration) (seen []verify.MemberSeen) {
+func AwaitJoined(ctx context.Context, all *harness.Cluster, key string, within time.Duration) (seen []verify.MemberStatus) {
 	since := time.Now()
-	_ = await.Until(ctx, await.Condition{Name: "one cluster", Every: 500 * time.Millisecond, Within: within}, func(ctx context.Context) error {
+	_ = await.Until(ctx, await.Condition{Name: "one cluster", Interval: 500 * time.Millisecond, Timeout: within}, func(ctx context.Context) error {
 		now := Survey(ctx, all, key)
 		if ctx.Err() != nil {
 			return ctx.Err() // they had no time to answer
 		}
 		seen = now
-		var run verify.RunbookRun
+		var run verify.ExternalRecovery
 		run.Note(seen)
 		mayJoin, apart := len(run.Missing)+len(run.Leaderless) > 0, len(run.Elsewhere)+len(run.Apart) > 0
 		if mayJoin {
@@ -107,11 +107,11 @@ func AwaitJoined(ctx context.Context, all *harness.Cluster, key string, within t
 	return seen
 }
 
-// AwaitHopeless returns nil when no client will be served: for some time, no member has a leader or is being started, and no cluster has
+// WaitNoQuorum returns nil when no client will be served: for some time, no member has a leader or is being started, and no cluster has
 // most of its members.
-func AwaitHopeless(ctx context.Context, all *harness.Cluster) error {
+func WaitNoQuorum(ctx context.Context, all *harness.Cluster) error {
 	since := time.Now()
-	return await.Until(ctx, await.Condition{Name: "too few members", Every: 500 * time.Millisecond}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: "too few members", Interval: 500 * time.Millisecond}, func(ctx context.Context) error {
 		running := map[identity.ClusterID]int{}
 		for _, m := range Survey(ctx, all, "") {
 			running[m.Cluster]++

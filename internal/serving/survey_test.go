@@ -43,9 +43,9 @@ func TestClustersOfOneMemberAreToldApart(t *testing.T) {
 		started = append(started, harness.Started{Seat: harness.Seat{Name: name}, Endpoint: harness.Endpoint{Client: endpoint}})
 	}
 	all := harness.Attach(harness.AnyCluster, started, harness.Access{})
-	var run verify.RunbookRun
+	var run verify.ExternalRecovery
 	run.Note(Survey(t.Context(), all, key))
-	if len(verify.Together(run.Members)) != 1 || len(run.Apart) != 1 || len(run.Missing) > 0 {
+	if len(verify.LargestCluster(run.Members)) != 1 || len(run.Apart) != 1 || len(run.Missing) > 0 {
 		t.Errorf("with the write: %+v", run)
 	}
 	if run.Note(Survey(t.Context(), all, "another")); len(run.Missing) != 1 {

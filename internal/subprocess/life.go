@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// Life is one process from its start to its end.
-type Life struct {
+// Process is one process from its start to its end.
+type Process struct {
 	PID int
 	// Ended is closed when the process has ended. State and At are set by then.
 	Ended chan struct{}
@@ -17,8 +17,8 @@ type Life struct {
 }
 
 // Follow waits in the background for a command that was started.
-func Follow(cmd *exec.Cmd) *Life {
-	l := &Life{PID: cmd.Process.Pid, Ended: make(chan struct{})}
+func Follow(cmd *exec.Cmd) *Process {
+	l := &Process{PID: cmd.Process.Pid, Ended: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // the state says how it ended
 		l.State, l.At = cmd.ProcessState, time.Now()
@@ -28,7 +28,7 @@ func Follow(cmd *exec.Cmd) *Life {
 }
 
 // Running reports whether the process has not ended yet.
-func (l *Life) Running() bool {
+func (l *Process) Running() bool {
 	select {
 	case <-l.Ended:
 		return false

@@ -14,7 +14,7 @@ import (
 
 // CheckLogins checks passwords and permissions on a member of a cluster with authentication. root is the login of before the disaster, and
 // the users are those of MakeUsers. It changes nothing, because etcd loads all permissions again with every change of a user or role.
-func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]verify.Breach, error) {
+func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]verify.Violation, error) {
 	l := &logins{member: m.Name(), root: root, as: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
 		return m.Dial(ctx, func(a *harness.Access) { a.Login = login })
 	}}
@@ -27,11 +27,11 @@ type logins struct {
 	member string
 	as     func(context.Context, harness.Login) (*clientv3.Client, error) // logs in with a password
 	root   harness.Login                                                  // of before the disaster
-	found  []verify.Breach
+	found  []verify.Violation
 }
 
 func (l *logins) wrong(kind verify.Kind, format string, args ...any) {
-	l.found = append(l.found, verify.Breach{Kind: kind, Member: l.member, Text: "member " + l.member + " " + fmt.Sprintf(format, args...)})
+	l.found = append(l.found, verify.Violation{Kind: kind, Member: l.member, Text: "member " + l.member + " " + fmt.Sprintf(format, args...)})
 }
 
 // loginAttempts is how often a login is tried that gets no answer. On a busy machine etcd takes long to hash a password.

@@ -42,9 +42,9 @@ func Defragment(ctx context.Context, client *clientv3.Client) error {
 	return err
 }
 
-// Enter does the task on one member to measure its duration, then starts it on all members and returns at a random point of it, after
+// StartMidway does the task on one member to measure its duration, then starts it on all members and returns at a random point of it, after
 // this wait. The task ends with the context at the latest.
-func Enter(
+func StartMidway(
 	ctx context.Context, cluster *harness.Cluster, do Task, random *rand.Rand, running *sync.WaitGroup,
 ) (wait, took time.Duration, err error) {
 	began := time.Now()

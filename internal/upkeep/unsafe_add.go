@@ -41,7 +41,7 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	case err != nil:
 		use.Undone = fmt.Sprintf("add a member while one is missing: %v", err)
 	default:
-		use.Breaches = append(use.Breaches, verify.Breach{
+		use.Breaches = append(use.Breaches, verify.Violation{
 			Kind:   verify.UnsafeAdd,
 			Member: m.Name(),
 			Text: fmt.Sprintf("member %s added a member while %d of %d members were there: one more voter, "+

@@ -15,9 +15,9 @@ const (
 	defragmentEvery = 2 * time.Second
 )
 
-// Keep compacts the cluster regularly and defragments one member after the other, until the returned function is called. Errors are
+// StartMaintenance compacts the cluster regularly and defragments one member after the other, until the returned function is called. Errors are
 // ignored, because members are expected to die.
-func Keep(ctx context.Context, cluster *harness.Cluster) (stop func()) {
+func StartMaintenance(ctx context.Context, cluster *harness.Cluster) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
 	repeat := func(every time.Duration, do Task) {

@@ -44,7 +44,7 @@ func KillEtcds(ctx context.Context, mark string) error {
 
 // killAll kills every process that has inherited the mark, and returns when they have exited.
 func killAll(ctx context.Context, mark string) error {
-	condition := await.Condition{Name: "the script's child processes to exit", Within: 10 * time.Second}
+	condition := await.Condition{Name: "the script's child processes to exit", Timeout: 10 * time.Second}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		left, err := processes.Started(ctx, mark)
 		for _, one := range left {

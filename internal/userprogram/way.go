@@ -11,10 +11,10 @@ const runsDir = ".drill"
 // MakeAbove makes the folders above that of a run so that other users can pass through them; see OpenWay. Those that exist keep their mode.
 func MakeAbove(top string) error { return os.MkdirAll(filepath.Dir(top), 0o711) }
 
-// OpenWay lets all users pass through the folders from top down to these, because a runbook of root can start etcd as another user. Other
+// GrantAccess lets all users pass through the folders from top down to these, because a runbook of root can start etcd as another user. Other
 // users cannot list these folders, and cannot enter any other folder of the run. The returned function closes them again, but for runsDir,
 // which other runs may need.
-func OpenWay(top string, folders ...string) (closeAgain func()) {
+func GrantAccess(top string, folders ...string) (closeAgain func()) {
 	opened := map[string]os.FileMode{}
 	open := func(dir string) {
 		info, err := os.Stat(dir)

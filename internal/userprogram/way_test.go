@@ -28,7 +28,7 @@ func TestOtherUsersPassThroughToTheDataOnly(t *testing.T) {
 			}
 		}
 	}
-	closeAgain := OpenWay(run, filepath.Dir(data))
+	closeAgain := GrantAccess(run, filepath.Dir(data))
 	modes("open", map[string]os.FileMode{
 		".": closed, ".drill": passable, ".drill/1": passable, ".drill/1/work": passable, ".drill/1/work/disks": passable,
 		".drill/1/work/disks/m1": passable, ".drill/1/work/disks/m1/data": closed, ".drill/1/work/disks/old": closed,

@@ -12,12 +12,12 @@ type Base struct {
 	Revision int64     `json:"revision"`
 	At       time.Time `json:"at"` // when its leases were read
 	// Keyspace and Leases are as in Member.
-	Keyspace ledger.Stream[ledger.Pair]  `json:"-"`
-	Leases   ledger.Stream[ledger.Lease] `json:"-"`
+	Keyspace ledger.Stream[ledger.KeyValue] `json:"-"`
+	Leases   ledger.Stream[ledger.Lease]    `json:"-"`
 }
 
 // begin enters the base into the book, as if the ledger began with the last write of each key and the grant of each lease.
-func (b *book) begin(base *Base) error {
+func (b *ledgerIndex) begin(base *Base) error {
 	if base == nil {
 		return nil
 	}

@@ -91,7 +91,7 @@ func benchEvidence(b *testing.B) Evidence {
 		for i := range inHistory {
 			last[(i*7919)%benchKeys] = i
 		}
-		lines := ledger.NewLineWriter[ledger.Pair](out)
+		lines := ledger.NewLineWriter[ledger.KeyValue](out)
 		for _, i := range last {
 			if err := lines.Append(pairOf(benchRecord(i))); err != nil {
 				return err

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// book holds the entries of the ledger, sorted in each order that the judge needs.
-type book struct {
+// ledgerIndex holds the entries of the ledger, sorted in each order that the judge needs.
+type ledgerIndex struct {
 	ref     reference
 	unended bool
 	skipped string // the first gap or duplicate in the sequence of a worker; empty for none
@@ -79,8 +79,8 @@ func byLeaseAndEnd(a, b grant) int {
 	return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(a.Earliest, b.Earliest))
 }
 
-func newBook(ref *reference, scratch ledger.Scratch) *book {
-	b := &book{
+func newBook(ref *reference, scratch ledger.Scratch) *ledgerIndex {
+	b := &ledgerIndex{
 		ref:  reference{revision: math.MaxInt64}, // without a reference no write counts as lost
 		seen: make(map[int]int64), last: make(map[int]int64),
 		owned:   ledger.NewSorter(func(a, b write) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
@@ -111,7 +111,7 @@ func writesByAnchor(a, b write) int {
 }
 
 // openBook reads the whole ledger once.
-func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*book, error) {
+func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex, error) {
 	b := newBook(ref, scratch)
 	if err := b.begin(ev.Base); err != nil {
 		return nil, err
@@ -135,9 +135,9 @@ func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*book, error
 }
 
 // usable reports whether the ledger can prove or disprove anything about the data.
-func (b *book) usable() bool { return !b.unended && b.entries > 0 }
+func (b *ledgerIndex) usable() bool { return !b.unended && b.entries > 0 }
 
-func (b *book) count(e ledger.Entry) {
+func (b *ledgerIndex) count(e ledger.Entry) {
 	if b.entries++; b.entries == 1 {
 		b.lastKept = e.Call
 	}
@@ -170,7 +170,7 @@ func later(a, b time.Time) time.Time {
 }
 
 // add puts an entry into the sorters that need it.
-func (b *book) add(e ledger.Entry) {
+func (b *ledgerIndex) add(e ledger.Entry) {
 	w := write{Worker: e.Worker, Seq: e.Seq, Rev: b.seen[e.Worker], Return: e.Return.UnixNano(), Effects: effects(e.Changes)}
 	acknowledged := e.Outcome == ledger.Acknowledged
 	if acknowledged {
@@ -201,7 +201,7 @@ func (b *book) add(e ledger.Entry) {
 	}
 }
 
-func (b *book) addUnknown(w write) {
+func (b *ledgerIndex) addUnknown(w write) {
 	if b.ref.shared {
 		w.Rev = 0 // it may have reached the restored cluster, whose revisions are lower
 	}

@@ -12,7 +12,7 @@ const restoreAgain = "Stop etcd on every machine. Restore every member from one 
 	"data directory, and start etcd on it: etcd-drill runbook BACKUP prints the commands. Keep the old directories."
 
 // again returns the cure for this cluster. One that was restored before the check can hold what is in no backup.
-func (r RunbookRun) again() string {
+func (r ExternalRecovery) again() string {
 	if r.ReadOnly {
 		return "If another backup was restored on purpose, name that one. If not, first save a snapshot of every member that answers: it can " +
 			"hold more than the backup. " + restoreAgain
@@ -24,7 +24,7 @@ func (r RunbookRun) again() string {
 // other. The text of a row stays true whatever its reason is, and a row names a reason only if no other is possible.
 //
 // The findings, the advice and the headline of a report are these rows.
-func (r RunbookRun) Causes() (found []Finding) {
+func (r ExternalRecovery) Causes() (found []Finding) {
 	again := r.again()
 	for _, row := range []struct {
 		seen    []string // in place of %s; there is no finding without
@@ -75,7 +75,7 @@ func when(holds bool, seen string) []string {
 }
 
 // cure returns what to do about a finding on data or IDs after such a recovery; empty if the finding alone does not tell.
-func (r RunbookRun) cure(kind Kind) string {
+func (r ExternalRecovery) cure(kind Kind) string {
 	switch kind {
 	case Missing, Undeleted, Changed, Torn, Phantom, Diverged, NotRestored, StaleID, WrongID:
 		return r.again()
@@ -92,7 +92,7 @@ func (r RunbookRun) cure(kind Kind) string {
 }
 
 // WithCauses returns the verdict on a recovery whose cluster does not work, with the causes first.
-func (v Verdict) WithCauses(run *RunbookRun) Verdict {
+func (v Verdict) WithCauses(run *ExternalRecovery) Verdict {
 	if run == nil {
 		return v
 	}

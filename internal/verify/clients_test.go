@@ -8,7 +8,7 @@ func TestAnAnswerThatEtcdMustNotGiveIsDamage(t *testing.T) {
 	if v, err := Judge(ev, Output{Scratch: inMemory}); err != nil || v.Outcome != Intact {
 		t.Fatalf("%+v, %v", v.Findings, err)
 	}
-	ev.Clients.Breaches = []Breach{{Kind: WatchGap, Member: "m1", Revision: 7, Text: "a gap"}}
+	ev.Clients.Breaches = []Violation{{Kind: WatchGap, Member: "m1", Revision: 7, Text: "a gap"}}
 	v, err := Judge(ev, Output{Scratch: inMemory})
 	if err != nil || v.Outcome != Damaged || len(v.Findings) != 1 || v.Findings[0].Kind != WatchGap || v.Findings[0].Member != "m1" {
 		t.Errorf("%s %+v, %v", v.Outcome, v.Findings, err)

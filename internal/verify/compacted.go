@@ -22,7 +22,7 @@ func (r *reference) fromRunbook(ev Evidence) {
 	r.revision = ev.Canary.Revision - 1
 	r.shown, r.compacted, r.history = r.revision, r.revision, orEmpty[ledger.Record](nil)
 	if keys := r.keyspace; keys != nil {
-		r.keyspace = func(yield func(ledger.Pair, error) bool) {
+		r.keyspace = func(yield func(ledger.KeyValue, error) bool) {
 			for pair, err := range keys {
 				if (err != nil || pair.Mod <= r.revision) && !yield(pair, err) {
 					return

@@ -11,19 +11,19 @@ import (
 func compacted() *world {
 	w := newWorld(seeded(7), ordinary)
 	to := w.ev.Canary.Revision
-	w.ev.Runbook = &RunbookRun{Program: "restore.sh", CompactedTo: to}
-	written := ledger.Pair{Key: w.ev.Canary.Key, Create: to, Mod: to, Version: 1}
+	w.ev.Runbook = &ExternalRecovery{Program: "restore.sh", CompactedTo: to}
+	written := ledger.KeyValue{Key: w.ev.Canary.Key, Create: to, Mod: to, Version: 1}
 	for i := range w.members {
 		m := &w.members[i]
 		m.Extent, m.ReadAt, m.Compacted, m.HashKV, m.history = KeysOnly, to, to, 79, nil
-		m.keyspace = append([]ledger.Pair{written}, m.keyspace...)
+		m.keyspace = append([]ledger.KeyValue{written}, m.keyspace...)
 	}
 	w.misread = true // the members have the hash of their own revision
 	return w
 }
 
 // on changes the keys of all members, each with the keys without that of the first write.
-func (w *world) on(change func(keys []ledger.Pair) []ledger.Pair) {
+func (w *world) on(change func(keys []ledger.KeyValue) []ledger.KeyValue) {
 	for i := range w.members {
 		m := &w.members[i]
 		m.keyspace = append(m.keyspace[:1:1], change(slices.Clone(m.keyspace[1:]))...)
@@ -42,18 +42,18 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 		want   want
 	}{
 		{"a value differs", func(w *world) {
-			w.on(func(keys []ledger.Pair) []ledger.Pair { keys[0].Digest = "x"; return keys })
+			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
 		}, want{outcome: Damaged, kind: Changed, member: "m1", key: "k00"}},
 		{"a key is there that the backup does not have", func(w *world) {
-			w.on(func(keys []ledger.Pair) []ledger.Pair {
-				return append(keys, ledger.Pair{Key: "z", Create: 2, Mod: 2, Version: 1})
+			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
+				return append(keys, ledger.KeyValue{Key: "z", Create: 2, Mod: 2, Version: 1})
 			})
 		}, want{outcome: Damaged, kind: Phantom, member: "m1", key: "z"}},
 		{"a key was deleted, or is lost", func(w *world) {
-			w.on(func(keys []ledger.Pair) []ledger.Pair { return keys[1:] })
+			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
 		}, want{outcome: Inconclusive, kind: NoEvidence}},
 		{"a key was written again", func(w *world) {
-			w.on(func(keys []ledger.Pair) []ledger.Pair {
+			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
 				keys[0].Mod, keys[0].Digest = w.ev.Canary.Revision, "x"
 				return keys
 			})
@@ -81,7 +81,7 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 				}
 			}
 		}
-		w.on(func(keys []ledger.Pair) []ledger.Pair { return keys[1:] })
+		w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
 		if v := judged(t, w); v.Outcome != Intact {
 			t.Errorf("%s: %+v", v.Outcome, v.Findings)
 		}
@@ -100,9 +100,9 @@ func TestARunbookMayCompactAClusterThatWentOn(t *testing.T) {
 		t.Fatalf("%s: %+v, compared %+v", v.Outcome, v.Findings, v.Compared)
 	}
 	w := build()
-	w.on(func(keys []ledger.Pair) []ledger.Pair { keys[0].Digest = "x"; return keys })
+	w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
 	mustFind(t, judged(t, w), want{outcome: Damaged, kind: Changed, key: "k00"})
 	w = build()
-	w.on(func([]ledger.Pair) []ledger.Pair { return nil })
+	w.on(func([]ledger.KeyValue) []ledger.KeyValue { return nil })
 	mustFind(t, judged(t, w), want{outcome: Inconclusive, kind: NoEvidence})
 }

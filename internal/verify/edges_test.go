@@ -65,7 +65,7 @@ func TestUnknownPutIsOnlyAboveWhatItsWorkerHadSeen(t *testing.T) {
 	history := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 	}
-	keyspace := []ledger.Pair{pairOf(history[0]), pairOf(history[1])}
+	keyspace := []ledger.KeyValue{pairOf(history[0]), pairOf(history[1])}
 	before, after := newScript(3, 0), newScript(3, 0)
 	before.wrote(1, 0, put("a", "a1"))
 	before.wrote(1, 3, put("b", "b1"))
@@ -90,8 +90,8 @@ func TestPiecesOfTransactions(t *testing.T) {
 		s.wrote(2, 3, put("c", "c1"))
 		return s
 	}
-	all := []ledger.Pair{pairOf(whole[0]), pairOf(whole[1]), pairOf(whole[2])}
-	some := []ledger.Pair{all[0], all[2]}
+	all := []ledger.KeyValue{pairOf(whole[0]), pairOf(whole[1]), pairOf(whole[2])}
+	some := []ledger.KeyValue{all[0], all[2]}
 	if v := build(0).holds(whole, all); v.Outcome != Intact || v.Tally.UnknownSeen != 1 {
 		t.Errorf("unknown and whole: %+v", v)
 	}
@@ -119,7 +119,7 @@ func TestALoneTombstoneIsNoPieceOfAnAcknowledgedTransaction(t *testing.T) {
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "a", Delete: true},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	mustFind(t, s.holds(history, []ledger.Pair{pairOf(history[2])}), want{Damaged, Phantom, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[2])}), want{Damaged, Phantom, "", "a", 3})
 }
 
 // TestTheReferenceIsAMemberThatCouldBeRead keeps the old cluster, of which no member, or not the first, reached the revision.
@@ -224,7 +224,7 @@ func TestUnknownDeletesAreGivenAnother(t *testing.T) {
 		{Rev: 7, Key: "a", Delete: true}, {Rev: 7, Sub: 1, Key: "b", Delete: true},
 		{Rev: 8, Key: "z", Digest: "z1", Create: 8, Mod: 8, Version: 1},
 	}
-	keyspace := []ledger.Pair{pairOf(history[4]), pairOf(history[7])}
+	keyspace := []ledger.KeyValue{pairOf(history[4]), pairOf(history[7])}
 	if v := s.holds(history, keyspace); v.Outcome != Intact || v.Tally.UnknownSeen != 2 {
 		t.Errorf("%s: %+v", v.Outcome, v.Findings)
 	}

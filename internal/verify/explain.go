@@ -33,16 +33,16 @@ func leftoversByAnchor(a, b leftover) int {
 	return cmp.Or(cmp.Compare(left.Key, right.Key), cmp.Compare(left.Digest, right.Digest), cmp.Compare(a.Rev, b.Rev))
 }
 
-// rest holds the leftovers by the next explanation to try.
-type rest struct {
+// unexplained holds the leftovers by the next explanation to try.
+type unexplained struct {
 	puts       *ledger.Sorter[leftover] // with at least one put, by anchor
 	tombstones *ledger.Sorter[leftover] // deletes only, by revision: possibly the expiry of a lease
 	deletes    *ledger.Sorter[leftover] // deletes only, by anchor: not the expiry of a lease
 	residue    *ledger.Sorter[leftover] // without explanation
 }
 
-func newRest(scratch ledger.Scratch) *rest {
-	return &rest{
+func newRest(scratch ledger.Scratch) *unexplained {
+	return &unexplained{
 		puts:       ledger.NewSorter(leftoversByAnchor, scratch),
 		tombstones: ledger.NewSorter(func(a, b leftover) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
 		deletes:    ledger.NewSorter(leftoversByAnchor, scratch),
@@ -50,7 +50,7 @@ func newRest(scratch ledger.Scratch) *rest {
 	}
 }
 
-func (r *rest) add(l leftover) {
+func (r *unexplained) add(l leftover) {
 	if _, puts := l.anchor(); puts {
 		r.puts.Add(l)
 		return

@@ -137,12 +137,12 @@ func TestALoadMayBeginOnAClusterWithData(t *testing.T) {
 		t.Errorf("%s %+v", v.Outcome, v.Findings)
 	}
 	for name, c := range map[string]struct {
-		change func([]ledger.Pair) []ledger.Pair
+		change func([]ledger.KeyValue) []ledger.KeyValue
 		kind   Kind
 	}{
-		"lost":    {func(keys []ledger.Pair) []ledger.Pair { return keys[1:] }, Missing},
-		"changed": {func(keys []ledger.Pair) []ledger.Pair { keys[0].Digest = "other"; return keys }, Changed},
-		"renewed": {func(keys []ledger.Pair) []ledger.Pair { keys[0].Version++; return keys }, Changed},
+		"lost":    {func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] }, Missing},
+		"changed": {func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "other"; return keys }, Changed},
+		"renewed": {func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Version++; return keys }, Changed},
 	} {
 		w := half()
 		for i := range w.members {

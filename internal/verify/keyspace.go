@@ -36,11 +36,11 @@ func (j *judge) checkKeyspaces() error {
 // keyWalk merges all streams that are sorted by key.
 type keyWalk struct {
 	history  *ledger.Cursor[ledger.Record]
-	keyspace *ledger.Cursor[ledger.Pair]
+	keyspace *ledger.Cursor[ledger.KeyValue]
 	early    *ledger.Cursor[op]
 	lostOps  *ledger.Cursor[op]
 	names    []string
-	members  []*ledger.Cursor[ledger.Pair]
+	members  []*ledger.Cursor[ledger.KeyValue]
 }
 
 func (j *judge) openKeyWalk() *keyWalk {
@@ -92,7 +92,7 @@ func (w *keyWalk) least() (key ledger.Key, ok bool) {
 }
 
 // takePair returns the pair of the key, or nil if the next pair is of another key.
-func takePair(c *ledger.Cursor[ledger.Pair], key ledger.Key) *ledger.Pair {
+func takePair(c *ledger.Cursor[ledger.KeyValue], key ledger.Key) *ledger.KeyValue {
 	if !c.OK || c.Head.Key != key {
 		return nil
 	}
@@ -154,7 +154,7 @@ func (j *judge) checkContinues(last *ledger.Record, r ledger.Record, given bool)
 }
 
 // checkFold compares a key of the keyspace with the last record of its history.
-func (j *judge) checkFold(key ledger.Key, last ledger.Record, found *ledger.Pair) {
+func (j *judge) checkFold(key ledger.Key, last ledger.Record, found *ledger.KeyValue) {
 	f := Finding{Key: key, Revision: last.Rev}
 	switch {
 	case last.Delete && found != nil:

@@ -12,9 +12,9 @@ const Inconsistent Kind = "inconsistent"
 const replaceWrong = "save a snapshot of every member, and decide which data is right; then, one after the other, remove each member " +
 	"with other data (etcdctl member remove), delete its data directory, and add it again (etcdctl member add)"
 
-// Said describes the data of one member of a running cluster: its HashKV at the restore point of a snapshot of that cluster, and its
+// MemberHash describes the data of one member of a running cluster: its HashKV at the restore point of a snapshot of that cluster, and its
 // revision at a raft index.
-type Said struct {
+type MemberHash struct {
 	Member string `json:"member"`
 	HashKV uint32 `json:"hashKV"`
 	From   int64  `json:"from"`            // the compaction revision above which it was computed; 0 or less for none
@@ -27,19 +27,19 @@ type Said struct {
 }
 
 // sameSpan reports whether both hashes cover the same revisions.
-func (s Said) sameSpan(other Said) bool {
+func (s MemberHash) sameSpan(other MemberHash) bool {
 	return s.Fault == "" && other.Fault == "" && max(s.From, 0) == max(other.From, 0)
 }
 
 // against compares the data of two members. Members that have applied the same raft log hold the same data.
-func (s Said) against(other Said) (comparable, equal bool) {
+func (s MemberHash) against(other MemberHash) (comparable, equal bool) {
 	sameIndex, sameSpan := s.Applied > 0 && s.Applied == other.Applied, s.sameSpan(other)
 	differs := sameIndex && s.Revision != other.Revision || sameSpan && s.HashKV != other.HashKV
 	return sameIndex || sameSpan, !differs
 }
 
 // divide returns the members that differ from the largest group of equal members, and that group; nothing if no member differs.
-func divide(members []Said) (differing, group []string) {
+func divide(members []MemberHash) (differing, group []string) {
 	for _, one := range members {
 		var differ, agree []string
 		for _, other := range members {
@@ -65,7 +65,7 @@ func Separate(clusters string) Finding {
 }
 
 // CompareLiving compares the members of a running cluster with each other; found is false if none is seen to differ.
-func CompareLiving(members []Said) (f Finding, found bool) {
+func CompareLiving(members []MemberHash) (f Finding, found bool) {
 	var apart []string
 	for _, m := range members {
 		if m.Apart {
@@ -97,7 +97,7 @@ func (j *judge) checkLiving() (agreeing int) {
 	if j.ev.Source == nil || j.ref.bumped() {
 		return 0
 	}
-	snapshot := Said{HashKV: j.ev.Source.HashKV, From: j.ev.Source.HashFrom}
+	snapshot := MemberHash{HashKV: j.ev.Source.HashKV, From: j.ev.Source.HashFrom}
 	for _, s := range j.ev.Living {
 		switch {
 		case !s.sameSpan(snapshot):

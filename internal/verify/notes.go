@@ -32,8 +32,8 @@ func firstFormat(claim string) int {
 	return 1
 }
 
-// notes collects the findings and their effect on each claim.
-type notes struct {
+// findings collects the findings and their effect on each claim.
+type findings struct {
 	format   int // of the evidence
 	findings []Finding
 	hazards  []Finding
@@ -59,8 +59,8 @@ type kindOfClaim struct {
 	kind  Kind
 }
 
-func newNotes(format int) *notes {
-	return &notes{
+func newNotes(format int) *findings {
+	return &findings{
 		format:   format,
 		damage:   make(map[string]int),
 		doubt:    make(map[string]string),
@@ -73,7 +73,7 @@ func newNotes(format int) *notes {
 }
 
 // damaged adds a finding that disproves the claim. The text says what was expected and what was found.
-func (n *notes) damaged(claim string, f Finding, format string, args ...any) {
+func (n *findings) damaged(claim string, f Finding, format string, args ...any) {
 	if n.format < firstFormat(claim) {
 		return
 	}
@@ -93,7 +93,7 @@ func (j *judge) against(claim string, m Member) func(kind Kind, format string, a
 }
 
 // doubted adds a reason why the claim cannot be judged.
-func (n *notes) doubted(claim string, f Finding, format string, args ...any) {
+func (n *findings) doubted(claim string, f Finding, format string, args ...any) {
 	if n.format < firstFormat(claim) {
 		return
 	}
@@ -105,11 +105,11 @@ func (n *notes) doubted(claim string, f Finding, format string, args ...any) {
 }
 
 // hazard notes a proven danger that does not change the verdict.
-func (n *notes) hazard(format string, args ...any) {
+func (n *findings) hazard(format string, args ...any) {
 	n.hazards = append(n.hazards, Finding{Kind: Hazard, Outcome: Intact, Text: fmt.Sprintf(format, args...)})
 }
 
-func (n *notes) add(claim string, f Finding, format string, args []any) {
+func (n *findings) add(claim string, f Finding, format string, args []any) {
 	f.Text = fmt.Sprintf(format, args...)
 	n.count++
 	n.kinds[kindOfClaim{claim, f.Kind}]++
@@ -127,7 +127,7 @@ func (n *notes) add(claim string, f Finding, format string, args []any) {
 
 // claim returns one line of the proof, with the state that follows from the findings. The text of a doubtful claim is the reason for the
 // doubt.
-func (n *notes) claim(name, text string) Claim {
+func (n *findings) claim(name, text string) Claim {
 	switch {
 	case n.damage[name] > 0:
 		return Claim{Name: name, State: Disproved, Text: text}

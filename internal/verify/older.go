@@ -34,7 +34,7 @@ func (o *older) did(e op) {
 }
 
 // recall sums up the older changes of a key.
-func recall(early *ledger.Cursor[op], key ledger.Key, found *ledger.Pair) older {
+func recall(early *ledger.Cursor[op], key ledger.Key, found *ledger.KeyValue) older {
 	var o older
 	early.Skip(func(e op) bool { return e.Key < key })
 	for early.OK && early.Head.Key == key {
@@ -56,7 +56,7 @@ func recall(early *ledger.Cursor[op], key ledger.Key, found *ledger.Pair) older 
 }
 
 // checkOlder compares a key without a record above the compaction point with the older writes in the ledger.
-func (j *judge) checkOlder(key ledger.Key, found *ledger.Pair, o older) {
+func (j *judge) checkOlder(key ledger.Key, found *ledger.KeyValue, o older) {
 	if j.bySource() && (found == nil || found.Mod <= j.ref.compacted) {
 		return // there is no ledger to compare it with
 	}
@@ -110,12 +110,12 @@ func (j *judge) checkGone(key ledger.Key, o older) {
 	}
 }
 
-func pairOf(r ledger.Record) ledger.Pair {
-	return ledger.Pair{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Rev, Version: r.Version, Lease: r.Lease}
+func pairOf(r ledger.Record) ledger.KeyValue {
+	return ledger.KeyValue{Key: r.Key, Digest: r.Digest, Create: r.Create, Mod: r.Rev, Version: r.Version, Lease: r.Lease}
 }
 
 // differ describes the first difference between two pairs of one key; it is empty if they are equal.
-func differ(want, got ledger.Pair) string {
+func differ(want, got ledger.KeyValue) string {
 	switch {
 	case want.Digest != got.Digest:
 		return fmt.Sprintf("value digest %s instead of %s", got.Digest, want.Digest)

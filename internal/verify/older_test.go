@@ -36,8 +36,8 @@ func (s script) wrote(worker int, rev int64, changes ...ledger.Change) {
 func put(key ledger.Key, digest string) ledger.Change { return ledger.Change{Key: key, Digest: digest} }
 func del(key ledger.Key) ledger.Change                { return ledger.Change{Key: key, Delete: true} }
 
-func (s script) holds(records []ledger.Record, pairs []ledger.Pair) Verdict {
-	s.everywhere(func([]ledger.Record) []ledger.Record { return records }, func([]ledger.Pair) []ledger.Pair { return pairs })
+func (s script) holds(records []ledger.Record, pairs []ledger.KeyValue) Verdict {
+	s.everywhere(func([]ledger.Record) []ledger.Record { return records }, func([]ledger.KeyValue) []ledger.KeyValue { return pairs })
 	v, err := Judge(s.evidence(), Output{Scratch: inMemory})
 	if err != nil {
 		panic(err)
@@ -58,43 +58,43 @@ func TestBelowTheCompactionPoint(t *testing.T) {
 	}
 	record := ledger.Record{Rev: 6, Key: "c", Digest: "c1", Create: 6, Mod: 6, Version: 1}
 	history := []ledger.Record{record}
-	a2 := ledger.Pair{Key: "a", Digest: "a2", Create: 2, Mod: 4, Version: 2}
-	a1 := ledger.Pair{Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}
-	b1 := ledger.Pair{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
-	other := ledger.Pair{Key: "a", Digest: "tampered", Create: 2, Mod: 4, Version: 2}
-	nobody := ledger.Pair{Key: "n", Digest: "x", Create: 2, Mod: 2, Version: 1}
-	future := ledger.Pair{Key: "n", Digest: "x", Create: 6, Mod: 6, Version: 1}
+	a2 := ledger.KeyValue{Key: "a", Digest: "a2", Create: 2, Mod: 4, Version: 2}
+	a1 := ledger.KeyValue{Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}
+	b1 := ledger.KeyValue{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
+	other := ledger.KeyValue{Key: "a", Digest: "tampered", Create: 2, Mod: 4, Version: 2}
+	nobody := ledger.KeyValue{Key: "n", Digest: "x", Create: 2, Mod: 2, Version: 1}
+	future := ledger.KeyValue{Key: "n", Digest: "x", Create: 6, Mod: 6, Version: 1}
 	c := pairOf(record)
-	if v := build().holds(history, []ledger.Pair{a2, c}); v.Outcome != Intact {
+	if v := build().holds(history, []ledger.KeyValue{a2, c}); v.Outcome != Intact {
 		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
 	}
 	for _, test := range []struct {
 		name  string
-		pairs []ledger.Pair
+		pairs []ledger.KeyValue
 		want  want
 	}{
-		{"missing", []ledger.Pair{c}, want{Damaged, Missing, "", "a", 4}},
-		{"stale", []ledger.Pair{a1, c}, want{Damaged, Changed, "", "a", 4}},
-		{"changed", []ledger.Pair{other, c}, want{Damaged, Changed, "", "a", 4}},
-		{"undeleted", []ledger.Pair{a2, b1, c}, want{Damaged, Undeleted, "", "b", 5}},
-		{"phantom", []ledger.Pair{a2, c, nobody}, want{Damaged, Phantom, "", "n", 2}},
-		{"without its history", []ledger.Pair{a2, c, future}, want{Damaged, Phantom, "", "n", 6}},
+		{"missing", []ledger.KeyValue{c}, want{Damaged, Missing, "", "a", 4}},
+		{"stale", []ledger.KeyValue{a1, c}, want{Damaged, Changed, "", "a", 4}},
+		{"changed", []ledger.KeyValue{other, c}, want{Damaged, Changed, "", "a", 4}},
+		{"undeleted", []ledger.KeyValue{a2, b1, c}, want{Damaged, Undeleted, "", "b", 5}},
+		{"phantom", []ledger.KeyValue{a2, c, nobody}, want{Damaged, Phantom, "", "n", 2}},
+		{"without its history", []ledger.KeyValue{a2, c, future}, want{Damaged, Phantom, "", "n", 6}},
 	} {
 		t.Run(test.name, func(t *testing.T) { mustFind(t, build().holds(history, test.pairs), test.want) })
 	}
 	doubtful := build()
 	doubtful.entries[3].Outcome, doubtful.entries[3].Revision = ledger.Unknown, 0
-	if v := doubtful.holds(history, []ledger.Pair{a2, b1, c}); v.Outcome != Intact {
+	if v := doubtful.holds(history, []ledger.KeyValue{a2, b1, c}); v.Outcome != Intact {
 		t.Errorf("an unknown delete need not have come to be: %+v", v.Findings)
 	}
-	if v := doubtful.holds(history, []ledger.Pair{a2, c}); v.Outcome != Intact {
+	if v := doubtful.holds(history, []ledger.KeyValue{a2, c}); v.Outcome != Intact {
 		t.Errorf("an unknown delete may have come to be: %+v", v.Findings)
 	}
 }
 
 // TestAcrossTheCompactionPoint has records that contradict, by create revision and version, what was acknowledged before them.
 func TestAcrossTheCompactionPoint(t *testing.T) {
-	b := ledger.Pair{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
+	b := ledger.KeyValue{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
 	above := func(create, version int64) ledger.Record {
 		return ledger.Record{Rev: 6, Key: "a", Digest: "a6", Create: create, Mod: 6, Version: version}
 	}
@@ -124,9 +124,9 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 			build(put("a", "a6"), ledger.Change{Key: "a", Digest: "a4", Lease: 9}, put("x", "x")), above(6, 1), Intact},
 		"a delete may have come to be": {build(put("a", "a6"), put("a", "a4"), put("x", "x")).unknown(3), above(6, 1), Intact},
 	} {
-		pairs := []ledger.Pair{b, {Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}}
+		pairs := []ledger.KeyValue{b, {Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}}
 		if !c.record.Delete {
-			pairs = append([]ledger.Pair{pairOf(c.record)}, pairs...)
+			pairs = append([]ledger.KeyValue{pairOf(c.record)}, pairs...)
 		}
 		if v := c.s.holds([]ledger.Record{c.record}, pairs); v.Outcome != c.want {
 			t.Errorf("%s: %s, %+v", name, v.Outcome, v.Findings)
@@ -134,10 +134,10 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 	}
 	s := build(put("c", "c6"), put("a", "a4"), put("x", "x"))
 	c := ledger.Record{Rev: 6, Key: "c", Digest: "c6", Create: 6, Mod: 6, Version: 1}
-	x := ledger.Pair{Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}
+	x := ledger.KeyValue{Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}
 	for want, version := range map[Outcome]int64{Intact: 2, Damaged: 1} {
-		a := ledger.Pair{Key: "a", Digest: "a4", Create: 2, Mod: 4, Version: version}
-		if v := s.holds([]ledger.Record{c}, []ledger.Pair{a, b, pairOf(c), x}); v.Outcome != want {
+		a := ledger.KeyValue{Key: "a", Digest: "a4", Create: 2, Mod: 4, Version: version}
+		if v := s.holds([]ledger.Record{c}, []ledger.KeyValue{a, b, pairOf(c), x}); v.Outcome != want {
 			t.Errorf("version %d without a history: %s, %+v", version, v.Outcome, v.Findings)
 		}
 	}
@@ -156,7 +156,7 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 		{Rev: 4, Key: "a", Digest: "a2", Create: 4, Mod: 4, Version: 1}, {Rev: 5, Key: "a", Delete: true},
 		{Rev: 6, Key: "a", Digest: "a3", Create: 6, Mod: 6, Version: 1},
 	}
-	keyspace := []ledger.Pair{pairOf(history[4])}
+	keyspace := []ledger.KeyValue{pairOf(history[4])}
 	build := func(deletes func(s script)) script {
 		s := newScript(6, 0)
 		s.wrote(1, 2, put("a", "a1"))
@@ -191,11 +191,11 @@ func TestTombstoneTakenOutOfAnUnknownTransaction(t *testing.T) {
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "a", Delete: true},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	if v := s.holds(history, []ledger.Pair{pairOf(history[2])}); v.Outcome != Intact {
+	if v := s.holds(history, []ledger.KeyValue{pairOf(history[2])}); v.Outcome != Intact {
 		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
 	}
 	history[1].Sub = 1
-	mustFind(t, s.holds(history, []ledger.Pair{pairOf(history[2])}), want{Damaged, Torn, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[2])}), want{Damaged, Torn, "", "a", 3})
 }
 
 func TestHistoryHasNoHoles(t *testing.T) {
@@ -205,15 +205,15 @@ func TestHistoryHasNoHoles(t *testing.T) {
 	history := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 4, Key: "a", Digest: "a2", Create: 2, Mod: 4, Version: 2},
 	}
-	mustFind(t, s.holds(history, []ledger.Pair{pairOf(history[1])}), want{Damaged, Missing, "", "", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[1])}), want{Damaged, Missing, "", "", 3})
 	history[1].Rev, history[1].Mod, s.entries[1].Revision = 3, 3, 3
 	s.ev.Source.RestorePoint = 3
 	for i := range s.members {
 		s.members[i].ReadAt = 3
 	}
-	if v := s.holds(history, []ledger.Pair{pairOf(history[1])}); v.Outcome != Intact {
+	if v := s.holds(history, []ledger.KeyValue{pairOf(history[1])}); v.Outcome != Intact {
 		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
 	}
 	history[1].Sub = 1
-	mustFind(t, s.holds(history, []ledger.Pair{pairOf(history[1])}), want{Damaged, Changed, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[1])}), want{Damaged, Changed, "", "a", 3})
 }

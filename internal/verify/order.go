@@ -15,7 +15,7 @@ func byKeyAndRevision(a, b ledger.Record) int {
 	return cmp.Or(cmp.Compare(a.Key, b.Key), byRevision(a, b))
 }
 
-func byKey(a, b ledger.Pair) int { return cmp.Compare(a.Key, b.Key) }
+func byKey(a, b ledger.KeyValue) int { return cmp.Compare(a.Key, b.Key) }
 
 // sortedByKey returns a sorted copy of the records of a transaction, which has at most one record for each key.
 func sortedByKey(records []ledger.Record) []ledger.Record {

@@ -33,7 +33,7 @@ type Origin struct {
 // Shown is the data of a restored member. History may be nil, because a compaction can have removed it.
 type Shown struct {
 	History  ledger.Stream[ledger.Record]
-	Keyspace ledger.Stream[ledger.Pair]
+	Keyspace ledger.Stream[ledger.KeyValue]
 }
 
 // FindOrigin finds the revision of the old cluster that was restored. old is its history. Least is left to the caller.
@@ -72,7 +72,7 @@ type step struct {
 }
 
 // walk compares each key of the old history with the restored one.
-func (o *Origin) walk(old *ledger.Cursor[ledger.Record], restored *ledger.Cursor[ledger.Pair], steps *ledger.Sorter[step]) error {
+func (o *Origin) walk(old *ledger.Cursor[ledger.Record], restored *ledger.Cursor[ledger.KeyValue], steps *ledger.Sorter[step]) error {
 	defer old.Stop()
 	defer restored.Stop()
 	for old.OK || restored.OK {
@@ -154,7 +154,7 @@ func (o *Origin) countTwice(history ledger.Stream[ledger.Record], scratch ledger
 }
 
 // KeyspaceAt returns the keys that a cluster with this history had at the revision. The history must begin with the first revision.
-func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch ledger.Scratch) (ledger.Stream[ledger.Pair], error) {
+func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch ledger.Scratch) (ledger.Stream[ledger.KeyValue], error) {
 	byKeys := ledger.NewSorter(byKeyAndRevision, scratch)
 	for r, err := range history {
 		if err != nil {
@@ -165,7 +165,7 @@ func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch le
 		}
 		byKeys.Add(r)
 	}
-	return func(yield func(ledger.Pair, error) bool) {
+	return func(yield func(ledger.KeyValue, error) bool) {
 		records := ledger.NewCursor(byKeys.Sorted())
 		defer records.Stop()
 		for records.OK {
@@ -178,7 +178,7 @@ func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch le
 			}
 		}
 		if records.Err != nil {
-			yield(ledger.Pair{}, records.Err)
+			yield(ledger.KeyValue{}, records.Err)
 		}
 	}, nil
 }
@@ -197,7 +197,7 @@ func (r *reference) fromOrigin(ev Evidence) {
 }
 
 // differ describes how a restored key differs from that of the reference; it is empty if it does not.
-func (r *reference) differ(want, got ledger.Pair) string {
+func (r *reference) differ(want, got ledger.KeyValue) string {
 	if r.renumbered {
 		want.Mod, want.Create, want.Version, want.Lease = got.Mod, got.Create, got.Version, got.Lease
 	}

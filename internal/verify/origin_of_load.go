@@ -9,7 +9,7 @@ import (
 // FindOriginOfLoad finds the last acknowledged write of a load that a restored cluster has, from the keys of the load there. first is
 // the revision of the first write to that cluster.
 func FindOriginOfLoad(
-	load ledger.Stream[ledger.Entry], restored ledger.Stream[ledger.Pair], first int64, scratch ledger.Scratch,
+	load ledger.Stream[ledger.Entry], restored ledger.Stream[ledger.KeyValue], first int64, scratch ledger.Scratch,
 ) (Origin, error) {
 	found := Origin{Revision: emptyStore}
 	ops, turns := ledger.NewSorter(opsByKey, scratch), ledger.NewSorter(func(a, b turn) int { return cmp.Compare(a.Rev, b.Rev) }, scratch)
@@ -50,7 +50,7 @@ type turn struct {
 }
 
 // turnsOf compares the changes of a key with the restored one, which is nil if it is absent.
-func (o *Origin) turnsOf(changes []op, pair *ledger.Pair) (turns []turn) {
+func (o *Origin) turnsOf(changes []op, pair *ledger.KeyValue) (turns []turn) {
 	perhapsGone, put := false, -1
 	for i, c := range changes {
 		perhapsGone = perhapsGone || c.Unknown && c.Change.Delete

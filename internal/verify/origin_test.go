@@ -8,7 +8,7 @@ import (
 )
 
 // keyspaceAt returns the keys at a revision as a slice.
-func keyspaceAt(t *testing.T, history []ledger.Record, revision int64) (pairs []ledger.Pair) {
+func keyspaceAt(t *testing.T, history []ledger.Record, revision int64) (pairs []ledger.KeyValue) {
 	t.Helper()
 	keys, err := KeyspaceAt(stream(history), revision, inMemory)
 	if err != nil {
@@ -37,7 +37,7 @@ func replayed(history []ledger.Record, from int64) []ledger.Record {
 	return s.history
 }
 
-func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.Pair) Origin {
+func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.KeyValue) Origin {
 	t.Helper()
 	found, err := FindOrigin(stream(old), Shown{History: stream(history), Keyspace: stream(keys)}, inMemory)
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// Ran is the version of etcd that a member said it runs.
-type Ran struct {
+// MemberVersion is the version of etcd that a member said it runs.
+type MemberVersion struct {
 	Member  string `json:"member"`
 	Version string `json:"version"`
 	Asked   string `json:"asked,omitempty"` // what it was started as; empty if that is not known

@@ -13,7 +13,7 @@ import (
 // has the IDs of the backup without a mistake.
 func TestABackupOfTheRestoredClusterItself(t *testing.T) {
 	w := alone(newWorld(seeded(3), ordinary))
-	w.ev.Runbook = &RunbookRun{ReadOnly: true, Old: true}
+	w.ev.Runbook = &ExternalRecovery{ReadOnly: true, Old: true}
 	w.ev.Identity.OldMembers = []identity.MemberID{w.members[0].ID}
 	v := judged(t, w)
 	mustFind(t, v, want{Inconclusive, NoEvidence, "", "", 0})
@@ -55,7 +55,7 @@ func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 		`{"wentOn": true, "dropped": ["m1"], "left": 9}`: Intact,
 	} {
 		w := newWorld(seeded(3), ordinary)
-		w.ev.Runbook = &RunbookRun{Program: "restore.sh"}
+		w.ev.Runbook = &ExternalRecovery{Program: "restore.sh"}
 		if err := json.Unmarshal([]byte(stored), w.ev.Runbook); err != nil {
 			t.Fatal(err)
 		}
@@ -66,7 +66,7 @@ func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 }
 
 func TestEachCauseHasItsOwnLine(t *testing.T) {
-	run := RunbookRun{Missing: []string{"m3", "m2"}, Warnings: []string{"a learner", "a default token"}}
+	run := ExternalRecovery{Missing: []string{"m3", "m2"}, Warnings: []string{"a learner", "a default token"}}
 	run.Alone, run.Apart = []string{"m1"}, []string{"m1"}
 	var texts []string
 	for _, f := range run.Causes() {
@@ -79,28 +79,28 @@ func TestEachCauseHasItsOwnLine(t *testing.T) {
 }
 
 func TestMembersOutsideTheLargestClusterAreNamed(t *testing.T) {
-	member := func(name string, cluster, id, leader uint64) MemberSeen {
-		return MemberSeen{Name: name, Cluster: identity.ClusterID(cluster), Member: identity.MemberID(id), Leader: identity.MemberID(leader)}
+	member := func(name string, cluster, id, leader uint64) MemberStatus {
+		return MemberStatus{Name: name, Cluster: identity.ClusterID(cluster), Member: identity.MemberID(id), Leader: identity.MemberID(leader)}
 	}
 	silent, silentElsewhere := member("m3", 0, 0, 0), member("m3", 8, 0, 0)
 	silent.Fault, silentElsewhere.Fault = "connection refused", "it has no leader"
 	full := member("m3", 7, 3, 1)
 	full.Alarms = []string{"NOSPACE"}
 	for name, c := range map[string]struct {
-		third MemberSeen
-		want  RunbookRun
+		third MemberStatus
+		want  ExternalRecovery
 	}{
-		"one cluster":                {member("m3", 7, 3, 1), RunbookRun{}},
-		"another cluster ID":         {member("m3", 8, 3, 3), RunbookRun{Elsewhere: []string{"m3"}}},
-		"alone, with the same ID":    {member("m3", 7, 3, 3), RunbookRun{Apart: []string{"m3"}}},
-		"a member ID that is taken":  {member("m3", 7, 1, 1), RunbookRun{Apart: []string{"m3"}}},
-		"no leader":                  {member("m3", 7, 3, 0), RunbookRun{Leaderless: []string{"m3"}}},
-		"no answer":                  {silent, RunbookRun{Missing: []string{"m3"}}},
-		"only an answer to members":  {silentElsewhere, RunbookRun{Elsewhere: []string{"m3"}}},
-		"no room for another change": {full, RunbookRun{Alarms: []string{"NOSPACE"}}},
+		"one cluster":                {member("m3", 7, 3, 1), ExternalRecovery{}},
+		"another cluster ID":         {member("m3", 8, 3, 3), ExternalRecovery{Elsewhere: []string{"m3"}}},
+		"alone, with the same ID":    {member("m3", 7, 3, 3), ExternalRecovery{Apart: []string{"m3"}}},
+		"a member ID that is taken":  {member("m3", 7, 1, 1), ExternalRecovery{Apart: []string{"m3"}}},
+		"no leader":                  {member("m3", 7, 3, 0), ExternalRecovery{Leaderless: []string{"m3"}}},
+		"no answer":                  {silent, ExternalRecovery{Missing: []string{"m3"}}},
+		"only an answer to members":  {silentElsewhere, ExternalRecovery{Elsewhere: []string{"m3"}}},
+		"no room for another change": {full, ExternalRecovery{Alarms: []string{"NOSPACE"}}},
 	} {
-		var got RunbookRun
-		got.Note([]MemberSeen{member("m1", 7, 1, 1), member("m2", 7, 2, 1), c.third})
+		var got ExternalRecovery
+		got.Note([]MemberStatus{member("m1", 7, 1, 1), member("m2", 7, 2, 1), c.third})
 		if got.Members = nil; !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v", name, got)
 		}
@@ -113,7 +113,7 @@ func TestWrongDataAfterARunbookHasACure(t *testing.T) {
 	if v := judged(t, w); v.Findings[0].Do != "" {
 		t.Errorf("the drill has restored it: %+v", v.Findings[0])
 	}
-	w.ev.Runbook = &RunbookRun{Program: "restore.sh"}
+	w.ev.Runbook = &ExternalRecovery{Program: "restore.sh"}
 	if v := judged(t, w); v.Findings[0].Do == "" {
 		t.Errorf("%+v", v.Findings[0])
 	}
@@ -123,7 +123,7 @@ func TestWrongDataAfterARunbookHasACure(t *testing.T) {
 // another one, which was started again, that of the present.
 func TestTheHashOfACompactedRevision(t *testing.T) {
 	w := alone(newWorld(seeded(3), ordinary))
-	w.ev.Runbook = &RunbookRun{ReadOnly: true}
+	w.ev.Runbook = &ExternalRecovery{ReadOnly: true}
 	w.ev.Source.HashFrom, w.members[0].HashFrom, w.members[1].HashFrom = 3, 3, -1
 	w.members[1].HashKV++
 	if v := judged(t, w); v.Outcome != Intact {

@@ -16,7 +16,7 @@ func TestWhatIsTheSameIsNotReadAgain(t *testing.T) {
 			m := &ev.Restored[i]
 			m.SameHistory, m.SameKeyspace = known, known
 			m.History = func(yield func(ledger.Record, error) bool) { yield(ledger.Record{}, gone) }
-			m.Keyspace = func(yield func(ledger.Pair, error) bool) { yield(ledger.Pair{}, gone) }
+			m.Keyspace = func(yield func(ledger.KeyValue, error) bool) { yield(ledger.KeyValue{}, gone) }
 		}
 		v, err := Judge(ev, Output{Scratch: inMemory})
 		if known && (err != nil || v.Outcome != Intact || v.Compared.Members != len(ev.Restored)) {

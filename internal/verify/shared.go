@@ -45,7 +45,7 @@ func (j *judge) checkShared() {
 const emptyStore = 1
 
 // checkRenumbered compares the value of a key whose revisions are not those of the old cluster.
-func (j *judge) checkRenumbered(key ledger.Key, found ledger.Pair, o older) {
+func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, o older) {
 	if o.perhapsPut {
 		return
 	}

@@ -23,7 +23,7 @@ func besideOthers(t *testing.T, w *world, change func(*Evidence)) Verdict {
 	ev.Ledger, ev.Source, ev.Fence, ev.Identity.Unplanned = stream(entries), nil, nil, true
 	ev.Canary.Revision = w.restorePoint()*between + 2
 	for i := range ev.Restored {
-		var keys []ledger.Pair
+		var keys []ledger.KeyValue
 		for _, pair := range w.members[i].keyspace {
 			pair.Create, pair.Mod = pair.Create*between, pair.Mod*between
 			keys = append(keys, pair)
@@ -59,13 +59,13 @@ func TestALoadBesideOtherClientsIsIntact(t *testing.T) {
 
 func TestDamageToKeysBesideOthersIsFound(t *testing.T) {
 	for name, c := range map[string]struct {
-		tamper func([]ledger.Pair) []ledger.Pair
+		tamper func([]ledger.KeyValue) []ledger.KeyValue
 		kind   Kind
 	}{
-		"missing": {func(all []ledger.Pair) []ledger.Pair { return slices.Delete(all, 1, 2) }, Missing},
-		"changed": {func(all []ledger.Pair) []ledger.Pair { all[1].Digest = "other"; return all }, Changed},
-		"phantom": {func(all []ledger.Pair) []ledger.Pair {
-			return append(all, ledger.Pair{Key: "z", Digest: "z", Create: 5, Mod: 5, Version: 1})
+		"missing": {func(all []ledger.KeyValue) []ledger.KeyValue { return slices.Delete(all, 1, 2) }, Missing},
+		"changed": {func(all []ledger.KeyValue) []ledger.KeyValue { all[1].Digest = "other"; return all }, Changed},
+		"phantom": {func(all []ledger.KeyValue) []ledger.KeyValue {
+			return append(all, ledger.KeyValue{Key: "z", Digest: "z", Create: 5, Mod: 5, Version: 1})
 		}, Phantom},
 	} {
 		w := newWorld(seeded(4), worldSpec{steps: 300, lost: 50, keys: 100, workers: 3})
@@ -108,7 +108,7 @@ func noKeys(empty bool) func(*Evidence) {
 	return func(ev *Evidence) {
 		ev.Origin = &Origin{Shared: true, Revision: emptyStore, Empty: empty}
 		for i := range ev.Restored {
-			ev.Restored[i].Keyspace = stream[ledger.Pair](nil)
+			ev.Restored[i].Keyspace = stream[ledger.KeyValue](nil)
 		}
 	}
 }

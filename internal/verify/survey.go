@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// MemberSeen is what one member of a cluster said of itself. Nothing in it is concluded from something else.
-type MemberSeen struct {
+// MemberStatus is what one member of a cluster said of itself. Nothing in it is concluded from something else.
+type MemberStatus struct {
 	Name     string `json:"name"`
 	Endpoint string `json:"endpoint,omitempty"`
 	// Fault says why the member gave no answer. The Cluster can still be known, from its peer port.
@@ -28,15 +28,15 @@ type MemberSeen struct {
 	Log []string `json:"log,omitempty"`
 }
 
-// Together returns the members of the cluster with the most answers: they have one cluster ID and one leader, and each has a member ID of
+// LargestCluster returns the members of the cluster with the most answers: they have one cluster ID and one leader, and each has a member ID of
 // its own.
-func Together(all []MemberSeen) (largest []MemberSeen) {
+func LargestCluster(all []MemberStatus) (largest []MemberStatus) {
 	most := -1
 	for _, first := range all {
-		var cluster []MemberSeen
+		var cluster []MemberStatus
 		answers := 0
 		for _, m := range all {
-			twin := slices.ContainsFunc(cluster, func(other MemberSeen) bool { return other.Member == m.Member })
+			twin := slices.ContainsFunc(cluster, func(other MemberStatus) bool { return other.Member == m.Member })
 			if m.Leader == 0 || m.Cluster != first.Cluster || m.Leader != first.Leader || twin {
 				continue
 			}
@@ -54,10 +54,10 @@ func Together(all []MemberSeen) (largest []MemberSeen) {
 
 // Note notes the members as they were seen, and those that do not answer, have no leader or an alarm, or are not in one cluster with the
 // most. Whoever knows that a silent member need not answer changes Missing afterwards.
-func (r *RunbookRun) Note(members []MemberSeen) {
+func (r *ExternalRecovery) Note(members []MemberStatus) {
 	r.Members = members
 	r.Missing, r.Leaderless, r.Alarms, r.Elsewhere, r.Apart = nil, nil, nil, nil, nil
-	together, cluster := Together(members), usualCluster(members)
+	together, cluster := LargestCluster(members), usualCluster(members)
 	for _, m := range members {
 		for _, alarm := range m.Alarms {
 			if !slices.Contains(r.Alarms, alarm) { // each member tells those of all
@@ -67,7 +67,7 @@ func (r *RunbookRun) Note(members []MemberSeen) {
 		switch {
 		case m.Cluster != 0 && m.Cluster != cluster:
 			r.Elsewhere = append(r.Elsewhere, m.Name)
-		case m.Leader != 0 && !slices.ContainsFunc(together, func(other MemberSeen) bool { return other.Name == m.Name }):
+		case m.Leader != 0 && !slices.ContainsFunc(together, func(other MemberStatus) bool { return other.Name == m.Name }):
 			r.Apart = append(r.Apart, m.Name)
 		case m.Fault != "":
 			r.Missing = append(r.Missing, m.Name)
@@ -78,7 +78,7 @@ func (r *RunbookRun) Note(members []MemberSeen) {
 }
 
 // NoteHashes notes the HashKV with which members were compared.
-func (r *RunbookRun) NoteHashes(compared []Member) {
+func (r *ExternalRecovery) NoteHashes(compared []Member) {
 	for i, seen := range r.Members {
 		at := slices.IndexFunc(compared, func(m Member) bool { return m.Name == seen.Name })
 		if at >= 0 {
@@ -88,8 +88,8 @@ func (r *RunbookRun) NoteHashes(compared []Member) {
 }
 
 // usualCluster returns the ID of the largest cluster or, if no member has a leader, the ID that most members have.
-func usualCluster(all []MemberSeen) (usual identity.ClusterID) {
-	if together := Together(all); len(together) > 0 {
+func usualCluster(all []MemberStatus) (usual identity.ClusterID) {
+	if together := LargestCluster(all); len(together) > 0 {
 		return together[0].Cluster
 	}
 	count := map[identity.ClusterID]int{}

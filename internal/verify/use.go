@@ -9,8 +9,8 @@ import (
 type Use struct {
 	Done []string `json:"done"` // what was checked, in a few words each
 	// Undone says what could not be checked, and why; empty if nothing.
-	Undone   string   `json:"undone,omitempty"`
-	Breaches []Breach `json:"breaches,omitempty"`
+	Undone   string      `json:"undone,omitempty"`
+	Breaches []Violation `json:"breaches,omitempty"`
 }
 
 // And returns both uses as one.

@@ -39,7 +39,7 @@ func TestALeasedKeyThatVanished(t *testing.T) {
 				s.members[i].State, s.members[i].Leases = &state, stream(leases)
 			}
 			last := ledger.Record{Rev: 6, Key: "c", Digest: "c1", Create: 6, Mod: 6, Version: 1}
-			v := s.holds([]ledger.Record{last}, []ledger.Pair{{Key: "b", Digest: "b3", Create: 3, Mod: 5, Version: 3}, pairOf(last)})
+			v := s.holds([]ledger.Record{last}, []ledger.KeyValue{{Key: "b", Digest: "b3", Create: 3, Mod: 5, Version: 3}, pairOf(last)})
 			if v.Outcome != c.want {
 				t.Errorf("%s: %+v", v.Outcome, v.Findings)
 			}
@@ -62,7 +62,7 @@ func TestTheLastRevisionIsAnExpiry(t *testing.T) {
 			{Rev: 3, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 			{Rev: 4, Key: "a", Delete: true},
 		}
-		if v := s.holds(history, []ledger.Pair{pairOf(history[1])}); v.Outcome != want {
+		if v := s.holds(history, []ledger.KeyValue{pairOf(history[1])}); v.Outcome != want {
 			t.Errorf("struck after %s: %s, %+v", struck, v.Outcome, v.Findings)
 		}
 	}

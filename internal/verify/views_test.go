@@ -8,7 +8,7 @@ import (
 )
 
 // small is a drill of three revisions: a put, a transaction that deletes it and puts another, one more put.
-func small() (s script, history []ledger.Record, keyspace []ledger.Pair) {
+func small() (s script, history []ledger.Record, keyspace []ledger.KeyValue) {
 	s = newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
 	s.wrote(1, 3, del("a"), put("b", "b1"))
@@ -19,7 +19,7 @@ func small() (s script, history []ledger.Record, keyspace []ledger.Pair) {
 		{Rev: 3, Sub: 1, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	return s, history, []ledger.Pair{pairOf(history[2]), pairOf(history[3])}
+	return s, history, []ledger.KeyValue{pairOf(history[2]), pairOf(history[3])}
 }
 
 // TestMemberHistories tampers with what a watch on m2 shows.
@@ -69,37 +69,37 @@ func TestMemberHistories(t *testing.T) {
 func TestSourceAgainstLedger(t *testing.T) {
 	for _, test := range []struct {
 		name   string
-		tamper func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair)
+		tamper func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue)
 		want   want
 	}{
-		{"delete is a put", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"delete is a put", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[1] = ledger.Record{Rev: 3, Key: "a", Digest: "a1", Create: 2, Mod: 3, Version: 2}
 			return h, slices.Insert(k, 0, pairOf(h[1]))
 		}, want{Damaged, Undeleted, "", "a", 3}},
-		{"put is a delete", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"put is a delete", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[3] = ledger.Record{Rev: 4, Key: "c", Delete: true}
 			return h, k[:1]
 		}, want{Damaged, Missing, "", "c", 4}},
-		{"lease", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"lease", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[3].Lease, k[1].Lease = 7, 7
 			return h, k
 		}, want{Damaged, Changed, "", "c", 4}},
-		{"change that was not asked for", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"change that was not asked for", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h = append(h, ledger.Record{Rev: 4, Sub: 1, Key: "p", Digest: "p", Create: 4, Mod: 4, Version: 1})
 			return h, append(k, pairOf(h[4]))
 		}, want{Damaged, Phantom, "", "p", 4}},
-		{"above the restore point", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"above the restore point", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h = append(h, ledger.Record{Rev: 5, Key: "p", Digest: "p", Create: 5, Mod: 5, Version: 1})
 			return h, append(k, pairOf(h[4]))
 		}, want{Damaged, Phantom, "", "p", 5}},
-		{"tombstone out of nothing", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"tombstone out of nothing", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[3] = ledger.Record{Rev: 4, Key: "c", Delete: true}
 			return h, k[:1]
 		}, want{Damaged, Changed, "", "c", 4}},
-		{"keyspace keeps the deleted", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"keyspace keeps the deleted", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			return h, slices.Insert(k, 0, pairOf(h[0]))
 		}, want{Damaged, Undeleted, "", "a", 3}},
-		{"keyspace lacks the put", func(h []ledger.Record, k []ledger.Pair) ([]ledger.Record, []ledger.Pair) {
+		{"keyspace lacks the put", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			return h, k[:1]
 		}, want{Damaged, Missing, "", "c", 4}},
 	} {

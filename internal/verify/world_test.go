@@ -18,7 +18,7 @@ type dice func(n int) int
 type world struct {
 	entries  []ledger.Entry
 	history  []ledger.Record // of the source
-	keyspace []ledger.Pair
+	keyspace []ledger.KeyValue
 	members  []memberData
 	unended  bool
 	misread  bool     // what members show is not what their HashKV is of
@@ -28,14 +28,14 @@ type world struct {
 type memberData struct {
 	Member
 	history  []ledger.Record
-	keyspace []ledger.Pair
+	keyspace []ledger.KeyValue
 }
 
 // store models the part of etcd that a load sees.
 type store struct {
 	rev     int64
 	now     time.Time
-	live    map[ledger.Key]ledger.Pair
+	live    map[ledger.Key]ledger.KeyValue
 	history []ledger.Record
 	leases  map[int64]time.Time // live ones, by when they expire
 	nextID  int64
@@ -43,7 +43,7 @@ type store struct {
 
 func newStore() *store {
 	return &store{
-		rev: 1, now: time.Unix(1_700_000_000, 0).UTC(), live: make(map[ledger.Key]ledger.Pair),
+		rev: 1, now: time.Unix(1_700_000_000, 0).UTC(), live: make(map[ledger.Key]ledger.KeyValue),
 		leases: make(map[int64]time.Time), nextID: 100,
 	}
 }
@@ -62,7 +62,7 @@ func (s *store) apply(changes []ledger.Change) (owns bool) {
 		if c.Delete {
 			delete(s.live, c.Key)
 		} else {
-			p := ledger.Pair{Key: c.Key, Digest: c.Digest, Create: rev, Mod: rev, Version: 1, Lease: c.Lease}
+			p := ledger.KeyValue{Key: c.Key, Digest: c.Digest, Create: rev, Mod: rev, Version: 1, Lease: c.Lease}
 			if exists {
 				p.Create, p.Version = old.Create, old.Version+1
 			}
@@ -91,7 +91,7 @@ func (s *store) expire(lease int64) {
 	s.apply(changes)
 }
 
-func (s *store) snapshot() (history []ledger.Record, keyspace []ledger.Pair) {
+func (s *store) snapshot() (history []ledger.Record, keyspace []ledger.KeyValue) {
 	keyspace = slices.Collect(maps.Values(s.live))
 	slices.SortFunc(keyspace, byKey)
 	return slices.Clone(s.history), keyspace
@@ -232,7 +232,7 @@ func (w *world) compact(point int64) {
 }
 
 // everywhere tampers with the source and all members alike, so that only the ledger can tell.
-func (w *world) everywhere(history func([]ledger.Record) []ledger.Record, keyspace func([]ledger.Pair) []ledger.Pair) {
+func (w *world) everywhere(history func([]ledger.Record) []ledger.Record, keyspace func([]ledger.KeyValue) []ledger.KeyValue) {
 	w.history, w.keyspace = history(w.history), keyspace(w.keyspace)
 	for i := range w.members {
 		w.members[i].history = slices.Clone(w.history)

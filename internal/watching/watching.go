@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Clients are a plain watcher on every member, and an informer, which caches all keys, on the first. The zero value has none.
-type Clients struct{ all []*client }
+// WatchGroup are a plain watcher on every member, and an informer, which caches all keys, on the first. The zero value has none.
+type WatchGroup struct{ all []*client }
 
 type client struct {
 	member     string
@@ -35,7 +35,7 @@ func (c *client) name() string {
 
 // Start starts clients that have seen the changes of a lost cluster up to the last revision; 0 for new clients. Without informer there are
 // watchers only. Close ends also those that were started before an error.
-func (c *Clients) Start(ctx context.Context, cluster *harness.Cluster, last int64, informer bool) error {
+func (c *WatchGroup) Start(ctx context.Context, cluster *harness.Cluster, last int64, informer bool) error {
 	for _, m := range cluster.Members() {
 		if err := c.add(ctx, m, last, false); err != nil {
 			return err
@@ -47,7 +47,7 @@ func (c *Clients) Start(ctx context.Context, cluster *harness.Cluster, last int6
 	return nil
 }
 
-func (c *Clients) add(ctx context.Context, m *harness.Member, last int64, caches bool) error {
+func (c *WatchGroup) add(ctx context.Context, m *harness.Member, last int64, caches bool) error {
 	connection, err := m.DialAny(ctx, harness.Patient) // most programs never check the cluster ID
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", m.Name(), err)
@@ -65,10 +65,10 @@ func (c *Clients) add(ctx context.Context, m *harness.Member, last int64, caches
 }
 
 // Len returns the number of clients.
-func (c *Clients) Len() int { return len(c.all) }
+func (c *WatchGroup) Len() int { return len(c.all) }
 
 // Close ends all clients.
-func (c *Clients) Close() error {
+func (c *WatchGroup) Close() error {
 	var failures []error
 	for _, one := range c.all {
 		one.Watcher.Close()
@@ -88,7 +88,7 @@ const (
 
 // Check writes to the new cluster, which began at this revision, until its revision is beyond everything that the clients have seen. It
 // waits until each of them was cancelled or received the last write, and returns what they received.
-func (c *Clients) Check(ctx context.Context, newCluster *harness.Cluster, begin int64) (all []verify.Watch, err error) {
+func (c *WatchGroup) Check(ctx context.Context, newCluster *harness.Cluster, begin int64) (all []verify.Watch, err error) {
 	var last int64
 	for _, one := range c.all {
 		m, err := newCluster.Member(one.member)
@@ -146,7 +146,7 @@ func (c *client) testify(seen *verify.Watch, begin int64) {
 // awaitTold waits until the client has received this revision, or its watch has ended.
 func (c *client) awaitTold(ctx context.Context, until int64) error {
 	return await.Until(ctx, await.Condition{
-		Name: fmt.Sprintf("the %s to be told of revision %d, or cancelled", c.name(), until), Every: 10 * time.Millisecond, Within: within,
+		Name: fmt.Sprintf("the %s to be told of revision %d, or cancelled", c.name(), until), Interval: 10 * time.Millisecond, Timeout: within,
 	}, func(context.Context) error {
 		select {
 		case <-c.Ended():

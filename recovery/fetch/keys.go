@@ -16,10 +16,10 @@ const pageKeys = 10_000
 
 // Keys reads the keys of this member, in their order and without their values. No other member is asked. Keys that change meanwhile are
 // read as they were before or after the change.
-func (l Living) Keys(ctx context.Context, of MemberStatus) ledger.Stream[ledger.Pair] {
-	return func(yield func(ledger.Pair, error) bool) {
+func (l Living) Keys(ctx context.Context, of MemberStatus) ledger.Stream[ledger.KeyValue] {
+	return func(yield func(ledger.KeyValue, error) bool) {
 		fail := func(err error) {
-			yield(ledger.Pair{}, fmt.Errorf("read keys of %s: %w", of.Endpoint, l.explain(ctx, of.Endpoint, err)))
+			yield(ledger.KeyValue{}, fmt.Errorf("read keys of %s: %w", of.Endpoint, l.explain(ctx, of.Endpoint, err)))
 		}
 		client, err := l.dial(ctx, of)
 		if err != nil {
@@ -35,7 +35,7 @@ func (l Living) Keys(ctx context.Context, of MemberStatus) ledger.Stream[ledger.
 			}
 			for _, kv := range page.Kvs {
 				from = string(kv.Key) + "\x00"
-				if !yield(ledger.Pair{Key: ledger.Key(kv.Key), Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version}, nil) {
+				if !yield(ledger.KeyValue{Key: ledger.Key(kv.Key), Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version}, nil) {
 					return
 				}
 			}
@@ -54,8 +54,8 @@ func nextPage(ctx context.Context, client *clientv3.Client, from string) (*clien
 }
 
 // Values reads these keys one by one from this member, which may be a learner, with the digests of their values.
-func (l Living) Values(ctx context.Context, of MemberStatus, keys []ledger.Pair, digestKey []byte) (map[ledger.Key]ledger.Pair, error) {
-	found, digest := map[ledger.Key]ledger.Pair{}, ledger.Digester(digestKey)
+func (l Living) Values(ctx context.Context, of MemberStatus, keys []ledger.KeyValue, digestKey []byte) (map[ledger.Key]ledger.KeyValue, error) {
+	found, digest := map[ledger.Key]ledger.KeyValue{}, ledger.Digester(digestKey)
 	if len(keys) == 0 {
 		return found, nil
 	}
@@ -75,7 +75,7 @@ func (l Living) Values(ctx context.Context, of MemberStatus, keys []ledger.Pair,
 			return nil, fail(err)
 		}
 		for _, kv := range answer.Kvs {
-			found[key.Key] = ledger.Pair{Key: key.Key, Digest: digest(kv.Value), Mod: kv.ModRevision}
+			found[key.Key] = ledger.KeyValue{Key: key.Key, Digest: digest(kv.Value), Mod: kv.ModRevision}
 		}
 	}
 	return found, nil

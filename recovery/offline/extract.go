@@ -17,7 +17,7 @@ type Extraction struct {
 	// DigestKey keys the digests of values, so that small secrets cannot be guessed from them: a digest is the first 16 bytes
 	// of HMAC-SHA256(DigestKey, value) in hexadecimal. It must not be empty.
 	DigestKey []byte
-	// History becomes a stream of ledger.Record, Keyspace one of ledger.Pair, Leases one of ledger.Lease, to be read with
+	// History becomes a stream of ledger.Record, Keyspace one of ledger.KeyValue, Leases one of ledger.Lease, to be read with
 	// ledger.ReadRecords, ledger.ReadPairs and ledger.ReadLeases; State becomes one ledger.State in JSON. None of the files may
 	// exist. Leases and State may both be empty, and nothing beside keys is then read.
 	History, Keyspace, Leases, State string

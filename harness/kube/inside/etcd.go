@@ -37,8 +37,8 @@ type Exit struct {
 // etcd is the one etcd of the pod. Its output is that of the container.
 type etcd struct {
 	mu     sync.Mutex
-	life   *subprocess.Life // nil before the first start
-	killed int              // killedForMemory at that start
+	life   *subprocess.Process // nil before the first start
+	killed int                 // killedForMemory at that start
 }
 
 var errNotRunning = errors.New("it is not running")
@@ -81,8 +81,8 @@ func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	if err := unix.Kill(pid, signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
-	return await.Until(ctx, await.Condition{Name: "its stop", Every: time.Millisecond, Within: time.Minute}, func(context.Context) error {
-		return frozen.Check(pid)
+	return await.Until(ctx, await.Condition{Name: "its stop", Interval: time.Millisecond, Timeout: time.Minute}, func(context.Context) error {
+		return frozen.CheckStopped(pid)
 	})
 }
 

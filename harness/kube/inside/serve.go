@@ -86,7 +86,7 @@ func relay(ctx context.Context, port string, in io.Reader, out io.Writer) error 
 	}
 	err := dial(ctx)
 	if err != nil && port == "" { // a container runs a moment before its program listens
-		err = await.Until(ctx, await.Condition{Name: "the program in the pod", Every: 10 * time.Millisecond, Within: listenWithin}, dial)
+		err = await.Until(ctx, await.Condition{Name: "the program in the pod", Interval: 10 * time.Millisecond, Timeout: listenWithin}, dial)
 	}
 	if err != nil {
 		return err

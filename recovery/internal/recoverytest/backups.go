@@ -56,7 +56,7 @@ type View struct {
 	Compacted int64
 	Hash      *clientv3.HashKVResponse
 	History   []ledger.Record
-	Keyspace  []ledger.Pair
+	Keyspace  []ledger.KeyValue
 }
 
 // DigestKey keys the digests of values.
@@ -83,7 +83,7 @@ func LookAt(t *testing.T, ctx context.Context, client *clientv3.Client) View {
 	view := View{Revision: got.Header.Revision, Compacted: max(hash.CompactRevision, 0), Hash: hash}
 	digest := ledger.Digester(DigestKey())
 	for _, kv := range got.Kvs {
-		view.Keyspace = append(view.Keyspace, ledger.Pair{
+		view.Keyspace = append(view.Keyspace, ledger.KeyValue{
 			Key: ledger.Key(kv.Key), Digest: digest(kv.Value), Create: kv.CreateRevision,
 			Mod: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
 		})

@@ -105,7 +105,7 @@ func (x *extraction) editionOf(r rawRecord) edition {
 func (x *extraction) writeKeyspace() error {
 	all := ledger.NewCursor(x.editions.Sorted())
 	defer all.Stop()
-	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.Pair) error) error {
+	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.KeyValue) error) error {
 		for all.OK {
 			v := all.Take()
 			if all.OK && all.Head.Key == v.Key {
@@ -122,7 +122,7 @@ func (x *extraction) writeKeyspace() error {
 }
 
 // writeLive writes the last record of a key if the key is there.
-func (x *extraction) writeLive(v edition, write func(ledger.Pair) error) error {
+func (x *extraction) writeLive(v edition, write func(ledger.KeyValue) error) error {
 	if v.Delete {
 		return nil
 	}
@@ -135,5 +135,5 @@ func (x *extraction) writeLive(v edition, write func(ledger.Pair) error) error {
 	}
 	x.census.count(string(v.Key), v.Provider)
 	x.contents.Keys++
-	return write(ledger.Pair{Key: v.Key, Digest: v.Digest, Create: v.Create, Mod: v.Mod, Version: v.Version, Lease: v.Lease})
+	return write(ledger.KeyValue{Key: v.Key, Digest: v.Digest, Create: v.Create, Mod: v.Mod, Version: v.Version, Lease: v.Lease})
 }
