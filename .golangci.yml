@@ -47,7 +47,7 @@ linters:
       analyze-types: true
       forbid:
         - pattern: ^time\.Sleep$
-          msg: wait with internal/await, a timer or a ticker
+          msg: wait with internal/sys/await, a timer or a ticker
         - pattern: ^(fmt\.Print(|f|ln)|print|println)$
           msg: a library never prints
         - pattern: ^clientv3\.New$

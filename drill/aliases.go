@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/lineage"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -27,15 +27,15 @@ type (
 	// Report is what Rehearse tells about a drill.
 	Report = report.Report
 	// Lineage identifies the history of a member: the cluster ID, the last revision, and the hash of all data.
-	Lineage = lineage.Lineage
+	Lineage = collect.Lineage
 )
 
 // ErrTwoLineages marks two histories under one cluster ID. etcd itself does not notice them.
-var ErrTwoLineages = lineage.ErrTwoLineages
+var ErrTwoLineages = collect.ErrTwoLineages
 
 // LineageOf asks the member for its lineage.
 func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
-	return lineage.LineageOf(ctx, m)
+	return collect.LineageOf(ctx, m)
 }
 
 // The profiles of a load.

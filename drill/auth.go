@@ -2,14 +2,14 @@ package drill
 
 import (
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/upkeep"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
 )
 
 // login returns the login of the drill's clients. If the drill enables authentication, they log in as root with a client certificate,
 // which works without a quorum.
 func (d *Drill) login() harness.Login {
 	if d.spec.Auth && d.opts.Login == (harness.Login{}) {
-		return harness.Login{User: upkeep.RootName}
+		return harness.Login{User: admin.RootName}
 	}
 	return d.opts.Login
 }

@@ -9,11 +9,10 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/handover"
-	"github.com/etcd-drill/etcd-drill/internal/machine"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // store is the folder for the backups of the user's program.
@@ -45,7 +44,7 @@ func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Reco
 		saves = 2 // a restore of the oldest backup is not that of the newest whole one
 	}
 	for range saves {
-		if p.least, err = readback.LeastRevision(limited, old); err != nil {
+		if p.least, err = collect.LeastRevision(limited, old); err != nil {
 			return err
 		}
 		code, err := saving.Run(limited)
@@ -53,7 +52,7 @@ func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Reco
 			return err
 		}
 		if code != 0 {
-			return cmp.Or[error](limitError(name, machine.LimitInLog(saving.Log)),
+			return cmp.Or[error](limitError(name, exitcause.LimitInLog(saving.Log)),
 				&badBackupError{fmt.Sprintf("%s ended with code %d", name, code)})
 		}
 		if err := d.checkStore(name); err != nil {
@@ -64,16 +63,16 @@ func (d *Drill) saveByCommand(ctx context.Context, old *harness.Cluster, p *Reco
 }
 
 // spoilBackup has the program make a later backup, which cannot be restored, if the disaster has one.
-func (d *Drill) spoilBackup(ctx context.Context, saving userprogram.Program) error {
+func (d *Drill) spoilBackup(ctx context.Context, saving userscript.Program) error {
 	switch d.spec.Variation() {
 	case spec.CutBackup:
-		tried, err := saving.RunCut(ctx, userprogram.Store(d.store()))
+		tried, err := saving.RunCut(ctx, userscript.Store(d.store()))
 		if err != nil || tried { // whether the program notices is its own affair
 			return err
 		}
 		return errNoSecondBackup
 	case spec.DamagedBackup:
-		store := userprogram.Store(d.store())
+		store := userscript.Store(d.store())
 		before, err := store.Files()
 		if err != nil {
 			return err
@@ -121,7 +120,7 @@ func (b *badBackupError) Error() string { return b.text }
 
 // handoverTo returns what a program of the user gets to restore the cluster as this layout, which has at least its members.
 func (d *Drill) handoverTo(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (Handover, error) {
-	h, err := handover.New(d.credentials().Places(d.places()), layout, d.checked())
+	h, err := userscript.New(d.credentials().Places(d.places()), layout, d.checked())
 	if err != nil {
 		return h, err
 	}
@@ -135,7 +134,7 @@ func (d *Drill) handoverTo(ctx context.Context, layout harness.Layout, cluster *
 		}
 		folder, ok := disk.(interface{ Data() string })
 		if !ok {
-			return h, handover.ErrNotLocal
+			return h, userscript.ErrNotLocal
 		}
 		h.Members[cluster.Size()+i].DataDir = folder.Data()
 		if err := os.MkdirAll(folder.Data(), 0o700); err != nil { // a runbook may move it away, as after a disaster
@@ -145,7 +144,7 @@ func (d *Drill) handoverTo(ctx context.Context, layout harness.Layout, cluster *
 	for i, m := range cluster.Members() {
 		local, ok := m.Local()
 		if !ok {
-			return h, handover.ErrNotLocal
+			return h, userscript.ErrNotLocal
 		}
 		h.Members[i].DataDir, h.Members[i].PID = local.DataDir, local.PID
 	}

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -14,7 +14,7 @@ import (
 // the newest snapshot of the old cluster.
 func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Source) (verify.Verdict, error) {
 	cluster := p.Restored.Cluster
-	at, err := readback.BeforeFirstWrite(ctx, cluster, p.Restored.Canary, p.runbook)
+	at, err := collect.BeforeFirstWrite(ctx, cluster, p.Restored.Canary, p.runbook)
 	if err != nil {
 		return verify.Verdict{}, fmt.Errorf("gather evidence: %w", err)
 	}
@@ -30,7 +30,7 @@ func (d *Drill) verifyFound(ctx context.Context, p *Recovery, known recovery.Sou
 		return verify.Verdict{}, err
 	}
 	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
-	d.ran = append(d.ran, readback.Versions(ctx, cluster, "")...)
+	d.ran = append(d.ran, collect.Versions(ctx, cluster, "")...)
 	if left := d.leftRunning(ctx); len(left) > 0 {
 		p.runbook.Warnings = append(p.runbook.Warnings,
 			"beside etcd, your programs have left these running, which are ended now: "+strings.Join(left, ", "))

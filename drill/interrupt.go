@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/handover"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -36,7 +36,7 @@ func (d *Drill) interruptRestore(ctx context.Context) (r rehearsal, err error) {
 		}
 		all = append(all, result)
 	}
-	if err := runfolder.WriteJSON(d.folder.Interrupted(), all); err != nil {
+	if err := artifacts.WriteJSON(d.folder.Interrupted(), all); err != nil {
 		return r, err
 	}
 	r.interruptions = all
@@ -127,12 +127,12 @@ func (d *Drill) runbookToInterrupt(
 	if runbook.Dir, err = spec.WorkingDir(d.spec.Runbook, ""); err != nil {
 		return r, err
 	}
-	handed, err := handover.New(cluster.Places, cluster.Layout, p.Source.Path)
+	handed, err := userscript.New(cluster.Places, cluster.Layout, p.Source.Path)
 	if err != nil {
 		return r, err
 	}
 	runbook.Environment = func(folder string, dataDir func(member string) string) ([]string, error) {
-		return handover.WithData(handed, dataDir).Write(folder, f.Programs)
+		return userscript.WithData(handed, dataDir).Write(folder, f.Programs)
 	}
 	return f.Runbook(ctx, runbook)
 }
@@ -141,7 +141,7 @@ func (d *Drill) runbookToInterrupt(
 func (d *Drill) newFinder(ctx context.Context, source recovery.Source) (*interrupt.Finder, error) {
 	site, ok := d.site.(harness.Workplace)
 	if !ok {
-		return nil, handover.ErrNotLocal
+		return nil, userscript.ErrNotLocal
 	}
 	programs, err := site.Programs(ctx, cmp.Or(d.spec.RestoreEtcd, d.spec.Etcd))
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/etcd-drill/etcd-drill/internal/kubeapi"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/apiserver"
 )
 
 // Show restores the backup of the spec and starts a kube-apiserver on it, whose clients can read and not write. It calls ready with the
@@ -39,7 +39,7 @@ func (d *Drill) show(ctx context.Context, ready func(kubeconfig string)) (err er
 	if err = d.restoreReceived(ctx, &p); err != nil {
 		return err
 	}
-	contents, err := d.reader().Source(ctx, p.Source, readback.SourceOf(p.Plan))
+	contents, err := d.reader().Source(ctx, p.Source, collect.SourceOf(p.Plan))
 	if err != nil {
 		return err
 	}
@@ -54,12 +54,12 @@ func (d *Drill) show(ctx context.Context, ready func(kubeconfig string)) (err er
 	if err != nil {
 		return err
 	}
-	server, err := kubeapi.Start(ctx, cfg)
+	server, err := apiserver.Start(ctx, cfg)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, server.Stop()) }() // before its etcd
-	if err := server.AwaitReady(ctx, kubeapi.ReadyWithin); err != nil {
+	if err := server.AwaitReady(ctx, apiserver.ReadyWithin); err != nil {
 		return err
 	}
 	config, err := server.Kubeconfig()

@@ -6,8 +6,7 @@ import (
 	"fmt"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/apiserver"
-	"github.com/etcd-drill/etcd-drill/internal/kubeapi"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/apiserver"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -29,7 +28,7 @@ func (d *Drill) rehearseKubernetes(ctx context.Context) (r rehearsal, err error)
 		return r, err
 	}
 	defer func() { err = errors.Join(err, k.Stop()) }()
-	maps := kubeapi.ConfigMaps{Client: k.Client}
+	maps := apiserver.ConfigMaps{Client: k.Client}
 	if err := errors.Join(maps.Create(ctx, "changed", perKind), maps.Create(ctx, "deleted", perKind)); err != nil {
 		return r, err
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/machine"
-	"github.com/etcd-drill/etcd-drill/internal/serving"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -19,9 +19,9 @@ func (d *Drill) runbookLimit(run *verify.ExternalRecovery, members []verify.Memb
 	if run.ExitCode == 0 && !slices.ContainsFunc(members, func(m verify.MemberStatus) bool { return m.Fault != "" }) {
 		return nil
 	}
-	limit := machine.LimitInLog(d.folder.RunbookLog())
+	limit := exitcause.LimitInLog(d.folder.RunbookLog())
 	for _, m := range members {
-		limit = cmp.Or(limit, machine.Limit(strings.Join(m.Log, "\n")))
+		limit = cmp.Or(limit, exitcause.Limit(strings.Join(m.Log, "\n")))
 	}
 	return limitError(run.Program, limit)
 }
@@ -29,11 +29,11 @@ func (d *Drill) runbookLimit(run *verify.ExternalRecovery, members []verify.Memb
 // explainByLimit attributes a failure to a member that exited because of a resource limit, so that it no longer wraps ErrNotServing. A
 // member can exit after its startup was awaited, and the failure is then only a timeout. Evidence of lost or diverged data still counts.
 func explainByLimit(err error, exited []harness.Ending) error {
-	at := slices.IndexFunc(exited, func(member harness.Ending) bool { return machine.Limit(member.Log) != "" })
-	if err == nil || at < 0 || serving.Finding(err).Kind != verify.Dead {
+	at := slices.IndexFunc(exited, func(member harness.Ending) bool { return exitcause.Limit(member.Log) != "" })
+	if err == nil || at < 0 || readiness.Finding(err).Kind != verify.Dead {
 		return err
 	}
-	limit := machine.Limit(exited[at].Log)
+	limit := exitcause.Limit(exited[at].Log)
 	switch {
 	case errors.Is(err, ErrNotServing):
 		return fmt.Errorf("%w: %s", limitError(exited[at].Member, limit), err.Error())

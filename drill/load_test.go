@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/load"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 )
 
 func TestALoadThatNobodyTakesAnyMoreIsNotWaitedFor(t *testing.T) {
@@ -35,7 +35,7 @@ func TestALoadThatNobodyTakesAnyMoreIsNotWaitedFor(t *testing.T) {
 				t.Fatal(err)
 			}
 			d := &Drill{
-				workspace: &workspace{folder: runfolder.Folder(t.TempDir()), events: &runfolder.Events{Out: io.Discard}},
+				workspace: &workspace{folder: artifacts.Folder(t.TempDir()), events: &artifacts.Events{Out: io.Discard}},
 				spec:      Spec{Keys: 10, Workers: 1, ValueBytes: 64}, digestKey: []byte("key"), opts: Options{Progress: func(func() string) {}},
 			}
 			writing, err := d.StartLoad(t.Context(), cluster, load.Puts)

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/observe"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
-	"github.com/etcd-drill/etcd-drill/internal/running"
-	"github.com/etcd-drill/etcd-drill/internal/serving"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -45,9 +45,9 @@ type Observed struct {
 type Observation struct {
 	asked     Observed
 	runID     string
-	old       *running.Cluster
-	folder    runfolder.Folder
-	events    *runfolder.Events
+	old       *external.Cluster
+	folder    artifacts.Folder
+	events    *artifacts.Events
 	ledger    *os.File
 	digestKey []byte
 	observer  *observe.Observer
@@ -61,7 +61,7 @@ type Observation struct {
 	lostAt time.Time // the last acknowledged write
 	stalls []string  // outages before it in which most members were up
 	goesOn bool      // on the data of the old cluster
-	first  serving.FirstWrite
+	first  readiness.FirstWrite
 	err    error // why the observation ended early
 
 	memberURLs []string // verified URLs at which the members are expected to recover, see findMembers
@@ -85,11 +85,11 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 		o.sameURLs = true
 		o.asked.After = o.asked.Endpoints
 	}
-	if o.folder, o.events, err = runfolder.Make(asked.Folder, asked.Notify); err != nil {
+	if o.folder, o.events, err = artifacts.Make(asked.Folder, asked.Notify); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
 	o.events.Run = o.runID
-	if o.ledger, err = runfolder.Create(o.folder.Ledger()); err != nil {
+	if o.ledger, err = artifacts.Create(o.folder.Ledger()); err != nil {
 		return nil, errors.Join(fmt.Errorf("observe: %w", err), o.events.Close())
 	}
 	options := o.options()
@@ -151,7 +151,7 @@ func (o *Observation) follow(ctx context.Context) (err error) {
 			}
 		}
 	}
-	o.first, err = serving.AwaitComeback(ctx, o.asked.After, o.options().Access(), o.runID)
+	o.first, err = readiness.AwaitComeback(ctx, o.asked.After, o.options().Access(), o.runID)
 	return err
 }
 

@@ -4,12 +4,12 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/etcd-drill/etcd-drill/internal/running"
+	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
 // surveyGiven describes the observed cluster as seen through the given URLs. It contacts no other URL.
-func (o *Observation) surveyGiven(ctx context.Context) (*running.Cluster, error) {
+func (o *Observation) surveyGiven(ctx context.Context) (*external.Cluster, error) {
 	living := o.living(o.asked.Endpoints)
 	members, err := living.Survey(ctx)
 	if err != nil {
@@ -19,7 +19,7 @@ func (o *Observation) surveyGiven(ctx context.Context) (*running.Cluster, error)
 	if err != nil {
 		return nil, err
 	}
-	return &running.Cluster{Living: living, Members: members, From: from}, nil
+	return &external.Cluster{Living: living, Members: members, From: from}, nil
 }
 
 // findMembers looks for the members behind a single given URL, which may be a load balancer. If all of them are reachable and have this
@@ -28,7 +28,7 @@ func (o *Observation) findMembers(ctx context.Context) error {
 	if len(o.asked.Endpoints) > 1 {
 		return nil
 	}
-	seen, err := running.Marker{Prefix: o.options().Access().Prefix}.LookAt(ctx, o.living(o.asked.Endpoints))
+	seen, err := external.Marker{Prefix: o.options().Access().Prefix}.LookAt(ctx, o.living(o.asked.Endpoints))
 	if err != nil {
 		return fmt.Errorf("find the cluster's members: %w", err)
 	}
@@ -46,7 +46,7 @@ func (o *Observation) findMembers(ctx context.Context) error {
 }
 
 // lookAtRecovered describes the cluster that acknowledged the first write after the outage.
-func (o *Observation) lookAtRecovered(ctx context.Context) (running.Restored, error) {
-	marker := running.Marker{Prefix: o.options().Access().Prefix + string(o.first.Canary.Key), Known: o.memberURLs}
+func (o *Observation) lookAtRecovered(ctx context.Context) (external.Restored, error) {
+	marker := external.Marker{Prefix: o.options().Access().Prefix + string(o.first.Canary.Key), Known: o.memberURLs}
 	return marker.LookAt(ctx, o.living(o.asked.After))
 }

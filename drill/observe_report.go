@@ -13,14 +13,14 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/ledgerfile"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
-	"github.com/etcd-drill/etcd-drill/internal/running"
-	"github.com/etcd-drill/etcd-drill/internal/serving"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
@@ -67,7 +67,7 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 	if err != nil {
 		out.Failure = err.Error()
 	}
-	out.Phases, out.RTO = o.events.Took(runfolder.Phases()), o.events.Recovery()
+	out.Phases, out.RTO = o.events.Took(artifacts.Phases()), o.events.Recovery()
 	return out, errors.Join(err, o.folder.KeepReport(out))
 }
 
@@ -112,7 +112,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 	}
 	cluster := o.withPrefix(ctx, seen.Cluster)
 	canary := o.first.Canary
-	canary.SeenBy, _ = serving.AwaitShown(ctx, cluster, canary, o.asked.CompleteWithin) // the judge names the others
+	canary.SeenBy, _ = readiness.AwaitShown(ctx, cluster, canary, o.asked.CompleteWithin) // the judge names the others
 	if err := o.events.Emit(EventAgreed, "%d members", len(canary.SeenBy)); err != nil {
 		return err
 	}
@@ -123,12 +123,12 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 		Origin: &verify.Origin{Shared: true, Least: o.old.From.Revision},
 	}
 	evidence.Demands.NoLoss = o.goesOn && len(evidence.Identity.PlannedMembers) == 0
-	least, err := readback.LeastRevision(ctx, cluster)
+	least, err := collect.LeastRevision(ctx, cluster)
 	if err != nil {
 		return err
 	}
-	reader := readback.Reader{Folder: o.folder, DigestKey: o.digestKey, FirstKey: serving.Key(o.runID)}
-	evidence.Restored, err = reader.Members(ctx, cluster, readback.At{Revision: max(least, canary.Revision)},
+	reader := collect.Reader{Folder: o.folder, DigestKey: o.digestKey, FirstKey: readiness.Key(o.runID)}
+	evidence.Restored, err = reader.Members(ctx, cluster, collect.At{Revision: max(least, canary.Revision)},
 		func(int) verify.Extent { return verify.KeysOnly })
 	if err != nil {
 		return err
@@ -141,7 +141,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 		return err
 	}
 	out.Spec.RestoreMembers = evidence.Members
-	out.Identity.NewCluster, out.Identity.NewMembers = seen.Cluster.ID(), readback.IDsByName(cluster)
+	out.Identity.NewCluster, out.Identity.NewMembers = seen.Cluster.ID(), collect.IDsByName(cluster)
 	if out.Verdict, err = o.folder.JudgeAndKeep(""); err != nil {
 		return err
 	}
@@ -149,7 +149,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 }
 
 // awaitMembers returns the recovered cluster when all members have joined it, or as it is after CompleteWithin.
-func (o *Observation) awaitMembers(ctx context.Context) (seen running.Restored, err error) {
+func (o *Observation) awaitMembers(ctx context.Context) (seen external.Restored, err error) {
 	complete := await.Condition{Name: "all members", Interval: time.Second, Timeout: o.asked.CompleteWithin}
 	_ = await.Until(ctx, complete, func(ctx context.Context) error {
 		now, failure := o.lookAtRecovered(ctx)
@@ -226,7 +226,7 @@ func (o *Observation) findOrigin(evidence *verify.Evidence) error {
 	}
 	scratch := &ledgerfile.Spill{}
 	defer scratch.Close() //nolint:errcheck // nothing is lost by closing
-	entries := ledger.ReadEntries(runfolder.Opener(o.folder.Ledger()))
+	entries := ledger.ReadEntries(artifacts.Opener(o.folder.Ledger()))
 	found, err := verify.FindOriginOfLoad(entries, o.folder.Keyspace(evidence.Restored[at].Name), evidence.Canary.Revision,
 		scratch.File)
 	if err != nil {

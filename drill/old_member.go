@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/fence"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -21,7 +21,7 @@ func (d *Drill) checkOldMember(ctx context.Context, outage *Outage, newCluster *
 	if old == nil {
 		return nil, errNothingLeft
 	}
-	return d.testFence(ctx, "old", fence.FenceCheck{Old: outage.cluster, Member: old.member, Disk: old.disk, New: newCluster.Cluster})
+	return d.testFence(ctx, "old", collect.FenceCheck{Old: outage.cluster, Member: old.member, Disk: old.disk, New: newCluster.Cluster})
 }
 
 // checkRemoved starts a removed member on its old data directory. The result is nil if no old directory is left.
@@ -30,11 +30,11 @@ func (d *Drill) checkRemoved(ctx context.Context, outage *Outage, cluster *harne
 	if old == nil {
 		return nil, nil
 	}
-	return d.testFence(ctx, "removed", fence.FenceCheck{Old: outage.cluster, Member: old.member, Disk: old.disk, New: cluster, Removed: true})
+	return d.testFence(ctx, "removed", collect.FenceCheck{Old: outage.cluster, Member: old.member, Disk: old.disk, New: cluster, Removed: true})
 }
 
 // testFence runs the test and keeps the log of the old member.
-func (d *Drill) testFence(ctx context.Context, kind string, test fence.FenceCheck) (*verify.Fence, error) {
+func (d *Drill) testFence(ctx context.Context, kind string, test collect.FenceCheck) (*verify.Fence, error) {
 	test.Site, test.Version, test.Within = d.site, d.prepared.Version, d.opts.ReadyWithin
 	test.Ending = 3 // of the lock in load.Hold, with the ends of lost ones
 	who := kind + " " + test.Member.Name()

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -21,7 +21,7 @@ func TestTheClockStartsWhenTheBackupIsThere(t *testing.T) {
 		"a snapshot of a running cluster": {UserBackup{Living: &fetch.Living{}}, 10 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := &Drill{spec: Spec{UserBackup: &c.backup}, workspace: &workspace{events: &runfolder.Events{Out: io.Discard}}}
+			d := &Drill{spec: Spec{UserBackup: &c.backup}, workspace: &workspace{events: &artifacts.Events{Out: io.Discard}}}
 			at := time.Now()
 			for _, e := range []struct {
 				name  EventName

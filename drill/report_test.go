@@ -8,14 +8,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // TestAnErrorIsNoAssumption is about what a verdict rests on without having been tested, of which an error of the drill is no part.
 func TestAnErrorIsNoAssumption(t *testing.T) {
-	d := &Drill{spec: DefaultSpec(), workspace: &workspace{folder: runfolder.Folder(t.TempDir()), events: &runfolder.Events{}}}
+	d := &Drill{spec: DefaultSpec(), workspace: &workspace{folder: artifacts.Folder(t.TempDir()), events: &artifacts.Events{}}}
 	dead := rehearsal{verdict: verify.Verdict{Outcome: verify.Damaged, FindingCount: 1}}
 	if r := d.report(dead, nil); len(r.Assumed) > 0 || r.Failure != "" {
 		t.Errorf("of a cluster that showed nothing: assumed %q, failure %q", r.Assumed, r.Failure)
@@ -29,13 +29,13 @@ func TestAnErrorIsNoAssumption(t *testing.T) {
 }
 
 func TestWhatIsKeptIsNamed(t *testing.T) {
-	f := runfolder.Folder(t.TempDir())
+	f := artifacts.Folder(t.TempDir())
 	if kept := KeptData(string(f)); len(kept) > 0 {
 		t.Errorf("of a folder with evidence alone: %+v", kept)
 	}
 	ofWay := f.Route("snapshot-before").Backup()
 	for _, path := range []string{filepath.Join(f.Work(), "m1", "db"), f.Backup(), ofWay} {
-		file, err := runfolder.Create(path)
+		file, err := artifacts.Create(path)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,23 +9,23 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/etcd-drill/etcd-drill/internal/handover"
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // noteMembers notes the members as they were seen, with the fatal lines of etcd. A line in the runbook's log goes to the member
 // with the address in it. A line without an address goes to each member that gives no answer.
 func (d *Drill) noteMembers(seen []verify.MemberStatus, h Handover, p *Recovery) {
-	old, printed := append(d.lostMembers(), p.Source.MemberIDs()...), machine.FatalLines(d.folder.RunbookLog())
+	old, printed := append(d.lostMembers(), p.Source.MemberIDs()...), exitcause.FatalLines(d.folder.RunbookLog())
 	for i, m := range h.Members {
 		seen[i].InBackup = slices.Contains(old, seen[i].Member)
 		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(m.DataDir), "*.log")) // a folder with a pattern in its name only hides its logs
 		for _, log := range append(logs, filepath.Join(d.run.WorkDir(), m.Name+".log")) {
-			seen[i].Log = append(seen[i].Log, machine.FatalLines(log)...)
+			seen[i].Log = append(seen[i].Log, exitcause.FatalLines(log)...)
 		}
 		for _, line := range printed {
-			named := slices.IndexFunc(h.Members, func(m handover.Member) bool { return namesAddress(line, m) })
+			named := slices.IndexFunc(h.Members, func(m userscript.Member) bool { return namesAddress(line, m) })
 			if named == i || named < 0 && seen[i].Fault != "" {
 				seen[i].Log = append(seen[i].Log, line)
 			}
@@ -35,7 +35,7 @@ func (d *Drill) noteMembers(seen []verify.MemberStatus, h Handover, p *Recovery)
 }
 
 // namesAddress tells whether a line of etcd names an address of the member, as in "listen tcp 127.0.0.1:2380: bind: …".
-func namesAddress(line string, m handover.Member) bool {
+func namesAddress(line string, m userscript.Member) bool {
 	return strings.Contains(line, " "+path.Base(m.PeerURL)+":") || strings.Contains(line, " "+path.Base(m.ClientURL)+":")
 }
 
@@ -46,7 +46,7 @@ func (d *Drill) noteSurvivors(h Handover, run *verify.ExternalRecovery) {
 		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil {
 			continue
 		}
-		if handover.RunsOnDeleted(m.PID) {
+		if userscript.RunsOnDeleted(m.PID) {
 			run.Unlinked = append(run.Unlinked, m.Name)
 		}
 		seen := run.Members[i]

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/running"
+	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
@@ -18,7 +18,7 @@ func (d *Drill) saveRunning(ctx context.Context, b *receivedBackup) (err error) 
 	if err := d.events.Emit(EventSaving, "%s", d.spec.UserBackup.Name()); err != nil {
 		return err
 	}
-	if b.running, err = running.Choose(ctx, *d.spec.UserBackup.Living); err != nil {
+	if b.running, err = external.Choose(ctx, *d.spec.UserBackup.Living); err != nil {
 		return err
 	}
 	from := b.running.From

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -21,7 +21,7 @@ func TestAStateThatCannotBeReadNamesASlowDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		d := &Drill{workspace: &workspace{site: site, events: &runfolder.Events{Out: io.Discard}}}
+		d := &Drill{workspace: &workspace{site: site, events: &artifacts.Events{Out: io.Discard}}}
 		cluster, err := d.prepare(t.Context(), harness.ClusterSpec{Layout: layout, Generation: 1})
 		if err != nil {
 			t.Fatal(err)
@@ -29,7 +29,7 @@ func TestAStateThatCannotBeReadNamesASlowDisk(t *testing.T) {
 		shown := []verify.Member{{Name: "m1"}}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel() // no answer comes in time
-		readback.Reader{Folder: runfolder.Folder(t.TempDir())}.States(ctx, cluster, shown, time.Now())
+		collect.Reader{Folder: artifacts.Folder(t.TempDir())}.States(ctx, cluster, shown, time.Now())
 		if shown[0].Unread == "" || strings.Contains(shown[0].Unread, "its log reports a slow disk") != named {
 			t.Errorf("%q: %q", logs, shown[0].Unread)
 		}

@@ -7,29 +7,28 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/handover"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // credentials are what programs of the user get to reach the members.
-func (d *Drill) credentials() userprogram.Credentials {
-	return userprogram.Credentials{Security: d.security, Root: d.root, Dir: filepath.Join(d.run.WorkDir(), "certificates")}
+func (d *Drill) credentials() userscript.Credentials {
+	return userscript.Credentials{Security: d.security, Root: d.root, Dir: filepath.Join(d.run.WorkDir(), "certificates")}
 }
 
 // userProgram returns a program of the user that gets this handover. typed is how the user named it. The caller sets its log.
-func (d *Drill) userProgram(ctx context.Context, typed string, command []string, h Handover) (userprogram.Program, error) {
+func (d *Drill) userProgram(ctx context.Context, typed string, command []string, h Handover) (userscript.Program, error) {
 	site, ok := d.site.(harness.Workplace)
 	if !ok {
-		return userprogram.Program{}, handover.ErrNotLocal
+		return userscript.Program{}, userscript.ErrNotLocal
 	}
 	programs, err := site.Programs(ctx, d.spec.Etcd)
 	if err != nil {
-		return userprogram.Program{}, err
+		return userscript.Program{}, err
 	}
 	env, err := h.Write(d.run.WorkDir(), programs)
 	if err != nil {
-		return userprogram.Program{}, err
+		return userscript.Program{}, err
 	}
 	seats := make([]harness.Seat, 0, len(h.Members))
 	for _, m := range h.Members {
@@ -38,14 +37,14 @@ func (d *Drill) userProgram(ctx context.Context, typed string, command []string,
 	own := d.credentials()
 	certificates, err := own.Write(d.places(), seats)
 	if err != nil {
-		return userprogram.Program{}, err
+		return userscript.Program{}, err
 	}
 	dir, err := spec.WorkingDir(typed, d.run.WorkDir())
 	if err != nil {
-		return userprogram.Program{}, err
+		return userscript.Program{}, err
 	}
 	d.atClose(func() { _ = os.RemoveAll(own.Dir) }) // keys are not kept with the data
-	return userprogram.Program{
+	return userscript.Program{
 		Site: site, Command: command, Env: append(env, certificates...), Dir: dir, Secrets: own.Secrets(),
 	}, nil
 }

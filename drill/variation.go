@@ -9,11 +9,11 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/serving"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // beforeRunbook returns the cluster that the runbook is to restore, which can have more members than the old one. If the disaster says so,
@@ -46,14 +46,14 @@ func (d *Drill) restoreOnce(ctx context.Context, h Handover, p *Recovery) error 
 	p.runbook.ExitCode = 0 // of an earlier restore
 	back, err := d.followRunbook(ctx, h, members, p.runbook)
 	if errors.Is(err, ErrNotServing) {
-		seen := serving.Survey(ctx, members, "")
+		seen := readiness.Survey(ctx, members, "")
 		d.noteMembers(seen, h, p)
 		err = cmp.Or(d.runbookLimit(p.runbook, seen), err)
 	}
 	if err != nil {
 		return err
 	}
-	seen := serving.AwaitJoined(ctx, members, string(back.Canary.Key), d.opts.ReadyWithin)
+	seen := readiness.AwaitJoined(ctx, members, string(back.Canary.Key), d.opts.ReadyWithin)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -80,13 +80,13 @@ func (d *Drill) restoreAgain(ctx context.Context, h Handover, p *Recovery) error
 		return fmt.Errorf("delete all keys of the restored cluster: %w", err)
 	}
 	if site, ok := d.site.(harness.Workplace); ok {
-		if err := userprogram.KillEtcds(ctx, site.Environment()[0]); err != nil {
+		if err := userscript.KillEtcds(ctx, site.Environment()[0]); err != nil {
 			return err
 		}
 	}
 	for i := range h.Members {
 		h.Members[i].PID = 0 // no member of the first cluster runs any more
 	}
-	p.earlier = readback.MemberIDs(p.Restored.Cluster)
+	p.earlier = collect.MemberIDs(p.Restored.Cluster)
 	return d.restoreOnce(ctx, h, p)
 }

@@ -22,8 +22,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/kubeapi"
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/apiserver"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
 // envAPIServer names the kube-apiserver of these specs.
@@ -32,7 +32,7 @@ const envAPIServer = "ETCD_DRILL_KUBE_APISERVER"
 // kubernetesCluster is an etcd with a kube-apiserver that a spec can write to.
 type kubernetesCluster struct {
 	living
-	*kubeapi.Client
+	*apiserver.Client
 	etcd *clientv3.Client
 }
 
@@ -42,14 +42,14 @@ func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	k := kubernetesCluster{living: live(ctx, drill.Spec{Members: 1})}
 	k.etcd = k.client(ctx)
 	dir := newFolder("apiserver")
-	server := must(kubeapi.Start(ctx, kubeapi.Config{
+	server := must(apiserver.Start(ctx, apiserver.Config{
 		Program: os.Getenv(envAPIServer), RunID: harness.NewRunID(), Dir: dir, Log: dir + ".log", Encryption: encryption, Writable: true,
-		Etcd: kubeapi.Etcd{URLs: k.endpoints(ctx), Prefix: kubeapi.DefaultPrefix},
+		Etcd: apiserver.Etcd{URLs: k.endpoints(ctx), Prefix: apiserver.DefaultPrefix},
 	}))
 	DeferCleanup(server.Stop)
-	Expect(server.AwaitReady(ctx, kubeapi.ReadyWithin)).To(Succeed())
+	Expect(server.AwaitReady(ctx, apiserver.ReadyWithin)).To(Succeed())
 	k.Client = server.Client
-	Expect(kubeapi.ConfigMaps{Client: k.Client}.AwaitNamespace(ctx)).To(Succeed())
+	Expect(apiserver.ConfigMaps{Client: k.Client}.AwaitNamespace(ctx)).To(Succeed())
 	return k
 }
 

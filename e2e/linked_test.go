@@ -16,7 +16,7 @@ import (
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gexec"
 
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
 // alone is a cluster of one member that a spec starts by hand.

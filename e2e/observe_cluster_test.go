@@ -16,7 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/pki"
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
 // foreign is a cluster that knows nothing of etcd-drill: the processes of shell scripts, see docs/examples/observe/cluster.sh.

@@ -9,7 +9,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
 var _ = Describe("observe of a cluster in containers of another tool", Label("cli", "etcd", "full"), func() {

@@ -11,9 +11,9 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
-	"github.com/etcd-drill/etcd-drill/internal/relay"
-	"github.com/etcd-drill/etcd-drill/internal/serving"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
 // soundly saves a snapshot, and restores all members from it.
@@ -89,7 +89,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 			stop a; rm -r a.etcd; mv new/a.etcd .; export ETCD_HEARTBEAT_INTERVAL=5 ETCD_ELECTION_TIMEOUT=25; start a`)
 		p.ends(ctx, 0)
 		first := <-f.dial(ctx).Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(p.report().Verdict.RestorePoint+1))
-		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(serving.Key(p.report().RunID)))
+		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(readiness.Key(p.report().RunID)))
 	})
 
 	It("goes on after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
@@ -106,11 +106,11 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 
 	It("is not misled when it was cut off itself", Label("full"), func(ctx SpecContext) {
 		f, all := newForeign(ctx), []string{"a", "b", "c"}
-		var between []*relay.Relay
+		var between []*tcpproxy.Relay
 		var urls []string
 		for _, member := range all {
 			listener := must(net.Listen("tcp", must(loopback.FreeAddress(ctx))))
-			between = append(between, relay.Start(listener, f.addresses[member]))
+			between = append(between, tcpproxy.Start(listener, f.addresses[member]))
 			urls = append(urls, "http://"+listener.Addr().String())
 		}
 		cut := func(meanwhile func()) {
@@ -121,7 +121,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 			meanwhile()
 			<-away
 			for i, member := range all {
-				between[i] = relay.Start(must(net.Listen("tcp", strings.TrimPrefix(urls[i], "http://"))), f.addresses[member])
+				between[i] = tcpproxy.Start(must(net.Listen("tcp", strings.TrimPrefix(urls[i], "http://"))), f.addresses[member])
 			}
 		}
 		DeferCleanup(func() {

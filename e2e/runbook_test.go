@@ -15,7 +15,7 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
 var dataDir = regexp.MustCompile(`--data-dir \S+`)

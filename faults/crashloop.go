@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // CrashLoop kills the victims, starts them and kills them again, at a random moment of their start, and leaves them dead.

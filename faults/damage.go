@@ -9,7 +9,7 @@ import (
 	"os"
 	"syscall"
 
-	"github.com/etcd-drill/etcd-drill/internal/boltpage"
+	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
 // Damage kills the victims and overwrites a page of their databases with zeros, as a failing disk does. The databases cannot be restored.

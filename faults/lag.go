@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // Lag freezes the victims until the others have discarded what they miss of the raft log: once thawed, they are sent a snapshot. Somebody

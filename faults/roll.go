@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // Roll kills the victims one after the other.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // Unlink deletes the data directories of the victims under their running processes, which keep the files that they have open

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 // Ending is the end of a member's process that the drill did not cause.
@@ -45,7 +45,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	if strings.Contains(ending.Log, RemovedNotice) {
 		return Ending{}, false
 	}
-	if ending.Outside = machine.Cause(exit.Code, ending.Log); exit.OOM {
+	if ending.Outside = exitcause.Cause(exit.Code, ending.Log); exit.OOM {
 		ending.Outside = "the kernel killed it for want of memory"
 	}
 	return ending, true

@@ -20,8 +20,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -171,7 +171,7 @@ func appendToLedger(path string, entry ledger.Entry) {
 	GinkgoHelper()
 	var extended bytes.Buffer
 	writer := ledger.NewWriter(&extended)
-	for e, err := range ledger.ReadEntries(runfolder.Opener(path)) {
+	for e, err := range ledger.ReadEntries(artifacts.Opener(path)) {
 		Expect(err).NotTo(HaveOccurred())
 		Expect(writer.Append(e)).To(Succeed())
 		entry.Worker = max(entry.Worker, e.Worker+1)

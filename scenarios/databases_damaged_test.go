@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/readback"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -37,7 +37,7 @@ var _ = Describe("databases damaged", Label("etcd", "disaster:databases-damaged"
 	It("in a value: none is recommended, and a restore from a damaged one fails with the name of the key", func(ctx SpecContext) {
 		l := loseDatabases(ctx, faults.DamageValues(faults.Quorum))
 		_, err := l.CopyDB(ctx, l.down, l.outage)
-		var different *readback.DifferentError
+		var different *collect.DifferentError
 		Expect(errors.As(err, &different)).To(BeTrue(), "%v", err)
 		Expect(different[:]).To(ContainElement(BeElementOf(l.outage.Victims)))
 

@@ -21,9 +21,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/guarantee"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -313,7 +313,7 @@ func (t *trial) conclude() {
 			}
 		}
 	}
-	result := must(guarantee.Judge(entries, t.told.Answers(), t.scratch))
+	result := must(model.Judge(entries, t.told.Answers(), t.scratch))
 	for _, b := range result.Breaches {
 		t.find(b.Kind, b.Member, "%s", b.Text)
 	}

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
 )
 
 // recordUnstarted reports a test that failed before it had a run directory to GitHub and to the history. It does nothing if the test has
@@ -44,12 +44,12 @@ func (j *job) recordUnstarted(code int, reason error) error {
 	if dir == "" {
 		return nil
 	}
-	err := runfolder.KeepUnstarted(dir, id, unstarted)
-	if errors.Is(err, runfolder.ErrNotEmpty) {
+	err := artifacts.KeepUnstarted(dir, id, unstarted)
+	if errors.Is(err, artifacts.ErrNotEmpty) {
 		return nil // --out holds an earlier result, which must not be replaced
 	}
 	if err == nil && !j.line.has("out") {
-		_, err = runfolder.KeepHistory(drillsDir, "")
+		_, err = artifacts.KeepHistory(drillsDir, "")
 	}
 	if err != nil {
 		return fmt.Errorf("record the failure in the history: %w", err)
@@ -68,7 +68,7 @@ func (j *job) unstartedDir(id string, mistyped bool) string {
 		return j.line.flags["out"]
 	case j.line.has("out"):
 		return ""
-	case unattended, !mistyped && runfolder.Folder(drillsDir).Exists():
+	case unattended, !mistyped && artifacts.Folder(drillsDir).Exists():
 		return filepath.Join(drillsDir, id)
 	}
 	return ""

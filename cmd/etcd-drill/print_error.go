@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // printError prints an error to standard error.

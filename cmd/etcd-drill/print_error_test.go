@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 func TestNamesCannotControlTheTerminal(t *testing.T) {

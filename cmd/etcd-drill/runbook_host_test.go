@@ -22,8 +22,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // testHost is a directory in which a test prints and runs runbooks. etcd's data directory is "data".

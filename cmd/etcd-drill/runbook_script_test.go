@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/drill"
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 func TestRunbookRestoresOnlyTheLocalMemberOnce(t *testing.T) {

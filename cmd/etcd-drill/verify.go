@@ -13,10 +13,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
-	"github.com/etcd-drill/etcd-drill/internal/machine"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // verifyFlags specify a user's script that checks the recovered cluster.
@@ -48,13 +48,13 @@ func (v *verifyFlags) set(opts *drill.Options) {
 func (v *verifyFlags) find() ([]string, error) { return spec.ProgramOf("--verify", v.program) }
 
 // run runs the script. The embedded etcdctl is appended to its $PATH, so an installed one takes precedence.
-func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userprogram.CheckResult, error) {
-	var none userprogram.CheckResult
+func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userscript.CheckResult, error) {
+	var none userscript.CheckResult
 	words, err := v.find()
 	if err != nil {
 		return none, err
 	}
-	parent, err := filepath.Abs(runfolder.Folder(opts.Folder).Work()) // which clean removes after a killed run
+	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // which clean removes after a killed run
 	if err != nil {
 		return none, err
 	}
@@ -70,7 +70,7 @@ func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster dril
 		return none, err
 	}
 	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + tools
-	return userprogram.Check{
+	return userscript.Check{
 		RunID:   opts.RunID,
 		Command: words,
 		Env:     slices.Concat(withoutClusterVariables(os.Environ()), []string{path}, cluster.Environment),
@@ -90,12 +90,12 @@ func withoutClusterVariables(env []string) []string {
 }
 
 // judge converts the outcome of run to the result of drill.Options.Verify.
-func (v *verifyFlags) judge(ctx context.Context, result userprogram.CheckResult, err error) error {
+func (v *verifyFlags) judge(ctx context.Context, result userscript.CheckResult, err error) error {
 	name := spec.BackupName(v.program)
 	failed := &drill.OwnCheckError{Output: result.Output, Undecided: true}
 	switch {
 	case err != nil:
-		failed.Err = machine.ExplainLimit(fmt.Errorf("run %s: %w", name, err))
+		failed.Err = exitcause.ExplainLimit(fmt.Errorf("run %s: %w", name, err))
 	case result.State.Success():
 		return nil
 	case ctx.Err() != nil:

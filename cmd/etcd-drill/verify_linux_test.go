@@ -14,7 +14,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
 // lifeline is a named pipe that test scripts open and pass on to their children. It reaches EOF when all of them have exited.
@@ -64,7 +64,7 @@ func (l lifeline) requireAllExited(t *testing.T) {
 func runVerify(t *testing.T, script string, cluster drill.Recovered) error {
 	t.Helper()
 	opts := drill.Options{RunID: harness.NewRunID(), Folder: t.TempDir()}
-	if err := os.Mkdir(runfolder.Folder(opts.Folder).Work(), 0o700); err != nil {
+	if err := os.Mkdir(artifacts.Folder(opts.Folder).Work(), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	(&verifyFlags{program: script}).set(&opts)

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
 	"github.com/etcd-drill/etcd-drill/harness/packets"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
 var (

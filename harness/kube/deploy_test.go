@@ -15,8 +15,8 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // TestNightly applies the manifests of deploy/ as docs/kubernetes.md says, and runs the CronJob on a good and on a damaged backup. Its

@@ -18,7 +18,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
 // DefaultImage is what make image calls the image of etcd-drill.

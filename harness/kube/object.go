@@ -9,8 +9,8 @@ import (
 	"net/url"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // fields are those of an object of Kubernetes, as in a manifest.

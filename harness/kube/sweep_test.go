@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
 // cluster is an API server with some objects, by their paths.

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // relay connects the stream to a port of the pod, or to the program in it if that is empty, until one side ends: through the API server and

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/loopback"
-	"github.com/etcd-drill/etcd-drill/internal/relay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
 // ErrNoLoopback says that this machine has no loopback address for members to listen on.
@@ -21,9 +21,9 @@ var ErrNoLoopback = errors.New("no IPv4 loopback address can be used")
 // seat is where one member listens: an address, and two ports on it that the system chose.
 type seat struct {
 	client, peer netip.AddrPort
-	relay        *relay.Relay // in front of the peer port; nil unless the network can be slowed down
-	front        net.Addr     // of the relay
-	release      func() error // gives the ports back
+	relay        *tcpproxy.Relay // in front of the peer port; nil unless the network can be slowed down
+	front        net.Addr        // of the relay
+	release      func() error    // gives the ports back
 }
 
 // takeSeat takes a random address of 127.0.0.0/8 where the system has them all, and 127.0.0.1 elsewhere.

@@ -12,7 +12,7 @@ import (
 	"runtime"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // withTools returns a folder with this etcd program and the tools of its version. A program that is named without its folder, as

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // asHarness makes this test program a harness that starts one process and then waits to be killed.

@@ -11,9 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/frozen"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // TestFrozenMeansEveryThread freezes a program that is busy on many threads, more than there are processors.
@@ -39,12 +38,12 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 	})
 	for range 20 {
 		check(t, subprocess.SignalGroup(pid, syscall.SIGSTOP))
-		until("the stop", func() error { return frozen.CheckStopped(pid) })
+		until("the stop", func() error { return subprocess.CheckStopped(pid) })
 		if running := runningThreads(t, pid); len(running) > 0 {
 			t.Errorf("frozen, and threads %q run", running)
 		}
 		check(t, subprocess.SignalGroup(pid, syscall.SIGCONT))
-		if err := frozen.CheckStopped(pid); err == nil {
+		if err := subprocess.CheckStopped(pid); err == nil {
 			t.Error("a thawed process is said to be frozen")
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // ErrNoProgram says that no etcd program could be had. The error that wraps it says why, and what to do.

@@ -8,7 +8,7 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // nameByPath returns the name of programs of the user for an etcd with a path below the work folder of a run in its command line: a runbook

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // withoutEnvironment starts a process of a program with this name, as a runbook does with env -i. It waits until it is killed.

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/relay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
 var _ harness.Delaying = (*node)(nil)
@@ -18,12 +18,12 @@ func (s *seat) addRelay() error {
 	if err != nil {
 		return err
 	}
-	s.front, s.relay = listener.Addr(), relay.Start(listener, s.peer.String())
+	s.front, s.relay = listener.Addr(), tcpproxy.Start(listener, s.peer.String())
 	return nil
 }
 
 // relay returns the one in front of the node.
-func (n *node) relay() (*relay.Relay, error) {
+func (n *node) relay() (*tcpproxy.Relay, error) {
 	_, listens, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Peer, "://")
 	n.site.mu.Lock()
 	defer n.site.mu.Unlock()
@@ -39,7 +39,7 @@ func (n *node) relay() (*relay.Relay, error) {
 func (n *node) Delay(_ context.Context, least, most time.Duration) error {
 	front, err := n.relay()
 	if err == nil {
-		front.Set(relay.Delay{Min: least, Max: most})
+		front.Set(tcpproxy.Delay{Min: least, Max: most})
 	}
 	return err
 }

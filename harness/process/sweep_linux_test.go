@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // TestSweepEndsWhatAWrapperHasLeft kills a wrapper around a program, as the system does when the harness has died.

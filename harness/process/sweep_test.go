@@ -11,8 +11,8 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // sleeper starts a process that has nothing to do with any run, under this name.

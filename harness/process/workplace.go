@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 var _ harness.Workplace = (*site)(nil)

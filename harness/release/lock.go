@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"golang.org/x/sys/unix"
 )
 

@@ -13,7 +13,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // recorder keeps progress lines.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // startForced starts etcd in a new cluster, and stops it when it has taken a write.

@@ -13,8 +13,8 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -146,8 +146,8 @@ func (s *started) said() string {
 // refusal says why a member has ended. It is an error if that was not its own decision.
 func (s *started) refusal() (verify.Ending, error) {
 	said := strings.TrimSpace(s.said())
-	reason := cmp.Or(strings.Join(machine.FatalLines(s.log), "; "), said[strings.LastIndex(said, "\n")+1:])
-	if cause := machine.Cause(s.code, reason); cause != "" {
+	reason := cmp.Or(strings.Join(exitcause.FatalLines(s.log), "; "), said[strings.LastIndex(said, "\n")+1:])
+	if cause := exitcause.Cause(s.code, reason); cause != "" {
 		return verify.Ending{}, await.Permanent(fmt.Errorf("%s ended with code %d, because the test machine failed: %s", s.Name, s.code, cause))
 	}
 	return verify.Ending{Kind: verify.Refused, Member: s.Name, Text: reason}, nil

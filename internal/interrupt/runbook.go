@@ -12,8 +12,8 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/process"
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/userprogram"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 // Runbook is a program of the user that restores all members, on machines without data, and starts them.
@@ -68,7 +68,7 @@ func (f *Finder) runbook(ctx context.Context, b Runbook, folder string, look fun
 	within, cancel := context.WithTimeoutCause(ctx, runbookWithin,
 		fmt.Errorf("the runbook still runs after %s; have it start etcd in the background, and end", runbookWithin))
 	defer cancel()
-	code, err := userprogram.Program{Site: f.Site, Command: b.Command, Env: env, Dir: cmp.Or(b.Dir, work), Log: b.Log}.Run(within)
+	code, err := userscript.Program{Site: f.Site, Command: b.Command, Env: env, Dir: cmp.Or(b.Dir, work), Log: b.Log}.Run(within)
 	if err == nil && code != 0 {
 		err = &harness.ExitError{Code: code}
 	}

@@ -17,9 +17,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/guarantee"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/relay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
+	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 )
 
 // TestNothingIsFoundInWatchesThatResume makes short watches beside a load: every second one from now, the others from where the last one
@@ -55,7 +55,7 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 	check(t, err)
 	answers := told.Answers()
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
-	result, err := guarantee.Judge(ledger.ReadEntries(open), answers, scratch)
+	result, err := model.Judge(ledger.ReadEntries(open), answers, scratch)
 	check(t, err)
 	if result.Watches < count || result.Events == 0 || len(result.Breaches) > 0 {
 		t.Errorf("%d watches of %d, %d changes, found %+v", result.Watches, count, result.Events, result.Breaches)
@@ -65,13 +65,13 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 // watchThroughCuts makes one watch whose connection is cut once or twice, and returns the last revision of which it was told.
 func watchThroughCuts(ctx context.Context, told *Recorder, m *member, from int64) (last int64, err error) {
 	server, address := strings.TrimPrefix(m.url, "http://"), "127.0.0.1:0"
-	connect := func() (*relay.Relay, error) {
+	connect := func() (*tcpproxy.Relay, error) {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err != nil {
 			return nil, err
 		}
 		address = listener.Addr().String()
-		return relay.Start(listener, server), nil
+		return tcpproxy.Start(listener, server), nil
 	}
 	front, err := connect()
 	if err != nil {

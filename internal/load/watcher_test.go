@@ -7,7 +7,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 

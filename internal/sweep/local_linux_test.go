@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 func TestLocalProcessesAreKilledForEveryRuntime(t *testing.T) {

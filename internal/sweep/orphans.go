@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
 // tracer is a runtime that finds the remains of runs without their records, see host.Runtime.
@@ -63,7 +63,7 @@ func (s Sweeper) left(ctx context.Context, runID string) (left []string, err err
 func (s Sweeper) workFolders() (traces []harness.Trace) {
 	entries, _ := os.ReadDir(s.Folders) // there need not be any
 	for _, entry := range entries {
-		if trace := harness.TraceOf(runfolder.Folder(filepath.Join(s.Folders, entry.Name())).Work()); trace.RunID != "" {
+		if trace := harness.TraceOf(artifacts.Folder(filepath.Join(s.Folders, entry.Name())).Work()); trace.RunID != "" {
 			traces = append(traces, trace)
 		}
 	}

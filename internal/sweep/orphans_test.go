@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/runfolder"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
 // traced is a runtime on which these runs have a container each.
@@ -30,7 +30,7 @@ func TestOrphansAreRunsWithoutARecordThatHaveEnded(t *testing.T) {
 	here, elsewhere, folders := t.TempDir(), t.TempDir(), t.TempDir()
 	open := func(state string) *harness.Run {
 		id := harness.NewRunID()
-		run, err := harness.NewRun(harness.RunConfig{ID: id, StateDir: state, WorkDir: runfolder.Folder(filepath.Join(folders, id)).Work()})
+		run, err := harness.NewRun(harness.RunConfig{ID: id, StateDir: state, WorkDir: artifacts.Folder(filepath.Join(folders, id)).Work()})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/etcd-drill/etcd-drill/internal/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 // UnpackCommand returns a shell command that writes the extracted backup to standard output and leaves no files behind. It is empty if the

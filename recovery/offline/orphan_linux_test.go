@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 

@@ -4,7 +4,7 @@ import (
 	"encoding/binary"
 	"slices"
 
-	"github.com/etcd-drill/etcd-drill/internal/boltpage"
+	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
 // inKeys changes the pages of the bucket "key", which must be several.

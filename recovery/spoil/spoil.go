@@ -9,7 +9,7 @@ package spoil
 import (
 	"crypto/rand"
 
-	"github.com/etcd-drill/etcd-drill/internal/boltpage"
+	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
 // Variant is one way to damage a source.

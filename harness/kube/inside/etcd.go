@@ -16,9 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/etcd-drill/etcd-drill/internal/await"
-	"github.com/etcd-drill/etcd-drill/internal/frozen"
-	"github.com/etcd-drill/etcd-drill/internal/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
 // startRequest says how to start etcd.
@@ -82,7 +81,7 @@ func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 		return err
 	}
 	return await.Until(ctx, await.Condition{Name: "its stop", Interval: time.Millisecond, Timeout: time.Minute}, func(context.Context) error {
-		return frozen.CheckStopped(pid)
+		return subprocess.CheckStopped(pid)
 	})
 }
 

@@ -22,7 +22,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/folder"
 	"github.com/etcd-drill/etcd-drill/harness/packets"
-	"github.com/etcd-drill/etcd-drill/internal/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // Where things are in the container of a member.

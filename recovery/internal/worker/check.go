@@ -15,7 +15,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 	"go.uber.org/zap"
 
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -76,7 +76,7 @@ func viewDatabase(path string, view func(*bolt.Tx) error) error {
 		if errors.Is(err, bolterrors.ErrTimeout) {
 			return fmt.Errorf("open %s: a process holds it open: %w", path, err)
 		}
-		if machine.Exhausted(err) {
+		if exitcause.Exhausted(err) {
 			return fmt.Errorf("open %s: %w", path, err)
 		}
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 

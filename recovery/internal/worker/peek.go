@@ -8,7 +8,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -42,7 +42,7 @@ func peek(task PeekTask) (resp Response, err error) {
 			read = describe
 		}
 		err := viewDatabase(path, func(tx *bolt.Tx) error { return read(tx, &source) })
-		if machine.Exhausted(err) {
+		if exitcause.Exhausted(err) {
 			return Response{}, err
 		}
 		if err != nil {
@@ -62,7 +62,7 @@ func peek(task PeekTask) (resp Response, err error) {
 			})
 		})
 	}
-	if machine.Exhausted(err) {
+	if exitcause.Exhausted(err) {
 		return Response{}, err
 	}
 	return resp, nil // an unreadable database proves nothing

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 

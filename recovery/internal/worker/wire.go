@@ -8,7 +8,7 @@ import (
 	"io"
 	"syscall"
 
-	"github.com/etcd-drill/etcd-drill/internal/machine"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -94,7 +94,7 @@ func (f *Failure) Err() error {
 	if f.NoSpace {
 		return fmt.Errorf("%w: %s; free some, and try again", recovery.ErrNoSpace, f.Why)
 	}
-	return machine.ExplainLimit(errors.New(f.Why))
+	return exitcause.ExplainLimit(errors.New(f.Why))
 }
 
 // ErrTooLong means that a message is longer than any should be.

@@ -1,0 +1,92 @@
+package compat_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"go.yaml.in/yaml/v3"
+)
+
+const root = "../.."
+
+type action struct {
+	Inputs map[string]struct{ Default, DeprecationMessage string }
+	Runs   struct {
+		Steps []struct{ Env map[string]string }
+	}
+}
+
+func readAction(t *testing.T) (a action) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, "action.yml"))
+	if err == nil {
+		err = yaml.Unmarshal(text, &a)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return a
+}
+
+// GitHub only warns of an input that an action does not know, and the step then does something else.
+func TestTheActionTakesTheInputsOfEachRelease(t *testing.T) {
+	a := readAction(t)
+	handedOn := a.Runs.Steps[len(a.Runs.Steps)-1].Env
+	for release, inputs := range map[string]string{
+		"0efc070": "version members source rto rpo max-lost args",
+		"c787beb": "backup etcd rto args",
+	} {
+		for input := range strings.FieldsSeq(inputs) {
+			if _, ok := a.Inputs[input]; !ok {
+				t.Errorf("the input %s of %s is gone", input, release)
+			}
+			name := "INPUT_" + strings.ToUpper(strings.ReplaceAll(input, "-", "_"))
+			if handedOn[name] != "${{ inputs."+input+" }}" {
+				t.Errorf("%s is %q", name, handedOn[name])
+			}
+		}
+	}
+}
+
+// The step of each release runs what it ran then, in the words of today's program.
+func TestTheActionDoesWhatTheInputsOfEachReleaseSaid(t *testing.T) {
+	program := filepath.Join(t.TempDir(), "etcd-drill")
+	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\"\n"), 0o700); err != nil { //nolint:gosec // it is run
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		inputs map[string]string
+		want   string // FOLDER stands for the folder of the run
+	}{
+		{nil, "rehearse --out FOLDER --keep none"},
+		{map[string]string{"rto": "60s", "args": "--lose all\n --keys 9"}, "rehearse --out FOLDER --keep none --rto 60s --lose all --keys 9"},
+		{map[string]string{"backup": "b.db", "etcd": "3.6"}, "check b.db --out FOLDER --keep none --etcd 3.6"},
+		{
+			map[string]string{"version": "3.6", "source": "snapshot", "rto": "60s", "rpo": "5s", "args": "--keys 1000"},
+			"run --source snapshot --etcd-version 3.6 --rpo 5s --out FOLDER --keep none --rto 60s --keys 1000",
+		},
+		{map[string]string{"source": "b.db", "members": "1"}, "run --snapshot b.db --members 1 --out FOLDER --keep none"},
+		{map[string]string{"max-lost": "7"}, "run --max-lost 7 --out FOLDER --keep none"},
+		{map[string]string{"args": "--source=db"}, "run --out FOLDER --keep none --source=db"},
+	} {
+		temp := t.TempDir()
+		cmd := exec.CommandContext(t.Context(), "bash", filepath.Join(root, ".github/action/run.sh"))
+		cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "RUNNER_TEMP=" + temp, "ETCD_DRILL_PROGRAM=" + program}
+		for input, value := range c.inputs {
+			cmd.Env = append(cmd.Env, "INPUT_"+strings.ToUpper(strings.ReplaceAll(input, "-", "_"))+"="+value)
+		}
+		out, err := cmd.CombinedOutput()
+		got := strings.TrimSpace(string(out))
+		for word := range strings.FieldsSeq(got) {
+			if strings.HasPrefix(word, temp) {
+				got = strings.Replace(got, word, "FOLDER", 1)
+			}
+		}
+		if err != nil || got != c.want {
+			t.Errorf("%v\n got %s, %v\nwant %s", c.inputs, got, err, c.want)
+		}
+	}
+}

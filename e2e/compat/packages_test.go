@@ -1,0 +1,64 @@
+package compat_test
+
+import (
+	"go/parser"
+	"go/token"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// public are the packages that programs of others may use. A package is never taken off this list.
+var public = strings.Fields(`drill drill/drilltest drill/matchers faults harness harness/host harness/identity harness/linked
+	harness/release recovery recovery/offline`)
+
+func TestEachPackageSaysWhetherItIsPublic(t *testing.T) {
+	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if ne .Name \"main\"}}{{.Dir}}{{end}}", "../../...").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	here, err := filepath.Abs(root)
+	if err != nil {
+		t.Fatal(err)
+	}
+	seen := 0
+	for dir := range strings.FieldsSeq(string(out)) {
+		name, err := filepath.Rel(here, dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		first, _, _ := strings.Cut(name, "/")
+		if strings.Contains("/"+name, "/internal") || !slices.Contains([]string{"drill", "faults", "harness", "recovery"}, first) {
+			continue
+		}
+		want := "nothing new is promised"
+		if slices.Contains(public, name) {
+			want = "This package is public: what it offers works in every later release."
+			seen++
+		}
+		if doc := docOf(t, dir); !strings.Contains(doc, want) {
+			t.Errorf("the documentation of %s does not say %q", name, want)
+		}
+	}
+	if seen != len(public) {
+		t.Errorf("%d of %d public packages are there", seen, len(public))
+	}
+}
+
+func docOf(t *testing.T, dir string) (doc string) {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(dir, "*.go"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, path := range files {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, parser.PackageClauseOnly|parser.ParseComments)
+		if err != nil {
+			t.Fatal(err)
+		}
+		doc += file.Doc.Text()
+	}
+	return strings.Join(strings.Fields(doc), " ")
+}

@@ -1,0 +1,48 @@
+package admin
+
+import (
+	"context"
+	"fmt"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+)
+
+// RaiseAndDisarm raises an alarm and disarms it. One that comes back with a start of the members would have them refuse all writes.
+func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
+	m := cluster.Members()[0]
+	client, err := m.Dial(ctx, harness.Patient)
+	if err != nil {
+		return fmt.Errorf("raise an alarm: %w", err)
+	}
+	defer client.Close() //nolint:errcheck // every call has been answered by then
+	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: uint64(m.ID()), Alarm: pb.AlarmType_NOSPACE}
+	if _, err := pb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, alarm); err != nil {
+		return fmt.Errorf("raise an alarm: %w", err)
+	}
+	_, err = Disarm(ctx, cluster)
+	return err
+}
+
+// Disarm disarms all alarms of the cluster and returns them.
+func Disarm(ctx context.Context, cluster *harness.Cluster) ([]ledger.Alarm, error) {
+	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close() //nolint:errcheck // every call has been answered by then
+	raised, err := client.AlarmList(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, alarm := range raised.Alarms {
+		if _, err := client.AlarmDisarm(ctx, (*clientv3.AlarmMember)(alarm)); err != nil {
+			return nil, err
+		}
+	}
+	return load.Alarms(raised.Alarms), nil
+}

@@ -1,0 +1,86 @@
+package artifacts
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// TestAStoredVerdictIsHeldAgainstTheNewOne is about a drill that shows too little to be anything but inconclusive.
+func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
+	now := verify.Inconclusive
+	for name, c := range map[string]struct {
+		verdict, report verify.Outcome // empty for no file
+		want            string
+	}{
+		"both":            {now, now, "verdict on the data: inconclusive, as stored"},
+		"no report":       {now, "", "verdict on the data: inconclusive, as stored"},
+		"neither":         {"", "", "verdict on the data: inconclusive; the stored verdict was missing"},
+		"verdict changed": {verify.Damaged, now, "verdict on the data: inconclusive; the stored verdict was damaged"},
+		"verdict deleted": {"", now, "verdict on the data: inconclusive; the stored verdict was missing"},
+		"report changed":  {now, verify.Intact, "verdict on the data: inconclusive; the verdict in report.json was intact"},
+		"both changed": {verify.Damaged, verify.Intact,
+			"verdict on the data: inconclusive; the stored verdict was damaged; the verdict in report.json was intact"},
+		"changed, no report": {verify.Damaged, "", "verdict on the data: inconclusive; the stored verdict was damaged"},
+		"deleted, and changed": {"", verify.Intact,
+			"verdict on the data: inconclusive; the stored verdict was missing; the verdict in report.json was intact"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := bareDrill(t)
+			put := func(path string, value any) {
+				if err := WriteJSON(path, value); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if c.verdict != "" {
+				put(f.verdict(), verify.Verdict{Outcome: c.verdict})
+			}
+			if c.report != "" {
+				put(f.report(), report.Report{Verdict: verify.Verdict{Outcome: c.report}})
+			}
+			again, err := JudgeAgain(string(f))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if got := again.Agreement(); got != c.want {
+				t.Errorf("%q, want %q", got, c.want)
+			}
+			if got := again.Report.Verdict.Outcome; got == verify.Damaged != (c.verdict == verify.Damaged) {
+				t.Errorf("the report is %s", got)
+			}
+		})
+	}
+	t.Run("nothing but a report", func(t *testing.T) {
+		f := Folder(t.TempDir())
+		passed := report.Report{SchemaVersion: report.SchemaVersion, Verdict: verify.Verdict{Outcome: verify.Intact}}
+		if err := WriteJSON(f.report(), passed); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "evidence.json is missing") {
+			t.Errorf("%v", err)
+		}
+	})
+	t.Run("no JSON", func(t *testing.T) {
+		f := bareDrill(t)
+		if err := os.WriteFile(f.verdict(), []byte("intact"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "verdict.json") {
+			t.Errorf("%v", err)
+		}
+	})
+}
+
+// bareDrill is a folder with as little as can be judged.
+func bareDrill(t *testing.T) Folder {
+	t.Helper()
+	f := Folder(t.TempDir())
+	if err := errors.Join(WriteJSON(f.Evidence(), verify.Evidence{Members: 3}), os.WriteFile(f.Ledger(), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	return f
+}

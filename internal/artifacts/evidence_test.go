@@ -1,0 +1,63 @@
+package artifacts
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// TestOnlyTheSameBytesCountAsTheSame is about a shortcut that must never hide anything: what differs in one byte, or cannot be read,
+// or was not read of the member, is left to the judge.
+func TestOnlyTheSameBytesCountAsTheSame(t *testing.T) {
+	for name, c := range map[string]struct {
+		source            bool // there is one
+		member            string
+		extent            verify.Extent
+		history, keyspace bool // are the same
+	}{
+		"same":                  {source: true, member: "content", history: true, keyspace: true},
+		"other":                 {source: true, member: "Content"},
+		"cut":                   {source: true, member: "conten"},
+		"not there":             {source: true},
+		"keys only":             {source: true, member: "content", extent: verify.KeysOnly, keyspace: true},
+		"hash only":             {source: true, member: "content", extent: verify.HashOnly},
+		"same without source":   {member: "content", history: true, keyspace: true},
+		"others without source": {member: "Content"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := Folder(t.TempDir())
+			write := func(who, text string) {
+				history, keyspace := f.Shows(who)
+				for _, path := range []string{history, keyspace} {
+					if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+						t.Fatal(err)
+					}
+					if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+						t.Fatal(err)
+					}
+				}
+			}
+			ev := verify.Evidence{Restored: []verify.Member{{Name: "m1", ReadAt: 9, Extent: c.extent}}}
+			if reference := "m0"; c.source {
+				ev.Source = &verify.Source{}
+				write(SourceName, "content")
+			} else {
+				ev.Restored = append([]verify.Member{{Name: reference, ReadAt: 9}}, ev.Restored...)
+				write(reference, "content")
+			}
+			if c.member != "" {
+				write("m1", c.member)
+			}
+			f.addStreams(&ev)
+			last := ev.Restored[len(ev.Restored)-1]
+			if last.SameHistory != c.history || last.SameKeyspace != c.keyspace {
+				t.Errorf("same history %v, same keyspace %v", last.SameHistory, last.SameKeyspace)
+			}
+			if first := ev.Restored[0]; !c.source && (first.SameHistory || first.SameKeyspace) {
+				t.Error("the reference counts as the same as itself, so that nobody would read it")
+			}
+		})
+	}
+}

@@ -1,0 +1,54 @@
+package artifacts
+
+import (
+	"io"
+	"testing"
+	"time"
+)
+
+// TestTheTimeWithoutAWriteIsKnownWhenTheRunIsGivenUp is about a time limit, or a user who gives up.
+func TestTheTimeWithoutAWriteIsKnownWhenTheRunIsGivenUp(t *testing.T) {
+	lost := []EventName{EventSignalled, EventObserved}
+	for name, c := range map[string]struct {
+		events []EventName // one each second
+		want   time.Duration
+	}{
+		"no write":                {append(lost, EventPlanned, EventGaveUp), 3 * time.Second},
+		"no write by a runbook":   {append(lost, EventStopping, EventHandedOver, EventGaveUp), 2 * time.Second}, // a second until it was lost
+		"a write":                 {append(lost, EventHandedOver, EventRead, EventWritten, EventGaveUp), 3 * time.Second},
+		"not given up":            {append(lost, EventHandedOver), 0},
+		"the quorum was not lost": {[]EventName{EventSignalled, EventGaveUp}, 0},
+		"not handed over":         {[]EventName{EventReady, EventGaveUp}, 0},
+	} {
+		e := &Events{Out: io.Discard}
+		for second, event := range c.events {
+			if err := e.EmitAt(time.Unix(int64(second), 0), event, ""); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := e.Recovery().AtLeast; got != c.want {
+			t.Errorf("%s: %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestTheTimeOfAStepEndsWithTheFirstRecovery(t *testing.T) {
+	var began time.Time
+	e := &Events{Out: io.Discard}
+	for _, event := range []struct {
+		after int
+		name  EventName
+		text  string
+	}{
+		{1, EventHandedOver, "runbook"}, {2, EventStep, "start etcd"}, {4, EventRead, ""}, {5, EventWritten, ""},
+		{20, EventHandedOver, "runbook"}, {21, EventStep, "start etcd"}, {23, EventRead, ""}, {24, EventWritten, ""}, // the second restore
+	} {
+		if err := e.EmitAt(began.Add(time.Duration(event.after)*time.Second), event.name, "%s", event.text); err != nil {
+			t.Fatal(err)
+		}
+	}
+	rto := e.Recovery()
+	if len(rto.Parts) != 3 || rto.Parts[1].Name != "start etcd" || rto.Parts[1].Duration != 2*time.Second || rto.Gap != 0 {
+		t.Errorf("%+v", rto)
+	}
+}

@@ -1,0 +1,111 @@
+package artifacts
+
+import (
+	"encoding/json"
+	"errors"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// testdata contains runs stored by each release, without etcd's logs. The first two releases also stored a comparison of six recoveries.
+
+func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
+	for release, runs := range map[string]map[string]report.Result{
+		"0efc070": {
+			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.Unproved,
+		},
+		"c787beb": {"passed": report.Passed, "late": report.Failed, "own": report.Passed, "refused": report.Failed},
+		"a24684d": {"lost": report.Failed, "own": report.Passed, "refused": report.Failed},
+		"14a0c9d3": {
+			"passed":   report.Passed,
+			"own":      report.Passed,
+			"observed": report.Passed,
+			"lost":     report.Failed,
+			"refused":  report.Failed,
+		},
+	} {
+		dir := unpack(t, release)
+		for run, want := range runs {
+			t.Run(release+" "+run, func(t *testing.T) { opensWhole(t, filepath.Join(dir, run), want) })
+		}
+		recoveries, err := filepath.Glob(filepath.Join(dir, "compare/routes/*"))
+		hasComparison := release == "0efc070" || release == "c787beb"
+		if err != nil || hasComparison && len(recoveries) != 6 {
+			t.Errorf("%s: recoveries %q, %v", release, recoveries, err)
+		}
+		for _, run := range recoveries {
+			if again, err := JudgeAgain(run); err != nil || again.Before != verify.Intact || again.Report.Verdict.Outcome != verify.Intact {
+				t.Errorf("%s: %v, %s, %+v", run, err, again.Agreement(), again.Report.Verdict.Findings)
+			}
+		}
+	}
+}
+
+// opensWhole wants a run with this result and the verdict that is stored in it, as text, JSON and page.
+func opensWhole(t *testing.T, run string, want report.Result) {
+	t.Helper()
+	again, err := JudgeAgain(run)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := again.Report.Result(); got != want || !again.Early && again.now != again.Before {
+		t.Errorf("result %s, want %s; %s: %+v", got, want, again.Agreement(), again.Report.Verdict.Findings)
+	}
+	var page, text strings.Builder
+	document, err := json.Marshal(again.Report)
+	if err := errors.Join(err, again.RenderTo(&page), report.WriteText(&text, again.Report, report.Style{})); err != nil {
+		t.Error(err)
+	}
+	for _, out := range []string{page.String(), text.String(), string(document)} {
+		if !strings.Contains(out, again.Report.Title) {
+			t.Errorf("the title %q is not in:\n%.500s", again.Report.Title, out)
+		}
+	}
+	old := Folder(run).page()
+	if err := errors.Join(os.WriteFile(old, []byte("the page of that release"), 0o600), again.Render("")); err != nil {
+		t.Fatal(err)
+	}
+	if left, err := os.ReadFile(old); err != nil || again.Older && string(left) != "the page of that release" {
+		t.Errorf("the old page was replaced, although it shows more: %v", err)
+	}
+}
+
+func unpack(t *testing.T, release string) string {
+	t.Helper()
+	packed, err := os.Open(filepath.Join("testdata", release+".tar.zst"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer packed.Close() //nolint:errcheck // only read
+	plain, err := zstd.NewReader(packed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer plain.Close()
+	dir := t.TempDir()
+	tar := exec.CommandContext(t.Context(), "tar", "-C", dir, "-xf", "-")
+	tar.Stdin = io.Reader(plain)
+	if out, err := tar.CombinedOutput(); err != nil {
+		t.Fatalf("unpack: %v: %s", err, out)
+	}
+	return filepath.Join(dir, release)
+}
+
+func TestARunOfANewerReleaseIsRefused(t *testing.T) {
+	f := bareDrill(t)
+	if err := WriteJSON(f.Evidence(), verify.Evidence{Format: verify.Format + 1, Members: 3}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "newer etcd-drill") {
+		t.Errorf("%v", err)
+	}
+}

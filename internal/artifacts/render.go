@@ -1,0 +1,148 @@
+package artifacts
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// Render writes the report as one HTML page to this file; with an empty name to report.html in the folder of the drill. An existing file is
+// replaced, and stays after an error; in the folder, the page of an older release stays, and that of a run that is not judged again.
+// Evidence without a stored report has no page: the error then wraps ErrNoDrill.
+func (j Judgement) Render(file string) error {
+	f := Folder(j.Report.Folder)
+	if _, err := f.readReport(); err != nil {
+		return err
+	}
+	if file == "" {
+		file = f.page()
+		if _, err := os.Stat(file); err == nil && (j.Older || j.Early) {
+			return nil
+		}
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return fmt.Errorf("write %s: %w", file, err)
+	}
+	return f.render(j.Report, file)
+}
+
+// RenderTo is Render to a writer.
+func (j Judgement) RenderTo(w io.Writer) error {
+	f := Folder(j.Report.Folder)
+	if _, err := f.readReport(); err != nil {
+		return err
+	}
+	return f.writePage(w, j.Report)
+}
+
+func (f Folder) readReport() (report.Report, error) {
+	file, err := os.Open(f.report())
+	if errors.Is(err, fs.ErrNotExist) {
+		return report.Report{}, fmt.Errorf("%w: %s has no report.json; name the folder of a run", ErrNoDrill, f)
+	}
+	if err != nil {
+		return report.Report{}, fmt.Errorf("read report: %w", err)
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	stored, err := report.Read(file)
+	if err != nil {
+		return report.Report{}, fmt.Errorf("%s: %w", f.report(), err)
+	}
+	stored.Folder = string(f)
+	return stored, nil
+}
+
+// KeepReport writes the report as JSON, HTML and JUnit XML. The page shows the report as it is read again, because times in memory have a
+// monotonic clock that a file cannot hold, and would differ a little.
+func (f Folder) KeepReport(r report.Report) error {
+	var stored report.Report
+	if err := errors.Join(WriteJSON(f.report(), r), ReadJSON(f.report(), &stored)); err != nil {
+		return err
+	}
+	return errors.Join(f.render(stored, f.page()), replace(f.junit(), func(w io.Writer) error { return report.WriteJUnit(w, stored) }))
+}
+
+// render writes the page to a file.
+func (f Folder) render(r report.Report, file string) error {
+	return replace(file, func(w io.Writer) error { return f.writePage(w, r) })
+}
+
+func (f Folder) writePage(w io.Writer, r report.Report) error {
+	events, err := ReadEvents(f.Events())
+	if err != nil {
+		return err
+	}
+	page := report.Page{Report: r, Turns: turnsOf(events)}
+	for _, e := range events {
+		page.Moments = append(page.Moments, report.LogLine{At: e.At, Name: string(e.Name), Text: e.Text})
+	}
+	if _, err := os.Stat(f.Ledger()); err == nil {
+		page.Ledger = ledger.ReadEntries(Opener(f.Ledger()))
+	}
+	return report.WriteHTML(w, page)
+}
+
+// replace writes a new file and then moves it over the old one, which stays after an error.
+func replace(path string, write func(io.Writer) error) (err error) {
+	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+		return &fs.PathError{Op: "write", Path: path, Err: errors.New("it exists and is no regular file")}
+	}
+	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-") // 0600
+	if err != nil {
+		return fmt.Errorf("write %s: %w", filepath.Base(path), err)
+	}
+	defer func() {
+		if err != nil {
+			err = errors.Join(fmt.Errorf("write %s: %w", filepath.Base(path), err), os.Remove(file.Name()))
+		}
+	}()
+	buffered := bufio.NewWriter(file)
+	if err := errors.Join(write(buffered), buffered.Flush(), file.Close()); err != nil {
+		return err
+	}
+	return os.Rename(file.Name(), path)
+}
+
+// ReadEvents reads an event log, the file events.jsonl of a drill folder. A missing log is empty. A log that was cut is read up to there,
+// because it shows the last phase of a killed drill.
+func ReadEvents(path string) ([]Event, error) {
+	file, err := os.Open(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read event log: %w", err)
+	}
+	defer file.Close() //nolint:errcheck // it was only read
+	var events []Event
+	for lines := json.NewDecoder(file); ; {
+		var e Event
+		if err := lines.Decode(&e); err != nil {
+			return events, nil // the end, or a line that was cut
+		}
+		events = append(events, e)
+	}
+}
+
+func turnsOf(all []Event) report.Turns {
+	log := Events{all: all}
+	turns := report.Turns{
+		Healed: log.At(EventHealed), AllDown: log.At(EventAllDown), Started: log.At(EventStarted),
+		Fencing: log.At(EventFencing), Fenced: log.At(EventFenced), Joined: map[string]time.Time{},
+	}
+	for _, e := range all {
+		if e.Name == EventCaughtUp {
+			turns.Joined[e.Text] = e.At
+		}
+	}
+	return turns
+}

@@ -1,0 +1,154 @@
+package external
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/metadata"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+)
+
+// guardedMember is a member with optional authentication that counts the logins it receives.
+type guardedMember struct {
+	member
+	pb.UnimplementedAuthServer
+	pb.UnimplementedKVServer
+	pb.UnimplementedWatchServer
+	auth   bool
+	keys   int64 // with the marker's prefix
+	logins atomic.Int32
+}
+
+func (m *guardedMember) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	m.logins.Add(1)
+	return &pb.AuthenticateResponse{Header: m.header, Token: "token"}, nil
+}
+
+func (m *guardedMember) Status(ctx context.Context, request *pb.StatusRequest) (*pb.StatusResponse, error) {
+	if m.auth && len(metadata.ValueFromIncomingContext(ctx, rpctypes.TokenFieldNameGRPC)) == 0 {
+		return nil, rpctypes.ErrGRPCUserEmpty
+	}
+	return m.member.Status(ctx, request)
+}
+
+func (m *guardedMember) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
+	return &pb.RangeResponse{Header: m.header, Count: m.keys}, nil
+}
+
+func (m *guardedMember) Watch(stream pb.Watch_WatchServer) error {
+	if _, err := stream.Recv(); err != nil {
+		return err
+	}
+	return stream.Send(&pb.WatchResponse{Header: m.header, Created: true, Canceled: true})
+}
+
+// pair serves member a of cluster 9 at revision 20, and a second server with this header at the URL that member b advertises. It returns
+// the options to connect to a.
+func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (living fetch.Living, second *guardedMember, secondURL string) {
+	t.Helper()
+	list := []*pb.Member{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}
+	first := &guardedMember{auth: auth, keys: 1}
+	first.header = &pb.ResponseHeader{ClusterId: 9, MemberId: 1, Revision: 20}
+	second = &guardedMember{auth: auth, keys: keys}
+	second.header = header
+	for i, m := range []*guardedMember{first, second} {
+		m.list = list
+		m.leader = 1
+		list[i].ClientURLs = []string{listen(t, func(server *grpc.Server) {
+			pb.RegisterClusterServer(server, m)
+			pb.RegisterMaintenanceServer(server, m)
+			pb.RegisterAuthServer(server, m)
+			pb.RegisterKVServer(server, m)
+			pb.RegisterWatchServer(server, m)
+		}, m.metrics)}
+	}
+	living.Endpoints = list[0].ClientURLs
+	if auth {
+		living.Login = harness.Login{User: "root", Password: "secret"}
+	}
+	return living, second, list[1].ClientURLs[0]
+}
+
+func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
+	for name, c := range map[string]struct {
+		auth   bool
+		header *pb.ResponseHeader
+		keys   int64
+		used   bool
+	}{
+		"member":                          {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1, true},
+		"member with login":               {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1, true},
+		"different cluster":               {false, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, 1, false},
+		"different cluster with login":    {true, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, 1, false},
+		"different member with login":     {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 3, Revision: 20}, 1, false},
+		"same IDs without the keys":       {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 0, false},
+		"same IDs at a later revision":    {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 21}, 0, false},
+		"same IDs at an earlier revision": {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 19}, 0, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			living, second, _ := pair(t, c.auth, c.header, c.keys)
+			seen, err := Marker{Prefix: "run/"}.LookAt(t.Context(), living)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if used := seen.Cluster.Size() == 2; used != c.used || slices.Contains(seen.Run.Unreached, "b") == c.used {
+				t.Errorf("got members %+v, want b to be used: %t", seen.Run.Members, c.used)
+			}
+			if !c.used && second.logins.Load() > 0 {
+				t.Error("the password was sent to a different cluster")
+			}
+		})
+	}
+}
+
+func TestMarkerAtKnownURL(t *testing.T) {
+	t.Run("a member with different data is still compared", func(t *testing.T) {
+		living, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
+		seen, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], url}}.LookAt(t.Context(), living)
+		if err != nil || seen.Cluster.Size() != 2 {
+			t.Errorf("got members %+v and error %v, want both members", seen.Run.Members, err)
+		}
+	})
+	t.Run("a member that has not rejoined is still expected", func(t *testing.T) {
+		living, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
+		gone := closed(t)
+		second.list[1].IsLearner = true
+		seen, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], gone}}.LookAt(t.Context(), living)
+		if err != nil || !slices.Equal(seen.Run.Unreached, []string{gone}) {
+			t.Errorf("got members %+v and error %v, want %s to be unreached next to the learner at %s", seen.Run.Members, err, gone, url)
+		}
+	})
+	t.Run("a separate cluster is reported without a login", func(t *testing.T) {
+		living, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
+		_, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], url}}.LookAt(t.Context(), living)
+		if !errors.Is(err, fetch.ErrOtherCluster) || second.logins.Load() > 0 {
+			t.Errorf("got error %v after %d logins", err, second.logins.Load())
+		}
+	})
+}
+
+func TestChooseSendsPasswordOnlyToMembers(t *testing.T) {
+	for cluster, isMember := range map[uint64]bool{9: true, 8: false} {
+		header := &pb.ResponseHeader{ClusterId: cluster, MemberId: 2}
+		if !isMember {
+			header.MemberId = 5
+		}
+		living, second, _ := pair(t, true, header, 0)
+		chosen, err := Choose(t.Context(), living)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if loggedIn := second.logins.Load() > 0; loggedIn != isMember || (len(chosen.Warnings()) == 0) != isMember {
+			t.Errorf("cluster %d: logged in: %t, warnings: %q", cluster, loggedIn, chosen.Warnings())
+		}
+	}
+}

@@ -1,0 +1,95 @@
+package apiserver
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"regexp"
+
+	"sigs.k8s.io/yaml"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// readEncryption reads an EncryptionConfiguration and returns a redactor for its keys.
+//
+// It refuses only files that no kube-apiserver accepts, and whose keys cannot be located or would be echoed with the whole file (see
+// NewMissingKindErr in k8s.io/apimachinery/pkg/runtime). The kube-apiserver validates the rest, because the rules depend on its version.
+func readEncryption(path string) (*redactor, error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return nil, fmt.Errorf("read --encryption-provider-config: %w", err)
+	}
+	document, err := parseEncryption(text)
+	if err != nil {
+		return nil, fmt.Errorf("--encryption-provider-config %s: %w", shell.Path(path), err)
+	}
+	return newRedactor(append(secretsIn(document, false), keyLike(string(text))...)), nil
+}
+
+// syntaxError matches the errors of the YAML scanner, whose messages are constant. Other YAML errors quote the input.
+var syntaxError = regexp.MustCompile(`^yaml: (line \d+: .*)$`)
+
+// parseEncryption returns the decoded document. Its errors never contain any of the text.
+func parseEncryption(text []byte) (document any, err error) {
+	if !json.Valid(text) {
+		if text, err = yaml.YAMLToJSON(text); err != nil {
+			if match := syntaxError.FindStringSubmatch(err.Error()); match != nil {
+				return nil, errors.New("invalid YAML: " + match[1])
+			}
+			return nil, errors.New("invalid YAML; check the file's encoding, indentation and special characters")
+		}
+	}
+	var header struct{ Kind, APIVersion string }
+	switch {
+	case json.Unmarshal(text, &document) != nil, json.Unmarshal(text, &header) != nil:
+		return nil, errors.New("the file is not an EncryptionConfiguration; specify the file that your API servers use")
+	case document == nil:
+		return nil, errors.New("the file is empty")
+	case header.Kind == "":
+		return nil, errors.New(`the field "kind" is missing; add the line "kind: EncryptionConfiguration"`)
+	case header.APIVersion == "":
+		return nil, errors.New(`the field "apiVersion" is missing; add the line "apiVersion: apiserver.config.k8s.io/v1"`)
+	}
+	return document, nil
+}
+
+// secretsIn returns every string below a field named "secret", and everything else that looks like a key: after a typo, a key can be
+// part of any name or value.
+func secretsIn(node any, isSecret bool) (secrets []string) {
+	switch node := node.(type) {
+	case string:
+		if isSecret {
+			secrets = append(secrets, node)
+		}
+		secrets = append(secrets, keyLike(node)...)
+	case []any:
+		for _, item := range node {
+			secrets = append(secrets, secretsIn(item, isSecret)...)
+		}
+	case map[string]any:
+		for name, value := range node {
+			secrets = append(secrets, secretsIn(name, isSecret)...)
+			secrets = append(secrets, secretsIn(value, isSecret || name == "secret")...)
+		}
+	}
+	return secrets
+}
+
+var (
+	// base64Run matches text that is long enough to be part of a key.
+	base64Run = regexp.MustCompile(`[A-Za-z0-9+/_-]{8,}=*`)
+	// words matches names such as EncryptionConfiguration or /var/run/kms-plugin.
+	words = regexp.MustCompile(`^(?:[A-Z]?[a-z]{2,}|[/_-])+$`)
+)
+
+// keyLike returns the parts of the text that could be base64 or hexadecimal key material.
+func keyLike(text string) (found []string) {
+	for _, run := range base64Run.FindAllString(text, -1) {
+		if !words.MatchString(run) {
+			found = append(found, run)
+		}
+	}
+	return found
+}

@@ -1,0 +1,23 @@
+package apiserver
+
+import "testing"
+
+func TestTheVersionMustFitTheBackup(t *testing.T) {
+	for _, c := range []struct {
+		backup Facts
+		server string
+		fits   bool
+	}{
+		{Facts{Version: "v1.35.2", Exact: true}, "v1.35.0", true},
+		{Facts{Version: "v1.35.2", Exact: true}, "v1.36.3", true},
+		{Facts{Version: "v1.35.2", Exact: true}, "v1.37.0", false},
+		{Facts{Version: "v1.35.2", Exact: true}, "v1.34.9", false},
+		{Facts{Version: "v1.33.1"}, "v1.36.3", true}, // a kubelet can be three releases older than its API server
+		{Facts{Version: "v1.33.1"}, "v1.32.0", false},
+		{Facts{}, "v1.20.0", true},
+	} {
+		if err := c.backup.CheckVersion(Program{Version: c.server}); (err == nil) != c.fits {
+			t.Errorf("kube-apiserver %s on a backup of %+v: got %v", c.server, c.backup, err)
+		}
+	}
+}

@@ -1,0 +1,16 @@
+package apiserver
+
+import "testing"
+
+func TestAVersionIsKnownWithoutWhatADistributionAppends(t *testing.T) {
+	for _, c := range []struct {
+		program, wanted string
+		same            bool
+	}{
+		{"v1.36.4+rke2r1", "v1.36.4-rke2r1-build20260821", true}, {"v1.36.4", "v1.36", true}, {"v1.36.3", "v1.36.4-eks-1", false},
+	} {
+		if got := isRelease(c.program, c.wanted); got != c.same {
+			t.Errorf("%s for %s: %t", c.program, c.wanted, got)
+		}
+	}
+}

@@ -1,0 +1,244 @@
+// Package apiserver runs a kube-apiserver on an etcd of this machine, and reads every object through it.
+//
+// The server reaches its etcd and nothing else: no webhook, no kubelet and no other API server that its objects name.
+package apiserver
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+)
+
+// Config says what to run, and on which etcd.
+type Config struct {
+	Program string // path of a kube-apiserver
+	RunID   string // of the run that the process belongs to
+	Dir     string // directory for its files, which the caller removes
+	Log     string // path of a new file for its output, without encryption keys
+	Etcd    Etcd
+	// ServiceRange is the --service-cluster-ip-range of the cluster.
+	ServiceRange string
+	// Encryption is the path of the --encryption-provider-config of the cluster; empty for none.
+	Encryption string
+	// Writable allows clients to write. Otherwise they can only read.
+	Writable bool
+}
+
+// Etcd says how to reach an etcd.
+type Etcd struct {
+	URLs   []string
+	Prefix string // below which the API server keeps its keys, for example "/registry"
+	// Authority, Certificate and Key are PEM; empty without TLS.
+	Authority, Certificate, Key []byte
+}
+
+// Server is a running kube-apiserver.
+type Server struct {
+	*Client
+	release func() // releases the thread that started the process; idempotent
+	life    *subprocess.Process
+
+	// logged is closed when all output is in the log. reason and logErr are set by then.
+	logged chan struct{}
+	reason string
+	logErr error
+}
+
+// Start starts a kube-apiserver without waiting for it to respond. The caller must stop it before stopping etcd, because a kube-apiserver
+// does not shut down without etcd.
+func Start(ctx context.Context, cfg Config) (*Server, error) {
+	s := &Server{}
+	if err := s.start(ctx, cfg); err != nil {
+		return nil, fmt.Errorf("start kube-apiserver: %w", err)
+	}
+	return s, nil
+}
+
+func (s *Server) start(ctx context.Context, cfg Config) (err error) {
+	var secrets *redactor
+	if cfg.Encryption != "" {
+		if secrets, err = readEncryption(cfg.Encryption); err != nil {
+			return err
+		}
+		if cfg.Encryption, err = filepath.Abs(cfg.Encryption); err != nil { // the server runs in a different directory
+			return err
+		}
+	}
+	address, err := loopback.FreeAddress(ctx)
+	if err != nil {
+		return err
+	}
+	dir, err := filepath.Abs(cfg.Dir)
+	if err != nil {
+		return err
+	}
+	args, err := s.writeFiles(cfg, dir, address)
+	if err != nil {
+		return err
+	}
+	output, err := s.openLog(cfg.Log, secrets)
+	if err != nil {
+		return err
+	}
+	defer output.Close() //nolint:errcheck // the process has its own descriptor
+	name := subprocess.Name(cfg.RunID, "kube-apiserver")
+	cmd := &exec.Cmd{
+		Path:   cfg.Program,
+		Args:   append([]string{name}, args...),
+		Dir:    dir,
+		Stdout: output,
+		Stderr: output,
+		Env:    []string{subprocess.NameVariable + "=" + name, "HOME=" + dir, "TMPDIR=" + dir}, // no proxy, no kubeconfig
+	}
+	starter := subprocess.NewStarter()
+	s.release = sync.OnceFunc(starter.Close)
+	if err := starter.Start(cmd); err != nil {
+		s.release()
+		return err
+	}
+	s.life = subprocess.Follow(cmd)
+	return nil
+}
+
+// openLog creates the log and returns a pipe to it. The server never gets the file itself, because its errors can quote encryption keys.
+func (s *Server) openLog(path string, secrets *redactor) (*os.File, error) {
+	log, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	from, to, err := os.Pipe()
+	if err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	s.logged = make(chan struct{})
+	go func() {
+		defer close(s.logged)
+		reason, err := copyLog(log, from, secrets)
+		s.reason = reason
+		s.logErr = errors.Join(err, log.Close(), from.Close())
+	}()
+	return to, nil
+}
+
+// awaitLog waits until the output of a server that has exited is in the log.
+func (s *Server) awaitLog() (reason string, err error) {
+	select {
+	case <-s.logged:
+		return s.reason, s.logErr
+	case <-time.After(stopWithin):
+		return "", errors.New("a child process of kube-apiserver is still running")
+	}
+}
+
+// stopWithin is how long a kube-apiserver may take to exit after a signal.
+const stopWithin = 10 * time.Second
+
+// Stop stops the server, and returns when it has exited and its log is complete. It is idempotent.
+func (s *Server) Stop() error {
+	defer s.release()
+	if err := s.terminate(); err != nil {
+		return err
+	}
+	if _, err := s.awaitLog(); err != nil {
+		return fmt.Errorf("write kube-apiserver log: %w", err)
+	}
+	return nil
+}
+
+func (s *Server) terminate() error {
+	if !s.life.Running() {
+		return nil
+	}
+	err := errors.New("kube-apiserver did not exit after SIGKILL")
+	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
+		err = errors.Join(err, subprocess.SignalGroup(s.life.PID, signal))
+		select {
+		case <-s.life.Ended:
+			return nil
+		case <-time.After(stopWithin):
+		}
+	}
+	return err
+}
+
+// Wait returns when the context is done or the server exits.
+func (s *Server) Wait(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-s.life.Ended:
+		return fmt.Errorf("kube-apiserver: %w", s.failure())
+	}
+}
+
+// AwaitReady waits until the server is ready. While it is not, each doubt is called, and an error from one of them ends the wait.
+func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ...func(context.Context, *NotReadyError) error) error {
+	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: within}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
+		if !s.life.Running() {
+			return await.Permanent(s.failure())
+		}
+		err := s.ready(ctx)
+		if stuck := new(NotReadyError); errors.As(err, &stuck) {
+			for _, doubt := range doubts {
+				if reason := doubt(ctx, stuck); reason != nil {
+					return await.Permanent(reason)
+				}
+			}
+		}
+		return err
+	})
+}
+
+// NotReadyError is the response of a server that is listening but not ready.
+type NotReadyError struct{ Failing []string } // the names of its checks
+
+// onlyCaches reports whether the server is only waiting for its caches to fill.
+func (n *NotReadyError) onlyCaches() bool { return slices.Equal(n.Failing, []string{"informer-sync"}) }
+
+// Error lists the failing checks.
+func (n *NotReadyError) Error() string { return "not ready: " + strings.Join(n.Failing, ", ") }
+
+// ready returns a NotReadyError if any of the server's readiness checks fail.
+func (s *Server) ready(ctx context.Context) error {
+	_, err := s.Send(ctx, http.MethodGet, "/readyz?verbose", "", nil)
+	var status *kubeclient.StatusError
+	if err == nil || !errors.As(err, &status) {
+		var refused *net.OpError
+		if errors.As(err, &refused) {
+			return errors.New("it does not listen yet")
+		}
+		return err
+	}
+	var failing []string
+	for line := range strings.Lines(status.Text) {
+		if name, found := strings.CutPrefix(line, "[-]"); found {
+			name, _, _ = strings.Cut(name, " ")
+			failing = append(failing, name)
+		}
+	}
+	return &NotReadyError{Failing: failing}
+}
+
+// failure describes why the process exited.
+func (s *Server) failure() error {
+	reason, _ := s.awaitLog() // Stop reports the error
+	return exitcause.ExplainLimit(fmt.Errorf("it exited (%s): %s", s.life.State, cmp.Or(reason, "its log gives no reason")))
+}

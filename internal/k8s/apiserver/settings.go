@@ -1,0 +1,34 @@
+package apiserver
+
+import (
+	"context"
+
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+)
+
+// Settings reads the objects that can stop a restored cluster.
+func (c *Client) Settings(ctx context.Context) (s kubediff.Settings, err error) {
+	for _, resource := range []string{"validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
+		hooks, err := items[kubediff.Webhooks](ctx, c, "/apis/admissionregistration.k8s.io/v1/"+resource)
+		if err != nil {
+			return s, err
+		}
+		for i := range hooks {
+			hooks[i].Resource = resource
+		}
+		s.Webhooks = append(s.Webhooks, hooks...)
+	}
+	if s.Services, err = items[kubediff.APIService](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices"); err != nil {
+		return s, err
+	}
+	if s.Slices, err = items[kubediff.EndpointSlice](ctx, c, "/apis/discovery.k8s.io/v1/endpointslices"); err != nil {
+		return s, err
+	}
+	s.Namespaces, err = items[kubediff.Namespace](ctx, c, "/api/v1/namespaces")
+	return s, err
+}
+
+func items[T any](ctx context.Context, c *Client, path string) ([]T, error) {
+	var list struct{ Items []T }
+	return list.Items, c.Get(ctx, path, &list)
+}

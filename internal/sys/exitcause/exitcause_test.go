@@ -1,0 +1,66 @@
+package exitcause
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+func TestCauseTellsTheMachineFromEtcd(t *testing.T) {
+	for name, c := range map[string]struct {
+		code int
+		last string
+		want string // a part of the cause; empty if etcd ended by itself
+	}{
+		"full disk":        {1, "fatal: failed to save hard state: write /data/member/wal/0.tmp: no space left on device", "disk is full"},
+		"full disk, panic": {2, "panic: failed to write: No space left on device", "disk is full"},
+		"full disk, log":   {1, "warn: apply request took too long\n{\"level\":\"fatal\",\"ts\":\"2026-12-2", "as on a full disk"},
+		"killed":           {137, "info: serving client traffic insecurely", "killed from outside"},
+		"few files": {1, "fatal: file descriptor limit of etcd process is too low, and should be at least: " +
+			"current open file descriptor limit: 64, expected minimum: 150", "ulimit -n"},
+		"few threads":   {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
+		"no memory":     {2, "fatal error: runtime: out of memory", "memory"},
+		"panic":         {2, "panic: freepages: failed to get all reachable pages", ""},
+		"own limit":     {1, "fatal: etcdserver: mvcc: database space exceeded", ""},
+		"invalid flag":  {2, "flag provided but not defined: -nope", ""},
+		"segmentation":  {139, "", ""},
+		"without words": {1, "", ""},
+	} {
+		if got := Cause(c.code, c.last); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestCauseOfWantsThatNoProcessEndedByItself(t *testing.T) {
+	killed, panicked := &ExitError{"m1", 137, "info: ready"}, &ExitError{"m2", 2, "panic: no such page"}
+	full := &ExitError{"m2", 1, "fatal: no space left on device"}
+	for name, c := range map[string]struct {
+		err  error
+		want string
+	}{
+		"killed":         {fmt.Errorf("await m1: %w", errors.Join(errors.New("m3 knows no leader"), killed)), "m1: the process was killed"},
+		"panicked":       {panicked, ""},
+		"both":           {errors.Join(killed, panicked), ""},
+		"neither":        {errors.New("no answer"), ""},
+		"one is silent":  {errors.Join(&ExitError{"m1", 1, "warn: slow"}, full), "m2: the disk is full"},
+		"one is corrupt": {errors.Join(&ExitError{"m1", 1, "fatal: database corrupt"}, full), ""},
+	} {
+		if got := CauseOf(c.err); c.want == "" && got != "" || !strings.HasPrefix(got, c.want) {
+			t.Errorf("%s: %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOverloaded(t *testing.T) {
+	for loadavg, want := range map[string]string{
+		"27.36 26.83 15.94 5/900 1234\n": "this machine was overloaded: 27 processes at a time for 2 cores",
+		"7.90 26.83 15.94 5/900 1234\n":  "",
+		"":                               "",
+	} {
+		if got := overloaded(loadavg, 2); got != want {
+			t.Errorf("%q: %q, want %q", loadavg, got, want)
+		}
+	}
+}

@@ -1,0 +1,36 @@
+package exitcause
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// TestTheReasonOfAnEtcdThatEndedIsFound has the lines of etcd 3.7, between thousands that say nothing.
+func TestTheReasonOfAnEtcdThatEndedIsFound(t *testing.T) {
+	const chatter = `{"level":"info","ts":"2026-12-21T13:37:00Z","msg":"ready to serve client requests"}` + "\n"
+	for logged, want := range map[string][]string{
+		chatter: nil,
+		`{"level":"fatal","msg":"discovery failed","error":"listen tcp 127.0.0.1:2380: bind: address already in use"}` + "\n": {
+			"m1.log: fatal: discovery failed: listen tcp 127.0.0.1:2380: bind: address already in use",
+		},
+		"panic: failed to recover v3 backend from snapshot\n\ngoroutine 1 [running]:\n": {
+			"m1.log: panic: failed to recover v3 backend from snapshot",
+		},
+		"Error: unknown flag: --data-dir\n":                        {"m1.log: Error: unknown flag: --data-dir"},
+		"panic: a\nError: unhealthy cluster\npanic: b\npanic: c\n": {"m1.log: panic: b", "m1.log: panic: c"},
+	} {
+		log := filepath.Join(t.TempDir(), "m1.log")
+		text := []byte(chatter + logged)
+		for range 5000 {
+			text = append(text, chatter...)
+		}
+		if err := os.WriteFile(log, text, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got := FatalLines(log); !slices.Equal(got, want) {
+			t.Errorf("%q: %q", logged, got)
+		}
+	}
+}

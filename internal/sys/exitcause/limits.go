@@ -1,0 +1,140 @@
+package exitcause
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/dustin/go-humanize"
+)
+
+// rlimit is a resource limit that is unlimited by default, with its ulimit option.
+type rlimit struct {
+	resource int
+	option   string
+}
+
+// shortage is a resource that the machine can run out of.
+type shortage struct {
+	// messages are what the kernel, a shell, the Go runtime or etcd print when that happens, in lower case.
+	messages []string
+	cause    string
+	// rlimits can cause the shortage if they are set.
+	rlimits []rlimit
+	// alwaysLimited is set if every process has a limit for the resource. The cause then mentions that limit.
+	alwaysLimited bool
+}
+
+// shortages does not include etcd's own quota ("mvcc: database space exceeded").
+func shortages() []shortage {
+	return []shortage{
+		{messages: []string{"no space left on device"}, cause: "the disk is full"},
+		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota is exceeded"},
+		{
+			messages:      []string{"too many open files", "file descriptor limit of etcd process is too low"},
+			cause:         "the open file limit is too low (raise ulimit -n)",
+			alwaysLimited: true,
+		},
+		{
+			messages: []string{
+				"failed to create new os thread", "fatal error: newosproc", "pthread_create failed", "cannot fork", "can't fork",
+				"fork: resource temporarily unavailable", "fork: retry: resource temporarily unavailable",
+			},
+			cause:         tooFewProcesses,
+			alwaysLimited: true,
+		},
+		{
+			messages: []string{"file too large", "file size limit exceeded"},
+			cause:    "the file size limit was exceeded",
+			rlimits:  []rlimit{{syscall.RLIMIT_FSIZE, "-f"}},
+		},
+		{
+			messages: []string{"cannot allocate memory", "out of memory", "memory exhausted", "failed to reserve page summary memory"},
+			cause:    "there is not enough memory",
+			rlimits:  []rlimit{{syscall.RLIMIT_AS, "-v"}, {syscall.RLIMIT_DATA, "-d"}},
+		},
+		{messages: []string{"read-only file system"}, cause: "the file system is read-only"},
+		{messages: []string{"input/output error"}, cause: "the disk has read or write errors"},
+	}
+}
+
+const tooFewProcesses = "the process limit is too low (raise ulimit -u, or the cgroup's pids.max)"
+
+// matches reports whether lower-case output shows the shortage.
+func (s shortage) matches(output string) bool {
+	return slices.ContainsFunc(s.messages, func(message string) bool { return strings.Contains(output, message) })
+}
+
+// describe returns the cause together with the limits that are in effect, and whether there are any.
+func (s shortage) describe() (cause string, limited bool) {
+	var set []string
+	for _, r := range s.rlimits {
+		var limit syscall.Rlimit
+		if syscall.Getrlimit(r.resource, &limit) == nil && limit.Cur < math.MaxInt64 {
+			set = append(set, fmt.Sprintf("ulimit %s, which is %s", r.option, humanize.IBytes(limit.Cur)))
+		}
+	}
+	if len(set) == 0 {
+		return s.cause, s.alwaysLimited
+	}
+	return fmt.Sprintf("%s (raise %s)", s.cause, strings.Join(set, ", or ")), true
+}
+
+// Limit describes the resource limit (ulimit) that a process ran into, given its output or an error message. It returns "" if the
+// output shows no shortage, or if no limit of this process explains the shortage.
+func Limit(output string) string {
+	output = strings.ToLower(output)
+	for _, s := range shortages() {
+		if !s.matches(output) {
+			continue
+		}
+		if cause, limited := s.describe(); limited {
+			return cause
+		}
+	}
+	// EAGAIN has many meanings, but only one when os/exec reports it.
+	if strings.Contains(output, "fork/exec ") && strings.Contains(output, syscall.EAGAIN.Error()) {
+		return tooFewProcesses
+	}
+	return ""
+}
+
+// LimitInLog returns the first Limit that a line of the log file shows. It returns "" if there is none, or if the file cannot be read.
+func LimitInLog(path string) string {
+	file, err := os.Open(path)
+	if err != nil {
+		return ""
+	}
+	defer file.Close() //nolint:errcheck // only read
+	for lines := bufio.NewScanner(file); lines.Scan(); {
+		if limit := Limit(lines.Text()); limit != "" {
+			return limit
+		}
+	}
+	return ""
+}
+
+// ExplainLimit prefixes an error with the resource limit that caused it. It returns other errors, and nil, unchanged.
+func ExplainLimit(err error) error {
+	if err == nil {
+		return nil
+	}
+	limit := Limit(err.Error())
+	if limit == "" || strings.Contains(err.Error(), limit) {
+		return err
+	}
+	return fmt.Errorf("%s: %w", limit, err)
+}
+
+// Exhausted reports whether a system call failed because the machine ran out of a resource.
+func Exhausted(err error) bool {
+	var errno syscall.Errno
+	return errors.As(err, &errno) && slices.Contains([]syscall.Errno{
+		syscall.ENOMEM, syscall.EMFILE, syscall.ENFILE, syscall.EAGAIN, syscall.ENOLCK, syscall.EFBIG, syscall.ENOSPC, syscall.EDQUOT,
+	}, errno)
+}

@@ -1,0 +1,127 @@
+package userscript
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+	"unicode"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+)
+
+// Check is a user's script that verifies a recovered cluster. It runs on this machine, whatever runtime the members use.
+type Check struct {
+	RunID   string
+	Command []string // the executable and its arguments
+	Env     []string
+	// Guard is the command for subprocess.StartGuard.
+	Guard []string
+	// Secrets are masked in the output.
+	Secrets []string
+}
+
+// CheckResult describes how a Check exited.
+type CheckResult struct {
+	State *os.ProcessState
+	// Output holds the last lines of stdout and stderr, without control characters.
+	Output []string
+	// Limit describes the resource limit that the script ran into, if any.
+	Limit string
+}
+
+const (
+	// outputGrace is how long the script's children may keep its output open after it has exited, for example to let tee finish.
+	outputGrace = time.Second
+	// bufferedBytes is enough for the stack traces that follow the reason when a Go program crashes.
+	bufferedBytes = 64 << 10
+	// reportedBytes and reportedLines bound CheckResult.Output.
+	reportedBytes = 4 << 10
+	reportedLines = 10
+)
+
+// Run runs the script, and kills all of its descendants when it exits or the context is done. A non-zero exit code is not an error.
+//
+// If this process is killed, the guard kills the script's process group. Descendants that left the group inherit the run's name, so the
+// next sweep finds them.
+func (c Check) Run(ctx context.Context) (CheckResult, error) {
+	mark := subprocess.NameVariable + "=" + subprocess.Name(c.RunID, "verify")
+	var output tail
+	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // the user wants it to run
+	cmd.Env = append(slices.Clone(c.Env), mark)
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	cmd.WaitDelay = outputGrace
+	starter := subprocess.NewStarter()
+	defer starter.Close()
+	if err := starter.Start(cmd); err != nil {
+		return CheckResult{}, err
+	}
+	guard, err := subprocess.StartGuard(cmd.Process.Pid, c.Guard...)
+	if errors.Is(err, syscall.EPERM) { // macOS does not let a process join a group whose members have all exited
+		err = nil
+	}
+	if err != nil {
+		err = errors.Join(fmt.Errorf("start guard process: %w", err), cmd.Cancel())
+	}
+	if waitErr := cmd.Wait(); cmd.ProcessState == nil { // otherwise the state has the outcome
+		err = errors.Join(err, waitErr)
+	}
+	if guard != nil {
+		err = errors.Join(err, guard.Kill())
+	}
+	if err := errors.Join(err, killAll(context.WithoutCancel(ctx), mark)); err != nil {
+		return CheckResult{}, err
+	}
+	text := masker(c.Secrets).Replace(string(output.data))
+	return CheckResult{
+		State:  cmd.ProcessState,
+		Output: lastLines(text),
+		Limit:  exitcause.Limit(diagnostics(text) + "\n" + cmd.ProcessState.String()),
+	}, nil
+}
+
+// tail is an io.Writer that keeps the last bufferedBytes.
+type tail struct{ data []byte }
+
+func (t *tail) Write(p []byte) (int, error) {
+	t.data = append(t.data, p...)
+	t.data = t.data[max(len(t.data)-bufferedBytes, 0):]
+	return len(p), nil
+}
+
+// lastLines returns the end of the output as printable lines.
+func lastLines(output string) []string {
+	output = strings.TrimSpace(output)
+	if output == "" {
+		return nil
+	}
+	if len(output) > reportedBytes {
+		output = "..." + output[len(output)-reportedBytes:]
+	}
+	printable := strings.Map(func(r rune) rune {
+		if unicode.IsControl(r) && r != '\n' && r != '\t' {
+			return -1
+		}
+		return r
+	}, output)
+	lines := strings.Split(printable, "\n")
+	return lines[max(len(lines)-reportedLines, 0):]
+}
+
+// diagnostics returns the lines that can explain why a script failed: its last line, and crash reports of the Go runtime. Other lines
+// may be data from the cluster, such as Kubernetes events about a node that ran out of memory.
+func diagnostics(output string) string {
+	lines := strings.Split(strings.TrimSpace(output), "\n")
+	last := lines[len(lines)-1]
+	lines = slices.DeleteFunc(lines, func(line string) bool {
+		return !strings.HasPrefix(line, "runtime: ") && !strings.HasPrefix(line, "fatal error: ")
+	})
+	return strings.Join(append(lines, last), "\n")
+}

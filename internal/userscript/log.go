@@ -1,0 +1,82 @@
+package userscript
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"os"
+	"strings"
+	"syscall"
+)
+
+const (
+	// maxLogBytes is the size at which the middle of a log is discarded.
+	maxLogBytes = 4 << 20
+	// keptLogBytes is how much of the beginning and of the end remains. The beginning shows whether etcdutl restored anything.
+	keptLogBytes = 1 << 20
+	// maxLineBytes is the length at which a line is truncated. etcd's longest log entries fit.
+	maxLineBytes = 8 << 10
+)
+
+// appendBounded appends text to a log that was opened with O_RDWR and O_APPEND. The children of an earlier script may be writing to the
+// same log through another descriptor, so the file is locked.
+func appendBounded(log *os.File, text string) (err error) {
+	if syscall.Flock(int(log.Fd()), syscall.LOCK_EX) == nil { // some file systems have no locks
+		defer func() { err = errors.Join(err, syscall.Flock(int(log.Fd()), syscall.LOCK_UN)) }()
+	}
+	if _, err := log.WriteString(text); err != nil {
+		return err
+	}
+	info, err := log.Stat()
+	if err != nil || info.Size() <= maxLogBytes {
+		return err
+	}
+	end := make([]byte, keptLogBytes)
+	if _, err := log.ReadAt(end, info.Size()-keptLogBytes); err != nil {
+		return err
+	}
+	if err := log.Truncate(keptLogBytes); err != nil {
+		return err
+	}
+	_, end, _ = bytes.Cut(end, []byte("\n"))
+	_, err = log.WriteString("\n[output omitted]\n" + string(end))
+	return err
+}
+
+// readLine returns the next line, or its first maxLineBytes. marked reports whether the line ended with endMark, which is removed.
+func readLine(r *bufio.Reader) (line string, truncated, marked bool, err error) {
+	var start, end []byte
+	length := 0
+	for err = bufio.ErrBufferFull; errors.Is(err, bufio.ErrBufferFull); {
+		var part []byte
+		part, err = r.ReadSlice('\n')
+		length += len(part)
+		start = append(start, part[:min(len(part), maxLineBytes-len(start))]...)
+		end = append(end[max(len(end)-len(endMark), 0):], part[max(len(part)-len(endMark), 0):]...)
+	}
+	marked = bytes.HasSuffix(end, []byte(endMark))
+	if marked {
+		length -= len(endMark)
+	}
+	return string(start[:min(length, len(start))]), length > len(start), marked, err
+}
+
+// masker replaces secrets with a placeholder.
+func masker(secrets []string) *strings.Replacer {
+	var pairs []string
+	for _, secret := range secrets {
+		if secret != "" {
+			pairs = append(pairs, secret, "[secret]")
+		}
+	}
+	return strings.NewReplacer(pairs...)
+}
+
+// markTruncated marks a masked line as truncated. It also removes the end, which may be the beginning of a secret.
+func markTruncated(line string, secrets []string) string {
+	longest := 0
+	for _, secret := range secrets {
+		longest = max(longest, len(secret))
+	}
+	return line[:max(len(line)-longest, 0)] + " [line truncated]\n"
+}

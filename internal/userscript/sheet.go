@@ -1,0 +1,126 @@
+package userscript
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// Solution describes the disaster of a game day, and the commands that recover the cluster.
+type Solution struct {
+	Handover Handover
+	Outage   *faults.Outage
+	Seed     uint64
+	// Source is the last backup. Remains are the databases of the members after the disaster.
+	Source  recovery.Source
+	Remains []recovery.Source
+	Old     harness.Layout
+	Places  harness.Placer
+}
+
+// Write writes the sheet for the leader of the game day to the folder of the run, and the hints for the players to that of the game.
+func (s Solution) Write(folder, game string) error {
+	commands, err := s.commands()
+	if err != nil {
+		return err
+	}
+	var lines []string
+	for _, command := range commands {
+		lines = append(lines, shell.Wrap(command)...)
+	}
+	solution := strings.Join(shell.HereDocument("bash -ex", "END_OF_SOLUTION", lines), "\n")
+	survivors := "No member is running."
+	if len(s.Outage.Survivors) > 0 {
+		survivors = fmt.Sprintf("Still running: %s. That is no majority, so clients cannot write. "+
+			"Save a snapshot of the data there with etcdctl snapshot save, then stop etcd.", strings.Join(s.Outage.Survivors, ", "))
+	}
+	err = artifacts.WriteJSON(filepath.Join(game, hintsFile), []string{
+		"Check the state of every member: etcdctl endpoint status -w table",
+		survivors,
+		"Restore every member from the same file, with a new --initial-cluster-token: etcdutl snapshot restore --help. " +
+			"If no member is running, that is the last backup, $DRILL_BACKUP.",
+		"These commands recover the cluster:\n" + solution,
+	})
+	if err != nil {
+		return err
+	}
+	sheet := fmt.Sprintf(
+		"For the leader of the game day, not for players.\n\n%s: %s of %s (--seed %d), at %s\n%s\n\nCommands that recover it:\n%s\n",
+		s.Outage.Fault,
+		strings.Join(s.Outage.Victims, ", "),
+		strings.Join(s.Old.Names(), ", "),
+		s.Seed,
+		s.Outage.SignalAt.Format(time.TimeOnly),
+		survivors,
+		solution,
+	)
+	if err := os.WriteFile(filepath.Join(folder, "sheet.txt"), []byte(sheet), 0o600); err != nil {
+		return fmt.Errorf("write sheet: %w", err)
+	}
+	return nil
+}
+
+// commands returns the commands that recover the cluster: from the surviving member with the most data, or else from the last backup.
+func (s Solution) commands() ([]string, error) {
+	source := s.Source
+	source.Path = s.Handover.Backup
+	commands := []string{
+		"test -e " + shell.Path(s.Handover.Backup) + " # only on the game day's host",
+		"test ! -e " + shell.Path(s.Handover.Members[0].DataDir+"-restored") + " # only once",
+	}
+	if survivors := s.survivors(); len(survivors) > 0 {
+		source = slices.MinFunc(survivors, recovery.Better)
+		source.Path = filepath.Join(filepath.Dir(s.Handover.Backup), "survivor.db")
+		commands = append(commands, s.saveAndStop(source, survivors)...)
+	}
+	dirs := map[string]string{}
+	for _, m := range s.Handover.Members {
+		dirs[m.Name] = m.DataDir + "-restored"
+	}
+	plan, err := recovery.NewPlan(source, s.Old, identity.FreshToken(),
+		recovery.WithDataDir(func(member string) string { return dirs[member] }))
+	if err != nil {
+		return nil, err
+	}
+	commands = append(commands, plan.Commands()...)
+	for _, seat := range plan.Layout.Seats {
+		place, err := s.Places.Place(seat.Name)
+		if err != nil {
+			return nil, err
+		}
+		place.DataDir = dirs[seat.Name]
+		commands = append(commands, "etcd "+shell.Join(harness.Flags(plan.Layout, seat, place)...)+" >/dev/null 2>&1 &")
+	}
+	return commands, nil
+}
+
+// survivors returns the databases of the members that still run.
+func (s Solution) survivors() []recovery.Source {
+	return slices.DeleteFunc(slices.Clone(s.Remains), func(of recovery.Source) bool { return !slices.Contains(s.Outage.Survivors, of.Member) })
+}
+
+// saveAndStop returns the commands that save the source from its member, and then stop all survivors.
+func (s Solution) saveAndStop(source recovery.Source, survivors []recovery.Source) []string {
+	var save string
+	var stop []string
+	for _, m := range s.Handover.Members {
+		if m.Name == source.Member { // the shell of a player has this variable, and etcdctl refuses it beside --endpoints
+			save = fmt.Sprintf("test -e %[1]s || ETCDCTL_ENDPOINTS=%[2]s etcdctl snapshot save %[1]s", shell.Path(source.Path),
+				shell.Quote(m.ClientURL))
+		}
+		if slices.ContainsFunc(survivors, func(of recovery.Source) bool { return of.Member == m.Name }) {
+			stop = append(stop, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))
+		}
+	}
+	return append([]string{save}, stop...)
+}

@@ -1,0 +1,140 @@
+package userscript
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+// localSite runs programs without a site.
+type localSite struct{ harness.Workplace }
+
+func (localSite) RunProgram(_ context.Context, command *exec.Cmd) error {
+	var exit *exec.ExitError
+	if err := command.Run(); errors.As(err, &exit) {
+		return &harness.ExitError{Code: exit.ExitCode()}
+	} else if err != nil {
+		return err
+	}
+	return nil
+}
+
+func program(t *testing.T, lines string) Program {
+	t.Helper()
+	dir := t.TempDir()
+	return Program{Site: localSite{}, Command: []string{"/bin/sh", "-c", lines}, Dir: dir, Log: filepath.Join(dir, "log")}
+}
+
+func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
+	p := program(t, "echo ::step::restore; echo login with hunter2, then hunter2; exit 3")
+	steps := make(chan string, 1)
+	p.Secrets, p.Step = []string{"hunter2"}, func(name string) { steps <- name }
+	if code, err := p.Run(t.Context()); code != 3 || err != nil {
+		t.Errorf("code %d, %v", code, err)
+	}
+	if got := <-steps; got != "restore" {
+		t.Errorf("step %q", got)
+	}
+	var text []byte
+	for deadline := time.Now().Add(10 * time.Second); !bytes.Contains(text, []byte("then")) && time.Now().Before(deadline); {
+		text, _ = os.ReadFile(p.Log) // it is written beside the program
+	}
+	if !strings.Contains(string(text), "login with [secret], then [secret]") {
+		t.Errorf("the log is %q", text)
+	}
+}
+
+func TestACutBackupIsHalfWritten(t *testing.T) {
+	p := program(t, "head -c 100000 /dev/zero >backup.db")
+	p.Command = Cut(p.Command)
+	if code, err := p.Run(t.Context()); code == 0 || err != nil {
+		t.Errorf("code %d, %v", code, err)
+	}
+	if info, err := os.Stat(filepath.Join(p.Dir, "backup.db")); err != nil || info.Size() != 32*512 {
+		t.Errorf("%v, %v", info, err)
+	}
+}
+
+func TestASecondBackupThatIsNotMadeIsNoticed(t *testing.T) {
+	for lines, want := range map[string]bool{
+		"exit 0": false,
+		"head -c 100000 /dev/zero >new || exit 0":              true,
+		"head -c 100000 /dev/zero >new || { rm new; exit 1; }": true, // it cleans up
+	} {
+		p := program(t, lines)
+		store := Store(filepath.Join(p.Dir, "store"))
+		if err := os.Mkdir(string(store), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		p.Dir = string(store)
+		if tried, err := p.RunCut(t.Context(), store); tried != want || err != nil {
+			t.Errorf("%s: %v, %v", lines, tried, err)
+		}
+	}
+}
+
+func TestOnlyTheLastBackupIsDamaged(t *testing.T) {
+	dir := t.TempDir()
+	write := func(name, text string) {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	store := Store(dir)
+	write("old", "w01 s000001 abc")
+	write("continued", "123456")
+	before, err := store.Files()
+	if err != nil {
+		t.Fatal(err)
+	}
+	write("plain", "\x00\xffw01 s000002 abc\xff w02 s000003 \xff\xfe")
+	write("packed", "12345")
+	write("empty", "")
+	write("continued", "12345678") // by the program that has made the backup before
+	if damaged, err := store.Damage(before); damaged != 2 || err != nil {
+		t.Errorf("%d damaged, %v", damaged, err)
+	}
+	for name, want := range map[string]string{
+		"old": "w01 s000001 abc", "plain": "\x00\xffw01 s000002 `bc\xff w02 s000003 \xff\xfe", "packed": "12245", "empty": "",
+		"continued": "12345678",
+	} {
+		if got, err := os.ReadFile(filepath.Join(dir, name)); string(got) != want || err != nil {
+			t.Errorf("%s is %q, want %q (%v)", name, got, want, err)
+		}
+	}
+	if before, err = store.Files(); err != nil {
+		t.Fatal(err)
+	}
+	write("old", "123") // a backup that has taken the place of another
+	if damaged, err := store.Damage(before); damaged != 1 || err != nil {
+		t.Errorf("%d damaged, %v", damaged, err)
+	}
+}
+
+func TestWhatStillRunsIsNamed(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux shows the environment of every process")
+	}
+	mark := "MARK_OF_A_TEST=" + t.TempDir()
+	command := exec.CommandContext(t.Context(), "sleep", "1000")
+	command.Env = append(os.Environ(), mark)
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	if names := Left(t.Context(), mark); len(names) != 1 || names[0] != "sleep" {
+		t.Errorf("%q runs", names)
+	}
+	_ = errors.Join(command.Process.Kill(), command.Wait())
+	if names := Left(t.Context(), mark); len(names) != 0 {
+		t.Errorf("%q runs after its end", names)
+	}
+}

@@ -1,0 +1,316 @@
+package model
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// run is what clients of a sound etcd did and were told. Each test changes one thing.
+type run struct {
+	writes  []ledger.Entry
+	answers ledger.ClientHistory
+	reads   []ledger.Read
+	told    []ledger.WatchEvent
+}
+
+const (
+	a1 = ledger.SharedPrefix + "a/1"
+	a2 = ledger.SharedPrefix + "a/2"
+	b1 = ledger.SharedPrefix + "b/1"
+)
+
+// sound returns a run with every kind of write. Lease 7 is revoked at revision 8, where it takes b/1 with it.
+func sound() *run {
+	start := time.Unix(1000, 0)
+	put := func(key ledger.Key, digest string, lease int64) ledger.Change {
+		return ledger.Change{Key: key, Digest: digest, Lease: lease}
+	}
+	write := func(revision int64, op ledger.Op, changes ...ledger.Change) ledger.Entry {
+		return ledger.Entry{Op: op, Outcome: ledger.Acknowledged, Revision: revision, Owns: true, Changes: changes, Call: start}
+	}
+	r := &run{}
+	guarded := write(5, ledger.OpTxn, put(a1, "v5", 0), put("/w00/k", "own", 0))
+	guarded.If = &ledger.Guard{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 2}
+	other := write(5, ledger.OpTxn, put(a1, "never", 0))
+	other.Owns, other.Else, other.If = false, true, &ledger.Guard{Key: a1, Field: ledger.FieldVersion, Is: ">", Number: 2}
+	prefix := write(9, ledger.OpDelete, ledger.Change{Key: a1, Delete: true}, ledger.Change{Key: a2, Delete: true})
+	prefix.Prefix = ledger.SharedPrefix + "a/"
+	r.writes = []ledger.Entry{
+		{Op: ledger.OpGrant, Outcome: ledger.Acknowledged, Revision: 1, Lease: 7, TTLSeconds: 3600, Call: start},
+		write(2, ledger.OpPut, put(a1, "v2", 0)),
+		write(3, ledger.OpPut, put(b1, "v3", 7)),
+		write(4, ledger.OpPut, put(a2, "v4", 7)),
+		guarded, other,
+		write(6, ledger.OpPut, put(a2, "v6", 0)),
+		{Op: ledger.OpPut, Outcome: ledger.Unknown, Worker: 1, Changes: []ledger.Change{put("/w01/k", "unknown", 0)}, Call: start},
+		{Op: ledger.OpRevoke, Outcome: ledger.Acknowledged, Revision: 8, Lease: 7, Call: start},
+		prefix,
+	}
+	pair := func(key ledger.Key, digest string, create, mod, version, lease int64) ledger.KeyValue {
+		return ledger.KeyValue{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
+	}
+	gone := func(key ledger.Key) ledger.KeyValue { return ledger.KeyValue{Key: key} }
+	for _, c := range []struct {
+		revision  int64
+		now, then ledger.KeyValue
+	}{
+		{2, pair(a1, "v2", 2, 2, 1, 0), ledger.KeyValue{}},
+		{3, pair(b1, "v3", 3, 3, 1, 7), ledger.KeyValue{}},
+		{4, pair(a2, "v4", 4, 4, 1, 7), ledger.KeyValue{}},
+		{5, pair(a1, "v5", 2, 5, 2, 0), pair(a1, "v2", 2, 2, 1, 0)},
+		{5, pair("/w00/k", "own", 5, 5, 1, 0), ledger.KeyValue{}},
+		{6, pair(a2, "v6", 4, 6, 2, 0), pair(a2, "v4", 4, 4, 1, 7)},
+		{7, pair("/w01/k", "unknown", 7, 7, 1, 0), ledger.KeyValue{}},
+		{8, gone(b1), pair(b1, "v3", 3, 3, 1, 7)},
+		{9, gone(a1), pair(a1, "v5", 2, 5, 2, 0)},
+		{9, gone(a2), pair(a2, "v6", 4, 6, 2, 0)},
+	} {
+		for watch := 1; watch <= 2; watch++ {
+			p := c.now
+			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Before: c.then, Received: start.Add(time.Minute).UnixNano(), Record: ledger.Record{
+				Rev: c.revision, Key: p.Key, Delete: p.Mod == 0, Digest: p.Digest, Create: p.Create, Mod: p.Mod, Version: p.Version, Lease: p.Lease,
+			}})
+		}
+	}
+	all := func(revision int64, pairs ...ledger.KeyValue) ledger.Read {
+		return ledger.Read{
+			Member: "m2", Key: ledger.SharedPrefix, End: "/hot0", Floor: revision, Revision: revision, At: revision,
+			Pairs: pairs, Count: int64(len(pairs)),
+		}
+	}
+	limited := all(6, pair(a1, "v5", 2, 5, 2, 0))
+	limited.Limit, limited.More, limited.Count = 1, true, 3
+	r.reads = []ledger.Read{
+		all(4, pair(a1, "v2", 2, 2, 1, 0), pair(a2, "v4", 4, 4, 1, 7), pair(b1, "v3", 3, 3, 1, 7)),
+		limited,
+		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
+		all(9),
+	}
+	r.answers = ledger.ClientHistory{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
+		{ID: 1, Member: "m1", From: 2, Last: 9, Before: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
+	}}
+	return r
+}
+
+func stream[T any](values []T) ledger.Stream[T] {
+	return func(yield func(T, error) bool) {
+		for _, v := range values {
+			if !yield(v, nil) {
+				return
+			}
+		}
+	}
+}
+
+func (r *run) judge(t *testing.T) verify.Clients {
+	t.Helper()
+	r.answers.Reads, r.answers.Told = stream(r.reads), stream(r.told)
+	result, err := Judge(stream(r.writes), r.answers, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// hush removes what the watches were told of a key at a revision.
+func (r *run) hush(revision int64, key ledger.Key) {
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == revision && t.Record.Key == key })
+}
+
+func TestASoundRunIsComparedAndNothingIsFound(t *testing.T) {
+	result := sound().judge(t)
+	want := verify.Clients{Reads: 4, Transactions: 2, Watches: 2, Events: 20}
+	if !reflect.DeepEqual(result, want) {
+		t.Errorf("got %+v", result)
+	}
+}
+
+func TestEachBrokenPromiseHasItsName(t *testing.T) {
+	for name, c := range brokenPromises() {
+		r := sound()
+		c.change(r)
+		result := r.judge(t)
+		if len(result.Breaches) == 0 || slices.ContainsFunc(result.Breaches, func(b verify.Violation) bool { return b.Kind != c.rule }) {
+			t.Errorf("%s: found %v, want only %s", name, result.Breaches, c.rule)
+		}
+	}
+}
+
+// broken is what a member did wrong, and the name under which it is found.
+type broken struct {
+	rule   verify.Kind
+	change func(*run)
+}
+
+//nolint:funlen // a table
+func brokenPromises() map[string]broken {
+	return map[string]broken{
+		"a read from before a write that was acknowledged": {verify.Rewound, func(r *run) { r.reads[0].Floor = 5 }},
+		"a read with the newest revision and older keys": {verify.StaleRead, func(r *run) {
+			r.reads[2].Pairs, r.reads[2].Count = r.reads[0].Pairs, 3
+		}},
+		"a read with a value that nobody wrote": {verify.WrongRead, func(r *run) { r.reads[0].Pairs[1].Digest = "x" }},
+		"a read with a wrong count":             {verify.WrongRead, func(r *run) { r.reads[1].Count = 9 }},
+		"then although the guard does not hold": {verify.WrongBranch, func(r *run) { r.writes[4].If.Number = 1 }},
+		"else although the guard holds":         {verify.WrongBranch, func(r *run) { r.writes[5].If.Number = 1 }},
+		"a delete by prefix that leaves a key": {verify.KeysLeft, func(r *run) {
+			r.hush(9, a2)
+			r.reads[3].Pairs, r.reads[3].Count = r.reads[2].Pairs[1:], 1
+		}},
+		"a delete by prefix of which no watch was told whole": {verify.WatchGap, func(r *run) { r.hush(9, a2) }},
+		"a revoked lease that leaves its key": {verify.KeysLeft, func(r *run) {
+			r.hush(8, b1)
+			r.writes[8].Revision = 7
+			r.reads[2].Revision, r.reads[2].At, r.reads[2].Floor = 7, 7, 7
+			r.reads[2].Pairs, r.reads[2].Count = append(r.reads[2].Pairs, r.reads[0].Pairs[2]), 3
+		}},
+		"a put that keeps the old lease": {verify.LeaseKept, func(r *run) {
+			r.hush(9, a2)
+			r.writes[9].Changes[1].Void = true
+			r.reads[2].Pairs, r.reads[2].Count = r.reads[2].Pairs[:1], 1
+			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
+			for _, kept := range slices.Clone(r.told[at : at+2]) {
+				kept.Record.Key, kept.Before = a2, ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
+				r.told = slices.Insert(r.told, at, kept)
+			}
+		}},
+		"a lease that ends without a revocation": {verify.LeaseEarly, func(r *run) { r.writes = slices.Delete(r.writes, 8, 9) }},
+		"a watch that misses a change": {verify.WatchGap, func(r *run) {
+			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 6 })
+		}},
+		"a watch that misses a write without an answer": {verify.WatchGap, func(r *run) {
+			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
+		}},
+		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.hush(5, "/w00/k") }},
+		"a watch with another value":                {verify.WatchWrong, func(r *run) { r.told[0].Record.Digest = "x" }},
+		"a watch with another version":              {verify.WatchWrong, func(r *run) { r.told[0].Record.Version = 2 }},
+		"a watch with another previous value":       {verify.WatchWrong, func(r *run) { r.told[6].Before.Digest = "x" }},
+		"watches that get no previous values": {verify.WatchWrong, func(r *run) {
+			for i := range r.told {
+				r.told[i].Before = ledger.KeyValue{}
+			}
+			for id := 3; id < 30; id++ { // more watches of the same
+				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, Before: true})
+				at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+				r.told = slices.Insert(r.told, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
+			}
+		}},
+		"a watch out of order": {verify.WatchOrder, func(r *run) {
+			r.answers.Watches[0].Disorder = ledger.Disorder{Revision: 3, After: 5}
+		}},
+		"an answer with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
+		"a change that is told twice at once":          {verify.WatchOrder, func(r *run) { r.told = slices.Insert(r.told, 0, r.told[0]) }},
+		"changes of a transaction in another order": {verify.WatchOrder, func(r *run) {
+			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+			r.told[at], r.told[at+2] = r.told[at+2], r.told[at]
+		}},
+		"a change that a watch does not want": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
+		"a watch of one key that misses its change": {verify.WatchGap, func(r *run) {
+			r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
+		}},
+		"a stream that breaks its rules": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].Wrong = "x" }},
+		"a watch that is told of nothing more": {verify.WatchGap, func(r *run) {
+			r.answers.Watches[1].Silence = ledger.Silence{Due: 12, For: time.Second}
+		}},
+		"one revision for two writes": {verify.Lost, func(r *run) {
+			again := r.writes[1]
+			again.Worker = 5
+			r.writes = append(r.writes, again)
+		}},
+	}
+}
+
+// TestDeletesWithoutAnAnswerAreNoEndOfALease deletes one key and then the rest of its directory. Nobody answered either time.
+func TestDeletesWithoutAnAnswerAreNoEndOfALease(t *testing.T) {
+	r := sound()
+	del := func(keys ...ledger.Key) {
+		e := ledger.Entry{Op: ledger.OpDelete, Outcome: ledger.Unknown, Worker: 2}
+		for _, key := range keys {
+			e.Changes = append(e.Changes, ledger.Change{Key: key, Delete: true})
+		}
+		r.writes = append(r.writes, e)
+	}
+	del(a1, b1)
+	del(a1)
+	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke || e.Revision == 9 })
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev >= 8 })
+	r.reads = r.reads[:2]
+	for watch := 1; watch <= 2; watch++ {
+		for _, c := range []struct {
+			revision int64
+			key      ledger.Key
+		}{{8, a1}, {9, b1}} {
+			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Record: ledger.Record{Rev: c.revision, Key: c.key, Delete: true}})
+		}
+	}
+	slices.SortStableFunc(r.told, func(a, b ledger.WatchEvent) int { return int(a.Record.Rev - b.Record.Rev) })
+	if result := r.judge(t); len(result.Breaches) != 0 {
+		t.Errorf("found %v", result.Breaches)
+	}
+}
+
+// TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt has b/1 move from lease 7 to lease 5. Both are revoked. Lease 5 deletes the key,
+// lease 7 deletes nothing, and both answers have revision 8.
+func TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt(t *testing.T) {
+	r := sound()
+	then := ledger.KeyValue{Key: b1, Digest: "v3", Create: 3, Mod: 3, Version: 1, Lease: 7}
+	now := ledger.KeyValue{Key: b1, Digest: "v7", Create: 3, Mod: 7, Version: 2, Lease: 5}
+	grant, revoke := r.writes[0], r.writes[8]
+	grant.Lease, revoke.Lease = 5, 5
+	r.writes[7] = ledger.Entry{
+		Op: ledger.OpPut, Outcome: ledger.Acknowledged, Revision: 7, Owns: true, Call: grant.Call,
+		Changes: []ledger.Change{{Key: b1, Digest: now.Digest, Lease: now.Lease}},
+	}
+	r.writes = slices.Insert(slices.Insert(r.writes, 8, revoke), 0, grant)
+	for i := range r.told {
+		switch told := &r.told[i]; told.Record.Rev {
+		case 7:
+			told.Before = then
+			told.Record = ledger.Record{
+				Rev: 7, Key: b1, Digest: now.Digest, Create: now.Create, Mod: now.Mod, Version: now.Version, Lease: now.Lease,
+			}
+		case 8:
+			told.Before = now
+		}
+	}
+	if result := r.judge(t); len(result.Breaches) != 0 {
+		t.Errorf("found %v", result.Breaches)
+	}
+}
+
+// TestWhatNobodyKnowsIsNotJudged takes away what the watches were told of the end of a lease.
+func TestWhatNobodyKnowsIsNotJudged(t *testing.T) {
+	r := sound()
+	r.hush(8, b1)
+	result := r.judge(t)
+	if len(result.Breaches) > 0 || result.Unjudged == 0 {
+		t.Errorf("got %+v", result)
+	}
+}
+
+// TestAWatchOfOneKeyDoesNotKnowTheOrder lets two keys go with a lease. The first watch is of the second key alone.
+func TestAWatchOfOneKeyDoesNotKnowTheOrder(t *testing.T) {
+	r := sound()
+	r.writes = slices.Delete(r.writes, 6, 7) // a2 keeps its lease
+	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Revision == 9 })
+	r.reads = r.reads[:1]
+	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
+	for _, c := range []struct {
+		watch int
+		key   ledger.Key
+	}{{0, b1}, {1, a2}, {1, b1}, {2, a2}, {2, b1}} {
+		r.told = append(r.told, ledger.WatchEvent{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
+	}
+	r.answers.Watches[0].Last, r.answers.Watches[1].Last = 8, 8
+	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
+	for _, b := range r.judge(t).Breaches {
+		if b.Kind == verify.WatchOrder {
+			t.Errorf("found %+v", b)
+		}
+	}
+}

@@ -1,0 +1,130 @@
+package model
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// orders has three keys at revision 9. The last two have the same version and were created together.
+func orders() *model {
+	m := newModel(ledger.Begin{Revision: 1})
+	m.at = 9
+	for _, s := range []state{
+		{pair: ledger.KeyValue{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, head: "w02 s000001 "},
+		{pair: ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}, head: "w10 s000002 "},
+		{pair: ledger.KeyValue{Key: b1, Digest: "v4", Create: 4, Mod: 4, Version: 2}, head: "w02 s000003 "},
+	} {
+		s.from = s.pair.Mod
+		m.keys[s.pair.Key] = &history{states: []state{s}}
+	}
+	return m
+}
+
+func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		read ledger.Read
+		want []ledger.Key
+		more bool
+	}{
+		{"greatest key first", ledger.Read{Descending: true}, []ledger.Key{b1, a2, a1}, false},
+		{"by version, equal ones as they came", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.KeyValue{{Key: b1}, {Key: a2}}},
+			[]ledger.Key{b1, a2, a1}, false},
+		{"any of two equal ones", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
+		{"newest first", ledger.Read{SortBy: ledger.FieldModified, Descending: true, Limit: 2}, []ledger.Key{a1, a2}, true},
+		{"last created", ledger.Read{SortBy: ledger.FieldCreated, Limit: 1}, []ledger.Key{a1}, true},
+		{"by value", ledger.Read{SortBy: ledger.FieldValue}, []ledger.Key{a1, b1, a2}, false},
+		{"a limit after the bounds", ledger.Read{Modified: ledger.Bounds{Min: 4, Max: 6}, Limit: 2}, []ledger.Key{a2, b1}, false},
+		{"created at one revision", ledger.Read{Created: ledger.Bounds{Min: 4, Max: 4}, Limit: 1}, []ledger.Key{a2}, true},
+		{"a count", ledger.Read{CountOnly: true, Limit: 1}, nil, false},
+	} {
+		c.read.Key, c.read.End = ledger.SharedPrefix, "/hot0"
+		got, sure := orders().answer(c.read, 9)
+		if !sure || got.Count != 3 || got.More != c.more || len(got.Pairs) != len(c.want) {
+			t.Errorf("%s: got %+v, %t", c.name, got, sure)
+			continue
+		}
+		for i, key := range c.want {
+			if got.Pairs[i].Key != key {
+				t.Errorf("%s: got %v, want %v", c.name, got.Pairs, c.want)
+			}
+		}
+	}
+}
+
+func TestAnAnswerThatDependsOnOtherThingsIsNotJudged(t *testing.T) {
+	m := orders()
+	m.keys[a2].states[0].head = ""
+	m.keys[b1].states[0].pair.Create, m.keys[b1].states[0].pair.Version = 0, 0
+	for name, read := range map[string]ledger.Read{
+		"a value that nobody knows":    {SortBy: ledger.FieldValue},
+		"a version that nobody knows":  {SortBy: ledger.FieldVersion},
+		"a creation that nobody knows": {Created: ledger.Bounds{Min: 3}},
+		"keys that follow":             {End: ledger.FromKey, Limit: 4},
+	} {
+		read.Key = ledger.SharedPrefix
+		if read.End == "" {
+			read.End = "/hot0"
+		}
+		if got, sure := m.answer(read, 9); sure {
+			t.Errorf("%s: %+v is taken for sure", name, got)
+		}
+	}
+	if got, sure := m.answer(ledger.Read{Key: a1, End: ledger.FromKey, Limit: 2, Count: 40}, 9); !sure || !got.More || got.Count != 40 {
+		t.Errorf("the first of more keys: got %+v, %t", got, sure)
+	}
+}
+
+// TestAReadInATransactionShowsItsPuts adds reads to the transaction that made revision 5.
+func TestAReadInATransactionShowsItsPuts(t *testing.T) {
+	before := ledger.KeyValue{Key: a1, Digest: "v2", Create: 2, Mod: 2, Version: 1}
+	after := ledger.KeyValue{Key: a1, Digest: "v5", Create: 2, Mod: 5, Version: 2}
+	read := ledger.Read{Member: "m1", Key: a1, Revision: 5, At: 5, Within: true, Count: 1}
+	first, previous, last := read, read, read
+	first.Later, first.Pairs = []ledger.Key{a1, "/w00/k"}, []ledger.KeyValue{before}
+	previous.Previous, previous.Later, previous.Pairs = true, first.Later, first.Pairs
+	last.Pairs = []ledger.KeyValue{after}
+	r := sound()
+	r.reads = slices.Insert(r.reads, 1, first, previous, last)
+	if result := r.judge(t); len(result.Breaches) > 0 || result.Reads != 7 {
+		t.Errorf("got %+v", result)
+	}
+	r.reads[3].Pairs = first.Pairs
+	result := r.judge(t)
+	if len(result.Breaches) != 1 || result.Breaches[0].Kind != verify.WrongRead ||
+		!strings.Contains(result.Breaches[0].Text, "what was there before the transaction") {
+		t.Errorf("found %v", result.Breaches)
+	}
+	r.reads[3].Pairs, r.reads[2].Pairs = last.Pairs, last.Pairs
+	if result = r.judge(t); len(result.Breaches) != 1 || !strings.Contains(result.Breaches[0].Text, "the previous value") {
+		t.Errorf("found %v", result.Breaches)
+	}
+}
+
+func TestAGuardHoldsForAllKeysOfItsRange(t *testing.T) {
+	const end, none = ledger.SharedPrefix + "b0", ledger.SharedPrefix + "x"
+	for _, c := range []struct {
+		guard       ledger.Guard
+		holds, sure bool
+	}{
+		{ledger.Guard{Key: a1, Field: ledger.FieldLease, Is: "=", Number: 7}, true, true},
+		{ledger.Guard{Key: a1, End: end, Field: ledger.FieldLease, Is: "=", Number: 7}, false, true},
+		{ledger.Guard{Key: a1, End: end, Field: ledger.FieldCreated, Is: "<", Number: 5}, true, true},
+		{ledger.Guard{Key: none, End: none + "0", Field: ledger.FieldVersion, Is: "=", Number: 0}, true, true},
+		{ledger.Guard{Key: none, End: none + "0", Field: ledger.FieldValue, Is: "!=", Digest: "v9"}, false, true},
+		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: ">", Digest: "v9"}, true, true},
+		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: "<", Digest: "nobody knows"}, false, false},
+	} {
+		if holds, sure := orders().allow(c.guard); sure != c.sure || sure && holds != c.holds {
+			t.Errorf("%+v: got %t, %t", c.guard, holds, sure)
+		}
+	}
+	missing := ledger.Guard{Key: none, Field: ledger.FieldVersion, Is: "=", Number: 1}
+	if holds, sure := orders().holds([]ledger.Guard{{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 9}, missing}); holds || !sure {
+		t.Errorf("one of two guards does not hold: got %t, %t", holds, sure)
+	}
+}
