@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -63,7 +63,7 @@ var _ = Describe("all killed, leases running", Label("etcd", "B4", "disaster:all
 // leasesWithKeys are the leases of the cluster to which keys are attached.
 func leasesWithKeys(ctx context.Context, client *clientv3.Client) (leases []ledger.Lease) {
 	GinkgoHelper()
-	must(load.ReadState(ctx, client, func(l ledger.Lease) error {
+	must(collect.ReadState(ctx, client, func(l ledger.Lease) error {
 		if len(l.Keys) > 0 {
 			leases = append(leases, l)
 		}

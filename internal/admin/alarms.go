@@ -8,8 +8,8 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 )
 
 // RaiseAndDisarm raises an alarm and disarms it. One that comes back with a start of the members would have them refuse all writes.
@@ -44,5 +44,5 @@ func Disarm(ctx context.Context, cluster *harness.Cluster) ([]ledger.Alarm, erro
 			return nil, err
 		}
 	}
-	return load.Alarms(raised.Alarms), nil
+	return collect.Alarms(raised.Alarms), nil
 }

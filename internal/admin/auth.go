@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
 // RootName is the name of the user and of the role with all permissions (server/auth/store.go, rootUser and rootRole). etcd enables
@@ -53,7 +53,7 @@ func seesAuthOn(ctx context.Context, m *harness.Member) error {
 		return err
 	}
 	defer client.Close() //nolint:errcheck // the call has been answered by then
-	enabled, _, err := load.AuthStatus(ctx, client)
+	enabled, _, err := collect.AuthStatus(ctx, client)
 	if err == nil && !enabled {
 		err = errors.New("authentication is off")
 	}

@@ -17,7 +17,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -52,8 +51,8 @@ func AtStart(plan recovery.Plan) At {
 
 // gap returns requests that a member must refuse: reads at the last revision of the source and at the last below the bump, and a watch
 // from the end of the source.
-func (at At) gap() load.GapSpec {
-	asked := load.GapSpec{Ranges: []int64{at.Source}, Watch: min(at.Source+1, at.Revision-1)}
+func (at At) gap() GapSpec {
+	asked := GapSpec{Ranges: []int64{at.Source}, Watch: min(at.Source+1, at.Revision-1)}
 	if last := at.Revision - 1; last > at.Source {
 		asked.Ranges = append(asked.Ranges, last)
 	}
@@ -126,13 +125,13 @@ func (r Reader) member(ctx context.Context, m *harness.Member, at At, extent ver
 		return shown, err
 	}
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	spec := load.ReadSpec{
+	spec := ReadSpec{
 		Revision: at.Revision, Compacted: at.Compacted, DigestKey: r.DigestKey, Later: r.FirstKey,
 	}
 	back, err := r.into(ctx, client, spec, shown)
 	shown.ID, shown.ClusterID, shown.Revision = back.MemberID, back.ClusterID, back.Revision
 	history, keyspace := r.Folder.Shows(m.Name())
-	if errors.Is(err, load.ErrBehind) {
+	if errors.Is(err, ErrBehind) {
 		return shown, errors.Join(os.RemoveAll(history), os.RemoveAll(keyspace))
 	}
 	if err == nil && back.Disordered {
@@ -147,11 +146,11 @@ func (r Reader) member(ctx context.Context, m *harness.Member, at At, extent ver
 
 // into reads as much of a member as its extent says.
 func (r Reader) into(
-	ctx context.Context, client *clientv3.Client, spec load.ReadSpec, shown verify.Member,
-) (back load.Readback, err error) {
+	ctx context.Context, client *clientv3.Client, spec ReadSpec, shown verify.Member,
+) (back Readback, err error) {
 	history, keyspace := r.Folder.Shows(shown.Name)
 	read := func() error {
-		back, err = load.ReadBack(ctx, client, spec)
+		back, err = ReadBack(ctx, client, spec)
 		return err
 	}
 	readKeys := func() error {
@@ -178,8 +177,8 @@ func (r Reader) into(
 	return back, err
 }
 
-func readGap(ctx context.Context, client *clientv3.Client, asked load.GapSpec) (*verify.Gap, error) {
-	met, err := load.ReadGap(ctx, client, asked)
+func readGap(ctx context.Context, client *clientv3.Client, asked GapSpec) (*verify.Gap, error) {
+	met, err := ReadGap(ctx, client, asked)
 	return &verify.Gap{Asked: asked.Ranges, Answered: met.Answered, WatchFrom: asked.Watch, WatchCompacted: met.WatchCompacted}, err
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -79,12 +78,12 @@ func (r Reader) nearest(ctx context.Context, sources []recovery.Source, m *harne
 	}
 	defer client.Close()                    //nolint:errcheck // nothing is lost by closing
 	now := map[ledger.Key]ledger.KeyValue{} // of a test cluster, so they are few
-	spec := load.ReadSpec{Revision: c.To, Compacted: c.To, DigestKey: r.DigestKey}
+	spec := ReadSpec{Revision: c.To, Compacted: c.To, DigestKey: r.DigestKey}
 	spec.Keyspace = func(one ledger.KeyValue) error {
 		now[one.Key] = one
 		return nil
 	}
-	if _, err = load.ReadBack(ctx, client, spec); err != nil {
+	if _, err = ReadBack(ctx, client, spec); err != nil {
 		return best, err
 	}
 	most := -1

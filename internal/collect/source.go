@@ -11,7 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -42,7 +41,7 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 	base := &verify.Base{At: time.Now()}
 	// The leases come first: one that ends meanwhile explains why its keys go.
 	err = ledgerfile.Write(r.Folder.LeasesOf(artifacts.BaseName), func(lease func(ledger.Lease) error) error {
-		_, err := load.ReadState(ctx, client, lease)
+		_, err := ReadState(ctx, client, lease)
 		return err
 	})
 	if err != nil {
@@ -53,7 +52,7 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 		return nil, err
 	}
 	base.Revision = newest.Header.Revision
-	spec := load.ReadSpec{Revision: base.Revision, DigestKey: r.DigestKey}
+	spec := ReadSpec{Revision: base.Revision, DigestKey: r.DigestKey}
 	if _, err := r.into(ctx, client, spec, verify.Member{Name: artifacts.BaseName, Extent: verify.KeysOnly}); err != nil {
 		return nil, err
 	}

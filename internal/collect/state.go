@@ -9,7 +9,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -55,7 +54,7 @@ func (r Reader) state(ctx context.Context, m *harness.Member, cluster identity.C
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
 	var state ledger.State
 	err = ledgerfile.Write(r.Folder.LeasesOf(m.Name()), func(lease func(ledger.Lease) error) (err error) {
-		state, err = load.ReadState(ctx, client, lease)
+		state, err = ReadState(ctx, client, lease)
 		return err
 	})
 	return &state, err

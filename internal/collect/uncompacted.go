@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -18,7 +17,7 @@ func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64)
 		if err != nil {
 			return nil, err
 		}
-		gap, err := load.ReadGap(ctx, client, load.GapSpec{Ranges: []int64{compacted - 1}, Watch: compacted - 1})
+		gap, err := ReadGap(ctx, client, GapSpec{Ranges: []int64{compacted - 1}, Watch: compacted - 1})
 		if err := errors.Join(err, client.Close()); err != nil {
 			return nil, fmt.Errorf("ask %s for a compacted revision: %w", m.Name(), err)
 		}

@@ -1,135 +1,21 @@
 package load
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/url"
-	"os"
-	"os/exec"
 	"slices"
-	"strings"
-	"sync"
 	"testing"
 
-	"go.etcd.io/etcd/server/v3/embed"
-
-	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// etcdDirVariable turns the test binary into an etcd of one member, so that a test can kill or freeze a real process.
-const etcdDirVariable = "LOAD_TEST_ETCD_DIR"
-
-func TestMain(m *testing.M) {
-	if dir := os.Getenv(etcdDirVariable); dir != "" {
-		if err := serveEtcd(dir); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
-		return
-	}
-	os.Exit(m.Run())
-}
-
-// serveEtcd prints the client URL and serves until its standard input ends, which it does when the test dies.
-func serveEtcd(dir string) error {
-	config := embed.NewConfig()
-	config.Dir, config.LogLevel, config.LogOutputs = dir, "fatal", []string{"stderr"}
-	config.UnsafeNoFsync, config.InitialClusterToken = true, dir // every directory is a cluster of its own
-	anyPort, advertised := url.URL{Scheme: "http", Host: "127.0.0.1:0"}, url.URL{Scheme: "http", Host: "127.0.0.1:1"}
-	config.ListenClientUrls, config.ListenPeerUrls = []url.URL{anyPort}, []url.URL{anyPort}
-	config.AdvertiseClientUrls, config.AdvertisePeerUrls = []url.URL{advertised}, []url.URL{advertised}
-	config.InitialCluster = config.InitialClusterFromName(config.Name)
-	etcd, err := embed.StartEtcd(config)
-	if err != nil {
-		return err
-	}
-	defer etcd.Close()
-	<-etcd.Server.ReadyNotify()
-	fmt.Println("http://" + etcd.Clients[0].Addr().String())
-	_, err = io.Copy(io.Discard, os.Stdin)
-	return err
-}
-
-// member is a real etcd in a process of its own. It is a Target.
-type member struct {
-	name    string
-	dir     string
-	mu      sync.Mutex
-	url     string
-	process *os.Process
-}
-
-func startMember(t testing.TB) *member {
-	t.Helper()
-	m := &member{name: "m1", dir: t.TempDir()}
-	m.start(t)
-	return m
-}
-
-func (m *member) start(t testing.TB) {
-	t.Helper()
-	cmd := exec.Command(os.Args[0])
-	cmd.Env = append(os.Environ(), etcdDirVariable+"="+m.dir)
-	cmd.Stderr = os.Stderr
-	stdin, err := cmd.StdinPipe()
-	check(t, err)
-	stdout, err := cmd.StdoutPipe()
-	check(t, err)
-	check(t, cmd.Start())
-	t.Cleanup(func() {
-		_ = stdin.Close()
-		_ = cmd.Process.Kill()
-		_ = cmd.Wait()
-	})
-	line, err := bufio.NewReader(stdout).ReadString('\n')
-	check(t, err)
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.url, m.process = strings.TrimSpace(line), cmd.Process
-}
-
-func (m *member) Name() string { return m.name }
-
-func (m *member) Endpoint(context.Context) (harness.Endpoint, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return harness.Endpoint{Client: m.url}, nil
-}
-
-func (m *member) signal(t testing.TB, s os.Signal) {
-	t.Helper()
-	check(t, m.process.Signal(s))
-}
-
-// kill ends the process and waits until its port is closed.
-func (m *member) kill(t testing.TB) {
-	t.Helper()
-	check(t, m.process.Kill())
-	_, err := m.process.Wait()
-	check(t, err)
-}
-
-func (m *member) dial(t testing.TB) *clientv3.Client {
-	t.Helper()
-	client, err := harness.Dial(m.url, harness.Access{})
-	check(t, err)
-	t.Cleanup(func() { _ = client.Close() })
-	return client
-}
-
-// revision is what the member reports now.
-func (m *member) revision(t testing.TB) int64 {
-	t.Helper()
-	resp, err := m.dial(t).Get(t.Context(), "x")
-	check(t, err)
-	return resp.Header.Revision
-}
+func TestMain(m *testing.M) { loadtest.Main(m) }
 
 // book is a ledger in memory.
 type book struct {
@@ -156,7 +42,7 @@ func (b book) entries(t testing.TB) []ledger.Entry {
 
 // view is what ReadBack shows.
 type view struct {
-	Readback
+	collect.Readback
 	records []ledger.Record
 	pairs   []ledger.KeyValue
 }
@@ -168,7 +54,7 @@ func readBack(ctx context.Context, client *clientv3.Client, revision, compacted 
 		return v, err
 	}
 	var err error
-	v.Readback, err = ReadBack(ctx, client, ReadSpec{
+	v.Readback, err = collect.ReadBack(ctx, client, collect.ReadSpec{
 		Revision: revision, Compacted: compacted, DigestKey: digestKey(), Later: "later",
 		History:  func(r ledger.Record) error { v.records = append(v.records, r); return nil },
 		Keyspace: func(p ledger.KeyValue) error { v.pairs = append(v.pairs, p); return nil },

@@ -18,12 +18,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 func TestLedgerExplainsTheWholeHistoryOfACleanRun(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
+	m, b := loadtest.StartMember(t), newBook()
 	l, err := Start(ctx, Options{
 		Targets: []Target{m}, Ledger: b, Keys: 3000, Seed: 7, DigestKey: digestKey(),
 		CallTimeout: time.Hour, DrainGrace: time.Hour, // a slow machine must not make a clean run unclean
@@ -33,14 +34,14 @@ func TestLedgerExplainsTheWholeHistoryOfACleanRun(t *testing.T) {
 	tally, err := l.Stop(ctx)
 	check(t, err)
 
-	entries, revision := b.entries(t), m.revision(t)
+	entries, revision := b.entries(t), m.Revision(t)
 	if got := count(entries); got != tally || tally != l.Tally() {
 		t.Errorf("the tally is %+v, the ledger holds %+v", tally, got)
 	}
 	if tally.Acknowledged < 3000 || tally.Unknown != 0 || tally.Refused != 0 {
 		t.Errorf("tally of a clean run: %+v", tally)
 	}
-	v, err := readBack(ctx, m.dial(t), revision, 0)
+	v, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
 	unowned := explain(t, v.records, entries)
 	for _, rev := range unowned {
@@ -119,9 +120,9 @@ func leasesAreAttached(t *testing.T, entries []ledger.Entry, v view) {
 
 func TestAFailedCompareOwnsNothing(t *testing.T) {
 	ctx := t.Context()
-	m := startMember(t)
-	client := m.dial(t)
-	before := m.revision(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
+	before := m.Revision(t)
 	o := operation{
 		seq: 1, op: ledger.OpTxn, guards: []guard{never("/w00/k000001")},
 		edits: []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
@@ -131,20 +132,20 @@ func TestAFailedCompareOwnsNothing(t *testing.T) {
 	if entry.Outcome != ledger.Acknowledged || entry.Owns || entry.Revision != before {
 		t.Errorf("entry of a transaction that wrote nothing: %+v", entry)
 	}
-	if after := m.revision(t); after != before {
+	if after := m.Revision(t); after != before {
 		t.Errorf("the store went from revision %d to %d", before, after)
 	}
 }
 
 func TestWhatWasInFlightWhenTheServerDiedIsUnknownAndTheLoadGoesOnAtTheNewAddress(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
+	m, b := loadtest.StartMember(t), newBook()
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 2000, Seed: 8, DigestKey: digestKey()})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
-	m.kill(t)
+	m.Kill(t)
 	dead := l.Tally()
-	m.start(t)
+	m.Start(t)
 	awaitMore(t, l, dead.Acknowledged+200)
 	tally, err := l.Stop(ctx)
 	check(t, err)
@@ -153,7 +154,7 @@ func TestWhatWasInFlightWhenTheServerDiedIsUnknownAndTheLoadGoesOnAtTheNewAddres
 	if got := count(entries); got != tally {
 		t.Errorf("the tally is %+v, the ledger holds %+v", tally, got)
 	}
-	v, err := readBack(ctx, m.dial(t), m.revision(t), 0)
+	v, err := readBack(ctx, m.Dial(t), m.Revision(t), 0)
 	check(t, err)
 	unowned := explain(t, v.records, entries)
 	t.Logf("%+v; revisions of unknown writes: %v", tally, unowned)
@@ -196,14 +197,14 @@ func awaitMore(t *testing.T, l *Load, acknowledged int64) {
 }
 
 func TestStopLeavesNothingRunning(t *testing.T) {
-	for name, strike := range map[string]func(*testing.T, *member){
-		"beside a living server": func(*testing.T, *member) {},
-		"beside a frozen server": func(t *testing.T, m *member) { m.signal(t, syscall.SIGSTOP) },
-		"beside a killed server": func(t *testing.T, m *member) { m.kill(t) },
+	for name, strike := range map[string]func(*testing.T, *loadtest.Member){
+		"beside a living server": func(*testing.T, *loadtest.Member) {},
+		"beside a frozen server": func(t *testing.T, m *loadtest.Member) { m.Signal(t, syscall.SIGSTOP) },
+		"beside a killed server": func(t *testing.T, m *loadtest.Member) { m.Kill(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
-			m, b := startMember(t), newBook()
+			m, b := loadtest.StartMember(t), newBook()
 			before := goleak.IgnoreCurrent()
 			l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 200, DigestKey: digestKey()})
 			check(t, err)
@@ -223,8 +224,8 @@ func TestStopLeavesNothingRunning(t *testing.T) {
 
 func TestADeadClusterFillsNoLedger(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
-	m.kill(t)
+	m, b := loadtest.StartMember(t), newBook()
+	m.Kill(t)
 	l, err := Start(ctx, Options{Targets: []Target{m, &lost{}}, Ledger: b, Keys: 1})
 	check(t, err)
 	short, cancel := context.WithTimeout(ctx, 700*time.Millisecond)
@@ -251,7 +252,7 @@ func TestALedgerThatCannotBeWrittenEndsTheLoadAndStaysUnended(t *testing.T) {
 	ctx := t.Context()
 	full := errors.New("no space left")
 	b := &fullBook{err: full}
-	l, err := Start(ctx, Options{Targets: []Target{startMember(t)}, Ledger: b, Keys: 10})
+	l, err := Start(ctx, Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Keys: 10})
 	check(t, err)
 	if err := l.AwaitFilled(ctx); !errors.Is(err, full) {
 		t.Errorf("the fill ended with %v", err)
@@ -266,14 +267,14 @@ func TestALedgerThatCannotBeWrittenEndsTheLoadAndStaysUnended(t *testing.T) {
 
 // TestAKilledProgramLeavesItsLedger reads the file of a load that was never stopped, as after SIGKILL.
 func TestAKilledProgramLeavesItsLedger(t *testing.T) {
-	ctx, m := t.Context(), startMember(t)
+	ctx, m := t.Context(), loadtest.StartMember(t)
 	file, err := os.Create(filepath.Join(t.TempDir(), "ledger.jsonl"))
 	check(t, err)
 	defer file.Close() //nolint:errcheck // the test has read it
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: ledger.NewWriter(file), Keys: 1, Workers: 1, CallTimeout: time.Hour})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
-	m.signal(t, syscall.SIGSTOP) // the next entries would fill the buffer
+	m.Signal(t, syscall.SIGSTOP) // the next entries would fill the buffer
 	check(t, await.Until(ctx, await.Condition{Name: "the ledger on disk", Timeout: 30 * time.Second}, func(context.Context) error {
 		found, end := int64(0), error(nil)
 		for _, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(file.Name()) }) {
@@ -301,7 +302,7 @@ func (b *fullBook) End() error                { b.ended = true; return nil }
 
 func TestALoadOfPutsPutsOneKeyAtATime(t *testing.T) {
 	b := newBook()
-	l, err := Start(t.Context(), Options{Targets: []Target{startMember(t)}, Ledger: b, Profile: Puts, Keys: 500, Workers: 8})
+	l, err := Start(t.Context(), Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Profile: Puts, Keys: 500, Workers: 8})
 	check(t, err)
 	check(t, l.AwaitFilled(t.Context()))
 	_, err = l.Stop(t.Context())
@@ -346,13 +347,13 @@ func count(entries []ledger.Entry) Tally {
 
 func TestAcknowledgedEntriesNameTheMemberThatAnswered(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
+	m, b := loadtest.StartMember(t), newBook()
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 50, Workers: 4})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)
 	check(t, err)
-	resp, err := m.dial(t).Get(ctx, "x")
+	resp, err := m.Dial(t).Get(ctx, "x")
 	check(t, err)
 	want := fmt.Sprint(identity.MemberID(resp.Header.MemberId), identity.ClusterID(resp.Header.ClusterId))
 	for _, e := range b.entries(t) {
@@ -364,7 +365,7 @@ func TestAcknowledgedEntriesNameTheMemberThatAnswered(t *testing.T) {
 
 func TestAWriteThatAnotherClusterAcknowledgesIsUnknown(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
+	m, b := loadtest.StartMember(t), newBook()
 	l, err := Start(ctx, Options{
 		Targets: []Target{m}, Access: harness.Access{Cluster: 1}, Ledger: b, Workers: 2, Seed: 7, DigestKey: digestKey(),
 	})

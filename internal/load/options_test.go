@@ -15,7 +15,9 @@ import (
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 // TestNoOptionOfARequestIsForgotten finds every field of the requests for keys, watches and leases that the clients of a drill never set,
@@ -27,15 +29,15 @@ func TestNoOptionOfARequestIsForgotten(t *testing.T) {
 	told := NewRecorder(digestKey(), func() (ledger.Spill, error) { return os.CreateTemp(t.TempDir(), "told-") })
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newBook(), Keys: 3000, Seed: 5, DigestKey: digestKey(), Recorder: told})
 	check(t, err)
-	used := l.Use(ctx, m.dial(t), m.name, Leases(), Compaction())
+	used := l.Use(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
 	check(t, used.Undone)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)
 	check(t, err)
-	newest := m.revision(t)
-	_, err = readBack(ctx, m.dial(t), newest, newest-1)
+	newest := m.Revision(t)
+	_, err = readBack(ctx, m.Dial(t), newest, newest-1)
 	check(t, err)
-	_, err = ReadState(ctx, m.dial(t), func(ledger.Lease) error { return nil })
+	_, err = collect.ReadState(ctx, m.Dial(t), func(ledger.Lease) error { return nil })
 	check(t, err)
 
 	for _, name := range options() {
@@ -52,7 +54,7 @@ type requests struct {
 }
 
 // serve starts an etcd in this process that notes its requests.
-func (r *requests) serve(t *testing.T) *member {
+func (r *requests) serve(t *testing.T) *loadtest.Member {
 	t.Helper()
 	config := embed.NewConfig()
 	config.Dir, config.LogLevel, config.LogOutputs, config.UnsafeNoFsync = t.TempDir(), "fatal", []string{"stderr"}, true
@@ -73,7 +75,7 @@ func (r *requests) serve(t *testing.T) *member {
 	check(t, err)
 	t.Cleanup(etcd.Close)
 	<-etcd.Server.ReadyNotify()
-	return &member{name: "m1", url: "http://" + etcd.Clients[0].Addr().String()}
+	return loadtest.MemberAt("http://" + etcd.Clients[0].Addr().String())
 }
 
 type notedStream struct {

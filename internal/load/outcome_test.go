@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -71,9 +72,9 @@ func TestOnlyTheClosedListIsRefused(t *testing.T) {
 // The members of the list that a client can provoke are raised by a real etcd, and have no effect there.
 func TestWhatEtcdRefusesHasNoEffect(t *testing.T) {
 	ctx := t.Context()
-	m := startMember(t)
-	client := m.dial(t)
-	before := m.revision(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
+	before := m.Revision(t)
 	put := clientv3.OpPut("k", "v")
 	many := make([]clientv3.Op, 129) // etcd's --max-txn-ops is 128
 	for i := range many {
@@ -94,7 +95,7 @@ func TestWhatEtcdRefusesHasNoEffect(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if after := m.revision(t); after != before {
+	if after := m.Revision(t); after != before {
 		t.Errorf("refused writes moved the store from revision %d to %d", before, after)
 	}
 }
@@ -103,7 +104,7 @@ func leased(key string) clientv3.Op { return clientv3.OpPut(key, "v", clientv3.W
 
 func TestAGrantOfATakenIDIsRefused(t *testing.T) {
 	ctx := t.Context()
-	client := startMember(t).dial(t)
+	client := loadtest.StartMember(t).Dial(t)
 	grant := operation{op: ledger.OpGrant, lease: 4711, ttl: 60}
 	_, err := grant.send(ctx, client, nil)
 	check(t, err)

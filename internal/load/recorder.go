@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
@@ -52,7 +51,7 @@ func (r *Recorder) Begin(ctx context.Context, client *clientv3.Client) error {
 	defer r.mu.Unlock()
 	r.begin = ledger.Begin{Revision: resp.Header.Revision}
 	for _, kv := range resp.Kvs {
-		r.begin.Pairs = append(r.begin.Pairs, pairOf(kv, ledger.Digest(r.digestKey, kv.Value)))
+		r.begin.Pairs = append(r.begin.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
 	}
 	return nil
 }
@@ -119,7 +118,7 @@ func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer 
 	read.Count, read.More = answer.Count, answer.More
 	for _, kv := range answer.Kvs {
 		if read.KeysOnly && len(kv.Value) == 0 {
-			pair := pairOf(kv, "")
+			pair := ledger.KeyValueOf(kv, "")
 			pair.Lease = 0 // some versions leave it out
 			read.Pairs = append(read.Pairs, pair)
 			continue
@@ -129,7 +128,7 @@ func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer 
 				value: kv.Value, created: kv.CreateRevision, modified: kv.ModRevision, version: kv.Version, lease: kv.Lease,
 			})
 		}
-		read.Pairs = append(read.Pairs, pairOf(kv, ledger.Digest(r.digestKey, kv.Value)))
+		read.Pairs = append(read.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -150,10 +149,4 @@ func (r *Recorder) Answers() ledger.ClientHistory {
 	defer r.mu.Unlock()
 	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
 	return ledger.ClientHistory{Begin: r.begin, Reads: r.reads.Sorted(), Told: r.told.Sorted(), Watches: r.watches}
-}
-
-func pairOf(kv *mvccpb.KeyValue, digest string) ledger.KeyValue {
-	return ledger.KeyValue{
-		Key: ledger.Key(kv.Key), Digest: digest, Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
-	}
 }

@@ -18,6 +18,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 )
@@ -27,7 +28,7 @@ import (
 func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 	count, err := strconv.Atoi(cmp.Or(os.Getenv("WATCHES"), "40"))
 	check(t, err)
-	m, b, dir := startMember(t), newBook(), t.TempDir()
+	m, b, dir := loadtest.StartMember(t), newBook(), t.TempDir()
 	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "told-") }
 	told := NewRecorder(digestKey(), scratch)
 	l, err := Start(t.Context(), Options{
@@ -63,8 +64,8 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 }
 
 // watchThroughCuts makes one watch whose connection is cut once or twice, and returns the last revision of which it was told.
-func watchThroughCuts(ctx context.Context, told *Recorder, m *member, from int64) (last int64, err error) {
-	server, address := strings.TrimPrefix(m.url, "http://"), "127.0.0.1:0"
+func watchThroughCuts(ctx context.Context, told *Recorder, m *loadtest.Member, from int64) (last int64, err error) {
+	server, address := strings.TrimPrefix(m.URL(), "http://"), "127.0.0.1:0"
 	connect := func() (*tcpproxy.Relay, error) {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err != nil {
@@ -83,7 +84,7 @@ func watchThroughCuts(ctx context.Context, told *Recorder, m *member, from int64
 		return 0, err
 	}
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	w, err := told.Watch(ctx, client, WatchSpec{Member: m.name, From: from})
+	w, err := told.Watch(ctx, client, WatchSpec{Member: m.Name(), From: from})
 	if err != nil {
 		return 0, err
 	}

@@ -7,12 +7,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 // TestWatchesOfOneStreamAreToldOfWhatEachAskedFor also begins one watch in the past.
 func TestWatchesOfOneStreamAreToldOfWhatEachAskedFor(t *testing.T) {
 	ctx := t.Context()
-	client := startMember(t).dial(t)
+	client := loadtest.StartMember(t).Dial(t)
 	told := NewRecorder(digestKey(), nil)
 	first, err := client.Put(ctx, "a", "1")
 	check(t, err)

@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 // behind refuses the first renewal, as a member does that has not applied its log yet.
@@ -25,17 +26,17 @@ func (b *behind) KeepAliveOnce(ctx context.Context, id clientv3.LeaseID) (*clien
 }
 
 func TestWhatAClientHeldIsUsedAfterAKill(t *testing.T) {
-	m := startMember(t)
+	m := loadtest.StartMember(t)
 	running := &Load{
 		options: Options{Ledger: newBook(), Targets: []Target{m}, Access: harness.Access{}, DigestKey: digestKey()}.withDefaults(),
 		told:    NewRecorder(digestKey(), nil),
 	}
 	running.Hold(t.Context())()
-	m.kill(t)
-	m.start(t)
-	client := m.dial(t)
+	m.Kill(t)
+	m.Start(t)
+	client := m.Dial(t)
 	client.Lease = &behind{Lease: client.Lease}
-	used := running.Use(t.Context(), client, m.name, Held())
+	used := running.Use(t.Context(), client, m.Name(), Held())
 	check(t, used.Undone)
 	if len(used.Breaches) > 0 {
 		t.Errorf("found %+v in a sound etcd", used.Breaches)

@@ -196,15 +196,13 @@ func (w *Watcher) take(resp clientv3.WatchResponse) {
 }
 
 func toldOf(watch int, event *clientv3.Event, digest func([]byte) string) ledger.WatchEvent {
-	told := ledger.WatchEvent{Watch: watch, Received: time.Now().UnixNano(), Record: ledger.Record{
-		Rev: event.Kv.ModRevision, Key: ledger.Key(event.Kv.Key), Delete: event.Type == mvccpb.Event_DELETE,
-	}}
-	if !told.Record.Delete {
-		r, kv := &told.Record, event.Kv
-		r.Digest, r.Create, r.Mod, r.Version, r.Lease = digest(kv.Value), kv.CreateRevision, kv.ModRevision, kv.Version, kv.Lease
+	told := ledger.WatchEvent{
+		Watch:    watch,
+		Received: time.Now().UnixNano(),
+		Record:   ledger.RecordOf(event.Kv, event.Type == mvccpb.Event_DELETE, digest),
 	}
 	if event.PrevKv != nil {
-		told.Before = pairOf(event.PrevKv, digest(event.PrevKv.Value))
+		told.Before = ledger.KeyValueOf(event.PrevKv, digest(event.PrevKv.Value))
 	}
 	return told
 }

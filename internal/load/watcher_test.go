@@ -7,6 +7,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
@@ -14,10 +15,10 @@ import (
 // watchers are one of each kind, who watch the same member.
 type watchers struct{ plain, informer *Watcher }
 
-func watchBoth(t *testing.T, ctx context.Context, m *member) watchers {
+func watchBoth(t *testing.T, ctx context.Context, m *loadtest.Member) watchers {
 	t.Helper()
 	begin := func(caching bool) *Watcher {
-		b, err := NewWatcher(ctx, m.dial(t), WatchSpec{Caches: caching})
+		b, err := NewWatcher(ctx, m.Dial(t), WatchSpec{Caches: caching})
 		check(t, err)
 		t.Cleanup(b.Close)
 		return b
@@ -53,18 +54,18 @@ func awaitShown(t *testing.T, ctx context.Context, b *Watcher, what string, ther
 
 func TestAClusterThatIsBehindIsDeafToItsWatchersUntilItPassesThem(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := startMember(t), startMember(t)
-	client := old.dial(t)
+	old, newCluster := loadtest.StartMember(t), loadtest.StartMember(t)
+	client := old.Dial(t)
 	writeKeys(t, ctx, client, "before", 10)
 	both := watchBoth(t, ctx, old)
 	last := writeKeys(t, ctx, client, "lost", 20)
 	both.each(func(_ string, b *Watcher) {
 		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
 	})
-	old.kill(t)
-	both.each(func(_ string, b *Watcher) { b.Move(newCluster.url) })
+	old.Kill(t)
+	both.each(func(_ string, b *Watcher) { b.Move(newCluster.URL()) })
 
-	client = newCluster.dial(t)
+	client = newCluster.Dial(t)
 	end := writeKeys(t, ctx, client, "new", int(last)+5)
 	both.each(func(name string, b *Watcher) {
 		s := awaitShown(t, ctx, b, "the end", func(s WatchState) bool { return s.Resumed == end })
@@ -89,18 +90,18 @@ func TestAClusterThatIsBehindIsDeafToItsWatchersUntilItPassesThem(t *testing.T) 
 
 func TestAClusterThatHasCompactedCancelsItsWatchersAndAnInformerListsAgain(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := startMember(t), startMember(t)
+	old, newCluster := loadtest.StartMember(t), loadtest.StartMember(t)
 	both := watchBoth(t, ctx, old)
-	last := writeKeys(t, ctx, old.dial(t), "lost", 20)
+	last := writeKeys(t, ctx, old.Dial(t), "lost", 20)
 	both.each(func(_ string, b *Watcher) {
 		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
 	})
-	client := newCluster.dial(t)
+	client := newCluster.Dial(t)
 	point := writeKeys(t, ctx, client, "new", 60)
 	_, err := client.Compact(ctx, point)
 	check(t, err)
-	old.kill(t)
-	both.each(func(_ string, b *Watcher) { b.Move(newCluster.url) })
+	old.Kill(t)
+	both.each(func(_ string, b *Watcher) { b.Move(newCluster.URL()) })
 
 	select {
 	case <-both.plain.Ended():
@@ -123,13 +124,13 @@ func TestAClusterThatHasCompactedCancelsItsWatchersAndAnInformerListsAgain(t *te
 
 func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
 	ctx := t.Context()
-	member := startMember(t)
-	client := member.dial(t)
+	member := loadtest.StartMember(t)
+	client := member.Dial(t)
 	point := writeKeys(t, ctx, client, "new", 20)
 	_, err := client.Compact(ctx, point)
 	check(t, err)
 	for name, caching := range map[string]bool{"watcher": false, "informer": true} {
-		b, err := NewWatcher(ctx, member.dial(t), WatchSpec{From: point - 4, Caches: caching})
+		b, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: point - 4, Caches: caching})
 		check(t, err)
 		if !caching {
 			<-b.Ended()
@@ -143,7 +144,7 @@ func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
 		}
 		b.Close()
 	}
-	deaf, err := NewWatcher(ctx, member.dial(t), WatchSpec{From: point + 4})
+	deaf, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: point + 4})
 	check(t, err)
 	end := writeKeys(t, ctx, client, "newer", 5)
 	s := awaitShown(t, ctx, deaf, "the end", func(s WatchState) bool { return s.Resumed == end })
@@ -154,8 +155,8 @@ func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
 }
 
 func TestAWatcherThatCannotBeginSaysSo(t *testing.T) {
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	ended, cancel := context.WithCancel(t.Context())
 	cancel()
 	if _, err := NewWatcher(ended, client, WatchSpec{Caches: true}); !errors.Is(err, context.Canceled) {
@@ -165,8 +166,8 @@ func TestAWatcherThatCannotBeginSaysSo(t *testing.T) {
 
 // TestAWatchOfTheFutureIsNotSilent watches from the next revision while nobody writes, as beside a member without a quorum.
 func TestAWatchOfTheFutureIsNotSilent(t *testing.T) {
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	last := writeKeys(t, t.Context(), client, "old", 3)
 	w, err := NewWatcher(t.Context(), client, WatchSpec{Member: "m1", From: last + 1})
 	check(t, err)

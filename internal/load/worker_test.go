@@ -7,15 +7,16 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 // TestACallIsGivenUp writes to a member that answers nobody: the call ends at its deadline, or when it is cut off.
 func TestACallIsGivenUp(t *testing.T) {
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	_, err := client.Put(t.Context(), "k", "v")
 	check(t, err)
-	m.signal(t, syscall.SIGSTOP)
+	m.Signal(t, syscall.SIGSTOP)
 	calling := func(timeout time.Duration) *worker {
 		l := &Load{options: Options{CallTimeout: timeout}, told: NewRecorder(digestKey(), nil)}
 		return &worker{load: l, digest: ledger.Digester(digestKey())}

@@ -1,10 +1,11 @@
-package load
+package collect
 
 import (
 	"context"
 	"errors"
 	"fmt"
 
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -67,7 +68,7 @@ func (h *hearing) keep(event *clientv3.Event) error {
 	if kv.ModRevision != h.last {
 		h.last, h.sub = kv.ModRevision, 0
 	}
-	record := toldOf(0, event, h.digest).Record
+	record := ledger.RecordOf(kv, event.Type == clientv3.EventTypeDelete, h.digest)
 	record.Sub = h.sub
 	if err := h.spec.History(record); err != nil {
 		return fmt.Errorf("keep record %d/%d: %w", record.Rev, record.Sub, err)

@@ -1,10 +1,11 @@
-package load
+package collect
 
 import (
 	"context"
 	"fmt"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
@@ -32,9 +33,9 @@ func (s *hastyStream) RecvMsg(message any) error {
 }
 
 func TestProgressAheadOfEventsEndsNoWatch(t *testing.T) {
-	ctx, m := t.Context(), startMember(t)
+	ctx, m := t.Context(), loadtest.StartMember(t)
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{m.url},
+		Endpoints: []string{m.URL()},
 		DialOptions: []grpc.DialOption{grpc.WithChainStreamInterceptor(func(
 			ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption,
 		) (grpc.ClientStream, error) {

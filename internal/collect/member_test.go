@@ -1,25 +1,29 @@
-package load
+package collect
 
 import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"reflect"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"go.uber.org/goleak"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 func TestReadBackLeavesOutWhatNobodyReceives(t *testing.T) {
 	ctx := t.Context()
-	client := startMember(t).dial(t)
+	client := loadtest.StartMember(t).Dial(t)
 	for i := range 50 {
 		_, err := client.Put(ctx, fmt.Sprintf("k%02d", i), "v")
 		check(t, err)
@@ -43,11 +47,11 @@ func TestReadBackLeavesOutWhatNobodyReceives(t *testing.T) {
 
 func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
 	ctx := t.Context()
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	must := func(_ any, err error) { t.Helper(); check(t, err) }
 	must(client.Grant(ctx, 3600))
-	must(operation{op: ledger.OpGrant, lease: 77, ttl: 3600}.send(ctx, client, nil))
+	must(pb.NewLeaseClient(client.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: 77, TTL: 3600}))
 	must(client.Put(ctx, "b", "1"))                                                                                 // 2
 	must(client.Put(ctx, "a", "2", clientv3.WithLease(77)))                                                         // 3
 	must(client.Txn(ctx).Then(clientv3.OpPut("b", "3"), clientv3.OpDelete("a"), clientv3.OpPut("c", "4")).Commit()) // 4
@@ -95,21 +99,21 @@ func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
 
 func TestReadBackStopsAtItsRevisionWhileWritesGoOn(t *testing.T) {
 	ctx := t.Context()
-	m, b := startMember(t), newBook()
-	l, err := Start(ctx, Options{
-		Targets: []Target{m}, Ledger: b, Keys: 2500, ValueBytes: 4096, Workers: 16, DigestKey: digestKey(),
+	m := loadtest.StartMember(t)
+	l, err := load.Start(ctx, load.Options{
+		Targets: []load.Target{m}, Ledger: ledger.NewWriter(io.Discard), Keys: 2500, ValueBytes: 4096, Workers: 16, DigestKey: digestKey(),
 	})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	const revision = 2400
-	v, err := readBack(ctx, m.dial(t), revision, 0)
+	v, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
 	_, err = l.Stop(ctx)
 	check(t, err)
 	if last := v.records[len(v.records)-1].Rev; last != revision || v.Revision <= revision {
 		t.Errorf("the last record is of revision %d, the member at %d", last, v.Revision)
 	}
-	later, err := readBack(ctx, m.dial(t), revision, 0)
+	later, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
 	if !reflect.DeepEqual(v.records, later.records) || !reflect.DeepEqual(v.pairs, later.pairs) || v.HashKV != later.HashKV {
 		t.Error("two readings at one revision differ")
@@ -140,8 +144,8 @@ func fold(records []ledger.Record) map[ledger.Key]ledger.KeyValue {
 
 func TestReadBackTellsWhyItCannotRead(t *testing.T) {
 	ctx := t.Context()
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	for range 5 {
 		_, err := client.Put(ctx, "k", "v")
 		check(t, err)
@@ -177,7 +181,7 @@ func TestReadBackTellsWhyItCannotRead(t *testing.T) {
 		t.Error("revision 0 was read")
 	}
 
-	m.signal(t, syscall.SIGSTOP)
+	m.Signal(t, syscall.SIGSTOP)
 	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	for err = nil; err == nil; { // it takes a moment to freeze
@@ -191,7 +195,7 @@ func TestReadBackTellsWhyItCannotRead(t *testing.T) {
 
 func TestReadBackNoticesAnotherMember(t *testing.T) {
 	r := reading{}
-	client := startMember(t).dial(t)
+	client := loadtest.StartMember(t).Dial(t)
 	resp, err := client.Get(t.Context(), "x")
 	check(t, err)
 	check(t, r.sameMember(resp.Header))

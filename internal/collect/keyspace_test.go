@@ -1,4 +1,4 @@
-package load
+package collect
 
 import (
 	"errors"
@@ -7,15 +7,16 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 // manyKeys is more than a page holds.
 const manyKeys = 8001
 
-func startFilled(t *testing.T) *member {
+func startFilled(t *testing.T) *loadtest.Member {
 	ctx := t.Context()
-	m := startMember(t)
-	client := m.dial(t)
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
 	var writers sync.WaitGroup
 	for w := range 32 {
 		writers.Go(func() {
@@ -33,7 +34,7 @@ func startFilled(t *testing.T) *member {
 func manyKey(i int) string { return fmt.Sprintf("k%05d\x00\xff", i) }
 
 func TestReadBackLosesNoKey(t *testing.T) {
-	v, err := readBack(t.Context(), startFilled(t).dial(t), manyKeys+1, 0)
+	v, err := readBack(t.Context(), startFilled(t).Dial(t), manyKeys+1, 0)
 	check(t, err)
 	for i, p := range v.pairs {
 		if string(p.Key) != manyKey(i) {
@@ -47,7 +48,7 @@ func TestReadBackLosesNoKey(t *testing.T) {
 
 func TestReadBackEndsWithItsReceiver(t *testing.T) {
 	full, kept := errors.New("disk full"), 0
-	_, err := ReadBack(t.Context(), startFilled(t).dial(t), ReadSpec{
+	_, err := ReadBack(t.Context(), startFilled(t).Dial(t), ReadSpec{
 		Revision: manyKeys + 1, DigestKey: digestKey(), Keyspace: func(ledger.KeyValue) error {
 			if kept++; kept > 20 {
 				return full

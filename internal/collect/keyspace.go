@@ -1,4 +1,4 @@
-package load
+package collect
 
 import (
 	"context"
@@ -8,6 +8,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -34,7 +35,7 @@ func (r *reading) keyspace(ctx context.Context) error {
 			return err
 		}
 		for _, kv := range resp.Kvs {
-			if err := r.spec.Keyspace(pairOf(kv, r.digest(kv.Value))); err != nil {
+			if err := r.spec.Keyspace(ledger.KeyValueOf(kv, r.digest(kv.Value))); err != nil {
 				return fmt.Errorf("keep key number %d: %w", r.result.Keys+1, err)
 			}
 			r.result.Keys++

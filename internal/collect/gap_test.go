@@ -1,14 +1,16 @@
-package load
+package collect
 
 import (
 	"fmt"
 	"slices"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 func TestReadGapTellsWhatWasNotRefused(t *testing.T) {
 	ctx := t.Context()
-	client := startMember(t).dial(t)
+	client := loadtest.StartMember(t).Dial(t)
 	for i := range 5 {
 		_, err := client.Put(ctx, "k", fmt.Sprint(i))
 		check(t, err)

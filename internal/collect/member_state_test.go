@@ -1,4 +1,4 @@
-package load
+package collect
 
 import (
 	"cmp"
@@ -16,11 +16,12 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
 func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
-	ctx, m := t.Context(), startMember(t)
-	c := m.dial(t)
+	ctx, m := t.Context(), loadtest.StartMember(t)
+	c := m.Dial(t)
 	must := func(_ any, err error) {
 		t.Helper()
 		check(t, err)
@@ -44,10 +45,10 @@ func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
 	must(c.UserAdd(ctx, "anna", "secret"))
 	must(c.AuthEnable(ctx))
 
-	if state, err := ReadState(ctx, m.dial(t), func(ledger.Lease) error { return nil }); err == nil {
+	if state, err := ReadState(ctx, m.Dial(t), func(ledger.Lease) error { return nil }); err == nil {
 		t.Errorf("a stranger was told %+v", state)
 	}
-	root, err := harness.Dial(m.url, harness.Access{Login: harness.Login{User: "root", Password: "secret"}})
+	root, err := harness.Dial(m.URL(), harness.Access{Login: harness.Login{User: "root", Password: "secret"}})
 	check(t, err)
 	defer func() { _ = root.Close() }()
 	must(pb.NewMaintenanceClient(root.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
@@ -86,9 +87,9 @@ func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
 
 // TestEtcd34TellsWhetherAuthIsOn hides the call that etcd 3.4 does not have.
 func TestEtcd34TellsWhetherAuthIsOn(t *testing.T) {
-	ctx, m := t.Context(), startMember(t)
+	ctx, m := t.Context(), loadtest.StartMember(t)
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{m.url},
+		Endpoints: []string{m.URL()},
 		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(func(
 			ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
 		) error {
