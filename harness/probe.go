@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 )
 
 // Consistency says which guarantee a read asks for.
@@ -102,16 +103,16 @@ func (p *Probe) Read(ctx context.Context, c Consistency) (Reading, error) {
 
 // Health asks for the member's status. It is answered without a quorum.
 func (p *Probe) Health(ctx context.Context) (Health, error) {
-	resp, err := p.client.Status(ctx, p.client.Endpoints()[0])
+	status, err := memberstatus.Read(ctx, p.client, p.client.Endpoints()[0])
 	if err != nil {
 		return Health{}, fmt.Errorf("read status: %w", err)
 	}
 	return Health{
-		Leader:  identity.MemberID(resp.Leader),
-		Member:  identity.MemberID(resp.Header.MemberId),
-		Cluster: identity.ClusterID(resp.Header.ClusterId),
-		Applied: resp.RaftAppliedIndex,
-		Version: resp.Version,
+		Leader:  status.Leader,
+		Member:  status.Member,
+		Cluster: status.Cluster,
+		Applied: status.Applied,
+		Version: status.Version,
 	}, nil
 }
 

@@ -7,12 +7,12 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -121,15 +121,9 @@ func (c *Cluster) connected(ctx context.Context) (all map[identity.MemberID]bool
 // seen describes the members for the judge and the report.
 func seen(members []fetch.MemberStatus, backup recovery.Source) (all []verify.MemberStatus) {
 	for _, m := range members {
-		var alarms []string
-		for _, text := range m.Errors { // alarms, and that it has no leader (Status in server/etcdserver/api/v3rpc/maintenance.go)
-			if _, alarm, found := strings.Cut(text, "alarm:"); found {
-				alarms = append(alarms, strings.TrimSpace(alarm))
-			}
-		}
 		all = append(all, verify.MemberStatus{
 			Name: cmp.Or(m.Name, m.Endpoint), Endpoint: m.Endpoint, Fault: m.Fault, Cluster: m.Cluster, Member: m.Member, Leader: m.Leader,
-			Revision: m.Revision, Applied: m.Applied, Version: m.Version, Learner: m.Learner, Alarms: alarms,
+			Revision: m.Revision, Applied: m.Applied, Version: m.Version, Learner: m.Learner, Alarms: memberstatus.Alarms(m.Errors),
 			InBackup: slices.Contains(backup.MemberIDs(), m.Member),
 		})
 	}

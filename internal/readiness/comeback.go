@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -51,7 +52,7 @@ func writeAgain(ctx context.Context, endpoint string, access harness.Access, run
 	err = await.Until(ctx, await.Condition{Name: "a write at " + endpoint}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		if status, err := client.Status(ctx, endpoint); err != nil || status.Leader == 0 {
+		if status, err := memberstatus.Read(ctx, client, endpoint); err != nil || status.Leader == 0 {
 			return errors.Join(err, errors.New("it knows no leader"))
 		}
 		back.Sent = time.Now()
@@ -63,9 +64,9 @@ func writeAgain(ctx context.Context, endpoint string, access harness.Access, run
 		if !response.Succeeded {
 			back.Canary.Revision = response.Responses[0].GetResponseRange().Kvs[0].ModRevision
 		}
-		status, err := client.Status(ctx, endpoint)
+		status, err := memberstatus.Read(ctx, client, endpoint)
 		if err == nil {
-			back.Applied = status.RaftAppliedIndex
+			back.Applied = status.Applied
 		}
 		return err
 	})

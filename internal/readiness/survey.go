@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -20,9 +21,6 @@ const apartFor = 10 * time.Second
 
 // refused is the fault of a member that does not run.
 const refused = "connection refused"
-
-// noLeader is the error in the status of a member without a leader (server/etcdserver/errors/errors.go, ErrNoLeader). Others are alarms.
-const noLeader = "etcdserver: no leader"
 
 // Survey asks all members once what they know of themselves. One that lacks the key has that as its fault; "" is for no key. A member
 // without a leader may serve no client. It then tells its cluster ID to other members.
@@ -61,18 +59,18 @@ func ask(ctx context.Context, m *harness.Member, key string, seen *verify.Member
 	}
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
 	seen.Endpoint = client.Endpoints()[0]
-	status, err := client.Status(ctx, seen.Endpoint)
+	status, err := memberstatus.Read(ctx, client, seen.Endpoint)
 	if err != nil {
 		return err
 	}
-	seen.Cluster, seen.Member = identity.ClusterID(status.Header.ClusterId), identity.MemberID(status.Header.MemberId)
-	seen.Leader, seen.Learner, seen.Version = identity.MemberID(status.Leader), status.IsLearner, status.Version
-	seen.Revision, seen.Applied = status.Header.Revision, status.RaftAppliedIndex
-	for _, text := range status.Errors {
-		if text != noLeader {
-			seen.Alarms = append(seen.Alarms, text)
-		}
-	}
+	seen.Cluster = status.Cluster
+	seen.Member = status.Member
+	seen.Leader = status.Leader
+	seen.Learner = status.Learner
+	seen.Version = status.Version
+	seen.Revision = status.Revision
+	seen.Applied = status.Applied
+	seen.Alarms = memberstatus.Alarms(status.Errors)
 	if key == "" {
 		return nil
 	}

@@ -3,52 +3,75 @@ package readiness
 import (
 	"net/url"
 	"path/filepath"
+	"slices"
 	"testing"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TestClustersOfOneMemberAreToldApart has two members that were restored without --initial-cluster, so that they have the same IDs. Both
-// can have the first write, because it was repeated at the next member.
-func TestClustersOfOneMemberAreToldApart(t *testing.T) {
+// startSingleMember starts a cluster with one member. All such clusters have the same cluster ID and member ID.
+func startSingleMember(t *testing.T, name string) (*embed.Etcd, harness.Started) {
+	t.Helper()
+	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	config := embed.NewConfig()
+	config.Name = name
+	config.Dir = filepath.Join(t.TempDir(), name)
+	config.LogLevel = "fatal"
+	config.UnsafeNoFsync = true
+	config.ListenClientUrls = anyPort
+	config.ListenPeerUrls = anyPort
+	config.AdvertiseClientUrls = anyPort
+	config.AdvertisePeerUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
+	config.InitialCluster = config.InitialClusterFromName(name)
+	etcd, err := embed.StartEtcd(config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(etcd.Close)
+	<-etcd.Server.ReadyNotify()
+	endpoint := harness.Endpoint{Client: "http://" + etcd.Clients[0].Addr().String()}
+	return etcd, harness.Started{Seat: harness.Seat{Name: name}, Endpoint: endpoint}
+}
+
+// Members that were restored without --initial-cluster form separate clusters with the same IDs. Both can have the canary key, because
+// the write is retried on the next member.
+func TestSurveyDistinguishesSingleMemberClusters(t *testing.T) {
 	const key = "first-write"
-	var started []harness.Started
+	var members []harness.Started
 	for _, name := range []string{"m1", "m2"} {
-		config := embed.NewConfig()
-		config.Name, config.Dir, config.LogLevel, config.UnsafeNoFsync = name, filepath.Join(t.TempDir(), name), "fatal", true
-		anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
-		config.ListenClientUrls, config.ListenPeerUrls = anyPort, anyPort
-		config.AdvertiseClientUrls, config.AdvertisePeerUrls = anyPort, []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
-		config.InitialCluster = config.InitialClusterFromName(name)
-		etcd, err := embed.StartEtcd(config)
-		if err != nil {
+		etcd, member := startSingleMember(t, name)
+		if _, err := etcd.Server.Put(t.Context(), &pb.PutRequest{Key: []byte(key), Value: []byte("x")}); err != nil {
 			t.Fatal(err)
 		}
-		t.Cleanup(etcd.Close)
-		<-etcd.Server.ReadyNotify()
-		endpoint := "http://" + etcd.Clients[0].Addr().String()
-		client, err := harness.Dial(endpoint, harness.Access{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, err := client.Put(t.Context(), key, "x"); err != nil {
-			t.Fatal(err)
-		}
-		if err := client.Close(); err != nil {
-			t.Fatal(err)
-		}
-		started = append(started, harness.Started{Seat: harness.Seat{Name: name}, Endpoint: harness.Endpoint{Client: endpoint}})
+		members = append(members, member)
 	}
-	all := harness.Attach(harness.AnyCluster, started, harness.Access{})
+	cluster := harness.Attach(harness.AnyCluster, members, harness.Access{})
 	var run verify.ExternalRecovery
-	run.Note(Survey(t.Context(), all, key))
+	run.Note(Survey(t.Context(), cluster, key))
 	if len(verify.LargestCluster(run.Members)) != 1 || len(run.Apart) != 1 || len(run.Missing) > 0 {
-		t.Errorf("with the write: %+v", run)
+		t.Errorf("with an existing key: got %+v, want two separate clusters and no missing member", run)
 	}
-	if run.Note(Survey(t.Context(), all, "another")); len(run.Missing) != 1 {
-		t.Errorf("without it: %+v", run)
+	run.Note(Survey(t.Context(), cluster, "absent"))
+	if len(run.Missing) != 1 {
+		t.Errorf("with an absent key: got %+v, want one missing member", run)
+	}
+}
+
+func TestSurveyReportsEachAlarmTypeOnce(t *testing.T) {
+	etcd, member := startSingleMember(t, "m1")
+	for _, id := range []uint64{1, 2} {
+		request := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: id, Alarm: pb.AlarmType_NOSPACE}
+		if _, err := etcd.Server.Alarm(t.Context(), request); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cluster := harness.Attach(harness.AnyCluster, []harness.Started{member}, harness.Access{})
+	got := Survey(t.Context(), cluster, "")[0].Alarms
+	if want := []string{"NOSPACE"}; !slices.Equal(got, want) {
+		t.Errorf("got alarms %q, want %q", got, want)
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -108,8 +108,9 @@ func (l Living) look(ctx context.Context, endpoint string) (MemberStatus, error)
 	}
 	defer client.Close() //nolint:errcheck // nothing is lost by closing
 	// client.Status would make a connection of its own, which may lead to another member.
-	ask := func() (*pb.StatusResponse, error) {
-		return pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true))
+	ask := func() (memberstatus.Status, error) {
+		response, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true))
+		return memberstatus.FromResponse(response), err
 	}
 	first, err := ask()
 	status := first
@@ -120,10 +121,17 @@ func (l Living) look(ctx context.Context, endpoint string) (MemberStatus, error)
 		return MemberStatus{}, fmt.Errorf("ask %s: %w", endpoint, l.explain(ctx, endpoint, err))
 	}
 	v := MemberStatus{
-		Endpoint: endpoint, Member: identity.MemberID(status.Header.MemberId), Cluster: identity.ClusterID(status.Header.ClusterId),
-		Leader: identity.MemberID(status.Leader), Learner: status.IsLearner, Errors: status.Errors, Version: status.Version,
-		Revision: status.Header.Revision, Applied: status.RaftAppliedIndex, DBBytes: status.DbSize,
-		Settled: first.RaftAppliedIndex == status.RaftIndex && status.RaftIndex == status.RaftAppliedIndex,
+		Endpoint: endpoint,
+		Member:   status.Member,
+		Cluster:  status.Cluster,
+		Leader:   status.Leader,
+		Learner:  status.Learner,
+		Errors:   status.Errors,
+		Version:  status.Version,
+		Revision: status.Revision,
+		Applied:  status.Applied,
+		DBBytes:  status.DBBytes,
+		Settled:  first.Applied == status.Committed && status.Committed == status.Applied,
 	}
 	// A learner does not know who the members are.
 	if list, err := client.MemberList(ctx, clientv3.WithSerializable()); err == nil {
