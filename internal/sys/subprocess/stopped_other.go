@@ -11,8 +11,8 @@ import (
 
 // This file tells whether SIGSTOP has taken effect on a child process.
 
-// Check returns nil when the system says that the process has stopped.
-func Check(pid int) error {
+// CheckStopped returns nil when the system says that the process has stopped.
+func CheckStopped(pid int) error {
 	found, err := process.NewProcess(int32(pid))
 	if err != nil {
 		return err
