@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
@@ -248,16 +249,18 @@ func eachKey(
 		return 0, 0, err
 	}
 	at, cluster = resp.Header.GetRevision(), identity.ClusterID(resp.Header.GetClusterId())
-	for from := "\x00"; visitAll; from = string(resp.Kvs[len(resp.Kvs)-1].Key) + "\x00" {
-		resp, err = client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithRev(at), clientv3.WithLimit(pageKeys))
+	if !visitAll {
+		return at, cluster, nil
+	}
+	getPage := func(from string) (*clientv3.GetResponse, error) {
+		return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithRev(at), clientv3.WithLimit(pageKeys))
+	}
+	for page, err := range keypage.Pages(keypage.FirstKey, getPage) {
 		if err != nil {
 			return 0, 0, err
 		}
-		for _, kv := range resp.Kvs {
+		for _, kv := range page.Kvs {
 			visit(kv)
-		}
-		if !resp.More || len(resp.Kvs) == 0 {
-			break
 		}
 	}
 	return at, cluster, nil

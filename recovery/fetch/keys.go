@@ -8,75 +8,88 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
-// pageKeys is how many keys a member is asked for at once: as many as an API server of Kubernetes takes at most. The member holds their
-// values in memory meanwhile, and for every page it counts all keys that are left (server/storage/mvcc/index.go, Revisions).
+// pageKeys is the number of keys per range request, which matches the largest page that the Kubernetes API server requests. Larger pages
+// cost memory, because the member loads the values of a page. Smaller pages cost time, because the member counts all remaining keys for
+// each page (server/storage/mvcc/index.go, Revisions).
 const pageKeys = 10_000
 
-// Keys reads the keys of this member, in their order and without their values. No other member is asked. Keys that change meanwhile are
-// read as they were before or after the change.
-func (l Living) Keys(ctx context.Context, of MemberStatus) ledger.Stream[ledger.KeyValue] {
+// keyReadTimeout is the timeout for one page of Keys, and for a whole call to Values.
+const keyReadTimeout = time.Minute
+
+// Keys returns the member's keys in ascending order, without their values. The reads are serializable, so no other member is involved. A
+// key that changes during the iteration is returned in either its old or its new state.
+func (l Living) Keys(ctx context.Context, member MemberStatus) ledger.Stream[ledger.KeyValue] {
 	return func(yield func(ledger.KeyValue, error) bool) {
 		fail := func(err error) {
-			yield(ledger.KeyValue{}, fmt.Errorf("read keys of %s: %w", of.Endpoint, l.explain(ctx, of.Endpoint, err)))
+			yield(ledger.KeyValue{}, fmt.Errorf("read keys of %s: %w", member.Endpoint, l.explain(ctx, member.Endpoint, err)))
 		}
-		client, err := l.dial(ctx, of)
+		client, err := l.dial(ctx, member)
 		if err != nil {
 			fail(err)
 			return
 		}
-		defer client.Close() //nolint:errcheck // nothing is lost by closing
-		for from, more := "\x00", true; more; {
-			page, err := nextPage(ctx, client, from)
+		defer client.Close() //nolint:errcheck // the client is only used for reads
+		getPage := func(from string) (*clientv3.GetResponse, error) {
+			ctx, cancel := withKeyReadTimeout(ctx)
+			defer cancel()
+			return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithKeysOnly(), clientv3.WithSerializable(), clientv3.WithLimit(pageKeys))
+		}
+		for page, err := range keypage.Pages(keypage.FirstKey, getPage) {
 			if err != nil {
 				fail(err)
 				return
 			}
 			for _, kv := range page.Kvs {
-				from = string(kv.Key) + "\x00"
-				if !yield(ledger.KeyValue{Key: ledger.Key(kv.Key), Create: kv.CreateRevision, Mod: kv.ModRevision, Version: kv.Version}, nil) {
+				key := ledger.KeyValue{
+					Key:     ledger.Key(kv.Key),
+					Create:  kv.CreateRevision,
+					Mod:     kv.ModRevision,
+					Version: kv.Version,
+				}
+				if !yield(key, nil) {
 					return
 				}
 			}
-			more = page.More && len(page.Kvs) > 0
 		}
 	}
 }
 
-// pageWithin bounds the reading of one page.
-const pageWithin = time.Minute
-
-func nextPage(ctx context.Context, client *clientv3.Client, from string) (*clientv3.GetResponse, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, pageWithin, fmt.Errorf("%w within %s", ErrUnreachable, pageWithin))
-	defer cancel()
-	return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithKeysOnly(), clientv3.WithSerializable(), clientv3.WithLimit(pageKeys))
-}
-
-// Values reads these keys one by one from this member, which may be a learner, with the digests of their values.
-func (l Living) Values(ctx context.Context, of MemberStatus, keys []ledger.KeyValue, digestKey []byte) (map[ledger.Key]ledger.KeyValue, error) {
-	found, digest := map[ledger.Key]ledger.KeyValue{}, ledger.Digester(digestKey)
+// Values reads the given keys one at a time and returns their value digests and modification revisions. Keys that do not exist are
+// omitted. The member may be a learner.
+func (l Living) Values(
+	ctx context.Context, member MemberStatus, keys []ledger.KeyValue, digestKey []byte,
+) (map[ledger.Key]ledger.KeyValue, error) {
+	values := map[ledger.Key]ledger.KeyValue{}
 	if len(keys) == 0 {
-		return found, nil
+		return values, nil
 	}
-	ctx, cancel := context.WithTimeoutCause(ctx, pageWithin, fmt.Errorf("%w within %s", ErrUnreachable, pageWithin))
+	ctx, cancel := withKeyReadTimeout(ctx)
 	defer cancel()
-	fail := func(err error) error {
-		return fmt.Errorf("read values of %s: %w", of.Endpoint, l.explain(ctx, of.Endpoint, err))
+	wrap := func(err error) error {
+		return fmt.Errorf("read values of %s: %w", member.Endpoint, l.explain(ctx, member.Endpoint, err))
 	}
-	client, err := l.dial(ctx, of)
+	client, err := l.dial(ctx, member)
 	if err != nil {
-		return nil, fail(err)
+		return nil, wrap(err)
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // the client is only used for reads
+	digest := ledger.Digester(digestKey)
 	for _, key := range keys {
-		answer, err := client.Get(ctx, string(key.Key), clientv3.WithSerializable())
+		resp, err := client.Get(ctx, string(key.Key), clientv3.WithSerializable())
 		if err != nil {
-			return nil, fail(err)
+			return nil, wrap(err)
 		}
-		for _, kv := range answer.Kvs {
-			found[key.Key] = ledger.KeyValue{Key: key.Key, Digest: digest(kv.Value), Mod: kv.ModRevision}
+		for _, kv := range resp.Kvs {
+			values[key.Key] = ledger.KeyValue{Key: key.Key, Digest: digest(kv.Value), Mod: kv.ModRevision}
 		}
 	}
-	return found, nil
+	return values, nil
+}
+
+// withKeyReadTimeout returns a context that expires after keyReadTimeout, with a cause that wraps ErrUnreachable.
+func withKeyReadTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeoutCause(ctx, keyReadTimeout, fmt.Errorf("%w within %s", ErrUnreachable, keyReadTimeout))
 }

@@ -8,32 +8,34 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
-// keysPerRead is the number of keys in an answer. Kubernetes limits an object to 1.5 MiB, and most have a few KiB.
+// keysPerRead is the maximum number of keys per range request. A Kubernetes object can be up to 1.5 MiB, but most are a few KiB.
 const keysPerRead = 500
 
-// ReadKeys reads all keys below the prefix at one revision. Values are not kept.
+// ReadKeys reads all keys under prefix at a single revision. It keeps each object's metadata and discards the rest of the value.
 func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.Reading, error) {
 	var reading kubediff.Reading
-	from, end := prefix+"/", clientv3.GetPrefixRangeEnd(prefix+"/")
-	for {
-		answer, err := client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(keysPerRead), clientv3.WithRev(reading.Revision))
+	root := prefix + "/"
+	end := clientv3.GetPrefixRangeEnd(root)
+	getPage := func(from string) (*clientv3.GetResponse, error) {
+		return client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(keysPerRead), clientv3.WithRev(reading.Revision))
+	}
+	for page, err := range keypage.Pages(root, getPage) {
 		if err != nil {
-			return reading, fmt.Errorf("read keys below %s: %w", prefix, err)
+			return reading, fmt.Errorf("read keys under %s: %w", prefix, err)
 		}
 		if reading.Revision == 0 {
-			reading.Revision = answer.Header.Revision
+			reading.Revision = page.Header.Revision // pins the remaining pages to the revision of the first
 		}
-		for _, kv := range answer.Kvs {
-			key := kubediff.Key{Path: strings.TrimPrefix(string(kv.Key), prefix+"/"), Revision: kv.ModRevision}
-			key.Meta, err = kubediff.ReadMeta(kv.Value)
+		for _, kv := range page.Kvs {
+			meta, err := kubediff.ReadMeta(kv.Value)
+			key := kubediff.Key{Path: strings.TrimPrefix(string(kv.Key), root), Revision: kv.ModRevision}
+			key.Meta = meta
 			key.Foreign = err != nil
 			reading.Keys = append(reading.Keys, key)
 		}
-		if !answer.More {
-			return reading, nil
-		}
-		from = string(answer.Kvs[len(answer.Kvs)-1].Key) + "\x00"
 	}
+	return reading, nil
 }
