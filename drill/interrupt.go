@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -36,12 +35,11 @@ func (d *Drill) interruptRestore(ctx context.Context) (r rehearsal, err error) {
 		}
 		all = append(all, result)
 	}
-	if err := artifacts.WriteJSON(d.folder.Interrupted(), all); err != nil {
+	r.interruptions = all
+	if r.verdict, err = d.folder.RecordInterruptions(all); err != nil {
 		return r, err
 	}
-	r.interruptions = all
-	r.verdict, err = d.folder.Conclude(d.events, verify.JudgeInterruptions(all))
-	return r, err
+	return r, d.events.Emit(EventJudged, "%s", r.verdict.Outcome)
 }
 
 // interrupted counts the leftovers for the report.

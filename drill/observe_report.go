@@ -60,7 +60,9 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 		err = o.judge(ctx, &out)
 	case o.isLost && errors.Is(ctx.Err(), context.DeadlineExceeded):
 		never := fmt.Sprintf("no client could write for %s: %v", time.Since(o.lostAt).Round(time.Second), o.err)
-		out.Verdict, err = o.folder.Conclude(o.events, verify.Failed(verify.Dead, never))
+		out.Verdict, err = o.conclude(verify.Incident{
+			Kind: verify.IncidentNotServing, Findings: []verify.Finding{readiness.Finding(errors.New(never))},
+		})
 	case errors.Is(ctx.Err(), context.DeadlineExceeded) && o.err != nil:
 		err = fmt.Errorf("%w: %s", ErrNoOutage, strings.Join(append(o.stalls, context.Cause(ctx).Error()), "; "))
 	}
@@ -69,6 +71,12 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 	}
 	out.Phases, out.RTO = o.events.Took(artifacts.Phases()), o.events.Recovery()
 	return out, errors.Join(err, o.folder.KeepReport(out))
+}
+
+// conclude records the incident that ended the observation, and logs the verdict.
+func (o *Observation) conclude(incident verify.Incident) (verify.Verdict, error) {
+	verdict, err := o.folder.RecordIncident(incident, "")
+	return verdict, errors.Join(err, o.events.Emit(EventJudged, "%s", verdict.Outcome))
 }
 
 // outage describes the loss as clients saw it.
@@ -104,7 +112,7 @@ func (o *Observation) judge(ctx context.Context, out *report.Report) error {
 	out.Runbook = run
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		run.Note(run.Members)
-		out.Verdict, err = o.folder.Conclude(o.events, verify.Verdict{Outcome: verify.Damaged}.WithCauses(run))
+		out.Verdict, err = o.conclude(verify.Incident{Kind: verify.IncidentSplit, Recovery: run})
 		return err
 	}
 	if err != nil {

@@ -93,7 +93,13 @@ func (j *job) finish(code int) error {
 	// The exit code can be worse than the reports, for example if the cleanup failed.
 	switch {
 	case code == exitDamaged && summary.Result() != report.Failed:
-		summary.Drills = append(summary.Drills, report.Report{Verdict: verify.Verdict{Outcome: verify.Damaged}})
+		// Without a failed report, this exit code means that the command rejected a backup before it could start a run.
+		rejected := verify.Evidence{Incomplete: true, Incidents: []verify.Incident{{Kind: verify.IncidentBadBackup}}}
+		verdict, err := verify.Judge(rejected, verify.Output{})
+		if err != nil {
+			return err
+		}
+		summary.Drills = append(summary.Drills, report.Report{Verdict: verdict})
 	case code != exitIntact && summary.Result() == report.Passed:
 		summary.Drills = append(summary.Drills, report.Report{})
 	}

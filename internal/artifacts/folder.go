@@ -152,8 +152,10 @@ func Create(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_RDWR, 0o600)
 }
 
-// Exists tells whether the folder is there.
-func (f Folder) Exists() bool {
-	_, err := os.Stat(string(f))
+// Exists reports whether the run directory exists.
+func (f Folder) Exists() bool { return exists(string(f)) }
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
 	return err == nil
 }

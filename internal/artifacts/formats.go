@@ -4,53 +4,60 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// The formats of evidence.json that have no number in it: those of the commits 0efc070 and c787beb.
+// The earlier formats of evidence.json. The current one is verify.Format.
 const (
-	firstFormat  = 1
-	secondFormat = 2
+	firstFormat  = 1 // written by commit 0efc070, without a format number
+	secondFormat = 2 // written by commit c787beb, without a format number
+	thirdFormat  = 3 // the last format without incidents
 )
 
-// stored is evidence.json with the fields that only the first format has.
-type stored struct {
+// storedEvidence is the content of evidence.json, including the fields that exist only in the first format.
+type storedEvidence struct {
 	verify.Evidence
-	Reborn    []verify.Member `json:"reborn,omitempty"` // newCluster in later formats
+	// Reborn is called newCluster in later formats.
+	Reborn []verify.Member `json:"reborn,omitempty"`
+	// Freshness is part of report.json in later formats.
 	Freshness *struct {
 		Key string    `json:"key"`
 		At  time.Time `json:"at"`
-	} `json:"freshness,omitempty"` // in report.json in later formats
+	} `json:"freshness,omitempty"`
 }
 
-// KeepEvidence writes evidence.json with the number of its format.
+// KeepEvidence writes evidence.json in the current format.
 func (f Folder) KeepEvidence(ev verify.Evidence) error {
 	ev.Format = verify.Format
 	return WriteJSON(f.Evidence(), ev)
 }
 
-// readEvidence reads evidence.json of any format. The error wraps errNotCompared if the run ended before any member was compared.
-func (f Folder) readEvidence() (ev stored, err error) {
-	if err = ReadJSON(f.Evidence(), &ev); errors.Is(err, fs.ErrNotExist) {
-		if _, err := os.Stat(f.report()); err == nil {
-			return ev, fmt.Errorf("%s: %w", f, errNotCompared)
-		}
-		return ev, fmt.Errorf("%w: %s has no evidence.json; name the folder of a run", ErrNoDrill, f)
-	}
+// readEvidence reads evidence.json in any supported format. The error wraps errNoEvidence if the run has a report but no evidence.
+func (f Folder) readEvidence() (storedEvidence, error) {
+	var ev storedEvidence
+	err := ReadJSON(f.Evidence(), &ev)
+	missing := errors.Is(err, fs.ErrNotExist)
 	switch {
+	case missing && exists(f.Interrupted()): // up to format 3, an interrupted restore has no evidence.json
+		ev.Format = thirdFormat
+		ev.Interrupted = true
+	case missing && exists(f.report()):
+		return ev, fmt.Errorf("%s: %w", f, errNoEvidence)
+	case missing:
+		return ev, fmt.Errorf("%w: %s has no evidence.json. Specify a run directory", ErrNoDrill, f)
 	case err != nil:
 		return ev, err
 	case ev.Format > verify.Format:
-		return ev, fmt.Errorf("%s was written by a newer etcd-drill: its evidence has format %d, and this one reads formats up to %d; "+
-			"use the newer one", f, ev.Format, verify.Format)
+		return ev, fmt.Errorf("%s was written by a newer etcd-drill (evidence format %d, this version supports up to %d). Upgrade etcd-drill",
+			f, ev.Format, verify.Format)
 	case ev.Format == 0 && ev.Restored == nil:
-		ev.Format, ev.Restored = firstFormat, ev.Reborn
-		if ev.Members == 0 { // the first format has the file also if nothing was compared
-			return ev, fmt.Errorf("%s: %w", f, errNotCompared)
+		ev.Format = firstFormat
+		ev.Restored = ev.Reborn
+		if ev.Members == 0 { // the first format writes the file even if nothing was compared
+			return ev, fmt.Errorf("%s: %w", f, errNoEvidence)
 		}
 	case ev.Format == 0:
 		ev.Format = secondFormat
@@ -58,9 +65,10 @@ func (f Folder) readEvidence() (ev stored, err error) {
 	return ev, nil
 }
 
-// complete adds what the first format has in its evidence to a stored report.
-func (ev stored) complete(r *report.Report) {
+// copyFreshness copies the backup's canary key and time, which the first format stores in the evidence, to the report.
+func (ev storedEvidence) copyFreshness(r *report.Report) {
 	if ev.Freshness != nil && r.Backup != nil {
-		r.Backup.Canary, r.Backup.Heartbeat = ev.Freshness.Key, ev.Freshness.At
+		r.Backup.Canary = ev.Freshness.Key
+		r.Backup.Heartbeat = ev.Freshness.At
 	}
 }

@@ -57,7 +57,7 @@ func opensWhole(t *testing.T, run string, want report.Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := again.Report.Result(); got != want || !again.Early && again.now != again.Before {
+	if got := again.Report.Result(); got != want || !again.Early && again.computed != again.Before {
 		t.Errorf("result %s, want %s; %s: %+v", got, want, again.Agreement(), again.Report.Verdict.Findings)
 	}
 	var page, text strings.Builder
@@ -101,7 +101,7 @@ func unpack(t *testing.T, release string) string {
 }
 
 func TestARunOfANewerReleaseIsRefused(t *testing.T) {
-	f := bareDrill(t)
+	f := minimalRun(t)
 	if err := WriteJSON(f.Evidence(), verify.Evidence{Format: verify.Format + 1, Members: 3}); err != nil {
 		t.Fatal(err)
 	}

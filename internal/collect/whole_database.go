@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -72,7 +71,3 @@ func (e *DifferentError) Error() string {
 		"restore a snapshot", e[0], e[1])
 }
 
-// Verdict has one finding.
-func (e *DifferentError) Verdict() verify.Verdict {
-	return verify.Verdict{}.WithFirst(verify.Finding{Kind: verify.Diverged, Outcome: verify.Inconclusive, Text: e.Error()})
-}

@@ -76,20 +76,21 @@ func (c *Cluster) inconsistent() (f verify.Finding, found bool) {
 	return verify.CompareLiving(said)
 }
 
-// WithInconsistency adds the finding that the members hold different data, or are separate clusters, if the drill ended for this reason or
-// before the judge could add it.
-func (c *Cluster) WithInconsistency(v verify.Verdict, reason error) verify.Verdict {
-	var f verify.Finding
-	var found bool
-	if separate := (*fetch.SeparateError)(nil); errors.As(reason, &separate) {
-		f, found = verify.Separate(separate.Names()), true
+// Inconsistency returns an incident if the members hold different data, or if runErr shows that they form separate clusters. The cluster
+// may be nil.
+func (c *Cluster) Inconsistency(runErr error) (incident verify.Incident, found bool) {
+	var finding verify.Finding
+	var separate *fetch.SeparateError
+	if errors.As(runErr, &separate) {
+		finding = verify.Separate(separate.Names())
+		found = true
 	} else if c != nil {
-		f, found = c.inconsistent()
+		finding, found = c.inconsistent()
 	}
-	if !found || slices.ContainsFunc(v.Findings, func(f verify.Finding) bool { return f.Kind == verify.Inconsistent }) {
-		return v
+	if !found {
+		return verify.Incident{}, false
 	}
-	return v.WithFirst(f)
+	return verify.Incident{Kind: verify.IncidentInconsistent, Findings: []verify.Finding{finding}}, true
 }
 
 // Taken describes the member that the snapshot was saved from.

@@ -146,8 +146,8 @@ func TestSeparateClustersAreDamageWhetherRestoredOrNot(t *testing.T) {
 	chosen, running := Choose(t.Context(), living)
 	want := "2 separate clusters: a (" + one[0] + ") with cluster ID 8; a (" + other[0] + ") and b"
 	for _, err := range []error{restored, running} {
-		v := chosen.WithInconsistency(verify.Verdict{}, err)
-		if v.Outcome != verify.Damaged || !strings.Contains(v.Findings[0].Text, want) {
+		v, found := chosen.Inconsistency(err)
+		if !found || v.Findings[0].Outcome != verify.Damaged || !strings.Contains(v.Findings[0].Text, want) {
 			t.Errorf("%+v, %v", v, err)
 		}
 	}

@@ -11,9 +11,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Finding names the reason for which a recovered cluster does not work.
+// Finding converts the reason why a recovered cluster does not serve clients to a finding.
 func Finding(reason error) verify.Finding {
-	finding := verify.Finding{Kind: verify.Dead, Outcome: verify.Damaged, Text: reason.Error()}
+	finding := verify.Finding{
+		Kind:    verify.Dead,
+		Outcome: verify.Damaged,
+		Text:    reason.Error(),
+	}
 	switch {
 	case errors.Is(reason, harness.ErrDiverged):
 		finding.Kind = verify.Diverged
@@ -22,22 +26,27 @@ func Finding(reason error) verify.Finding {
 	case errors.Is(reason, ErrStrangers):
 		finding.Kind = verify.Stray
 	case errors.Is(reason, rpctypes.ErrPermissionDenied):
-		finding.Kind, finding.Text = verify.Missing, "the user root or its role is missing: "+finding.Text
+		finding.Kind = verify.Missing
+		finding.Text = "the root user or its role is missing: " + finding.Text
 	}
 	return finding
 }
 
-// WithEnded adds the members to the verdict that ended by themselves. If acknowledged writes are gone, as err says, that comes first.
-func WithEnded(verdict verify.Verdict, endings []harness.Ending, err error) verify.Verdict {
-	byMachine := slices.IndexFunc(endings, func(e harness.Ending) bool { return e.Outside != "" })
-	for _, e := range endings {
-		if byMachine >= 0 && e.Outside == "" && exitcause.Silent(e.Log) {
-			e.Outside = "probably like " + endings[byMachine].Member
+// ExitIncident returns the incident for members that exited unexpectedly. If runErr wraps ErrLostLog, the loss of acknowledged writes is
+// its first finding.
+//
+// If one member exited for a reason outside etcd, the same cause is assumed for the members whose logs show no error.
+func ExitIncident(exits []harness.Ending, runErr error) verify.Incident {
+	var findings []verify.Finding
+	if errors.Is(runErr, ErrLostLog) {
+		findings = append(findings, Finding(runErr))
+	}
+	external := slices.IndexFunc(exits, func(exit harness.Ending) bool { return exit.Outside != "" })
+	for _, exit := range slices.Backward(exits) {
+		if external >= 0 && exit.Outside == "" && exitcause.Silent(exit.Log) {
+			exit.Outside = "probably the same cause as for " + exits[external].Member
 		}
-		verdict = verdict.WithEnded(e.Member, e.String(), e.Outside != "")
+		findings = append(findings, verify.ExitFinding(exit.Member, exit.String(), exit.Outside != ""))
 	}
-	if errors.Is(err, ErrLostLog) {
-		return verdict.WithFirst(Finding(err))
-	}
-	return verdict
+	return verify.Incident{Kind: verify.IncidentMemberExited, Findings: findings}
 }

@@ -91,23 +91,6 @@ func (r ExternalRecovery) cure(kind Kind) string {
 	return ""
 }
 
-// WithCauses returns the verdict on a recovery whose cluster does not work, with the causes first.
-func (v Verdict) WithCauses(run *ExternalRecovery) Verdict {
-	if run == nil {
-		return v
-	}
-	var found []Finding
-	for _, f := range run.Causes() {
-		if f.Outcome == Intact {
-			v.Hazards = append(v.Hazards, f)
-		} else {
-			found = append(found, f)
-		}
-	}
-	v.Findings, v.FindingCount = append(found, v.Findings...), v.FindingCount+len(found)
-	return v
-}
-
 // checkRunbook adds the causes to the findings.
 func (j *judge) checkRunbook() {
 	if j.ev.Runbook == nil {

@@ -93,8 +93,8 @@ func (l Leftover) IsTrap() bool { return l.Start.IsTrap() || l.Again != nil && l
 // claimInterrupted is the name of the check.
 const claimInterrupted = "interrupted"
 
-// JudgeInterruptions returns the verdict on a recovery: damaged if any of its leftovers is a trap.
-func JudgeInterruptions(all []Interruption) Verdict {
+// judgeInterruptions returns the verdict on a recovery: damaged if any of its leftovers is a trap.
+func judgeInterruptions(all []Interruption) Verdict {
 	v := Verdict{Outcome: Intact}
 	tried, traps, kinds := 0, 0, map[EndingKind]int{}
 	for _, one := range all {

@@ -11,13 +11,13 @@ func TestALeftoverOnWhichEtcdStartsWithoutAllDataIsATrap(t *testing.T) {
 		{Number: 1, After: "mkdir member", Start: Ending{Kind: Complete}},
 		{Number: 2, After: "create member/snap/db", Start: Ending{Kind: Waits}},
 	}
-	if v := JudgeInterruptions([]Interruption{{Leftovers: fine}}); v.Outcome != Intact || v.FindingCount != 0 {
+	if v := judgeInterruptions([]Interruption{{Leftovers: fine}}); v.Outcome != Intact || v.FindingCount != 0 {
 		t.Errorf("%+v", v)
 	}
-	if v := JudgeInterruptions(nil); v.Outcome != Inconclusive {
+	if v := judgeInterruptions(nil); v.Outcome != Inconclusive {
 		t.Errorf("nothing was tried, and the verdict is %s", v.Outcome)
 	}
-	v := JudgeInterruptions([]Interruption{
+	v := judgeInterruptions([]Interruption{
 		{Leftovers: append(slices.Clone(fine), Leftover{Number: 3, After: "write member/snap/db", Start: Ending{Kind: Mute}},
 			Leftover{Number: 4, After: "mkdir member/wal", Start: Ending{Kind: Refused}, Again: &Ending{Kind: Empty}})},
 		{Beside: 2, PowerLoss: true, Leftovers: []Leftover{

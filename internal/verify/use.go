@@ -49,7 +49,10 @@ func (v Verdict) With(after Afterwards) Verdict {
 	case Damaged:
 		v.Outcome, claim.State, claim.Text = Damaged, Disproved, "it failed when it was used, or after a kill of all members: see the findings"
 	case Inconclusive:
-		claim.State, claim.Text = LeftOut, after.Findings[0].Text
+		claim.State, claim.Text = LeftOut, "the crash test did not finish"
+		if len(after.Findings) > 0 {
+			claim.Text = after.Findings[0].Text
+		}
 		if v.Outcome == Intact {
 			v.Outcome = Inconclusive
 		}

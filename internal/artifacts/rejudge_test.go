@@ -30,7 +30,7 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 			"verdict on the data: inconclusive; the stored verdict was missing; the verdict in report.json was intact"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			f := bareDrill(t)
+			f := minimalRun(t)
 			put := func(path string, value any) {
 				if err := WriteJSON(path, value); err != nil {
 					t.Fatal(err)
@@ -65,7 +65,7 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 		}
 	})
 	t.Run("no JSON", func(t *testing.T) {
-		f := bareDrill(t)
+		f := minimalRun(t)
 		if err := os.WriteFile(f.verdict(), []byte("intact"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -75,11 +75,11 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 	})
 }
 
-// bareDrill is a folder with as little as can be judged.
-func bareDrill(t *testing.T) Folder {
+// minimalRun is a folder with as little as can be judged.
+func minimalRun(t *testing.T) Folder {
 	t.Helper()
 	f := Folder(t.TempDir())
-	if err := errors.Join(WriteJSON(f.Evidence(), verify.Evidence{Members: 3}), os.WriteFile(f.Ledger(), nil, 0o600)); err != nil {
+	if err := errors.Join(WriteJSON(f.Evidence(), verify.Evidence{Format: thirdFormat, Members: 3}), os.WriteFile(f.Ledger(), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	return f

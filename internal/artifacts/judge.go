@@ -1,0 +1,122 @@
+package artifacts
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// ErrNoDrill means that a directory does not contain a run, or that the run stopped before it had any evidence.
+var ErrNoDrill = errors.New("no run to verify")
+
+// errNoEvidence means that a run has a report but no evidence.
+var errNoEvidence = fmt.Errorf("%w: the run ended before any member was compared", ErrNoDrill)
+
+// Judge computes the verdict of the run in the given directory from its stored evidence. It does not modify the directory. If there is no
+// evidence, the error wraps ErrNoDrill.
+func Judge(path string) (verify.Verdict, error) {
+	f := Folder(path)
+	stored, err := f.readEvidence()
+	if err != nil {
+		return verify.Verdict{}, err
+	}
+	return f.judge(stored.Evidence, nil, "")
+}
+
+// judge attaches the run's record files to the evidence and judges it. The function lost, if not nil, is called for each lost write. Data
+// that does not fit in memory is written under spillDir, or under the system's temporary directory if spillDir is empty.
+func (f Folder) judge(ev verify.Evidence, lost func(ledger.Entry) error, spillDir string) (verdict verify.Verdict, err error) {
+	if err := f.attachFiles(&ev); err != nil {
+		return verify.Verdict{}, err
+	}
+	scratch := &ledgerfile.Spill{Dir: spillDir}
+	defer func() { err = errors.Join(err, scratch.Close()) }()
+	verdict, err = verify.Judge(ev, verify.Output{Lost: lost, Scratch: scratch.File})
+	if err != nil {
+		return verdict, fmt.Errorf("verify %s: %w", f, err)
+	}
+	return verdict, nil
+}
+
+// JudgeAndKeep judges the stored evidence and writes verdict.json and lost.jsonl.
+func (f Folder) JudgeAndKeep(spillDir string) (verify.Verdict, error) {
+	stored, err := f.readEvidence()
+	if err != nil {
+		return verify.Verdict{}, err
+	}
+	file, err := Create(f.lost())
+	if err != nil {
+		return verify.Verdict{}, fmt.Errorf("list lost writes: %w", err)
+	}
+	buffered := bufio.NewWriter(file)
+	encoder := json.NewEncoder(buffered)
+	verdict, err := f.judge(stored.Evidence, func(e ledger.Entry) error { return encoder.Encode(e) }, spillDir)
+	if err := errors.Join(err, buffered.Flush(), file.Close()); err != nil {
+		return verdict, err
+	}
+	return verdict, f.writeVerdict(verdict)
+}
+
+// RecordIncident adds an incident to the stored evidence, then computes and stores the new verdict. If the run had no verdict yet, its
+// evidence is marked as incomplete. The verdict is returned even if it cannot be stored, for example because the disk is full.
+func (f Folder) RecordIncident(incident verify.Incident, spillDir string) (verify.Verdict, error) {
+	var ev verify.Evidence
+	if err := ReadJSON(f.Evidence(), &ev); err != nil {
+		ev = verify.Evidence{Incomplete: true} // the file is missing, or was truncated by the failure that ended the run
+	}
+	if !exists(f.verdict()) {
+		ev.Incomplete = true
+	}
+	ev.Incidents = append(ev.Incidents, incident)
+	return f.updateEvidence(ev, spillDir)
+}
+
+// RecordCrashTest notes in the stored evidence that the subdirectory Used contains a finished crash test, then computes and stores the new
+// verdict.
+func (f Folder) RecordCrashTest(spillDir string) (verify.Verdict, error) {
+	stored, err := f.readEvidence()
+	if err != nil {
+		return verify.Verdict{}, err
+	}
+	stored.CrashTested = true
+	return f.updateEvidence(stored.Evidence, spillDir)
+}
+
+// RecordInterruptions stores the results of an interrupted restore as the run's evidence, then computes and stores the verdict.
+func (f Folder) RecordInterruptions(interruptions []verify.Interruption) (verify.Verdict, error) {
+	if err := WriteJSON(f.Interrupted(), interruptions); err != nil {
+		return verify.Verdict{}, err
+	}
+	return f.updateEvidence(verify.Evidence{Interrupted: true}, "")
+}
+
+// updateEvidence replaces evidence.json atomically, judges the evidence and writes verdict.json.
+func (f Folder) updateEvidence(ev verify.Evidence, spillDir string) (verify.Verdict, error) {
+	ev.Format = verify.Format
+	writeErr := replace(f.Evidence(), func(w io.Writer) error {
+		encoder := json.NewEncoder(w)
+		encoder.SetIndent("", "  ")
+		return encoder.Encode(ev)
+	})
+	verdict, err := f.judge(ev, nil, spillDir)
+	if err != nil {
+		return verdict, errors.Join(writeErr, err)
+	}
+	return verdict, errors.Join(writeErr, f.writeVerdict(verdict))
+}
+
+func (f Folder) writeVerdict(verdict verify.Verdict) error {
+	return WriteJSON(f.verdict(), verify.WithArrays(verdict))
+}
+
+// IsIntact reports whether the run has a stored verdict whose outcome is intact.
+func (f Folder) IsIntact() bool {
+	var verdict verify.Verdict
+	return ReadJSON(f.verdict(), &verdict) == nil && verdict.Outcome == verify.Intact
+}

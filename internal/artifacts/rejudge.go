@@ -1,0 +1,103 @@
+package artifacts
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Judgement is the result of verifying a stored run again.
+type Judgement struct {
+	// Report is the stored report with the new verdict.
+	Report report.Report
+	// Before is the outcome in verdict.json. It is empty if the file does not exist.
+	Before verify.Outcome
+	// Reported is the outcome in report.json. It is empty if the file does not exist or has no verdict.
+	Reported verify.Outcome
+	// Early is set if the run has no evidence to verify. Report is then the stored report, unchanged.
+	Early bool
+	// Older is set if the evidence predates format 3. Render keeps the HTML report of such a run, because a new one would show less.
+	Older bool
+
+	computed verify.Outcome // the outcome that follows from the evidence
+}
+
+// JudgeAgain verifies the run in the given directory again, and returns its report with the new verdict and the run's original targets. It
+// does not modify the directory.
+//
+// Before format 4, the evidence did not include incidents such as a member that exited. For those runs, the stored verdict is kept if it is
+// worse than the new one.
+func JudgeAgain(path string) (Judgement, error) {
+	f := Folder(path)
+	stored, err := f.readEvidence()
+	if errors.Is(err, errNoEvidence) {
+		storedReport, err := f.readReport()
+		if err == nil && storedReport.Result() == report.Passed {
+			err = fmt.Errorf("%w: evidence.json is missing in %s, so the PASSED result cannot be confirmed", ErrNoDrill, f)
+		}
+		return Judgement{Report: storedReport, Early: true}, err
+	}
+	if err != nil {
+		return Judgement{}, err
+	}
+	verdict, err := f.judge(stored.Evidence, nil, "")
+	if err != nil {
+		return Judgement{}, err
+	}
+	return f.newJudgement(verdict, stored)
+}
+
+// newJudgement combines a new verdict with the stored verdict and report.
+func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgement, error) {
+	result := Judgement{
+		Older:    ev.Format < thirdFormat,
+		computed: verdict.Outcome,
+	}
+	if err := ReadJSON(f.report(), &result.Report); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Judgement{}, err
+	}
+	var storedVerdict verify.Verdict
+	if err := ReadJSON(f.verdict(), &storedVerdict); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return Judgement{}, err
+	}
+	result.Before = storedVerdict.Outcome
+	result.Reported = result.Report.Verdict.Outcome
+	if ev.Format <= thirdFormat && isWorse(storedVerdict.Outcome, verdict.Outcome) {
+		verdict = storedVerdict
+	}
+	result.Report.Verdict = verdict
+	result.Report.Folder = string(f)
+	ev.copyFreshness(&result.Report)
+	result.Report = result.Report.HoldAgain()
+	return result, nil
+}
+
+// isWorse reports whether outcome a is worse than outcome b.
+func isWorse(a, b verify.Outcome) bool {
+	bestFirst := []verify.Outcome{verify.Intact, verify.Inconclusive, verify.Damaged}
+	return slices.Index(bestFirst, a) > slices.Index(bestFirst, b)
+}
+
+// Agreement returns a line that states whether the new verdict matches the stored verdicts.
+func (j Judgement) Agreement() string {
+	if j.Early {
+		return "not verified again: the run ended before any member was compared"
+	}
+	text := fmt.Sprintf("verdict on the data: %s", j.computed)
+	reportAgrees := j.Reported == j.computed || j.Reported == "" // the runs of a comparison may have no report
+	if j.Before == j.computed && reportAgrees {
+		return text + ", as stored"
+	}
+	if j.Before != j.computed {
+		text += fmt.Sprintf("; the stored verdict was %s", cmp.Or(j.Before, "missing"))
+	}
+	if !reportAgrees {
+		text += fmt.Sprintf("; the verdict in report.json was %s", j.Reported)
+	}
+	return text
+}

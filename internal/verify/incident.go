@@ -1,0 +1,103 @@
+package verify
+
+import "slices"
+
+// IncidentKind classifies an Incident.
+type IncidentKind string
+
+// These incidents end a run. Their findings replace any earlier result.
+const (
+	IncidentBackupFailed    IncidentKind = "backup-failed"    // the user's backup command did not produce a backup
+	IncidentBadBackup       IncidentKind = "bad-backup"       // the backup is corrupt or unsupported, so it was not restored
+	IncidentDatabasesDiffer IncidentKind = "databases-differ" // the members' databases pass their checks but contain different values
+	IncidentSurvivorFailed  IncidentKind = "survivor-failed"  // a survivor failed a request that does not need quorum
+	IncidentNotServing      IncidentKind = "not-serving"      // the recovered cluster does not serve clients
+	IncidentSplit           IncidentKind = "split"            // the recovered members belong to different clusters
+)
+
+// These incidents add their findings in front of any earlier result.
+const (
+	IncidentMemberExited IncidentKind = "member-exited" // members exited although no fault was injected into them
+	IncidentUncompacted  IncidentKind = "uncompacted"   // members still serve revisions that were compacted
+	IncidentInconsistent IncidentKind = "inconsistent"  // the members of the user's running cluster disagree
+)
+
+// Incident is an event that affects the verdict but does not show in the data read from the members.
+type Incident struct {
+	Kind IncidentKind `json:"kind"`
+	// Text describes an IncidentBackupFailed, IncidentBadBackup, IncidentDatabasesDiffer or IncidentSurvivorFailed.
+	Text string `json:"text,omitempty"`
+	// Findings are the observations behind an incident of any other kind. Their outcome is Damaged or Inconclusive.
+	Findings []Finding `json:"findings,omitempty"`
+	// RestorePoint is the backup's revision in an IncidentNotServing, or 0 if there is no backup.
+	RestorePoint int64 `json:"restorePoint,omitempty"`
+	// Recovery describes the members in an IncidentNotServing or IncidentSplit. It is nil if etcd-drill ran the recovery itself.
+	Recovery *ExternalRecovery `json:"recovery,omitempty"`
+}
+
+// apply returns the verdict that follows from the incident and the verdict up to that point.
+func (i Incident) apply(v Verdict) Verdict {
+	switch i.Kind {
+	case IncidentBackupFailed:
+		return Verdict{}.prepend(Finding{Kind: BadBackup, Outcome: Damaged, Text: i.Text})
+	case IncidentBadBackup:
+		return Refuse(i.Text)
+	case IncidentDatabasesDiffer:
+		return Verdict{}.prepend(Finding{Kind: Diverged, Outcome: Inconclusive, Text: i.Text})
+	case IncidentSurvivorFailed:
+		return Verdict{}.prepend(Finding{Kind: Helpless, Outcome: Damaged, Text: i.Text})
+	case IncidentNotServing, IncidentSplit:
+		failed := Verdict{Outcome: Damaged, RestorePoint: i.RestorePoint}
+		return failed.prepend(i.Findings...).prependCauses(i.Recovery)
+	case IncidentInconsistent:
+		if slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Kind == Inconsistent }) {
+			return v // the comparison of the hashes has already reported it
+		}
+	}
+	return v.prepend(i.Findings...)
+}
+
+// prepend returns the verdict with the findings in front of its own, and with the worse outcome.
+func (v Verdict) prepend(findings ...Finding) Verdict {
+	for _, f := range findings {
+		if v.Outcome != Damaged {
+			v.Outcome = f.Outcome
+		}
+	}
+	v.Findings = slices.Concat(findings, v.Findings)
+	v.FindingCount += len(findings)
+	return v
+}
+
+// prependCauses returns the verdict with the recovery's causes in front of its findings. The outcome does not change.
+func (v Verdict) prependCauses(recovery *ExternalRecovery) Verdict {
+	if recovery == nil {
+		return v
+	}
+	var causes []Finding
+	for _, f := range recovery.Causes() {
+		if f.Outcome == Intact {
+			v.Hazards = append(v.Hazards, f)
+		} else {
+			causes = append(causes, f)
+		}
+	}
+	v.Findings = append(causes, v.Findings...)
+	v.FindingCount += len(causes)
+	return v
+}
+
+// ExitFinding returns the finding for a member that exited unexpectedly. If the cause is external to etcd, such as the OOM killer, the
+// finding is inconclusive.
+func ExitFinding(member, text string, external bool) Finding {
+	finding := Finding{
+		Kind:    Ended,
+		Outcome: Damaged,
+		Member:  member,
+		Text:    text,
+	}
+	if external {
+		finding.Outcome = Inconclusive
+	}
+	return finding
+}
