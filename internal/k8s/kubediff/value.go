@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
 // Meta is what a stored value tells about its object, whatever the type of the object is.
@@ -101,20 +103,16 @@ func (m Message) At(path ...protowire.Number) []byte {
 
 // Fields splits a protobuf message. Numbers are left out.
 func Fields(message []byte) (Message, error) {
-	found := Message{}
-	for len(message) > 0 {
-		number, kind, n := protowire.ConsumeField(message)
-		if n < 0 {
-			return nil, errors.Join(ErrForeign, protowire.ParseError(n))
+	fields := Message{}
+	for field, err := range protofield.All(message) {
+		if err != nil {
+			return nil, errors.Join(ErrForeign, err)
 		}
-		if kind == protowire.BytesType {
-			_, _, tag := protowire.ConsumeTag(message)
-			value, _ := protowire.ConsumeBytes(message[tag:])
-			found[number] = append(found[number], value)
+		if field.Type == protowire.BytesType {
+			fields[field.Number] = append(fields[field.Number], field.Bytes)
 		}
-		message = message[n:]
 	}
-	return found, nil
+	return fields, nil
 }
 
 // Stored returns the object in a protobuf value, without its envelope.

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
 // heartbeatOf returns when a Lease of Kubernetes was renewed; zero for any other key and for a Lease that never was.
@@ -26,9 +28,9 @@ func heartbeatOf(key, value []byte) time.Time {
 	}
 	// runtime.Unknown.raw, Lease.spec, LeaseSpec.renewTime (generated.proto of k8s.io/apimachinery and k8s.io/api/coordination/v1)
 	for _, number := range []protowire.Number{2, 2, 4} {
-		object, _ = fieldOf(object, number)
+		object = protofield.First(object, number).Bytes
 	}
-	if _, seconds := fieldOf(object, 1); seconds > 0 {
+	if seconds := protofield.First(object, 1).Varint; seconds > 0 {
 		return time.Unix(int64(seconds), 0).UTC()
 	}
 	return time.Time{}

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/zap"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -67,11 +68,9 @@ func versionSet(entry []byte) string {
 	if proto.Unmarshal(entry, &request) == nil && request.GetClusterVersionSet() != nil {
 		return request.GetClusterVersionSet().GetVer()
 	}
-	inner, _ := fieldOf(entry, 2)
-	for _, v2 := range [][]byte{entry, inner} {
-		if path, _ := fieldOf(v2, 3); string(path) == "/0/version" {
-			version, _ := fieldOf(v2, 4)
-			return string(version)
+	for _, v2 := range [][]byte{entry, protofield.First(entry, 2).Bytes} {
+		if path := protofield.First(v2, 3).Bytes; string(path) == "/0/version" {
+			return string(protofield.First(v2, 4).Bytes)
 		}
 	}
 	return ""

@@ -7,6 +7,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -59,23 +60,23 @@ func decodeRecord(key, value []byte) (rawRecord, error) {
 
 // decodeKV reads a mvccpb.KeyValue (api/mvccpb/kv.proto).
 func decodeKV(message []byte) (kv rawKV, err error) {
-	for f, err := range fieldsOf(message) {
+	for f, err := range protofield.All(message) {
 		if err != nil {
 			return rawKV{}, err
 		}
-		switch f.number {
+		switch f.Number {
 		case 1:
-			kv.Key = f.text
+			kv.Key = f.Bytes
 		case 2:
-			kv.CreateRevision = int64(f.value)
+			kv.CreateRevision = int64(f.Varint)
 		case 3:
-			kv.ModRevision = int64(f.value)
+			kv.ModRevision = int64(f.Varint)
 		case 4:
-			kv.Version = int64(f.value)
+			kv.Version = int64(f.Varint)
 		case 5:
-			kv.Value = f.text
+			kv.Value = f.Bytes
 		case 6:
-			kv.Lease = int64(f.value)
+			kv.Lease = int64(f.Varint)
 		}
 	}
 	return kv, nil

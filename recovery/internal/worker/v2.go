@@ -6,6 +6,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
 // v2Root is where the v2 store keeps the keys of users (server/etcdserver/server.go of etcd 3.5, StoreKeysPrefix).
@@ -43,8 +45,8 @@ func addStored(keys map[string]bool, file string) {
 	if err != nil {
 		return
 	}
-	snapshot, _ := fieldOf(data, 2)  // snappb.Snapshot.data
-	store, _ := fieldOf(snapshot, 1) // raftpb.Snapshot.data
+	snapshot := protofield.First(data, 2).Bytes  // snappb.Snapshot.data
+	store := protofield.First(snapshot, 1).Bytes // raftpb.Snapshot.data
 	var stored struct{ Root v2Node }
 	if json.Unmarshal(store, &stored) != nil {
 		return
@@ -74,13 +76,12 @@ func applyV2Log(keys map[string]bool, log []byte) {
 			if log[start] != methodTag {
 				continue
 			}
-			method, _ := fieldOf(log[start:], 2)
-			name, _ := fieldOf(log[start:], 3)
-			_, directory := fieldOf(log[start:], 5)
-			path := string(name)
+			method := protofield.First(log[start:], 2).Bytes
+			path := string(protofield.First(log[start:], 3).Bytes)
+			isDir := protofield.First(log[start:], 5).Varint != 0
 			switch string(method) {
 			case "PUT", "POST":
-				if directory == 0 {
+				if !isDir {
 					keys[path] = true
 				}
 			case "DELETE":
