@@ -11,38 +11,38 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 )
 
-// Consistency says which guarantee a read asks for.
+// Consistency is the guarantee that a read requests.
 type Consistency bool
 
 const (
-	// Linearizable reads need a quorum.
+	// Linearizable reads need quorum.
 	Linearizable Consistency = true
-	// Serializable reads are answered by the member alone, from what it has applied.
+	// Serializable reads are served from the member's local state.
 	Serializable Consistency = false
 )
 
-// Probe asks one member how it is. It never touches the keyspace and never repeats a request.
+// Probe is a connection for checking the state of one member. Its methods never write to the keyspace and never retry a request.
 type Probe struct {
 	client *clientv3.Client
 }
 
-// Reading is what a member answered.
+// Reading holds the response header of a read.
 type Reading struct {
 	Cluster  identity.ClusterID
 	Member   identity.MemberID
 	Revision int64
 }
 
-// Health is what a member says about its raft group.
+// Health is a member's view of its Raft group.
 type Health struct {
-	Leader  identity.MemberID // 0 for none
+	Leader  identity.MemberID // 0 if the member has no leader
 	Member  identity.MemberID
 	Cluster identity.ClusterID
-	Applied uint64 // index of the last entry of the raft log that the member has applied
-	Version string // of etcd
+	Applied uint64 // index of the last applied Raft entry
+	Version string // etcd version
 }
 
-// Probe returns a probe of the running member, bound to its present start. The caller closes it.
+// Probe connects to the running member. The probe is valid until the member restarts, and the caller must close it.
 func (m *Member) Probe(ctx context.Context) (*Probe, error) {
 	client, err := m.Dial(ctx)
 	if err != nil {
@@ -51,7 +51,7 @@ func (m *Member) Probe(ctx context.Context) (*Probe, error) {
 	return &Probe{client: client}, nil
 }
 
-// Health asks the running member once for its health.
+// Health sends one status request to the running member.
 func (m *Member) Health(ctx context.Context) (Health, error) {
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -61,7 +61,7 @@ func (m *Member) Health(ctx context.Context) (Health, error) {
 	return probe.Health(ctx)
 }
 
-// Revision returns the revision that the running member has applied. It answers without a quorum, within 5 s or not at all.
+// Revision returns the revision that the running member has applied. It does not need quorum, and times out after 5 seconds.
 func (m *Member) Revision(ctx context.Context) (int64, error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -74,17 +74,17 @@ func (m *Member) Revision(ctx context.Context) (int64, error) {
 	return read.Revision, err
 }
 
-// Close ends the probe's connection; a nil probe is no error.
+// Close closes the connection. It does nothing if p is nil.
 func (p *Probe) Close() {
 	if p != nil {
-		p.client.Close() //nolint:errcheck // a probe holds nothing that closing could lose
+		p.client.Close() //nolint:errcheck // there is no buffered data to lose
 	}
 }
 
-// Client returns the connection for requests that a probe does not know.
+// Client returns the underlying client, for requests that Probe has no method for.
 func (p *Probe) Client() *clientv3.Client { return p.client }
 
-// Read asks for a key that need not exist and returns what the answer's header says.
+// Read reads a key that need not exist and returns the response header.
 func (p *Probe) Read(ctx context.Context, c Consistency) (Reading, error) {
 	opts := []clientv3.OpOption{clientv3.WithCountOnly()}
 	if c == Serializable {
@@ -101,7 +101,7 @@ func (p *Probe) Read(ctx context.Context, c Consistency) (Reading, error) {
 	}, nil
 }
 
-// Health asks for the member's status. It is answered without a quorum.
+// Health requests the member's status. It does not need quorum.
 func (p *Probe) Health(ctx context.Context) (Health, error) {
 	status, err := memberstatus.Read(ctx, p.client, p.client.Endpoints()[0])
 	if err != nil {
@@ -116,8 +116,8 @@ func (p *Probe) Health(ctx context.Context) (Health, error) {
 	}, nil
 }
 
-// HashKV asks for the hash of the key-value history at this revision, with the compaction point that it was computed
-// above. A learner refuses.
+// HashKV returns the hash of the key-value history up to revision, and the compaction revision at which that history starts. Learners
+// reject the request.
 func (p *Probe) HashKV(ctx context.Context, revision int64) (hash uint32, compacted int64, err error) {
 	resp, err := p.client.HashKV(ctx, p.client.Endpoints()[0], revision)
 	if err != nil {

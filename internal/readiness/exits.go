@@ -9,37 +9,37 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Endings returns the members of these clusters that have ended although the drill neither stopped nor killed them.
-func Endings(ctx context.Context, clusters []*harness.Cluster) (all []harness.Ending) {
-	seen := map[*harness.Member]bool{} // a member can be in several clusters, if others joined or left
+// Endings returns the unexpected exits in the clusters: those of members that the drill neither stopped nor killed.
+func Endings(ctx context.Context, clusters []*harness.Cluster) (exits []harness.Ending) {
+	seen := map[*harness.Member]bool{} // after a membership change, a member appears in several clusters
 	for _, cluster := range clusters {
 		for _, m := range cluster.Members() {
 			if seen[m] {
 				continue
 			}
 			seen[m] = true
-			if ending, ended := m.Ended(ctx); ended {
-				all = append(all, ending)
+			if exit, exited := m.Ended(ctx); exited {
+				exits = append(exits, exit)
 			}
 		}
 	}
-	return all
+	return exits
 }
 
-// AwaitEnds returns when all members have ended, with the last lines of their logs.
+// AwaitEnds waits until all members have exited. It always returns an error, which includes the last lines of their logs.
 func AwaitEnds(ctx context.Context, cluster *harness.Cluster) error {
 	members := cluster.Members()
-	ends := make([]error, len(members))
-	var living sync.WaitGroup
+	errs := make([]error, len(members))
+	var wg sync.WaitGroup
 	for i, m := range members {
-		living.Go(func() {
+		wg.Go(func() {
 			exit, err := m.Wait(ctx)
-			ends[i] = err
+			errs[i] = err
 			if err == nil {
-				ends[i] = fmt.Errorf("%s ended with code %d; it printed last:\n%s", m.Name(), exit.Code, m.LastLines(ctx, 5))
+				errs[i] = fmt.Errorf("%s exited with code %d; last output:\n%s", m.Name(), exit.Code, m.LastLines(ctx, 5))
 			}
 		})
 	}
-	living.Wait()
-	return fmt.Errorf("all members have ended: %w", errors.Join(ends...))
+	wg.Wait()
+	return fmt.Errorf("all members exited: %w", errors.Join(errs...))
 }

@@ -12,30 +12,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// ErrStrangers marks a cluster whose member list has members that do not belong to it.
-var ErrStrangers = errors.New("the member list has members of another cluster, which count towards the quorum")
+// ErrStrangers indicates that a cluster's member list contains members that the drill did not start as part of it.
+var ErrStrangers = errors.New("the member list contains members of a different cluster, which count toward quorum")
 
-// leaderlessFor is how long a cluster may be without a leader until its member list is looked at.
-const leaderlessFor = 5 * time.Second
+// memberListDelay is how long a cluster may lack a leader before its member list is checked.
+const memberListDelay = 5 * time.Second
 
-// watchForStrangers ends the wait for a leader if the members know members that are not of this cluster.
-func watchForStrangers(ctx context.Context, cluster *harness.Cluster, end context.CancelCauseFunc) {
-	await.Sleep(ctx, leaderlessFor)
+// cancelOnForeignMembers polls the members' member lists, and calls cancel if one of them contains a foreign member. It returns after one
+// complete pass over the members, or when ctx is done.
+func cancelOnForeignMembers(ctx context.Context, cluster *harness.Cluster, cancel context.CancelCauseFunc) {
+	await.Sleep(ctx, memberListDelay)
 	_ = await.Until(ctx, await.Condition{Name: "a member list", Interval: time.Second}, func(ctx context.Context) error {
 		for _, m := range cluster.Members() {
-			strangers, err := strangersOf(ctx, cluster, m)
+			foreign, err := foreignMembers(ctx, cluster, m)
 			if err != nil {
 				return err
 			}
-			if len(strangers) > 0 {
-				end(fmt.Errorf("%w: %s lists %s", ErrStrangers, m.Name(), strings.Join(strangers, ", ")))
+			if len(foreign) > 0 {
+				cancel(fmt.Errorf("%w: %s lists %s", ErrStrangers, m.Name(), strings.Join(foreign, ", ")))
 			}
 		}
 		return nil
-	}) // it ends with the wait for a leader
+	}) // fails only when ctx is done, which the caller reports
 }
 
-func strangersOf(ctx context.Context, cluster *harness.Cluster, m *harness.Member) (strangers []string, err error) {
+// foreignMembers returns the ID and peer URLs of each entry in m's member list that does not belong to the cluster.
+func foreignMembers(ctx context.Context, cluster *harness.Cluster, m *harness.Member) (foreign []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	list, err := m.ListAsPeer(ctx)
@@ -44,8 +46,8 @@ func strangersOf(ctx context.Context, cluster *harness.Cluster, m *harness.Membe
 	}
 	for _, listed := range list {
 		if !slices.ContainsFunc(cluster.Members(), func(m *harness.Member) bool { return m.ID() == listed.ID }) {
-			strangers = append(strangers, fmt.Sprintf("%s (%s)", listed.ID, strings.Join(listed.PeerURLs, " ")))
+			foreign = append(foreign, fmt.Sprintf("%s (%s)", listed.ID, strings.Join(listed.PeerURLs, " ")))
 		}
 	}
-	return strangers, nil
+	return foreign, nil
 }

@@ -11,52 +11,58 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// ErrLostLog marks a cluster whose write-ahead logs lack acknowledged writes.
-var ErrLostLog = fmt.Errorf("acknowledged writes are gone after the restart: %w", ErrNotServing)
+// ErrLostLog indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
+var ErrLostLog = fmt.Errorf("acknowledged writes were lost in the restart: %w", ErrNotServing)
 
-// OrLostLog returns an error that wraps ErrLostLog if members do not come back after an outage at this time, and the logs of most of them
-// end before half of the acknowledged writes. Otherwise it returns err. Each write is an entry of its own, and is acknowledged when
-// most members have it in their logs. The index that a member prints can be some entries behind its log, hence the half.
+// OrLostLog diagnoses err, a failure to restart the cluster after an outage that began at since. It returns an error that wraps
+// ErrLostLog if a majority of the members restarted with fewer WAL entries than half the number of acknowledged writes. Otherwise it
+// returns err.
+//
+// Each write is a separate entry, and is acknowledged only once a majority has it in the WAL. The threshold is one half because the
+// commit index that a member logs can lag behind its WAL.
 func OrLostLog(ctx context.Context, cluster *harness.Cluster, since time.Time, acknowledged int64, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
-	var ends []string
+	var walEnds []string
 	for _, m := range cluster.Members() {
-		if index, began := beganAt(ctx, m, since); began && 2*index < acknowledged {
-			ends = append(ends, fmt.Sprintf("that of %s at entry %d", m.Name(), index))
+		if index, restarted := readRestartIndex(ctx, m, since); restarted && 2*index < acknowledged {
+			walEnds = append(walEnds, fmt.Sprintf("%s at entry %d", m.Name(), index))
 		}
 	}
-	if len(ends) <= cluster.Size()/2 {
+	if len(walEnds) <= cluster.Size()/2 {
 		return err
 	}
-	return fmt.Errorf("%w: there were %d, and the write-ahead logs end before them, %s", ErrLostLog, acknowledged, strings.Join(ends, ", "))
+	return fmt.Errorf("%w: %d writes were acknowledged, but the WALs end earlier (%s)",
+		ErrLostLog, acknowledged, strings.Join(walEnds, ", "))
 }
 
-func beganAt(ctx context.Context, m *harness.Member, since time.Time) (index int64, began bool) {
+// readRestartIndex reads the member's log and returns the result of lastRestartIndex.
+func readRestartIndex(ctx context.Context, m *harness.Member, since time.Time) (index int64, restarted bool) {
 	logs, err := m.Logs(ctx)
 	if err != nil {
 		return 0, false
 	}
-	defer logs.Close() //nolint:errcheck // reading is all that was wanted
+	defer logs.Close() //nolint:errcheck // read-only
 	text, err := io.ReadAll(logs)
 	if err != nil {
 		return 0, false
 	}
-	return lastStart(string(text), since)
+	return lastRestartIndex(string(text), since)
 }
 
-// lastStart returns the last committed entry that a member found in its write-ahead log when it was last started, if that was after this
-// time (server/etcdserver/bootstrap.go, bootstrapWALFromSnapshot).
-func lastStart(log string, since time.Time) (index int64, began bool) {
+// lastRestartIndex returns the commit index that a member found in its WAL at its latest restart after since. It parses the message logged
+// by bootstrapWALFromSnapshot in server/etcdserver/bootstrap.go.
+func lastRestartIndex(log string, since time.Time) (index int64, restarted bool) {
 	for line := range strings.Lines(log) {
 		var start struct {
 			TS    time.Time `json:"ts"`
 			Index int64     `json:"commit-index"`
 		}
 		if strings.Contains(line, `"restarting local member"`) && json.Unmarshal([]byte(line), &start) == nil && start.TS.After(since) {
-			index, began = start.Index, true
+			index = start.Index
+			restarted = true
 		}
 	}
-	return index, began
+	return index, restarted
 }

@@ -1,4 +1,4 @@
-// Package readiness waits until a recovered cluster serves clients, and finds out why it does not.
+// Package readiness waits until a recovered cluster serves clients, and diagnoses why it does not.
 package readiness
 
 import (
@@ -16,55 +16,58 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// ErrNotServing marks a cluster that does not work, for a reason of its own.
-var ErrNotServing = errors.New("the restored cluster does not work")
+// ErrNotServing indicates that a cluster does not serve clients because of its own state, rather than because of the test machine.
+var ErrNotServing = errors.New("the restored cluster is not serving requests")
 
-// WaitLeader returns a probe of the first member that knows a leader.
-func WaitLeader(ctx context.Context, cluster *harness.Cluster, within time.Duration) (*harness.Probe, error) {
-	ctx, end := context.WithCancelCause(ctx)
-	defer end(nil)
-	go watchForStrangers(ctx, cluster, end)
-	led, err := race(ctx, cluster.Members(), func(ctx context.Context, m *harness.Member) (*harness.Probe, error) {
-		return m.AwaitLed(ctx, within)
+// WaitLeader returns a probe for the first member that has a leader. The caller must close the probe.
+func WaitLeader(ctx context.Context, cluster *harness.Cluster, timeout time.Duration) (*harness.Probe, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	go cancelOnForeignMembers(ctx, cluster, cancel)
+	probes, err := race(ctx, cluster.Members(), func(ctx context.Context, m *harness.Member) (*harness.Probe, error) {
+		return m.AwaitLed(ctx, timeout)
 	})
-	if len(led) == 0 {
+	if len(probes) == 0 {
 		return nil, err
 	}
-	for _, later := range led[1:] {
-		later.Close()
+	for _, unused := range probes[1:] {
+		unused.Close()
 	}
-	return led[0], nil
+	return probes[0], nil
 }
 
-// race tries all at the same time, and ends the others when one has succeeded. It returns the results, the first one first, and the errors.
-func race[T, R any](ctx context.Context, all []T, try func(context.Context, T) (R, error)) (results []R, err error) {
+// race calls try for all items concurrently, and cancels the remaining calls as soon as one succeeds. It returns the successful results
+// in order of completion, and the joined errors of the other calls.
+func race[T, R any](ctx context.Context, items []T, try func(context.Context, T) (R, error)) (results []R, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	failures := make([]error, len(all))
+	errs := make([]error, len(items))
 	var mu sync.Mutex
-	var trying sync.WaitGroup
-	for i, one := range all {
-		trying.Go(func() {
-			var result R
-			if result, failures[i] = try(ctx, one); failures[i] == nil {
-				mu.Lock()
-				defer mu.Unlock()
-				results = append(results, result)
-				cancel()
+	var wg sync.WaitGroup
+	for i, item := range items {
+		wg.Go(func() {
+			result, err := try(ctx, item)
+			if err != nil {
+				errs[i] = err
+				return
 			}
+			mu.Lock()
+			defer mu.Unlock()
+			results = append(results, result)
+			cancel()
 		})
 	}
-	trying.Wait()
-	return results, errors.Join(failures...)
+	wg.Wait()
+	return results, errors.Join(errs...)
 }
 
-// AwaitRead waits for the first linearizable read.
-func AwaitRead(ctx context.Context, first *harness.Probe, within time.Duration) error {
-	return await.Until(ctx, await.Condition{Name: "first linearizable read", Interval: 10 * time.Millisecond, Timeout: within},
+// AwaitRead waits until a linearizable read succeeds.
+func AwaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration) error {
+	return await.Until(ctx, await.Condition{Name: "first linearizable read", Interval: 10 * time.Millisecond, Timeout: timeout},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
-			_, err := first.Read(ctx, harness.Linearizable)
+			_, err := probe.Read(ctx, harness.Linearizable)
 			if errors.Is(err, rpctypes.ErrPermissionDenied) {
 				return await.Permanent(err)
 			}
@@ -72,10 +75,10 @@ func AwaitRead(ctx context.Context, first *harness.Probe, within time.Duration) 
 		})
 }
 
-// Key is the key of the first write that a run makes on a recovered cluster.
+// Key returns the canary key, which is the first key that a run writes to a recovered cluster.
 func Key(runID string) string { return "etcd-drill/canary/" + runID }
 
-// Write waits until the cluster acknowledges the first write of this run.
+// Write writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
 func Write(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
 	canary := verify.Canary{Key: ledger.Key(Key(runID))}
 	err := await.Until(ctx, await.Condition{Name: "first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
@@ -85,33 +88,34 @@ func Write(ctx context.Context, probe *harness.Probe, runID string) (verify.Cana
 			response, err := probe.Client().Put(ctx, string(canary.Key), runID)
 			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
 				return await.Permanent(
-					fmt.Errorf("%w: the backup contains an alarm, and a restore keeps it; remove its cause, then run etcdctl alarm disarm", err),
+					fmt.Errorf("%w: the alarm was restored from the backup; fix its cause, then run etcdctl alarm disarm", err),
 				)
 			}
 			if err != nil {
 				return err
 			}
-			canary.Acknowledged, canary.Revision = true, response.Header.Revision
+			canary.Acknowledged = true
+			canary.Revision = response.Header.Revision
 			return nil
 		})
 	return canary, err
 }
 
-// AwaitShown waits until a serializable read on every member shows the write, and returns the names of the members that do. The error
-// gives the reasons of the others.
-func AwaitShown(ctx context.Context, cluster *harness.Cluster, canary verify.Canary, within time.Duration) ([]string, error) {
+// AwaitShown waits until a serializable read returns the canary key on every member. It returns the names of the members that have the
+// key, and the joined errors of the other members.
+func AwaitShown(ctx context.Context, cluster *harness.Cluster, canary verify.Canary, timeout time.Duration) ([]string, error) {
 	members := cluster.Members()
-	results := make([]error, len(members))
-	var asking sync.WaitGroup
+	errs := make([]error, len(members))
+	var wg sync.WaitGroup
 	for i, m := range members {
-		asking.Go(func() { results[i] = m.AwaitKey(ctx, string(canary.Key), canary.Revision, within) })
+		wg.Go(func() { errs[i] = m.AwaitKey(ctx, string(canary.Key), canary.Revision, timeout) })
 	}
-	asking.Wait()
+	wg.Wait()
 	var seenBy []string
 	for i, m := range members {
-		if results[i] == nil {
+		if errs[i] == nil {
 			seenBy = append(seenBy, m.Name())
 		}
 	}
-	return seenBy, errors.Join(results...)
+	return seenBy, errors.Join(errs...)
 }

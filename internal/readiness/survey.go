@@ -16,109 +16,116 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// apartFor is how long members must be clusters of their own until nobody waits for them any more.
-const apartFor = 10 * time.Second
+// settleTime is how long a split cluster or a lack of quorum must persist before it is considered permanent.
+const settleTime = 10 * time.Second
 
-// refused is the fault of a member that does not run.
-const refused = "connection refused"
+// faultRefused is the MemberStatus.Fault of a member that is not running.
+const faultRefused = "connection refused"
 
-// Survey asks all members once what they know of themselves. One that lacks the key has that as its fault; "" is for no key. A member
-// without a leader may serve no client. It then tells its cluster ID to other members.
-func Survey(ctx context.Context, all *harness.Cluster, key string) []verify.MemberStatus {
+// Survey requests the status of every member once. If key is not empty, a member that lacks the key is reported with a fault.
+//
+// A member without a leader may not serve clients at all. Its cluster ID is then read from its peer port.
+func Survey(ctx context.Context, cluster *harness.Cluster, key string) []verify.MemberStatus {
 	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
 	defer cancel()
-	seen := make([]verify.MemberStatus, all.Size())
-	var asking sync.WaitGroup
-	for i, m := range all.Members() {
-		asking.Go(func() {
-			seen[i].Name = m.Name()
-			if err := ask(ctx, m, key, &seen[i]); err != nil {
-				seen[i].Fault = err.Error()
+	statuses := make([]verify.MemberStatus, cluster.Size())
+	var wg sync.WaitGroup
+	for i, m := range cluster.Members() {
+		wg.Go(func() {
+			statuses[i].Name = m.Name()
+			if err := readStatus(ctx, m, key, &statuses[i]); err != nil {
+				statuses[i].Fault = err.Error()
 			}
-			if seen[i].Member != 0 {
+			if statuses[i].Member != 0 {
 				return
 			}
-			answer, err := m.AskAsPeer(ctx, harness.AnyCluster, "")
+			response, err := m.AskAsPeer(ctx, harness.AnyCluster, "")
 			if errors.Is(err, syscall.ECONNREFUSED) {
-				seen[i].Fault = refused
+				statuses[i].Fault = faultRefused
 			} else if err == nil {
-				seen[i].Cluster, seen[i].Fault = answer.As, "it answers members, and no client"
+				statuses[i].Cluster = response.As
+				statuses[i].Fault = "the member responds to peers but not to clients"
 			}
 		})
 	}
-	asking.Wait()
-	return seen
+	wg.Wait()
+	return statuses
 }
 
-func ask(ctx context.Context, m *harness.Member, key string, seen *verify.MemberStatus) error {
+// readStatus fills in result from the member's client port and, unless key is empty, checks that the member has the key.
+func readStatus(ctx context.Context, m *harness.Member, key string, result *verify.MemberStatus) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 	client, err := m.Dial(ctx)
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	seen.Endpoint = client.Endpoints()[0]
-	status, err := memberstatus.Read(ctx, client, seen.Endpoint)
+	defer client.Close() //nolint:errcheck // there is no buffered data to lose
+	result.Endpoint = client.Endpoints()[0]
+	status, err := memberstatus.Read(ctx, client, result.Endpoint)
 	if err != nil {
 		return err
 	}
-	seen.Cluster = status.Cluster
-	seen.Member = status.Member
-	seen.Leader = status.Leader
-	seen.Learner = status.Learner
-	seen.Version = status.Version
-	seen.Revision = status.Revision
-	seen.Applied = status.Applied
-	seen.Alarms = memberstatus.Alarms(status.Errors)
+	result.Cluster = status.Cluster
+	result.Member = status.Member
+	result.Leader = status.Leader
+	result.Learner = status.Learner
+	result.Version = status.Version
+	result.Revision = status.Revision
+	result.Applied = status.Applied
+	result.Alarms = memberstatus.Alarms(status.Errors)
 	if key == "" {
 		return nil
 	}
 	response, err := client.Get(ctx, key, clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if err == nil && response.Count == 0 {
-		err = errors.New("it does not have the first write")
+		err = errors.New("the member does not have the first write")
 	}
 	return err
 }
 
-// AwaitJoined waits until all members show the write and are one cluster, and returns them as they were seen last. It gives up early on
-// members that are clusters of their own.
-func AwaitJoined(ctx context.Context, all *harness.Cluster, key string, within time.Duration) (seen []verify.MemberStatus) {
+// AwaitJoined waits until all members have the key and form one cluster, and returns their latest statuses. It returns before the timeout
+// if the members have settled into separate clusters.
+func AwaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
 	since := time.Now()
-	_ = await.Until(ctx, await.Condition{Name: "one cluster", Interval: 500 * time.Millisecond, Timeout: within}, func(ctx context.Context) error {
-		now := Survey(ctx, all, key)
+	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
+	_ = await.Until(ctx, condition, func(ctx context.Context) error {
+		latest := Survey(ctx, cluster, key)
 		if ctx.Err() != nil {
-			return ctx.Err() // they had no time to answer
+			return ctx.Err() // the survey was cut short, so keep the previous one
 		}
-		seen = now
+		statuses = latest
 		var run verify.ExternalRecovery
-		run.Note(seen)
-		mayJoin, apart := len(run.Missing)+len(run.Leaderless) > 0, len(run.Elsewhere)+len(run.Apart) > 0
+		run.Note(statuses)
+		mayJoin := len(run.Missing)+len(run.Leaderless) > 0
+		split := len(run.Elsewhere)+len(run.Apart) > 0
 		if mayJoin {
 			since = time.Now()
 		}
-		if mayJoin || apart && time.Since(since) < apartFor {
-			return errors.New("not yet")
+		if mayJoin || (split && time.Since(since) < settleTime) {
+			return errors.New("some members have not joined")
 		}
 		return nil
-	}) // what was seen tells the rest
-	return seen
+	}) // after a timeout, the statuses show what is wrong
+	return statuses
 }
 
-// WaitNoQuorum returns nil when no client will be served: for some time, no member has a leader or is being started, and no cluster has
-// most of its members.
-func WaitNoQuorum(ctx context.Context, all *harness.Cluster) error {
+// WaitNoQuorum returns nil once the cluster cannot be expected to reach quorum: for settleTime, no member has had a leader or been
+// starting up, and no majority of the members has been running with the same cluster ID.
+func WaitNoQuorum(ctx context.Context, cluster *harness.Cluster) error {
 	since := time.Now()
-	return await.Until(ctx, await.Condition{Name: "too few members", Interval: 500 * time.Millisecond}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: "loss of quorum", Interval: 500 * time.Millisecond}, func(ctx context.Context) error {
 		running := map[identity.ClusterID]int{}
-		for _, m := range Survey(ctx, all, "") {
+		for _, m := range Survey(ctx, cluster, "") {
 			running[m.Cluster]++
-			if m.Leader != 0 || m.Cluster != 0 && running[m.Cluster] > all.Size()/2 || m.Cluster == 0 && m.Fault != refused {
+			hasMajority := m.Cluster != 0 && running[m.Cluster] > cluster.Size()/2
+			starting := m.Cluster == 0 && m.Fault != faultRefused
+			if m.Leader != 0 || hasMajority || starting {
 				since = time.Now()
 			}
 		}
-		if time.Since(since) < apartFor {
-			return errors.New("others may be started")
+		if time.Since(since) < settleTime {
+			return errors.New("more members may still start")
 		}
 		return nil
 	})
