@@ -14,17 +14,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// ReadDatabase reads the database of the compared member, if a verdict depends on what only that shows. It notes the members of the backup
-// that are still listed there and not in the cluster: nobody has restored the backup, and etcd takes its members from there when it starts
-// again. compacted is whether the cluster was compacted after the restore; without the database it is what the member says.
+// ReadDatabase saves and inspects the compared member's database if the verdict depends on facts that the API does not expose. dir holds
+// the temporary copy.
+//
+// It adds to r.Run.StillListed the backup's members that are still listed in the database although they are not in the cluster. This
+// means that the backup was copied rather than restored, and etcd will load those members when it restarts.
+//
+// compacted is whether the member reports a compaction beyond the backup. The result is whether the cluster was compacted after the
+// restore, which excludes the compaction mark set by a revision bump. If the database is not read, the result equals compacted.
 func (r Restored) ReadDatabase(
 	ctx context.Context, source recovery.Source, worker offline.Worker, dir string, compacted bool,
 ) (_ bool, err error) {
 	m := r.Now.From
-	gone := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(m.List, id) != nil })
-	// Each revision takes a raft entry, and a restore begins the raft log again.
+	absent := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(m.List, id) != nil })
+	// Each revision takes at least one Raft entry, and a restore resets the Raft log.
 	bumped := m.Revision-int64(m.Applied) > source.RestorePoint
-	copied := len(gone) > 0 && source.RaftIndex > 0 && m.Applied+1 >= source.RaftIndex+uint64(max(m.Revision-source.RestorePoint, 0))
+	copied := len(absent) > 0 && source.RaftIndex > 0 && m.Applied+1 >= source.RaftIndex+uint64(max(m.Revision-source.RestorePoint, 0))
 	if !copied && !(compacted && bumped) {
 		return compacted, nil
 	}
@@ -38,7 +43,7 @@ func (r Restored) ReadDatabase(
 		return compacted, err
 	}
 	for _, old := range database.Members {
-		if slices.Contains(gone, old.ID) && database.StorageVersion != "" { // before etcd 3.6, the list there does no harm
+		if slices.Contains(absent, old.ID) && database.StorageVersion != "" { // a stale list is harmless before etcd 3.6
 			r.Run.StillListed = append(r.Run.StillListed, cmp.Or(old.Name, old.ID.String()))
 		}
 	}

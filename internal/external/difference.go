@@ -13,139 +13,147 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Backup is what a running cluster is compared with.
+// Backup is a backup prepared for comparison with a running cluster.
 type Backup struct {
 	Source   recovery.Source
 	Contents recovery.Contents
-	Keys     ledger.Stream[ledger.KeyValue] // sorted
-	// DigestKey is that of the digests in Keys.
+	Keys     ledger.Stream[ledger.KeyValue] // sorted by key
+	// DigestKey is the secret with which the value digests in Keys were computed.
 	DigestKey []byte
 }
 
-// ChangesSince compares the keys of the cluster with those of a backup.
+// ChangesSince compares the cluster's keys with the backup's keys.
 func (c *Cluster) ChangesSince(ctx context.Context, backup Backup) (*report.Difference, error) {
-	since := changesSince{restorePoint: backup.Source.RestorePoint}
-	since.Other = c.From.Revision < since.restorePoint
-	err := since.count(backup.Keys, c.Keys(ctx, c.From))
-	if err == nil && !since.Other {
-		err = since.compareData(ctx, c, backup)
+	diff := keyspaceDiff{restorePoint: backup.Source.RestorePoint}
+	diff.Other = c.From.Revision < diff.restorePoint
+	err := diff.count(backup.Keys, c.Keys(ctx, c.From))
+	if err == nil && !diff.Other {
+		err = diff.compareData(ctx, c, backup)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("compare with the running cluster: %w", err)
 	}
-	since.Endpoint, since.Revision = c.From.Endpoint, max(since.Revision, c.From.Revision)
-	since.Revisions = max(since.Revision-since.restorePoint, 0)
-	return &since.Difference, nil
+	diff.Endpoint = c.From.Endpoint
+	diff.Revision = max(diff.Revision, c.From.Revision)
+	diff.Revisions = max(diff.Revision-diff.restorePoint, 0)
+	return &diff.Difference, nil
 }
 
-// ComparePresent compares the present keys of a compacted cluster with the backup. It returns nil if they contradict the backup, and else
-// an error that counts them: a key that was changed or deleted since the backup shows nothing.
+// ComparePresent compares the current keys of a compacted cluster with the backup. It returns nil if the keys contradict the backup, which
+// is conclusive. Otherwise it returns an error with the key counts, because keys that were changed or deleted after the backup cannot be
+// verified.
 func (c *Cluster) ComparePresent(ctx context.Context, backup Backup) error {
-	since, err := c.ChangesSince(ctx, backup)
-	if err != nil || since.Other {
+	diff, err := c.ChangesSince(ctx, backup)
+	if err != nil || diff.Other {
 		return err
 	}
-	all := backup.Source.Keys
-	return fmt.Errorf("the cluster was compacted beyond the backup, so only its present keys can be compared: %d of the %d keys of the "+
-		"backup are unchanged in it; changed: %d; missing: %d; for a full proof, check right after the restore",
-		all-since.Changed-since.Deleted, all, since.Changed, since.Deleted)
+	total := backup.Source.Keys
+	return fmt.Errorf("the cluster was compacted past the backup's revision, so only its current keys can be compared "+
+		"(%d of %d unchanged, %d changed, %d missing); for a full comparison, run the check right after the restore",
+		total-diff.Changed-diff.Deleted, total, diff.Changed, diff.Deleted)
 }
 
-// changesSince counts what a cluster has changed since a backup.
-type changesSince struct {
+// keyspaceDiff accumulates the differences between a backup and a running cluster.
+type keyspaceDiff struct {
 	report.Difference
 	restorePoint int64
-	latest       []ledger.KeyValue // of those that have not changed
+	latest       []ledger.KeyValue // the most recently modified of the unchanged keys
 }
 
-// count compares two keyspaces, which are sorted.
-func (c *changesSince) count(backup, running ledger.Stream[ledger.KeyValue]) error {
-	c.Resources, c.Keys = map[string]report.Changes{}, []ledger.Key{}
+// count compares two sorted keyspaces.
+func (d *keyspaceDiff) count(backup, running ledger.Stream[ledger.KeyValue]) error {
+	d.Resources = map[string]report.Changes{}
+	d.Keys = []ledger.Key{}
 	old := ledger.NewCursor(backup)
 	defer old.Stop()
-	for now, err := range running {
+	for current, err := range running {
 		if err != nil {
 			return err
 		}
-		for ; old.OK && old.Head.Key < now.Key; old.Advance() {
-			c.add(old.Head.Key, report.Changes{Deleted: 1})
+		for ; old.OK && old.Head.Key < current.Key; old.Advance() {
+			d.add(old.Head.Key, report.Changes{Deleted: 1})
 		}
-		c.Revision = max(c.Revision, now.Mod)
-		there := old.OK && old.Head.Key == now.Key
-		c.compare(old.Head, now, there)
-		if there {
+		d.Revision = max(d.Revision, current.Mod)
+		inBackup := old.OK && old.Head.Key == current.Key
+		d.compare(old.Head, current, inBackup)
+		if inBackup {
 			old.Advance()
 		}
 	}
 	for ; old.OK; old.Advance() {
-		c.add(old.Head.Key, report.Changes{Deleted: 1})
+		d.add(old.Head.Key, report.Changes{Deleted: 1})
 	}
 	return old.Err
 }
 
-// compare compares a key of the running cluster with the same key of the backup, if that has it.
-func (c *changesSince) compare(old, now ledger.KeyValue, there bool) {
+// compare compares a key in the running cluster with the same key in the backup. old is valid only if inBackup is true.
+func (d *keyspaceDiff) compare(old, current ledger.KeyValue, inBackup bool) {
 	switch {
-	case there && old.Create == now.Create && old.Mod == now.Mod && old.Version == now.Version:
-		c.keepLatest(old)
+	case inBackup && old.Create == current.Create && old.Mod == current.Mod && old.Version == current.Version:
+		d.keepLatest(old)
 		return
-	case there:
-		c.add(now.Key, report.Changes{Changed: 1})
+	case inBackup:
+		d.add(current.Key, report.Changes{Changed: 1})
 	default:
-		c.add(now.Key, report.Changes{New: 1})
+		d.add(current.Key, report.Changes{New: 1})
 	}
-	lived := now.Create <= c.restorePoint // so an earlier state would have this key as well, in an earlier version
-	c.Other = c.Other || now.Mod <= c.restorePoint || lived && (!there || old.Create != now.Create || old.Version >= now.Version)
+	// The key differs from the backup, so it must have been modified after the restore point. If it was created before the restore point,
+	// the backup must also have an earlier version of it. Anything else means that the cluster has a different history.
+	predatesBackup := current.Create <= d.restorePoint
+	hasEarlierVersion := inBackup && old.Create == current.Create && old.Version < current.Version
+	if current.Mod <= d.restorePoint || (predatesBackup && !hasEarlierVersion) {
+		d.Other = true
+	}
 }
 
-// maxValues bounds how many values are read from a running cluster: of the keys that have not changed since the backup, the latest ones.
-// Two clusters that were restored from one backup have its values in common, and differ in later ones.
+// maxValues limits how many values are read from a running cluster. The most recently modified of the unchanged keys are chosen, because
+// two clusters that were restored from the same backup share its values and differ only in later ones.
 const maxValues = 1000
 
-func (c *changesSince) keepLatest(pair ledger.KeyValue) {
-	c.latest = append(c.latest, pair)
-	if len(c.latest) >= 2*maxValues {
-		c.cutLatest()
+func (d *keyspaceDiff) keepLatest(kv ledger.KeyValue) {
+	d.latest = append(d.latest, kv)
+	if len(d.latest) >= 2*maxValues {
+		d.trimLatest()
 	}
 }
 
-func (c *changesSince) cutLatest() {
-	slices.SortFunc(c.latest, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
-	c.latest = c.latest[:min(len(c.latest), maxValues)]
+func (d *keyspaceDiff) trimLatest() {
+	slices.SortFunc(d.latest, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
+	d.latest = d.latest[:min(len(d.latest), maxValues)]
 }
 
-// compareData finds another history with the same revisions. The hash covers all data, but a member has none for a revision that was
-// compacted.
-func (c *changesSince) compareData(ctx context.Context, cluster *Cluster, backup Backup) error {
-	for _, said := range cluster.Hashes(ctx, []fetch.MemberStatus{cluster.From}, c.restorePoint) {
-		if said.Fault == "" && said.From == backup.Contents.CompactRevision {
-			c.Other = said.HashKV != backup.Contents.HashKV
+// compareData detects a different history with the same revision numbers. It prefers HashKV, which covers all data, and compares a sample
+// of the values if the member has no comparable hash, for example because the revision was compacted.
+func (d *keyspaceDiff) compareData(ctx context.Context, cluster *Cluster, backup Backup) error {
+	for _, hash := range cluster.Hashes(ctx, []fetch.MemberStatus{cluster.From}, d.restorePoint) {
+		if hash.Fault == "" && hash.From == backup.Contents.CompactRevision {
+			d.Other = hash.HashKV != backup.Contents.HashKV
 			return nil
 		}
 	}
-	c.cutLatest()
-	now, err := cluster.Values(ctx, cluster.From, c.latest, backup.DigestKey)
-	for _, old := range c.latest {
-		if read, found := now[old.Key]; found && read.Mod == old.Mod && read.Digest != old.Digest {
-			c.add(old.Key, report.Changes{Changed: 1})
-			c.Other = true
+	d.trimLatest()
+	values, err := cluster.Values(ctx, cluster.From, d.latest, backup.DigestKey)
+	for _, old := range d.latest {
+		if value, found := values[old.Key]; found && value.Mod == old.Mod && value.Digest != old.Digest {
+			d.add(old.Key, report.Changes{Changed: 1})
+			d.Other = true
 		}
 	}
 	return err
 }
 
-// maxResources bounds the resources that are counted apart, because any key may look like one of an API server.
+// maxResources limits how many Kubernetes resources are counted separately, because arbitrary keys can look like Kubernetes keys.
 const maxResources = 2000
 
-func (c *changesSince) add(key ledger.Key, change report.Changes) {
-	c.Changes = c.Plus(change)
-	if len(c.Keys) < report.MaxDifferingKeys {
-		c.Keys = append(c.Keys, key)
+func (d *keyspaceDiff) add(key ledger.Key, change report.Changes) {
+	d.Changes = d.Plus(change)
+	if len(d.Keys) < report.MaxDifferingKeys {
+		d.Keys = append(d.Keys, key)
 	}
 	for _, prefix := range recovery.DefaultPrefixes() {
-		if object, ok := strings.CutPrefix(string(key), prefix+"/"); ok && len(c.Resources) < maxResources {
+		if object, ok := strings.CutPrefix(string(key), prefix+"/"); ok && len(d.Resources) < maxResources {
 			resource := recovery.ResourceOf(object)
-			c.Resources[resource] = c.Resources[resource].Plus(change)
+			d.Resources[resource] = d.Resources[resource].Plus(change)
 		}
 	}
 }

@@ -22,46 +22,46 @@ func written(key string, create, mod int64) ledger.KeyValue {
 	return ledger.KeyValue{Key: ledger.Key(key), Create: create, Mod: mod, Version: mod - create + 1}
 }
 
-func TestWhatARunningClusterHasChangedSinceABackup(t *testing.T) {
+func TestKeyspaceDiff(t *testing.T) {
 	const pod, secret = "/registry/pods/default/web", "/registry/secrets/default/a"
 	backup := stream(written("/a", 2, 2), written("/b", 3, 3), written(pod, 4, 5), written("/z", 6, 6))
 	for name, c := range map[string]struct {
 		running ledger.Stream[ledger.KeyValue]
-		want    changesSince
+		want    keyspaceDiff
 	}{
-		"nothing": {backup, changesSince{Difference: report.Difference{Revision: 6}}},
-		"everything": {
+		"no changes": {backup, keyspaceDiff{Difference: report.Difference{Revision: 6}}},
+		"new, changed and deleted keys": {
 			stream(written("/b", 3, 9), written("/c", 8, 8), written(pod, 4, 10), written(secret, 11, 11)),
-			changesSince{Difference: report.Difference{
+			keyspaceDiff{Difference: report.Difference{
 				Revision: 11, Changes: report.Changes{New: 2, Changed: 2, Deleted: 2}, Keys: []ledger.Key{"/a", "/b", "/c", pod, secret},
 				Resources: map[string]report.Changes{"pods": {Changed: 1}, "secrets": {New: 1}},
 			}},
 		},
-		"another history": {
+		"different history": {
 			stream(written("/a", 2, 2), written("/b", 4, 4), written(pod, 4, 5), written("/z", 6, 6)),
-			changesSince{Difference: report.Difference{
+			keyspaceDiff{Difference: report.Difference{
 				Other: true, Revision: 6, Changes: report.Changes{Changed: 1}, Keys: []ledger.Key{"/b"},
 			}},
 		},
-		"a later version with another beginning": {
+		"later version with a different create revision": {
 			stream(written("/a", 2, 2), written("/b", 4, 8), written(pod, 4, 5), written("/z", 6, 6)),
-			changesSince{Difference: report.Difference{
+			keyspaceDiff{Difference: report.Difference{
 				Other: true, Revision: 8, Changes: report.Changes{Changed: 1}, Keys: []ledger.Key{"/b"},
 			}},
 		},
-		"a key that the backup should have": {
+		"old key missing from the backup": {
 			stream(written("/a", 2, 2), written("/b", 3, 3), written("/c", 5, 8), written(pod, 4, 5), written("/z", 6, 6)),
-			changesSince{Difference: report.Difference{
+			keyspaceDiff{Difference: report.Difference{
 				Other: true, Revision: 8, Changes: report.Changes{New: 1}, Keys: []ledger.Key{"/c"},
 			}},
 		},
-		"no key is left": {stream(), changesSince{Difference: report.Difference{
+		"all keys deleted": {stream(), keyspaceDiff{Difference: report.Difference{
 			Changes: report.Changes{Deleted: 4}, Keys: []ledger.Key{"/a", "/b", pod, "/z"},
 			Resources: map[string]report.Changes{"pods": {Deleted: 1}},
 		}}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got := changesSince{restorePoint: 6}
+			got := keyspaceDiff{restorePoint: 6}
 			if err := got.count(backup, c.running); err != nil {
 				t.Fatal(err)
 			}

@@ -16,20 +16,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// requestTimeout bounds one request to a member.
+// requestTimeout is the timeout of one request to a member.
 const requestTimeout = 5 * time.Second
 
 // identify returns the status of the server at an advertised URL without sending a password or token, because the URL may lead to a
 // different cluster from this machine. If the server requires a login, only Endpoint, Cluster, Member and Revision are set.
-func identify(ctx context.Context, living fetch.Living, endpoint string) fetch.MemberStatus {
-	statuses, err := fetch.Living{Endpoints: []string{endpoint}, TLS: living.TLS}.Survey(ctx)
+func identify(ctx context.Context, target fetch.Living, endpoint string) fetch.MemberStatus {
+	statuses, err := fetch.Living{Endpoints: []string{endpoint}, TLS: target.TLS}.Survey(ctx)
 	if len(statuses) == 0 {
 		return failed(endpoint, err)
 	}
 	if !errors.Is(err, fetch.ErrLogin) {
 		return statuses[0]
 	}
-	header, err := watchHeader(ctx, living, endpoint)
+	header, err := watchHeader(ctx, target, endpoint)
 	if err != nil {
 		return failed(endpoint, fmt.Errorf("identify the member at %s: %w", endpoint, err))
 	}
@@ -43,10 +43,10 @@ func identify(ctx context.Context, living fetch.Living, endpoint string) fetch.M
 
 // watchHeader returns the header of the response to an anonymous watch request. With authentication enabled, etcd rejects anonymous
 // Status requests with a bare error, but rejects watches with a regular response (server/etcdserver/api/v3rpc/watch.go, recvLoop).
-func watchHeader(ctx context.Context, living fetch.Living, endpoint string) (*pb.ResponseHeader, error) {
+func watchHeader(ctx context.Context, target fetch.Living, endpoint string) (*pb.ResponseHeader, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: living.TLS})
+	client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: target.TLS})
 	if err != nil {
 		return nil, err
 	}
@@ -63,42 +63,42 @@ func watchHeader(ctx context.Context, living fetch.Living, endpoint string) (*pb
 	return response.GetHeader(), err
 }
 
-// advertises reports whether the member list has the responding member at the URL where it responded.
+// advertises reports whether the member list shows the responding member at the URL where it responded.
 func advertises(list []*pb.Member, status fetch.MemberStatus) bool {
 	return slices.Contains(fetch.Listed(list, status.Member).GetClientURLs(), status.Endpoint)
 }
 
-// unexpected replaces the status of a server that is not the member that advertises its URL.
+// unexpected returns a failed status for a server that is not the member that advertises its URL.
 func unexpected(status fetch.MemberStatus) fetch.MemberStatus {
-	return failed(status.Endpoint, fmt.Errorf("member %s of cluster %s answers at %s", status.Member, status.Cluster, status.Endpoint))
+	return failed(status.Endpoint, fmt.Errorf("unexpected member %s of cluster %s at %s", status.Member, status.Cluster, status.Endpoint))
 }
 
 func failed(endpoint string, err error) fetch.MemberStatus {
 	return fetch.MemberStatus{Endpoint: endpoint, Fault: err.Error()}
 }
 
-// screen runs check on all URLs concurrently, and logs in at those that it accepts. It returns the status of every URL: the one from check
-// if the URL was not accepted.
-func screen(ctx context.Context, living fetch.Living, urls []string, check func(string) (fetch.MemberStatus, bool)) []fetch.MemberStatus {
+// screen runs check on all URLs concurrently, and logs in only at the URLs that check accepts. It returns a status for every URL. For a
+// rejected URL, this is the status that check returned.
+func screen(ctx context.Context, target fetch.Living, urls []string, check func(string) (fetch.MemberStatus, bool)) []fetch.MemberStatus {
 	statuses := make([]fetch.MemberStatus, len(urls))
 	accepted := make([]bool, len(urls))
-	var checking sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, url := range urls {
-		checking.Go(func() { statuses[i], accepted[i] = check(url) })
+		wg.Go(func() { statuses[i], accepted[i] = check(url) })
 	}
-	checking.Wait()
+	wg.Wait()
 	var rejected []fetch.MemberStatus
-	living.Endpoints = nil
+	target.Endpoints = nil
 	for i, url := range urls {
 		if accepted[i] {
-			living.Endpoints = append(living.Endpoints, url)
+			target.Endpoints = append(target.Endpoints, url)
 		} else {
 			rejected = append(rejected, statuses[i])
 		}
 	}
-	if len(living.Endpoints) == 0 {
+	if len(target.Endpoints) == 0 {
 		return rejected
 	}
-	members, _ := living.Survey(ctx) // each status carries its own error
+	members, _ := target.Survey(ctx) // each status carries its own error
 	return append(members, rejected...)
 }

@@ -23,7 +23,7 @@ type guardedMember struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedWatchServer
 	auth   bool
-	keys   int64 // with the marker's prefix
+	keys   int64 // number of keys with the marker's prefix
 	logins atomic.Int32
 }
 
@@ -52,7 +52,7 @@ func (m *guardedMember) Watch(stream pb.Watch_WatchServer) error {
 
 // pair serves member a of cluster 9 at revision 20, and a second server with this header at the URL that member b advertises. It returns
 // the options to connect to a.
-func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (living fetch.Living, second *guardedMember, secondURL string) {
+func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (target fetch.Living, second *guardedMember, secondURL string) {
 	t.Helper()
 	list := []*pb.Member{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}
 	first := &guardedMember{auth: auth, keys: 1}
@@ -70,11 +70,11 @@ func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (livin
 			pb.RegisterWatchServer(server, m)
 		}, m.metrics)}
 	}
-	living.Endpoints = list[0].ClientURLs
+	target.Endpoints = list[0].ClientURLs
 	if auth {
-		living.Login = harness.Login{User: "root", Password: "secret"}
+		target.Login = harness.Login{User: "root", Password: "secret"}
 	}
-	return living, second, list[1].ClientURLs[0]
+	return target, second, list[1].ClientURLs[0]
 }
 
 func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
@@ -95,13 +95,13 @@ func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			living, second, _ := pair(t, c.auth, c.header, c.keys)
-			seen, err := Marker{Prefix: "run/"}.LookAt(t.Context(), living)
+			target, second, _ := pair(t, c.auth, c.header, c.keys)
+			restored, err := Marker{Prefix: "run/"}.LookAt(t.Context(), target)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if used := seen.Cluster.Size() == 2; used != c.used || slices.Contains(seen.Run.Unreached, "b") == c.used {
-				t.Errorf("got members %+v, want b to be used: %t", seen.Run.Members, c.used)
+			if used := restored.Cluster.Size() == 2; used != c.used || slices.Contains(restored.Run.Unreached, "b") == c.used {
+				t.Errorf("got members %+v, want b to be used: %t", restored.Run.Members, c.used)
 			}
 			if !c.used && second.logins.Load() > 0 {
 				t.Error("the password was sent to a different cluster")
@@ -112,26 +112,26 @@ func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
 
 func TestMarkerAtKnownURL(t *testing.T) {
 	t.Run("a member with different data is still compared", func(t *testing.T) {
-		living, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
-		seen, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], url}}.LookAt(t.Context(), living)
-		if err != nil || seen.Cluster.Size() != 2 {
-			t.Errorf("got members %+v and error %v, want both members", seen.Run.Members, err)
+		target, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
+		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.LookAt(t.Context(), target)
+		if err != nil || restored.Cluster.Size() != 2 {
+			t.Errorf("got members %+v and error %v, want both members", restored.Run.Members, err)
 		}
 	})
 	t.Run("a member that has not rejoined is still expected", func(t *testing.T) {
-		living, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
+		target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
 		gone := closed(t)
 		second.list[1].IsLearner = true
-		seen, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], gone}}.LookAt(t.Context(), living)
-		if err != nil || !slices.Equal(seen.Run.Unreached, []string{gone}) {
-			t.Errorf("got members %+v and error %v, want %s to be unreached next to the learner at %s", seen.Run.Members, err, gone, url)
+		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], gone}}.LookAt(t.Context(), target)
+		if err != nil || !slices.Equal(restored.Run.Unreached, []string{gone}) {
+			t.Errorf("got members %+v and error %v, want %s to be unreached next to the learner at %s", restored.Run.Members, err, gone, url)
 		}
 	})
 	t.Run("a separate cluster is reported without a login", func(t *testing.T) {
-		living, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
-		_, err := Marker{Prefix: "run/", Known: []string{living.Endpoints[0], url}}.LookAt(t.Context(), living)
+		target, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
+		_, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.LookAt(t.Context(), target)
 		if !errors.Is(err, fetch.ErrOtherCluster) || second.logins.Load() > 0 {
-			t.Errorf("got error %v after %d logins", err, second.logins.Load())
+			t.Errorf("got error %v after %d logins, want ErrOtherCluster and no login", err, second.logins.Load())
 		}
 	})
 }
@@ -142,13 +142,14 @@ func TestChooseSendsPasswordOnlyToMembers(t *testing.T) {
 		if !isMember {
 			header.MemberId = 5
 		}
-		living, second, _ := pair(t, true, header, 0)
-		chosen, err := Choose(t.Context(), living)
+		target, second, _ := pair(t, true, header, 0)
+		chosen, err := Choose(t.Context(), target)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if loggedIn := second.logins.Load() > 0; loggedIn != isMember || (len(chosen.Warnings()) == 0) != isMember {
-			t.Errorf("cluster %d: logged in: %t, warnings: %q", cluster, loggedIn, chosen.Warnings())
+			t.Errorf("cluster %d: got login %t and warnings %q, want a login for a member and a warning otherwise",
+				cluster, loggedIn, chosen.Warnings())
 		}
 	}
 }

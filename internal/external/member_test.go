@@ -11,7 +11,7 @@ import (
 	"google.golang.org/grpc"
 )
 
-// member answers with this header and member list.
+// member is a fake etcd member that serves a fixed status and member list.
 type member struct {
 	pb.UnimplementedClusterServer
 	pb.UnimplementedMaintenanceServer
@@ -21,7 +21,7 @@ type member struct {
 	leader  uint64
 	errors  []string
 	learner bool
-	links   []uint64 // the members with which it has a connection; nil for a member without metrics
+	links   []uint64 // IDs of the connected peers; nil if the member serves no metrics
 }
 
 func (m member) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberListResponse, error) {
@@ -30,11 +30,16 @@ func (m member) MemberList(context.Context, *pb.MemberListRequest) (*pb.MemberLi
 
 func (m member) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, error) {
 	return &pb.StatusResponse{
-		Header: m.header, RaftIndex: m.applied, RaftAppliedIndex: m.applied, Leader: m.leader, Errors: m.errors, IsLearner: m.learner,
+		Header:           m.header,
+		RaftIndex:        m.applied,
+		RaftAppliedIndex: m.applied,
+		Leader:           m.leader,
+		Errors:           m.errors,
+		IsLearner:        m.learner,
 	}, nil
 }
 
-// serve returns the URL of the member.
+// serve starts the fake member and returns its URL.
 func serve(t *testing.T, m member) string {
 	t.Helper()
 	return listen(t, func(server *grpc.Server) {
@@ -53,7 +58,7 @@ func (m member) metrics(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// listen returns the URL of a server with these services, which answers other requests by plain.
+// listen starts a gRPC server and returns its URL. HTTP/1 requests go to the optional plain handler.
 func listen(t *testing.T, register func(*grpc.Server), plain ...http.HandlerFunc) string {
 	t.Helper()
 	services := grpc.NewServer()

@@ -18,25 +18,25 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// A discovery returns the statuses of the given URLs, extended by those of the advertised client URLs. If a member responds at several
-// URLs, the first one is used.
-type discovery func(ctx context.Context, living fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus
+// A discovery extends the statuses of the user's endpoints with the statuses of the advertised client URLs. If a member responds at
+// several URLs, the first one in the result is used.
+type discovery func(ctx context.Context, target fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus
 
 // discoverByID implements discovery. It trusts an advertised URL if the expected member ID and cluster ID respond there, and checks this
 // before it sends a password.
-func discoverByID(ctx context.Context, living fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus {
+func discoverByID(ctx context.Context, target fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus {
 	from := listSource(given)
 	var urls []string
 	for _, m := range from.List {
-		if !answers(given, m) {
-			urls = append(urls, reachable(m.ClientURLs, living.Endpoints)...)
+		if !responded(given, m) {
+			urls = append(urls, reachable(m.ClientURLs, target.Endpoints)...)
 		}
 	}
-	advertised := screen(ctx, living, urls, func(url string) (fetch.MemberStatus, bool) {
-		if living.Login == (harness.Login{}) {
+	advertised := screen(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
+		if target.Login == (harness.Login{}) {
 			return fetch.MemberStatus{}, true
 		}
-		status := identify(ctx, living, url)
+		status := identify(ctx, target, url)
 		return status, status.Cluster == from.Cluster && advertises(from.List, status)
 	})
 	for i, status := range advertised {
@@ -47,27 +47,30 @@ func discoverByID(ctx context.Context, living fetch.Living, given []fetch.Member
 	return append(given, advertised...)
 }
 
-// survey returns the status of the members at the given URLs and of the other members in their member list. It returns the statuses
-// together with an error, too.
-func survey(ctx context.Context, living fetch.Living, discover discovery) (members []fetch.MemberStatus, err error) {
-	members, err = living.Survey(ctx)
+// survey returns the statuses of the members at the user's endpoints and of the other members in their member list, sorted by name. Even
+// if it fails, it returns the statuses that it has collected.
+func survey(ctx context.Context, target fetch.Living, discover discovery) (members []fetch.MemberStatus, err error) {
+	members, err = target.Survey(ctx)
 	if err != nil {
 		return oncePerMember(members), err
 	}
 	list := listSource(members).List
-	members = oncePerMember(discover(ctx, living, members))
+	members = oncePerMember(discover(ctx, target, members))
 	for _, m := range list {
-		silent := fetch.MemberStatus{Fault: "the member list has no client URL that leads to it from here"}
-		members = slices.DeleteFunc(members, func(v fetch.MemberStatus) bool {
-			if v.Fault == "" || !slices.Contains(m.ClientURLs, v.Endpoint) {
+		unreachable := fetch.MemberStatus{Fault: "the member advertises no client URL that is reachable from this machine"}
+		// Remove the member's failed URLs. If it responds at none, the last failure is reported under the member's name.
+		members = slices.DeleteFunc(members, func(s fetch.MemberStatus) bool {
+			if s.Fault == "" || !slices.Contains(m.ClientURLs, s.Endpoint) {
 				return false
 			}
-			silent = v
+			unreachable = s
 			return true
 		})
-		if !answers(members, m) {
-			silent.Name, silent.Member, silent.Learner = nameOf(m), identity.MemberID(m.ID), m.IsLearner
-			members = append(members, silent)
+		if !responded(members, m) {
+			unreachable.Name = displayName(m)
+			unreachable.Member = identity.MemberID(m.ID)
+			unreachable.Learner = m.IsLearner
+			members = append(members, unreachable)
 		}
 	}
 	slices.SortStableFunc(members, func(a, b fetch.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
@@ -84,54 +87,66 @@ func listSource(members []fetch.MemberStatus) fetch.MemberStatus {
 	return fetch.MemberStatus{}
 }
 
-func answers(members []fetch.MemberStatus, m *pb.Member) bool {
-	return slices.ContainsFunc(members, func(v fetch.MemberStatus) bool { return v.Fault == "" && v.Member == identity.MemberID(m.ID) })
+// responded reports whether one of the statuses is a successful response from m.
+func responded(members []fetch.MemberStatus, m *pb.Member) bool {
+	return slices.ContainsFunc(members, func(s fetch.MemberStatus) bool { return s.Fault == "" && s.Member == identity.MemberID(m.ID) })
 }
 
-// oncePerMember removes further endpoints of a member that answered at one.
-func oncePerMember(all []fetch.MemberStatus) (once []fetch.MemberStatus) {
-	for _, v := range all {
-		if v.Fault != "" || !slices.ContainsFunc(once, func(seen fetch.MemberStatus) bool {
-			return seen.Fault == "" && seen.Member == v.Member && seen.Cluster == v.Cluster && seen.Published() == v.Published()
-		}) {
-			once = append(once, v)
+// oncePerMember keeps only the first successful status of each member. It keeps all failed statuses.
+func oncePerMember(statuses []fetch.MemberStatus) (unique []fetch.MemberStatus) {
+	for _, status := range statuses {
+		sameMember := func(s fetch.MemberStatus) bool {
+			return s.Fault == "" && s.Member == status.Member && s.Cluster == status.Cluster && s.Published() == status.Published()
+		}
+		if status.Fault != "" || !slices.ContainsFunc(unique, sameMember) {
+			unique = append(unique, status)
 		}
 	}
-	return once
+	return unique
 }
 
-// connected returns the members with which an answering member has a connection, from the metrics; nil if none tells.
-func (c *Cluster) connected(ctx context.Context) (all map[identity.MemberID]bool) {
+// connected returns the IDs of the members that have an active peer connection to a responding member, according to the metrics. It
+// returns nil if no member serves metrics.
+func (c *Cluster) connected(ctx context.Context) (peers map[identity.MemberID]bool) {
 	for _, m := range c.Members {
 		if m.Fault != "" {
 			continue
 		}
-		links, err := c.Links(ctx, m)
+		active, err := c.Links(ctx, m)
 		if err != nil {
-			continue // it has no metrics at this address
+			continue // the member does not serve metrics at this URL
 		}
-		if all == nil {
-			all = map[identity.MemberID]bool{}
+		if peers == nil {
+			peers = map[identity.MemberID]bool{}
 		}
-		maps.Copy(all, links)
+		maps.Copy(peers, active)
 	}
-	return all
+	return peers
 }
 
-// seen describes the members for the judge and the report.
-func seen(members []fetch.MemberStatus, backup recovery.Source) (all []verify.MemberStatus) {
+// seen converts the statuses to the form that is stored as evidence and shown in the report.
+func seen(members []fetch.MemberStatus, backup recovery.Source) (statuses []verify.MemberStatus) {
 	for _, m := range members {
-		all = append(all, verify.MemberStatus{
-			Name: cmp.Or(m.Name, m.Endpoint), Endpoint: m.Endpoint, Fault: m.Fault, Cluster: m.Cluster, Member: m.Member, Leader: m.Leader,
-			Revision: m.Revision, Applied: m.Applied, Version: m.Version, Learner: m.Learner, Alarms: memberstatus.Alarms(m.Errors),
+		statuses = append(statuses, verify.MemberStatus{
+			Name:     cmp.Or(m.Name, m.Endpoint),
+			Endpoint: m.Endpoint,
+			Fault:    m.Fault,
+			Cluster:  m.Cluster,
+			Member:   m.Member,
+			Leader:   m.Leader,
+			Revision: m.Revision,
+			Applied:  m.Applied,
+			Version:  m.Version,
+			Learner:  m.Learner,
+			Alarms:   memberstatus.Alarms(m.Errors),
 			InBackup: slices.Contains(backup.MemberIDs(), m.Member),
 		})
 	}
-	return all
+	return statuses
 }
 
-// nameOf returns the name of a member for people.
-func nameOf(m *pb.Member) string {
+// displayName returns the member's name. A member that has never started has none, so its peer URL or its ID is used instead.
+func displayName(m *pb.Member) string {
 	switch {
 	case m.Name != "":
 		return m.Name
@@ -141,19 +156,21 @@ func nameOf(m *pb.Member) string {
 	return identity.MemberID(m.ID).String()
 }
 
-// reachable returns the URLs of a member that can lead to it from here, and were not asked. One of the machine itself does so only if the
-// user has named such a URL.
-func reachable(urls, named []string) []string {
-	here := slices.ContainsFunc(named, isLocal)
-	return slices.DeleteFunc(slices.Clone(urls), func(one string) bool { return isLocal(one) && !here || slices.Contains(named, one) })
+// reachable returns the advertised URLs that are worth trying in addition to the user's endpoints. A loopback URL can lead to the member
+// only if this process runs on the member's machine, so it is included only if the user also specified a loopback URL.
+func reachable(urls, given []string) []string {
+	sameMachine := slices.ContainsFunc(given, isLocal)
+	return slices.DeleteFunc(slices.Clone(urls), func(endpoint string) bool {
+		return (isLocal(endpoint) && !sameMachine) || slices.Contains(given, endpoint)
+	})
 }
 
-// isLocal reports whether a URL is of the machine itself, whichever that is.
+// isLocal reports whether the URL's host is localhost, a loopback address or the unspecified address. An invalid URL counts as local.
 func isLocal(endpoint string) bool {
 	parsed, err := url.Parse(endpoint)
 	if err != nil {
 		return true
 	}
 	address, err := netip.ParseAddr(parsed.Hostname())
-	return parsed.Hostname() == "localhost" || err == nil && (address.IsLoopback() || address.IsUnspecified())
+	return parsed.Hostname() == "localhost" || (err == nil && (address.IsLoopback() || address.IsUnspecified()))
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// cluster serves members with these revisions that list each other: a with the ID 1, b with the ID 2 and so on. change changes one before
-// it is served.
+// cluster starts one fake member per revision. They are named a, b and so on, have IDs starting at 1, and list each other. If change is
+// not nil, it is applied to each member before the member starts.
 func cluster(t *testing.T, id uint64, revisions []int64, change func(*member)) (list []*pb.Member, urls []string) {
 	t.Helper()
 	for i := range revisions {
@@ -43,75 +43,83 @@ func closed(t *testing.T) string {
 	return server.URL
 }
 
-func TestMembersThatWereNotNamedAreAskedToo(t *testing.T) {
+func TestSurveyIncludesAdvertisedMembers(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20, 20, 17}, nil)
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{Members: []ledger.MemberSeat{{ID: 3}}})
 	if err != nil || len(seen.Run.Members) != 3 || seen.Cluster.Size() != 3 {
-		t.Fatalf("%+v, %v", seen.Run, err)
+		t.Fatalf("got %+v, %v; want 3 members", seen.Run, err)
 	}
 	want := verify.MemberStatus{
-		Name: "c", Endpoint: urls[2], Cluster: 9, Member: 3, Leader: 1, Revision: 17, Applied: 30, InBackup: true,
+		Name:     "c",
+		Endpoint: urls[2],
+		Cluster:  9,
+		Member:   3,
+		Leader:   1,
+		Revision: 17,
+		Applied:  30,
+		InBackup: true,
 	}
 	if got := seen.Run.Members[2]; !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	if !slices.Equal(seen.Run.Ahead, []string{"a", "b"}) {
-		t.Errorf("ahead after the same raft entries: %q", seen.Run.Ahead)
+		t.Errorf("got %q ahead at the same Raft index, want a and b", seen.Run.Ahead)
 	}
 	running, err := Choose(t.Context(), fetch.Living{Endpoints: urls[:1]})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if f, found := running.inconsistent(); !found || !strings.Contains(f.Text, "c differs from a and b") {
-		t.Errorf("%+v", f)
+		t.Errorf("got finding %+v, want one that singles out c", f)
 	}
 }
 
-// TestASilentMember is about c of three members. How many URLs are named does not matter.
-func TestASilentMember(t *testing.T) {
+// Member c of three does not respond. The result must not depend on how many endpoints the user specified.
+func TestUnresponsiveMember(t *testing.T) {
 	for name, c := range map[string]struct {
-		links   []uint64 // of a and b
-		missing bool     // else it may run
+		links   []uint64 // peers connected to a and b
+		missing bool     // if false, c may be running
 	}{
-		"it is down":              {[]uint64{1, 2}, true},
-		"only we do not reach it": {[]uint64{1, 2, 3}, false},
-		"nobody knows":            {nil, false},
+		"down":                   {[]uint64{1, 2}, true},
+		"connected to its peers": {[]uint64{1, 2, 3}, false},
+		"no metrics":             {nil, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			list, urls := cluster(t, 9, []int64{20, 20, 20}, func(m *member) { m.links = c.links })
 			urls[2] = closed(t)
 			list[2].ClientURLs = urls[2:]
 			for n := 1; n <= len(urls); n++ {
-				living := fetch.Living{Endpoints: urls[:n]}
-				seen, err := InspectRestored(t.Context(), living, recovery.Source{})
+				target := fetch.Living{Endpoints: urls[:n]}
+				seen, err := InspectRestored(t.Context(), target, recovery.Source{})
 				if err != nil || len(seen.Run.Members) != 3 || seen.Run.Members[2].Fault == "" {
-					t.Fatalf("%d URLs: %+v, %v", n, seen.Run, err)
+					t.Fatalf("%d URLs: got %+v, %v; want 3 members and a fault for c", n, seen.Run, err)
 				}
-				missing, unreached := slices.Equal(seen.Run.Missing, []string{"c"}), slices.Equal(seen.Run.Unreached, []string{"c"})
+				missing := slices.Equal(seen.Run.Missing, []string{"c"})
+				unreached := slices.Equal(seen.Run.Unreached, []string{"c"})
 				if missing != c.missing || unreached == c.missing {
-					t.Errorf("%d URLs: missing %q, unreached %q", n, seen.Run.Missing, seen.Run.Unreached)
+					t.Errorf("%d URLs: got missing %q and unreached %q, want c missing: %t", n, seen.Run.Missing, seen.Run.Unreached, c.missing)
 				}
-				running, err := Choose(t.Context(), living)
+				running, err := Choose(t.Context(), target)
 				if err != nil || len(running.Warnings()) != 1 || !strings.HasPrefix(running.Warnings()[0], "c of the running cluster") {
-					t.Errorf("%d URLs of a running cluster: %q, %v", n, running.Warnings(), err)
+					t.Errorf("%d URLs: got warnings %q, %v; want one about c", n, running.Warnings(), err)
 				}
 			}
 		})
 	}
 }
 
-// TestANamedAddressOfNoMember is one that was typed wrongly, or that of a member which was removed. Nobody knows.
-func TestANamedAddressOfNoMember(t *testing.T) {
+// An endpoint that is not in the member list may be a typo or a removed member, so it does not count as a missing member.
+func TestEndpointOutsideMemberList(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20}, func(m *member) { m.links = []uint64{} })
 	stray := closed(t)
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: append(urls, stray)}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Run.Unreached, []string{stray}) || len(seen.Run.Missing) > 0 {
-		t.Errorf("%+v, %v", seen.Run, err)
+		t.Errorf("got %+v, %v; want the endpoint to be unreached, not missing", seen.Run, err)
 	}
 }
 
-// TestAMemberWhoseCertificateIsNotTrusted answers, as during the rotation of a CA.
-func TestAMemberWhoseCertificateIsNotTrusted(t *testing.T) {
+// A member with an untrusted certificate is running, for example during a CA rotation.
+func TestMemberWithUntrustedCertificate(t *testing.T) {
 	other := httptest.NewUnstartedServer(nil)
 	other.EnableHTTP2 = true
 	other.StartTLS()
@@ -120,45 +128,45 @@ func TestAMemberWhoseCertificateIsNotTrusted(t *testing.T) {
 	list[1].ClientURLs = []string{other.URL}
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || len(seen.Run.Refused) != 1 || len(seen.Run.Missing)+len(seen.Run.Unreached) > 0 {
-		t.Errorf("%+v, %v", seen.Run, err)
+		t.Errorf("got %+v, %v; want one refused member", seen.Run, err)
 	}
 }
 
-func TestAnotherMemberAtTheURLOfOne(t *testing.T) {
+func TestDifferentMemberAtAdvertisedURL(t *testing.T) {
 	_, old := cluster(t, 8, []int64{90}, nil)
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	list[1].ClientURLs = old
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Run.Missing, []string{"b"}) ||
-		!strings.Contains(seen.Run.Members[1].Fault, "member 1 of cluster 8 answers") {
-		t.Errorf("%+v, %v", seen.Run, err)
+		!strings.Contains(seen.Run.Members[1].Fault, "member 1 of cluster 8") {
+		t.Errorf("got %+v, %v; want b to be missing, with the IDs that responded instead", seen.Run, err)
 	}
 }
 
-func TestSeparateClustersAreDamageWhetherRestoredOrNot(t *testing.T) {
+func TestSeparateClustersFail(t *testing.T) {
 	_, one := cluster(t, 8, []int64{90}, nil)
 	_, other := cluster(t, 9, []int64{20, 20}, nil)
-	living := fetch.Living{Endpoints: append(one, other...)}
-	seen, restored := InspectRestored(t.Context(), living, recovery.Source{})
+	target := fetch.Living{Endpoints: append(one, other...)}
+	seen, restored := InspectRestored(t.Context(), target, recovery.Source{})
 	if len(seen.Run.Members) != 3 {
-		t.Errorf("%+v", seen.Run)
+		t.Errorf("got %+v, want 3 members", seen.Run)
 	}
-	chosen, running := Choose(t.Context(), living)
+	chosen, running := Choose(t.Context(), target)
 	want := "2 separate clusters: a (" + one[0] + ") with cluster ID 8; a (" + other[0] + ") and b"
 	for _, err := range []error{restored, running} {
 		v, found := chosen.Inconsistency(err)
 		if !found || v.Findings[0].Outcome != verify.Damaged || !strings.Contains(v.Findings[0].Text, want) {
-			t.Errorf("%+v, %v", v, err)
+			t.Errorf("got %+v for %v, want a failure that contains %q", v, err, want)
 		}
 	}
 }
 
-func TestAClusterOfItsOwnAtTheURLOfAMember(t *testing.T) {
+func TestSeparateClusterAtAdvertisedURL(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, nil)
 	// After --force-new-cluster:
 	alone := member{header: &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 25}, list: list[1:], leader: 2}
 	list[1].ClientURLs = []string{serve(t, alone)}
 	if _, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{}); !errors.Is(err, fetch.ErrOtherCluster) {
-		t.Error(err)
+		t.Errorf("got %v, want ErrOtherCluster", err)
 	}
 }

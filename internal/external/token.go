@@ -9,11 +9,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// UsualToken is the default token of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters have it, so a restore without a
-// token has the old cluster ID.
+// UsualToken is the default cluster token of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters use it, so a restore
+// without a new token reproduces the old cluster ID.
 const UsualToken identity.Token = "etcd-cluster"
 
-// TokenWarnings warns of a cluster ID that follows from the member list and the default token. It does not after a change of members.
+// TokenWarnings returns a warning if the cluster ID was derived from the member list and the default token. It cannot detect this after a
+// membership change.
 func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
 	layout := harness.Layout{Token: UsualToken}
 	for _, m := range list {
@@ -22,6 +23,6 @@ func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
 	if layout.ClusterID() != cluster {
 		return nil
 	}
-	return []string{"the cluster ID is that of the default --initial-cluster-token; give every restore a new token, or members of two " +
-		"clusters with the same addresses can join each other"}
+	return []string{"the cluster ID was derived from the default --initial-cluster-token, so members of a different cluster with the " +
+		"same addresses could join; use a new token for every restore"}
 }

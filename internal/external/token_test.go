@@ -13,28 +13,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-func TestTheUsualTokenIsNamed(t *testing.T) {
+func TestTokenWarnings(t *testing.T) {
 	list := []*pb.Member{{ID: 5, Name: "default", PeerURLs: []string{"http://localhost:2380"}}}
 	usual := harness.Layout{Token: UsualToken, Seats: []harness.Seat{{Name: "default", PeerURL: "http://localhost:2380"}}}
 	for cluster, want := range map[identity.ClusterID]int{usual.ClusterID(): 1, 7: 0} {
 		if got := TokenWarnings(cluster, list); len(got) != want {
-			t.Errorf("cluster %s: %q", cluster, got)
+			t.Errorf("cluster %s: got %q, want %d warnings", cluster, got, want)
 		}
 	}
 }
 
-// TestOnlyAddressesThatLeadToTheMemberAreAsked is about members that were not named.
-func TestOnlyAddressesThatLeadToTheMemberAreAsked(t *testing.T) {
-	far, near := "https://10.0.0.2:2379", []string{"http://localhost:2379", "http://0.0.0.0:2379", "http://[::1]:2379"}
-	if got := reachable(append(near, far), []string{"https://10.0.0.1:2379"}); !slices.Equal(got, []string{far}) {
-		t.Errorf("from elsewhere: %q", got)
+func TestReachableSkipsLoopbackURLsOfRemoteMembers(t *testing.T) {
+	remote := "https://10.0.0.2:2379"
+	local := []string{"http://localhost:2379", "http://0.0.0.0:2379", "http://[::1]:2379"}
+	if got := reachable(append(local, remote), []string{"https://10.0.0.1:2379"}); !slices.Equal(got, []string{remote}) {
+		t.Errorf("from a different machine: got %q, want only %s", got, remote)
 	}
-	if got := reachable(append(near, far), []string{"http://127.0.0.1:2379"}); len(got) != 4 {
-		t.Errorf("on its machine: %q", got)
+	if got := reachable(append(local, remote), []string{"http://127.0.0.1:2379"}); len(got) != 4 {
+		t.Errorf("on the member's machine: got %q, want all 4 URLs", got)
 	}
 }
 
-func TestTheOwnClusterOfABackupIsKnownByItsRaftLog(t *testing.T) {
+func TestOriginalClusterIsRecognizedByRaftIndex(t *testing.T) {
 	source := recovery.Source{RestorePoint: 100, RaftIndex: 60, Members: []ledger.MemberSeat{{ID: 7}}}
 	for name, c := range map[string]struct {
 		member fetch.MemberStatus
@@ -47,7 +47,7 @@ func TestTheOwnClusterOfABackupIsKnownByItsRaftLog(t *testing.T) {
 		"started empty":               {fetch.MemberStatus{Member: 7, Revision: 3, Applied: 9}, false},
 	} {
 		if got := isOwn([]fetch.MemberStatus{c.member}, source); got != c.old {
-			t.Errorf("%s: %t", name, got)
+			t.Errorf("%s: got %t, want %t", name, got, c.old)
 		}
 	}
 }
