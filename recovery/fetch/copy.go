@@ -9,8 +9,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
 )
 
-// Copy copies the db file of a stopped member into a new file. After an error there is no file. There is no hash to verify; a copy made
-// while the member runs is torn about as often as not, and offline.Check finds only tears in its structure.
+// Copy copies a stopped member's database file to a new file at path. On error, it leaves no file behind.
+//
+// The file has no checksum to verify. A copy of a running member's database is inconsistent about half of the time, and offline.Check
+// detects only structural damage.
 func Copy(ctx context.Context, disk harness.Disk, path string) error {
 	if err := create(path, func(file *os.File) error { return disk.Fetch(ctx, blob.DBFile, file) }); err != nil {
 		return fmt.Errorf("copy %s: %w", blob.DBFile, err)

@@ -20,17 +20,23 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// dial makes a client that takes the answers of this member only; of every member at the endpoint if it has no ID yet. It knocks first:
-// the client would try again and again, and only say that the connection failed.
-func (l Living) dial(ctx context.Context, to MemberStatus) (*clientv3.Client, error) {
-	if err := knock(ctx, to.Endpoint, l.settings(to.Endpoint)); err != nil {
+// dial returns a client that accepts responses only from the given member, or from any member at its endpoint if the IDs are zero. It
+// tests the connection first, because the client would keep retrying and then report only that the connection failed.
+func (l Living) dial(ctx context.Context, member MemberStatus) (*clientv3.Client, error) {
+	if err := testConnection(ctx, member.Endpoint, l.tlsConfig(member.Endpoint)); err != nil {
 		return nil, err
 	}
-	return harness.Dial(to.Endpoint, harness.Access{Cluster: to.Cluster, Member: to.Member, Login: l.Login, TLS: l.settings(to.Endpoint)})
+	return harness.Dial(member.Endpoint, harness.Access{
+		Cluster: member.Cluster,
+		Member:  member.Member,
+		Login:   l.Login,
+		TLS:     l.tlsConfig(member.Endpoint),
+	})
 }
 
-// settings are those of TLS for an endpoint: none for plain text, and the system's authorities where nobody named one.
-func (l Living) settings(endpoint string) *tls.Config {
+// tlsConfig returns the TLS configuration for an endpoint, or nil if the endpoint does not use TLS. If l.TLS is nil, the system's CAs are
+// used.
+func (l Living) tlsConfig(endpoint string) *tls.Config {
 	switch {
 	case !strings.HasPrefix(endpoint, secureScheme):
 		return nil
@@ -42,15 +48,15 @@ func (l Living) settings(endpoint string) *tls.Config {
 
 const secureScheme = "https://"
 
-// alertWithin is how long an endpoint may take to refuse a certificate after the handshake, which TLS 1.3 has it do. One that has
-// nothing against it speaks first, too: HTTP/2 opens with the settings of the server.
-const alertWithin = time.Second
+// alertTimeout is how long to wait for a server to reject the client certificate, which in TLS 1.3 happens after the handshake. A server
+// that accepts the certificate ends the wait early by sending its HTTP/2 settings.
+const alertTimeout = time.Second
 
-// errNoTLS means that the other side ended a handshake without a word of TLS.
-var errNoTLS = errors.New("it speaks no TLS")
+// errNoTLS indicates that the server did not respond to the handshake with TLS.
+var errNoTLS = errors.New("the server does not use TLS")
 
-// knock connects, and shakes hands where there are settings for it.
-func knock(ctx context.Context, endpoint string, config *tls.Config) error {
+// testConnection opens and closes a connection to the endpoint. If config is not nil, it also performs a TLS handshake.
+func testConnection(ctx context.Context, endpoint string, config *tls.Config) error {
 	parsed, err := url.Parse(endpoint)
 	if err != nil {
 		return err
@@ -71,48 +77,50 @@ func knock(ctx context.Context, endpoint string, config *tls.Config) error {
 		return err
 	}
 	defer conn.Close() //nolint:errcheck // nothing was sent
-	if err := conn.SetReadDeadline(time.Now().Add(alertWithin)); err != nil {
+	if err := conn.SetReadDeadline(time.Now().Add(alertTimeout)); err != nil {
 		return err
 	}
 	var first [1]byte
 	_, err = conn.Read(first[:])
-	var refused *net.OpError
-	if errors.As(err, &refused) && refused.Op == remoteAlert {
+	var opErr *net.OpError
+	if errors.As(err, &opErr) && opErr.Op == remoteAlert {
 		return err
 	}
 	return nil
 }
 
-// remoteAlert is how crypto/tls marks an alert of the other side (conn.go, readRecordOrCCS); it has no exported type.
+// remoteAlert is the net.OpError.Op with which crypto/tls reports an alert from the peer (conn.go, readRecordOrCCS). The alert type itself
+// is not exported.
 const remoteAlert = "remote error"
 
-// explain puts into one line what a person can do something about.
+// explain converts a connection or request error to a one-line error that wraps one of this package's sentinels and suggests a remedy.
+// Other errors keep their cause.
 func (l Living) explain(ctx context.Context, endpoint string, err error) error {
-	err = asEtcds(err)
+	err = wrapEtcdError(err)
 	var verification *tls.CertificateVerificationError
 	var op *net.OpError
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
-		return fmt.Errorf("%w: its CA is unknown; name the CA of the cluster: --cacert", ErrUntrusted)
+		return fmt.Errorf("%w: it is signed by an unknown CA; specify the cluster's CA with --cacert", ErrUntrusted)
 	case errors.As(err, &verification):
 		return fmt.Errorf("%w: %w", ErrUntrusted, verification.Err)
 	case errors.Is(err, harness.ErrOtherMember):
 		return fmt.Errorf("%s: %w", endpoint, ErrSeveralMembers)
 	case errors.Is(err, errNoTLS):
-		return fmt.Errorf("%w: %w; write http:// instead of https://", ErrUnreachable, errNoTLS)
+		return fmt.Errorf("%w: %w; use http:// instead of https://", ErrUnreachable, errNoTLS)
 	case errors.As(err, &op) && op.Op == remoteAlert:
 		return fmt.Errorf("%w: %w; check --cert and --key", ErrUnwelcome, op.Err)
 	case errors.Is(err, rpctypes.ErrAuthFailed):
-		return fmt.Errorf("%w of user %s", ErrPassword, l.Login.User)
+		return fmt.Errorf("%w for user %s", ErrPassword, l.Login.User)
 	case errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrInvalidAuthToken):
-		return fmt.Errorf("%w: authentication is enabled; use --user, or a client certificate whose common name is a user", ErrLogin)
+		return fmt.Errorf("%w: authentication is enabled; use --user, or a client certificate whose common name is an etcd user", ErrLogin)
 	case errors.Is(err, harness.ErrNoLogin):
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
-	case !strings.HasPrefix(endpoint, secureScheme) && speaksTLS(ctx, endpoint):
-		return fmt.Errorf("%w: it uses TLS; write https:// instead of http://, and use --cacert", ErrUnreachable)
+	case !strings.HasPrefix(endpoint, secureScheme) && usesTLS(ctx, endpoint):
+		return fmt.Errorf("%w: the server uses TLS; use https:// instead of http://, and specify --cacert", ErrUnreachable)
 	case errors.Is(context.Cause(ctx), ErrUnreachable):
-		return fmt.Errorf("%w; check that it is a client URL, not a peer URL; after its start, a member answers clients when it has a leader",
-			context.Cause(ctx))
+		return fmt.Errorf("%w; check that this is a client URL, not a peer URL "+
+			"(a member that has just started responds only once it has a leader)", context.Cause(ctx))
 	case errors.As(err, &op):
 		return fmt.Errorf("%w: %w; check the endpoint and the network", ErrUnreachable, op)
 	case status.Code(err) == codes.Unavailable:
@@ -121,33 +129,34 @@ func (l Living) explain(ctx context.Context, endpoint string, err error) error {
 	return AskForRoot(err)
 }
 
-// AskForRoot adds to the refusal of a user that root must log in. It returns other errors as they are.
+// AskForRoot adds advice to log in as root to a permission error, and makes the error wrap ErrLogin. It returns other errors unchanged.
 func AskForRoot(err error) error {
 	if errors.Is(err, rpctypes.ErrPermissionDenied) || errors.Is(err, rpctypes.ErrUserNotFound) || errors.Is(err, rpctypes.ErrRoleNotFound) {
-		return fmt.Errorf("%w: log in as root; only a user with the role root may save a snapshot or read a hash: %w", ErrLogin, err)
+		return fmt.Errorf("%w: %w; log in as a user with the root role, which is required to save a snapshot or read a hash", ErrLogin, err)
 	}
 	return err
 }
 
-// speaksTLS tells whether the endpoint of plain text answers a handshake, whoever it is. The context of the question may have ended.
-func speaksTLS(ctx context.Context, endpoint string) bool {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertWithin)
+// usesTLS reports whether the endpoint responds to a TLS handshake, regardless of its certificate. It works even if ctx is already done.
+func usesTLS(ctx context.Context, endpoint string) bool {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), alertTimeout)
 	defer cancel()
-	//nolint:gosec // nothing is said or believed
-	err := knock(ctx, endpoint, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
-	var refused *net.OpError
-	return err == nil || errors.As(err, &refused) && refused.Op == remoteAlert
+	//nolint:gosec // no data is exchanged
+	err := testConnection(ctx, endpoint, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
+	var opErr *net.OpError
+	return err == nil || (errors.As(err, &opErr) && opErr.Op == remoteAlert)
 }
 
-// asEtcds makes errors.Is know etcd's own errors, which the client leaves as they are where they end a stream.
-func asEtcds(err error) error {
+// wrapEtcdError makes a gRPC status match the corresponding rpctypes error in errors.Is. The etcd client does not convert errors that
+// terminate a stream.
+func wrapEtcdError(err error) error {
 	var remote interface{ GRPCStatus() *status.Status }
 	if !errors.As(err, &remote) {
 		return err
 	}
-	plain := remote.GRPCStatus().Err()
-	if known := rpctypes.Error(plain); known != plain { //nolint:errorlint // whether it is the very same
-		return fmt.Errorf("%w: %w", known, err)
+	statusErr := remote.GRPCStatus().Err()
+	if etcdErr := rpctypes.Error(statusErr); etcdErr != statusErr { //nolint:errorlint // unknown errors are returned as is
+		return fmt.Errorf("%w: %w", etcdErr, err)
 	}
 	return err
 }

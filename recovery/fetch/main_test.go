@@ -16,14 +16,14 @@ import (
 
 func TestMain(m *testing.M) { offlinetest.Main(m) }
 
-// folderDisk is the harness.Disk of a data directory of this machine; Copy needs no more than Fetch.
-type folderDisk struct {
+// localDisk is a harness.Disk for a local data directory. It implements only Fetch, which is all that Copy needs.
+type localDisk struct {
 	harness.Disk
 	Dir string
 }
 
 // Fetch implements harness.Disk.
-func (d folderDisk) Fetch(_ context.Context, path string, w io.Writer) error {
+func (d localDisk) Fetch(_ context.Context, path string, w io.Writer) error {
 	data, err := os.ReadFile(filepath.Join(d.Dir, path))
 	if err != nil {
 		return err
@@ -32,15 +32,20 @@ func (d folderDisk) Fetch(_ context.Context, path string, w io.Writer) error {
 	return err
 }
 
-// sourceAndContents checks a backup and extracts from it, under recoverytest.DigestKey.
+// sourceAndContents checks a backup and extracts its contents, using recoverytest.DigestKey.
 func sourceAndContents(t *testing.T, path string, kind recovery.Kind) (recovery.Source, recovery.Contents) {
 	t.Helper()
-	ctx, worker, dir := recoverytest.Context(t), offlinetest.Worker(t), t.TempDir()
+	ctx := recoverytest.Context(t)
+	worker := offlinetest.Worker(t)
+	dir := t.TempDir()
 	source, err := offline.Check(ctx, worker, kind, path)
 	recoverytest.Check(t, err)
 	contents, err := offline.Extract(ctx, worker, source, offline.Extraction{
-		DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
-		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s"),
+		DigestKey: recoverytest.DigestKey(),
+		History:   filepath.Join(dir, "h"),
+		Keyspace:  filepath.Join(dir, "k"),
+		Leases:    filepath.Join(dir, "l"),
+		State:     filepath.Join(dir, "s"),
 	})
 	recoverytest.Check(t, err)
 	return source, contents

@@ -10,65 +10,68 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// MemberStatus is what one endpoint says of itself.
+// MemberStatus is the status that the member at one endpoint reported.
 type MemberStatus struct {
 	Endpoint string
-	Name     string // of the member, from the member list
+	Name     string // from the member list
 	Member   identity.MemberID
 	Cluster  identity.ClusterID
-	Leader   identity.MemberID // 0 if it knows none
+	Leader   identity.MemberID // 0 if the member has no leader
 	Learner  bool
-	Errors   []string // of which it complains itself: alarms, and that it has no leader
+	Errors   []string // active alarms and the lack of a leader, in etcd's own wording
 	Version  string
 	Revision int64
-	Applied  uint64 // raft index
-	// Settled tells that Revision is that of Applied: nothing was committed while the member was asked twice.
+	Applied  uint64 // index of the last applied Raft entry
+	// Settled reports whether Revision corresponds to Applied, which is the case if nothing was committed between two status requests.
 	Settled bool
 	DBBytes int64
-	// List is the member list as this member knows it; nil for a learner, which does not know it.
+	// List is the member list according to this member. It is nil for a learner, which does not serve the list.
 	List []*pb.Member
-	// Fault says why it could not be asked; all but Endpoint is then empty.
+	// Fault is the reason why the status could not be read. Survey then sets only Endpoint, Fault and Refused.
 	Fault string
-	// Refused is set if it answers nevertheless: with a certificate that is not trusted, or without accepting that of the client or the user.
+	// Refused is set if a server responded despite the Fault: its certificate is untrusted, or it rejected the client certificate or user.
 	Refused bool
 }
 
-// healthy tells whether nothing speaks against saving from it.
-func (v MemberStatus) healthy() bool { return v.Fault == "" && v.Leader != 0 && len(v.Errors) == 0 }
+// healthy reports whether the member responded, has a leader and reports no errors.
+func (m MemberStatus) healthy() bool { return m.Fault == "" && m.Leader != 0 && len(m.Errors) == 0 }
 
-// leads tells whether it is the leader.
-func (v MemberStatus) leads() bool { return v.Leader != 0 && v.Leader == v.Member }
+// isLeader reports whether the member considers itself the leader.
+func (m MemberStatus) isLeader() bool { return m.Leader != 0 && m.Leader == m.Member }
 
-// called is what a person calls the member.
-func (v MemberStatus) called() string {
-	if v.Name == "" {
-		return v.Endpoint
+// displayName returns the member's name and endpoint for use in messages.
+func (m MemberStatus) displayName() string {
+	if m.Name == "" {
+		return m.Endpoint
 	}
-	return v.Name + " (" + v.Endpoint + ")"
+	return m.Name + " (" + m.Endpoint + ")"
 }
 
-// near is how many raft entries a member may be behind the most advanced one and still count as up to date: what a busy cluster
-// applies between two answers.
-const near = 1000
+// maxLag is how many Raft entries a member may be behind the most advanced member and still count as up to date. A busy cluster applies
+// about that many between two responses.
+const maxLag = 1000
 
-// Choose returns the member that a snapshot is best saved from: a follower, because the leader has more to do, which is
-// healthy and up to date; the leader if there is none; and, where no member is healthy, whichever has the most.
-func Choose(all []MemberStatus) (MemberStatus, error) {
-	answering := slices.DeleteFunc(slices.Clone(all), func(v MemberStatus) bool { return v.Fault != "" })
-	if len(answering) == 0 {
-		return MemberStatus{}, fmt.Errorf("choose a member: %w: none answers", ErrNoMember)
+// Choose returns the best member to save a snapshot from. It prefers a healthy, up-to-date follower, because the leader is busier. The
+// second choice is a healthy leader, and the last is the member that has applied the most entries.
+func Choose(members []MemberStatus) (MemberStatus, error) {
+	responding := slices.DeleteFunc(slices.Clone(members), func(m MemberStatus) bool { return m.Fault != "" })
+	if len(responding) == 0 {
+		return MemberStatus{}, fmt.Errorf("choose a member: %w: no endpoint responded", ErrNoMember)
 	}
-	most := slices.MaxFunc(answering, func(a, b MemberStatus) int { return int(int64(a.Applied) - int64(b.Applied)) })
-	followers := pick(answering, func(v MemberStatus) bool {
-		return v.healthy() && !v.leads() && !v.Learner && v.Applied+near >= most.Applied
+	mostAdvanced := slices.MaxFunc(responding, func(a, b MemberStatus) int { return int(int64(a.Applied) - int64(b.Applied)) })
+	followers := rank(responding, func(m MemberStatus) bool {
+		return m.healthy() && !m.isLeader() && !m.Learner && m.Applied+maxLag >= mostAdvanced.Applied
 	})
-	leaders := pick(answering, func(v MemberStatus) bool { return v.healthy() && v.leads() })
-	return append(append(followers, leaders...), most)[0], nil
+	leaders := rank(responding, func(m MemberStatus) bool { return m.healthy() && m.isLeader() })
+	if candidates := slices.Concat(followers, leaders); len(candidates) > 0 {
+		return candidates[0], nil
+	}
+	return mostAdvanced, nil
 }
 
-// pick returns those that fit, the most advanced first.
-func pick(all []MemberStatus, fits func(MemberStatus) bool) []MemberStatus {
-	chosen := slices.DeleteFunc(slices.Clone(all), func(v MemberStatus) bool { return !fits(v) })
+// rank returns the members for which eligible returns true, the most advanced first.
+func rank(members []MemberStatus, eligible func(MemberStatus) bool) []MemberStatus {
+	chosen := slices.DeleteFunc(slices.Clone(members), func(m MemberStatus) bool { return !eligible(m) })
 	slices.SortStableFunc(chosen, func(a, b MemberStatus) int {
 		return cmp.Or(cmp.Compare(b.Applied, a.Applied), cmp.Compare(b.Revision, a.Revision))
 	})

@@ -19,108 +19,111 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Why a living cluster gives no snapshot.
+// Errors from reading a running cluster.
 var (
-	// ErrUnreachable means that nothing answered at an endpoint within its time.
-	ErrUnreachable = errors.New("no answer")
-	// ErrUntrusted means that the certificate which an endpoint shows is not one that may be trusted: of another authority, for
-	// another host, or expired.
+	// ErrUnreachable indicates that an endpoint did not respond in time.
+	ErrUnreachable = errors.New("no response")
+	// ErrUntrusted indicates that an endpoint's certificate is signed by an unknown CA, is for a different host, or has expired.
 	ErrUntrusted = errors.New("certificate is not trusted")
-	// ErrUnwelcome means that an endpoint does not take the client's certificate, or wants one.
-	ErrUnwelcome = errors.New("client certificate is refused")
-	// ErrLogin means that etcd does not know the user, or does not let it save snapshots.
-	ErrLogin = errors.New("user is refused")
-	// ErrPassword means that the user or the password is wrong. It wraps ErrLogin.
+	// ErrUnwelcome indicates that an endpoint rejected the client certificate, or requires one.
+	ErrUnwelcome = errors.New("client certificate rejected")
+	// ErrLogin indicates that etcd does not know the user, or does not allow the user to save snapshots.
+	ErrLogin = errors.New("access denied")
+	// ErrPassword indicates a wrong user name or password. It wraps ErrLogin.
 	ErrPassword = fmt.Errorf("%w: wrong name or password", ErrLogin)
-	// ErrSeveralMembers means that one endpoint leads to several members, so that what one says is not true of another.
-	ErrSeveralMembers = errors.New("this address leads to several members; name them one by one")
-	// ErrNoMember means that there is no member to save from.
+	// ErrSeveralMembers indicates that different members respond at one endpoint, as behind a load balancer.
+	ErrSeveralMembers = errors.New("several members respond at this address; specify each member's own client URL")
+	// ErrNoMember indicates that no member is available to save a snapshot from.
 	ErrNoMember = errors.New("no member to save a snapshot from")
 )
 
-// askWithin is how long an endpoint may take to answer one question.
-const askWithin = 5 * time.Second
+// requestTimeout is the timeout for reading one endpoint's status or metrics.
+const requestTimeout = 5 * time.Second
 
-// Living is a running cluster of the user, which must not be changed. It is only read: status, member list, hash, keys and snapshot; a
-// login with a password is one question more.
+// Living describes how to connect to the user's running cluster. Its methods never modify the cluster. Apart from logging in, they only
+// read the status, member list, metrics, hashes, keys and snapshots.
 type Living struct {
-	// Endpoints are client URLs of its members. Only these are asked: the URLs that members advertise need not lead anywhere from
-	// here.
+	// Endpoints are the members' client URLs. Survey contacts only these, because advertised URLs may not be reachable from this machine.
 	Endpoints []string
-	TLS       *tls.Config // nil for plain text
+	TLS       *tls.Config // for https endpoints; nil to use the system's CAs
 	Login     harness.Login
-	// RateBytes bounds how many bytes of the snapshot are taken in a second; 0 for as fast as they come.
+	// RateBytes limits the transfer of a snapshot, in bytes per second. Zero means no limit.
 	RateBytes int64
 }
 
-// surveys is how often members are asked that apply writes meanwhile.
-const surveys = 3
+// maxSurveys limits how often Survey queries members that keep applying writes.
+const maxSurveys = 3
 
-// Survey asks every endpoint at the same time how its member is, and again if their revisions cannot be compared. It is an error if none
-// of them answers, that of one; and a *SeparateError, beside the answers, if they are of several clusters.
-func (l Living) Survey(ctx context.Context) (all []MemberStatus, err error) {
+// Survey requests the status of all endpoints concurrently, and retries a few times if concurrent writes make the revisions incomparable.
+//
+// If no endpoint responds, Survey returns the error of one of them. If the endpoints belong to several clusters, the error wraps a
+// *SeparateError. In both cases it also returns the statuses.
+func (l Living) Survey(ctx context.Context) (statuses []MemberStatus, err error) {
 	if len(l.Endpoints) == 0 {
-		return nil, fmt.Errorf("read running cluster: %w: no endpoint was named", ErrNoMember)
+		return nil, fmt.Errorf("read running cluster: %w: no endpoint was specified", ErrNoMember)
 	}
-	for range surveys {
-		if all, err = l.survey(ctx); err != nil || !moving(all) {
+	for range maxSurveys {
+		statuses, err = l.surveyOnce(ctx)
+		if err != nil || !stillApplying(statuses) {
 			break
 		}
 	}
-	return all, err
+	return statuses, err
 }
 
-// moving tells whether all members answer and some have applied more than others.
-func moving(all []MemberStatus) bool {
-	return !slices.ContainsFunc(all, func(v MemberStatus) bool { return v.Fault != "" }) &&
-		slices.ContainsFunc(all, func(v MemberStatus) bool { return !v.Settled || v.Applied != all[0].Applied })
+// stillApplying reports whether all members responded, but some were applying entries or had a different applied index.
+func stillApplying(statuses []MemberStatus) bool {
+	return !slices.ContainsFunc(statuses, func(s MemberStatus) bool { return s.Fault != "" }) &&
+		slices.ContainsFunc(statuses, func(s MemberStatus) bool { return !s.Settled || s.Applied != statuses[0].Applied })
 }
 
-func (l Living) survey(ctx context.Context) ([]MemberStatus, error) {
-	all, faults := make([]MemberStatus, len(l.Endpoints)), make([]error, len(l.Endpoints))
-	var asking sync.WaitGroup
+func (l Living) surveyOnce(ctx context.Context) ([]MemberStatus, error) {
+	statuses := make([]MemberStatus, len(l.Endpoints))
+	errs := make([]error, len(l.Endpoints))
+	var wg sync.WaitGroup
 	for i, endpoint := range l.Endpoints {
-		asking.Go(func() { all[i], faults[i] = l.look(ctx, endpoint) })
+		wg.Go(func() { statuses[i], errs[i] = l.readStatus(ctx, endpoint) })
 	}
-	asking.Wait()
+	wg.Wait()
 	if ctx.Err() != nil {
 		return nil, fmt.Errorf("read running cluster: %w", context.Cause(ctx))
 	}
-	for i, fault := range faults {
-		if fault != nil {
-			all[i] = MemberStatus{Endpoint: l.Endpoints[i], Fault: fault.Error(), Refused: !errors.Is(fault, ErrUnreachable)}
+	for i, err := range errs {
+		if err != nil {
+			statuses[i] = MemberStatus{Endpoint: l.Endpoints[i], Fault: err.Error(), Refused: !errors.Is(err, ErrUnreachable)}
 		}
 	}
-	if slices.Contains(faults, nil) {
-		return all, CheckOne(all)
+	if slices.Contains(errs, nil) {
+		return statuses, CheckOne(statuses)
 	}
-	silent := slices.IndexFunc(faults, func(err error) bool { return !errors.As(err, new(*net.OpError)) }) // it runs, at least
-	return all, fmt.Errorf("read running cluster: %w", faults[max(silent, 0)])
+	// Prefer the error from an endpoint that accepted the connection, because a server is running there.
+	connected := slices.IndexFunc(errs, func(err error) bool { return !errors.As(err, new(*net.OpError)) })
+	return statuses, fmt.Errorf("read running cluster: %w", errs[max(connected, 0)])
 }
 
-// look asks one endpoint.
-func (l Living) look(ctx context.Context, endpoint string) (MemberStatus, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, askWithin, fmt.Errorf("%w within %s", ErrUnreachable, askWithin))
+// readStatus reads the status and the member list from one endpoint. It requests the status twice to determine MemberStatus.Settled.
+func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, requestTimeout, fmt.Errorf("%w within %s", ErrUnreachable, requestTimeout))
 	defer cancel()
 	client, err := l.dial(ctx, MemberStatus{Endpoint: endpoint})
 	if err != nil {
-		return MemberStatus{}, fmt.Errorf("ask %s: %w", endpoint, l.explain(ctx, endpoint, err))
+		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.explain(ctx, endpoint, err))
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	// client.Status would make a connection of its own, which may lead to another member.
-	ask := func() (memberstatus.Status, error) {
+	defer client.Close() //nolint:errcheck // the client only reads
+	// client.Status would open a new connection, which could lead to a different member.
+	requestStatus := func() (memberstatus.Status, error) {
 		response, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{}, grpc.WaitForReady(true))
 		return memberstatus.FromResponse(response), err
 	}
-	first, err := ask()
+	first, err := requestStatus()
 	status := first
 	if err == nil {
-		status, err = ask()
+		status, err = requestStatus()
 	}
 	if err != nil {
-		return MemberStatus{}, fmt.Errorf("ask %s: %w", endpoint, l.explain(ctx, endpoint, err))
+		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.explain(ctx, endpoint, err))
 	}
-	v := MemberStatus{
+	member := MemberStatus{
 		Endpoint: endpoint,
 		Member:   status.Member,
 		Cluster:  status.Cluster,
@@ -133,24 +136,25 @@ func (l Living) look(ctx context.Context, endpoint string) (MemberStatus, error)
 		DBBytes:  status.DBBytes,
 		Settled:  first.Applied == status.Committed && status.Committed == status.Applied,
 	}
-	// A learner does not know who the members are.
+	// Learners reject MemberList requests.
 	if list, err := client.MemberList(ctx, clientv3.WithSerializable()); err == nil {
-		v.List, v.Name = list.Members, Listed(list.Members, v.Member).GetName()
+		member.List = list.Members
+		member.Name = Listed(list.Members, member.Member).GetName()
 	}
-	return v, nil
+	return member, nil
 }
 
-// Save streams a snapshot of this member into a new file, as the function of that name does. The answer must be of the member that was
-// looked at.
+// Save streams a snapshot from the given member to a new file, like the function Save. It fails if a different member responds at the
+// member's endpoint.
 func (l Living) Save(ctx context.Context, from MemberStatus, path string, opts ...Option) error {
 	client, err := l.dial(ctx, from)
 	if err != nil {
-		return fmt.Errorf("save snapshot of %s: %w", from.Endpoint, l.explain(ctx, from.Endpoint, err))
+		return fmt.Errorf("save snapshot from %s: %w", from.Endpoint, l.explain(ctx, from.Endpoint, err))
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // the client only reads
 	err = Save(ctx, client, path, append(opts, WithRate(l.RateBytes))...)
 	switch {
-	case recovery.ProvedBad(err): // of a stream, which proves nothing against the data that it comes from
+	case recovery.ProvedBad(err): // a corrupt stream does not prove that the member's data is corrupt
 		return fmt.Errorf("%w: %s", recovery.ErrEndedEarly, err.Error())
 	case err != nil:
 		return l.explain(ctx, from.Endpoint, err)
@@ -158,57 +162,58 @@ func (l Living) Save(ctx context.Context, from MemberStatus, path string, opts .
 	return nil
 }
 
-// Said is the hash that one member of a living cluster gives for a revision.
+// Said is the HashKV that one member of a running cluster reports for a revision.
 type Said struct {
 	Member MemberStatus
 	HashKV uint32
-	// From is the compaction revision above which it was computed. Hashes of different ones cannot be compared.
+	// From is the compaction revision at which the hashed history starts. Hashes are comparable only if their From is equal.
 	From int64
-	// Fault says why there is none.
+	// Fault is the reason why there is no hash. It is empty on success.
 	Fault string
 }
 
-// hashLimit is the size of a database up to which members are asked for its hash: a member holds back writes while it computes one.
-const hashLimit = 2 << 30
+// maxHashedBytes is the size of the largest database whose hash is requested, because a member delays writes while it computes a hash.
+const maxHashedBytes = 2 << 30
 
-// Hashes asks the members, one after the other, for their HashKV at this revision.
-func (l Living) Hashes(ctx context.Context, all []MemberStatus, revision int64) []Said {
-	var said []Said
-	for _, v := range all {
-		if v.Fault != "" || v.Learner { // a learner refuses
+// Hashes requests each member's HashKV at the revision, one member at a time. It skips learners and members with a Fault.
+func (l Living) Hashes(ctx context.Context, members []MemberStatus, revision int64) []Said {
+	var hashes []Said
+	for _, member := range members {
+		if member.Fault != "" || member.Learner { // learners reject HashKV requests
 			continue
 		}
-		s := Said{Member: v}
-		if v.DBBytes > hashLimit {
-			s.Fault = fmt.Sprintf("its database has %d MiB, and computing the checksum would delay writes", v.DBBytes>>20)
-		} else if err := l.hash(ctx, v, revision, &s); err != nil {
-			s.Fault = err.Error()
+		result := Said{Member: member}
+		if member.DBBytes > maxHashedBytes {
+			result.Fault = fmt.Sprintf("hashing its %d MiB database would delay writes", member.DBBytes>>20)
+		} else if err := l.hash(ctx, member, revision, &result); err != nil {
+			result.Fault = err.Error()
 		}
-		said = append(said, s)
+		hashes = append(hashes, result)
 	}
-	return said
+	return hashes
 }
 
-// hashWithin bounds one hash.
-const hashWithin = time.Minute
+// hashTimeout is the timeout for reading one member's hash.
+const hashTimeout = time.Minute
 
-func (l Living) hash(ctx context.Context, v MemberStatus, revision int64, into *Said) error {
-	ctx, cancel := context.WithTimeoutCause(ctx, hashWithin, fmt.Errorf("%w within %s", ErrUnreachable, hashWithin))
+func (l Living) hash(ctx context.Context, member MemberStatus, revision int64, result *Said) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, hashTimeout, fmt.Errorf("%w within %s", ErrUnreachable, hashTimeout))
 	defer cancel()
-	client, err := l.dial(ctx, v)
+	client, err := l.dial(ctx, member)
 	if err != nil {
-		return l.explain(ctx, v.Endpoint, err)
+		return l.explain(ctx, member.Endpoint, err)
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	// For the revision of its last compaction etcd returns the hash that it computed before it compacted (server/storage/mvcc/hash.go), which
-	// no snapshot has. For its newest revision it computes one.
-	resp, err := client.HashKV(ctx, v.Endpoint, 0)
+	defer client.Close() //nolint:errcheck // the client only reads
+	// For the revision of its last compaction, etcd returns the hash that it computed before compacting (server/storage/mvcc/hash.go), which
+	// matches no snapshot. Revision 0 makes it compute a fresh hash at its latest revision, so try that first.
+	resp, err := client.HashKV(ctx, member.Endpoint, 0)
 	if err == nil && resp.Header.Revision != revision {
-		resp, err = client.HashKV(ctx, v.Endpoint, revision)
+		resp, err = client.HashKV(ctx, member.Endpoint, revision)
 	}
 	if err != nil {
-		return l.explain(ctx, v.Endpoint, err)
+		return l.explain(ctx, member.Endpoint, err)
 	}
-	into.HashKV, into.From = resp.Hash, resp.CompactRevision
+	result.HashKV = resp.Hash
+	result.From = resp.CompactRevision
 	return nil
 }

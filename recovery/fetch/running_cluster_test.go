@@ -20,73 +20,74 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-func TestASnapshotIsTakenFromTheMemberThatItCostsLeast(t *testing.T) {
+func TestChoose(t *testing.T) {
 	leader := MemberStatus{Endpoint: "a", Name: "m1", Member: 1, Leader: 1, Applied: 50_000}
 	follower := MemberStatus{Endpoint: "b", Name: "m2", Leader: 1, Applied: 49_900}
 	ahead := MemberStatus{Endpoint: "c", Name: "m3", Leader: 1, Applied: 50_000}
 	lagging := MemberStatus{Endpoint: "c", Name: "m3", Leader: 1, Applied: 10_000}
 	learner := MemberStatus{Endpoint: "c", Name: "m3", Leader: 1, Learner: true, Applied: 50_000}
-	ill := MemberStatus{Endpoint: "c", Name: "m3", Leader: 1, Errors: []string{"memberID:5 alarm:NOSPACE"}, Applied: 50_000}
-	lost := MemberStatus{Endpoint: "c", Name: "m3", Applied: 49_000}
-	mute := MemberStatus{Endpoint: "d", Fault: "ask d: no answer within 5s"}
+	alarmed := MemberStatus{Endpoint: "c", Name: "m3", Leader: 1, Errors: []string{"memberID:5 alarm:NOSPACE"}, Applied: 50_000}
+	leaderless := MemberStatus{Endpoint: "c", Name: "m3", Applied: 49_000}
+	unreachable := MemberStatus{Endpoint: "d", Fault: "query d: no response within 5s"}
 	for name, c := range map[string]struct {
-		all  []MemberStatus
-		want string
+		members []MemberStatus
+		want    string
 	}{
-		"a follower before the leader":      {[]MemberStatus{leader, follower}, "b"},
-		"the follower that has the most":    {[]MemberStatus{leader, follower, ahead}, "c"},
-		"no follower that lags":             {[]MemberStatus{leader, lagging}, "a"},
-		"no learner":                        {[]MemberStatus{leader, learner}, "a"},
-		"nobody with an alarm":              {[]MemberStatus{leader, ill}, "a"},
-		"nobody who knows no leader":        {[]MemberStatus{leader, lost}, "a"},
-		"whoever is left":                   {[]MemberStatus{lost, mute}, "c"},
-		"the most advanced of what is left": {[]MemberStatus{lost, ill}, "c"},
-		"one alone":                         {[]MemberStatus{leader}, "a"},
+		"a follower before the leader":       {[]MemberStatus{leader, follower}, "b"},
+		"the most advanced follower":         {[]MemberStatus{leader, follower, ahead}, "c"},
+		"no follower that lags":              {[]MemberStatus{leader, lagging}, "a"},
+		"no learner":                         {[]MemberStatus{leader, learner}, "a"},
+		"no member with an alarm":            {[]MemberStatus{leader, alarmed}, "a"},
+		"no member without a leader":         {[]MemberStatus{leader, leaderless}, "a"},
+		"the only responding member":         {[]MemberStatus{leaderless, unreachable}, "c"},
+		"the most advanced unhealthy member": {[]MemberStatus{leaderless, alarmed}, "c"},
+		"a single member":                    {[]MemberStatus{leader}, "a"},
 	} {
-		if best, err := Choose(c.all); err != nil || best.Endpoint != c.want {
-			t.Errorf("%s: %s, %v", name, best.Endpoint, err)
+		if best, err := Choose(c.members); err != nil || best.Endpoint != c.want {
+			t.Errorf("%s: got %s, %v; want %s", name, best.Endpoint, err, c.want)
 		}
 	}
-	if _, err := Choose([]MemberStatus{mute}); !errors.Is(err, ErrNoMember) {
-		t.Error(err)
+	if _, err := Choose([]MemberStatus{unreachable}); !errors.Is(err, ErrNoMember) {
+		t.Errorf("got %v, want ErrNoMember", err)
 	}
 }
 
-func TestALivingMemberIsAskedAndSaved(t *testing.T) {
+func TestSurveySaveAndHashes(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, layout := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 60)
 	live := recoverytest.LookAt(t, ctx, server.Client)
 	l := Living{Endpoints: server.Client.Endpoints(), RateBytes: 4 << 20}
-	all, err := l.Survey(ctx)
+	members, err := l.Survey(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	best, err := Choose(all)
-	if err != nil || best.Name != layout.Seats[0].Name || !best.leads() || best.Revision != live.Revision {
-		t.Errorf("%+v, %v", best, err)
+	best, err := Choose(members)
+	if err != nil || best.Name != layout.Seats[0].Name || !best.isLeader() || best.Revision != live.Revision {
+		t.Errorf("got %+v, %v; want the leader at revision %d", best, err, live.Revision)
 	}
 	path := filepath.Join(t.TempDir(), "saved.db")
 	if err := l.Save(ctx, best, path); err != nil {
 		t.Fatal(err)
 	}
 	source, contents := sourceAndContents(t, path, recovery.SavedSnapshot)
-	said := l.Hashes(ctx, all, source.RestorePoint)
-	if len(said) != 1 || said[0].Fault != "" || said[0].HashKV != contents.HashKV || said[0].From != contents.CompactRevision {
-		t.Errorf("%+v, offline %d above %d", said, contents.HashKV, contents.CompactRevision)
+	hashes := l.Hashes(ctx, members, source.RestorePoint)
+	if len(hashes) != 1 || hashes[0].Fault != "" || hashes[0].HashKV != contents.HashKV || hashes[0].From != contents.CompactRevision {
+		t.Errorf("got %+v, want hash %d from compaction revision %d", hashes, contents.HashKV, contents.CompactRevision)
 	}
-	best.DBBytes, best.Cluster = hashLimit+1, 5
-	said = l.Hashes(ctx, []MemberStatus{best, {Learner: true}, {Fault: "mute"}}, 5)
-	if len(said) != 1 || !strings.Contains(said[0].Fault, "delay writes") {
-		t.Errorf("%+v", said)
+	best.DBBytes = maxHashedBytes + 1
+	best.Cluster = 5
+	hashes = l.Hashes(ctx, []MemberStatus{best, {Learner: true}, {Fault: "mute"}}, 5)
+	if len(hashes) != 1 || !strings.Contains(hashes[0].Fault, "delay writes") {
+		t.Errorf("got %+v, want one result that skips the large database", hashes)
 	}
 	if err := l.Save(ctx, best, path+".2"); !errors.Is(err, harness.ErrForeignCluster) {
-		t.Errorf("a snapshot of another cluster than was looked at: %v", err)
+		t.Errorf("got %v, want ErrForeignCluster", err)
 	}
 	recoverytest.AssertEmpty(t, t.TempDir())
 }
 
-func TestAnIdleClusterHasTheHashOfItsSnapshotAfterACompaction(t *testing.T) {
+func TestHashesAtCompactionRevision(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 20)
@@ -98,13 +99,13 @@ func TestAnIdleClusterHasTheHashOfItsSnapshotAfterACompaction(t *testing.T) {
 	if _, err := server.Client.Compact(ctx, now.Header.Revision, clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
-	all, err := l.Survey(ctx)
+	members, err := l.Survey(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	said := l.Hashes(ctx, all, now.Header.Revision)
-	if len(said) != 1 || said[0].Fault != "" || said[0].From != now.Header.Revision {
-		t.Errorf("compacted at revision %d: got %+v", now.Header.Revision, said)
+	hashes := l.Hashes(ctx, members, now.Header.Revision)
+	if len(hashes) != 1 || hashes[0].Fault != "" || hashes[0].From != now.Header.Revision {
+		t.Errorf("got %+v, want one hash from compaction revision %d", hashes, now.Header.Revision)
 	}
 }
 
@@ -114,20 +115,20 @@ func TestEndpointsOfTwoClustersAreRefused(t *testing.T) {
 	other, _ := recoverytest.StartSingle(t, ctx)
 	l := Living{Endpoints: append(one.Client.Endpoints(), other.Client.Endpoints()...)}
 	if _, err := l.Survey(ctx); !errors.Is(err, ErrOtherCluster) {
-		t.Error(err)
+		t.Errorf("got %v, want ErrOtherCluster", err)
 	}
 	l.Endpoints = []string{one.Client.Endpoints()[0], "http://" + recoverytest.FreeAddress(t)}
-	all, err := l.Survey(ctx)
-	if err != nil || all[0].Fault != "" || !strings.Contains(all[1].Fault, ErrUnreachable.Error()) {
-		t.Errorf("%+v, %v", all, err)
+	members, err := l.Survey(ctx)
+	if err != nil || members[0].Fault != "" || !strings.Contains(members[1].Fault, ErrUnreachable.Error()) {
+		t.Errorf("got %+v, %v; want only the second endpoint to be unreachable", members, err)
 	}
 	if _, err := (Living{}).Survey(ctx); !errors.Is(err, ErrNoMember) {
-		t.Error(err)
+		t.Errorf("got %v, want ErrNoMember", err)
 	}
 }
 
-// mute takes connections and never says a word.
-func mute(t *testing.T) string {
+// listenSilently accepts connections but never responds. It returns its address.
+func listenSilently(t *testing.T) string {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -146,24 +147,27 @@ func mute(t *testing.T) string {
 	return listener.Addr().String()
 }
 
-// guarded speaks TLS under this authority, and wants a certificate of a client.
-func guarded(t *testing.T, authority *pki.Authority, host string) string {
+// listenTLS starts a TLS server with a certificate for host. The server requires a client certificate from the same CA.
+func listenTLS(t *testing.T, authority *pki.Authority, host string) string {
 	t.Helper()
 	pair, err := authority.Member("m1", host)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return guardedWith(t, authority, pair)
+	return listenTLSWith(t, authority, pair)
 }
 
-// guardedWith is guarded with this certificate.
-func guardedWith(t *testing.T, authority *pki.Authority, pair pki.Pair) string {
+// listenTLSWith is like listenTLS, but uses the given certificate.
+func listenTLSWith(t *testing.T, authority *pki.Authority, pair pki.Pair) string {
 	t.Helper()
 	config, err := authority.ClientConfig(pair)
 	if err != nil {
 		t.Fatal(err)
 	}
-	config.ClientCAs, config.ClientAuth, config.NextProtos = config.RootCAs, tls.RequireAndVerifyClientCert, []string{"h2"}
+	config.ClientCAs = config.RootCAs
+	config.ClientAuth = tls.RequireAndVerifyClientCert
+	config.NextProtos = []string{"h2"}
+
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", config)
 	if err != nil {
 		t.Fatal(err)
@@ -194,7 +198,7 @@ func clientOf(t *testing.T, authority *pki.Authority) *tls.Config {
 	return config
 }
 
-// expired has a certificate issued in January 2000, where every bubble of synctest begins.
+// expired issues a certificate in a synctest bubble, whose clock starts in January 2000.
 func expired(t *testing.T, issue func() (pki.Pair, error)) (pair pki.Pair) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
@@ -215,18 +219,21 @@ func newAuthority(t *testing.T) *pki.Authority {
 	return authority
 }
 
-func TestWhatKeepsALivingClusterAwayIsSaidInOneLine(t *testing.T) {
+func TestSurveyExplainsConnectionErrors(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	plain := strings.TrimPrefix(server.Client.Endpoints()[0], "http://")
-	ours, theirs := newAuthority(t), newAuthority(t)
-	good, stranger := clientOf(t, ours), clientOf(t, theirs)
+	ours := newAuthority(t)
+	good := clientOf(t, ours)
+	foreign := clientOf(t, newAuthority(t))
 	mixed := good.Clone()
-	mixed.Certificates = stranger.Certificates
-	nobody := good.Clone()
-	nobody.Certificates = nil
-	here, elsewhere := guarded(t, ours, "127.0.0.1"), guarded(t, ours, "elsewhere")
-	late := guardedWith(t, ours, expired(t, func() (pki.Pair, error) { return ours.Member("m1", "127.0.0.1") }))
+	mixed.Certificates = foreign.Certificates
+	anonymous := good.Clone()
+	anonymous.Certificates = nil
+	closedAndSilent := "http://" + recoverytest.FreeAddress(t) + ",http://" + listenSilently(t)
+	here := listenTLS(t, ours, "127.0.0.1")
+	elsewhere := listenTLS(t, ours, "elsewhere")
+	late := listenTLSWith(t, ours, expired(t, func() (pki.Pair, error) { return ours.Member("m1", "127.0.0.1") }))
 	old, err := ours.ClientConfig(expired(t, func() (pki.Pair, error) { return ours.Client("root") }))
 	if err != nil {
 		t.Fatal(err)
@@ -235,36 +242,36 @@ func TestWhatKeepsALivingClusterAwayIsSaidInOneLine(t *testing.T) {
 		endpoint string
 		tls      *tls.Config
 		want     error
-		says     string
+		contains string
 	}{
-		"nobody there":                  {"http://" + recoverytest.FreeAddress(t), nil, ErrUnreachable, "check the endpoint"},
-		"nobody there, TLS":             {"https://" + recoverytest.FreeAddress(t), good, ErrUnreachable, "check the endpoint"},
-		"no word":                       {"http://" + mute(t), nil, ErrUnreachable, "within 5s"},
-		"one of two runs":               {"http://" + recoverytest.FreeAddress(t) + ",http://" + mute(t), nil, ErrUnreachable, "within 5s"},
-		"no word, TLS":                  {"https://" + mute(t), good, ErrUnreachable, "when it has a leader"},
-		"an expired member":             {"https://" + late, good, ErrUntrusted, "expired"},
-		"an expired client":             {"https://" + here, old, ErrUnwelcome, "expired"},
-		"another authority":             {"https://" + here, stranger, ErrUntrusted, "name the CA of the cluster: --cacert"},
-		"no authority":                  {"https://" + here, nil, ErrUntrusted, "name the CA of the cluster: --cacert"},
-		"another host":                  {"https://" + elsewhere, good, ErrUntrusted, "127.0.0.1"},
-		"a client of another authority": {"https://" + here, mixed, ErrUnwelcome, "check --cert and --key"},
-		"a client without certificate":  {"https://" + here, nobody, ErrUnwelcome, "check --cert and --key"},
-		"TLS where there is none":       {"https://" + plain, good, ErrUnreachable, "write http:// instead"},
-		"no TLS where there is":         {"http://" + here, nil, ErrUnreachable, "it uses TLS; write https://"},
-		"no host of this name":          {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
+		"closed port":                  {"http://" + recoverytest.FreeAddress(t), nil, ErrUnreachable, "check the endpoint"},
+		"closed port, TLS":             {"https://" + recoverytest.FreeAddress(t), good, ErrUnreachable, "check the endpoint"},
+		"no response":                  {"http://" + listenSilently(t), nil, ErrUnreachable, "within 5s"},
+		"one of two listens":           {closedAndSilent, nil, ErrUnreachable, "within 5s"},
+		"no response, TLS":             {"https://" + listenSilently(t), good, ErrUnreachable, "once it has a leader"},
+		"an expired member":            {"https://" + late, good, ErrUntrusted, "expired"},
+		"an expired client":            {"https://" + here, old, ErrUnwelcome, "expired"},
+		"a different CA":               {"https://" + here, foreign, ErrUntrusted, "--cacert"},
+		"no authority":                 {"https://" + here, nil, ErrUntrusted, "--cacert"},
+		"a different host":             {"https://" + elsewhere, good, ErrUntrusted, "127.0.0.1"},
+		"a client of a different CA":   {"https://" + here, mixed, ErrUnwelcome, "check --cert and --key"},
+		"a client without certificate": {"https://" + here, anonymous, ErrUnwelcome, "check --cert and --key"},
+		"https to a plain server":      {"https://" + plain, good, ErrUnreachable, "use http:// instead"},
+		"http to a TLS server":         {"http://" + here, nil, ErrUnreachable, "use https:// instead"},
+		"unknown host":                 {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			_, err := Living{Endpoints: strings.Split(c.endpoint, ","), TLS: c.tls}.Survey(ctx)
-			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) || strings.Contains(err.Error(), "\n") {
-				t.Errorf("got %v", err)
+			if !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.contains) || strings.Contains(err.Error(), "\n") {
+				t.Errorf("got %v, want one line that wraps %q and contains %q", err, c.want, c.contains)
 			}
 			t.Log(err)
 		})
 	}
 }
 
-func TestWhomALivingClusterRefuses(t *testing.T) {
+func TestLoginErrors(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	for _, user := range []string{"root", "reader"} {
@@ -280,54 +287,54 @@ func TestWhomALivingClusterRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		login harness.Login
-		want  error
-		says  string
+		login    harness.Login
+		want     error
+		contains string
 	}{
-		"nobody":         {harness.Login{}, ErrLogin, "authentication is enabled; use --user"},
-		"wrong password": {harness.Login{User: "root", Password: "secret-guess"}, ErrLogin, "wrong name or password of user root"},
-		"wrong name":     {harness.Login{User: "toor", Password: "secret-guess"}, ErrLogin, "wrong name or password of user toor"},
-		"not root":       {harness.Login{User: "reader", Password: "secret-of-reader"}, ErrLogin, "only a user with the role root"},
+		"anonymous":      {harness.Login{}, ErrLogin, "authentication is enabled; use --user"},
+		"wrong password": {harness.Login{User: "root", Password: "secret-guess"}, ErrLogin, "wrong name or password for user root"},
+		"wrong name":     {harness.Login{User: "toor", Password: "secret-guess"}, ErrLogin, "wrong name or password for user toor"},
+		"not root":       {harness.Login{User: "reader", Password: "secret-of-reader"}, ErrLogin, "the root role"},
 		"root":           {harness.Login{User: "root", Password: "secret-of-root"}, nil, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := Living{Endpoints: server.Client.Endpoints(), Login: c.login}
-			all, err := l.Survey(ctx)
+			members, err := l.Survey(ctx)
 			if err == nil {
-				err = l.Save(ctx, all[0], filepath.Join(t.TempDir(), "saved.db"))
+				err = l.Save(ctx, members[0], filepath.Join(t.TempDir(), "saved.db"))
 			}
-			if !errors.Is(err, c.want) || (err == nil) != (c.want == nil) || err != nil && !strings.Contains(err.Error(), c.says) {
-				t.Fatalf("got %v", err)
+			if !errors.Is(err, c.want) || (err == nil) != (c.want == nil) || err != nil && !strings.Contains(err.Error(), c.contains) {
+				t.Fatalf("got %v, want %v with %q", err, c.want, c.contains)
 			}
 			if err != nil && strings.Contains(err.Error(), "secret-") {
-				t.Errorf("the password is told: %v", err)
+				t.Errorf("the error contains the password: %v", err)
 			}
 			t.Log(err)
 		})
 	}
 }
 
-func TestAThrottledStreamIsTheSameAndEndsWithItsContext(t *testing.T) {
+func TestThrottled(t *testing.T) {
 	data := bytes.Repeat([]byte("0123456789"), 10_000)
 	ctx, cancel := context.WithCancel(t.Context())
 	got, err := io.ReadAll(throttled(ctx, bytes.NewReader(data), 1<<30))
 	if err != nil || !bytes.Equal(got, data) {
-		t.Errorf("%d of %d bytes, %v", len(got), len(data), err)
+		t.Errorf("got %d bytes, %v; want the same %d bytes", len(got), err, len(data))
 	}
 	slow := throttled(ctx, bytes.NewReader(data), 1)
 	if n, err := slow.Read(make([]byte, len(data))); err != nil || n > MinRate {
-		t.Errorf("%d bytes at once, %v", n, err)
+		t.Errorf("got %d bytes in one read, %v; want at most %d", n, err, MinRate)
 	}
 	cancel()
 	if _, err := io.ReadAll(slow); !errors.Is(err, context.Canceled) {
-		t.Error(err)
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 }
 
-func TestAPasswordIsSaidToNeedAQuorum(t *testing.T) {
+func TestPasswordLoginWithoutQuorum(t *testing.T) {
 	t.Parallel()
-	l := Living{Endpoints: []string{"http://" + mute(t)}, Login: harness.Login{User: "root", Password: "secret"}}
-	if _, err := l.Survey(t.Context()); err == nil || !strings.Contains(err.Error(), "a login with a password needs a quorum") {
-		t.Error(err)
+	l := Living{Endpoints: []string{"http://" + listenSilently(t)}, Login: harness.Login{User: "root", Password: "secret"}}
+	if _, err := l.Survey(t.Context()); !errors.Is(err, harness.ErrNoLogin) {
+		t.Errorf("got %v, want ErrNoLogin", err)
 	}
 }

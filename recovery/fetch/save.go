@@ -1,7 +1,7 @@
-// Package fetch takes backups from clusters: snapshots that living members stream, and databases of members that are down. It knows
-// nothing of engines and containers beyond harness.Disk, and it looks into no database.
+// Package fetch takes backups from clusters. It saves snapshots from running members and copies the databases of stopped members. It
+// accesses runtimes only through harness.Disk, and never opens a database.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// The released API of this package remains available, but it will not be extended. Other programs should use the public packages.
 package fetch
 
 import (
@@ -20,15 +20,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
 )
 
-// ErrStalled means that a server stopped sending in the middle of a snapshot, or never began. etcd sets no limit, and neither
-// does etcdctl (etcd issue 10298).
+// ErrStalled indicates that a server stopped sending a snapshot, or never started. Neither etcd nor etcdctl has a timeout for this (etcd
+// issue 10298).
 var ErrStalled = errors.New("the server stopped sending")
 
-// stallLimit is how long Save waits for the next byte. A server that has a snapshot to send sends it at once: it reads its own
+// defaultStallTimeout is how long Save waits for the next byte. A healthy server never pauses that long, because it only reads a local
 // file.
-const stallLimit = 30 * time.Second
+const defaultStallTimeout = 30 * time.Second
 
-// Option changes how Save works.
+// Option configures Save.
 type Option func(*saveOptions)
 
 type saveOptions struct {
@@ -37,68 +37,70 @@ type saveOptions struct {
 	rate     int64 // bytes per second; 0 for unlimited
 }
 
-// WithProgress has the function called after every write with the number of bytes written so far.
+// WithProgress makes Save call progress after every write, with the number of bytes written so far.
 func WithProgress(progress func(bytes int64)) Option {
 	return func(o *saveOptions) { o.progress = progress }
 }
 
-// WithStallLimit changes how long Save waits for the next byte before it gives up with ErrStalled: 30 s without it.
+// WithStallLimit sets how long Save waits for the next byte before it fails with ErrStalled. The default is 30 seconds.
 func WithStallLimit(limit time.Duration) Option {
 	return func(o *saveOptions) { o.stall = limit }
 }
 
-// MinRate is the lowest bound that WithRate sets: below it a stream could not be told from one that stalls.
+// MinRate is the lowest rate limit, in bytes per second. A slower stream would be indistinguishable from a stalled one.
 const MinRate = 64 << 10
 
-// WithRate bounds how many bytes Save takes in a second, at least MinRate; 0 for no bound. The server sends no faster than they are
-// taken.
+// WithRate limits the transfer rate. Zero means no limit, and other values below MinRate are raised to MinRate. Flow control slows the
+// server down to the same rate.
 func WithRate(bytesPerSecond int64) Option {
 	return func(o *saveOptions) { o.rate = bytesPerSecond }
 }
 
-// Save streams a snapshot of the one member that the client is bound to into a new file, and verifies its hash. After an error there is no
-// file. Save needs no quorum; a member that lags sends an old state without a warning (see offline.Check for the revision).
+// Save streams a snapshot to a new file at path and verifies its checksum. The client must have exactly one endpoint. On error, Save
+// leaves no file behind.
 //
-// A server that is frozen never answers: when nothing has come for a while, the error wraps ErrStalled, whatever the context's deadline is.
-// A deadline that passed is context.DeadlineExceeded, whoever noticed it first. A path that is taken is an error wrapping fs.ErrExist.
+// Save does not need quorum, so a lagging member can send an old state without warning. Use offline.Check to read the snapshot's revision.
+//
+// The error wraps ErrStalled if no data arrives within the stall limit, regardless of the context's deadline. It wraps
+// context.DeadlineExceeded if the deadline passes, whether the client or the server notices first, and fs.ErrExist if path exists.
 func Save(ctx context.Context, client *clientv3.Client, path string, opts ...Option) error {
 	if endpoints := client.Endpoints(); len(endpoints) != 1 {
 		return fmt.Errorf("save snapshot: the client has %d endpoints; dial exactly one member", len(endpoints))
 	}
-	options := saveOptions{stall: stallLimit}
+	options := saveOptions{stall: defaultStallTimeout}
 	for _, opt := range opts {
 		opt(&options)
 	}
-	ctx, cancel := context.WithCancelCause(ctx) // ends the stream, however this function is left
+	ctx, cancel := context.WithCancelCause(ctx) // closes the stream on every return path
 	defer cancel(nil)
 	err := create(path, func(file *os.File) error {
-		into := &incoming{saveOptions: options, file: file, hash: blob.NewTrailingHash()}
-		into.waiting = time.AfterFunc(options.stall, func() {
-			cancel(fmt.Errorf("%w: no data for %s; save from another member", ErrStalled, options.stall))
+		writer := &snapshotWriter{saveOptions: options, file: file, hash: blob.NewTrailingHash()}
+		writer.stallTimer = time.AfterFunc(options.stall, func() {
+			cancel(fmt.Errorf("%w: no data for %s; save from a different member", ErrStalled, options.stall))
 		})
-		defer into.waiting.Stop()
+		defer writer.stallTimer.Stop()
 		stream, err := client.Snapshot(ctx)
 		if err != nil {
-			return ending(ctx, err)
+			return streamError(ctx, err)
 		}
-		defer stream.Close() //nolint:errcheck // only read
-		if _, err := io.Copy(into, throttled(ctx, stream, options.rate)); err != nil {
-			return ending(ctx, err)
+		defer stream.Close() //nolint:errcheck // read-only
+		if _, err := io.Copy(writer, throttled(ctx, stream, options.rate)); err != nil {
+			return streamError(ctx, err)
 		}
-		// The client may repeat a broken stream from its start, and a server that cannot read its own file ends the stream
-		// early: only the hash tells.
-		if fault, why := into.hash.Fault(into.size); fault != nil {
-			return fmt.Errorf("%w: %s; save again, from another member if it recurs", fault, why)
+		// The client may restart a broken stream from the beginning, and a server that cannot read its file closes the stream early. Only
+		// the checksum reveals either case.
+		if fault, detail := writer.hash.Fault(writer.size); fault != nil {
+			return fmt.Errorf("%w: %s; try again, and use a different member if the error persists", fault, detail)
 		}
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("save snapshot of %s: %w", client.Endpoints()[0], err)
+		return fmt.Errorf("save snapshot from %s: %w", client.Endpoints()[0], err)
 	}
 	return nil
 }
 
-// create fills a new file, and removes it if that fails.
+// create creates a file, calls fill to write it, and syncs it. It removes the file on error.
 func create(path string, fill func(*os.File) error) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -113,82 +115,82 @@ func create(path string, fill func(*os.File) error) error {
 	return nil
 }
 
-// incoming writes a stream to a file.
-type incoming struct {
+// snapshotWriter writes a snapshot stream to a file, hashes it and reports progress.
+type snapshotWriter struct {
 	saveOptions
-	file    *os.File
-	hash    *blob.TrailingHash
-	size    int64
-	waiting *time.Timer // ends the stream
+	file       *os.File
+	hash       *blob.TrailingHash
+	size       int64
+	stallTimer *time.Timer // cancels the stream
 }
 
-// Write implements io.Writer. The time that the disk takes does not count as waiting.
-func (i *incoming) Write(data []byte) (int, error) {
-	i.waiting.Stop()
-	defer i.waiting.Reset(i.stall)
-	n, err := i.file.Write(data)
-	i.hash.Write(data[:n]) //nolint:errcheck // it never fails
-	i.size += int64(n)
-	if i.progress != nil {
-		i.progress(i.size)
+// Write implements io.Writer. Time spent writing to disk does not count toward the stall timeout.
+func (w *snapshotWriter) Write(data []byte) (int, error) {
+	w.stallTimer.Stop()
+	defer w.stallTimer.Reset(w.stall)
+	n, err := w.file.Write(data)
+	w.hash.Write(data[:n]) //nolint:errcheck // it never fails
+	w.size += int64(n)
+	if w.progress != nil {
+		w.progress(w.size)
 	}
 	return n, err
 }
 
-// throttled reads no faster than this many bytes in a second.
-func throttled(ctx context.Context, from io.Reader, bytesPerSecond int64) io.Reader {
+// throttled returns a reader that is limited to bytesPerSecond, or reader itself if the limit is zero.
+func throttled(ctx context.Context, reader io.Reader, bytesPerSecond int64) io.Reader {
 	if bytesPerSecond == 0 {
-		return from
+		return reader
 	}
 	limit := max(bytesPerSecond, MinRate)
-	burst := int(min(limit, 32<<10)) // what io.Copy asks for at once
-	return &throttle{ctx: ctx, from: from, limiter: rate.NewLimiter(rate.Limit(limit), burst)}
+	burst := int(min(limit, 32<<10)) // io.Copy's buffer size
+	return &throttle{ctx: ctx, reader: reader, limiter: rate.NewLimiter(rate.Limit(limit), burst)}
 }
 
 type throttle struct {
 	ctx     context.Context
-	from    io.Reader
+	reader  io.Reader
 	limiter *rate.Limiter
 }
 
 // Read implements io.Reader.
 func (t *throttle) Read(p []byte) (int, error) {
-	n, err := t.from.Read(p[:min(len(p), t.limiter.Burst())])
-	if waited := t.wait(n); err == nil {
-		err = waited
+	n, err := t.reader.Read(p[:min(len(p), t.limiter.Burst())])
+	if waitErr := t.wait(n); err == nil {
+		err = waitErr
 	}
 	return n, err
 }
 
-// wait waits until so many bytes may be taken, which are no more than the limiter ever lets through at once. All that it can refuse,
-// but for a context that has ended, is to wait beyond the deadline, and it says so in words alone.
+// wait blocks until the limiter allows n bytes, which must not exceed its burst size. Apart from a context error, the limiter fails only
+// if the wait would outlast the deadline. It has no sentinel for that, so wait wraps context.DeadlineExceeded.
 func (t *throttle) wait(n int) error {
 	err := t.limiter.WaitN(t.ctx, n)
 	if err == nil || errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
-	return fmt.Errorf("%w: %d bytes per second are too slow (%w); allow more time, or a higher rate",
+	return fmt.Errorf("%w: the rate limit of %d bytes per second is too low (%w); raise the timeout or the rate limit",
 		context.DeadlineExceeded, int64(t.limiter.Limit()), err)
 }
 
-// ending says why a stream ended: because it was given up, or because of its error.
-func ending(ctx context.Context, err error) error {
+// streamError returns the reason why a stream failed: ErrStalled if it was canceled after a stall, and otherwise err.
+func streamError(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); errors.Is(cause, ErrStalled) {
 		return cause
 	}
-	return asDeadline(ctx, err)
+	return wrapDeadline(ctx, err)
 }
 
-// noticedBy is how much earlier than we a server may find that a deadline has passed.
-const noticedBy = time.Second
+// deadlineSkew is how much earlier than the client a server may notice that a deadline has passed.
+const deadlineSkew = time.Second
 
-// asDeadline makes errors.Is know a deadline that the server noticed first: gRPC then gives a status, and not the context's
-// error. Of a stream it is the status Canceled, with which the server resets it (gRPC's internal/transport/http2_server.go);
-// that is told from others by how near the deadline is.
-func asDeadline(ctx context.Context, err error) error {
+// wrapDeadline makes err match context.DeadlineExceeded if the server noticed the deadline first. In that case gRPC returns a status
+// rather than the context's error. For a stream, the status is Canceled, because the server resets the stream (gRPC's
+// internal/transport/http2_server.go). Such a reset is recognized by how close the deadline is.
+func wrapDeadline(ctx context.Context, err error) error {
 	code := status.Code(err)
-	deadline, bounded := ctx.Deadline()
-	reset := code == codes.Canceled && bounded && time.Until(deadline) < noticedBy && !errors.Is(context.Cause(ctx), context.Canceled)
+	deadline, hasDeadline := ctx.Deadline()
+	reset := code == codes.Canceled && hasDeadline && time.Until(deadline) < deadlineSkew && !errors.Is(context.Cause(ctx), context.Canceled)
 	if (reset || code == codes.DeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}

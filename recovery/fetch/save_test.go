@@ -24,11 +24,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// badServer streams a snapshot of its own making. No real server can be made to lie in these ways at will.
+// badServer streams arbitrary data as a snapshot. A real server cannot be made to fail in these ways on demand.
 type badServer struct {
 	pb.UnimplementedMaintenanceServer
-	blobs [][]byte
-	end   func(context.Context) error
+	blobs  [][]byte
+	finish func(context.Context) error
 }
 
 func (s *badServer) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingServer[pb.SnapshotResponse]) error {
@@ -37,7 +37,7 @@ func (s *badServer) Snapshot(_ *pb.SnapshotRequest, stream grpc.ServerStreamingS
 			return err
 		}
 	}
-	return s.end(stream.Context())
+	return s.finish(stream.Context())
 }
 
 func sumOf(data []byte) []byte {
@@ -45,23 +45,23 @@ func sumOf(data []byte) []byte {
 	return sum[:]
 }
 
-func TestSaveTrustsNoStream(t *testing.T) {
+func TestSaveVerifiesStream(t *testing.T) {
 	page := bytes.Repeat([]byte("x"), 4096)
-	orderly := func(context.Context) error { return nil }
+	succeed := func(context.Context) error { return nil }
 	broken := status.Error(codes.DataLoss, "broken")
 	frozen := func(ctx context.Context) error { <-ctx.Done(); return ctx.Err() }
 	cases := []struct {
-		name  string
-		blobs [][]byte
-		end   func(context.Context) error
-		want  error
+		name   string
+		blobs  [][]byte
+		finish func(context.Context) error
+		want   error
 	}{
-		{"whole", [][]byte{page, sumOf(page)}, orderly, nil},
-		{"without its hash", [][]byte{page}, orderly, recovery.ErrNoHash},
-		{"with a page missing", [][]byte{page, sumOf(append(page, page...))}, orderly, recovery.ErrBadHash},
-		{"begun twice", [][]byte{page, page, sumOf(page)}, orderly, recovery.ErrBadHash},
-		{"nothing", [][]byte{nil}, orderly, recovery.ErrEmpty},
-		{"broken off", [][]byte{page, sumOf(page)}, func(context.Context) error { return broken }, broken},
+		{"complete", [][]byte{page, sumOf(page)}, succeed, nil},
+		{"without its hash", [][]byte{page}, succeed, recovery.ErrNoHash},
+		{"with a page missing", [][]byte{page, sumOf(append(page, page...))}, succeed, recovery.ErrBadHash},
+		{"restarted", [][]byte{page, page, sumOf(page)}, succeed, recovery.ErrBadHash},
+		{"empty", [][]byte{nil}, succeed, recovery.ErrEmpty},
+		{"interrupted", [][]byte{page, sumOf(page)}, func(context.Context) error { return broken }, broken},
 		{"frozen", [][]byte{page}, frozen, context.DeadlineExceeded},
 		{"frozen for longer than the stall limit", [][]byte{page, page}, frozen, ErrStalled},
 		{"frozen from the start", nil, frozen, ErrStalled},
@@ -73,8 +73,8 @@ func TestSaveTrustsNoStream(t *testing.T) {
 				t.Fatal(err)
 			}
 			server := grpc.NewServer()
-			pb.RegisterMaintenanceServer(server, &badServer{blobs: c.blobs, end: c.end})
-			go func() { _ = server.Serve(listener) }() // ends with Stop
+			pb.RegisterMaintenanceServer(server, &badServer{blobs: c.blobs, finish: c.finish})
+			go func() { _ = server.Serve(listener) }() // returns after Stop
 			defer server.Stop()
 			client, err := harness.Dial("http://"+listener.Addr().String(), harness.Access{})
 			if err != nil {
@@ -82,14 +82,14 @@ func TestSaveTrustsNoStream(t *testing.T) {
 			}
 			defer func() { _ = client.Close() }()
 			ctx := t.Context()
-			if c.want == context.DeadlineExceeded { //nolint:errorlint // one of the table's own
+			if c.want == context.DeadlineExceeded { //nolint:errorlint // c.want is never wrapped
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, time.Second)
 				defer cancel()
 			}
 			dir := t.TempDir()
 			var opts []Option
-			if c.want == ErrStalled { //nolint:errorlint // one of the table's own
+			if c.want == ErrStalled { //nolint:errorlint // c.want is never wrapped
 				opts = append(opts, WithStallLimit(100*time.Millisecond))
 			}
 			err = Save(ctx, client, filepath.Join(dir, "snapshot"), opts...)
@@ -99,7 +99,7 @@ func TestSaveTrustsNoStream(t *testing.T) {
 				}
 				return
 			}
-			//nolint:errorlint // c.want is one of the table's own
+			//nolint:errorlint // c.want is never wrapped
 			if !errors.Is(err, c.want) && (c.want != broken || status.Code(err) != codes.DataLoss) {
 				t.Errorf("got %v, want %v", err, c.want)
 			}
@@ -113,49 +113,50 @@ func TestSaveLeavesNothingBehindWhenItFails(t *testing.T) {
 	server, _ := recoverytest.StartSingle(t, ctx)
 	dir := t.TempDir()
 	path := filepath.Join(dir, "snapshot")
-	ended, cancel := context.WithCancel(ctx)
+	canceled, cancel := context.WithCancel(ctx)
 	cancel()
-	if err := Save(ended, server.Client, path); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v from an ended context", err)
+	if err := Save(canceled, server.Client, path); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want context.Canceled", err)
 	}
 	recoverytest.AssertEmpty(t, dir)
 	server.Stop()
-	gone, err := harness.Dial("http://"+recoverytest.FreeAddress(t), harness.Access{})
+	unreachable, err := harness.Dial("http://"+recoverytest.FreeAddress(t), harness.Access{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer func() { _ = gone.Close() }()
+	defer func() { _ = unreachable.Close() }()
 	soon, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	if err := Save(soon, gone, path); err == nil {
-		t.Error("a snapshot of nobody was saved")
+	if err := Save(soon, unreachable, path); err == nil {
+		t.Error("got no error for an unreachable endpoint")
 	}
 	recoverytest.AssertEmpty(t, dir)
-	gone.SetEndpoints("http://127.0.0.1:1", "http://127.0.0.1:2")
-	if err := Save(ctx, gone, path); err == nil || !strings.Contains(err.Error(), "2 endpoints") {
-		t.Errorf("got %v for two endpoints", err)
+	unreachable.SetEndpoints("http://127.0.0.1:1", "http://127.0.0.1:2")
+	if err := Save(ctx, unreachable, path); err == nil || !strings.Contains(err.Error(), "2 endpoints") {
+		t.Errorf("got %v, want an error about 2 endpoints", err)
 	}
 	if err := os.WriteFile(path, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := Save(ctx, server.Client, path); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("got %v for a path that is taken", err)
+		t.Errorf("got %v, want fs.ErrExist", err)
 	}
 }
 
 func TestCopyLeavesNothingBehindWhenItFails(t *testing.T) {
 	dir := t.TempDir()
-	if err := Copy(t.Context(), folderDisk{Dir: t.TempDir()}, filepath.Join(dir, "db")); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("got %v for a disk without a db", err)
+	if err := Copy(t.Context(), localDisk{Dir: t.TempDir()}, filepath.Join(dir, "db")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("got %v, want fs.ErrNotExist", err)
 	}
 	recoverytest.AssertEmpty(t, dir)
 }
 
-func TestWhatIsStoredIsWhatTheMemberHas(t *testing.T) {
+func TestSaveAndCopyAreComplete(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 60)
-	saved, copied := filepath.Join(t.TempDir(), "saved snapshot.db"), filepath.Join(t.TempDir(), "copy.db")
+	saved := filepath.Join(t.TempDir(), "saved snapshot.db")
+	copied := filepath.Join(t.TempDir(), "copy.db")
 	var progress int64
 	if err := Save(ctx, server.Client, saved, WithProgress(func(n int64) { progress = n })); err != nil {
 		t.Fatal(err)
@@ -164,7 +165,7 @@ func TestWhatIsStoredIsWhatTheMemberHas(t *testing.T) {
 		t.Errorf("saved %d bytes, last progress %d", size, progress)
 	}
 	server.Stop()
-	if err := Copy(ctx, folderDisk{Dir: server.Dir}, copied); err != nil {
+	if err := Copy(ctx, localDisk{Dir: server.Dir}, copied); err != nil {
 		t.Fatal(err)
 	}
 	if recoverytest.DigestOf(t, copied) != recoverytest.DigestOf(t, filepath.Join(server.Dir, blob.DBFile)) {

@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// ErrOtherCluster means that the endpoints belong to several clusters.
-var ErrOtherCluster = errors.New("endpoints are of different clusters")
+// ErrOtherCluster indicates that the endpoints belong to several clusters.
+var ErrOtherCluster = errors.New("endpoints belong to different clusters")
 
-// SeparateError has the clusters to which the endpoints belong. It wraps ErrOtherCluster.
+// SeparateError lists the clusters that the endpoints belong to. It wraps ErrOtherCluster.
 type SeparateError struct {
 	Clusters [][]MemberStatus // two or more
 }
@@ -23,46 +23,46 @@ func (e *SeparateError) Error() string { return ErrOtherCluster.Error() }
 
 func (e *SeparateError) Unwrap() error { return ErrOtherCluster }
 
-// Names names the clusters with their members.
+// Names describes the clusters and their members in one line.
 func (e *SeparateError) Names() string {
-	var all []string
+	var descriptions []string
 	for _, cluster := range e.Clusters {
 		var members []string
 		for _, m := range cluster {
-			members = append(members, m.called())
+			members = append(members, m.displayName())
 		}
-		all = append(all, strings.Join(members, " and ")+" with cluster ID "+cluster[0].Cluster.String())
+		descriptions = append(descriptions, strings.Join(members, " and ")+" with cluster ID "+cluster[0].Cluster.String())
 	}
-	return fmt.Sprintf("%d separate clusters: %s", len(all), strings.Join(all, "; "))
+	return fmt.Sprintf("%d separate clusters: %s", len(descriptions), strings.Join(descriptions, "; "))
 }
 
-// CheckOne returns a *SeparateError if the members that answer are in several clusters.
-func CheckOne(all []MemberStatus) error {
-	if found := clusters(all); len(found) > 1 {
+// CheckOne returns an error that wraps a *SeparateError if the responding members belong to several clusters.
+func CheckOne(members []MemberStatus) error {
+	if found := groupByCluster(members); len(found) > 1 {
 		return fmt.Errorf("read running cluster: %w", &SeparateError{Clusters: found})
 	}
 	return nil
 }
 
-// clusters groups the members that answer by the cluster that they form.
-func clusters(all []MemberStatus) (groups [][]MemberStatus) {
-	for _, m := range all {
+// groupByCluster groups the responding members by cluster.
+func groupByCluster(members []MemberStatus) (groups [][]MemberStatus) {
+	for _, m := range members {
 		if m.Fault != "" {
 			continue
 		}
-		at := slices.IndexFunc(groups, func(cluster []MemberStatus) bool { return !separate(cluster[0], m) })
-		if at < 0 {
+		i := slices.IndexFunc(groups, func(cluster []MemberStatus) bool { return !inSeparateClusters(cluster[0], m) })
+		if i < 0 {
 			groups = append(groups, []MemberStatus{m})
 		} else {
-			groups[at] = append(groups[at], m)
+			groups[i] = append(groups[i], m)
 		}
 	}
 	return groups
 }
 
-// separate reports whether two members are in different clusters. These can have one ID, after a restore of each member as a cluster of its
-// own or after --force-new-cluster on several. A change of members may have reached only one of them yet; then they have one leader.
-func separate(a, b MemberStatus) bool {
+// inSeparateClusters reports whether two members belong to different clusters. Different clusters can have the same ID, after each member
+// was restored as a single-member cluster or after --force-new-cluster was used on several members.
+func inSeparateClusters(a, b MemberStatus) bool {
 	switch {
 	case a.Cluster != b.Cluster:
 		return true
@@ -71,21 +71,26 @@ func separate(a, b MemberStatus) bool {
 	case a.Member == b.Member:
 		return a.Published() != b.Published()
 	}
-	one, other := Listed(a.List, b.Member) != nil, Listed(b.List, a.Member) != nil
-	return !one && !other || one != other && a.Leader == a.Member && b.Leader == b.Member
+	aListsB := Listed(a.List, b.Member) != nil
+	bListsA := Listed(b.List, a.Member) != nil
+	if aListsB != bListsA {
+		// A membership change may have reached only one of them so far. In that case, they cannot both be leaders.
+		return a.Leader == a.Member && b.Leader == b.Member
+	}
+	return !aListsB
 }
 
-// Published returns the name and the client URLs that a member has published of itself. They tell processes with one member ID apart.
-func (v MemberStatus) Published() string {
-	own := Listed(v.List, v.Member)
-	return own.GetName() + " " + strings.Join(own.GetClientURLs(), " ")
+// Published returns the name and client URLs that the member has published. They distinguish processes that share a member ID.
+func (m MemberStatus) Published() string {
+	entry := Listed(m.List, m.Member)
+	return entry.GetName() + " " + strings.Join(entry.GetClientURLs(), " ")
 }
 
-// Listed returns the member with this ID; nil if it is not in the list.
+// Listed returns the list's entry for the member ID, or nil if there is none.
 func Listed(list []*pb.Member, id identity.MemberID) *pb.Member {
-	at := slices.IndexFunc(list, func(m *pb.Member) bool { return identity.MemberID(m.ID) == id })
-	if at < 0 {
+	i := slices.IndexFunc(list, func(m *pb.Member) bool { return identity.MemberID(m.ID) == id })
+	if i < 0 {
 		return nil
 	}
-	return list[at]
+	return list[i]
 }
