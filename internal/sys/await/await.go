@@ -1,7 +1,6 @@
-// Package await holds the one polling loop of the project.
+// Package await polls for conditions and shares the results of expensive work.
 //
-// Whatever waits for the outside world waits here: for a named condition, until a deadline, with the last reason in the
-// error. It knows nothing of etcd or of containers.
+// All polling goes through Until, so that every timeout error names the condition and the last reason why it did not hold.
 package await
 
 import (
@@ -11,28 +10,28 @@ import (
 	"time"
 )
 
-// Condition names what is waited for and how patiently.
+// Condition describes what to wait for, and for how long.
 type Condition struct {
-	// Name completes the sentence "await …", for example "m1 answers".
+	// Name completes the phrase "wait for ..." in errors, for example "a leader".
 	Name string
-	// Interval is the pause between two attempts; 50 ms if zero.
+	// Interval is the pause between attempts. The default is 50 ms.
 	Interval time.Duration
-	// Timeout bounds the whole wait in addition to the context; no bound of its own if zero.
+	// Timeout limits the whole wait, in addition to the context. Zero means no limit.
 	Timeout time.Duration
 }
 
-// hopeless marks a reason that no further attempt can change.
-type hopeless struct{ error }
+// permanentError marks an error that retrying cannot fix.
+type permanentError struct{ error }
 
-func (h hopeless) Unwrap() error { return h.error }
+func (e permanentError) Unwrap() error { return e.error }
 
-// Permanent wraps a reason that waiting longer cannot change; Until returns at once when an attempt reports it.
-func Permanent(reason error) error { return hopeless{reason} }
+// Permanent wraps an error that retrying cannot fix. Until returns immediately when an attempt returns such an error.
+func Permanent(reason error) error { return permanentError{reason} }
 
-// Until calls attempt until it returns nil. The error of an attempt is the reason why the condition does not hold yet;
-// when the wait ends unfulfilled, the last reason is part of the error, beside the context's.
+// Until calls attempt until it returns nil or a Permanent error. Any other error is the reason why the condition does not hold yet. If the
+// wait times out or is canceled, the returned error wraps both the context's cause and the last reason.
 //
-// An attempt receives a context that ends with the wait.
+// The context passed to attempt is done when the wait times out or is canceled.
 func Until(ctx context.Context, c Condition, attempt func(context.Context) error) error {
 	if c.Interval <= 0 {
 		c.Interval = 50 * time.Millisecond
@@ -52,49 +51,48 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 			if reason == nil {
 				return nil
 			}
-			var h hopeless
-			if errors.As(reason, &h) {
-				return fmt.Errorf("await %s: %w", c.Name, h.error)
+			var permanent permanentError
+			if errors.As(reason, &permanent) {
+				return fmt.Errorf("wait for %s: %w", c.Name, permanent.error)
 			}
-			if last == nil || !cutOff(ctx, c.Interval) {
+			if last == nil || !outOfTime(ctx, c.Interval) {
 				last = reason
 			}
 		}
 		timer.Reset(c.Interval)
 		select {
 		case <-ctx.Done():
-			return unfulfilled(ctx, c, time.Since(start), last)
+			return timeoutError(ctx, c, time.Since(start), last)
 		case <-timer.C:
 		}
 	}
 }
 
-// cutOff tells whether the wait has ended, or ends before another attempt could begin. What an attempt says then may only be
-// that it had no time left, which a server can notice a moment before this side does; it would hide the reason that the one
-// before it found.
-func cutOff(ctx context.Context, every time.Duration) bool {
-	deadline, bounded := ctx.Deadline()
-	return ctx.Err() != nil || bounded && time.Until(deadline) < every
+// outOfTime reports whether ctx is done, or will be before the next attempt. An attempt that fails at this point may only have run out of
+// time, which a server can notice just before the client does. Its error would hide the more useful error from the previous attempt.
+func outOfTime(ctx context.Context, interval time.Duration) bool {
+	deadline, hasDeadline := ctx.Deadline()
+	return ctx.Err() != nil || (hasDeadline && time.Until(deadline) < interval)
 }
 
-func unfulfilled(ctx context.Context, c Condition, waited time.Duration, last error) error {
+func timeoutError(ctx context.Context, c Condition, waited time.Duration, last error) error {
 	err := context.Cause(ctx)
 	if last == nil {
-		return fmt.Errorf("await %s: %w after %s", c.Name, err, waited.Round(time.Millisecond))
+		return fmt.Errorf("wait for %s: %w after %s", c.Name, err, waited.Round(time.Millisecond))
 	}
-	return fmt.Errorf("await %s: %w after %s; last reason: %w", c.Name, err, waited.Round(time.Millisecond), last)
+	return fmt.Errorf("wait for %s: %w after %s; last error: %w", c.Name, err, waited.Round(time.Millisecond), last)
 }
 
-// Pause returns after this time, or with the cause of the context when that ends first. It is for a time that is part of a drill, such as
-// the moment of a fault. To wait for something, use Until.
-func Pause(ctx context.Context, length time.Duration) error {
+// Pause blocks for the duration, or returns the context's cause if the context is done first. It is for delays that are part of a drill,
+// such as the time before a fault is injected. To wait for a condition, use Until.
+func Pause(ctx context.Context, duration time.Duration) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-time.After(length):
+	case <-time.After(duration):
 		return nil
 	}
 }
 
-// Sleep is Pause for a caller that notices the end of the context in its next step.
-func Sleep(ctx context.Context, length time.Duration) { _ = Pause(ctx, length) }
+// Sleep is like Pause, for callers that check the context in their next step.
+func Sleep(ctx context.Context, duration time.Duration) { _ = Pause(ctx, duration) }

@@ -18,7 +18,7 @@ func TestUntilReturnsWhenTheConditionHolds(t *testing.T) {
 		return nil
 	})
 	if err != nil || tries != 3 {
-		t.Errorf("ended after %d tries with %v", tries, err)
+		t.Errorf("got %v after %d tries, want nil after 3", err, tries)
 	}
 }
 
@@ -28,16 +28,16 @@ func TestUntilNamesConditionAndLastReason(t *testing.T) {
 		err := Until(t.Context(), Condition{Name: "m1 ready", Interval: time.Millisecond, Timeout: 20 * time.Millisecond},
 			func(context.Context) error { return reason })
 		if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, reason) {
-			t.Errorf("error hides its causes: %v", err)
+			t.Errorf("got %v, want it to wrap DeadlineExceeded and %v", err, reason)
 		}
-		if err == nil || !strings.Contains(err.Error(), "await m1 ready") {
+		if err == nil || !strings.Contains(err.Error(), "wait for m1 ready") {
 			t.Errorf("error does not name the condition: %v", err)
 		}
 	})
 }
 
-// The attempt that the deadline cuts off says only that it was cut off.
-func TestUntilKeepsTheReasonBeforeTheCut(t *testing.T) {
+// An attempt that is interrupted by the deadline reports only the interruption.
+func TestUntilKeepsReasonFromBeforeDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("no leader")
 		first := true
@@ -51,13 +51,13 @@ func TestUntilKeepsTheReasonBeforeTheCut(t *testing.T) {
 				return ctx.Err()
 			})
 		if !errors.Is(err, reason) {
-			t.Errorf("the reason was lost: %v", err)
+			t.Errorf("got %v, want it to wrap %v", err, reason)
 		}
 	})
 }
 
-// A server may notice the deadline a moment before the context here has ended.
-func TestUntilKeepsTheReasonBeforeACutThatSomebodyElseNoticed(t *testing.T) {
+// A server may notice the deadline just before the client's context is done.
+func TestUntilKeepsReasonWhenServerTimesOutFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("no leader")
 		first := true
@@ -72,32 +72,32 @@ func TestUntilKeepsTheReasonBeforeACutThatSomebodyElseNoticed(t *testing.T) {
 				return errors.New("deadline exceeded, says the server")
 			})
 		if !errors.Is(err, reason) {
-			t.Errorf("the reason was lost: %v", err)
+			t.Errorf("got %v, want it to wrap %v", err, reason)
 		}
 	})
 }
 
-func TestUntilGivesUpWhenHopeless(t *testing.T) {
-	reason := errors.New("the process has ended")
+func TestUntilStopsOnPermanentError(t *testing.T) {
+	reason := errors.New("the process exited")
 	tries := 0
 	err := Until(t.Context(), Condition{Name: "x", Interval: time.Hour}, func(context.Context) error {
 		tries++
 		return Permanent(reason)
 	})
 	if !errors.Is(err, reason) || tries != 1 {
-		t.Errorf("ended after %d tries with %v", tries, err)
+		t.Errorf("got %v after %d tries, want %v after 1", err, tries, reason)
 	}
 }
 
-func TestUntilTellsWhyItsContextEnded(t *testing.T) {
+func TestUntilReturnsContextCause(t *testing.T) {
 	cause := errors.New("interrupted")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(cause)
 	err := Until(ctx, Condition{Name: "x"}, func(context.Context) error {
-		t.Error("tried although the context had ended")
+		t.Error("attempt was called with a canceled context")
 		return nil
 	})
 	if !errors.Is(err, cause) {
-		t.Errorf("the cause was lost: %v", err)
+		t.Errorf("got %v, want it to wrap %v", err, cause)
 	}
 }

@@ -6,8 +6,9 @@ import (
 	"testing"
 )
 
-func TestOnceKeepsASuccessAndNoFailure(t *testing.T) {
-	once, calls := NewOnce[int]("count"), 0
+func TestOnceCachesOnlySuccess(t *testing.T) {
+	once := NewOnce[int]("count")
+	calls := 0
 	failing := true
 	work := func(context.Context) (int, error) {
 		if calls++; failing {
@@ -16,7 +17,7 @@ func TestOnceKeepsASuccessAndNoFailure(t *testing.T) {
 		return calls, nil
 	}
 	if _, err := once.Do(t.Context(), work); err == nil {
-		t.Error("a failure was kept back")
+		t.Error("got nil, want the error from work")
 	}
 	failing = false
 	for range 3 {
@@ -26,8 +27,10 @@ func TestOnceKeepsASuccessAndNoFailure(t *testing.T) {
 	}
 }
 
-func TestWaitingForOnceCanBeGivenUp(t *testing.T) {
-	once, entered, leave := NewOnce[int]("count"), make(chan struct{}), make(chan struct{})
+func TestOnceWaitCanBeCanceled(t *testing.T) {
+	once := NewOnce[int]("count")
+	entered := make(chan struct{})
+	leave := make(chan struct{})
 	first := make(chan error, 1)
 	go func() {
 		_, err := once.Do(t.Context(), func(context.Context) (int, error) {
@@ -39,22 +42,23 @@ func TestWaitingForOnceCanBeGivenUp(t *testing.T) {
 	}()
 	<-entered
 	ctx, cancel := context.WithCancelCause(t.Context())
-	enough := errors.New("enough")
-	cancel(enough)
-	if _, err := once.Do(ctx, nil); !errors.Is(err, enough) {
-		t.Errorf("got %v", err)
+	cause := errors.New("enough")
+	cancel(cause)
+	if _, err := once.Do(ctx, nil); !errors.Is(err, cause) {
+		t.Errorf("got %v, want %v", err, cause)
 	}
 	close(leave)
 	if err := <-first; err != nil {
 		t.Error(err)
 	}
 	if got, err := once.Do(t.Context(), nil); got != 1 || err != nil {
-		t.Errorf("got %d, %v, want what was kept", got, err)
+		t.Errorf("got %d, %v, want the cached result", got, err)
 	}
 }
 
-func TestEveryKeyHasAResultOfItsOwn(t *testing.T) {
-	each, calls := NewEach[string, string]("count"), 0
+func TestEachCachesPerKey(t *testing.T) {
+	each := NewEach[string, string]("count")
+	calls := 0
 	for range 2 {
 		for _, key := range []string{"a", "b"} {
 			got, err := each.Do(t.Context(), key, func(context.Context) (string, error) {
@@ -62,11 +66,11 @@ func TestEveryKeyHasAResultOfItsOwn(t *testing.T) {
 				return "of " + key, nil
 			})
 			if got != "of "+key || err != nil {
-				t.Errorf("key %s: got %q, %v", key, got, err)
+				t.Errorf("got %q, %v; want the result for key %s", got, err, key)
 			}
 		}
 	}
 	if calls != 2 {
-		t.Errorf("the work of two keys was done %d times", calls)
+		t.Errorf("got %d calls for two keys, want 2", calls)
 	}
 }

@@ -1,4 +1,5 @@
-// Package boltpage finds the pages of the keys in a database of etcd, so that they can be damaged. bbolt shows no pages of its files.
+// Package boltpage locates the pages that hold the keys in an etcd database, so that faults and tests can corrupt them. bbolt has no API
+// that exposes the contents of its pages.
 package boltpage
 
 import (
@@ -6,55 +7,65 @@ import (
 	"errors"
 )
 
-// The layout of a bbolt file (internal/common of go.etcd.io/bbolt: page.go, meta.go, bucket.go), as far as it is needed here.
+// The parts of the bbolt file format that this package needs (go.etcd.io/bbolt/internal/common: page.go, meta.go, bucket.go).
 const (
-	HeaderBytes   = 16
-	ElementBytes  = 16
-	flagsAt       = 8 // of a page: what kind it is
-	countAt       = 10
-	overflowAt    = 12
-	branchFlag    = 1
-	leafFlag      = 2
-	metaSizeAt    = HeaderBytes + 8 // of a meta page: the bytes of a page
-	metaRootAt    = HeaderBytes + 16
-	metaTxidAt    = HeaderBytes + 48
-	metaBytes     = HeaderBytes + 64
-	minPageBytes  = 1 << 9
-	maxPageBytes  = 1 << 20
-	RevisionBytes = 8 // of a key in the bucket "key": its main revision
+	// HeaderBytes is the size of a page header.
+	HeaderBytes = 16
+	// ElementBytes is the size of each element header. The element headers follow the page header.
+	ElementBytes = 16
+	// RevisionBytes is the size of the main revision, with which each key in etcd's "key" bucket starts.
+	RevisionBytes = 8
+
+	// Offsets in a page header.
+	flagsOffset    = 8
+	countOffset    = 10
+	overflowOffset = 12
+
+	// Page types, stored at flagsOffset.
+	branchFlag = 1
+	leafFlag   = 2
+
+	// Offsets in a meta page, and its size.
+	metaPageSizeOffset = HeaderBytes + 8
+	metaRootOffset     = HeaderBytes + 16
+	metaTxidOffset     = HeaderBytes + 48
+	metaBytes          = HeaderBytes + 64
+
+	minPageBytes = 1 << 9
+	maxPageBytes = 1 << 20
 )
 
-// ErrTooSmall means that the database has not enough keys.
-var ErrTooSmall = errors.New("the database is too small for this damage")
+// ErrTooSmall indicates that the database has too few keys for the requested corruption.
+var ErrTooSmall = errors.New("the database is too small for this kind of corruption")
 
-// Page is a page with all that overflows it.
+// Page is a page together with its overflow pages.
 type Page []byte
 
-// Keys are the pages of the bucket "key", in which etcd keeps all revisions of all keys.
+// Keys holds the pages of the "key" bucket, in which etcd stores all revisions of all keys.
 type Keys struct {
-	// Root is the top page.
+	// Root is the bucket's root page.
 	Root Page
-	// Leaves are the pages with the records, sorted by revision.
+	// Leaves are the leaf pages, in revision order.
 	Leaves []Page
 }
 
-// Find returns the pages of the keys. They are parts of the data.
+// Find returns the pages of the "key" bucket in a database file. The pages are slices of data, so changing them changes data.
 func Find(data []byte) (Keys, error) {
 	f, root, err := open(data)
 	if err != nil {
 		return Keys{}, err
 	}
-	top, err := f.page(root)
+	buckets, err := f.page(root)
 	if err != nil {
 		return Keys{}, err
 	}
-	for i := range top.count() {
-		start, keySize, size := top.Element(i)
-		if !top.isLeaf() || size < 16 || start+keySize+size > len(top) || string(top[start:start+keySize]) != "key" {
+	for i := range buckets.count() {
+		start, keySize, size := buckets.Element(i)
+		if !buckets.isLeaf() || size < 16 || start+keySize+size > len(buckets) || string(buckets[start:start+keySize]) != "key" {
 			continue
 		}
-		id := binary.LittleEndian.Uint64(top[start+keySize:])
-		if id == 0 { // few keys have no page of their own
+		id := binary.LittleEndian.Uint64(buckets[start+keySize:])
+		if id == 0 { // a small bucket is stored inline, without its own pages
 			return Keys{}, ErrTooSmall
 		}
 		keys := Keys{}
@@ -63,28 +74,28 @@ func Find(data []byte) (Keys, error) {
 		}
 		return keys, err
 	}
-	return Keys{}, errors.New("the database has no bucket \"key\"")
+	return Keys{}, errors.New(`the database has no "key" bucket`)
 }
 
 type file struct {
 	data []byte
-	size uint64 // of a page
+	size uint64 // page size in bytes
 }
 
-// open returns the page of the root bucket, from the newer meta page.
+// open returns the file and the ID of the root bucket's page, according to the newer of the two meta pages.
 func open(data []byte) (f file, root uint64, err error) {
 	if len(data) < metaBytes {
 		return f, 0, ErrTooSmall
 	}
-	f = file{data: data, size: uint64(binary.LittleEndian.Uint32(data[metaSizeAt:]))}
+	f = file{data: data, size: uint64(binary.LittleEndian.Uint32(data[metaPageSizeOffset:]))}
 	if f.size < minPageBytes || f.size > maxPageBytes || uint64(len(data)) < 2*f.size {
 		return f, 0, ErrTooSmall
 	}
 	meta := data
-	if second := data[f.size:]; binary.LittleEndian.Uint64(second[metaTxidAt:]) > binary.LittleEndian.Uint64(meta[metaTxidAt:]) {
+	if second := data[f.size:]; binary.LittleEndian.Uint64(second[metaTxidOffset:]) > binary.LittleEndian.Uint64(meta[metaTxidOffset:]) {
 		meta = second
 	}
-	return f, binary.LittleEndian.Uint64(meta[metaRootAt:]), nil
+	return f, binary.LittleEndian.Uint64(meta[metaRootOffset:]), nil
 }
 
 func (f file) page(id uint64) (Page, error) {
@@ -92,15 +103,15 @@ func (f file) page(id uint64) (Page, error) {
 	if id >= pages {
 		return nil, ErrTooSmall
 	}
-	begin := f.data[id*f.size:]
-	more := uint64(binary.LittleEndian.Uint32(begin[overflowAt:]))
-	if id+more >= pages {
+	rest := f.data[id*f.size:]
+	overflow := uint64(binary.LittleEndian.Uint32(rest[overflowOffset:]))
+	if id+overflow >= pages {
 		return nil, ErrTooSmall
 	}
-	return Page(begin[:(1+more)*f.size]), nil
+	return Page(rest[:(1+overflow)*f.size]), nil
 }
 
-// maxDepth is more than any tree has.
+// maxDepth exceeds the depth of any valid tree. It stops the traversal if pages form a cycle.
 const maxDepth = 16
 
 func (f file) leaves(p Page, depth int) (found []Page, err error) {
@@ -108,7 +119,7 @@ func (f file) leaves(p Page, depth int) (found []Page, err error) {
 		return []Page{p}, nil
 	}
 	if !p.IsBranch() || depth > maxDepth {
-		return nil, errors.New("the database is damaged")
+		return nil, errors.New("the database is corrupt")
 	}
 	for i := range p.count() {
 		child, err := f.page(binary.LittleEndian.Uint64(p[HeaderBytes+i*ElementBytes+8:]))
@@ -124,30 +135,32 @@ func (f file) leaves(p Page, depth int) (found []Page, err error) {
 	return found, nil
 }
 
-func (p Page) isLeaf() bool { return binary.LittleEndian.Uint16(p[flagsAt:]) == leafFlag }
+func (p Page) isLeaf() bool { return binary.LittleEndian.Uint16(p[flagsOffset:]) == leafFlag }
 
-// IsBranch tells whether the page points to others.
-func (p Page) IsBranch() bool { return binary.LittleEndian.Uint16(p[flagsAt:]) == branchFlag }
+// IsBranch reports whether p is a branch page.
+func (p Page) IsBranch() bool { return binary.LittleEndian.Uint16(p[flagsOffset:]) == branchFlag }
 
 func (p Page) count() int {
-	return min(int(binary.LittleEndian.Uint16(p[countAt:])), (len(p)-HeaderBytes)/ElementBytes)
+	return min(int(binary.LittleEndian.Uint16(p[countOffset:])), (len(p)-HeaderBytes)/ElementBytes)
 }
 
-// Element returns where the key of a leaf's element begins, and the sizes of key and value, which follow each other.
+// Element returns the offset of the i-th key in a leaf page, and the sizes of the key and its value. The value follows the key.
 func (p Page) Element(i int) (start, keySize, valueSize int) {
-	at := HeaderBytes + i*ElementBytes
-	field := func(n int) int { return int(binary.LittleEndian.Uint32(p[at+4*n:])) }
-	return at + field(1), field(2), field(3)
+	offset := HeaderBytes + i*ElementBytes
+	field := func(n int) int { return int(binary.LittleEndian.Uint32(p[offset+4*n:])) }
+	return offset + field(1), field(2), field(3)
 }
 
-// changeFrom is the least size in bytes of a record that ChangeValue changes. In a shorter record the byte may belong to the key.
-const changeFrom = 100
+// minChangedBytes is the size of the smallest record that ChangeValue modifies. In a shorter record, the middle byte may be part of the
+// etcd key rather than the value.
+const minChangedBytes = 100
 
-// ChangeValue changes a byte in the last long value of a leaf, which no check of the structure can see. It tells whether there was one.
+// ChangeValue flips a bit in the last sufficiently long value in a leaf page, and reports whether there was one. No structural check can
+// detect the change.
 func (p Page) ChangeValue() bool {
 	for i := p.count() - 1; i >= 0; i-- {
 		start, keySize, size := p.Element(i)
-		if size >= changeFrom && start+keySize+size <= len(p) {
+		if size >= minChangedBytes && start+keySize+size <= len(p) {
 			p[start+keySize+size/2] ^= 0x20
 			return true
 		}

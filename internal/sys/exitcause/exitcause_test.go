@@ -7,34 +7,35 @@ import (
 	"testing"
 )
 
-func TestCauseTellsTheMachineFromEtcd(t *testing.T) {
+func TestCause(t *testing.T) {
 	for name, c := range map[string]struct {
 		code int
 		last string
-		want string // a part of the cause; empty if etcd ended by itself
+		want string // substring of the cause; empty if etcd failed on its own
 	}{
 		"full disk":        {1, "fatal: failed to save hard state: write /data/member/wal/0.tmp: no space left on device", "disk is full"},
 		"full disk, panic": {2, "panic: failed to write: No space left on device", "disk is full"},
-		"full disk, log":   {1, "warn: apply request took too long\n{\"level\":\"fatal\",\"ts\":\"2026-12-2", "as on a full disk"},
-		"killed":           {137, "info: serving client traffic insecurely", "killed from outside"},
+		"full disk, log":   {1, "warn: apply request took too long\n{\"level\":\"fatal\",\"ts\":\"2026-12-2", "suggests a full disk"},
+		"killed":           {137, "info: serving client traffic insecurely", "killed externally"},
 		"few files": {1, "fatal: file descriptor limit of etcd process is too low, and should be at least: " +
 			"current open file descriptor limit: 64, expected minimum: 150", "ulimit -n"},
-		"few threads":   {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
-		"no memory":     {2, "fatal error: runtime: out of memory", "memory"},
-		"panic":         {2, "panic: freepages: failed to get all reachable pages", ""},
-		"own limit":     {1, "fatal: etcdserver: mvcc: database space exceeded", ""},
-		"invalid flag":  {2, "flag provided but not defined: -nope", ""},
-		"segmentation":  {139, "", ""},
-		"without words": {1, "", ""},
+		"few threads":  {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
+		"no memory":    {2, "fatal error: runtime: out of memory", "memory"},
+		"panic":        {2, "panic: freepages: failed to get all reachable pages", ""},
+		"etcd quota":   {1, "fatal: etcdserver: mvcc: database space exceeded", ""},
+		"invalid flag": {2, "flag provided but not defined: -nope", ""},
+		"segmentation": {139, "", ""},
+		"no output":    {1, "", ""},
 	} {
 		if got := Cause(c.code, c.last); c.want == "" && got != "" || !strings.Contains(got, c.want) {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestCauseOfWantsThatNoProcessEndedByItself(t *testing.T) {
-	killed, panicked := &ExitError{"m1", 137, "info: ready"}, &ExitError{"m2", 2, "panic: no such page"}
+func TestCauseOf(t *testing.T) {
+	killed := &ExitError{"m1", 137, "info: ready"}
+	panicked := &ExitError{"m2", 2, "panic: no such page"}
 	full := &ExitError{"m2", 1, "fatal: no space left on device"}
 	for name, c := range map[string]struct {
 		err  error
@@ -48,19 +49,19 @@ func TestCauseOfWantsThatNoProcessEndedByItself(t *testing.T) {
 		"one is corrupt": {errors.Join(&ExitError{"m1", 1, "fatal: database corrupt"}, full), ""},
 	} {
 		if got := CauseOf(c.err); c.want == "" && got != "" || !strings.HasPrefix(got, c.want) {
-			t.Errorf("%s: %q, want %q", name, got, c.want)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
 func TestOverloaded(t *testing.T) {
 	for loadavg, want := range map[string]string{
-		"27.36 26.83 15.94 5/900 1234\n": "this machine was overloaded: 27 processes at a time for 2 cores",
+		"27.36 26.83 15.94 5/900 1234\n": "this machine was overloaded (load average 27, CPU count 2)",
 		"7.90 26.83 15.94 5/900 1234\n":  "",
 		"":                               "",
 	} {
 		if got := overloaded(loadavg, 2); got != want {
-			t.Errorf("%q: %q, want %q", loadavg, got, want)
+			t.Errorf("%q: got %q, want %q", loadavg, got, want)
 		}
 	}
 }

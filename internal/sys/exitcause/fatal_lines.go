@@ -8,40 +8,40 @@ import (
 	"strings"
 )
 
-// shownLines is how many lines of a log are shown.
-const shownLines = 2
+// maxFatalLines limits the result of FatalLines.
+const maxFatalLines = 2
 
-// FatalLines returns the last lines of a log that say why an etcd has ended, each with the name of the log. etcd logs them with the level
-// fatal or panic, and Go prints a panic. Without such lines they are the last errors of etcdctl and etcdutl.
-func FatalLines(log string) (found []string) {
-	file, err := os.Open(log)
+// FatalLines returns the last lines in a log file that explain why etcd exited, each prefixed with the file's name. These are log entries
+// at level fatal or panic, and crash messages from the Go runtime. If there are none, it returns the last errors from etcdctl and etcdutl.
+func FatalLines(path string) (fatal []string) {
+	file, err := os.Open(path)
 	if err != nil {
 		return nil
 	}
-	defer file.Close() //nolint:errcheck // only read
-	var failed []string
+	defer file.Close() //nolint:errcheck // read-only
+	var toolErrors []string
 	for lines := bufio.NewReader(file); err == nil; {
 		var line string
 		line, err = lines.ReadString('\n')
-		if text := lastWords(line); text != "" {
-			found = append(found, filepath.Base(log)+": "+text)
+		if text := fatalMessage(line); text != "" {
+			fatal = append(fatal, filepath.Base(path)+": "+text)
 		} else if strings.HasPrefix(line, "Error: ") {
-			failed = append(failed, filepath.Base(log)+": "+strings.TrimSpace(line))
+			toolErrors = append(toolErrors, filepath.Base(path)+": "+strings.TrimSpace(line))
 		}
 	}
-	if len(found) == 0 {
-		found = failed
+	if len(fatal) == 0 {
+		fatal = toolErrors
 	}
-	return found[max(len(found)-shownLines, 0):]
+	return fatal[max(len(fatal)-maxFatalLines, 0):]
 }
 
-// lastWords returns what the line says about the end of an etcd; empty for other lines.
-func lastWords(line string) string {
+// fatalMessage returns the message of a line that reports a fatal error or a panic, and "" for any other line.
+func fatalMessage(line string) string {
 	if strings.HasPrefix(line, "panic: ") || strings.HasPrefix(line, "fatal error: ") {
 		return strings.TrimSpace(line)
 	}
 	var entry struct{ Level, Msg, Error string }
-	if json.Unmarshal([]byte(line), &entry) != nil || entry.Level != "fatal" && entry.Level != "panic" {
+	if json.Unmarshal([]byte(line), &entry) != nil || (entry.Level != "fatal" && entry.Level != "panic") {
 		return ""
 	}
 	return strings.TrimSuffix(entry.Level+": "+entry.Msg+": "+entry.Error, ": ")

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestTheReasonOfAnEtcdThatEndedIsFound has the lines of etcd 3.7, between thousands that say nothing.
-func TestTheReasonOfAnEtcdThatEndedIsFound(t *testing.T) {
+// The lines come from etcd 3.7, and are followed by thousands of irrelevant lines.
+func TestFatalLines(t *testing.T) {
 	const chatter = `{"level":"info","ts":"2026-12-21T13:37:00Z","msg":"ready to serve client requests"}` + "\n"
 	for logged, want := range map[string][]string{
 		chatter: nil,
@@ -30,7 +30,7 @@ func TestTheReasonOfAnEtcdThatEndedIsFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := FatalLines(log); !slices.Equal(got, want) {
-			t.Errorf("%q: %q", logged, got)
+			t.Errorf("%q: got %q, want %q", logged, got, want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ type rlimit struct {
 
 // shortage is a resource that the machine can run out of.
 type shortage struct {
-	// messages are what the kernel, a shell, the Go runtime or etcd print when that happens, in lower case.
+	// messages are the lower-case messages with which the kernel, a shell, the Go runtime or etcd report the shortage.
 	messages []string
 	cause    string
 	// rlimits can cause the shortage if they are set.
@@ -30,7 +30,7 @@ type shortage struct {
 	alwaysLimited bool
 }
 
-// shortages does not include etcd's own quota ("mvcc: database space exceeded").
+// shortages returns the known shortages. etcd's own quota ("mvcc: database space exceeded") is not one of them.
 func shortages() []shortage {
 	return []shortage{
 		{messages: []string{"no space left on device"}, cause: "the disk is full"},
@@ -110,7 +110,7 @@ func LimitInLog(path string) string {
 	if err != nil {
 		return ""
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only
 	for lines := bufio.NewScanner(file); lines.Scan(); {
 		if limit := Limit(lines.Text()); limit != "" {
 			return limit

@@ -1,4 +1,4 @@
-// Package loopback gives addresses of this machine on which nobody else listens.
+// Package loopback allocates unused loopback addresses.
 package loopback
 
 import (
@@ -8,16 +8,16 @@ import (
 	"net/netip"
 )
 
-// Any draws an address of 127.0.0.0/8 whose second byte is not one of those that resolvers and distributions use. Linux has them
-// all; elsewhere as a rule only 127.0.0.1 can be listened on.
+// Any returns a random address in 127.0.0.0/8, avoiding the ranges that DNS resolvers and distributions use. Linux can listen on all of
+// these addresses, but other systems usually support only 127.0.0.1.
 func Any() netip.Addr {
-	var drawn [3]byte
-	rand.Read(drawn[:])
-	return netip.AddrFrom4([4]byte{127, 16 + drawn[0]%224, drawn[1], 1 + drawn[2]%254})
+	var random [3]byte
+	rand.Read(random[:])
+	return netip.AddrFrom4([4]byte{127, 16 + random[0]%224, random[1], 1 + random[2]%254})
 }
 
-// FreeAddress returns an address with a port that was free a moment ago. On 127.0.0.1 another program can soon get the same port, so the
-// address is another one of the loopback network where the system has them, see Any.
+// FreeAddress returns a host and port that were free a moment ago. On 127.0.0.1, a different process could soon be given the same port, so
+// FreeAddress uses a random address from Any if the system supports it.
 func FreeAddress(ctx context.Context) (string, error) {
 	var config net.ListenConfig
 	listener, err := config.Listen(ctx, "tcp", netip.AddrPortFrom(Any(), 0).String())

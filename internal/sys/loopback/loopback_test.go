@@ -6,15 +6,15 @@ import (
 	"testing"
 )
 
-func TestAddressesAreOfThisMachineAndFree(t *testing.T) {
+func TestFreeAddress(t *testing.T) {
 	seen := map[string]bool{}
 	for range 20 {
 		address, err := FreeAddress(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at, err := netip.ParseAddrPort(address); err != nil || !at.Addr().IsLoopback() || at.Port() == 0 || seen[address] {
-			t.Errorf("%s, %v; or it was given before", address, err)
+		if parsed, err := netip.ParseAddrPort(address); err != nil || !parsed.Addr().IsLoopback() || parsed.Port() == 0 || seen[address] {
+			t.Errorf("got %s, %v; want a new loopback address with a port", address, err)
 		}
 		seen[address] = true
 		listener, err := net.Listen("tcp", address)

@@ -67,23 +67,23 @@ func fill(words []string, width int) []string {
 
 // phrases splits a command into the parts between which a line may break.
 func phrases(command string) []string {
-	var all []string
+	var parts []string
 	previous := ""
 	for _, word := range words(command) {
 		isValue := strings.HasPrefix(previous, "--") && !strings.Contains(previous, "=") && !strings.ContainsAny(word[:1], "-&|#")
 		if isValue {
-			all[len(all)-1] += " " + word
+			parts[len(parts)-1] += " " + word
 		} else {
-			all = append(all, word)
+			parts = append(parts, word)
 		}
 		previous = word
 	}
-	return all
+	return parts
 }
 
 // words splits a command at unquoted spaces. A trailing comment is one word.
 func words(command string) []string {
-	var all []string
+	var parts []string
 	var quote byte
 	start := 0
 	for i := 0; i < len(command); i++ {
@@ -97,16 +97,16 @@ func words(command string) []string {
 		case c == '\'' || c == '"':
 			quote = c
 		case c == '#' && i == start:
-			return append(all, command[start:])
+			return append(parts, command[start:])
 		case c == ' ':
 			if i > start {
-				all = append(all, command[start:i])
+				parts = append(parts, command[start:i])
 			}
 			start = i + 1
 		}
 	}
 	if start < len(command) {
-		all = append(all, command[start:])
+		parts = append(parts, command[start:])
 	}
-	return all
+	return parts
 }

@@ -17,7 +17,7 @@ type Guard struct {
 	group int
 }
 
-// StartGuard guards the process group led by a child that has not been waited for yet. command must run a program that calls ServeGuard
+// StartGuard guards the process group led by a child that has not been waited for yet. command must run a binary that calls ServeGuard
 // with its last argument, which StartGuard appends.
 func StartGuard(group int, command ...string) (*Guard, error) {
 	cmd := &exec.Cmd{
@@ -41,7 +41,7 @@ func (g *Guard) Kill() error {
 	if err != nil && !errors.Is(err, os.ErrProcessDone) && !errors.Is(err, syscall.EPERM) {
 		return fmt.Errorf("kill process group %d: %w", g.group, err)
 	}
-	_ = g.cmd.Wait() // it reports the signal
+	_ = g.cmd.Wait() // always reports the SIGKILL
 	return nil
 }
 

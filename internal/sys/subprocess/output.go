@@ -9,40 +9,45 @@ import (
 	"time"
 )
 
-// answerWithin is how long a program may take to print its version.
-const answerWithin = 20 * time.Second
+// outputTimeout is how long a binary may take to print its version.
+const outputTimeout = 20 * time.Second
 
-// Ask returns the beginning of what a program prints for one argument, such as --version. Another program than the expected one may do
-// anything instead: it gets no input, an empty folder and a deadline, and its whole process group ends with it.
+// Ask runs a binary with one argument, such as --version, and returns the beginning of its combined output.
+//
+// The binary may not be the expected one, so it runs with no input, in an empty directory and with a timeout. When the timeout expires,
+// its whole process group is killed.
 func Ask(ctx context.Context, env []string, path, arg string) (_ string, err error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, answerWithin, fmt.Errorf("no answer within %s", answerWithin))
+	ctx, cancel := context.WithTimeoutCause(ctx, outputTimeout, fmt.Errorf("timed out after %s", outputTimeout))
 	defer cancel()
-	folder, err := os.MkdirTemp("", "etcd-drill-")
+	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(folder)) }()
-	var printed limited
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	var output headWriter
 	cmd := exec.CommandContext(ctx, path, arg)
-	cmd.Dir, cmd.Env, cmd.WaitDelay = folder, env, time.Second
-	cmd.Stdout, cmd.Stderr = &printed, &printed
+	cmd.Dir = dir
+	cmd.Env = env
+	cmd.WaitDelay = time.Second
+	cmd.Stdout = &output
+	cmd.Stderr = &output
 	OwnGroup(cmd)
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)
-	case err != nil && len(printed.text) > 0:
-		return "", fmt.Errorf("%w: %q", err, printed.text)
+	case err != nil && len(output.text) > 0:
+		return "", fmt.Errorf("%w: %q", err, output.text)
 	default:
-		return string(printed.text), err
+		return string(output.text), err
 	}
 }
 
-// limited keeps the beginning of what a program prints.
-type limited struct{ text []byte }
+// headWriter is an io.Writer that keeps the first maxOutputBytes and discards the rest.
+type headWriter struct{ text []byte }
 
-const keepBytes = 4 << 10
+const maxOutputBytes = 4 << 10
 
-func (l *limited) Write(p []byte) (int, error) {
-	l.text = append(l.text, p[:min(len(p), keepBytes-len(l.text))]...)
+func (w *headWriter) Write(p []byte) (int, error) {
+	w.text = append(w.text, p[:min(len(p), maxOutputBytes-len(w.text))]...)
 	return len(p), nil
 }

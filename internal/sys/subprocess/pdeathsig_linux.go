@@ -2,5 +2,5 @@ package subprocess
 
 import "syscall"
 
-// dieWithParent has the kernel kill the process when the thread that started it ends.
+// dieWithParent makes the kernel kill the process when the thread that started it exits.
 func dieWithParent(attr *syscall.SysProcAttr) { attr.Pdeathsig = syscall.SIGKILL }

@@ -4,5 +4,5 @@ package subprocess
 
 import "syscall"
 
-// dieWithParent changes nothing here: only Linux can tie a process to its parent. The next run's sweep ends what is left.
+// dieWithParent does nothing, because only Linux has a parent-death signal. The next run's sweep kills any remaining processes.
 func dieWithParent(*syscall.SysProcAttr) {}

@@ -7,37 +7,38 @@ import (
 	"time"
 )
 
-// Process is one process from its start to its end.
+// Process tracks a child process until it exits.
 type Process struct {
 	PID int
-	// Ended is closed when the process has ended. State and At are set by then.
+	// Ended is closed when the process has exited. State and the exit time are valid only after that.
 	Ended chan struct{}
 	State *os.ProcessState
 	At    time.Time
 }
 
-// Follow waits in the background for a command that was started.
+// Follow waits in the background for a command that has been started. The caller must not call cmd.Wait.
 func Follow(cmd *exec.Cmd) *Process {
-	l := &Process{PID: cmd.Process.Pid, Ended: make(chan struct{})}
+	p := &Process{PID: cmd.Process.Pid, Ended: make(chan struct{})}
 	go func() {
-		_ = cmd.Wait() // the state says how it ended
-		l.State, l.At = cmd.ProcessState, time.Now()
-		close(l.Ended)
+		_ = cmd.Wait() // cmd.ProcessState has the outcome
+		p.State = cmd.ProcessState
+		p.At = time.Now()
+		close(p.Ended)
 	}()
-	return l
+	return p
 }
 
-// Running reports whether the process has not ended yet.
-func (l *Process) Running() bool {
+// Running reports whether the process has not exited yet.
+func (p *Process) Running() bool {
 	select {
-	case <-l.Ended:
+	case <-p.Ended:
 		return false
 	default:
 		return true
 	}
 }
 
-// ExitCode is that of shells and container engines: 128 and the signal for a process that died of one.
+// ExitCode returns the exit code as shells and container engines report it: 128 plus the signal number if a signal killed the process.
 func ExitCode(state *os.ProcessState) int {
 	if status, ok := state.Sys().(syscall.WaitStatus); ok && status.Signaled() {
 		return 128 + int(status.Signal())

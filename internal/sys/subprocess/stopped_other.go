@@ -9,17 +9,15 @@ import (
 	"github.com/shirou/gopsutil/v4/process"
 )
 
-// This file tells whether SIGSTOP has taken effect on a child process.
-
-// CheckStopped returns nil when the system says that the process has stopped.
+// CheckStopped returns nil once the system reports that SIGSTOP has stopped the process.
 func CheckStopped(pid int) error {
-	found, err := process.NewProcess(int32(pid))
+	proc, err := process.NewProcess(int32(pid))
 	if err != nil {
 		return err
 	}
-	states, err := found.Status()
+	states, err := proc.Status()
 	if err == nil && !slices.Contains(states, process.Stop) {
-		err = errors.New("it still runs")
+		err = errors.New("the process is still running")
 	}
 	return err
 }

@@ -1,4 +1,5 @@
-// Package subprocess starts programs that end with this one, under names by which the sweep of a later run finds them.
+// Package subprocess starts and tracks child processes that must not outlive this process. It also gives them names by which a later
+// run's sweep can find any that did.
 package subprocess
 
 import (
@@ -9,15 +10,16 @@ import (
 	"syscall"
 )
 
-// Starter starts processes from one thread that does nothing else. A parent-death signal comes when the *thread* that forked
-// ends (prctl(2), PR_SET_PDEATHSIG), and Go ends threads as it likes; this one stays until Close or the end of this process.
+// Starter starts processes from a dedicated OS thread. The kernel sends the parent-death signal when the thread that forked the child
+// exits (prctl(2), PR_SET_PDEATHSIG), and the Go runtime may terminate other threads at any time. This thread lives until Close is called
+// or this process exits.
 type Starter struct{ jobs chan func() }
 
-// NewStarter returns a starter, which the caller closes after the processes have ended.
+// NewStarter returns a Starter. The caller must close it after its processes have exited.
 func NewStarter() *Starter {
 	s := &Starter{jobs: make(chan func())}
 	go func() {
-		runtime.LockOSThread() // and never unlocked: nobody else may end this thread
+		runtime.LockOSThread() // never unlocked, so that no other goroutine can terminate this thread
 		for job := range s.jobs {
 			job()
 		}
@@ -25,7 +27,7 @@ func NewStarter() *Starter {
 	return s
 }
 
-// Start starts the command in a process group of its own, bound to the life of this process.
+// Start starts the command in its own process group. On Linux, the command is killed when this process exits.
 func (s *Starter) Start(cmd *exec.Cmd) error {
 	OwnGroup(cmd)
 	dieWithParent(cmd.SysProcAttr)
@@ -34,11 +36,11 @@ func (s *Starter) Start(cmd *exec.Cmd) error {
 	return <-started
 }
 
-// Close ends the thread, and on Linux the processes that it has started.
+// Close terminates the thread. On Linux, this kills the processes that it started.
 func (s *Starter) Close() { close(s.jobs) }
 
-// OwnGroup gives the command a process group, which ends as a whole when the command's context does, and keeps a terminal's
-// Ctrl-C away from it: this program decides when its processes end.
+// OwnGroup makes the command run in its own process group, which is killed as a whole when the command's context is done. It also shields
+// the command from the terminal's Ctrl-C, so that this process controls the shutdown order.
 func OwnGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if cmd.Cancel != nil {
@@ -46,7 +48,8 @@ func OwnGroup(cmd *exec.Cmd) {
 	}
 }
 
-// SignalGroup reaches what a wrapper around a program has started, too. It returns os.ErrProcessDone if the group has ended.
+// SignalGroup sends a signal to the process group led by pid, which includes the children of wrapper scripts. It returns
+// os.ErrProcessDone if the group no longer exists.
 func SignalGroup(pid int, signal syscall.Signal) error {
 	err := syscall.Kill(-pid, signal)
 	if errors.Is(err, syscall.ESRCH) {
@@ -55,11 +58,12 @@ func SignalGroup(pid int, signal syscall.Signal) error {
 	return err
 }
 
-// Name is the first argument of the process that runs this program or node for a run, and the value of its NameVariable.
-func Name(runID, program string) string { return NamePrefix(runID) + program }
+// Name returns the name of a run's process, given the binary or node that it runs. The name is used as argv[0] and as the value of
+// NameVariable.
+func Name(runID, role string) string { return NamePrefix(runID) + role }
 
-// NamePrefix begins the names of all processes of a run.
+// NamePrefix returns the prefix that the names of all of a run's processes share.
 func NamePrefix(runID string) string { return "etcd-drill-" + runID + "-" }
 
-// NameVariable is the environment variable with the name of a process. Its child processes inherit it.
+// NameVariable is the environment variable that holds a process's name. Child processes inherit it.
 const NameVariable = "NODE_OF_ETCD_DRILL"

@@ -1,4 +1,4 @@
-// Package tcpproxy passes TCP connections on to a server, and can hold up what comes through. It makes a network slow where the kernel cannot.
+// Package tcpproxy forwards TCP connections to a server, with optional latency. It simulates a slow network where the kernel cannot.
 package tcpproxy
 
 import (
@@ -8,60 +8,61 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 )
 
-// Relay is a listener in front of one server. It is safe for concurrent use.
+// Relay is a TCP proxy in front of one server. It is safe for concurrent use.
 type Relay struct {
 	listener net.Listener
 	server   string
-	ctx      context.Context //nolint:containedctx // it ends what Close must end
-	end      context.CancelFunc
-	work     sync.WaitGroup
-	late     atomic.Pointer[Delay]
+	ctx      context.Context //nolint:containedctx // Close cancels it to close all connections
+	cancel   context.CancelFunc
+	wg       sync.WaitGroup
+	delay    atomic.Pointer[Delay]
 	delayed  atomic.Int64
 }
 
-// Delay is by how much everything is late, at random between two bounds. Nothing overtakes what was sent before.
+// Delay is a latency range. Each chunk of data is delayed by a random duration between Min and Max, but chunks are never reordered.
 type Delay struct{ Min, Max time.Duration }
 
-// Start passes the connections of the listener on to the server, and closes both with the relay.
+// Start forwards the listener's connections to the server address. Close closes the listener and the connections.
 func Start(listener net.Listener, server string) *Relay {
 	r := &Relay{listener: listener, server: server}
-	r.ctx, r.end = context.WithCancel(context.Background())
-	r.late.Store(&Delay{})
-	r.work.Go(r.accept)
+	r.ctx, r.cancel = context.WithCancel(context.Background())
+	r.delay.Store(&Delay{})
+	r.wg.Go(r.accept)
 	return r
 }
 
-// Set delays what comes from now on, and counts it anew. The zero Delay delays nothing.
+// Set changes the delay for data that arrives from now on, and resets the Delayed count. The zero Delay adds no latency.
 func (r *Relay) Set(d Delay) {
-	r.late.Store(&d)
+	r.delay.Store(&d)
 	r.delayed.Store(0)
 }
 
-// Delayed counts what was delayed: parts of a stream, as they came.
+// Delayed returns the number of chunks that were delayed since the last call to Set. A chunk is the result of one read.
 func (r *Relay) Delayed() int { return int(r.delayed.Load()) }
 
-// Close ends all connections.
+// Close closes the listener and all connections.
 func (r *Relay) Close() error {
-	r.end()
+	r.cancel()
 	err := r.listener.Close()
-	r.work.Wait()
+	r.wg.Wait()
 	if err != nil {
-		return fmt.Errorf("close relay: %w", err)
+		return fmt.Errorf("close proxy: %w", err)
 	}
 	return nil
 }
 
 func (r *Relay) accept() {
 	for {
-		from, err := r.listener.Accept()
+		client, err := r.listener.Accept()
 		switch {
 		case err == nil:
-			r.work.Go(func() { r.connect(from) })
+			r.wg.Go(func() { r.proxy(client) })
 		case errors.Is(err, net.ErrClosed):
 			return
 		default: // too many open files, for example
@@ -70,64 +71,68 @@ func (r *Relay) accept() {
 	}
 }
 
-// connect refuses the connection if the server does.
-func (r *Relay) connect(from net.Conn) {
-	to, err := new(net.Dialer).DialContext(r.ctx, "tcp", r.server)
+// proxy connects a client to the server and copies data in both directions. If the server is unreachable, it resets the client's
+// connection.
+func (r *Relay) proxy(client net.Conn) {
+	server, err := new(net.Dialer).DialContext(r.ctx, "tcp", r.server)
 	if err != nil {
-		_ = from.(*net.TCPConn).SetLinger(0) // a reset
-		_ = from.Close()
+		_ = client.(*net.TCPConn).SetLinger(0) // makes Close send RST
+		_ = client.Close()
 		return
 	}
-	open, end := context.WithCancel(r.ctx)
-	defer end()
-	context.AfterFunc(open, func() { _, _ = from.Close(), to.Close() })
-	var both sync.WaitGroup
-	both.Go(func() { r.pass(from, to) })
-	both.Go(func() { r.pass(to, from) })
-	both.Wait()
+	ctx, cancel := context.WithCancel(r.ctx)
+	defer cancel()
+	context.AfterFunc(ctx, func() {
+		_ = client.Close()
+		_ = server.Close()
+	})
+	var wg sync.WaitGroup
+	wg.Go(func() { r.forward(client, server) })
+	wg.Go(func() { r.forward(server, client) })
+	wg.Wait()
 }
 
-// part is what was read at once, and when it is due.
-type part struct {
-	bytes []byte
-	due   time.Time
+// chunk is the data from one read, and the time at which to forward it.
+type chunk struct {
+	data []byte
+	due  time.Time
 }
 
-// pass copies one direction until it ends, and then ends it on the other side, too.
-func (r *Relay) pass(from, to net.Conn) {
-	parts := make(chan part, 256)
-	var writing sync.WaitGroup
-	writing.Go(func() {
-		for p := range parts {
-			<-time.After(time.Until(p.due))
-			if _, err := to.Write(p.bytes); err != nil {
-				_ = from.Close() // which ends the reader
+// forward copies one direction of a connection until EOF or an error, and then closes that direction on the destination.
+func (r *Relay) forward(src, dst net.Conn) {
+	chunks := make(chan chunk, 256)
+	var writer sync.WaitGroup
+	writer.Go(func() {
+		for c := range chunks {
+			<-time.After(time.Until(c.due))
+			if _, err := dst.Write(c.data); err != nil {
+				_ = src.Close() // stops the read loop
 			}
 		}
-		_ = to.(*net.TCPConn).CloseWrite()
+		_ = dst.(*net.TCPConn).CloseWrite()
 	})
 	for buffer := make([]byte, 64<<10); ; {
-		n, err := from.Read(buffer)
+		n, err := src.Read(buffer)
 		if n > 0 {
-			parts <- part{append([]byte(nil), buffer[:n]...), r.due()}
+			chunks <- chunk{data: slices.Clone(buffer[:n]), due: r.schedule()}
 		}
 		if err != nil {
 			if !errors.Is(err, io.EOF) {
-				_ = to.Close()
+				_ = dst.Close()
 			}
 			break
 		}
 	}
-	close(parts)
-	writing.Wait()
+	close(chunks)
+	writer.Wait()
 }
 
-// due is when something that comes now may go on.
-func (r *Relay) due() time.Time {
-	late := r.late.Load()
-	if late.Max == 0 {
+// schedule returns the time at which to forward a chunk that has just arrived, and counts the chunk if it is delayed.
+func (r *Relay) schedule() time.Time {
+	delay := r.delay.Load()
+	if delay.Max == 0 {
 		return time.Time{}
 	}
 	r.delayed.Add(1)
-	return time.Now().Add(late.Min + rand.N(max(late.Max-late.Min, 1)))
+	return time.Now().Add(delay.Min + rand.N(max(delay.Max-delay.Min, 1)))
 }

@@ -1,8 +1,8 @@
-// Package userdir finds the folders that etcd-drill has for a user. Only programs and test suites call it.
+// Package userdir locates the current user's state and cache directories. It reads the environment, so only commands and test suites may
+// call it.
 package userdir
 
 import (
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,13 +10,13 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// The variables that name the folders.
+// Environment variables that override the directories.
 const (
 	envState = "ETCD_DRILL_STATE_DIR"
 	envCache = "ETCD_DRILL_CACHE_DIR"
 )
 
-// State returns the folder with the records of this user's runs.
+// State returns the directory that holds the records of the user's runs.
 func State() (string, error) {
 	if dir := os.Getenv(envState); dir != "" {
 		return dir, nil
@@ -28,10 +28,10 @@ func State() (string, error) {
 	if err == nil {
 		home = filepath.Join(home, ".local", "state", "etcd-drill")
 	}
-	return usable(home, "state", envState)
+	return writableOrTemp(home, "state", envState)
 }
 
-// Cache returns the folder with the programs of etcd that were built from source.
+// Cache returns the directory that holds etcd binaries built from source.
 func Cache() (string, error) {
 	if dir := os.Getenv(envCache); dir != "" {
 		return dir, nil
@@ -40,26 +40,26 @@ func Cache() (string, error) {
 	if err == nil {
 		dir = filepath.Join(dir, "etcd-drill")
 	}
-	return usable(dir, "cache", envCache)
+	return writableOrTemp(dir, "cache", envCache)
 }
 
-// usable returns the folder if this user can write to it, and otherwise one in the temporary folder: services and containers often run
-// as a user without a home.
-func usable(dir, kind, variable string) (string, error) {
+// writableOrTemp returns dir if the user can write to it, and otherwise a private directory under os.TempDir. Services and containers
+// often run as a user without a home directory.
+func writableOrTemp(dir, kind, variable string) (string, error) {
 	if dir != "" && os.MkdirAll(dir, 0o700) == nil && unix.Access(dir, unix.W_OK) == nil {
 		return dir, nil
 	}
-	own := filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid()))
-	err := os.MkdirAll(filepath.Join(own, kind), 0o700)
-	var found unix.Stat_t
+	private := filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid()))
+	err := os.MkdirAll(filepath.Join(private, kind), 0o700)
+	var stat unix.Stat_t
 	if err == nil {
-		err = unix.Lstat(own, &found)
+		err = unix.Lstat(private, &stat)
 	}
-	if err == nil && (int(found.Uid) != os.Getuid() || found.Mode&(unix.S_IFMT|0o022) != unix.S_IFDIR) {
-		err = errors.New("others may write to " + own)
+	if err == nil && (int(stat.Uid) != os.Getuid() || stat.Mode&(unix.S_IFMT|0o022) != unix.S_IFDIR) {
+		err = fmt.Errorf("%s is not a private directory", private)
 	}
 	if err != nil {
-		return "", fmt.Errorf("find %s directory: this user has no usable home, and %w; set %s", kind, err, variable)
+		return "", fmt.Errorf("find %s directory: no writable home directory, and the fallback failed (%w); set %s", kind, err, variable)
 	}
-	return filepath.Join(own, kind), nil
+	return filepath.Join(private, kind), nil
 }
