@@ -8,28 +8,26 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// clusterWithin bounds all questions to a Kubernetes cluster. It may have to pull images first.
-const clusterWithin = 3 * time.Minute
+// clusterTimeout limits all checks of a Kubernetes cluster, which may have to pull images first.
+const clusterTimeout = 3 * time.Minute
 
-// examineCluster connects to the Kubernetes cluster, and starts a pod there to ask etcd for its version.
+// examineCluster connects to the Kubernetes cluster and starts a pod that prints the etcd version.
 func examineCluster(ctx context.Context, cfg host.Config) []Finding {
-	ctx, cancel := context.WithTimeout(ctx, clusterWithin)
+	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
-	cluster := Finding{What: "Kubernetes cluster", State: Yes, Means: "this user may run tests there"}
+	cluster := Finding{What: "Kubernetes cluster", State: Yes, Means: "this user can run drills on the cluster"}
 	etcd := Finding{What: "etcd", State: Yes, Means: "members can run"}
-	opened, err := host.Open(ctx, cfg)
+	runtime, err := host.Open(ctx, cfg)
 	if err != nil {
-		cluster.State, cluster.Seen, cluster.Means, cluster.Fatal = No, oneLine(err), "nothing can run with --runtime kube", true
-		return []Finding{cluster}
+		return []Finding{fatalFinding(cluster.What, err, "nothing can run with --runtime kube")}
 	}
-	defer opened.Close() //nolint:errcheck // nothing is lost by closing
-	cluster.Seen = "it answers at " + opened.Engine().Host
-	prepared, err := opened.Prepare(ctx, "")
+	defer runtime.Close() //nolint:errcheck // there is no buffered data to lose
+	cluster.Seen = "reachable at " + runtime.Engine().Host
+	prepared, err := runtime.Prepare(ctx, "")
 	if err != nil {
-		etcd.State, etcd.Seen, etcd.Means, etcd.Fatal = No, oneLine(err), "nothing can run with --runtime kube", true
-		return []Finding{cluster, etcd}
+		return []Finding{cluster, fatalFinding(etcd.What, err, "nothing can run with --runtime kube")}
 	}
-	cluster.Seen = prepared.Engine + " answers at " + opened.Engine().Host
+	cluster.Seen = prepared.Engine + " is reachable at " + runtime.Engine().Host
 	etcd.Seen = fmt.Sprintf("a pod ran etcd %s from %s", prepared.Version, prepared.Origin)
 	return []Finding{cluster, etcd}
 }

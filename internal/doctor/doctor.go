@@ -1,6 +1,6 @@
-// Package doctor examines a machine: can drills run here, on what, and what is missing for more.
+// Package doctor checks whether drills can run on this machine, which runtime they would use, and what is missing.
 //
-// Every finding was seen: an engine was asked, a folder written to.
+// Findings come from real attempts, such as querying the container engine or writing to a directory.
 package doctor
 
 import (
@@ -13,46 +13,46 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// State is what was found.
+// State is the result of one check.
 type State string
 
-// The states. Only No means that something is missing; the text beside it names what needs it.
+// The results of a check. Only No means that something is missing.
 const (
 	Yes     State = "yes"
 	No      State = "no"
 	Unknown State = "unknown"
 )
 
-// Finding is one line of a Diagnosis.
+// Finding describes one check and its result.
 type Finding struct {
-	What  string `json:"what"`
+	What  string `json:"what"` // name of the check; scripts select findings by it
 	State State  `json:"state"`
-	Seen  string `json:"seen"`            // what was found, or why not
-	Means string `json:"meansForDrills"`  // what follows for drills
-	Do    string `json:"do,omitempty"`    // what to do about it; empty if nothing
-	Fatal bool   `json:"fatal,omitempty"` // no default drill can run while this is so
+	Seen  string `json:"seen"`            // the observation, or the error
+	Means string `json:"meansForDrills"`  // the consequence for drills
+	Do    string `json:"do,omitempty"`    // the remedy, if one is needed
+	Fatal bool   `json:"fatal,omitempty"` // whether the problem prevents a default drill
 }
 
-// Diagnosis is all that was found.
+// Diagnosis holds the results of all checks.
 type Diagnosis struct {
 	SchemaVersion int       `json:"schemaVersion"`
 	CanRun        bool      `json:"canRun"`  // whether a default drill can run
-	Runtime       string    `json:"runtime"` // on which runtime it would; empty if on none
+	Runtime       string    `json:"runtime"` // the runtime that it would use; empty if it cannot run
 	Findings      []Finding `json:"findings"`
 }
 
-// Examine runs all checks, one after the other, and removes everything that it makes. dir is where drills go, and state is the
-// folder with the records of runs.
-func Examine(ctx context.Context, cfg host.Config, dir, state string) (Diagnosis, error) {
-	room, noRoom := spec.MeasureRoom(".", spec.DefaultSpec())
-	dead, noRecords := harness.DeadIDs(state)
-	dir, noDir := filepath.Abs(dir)
-	if err := errors.Join(noRoom, noRecords, noDir); err != nil {
+// Examine runs all checks in sequence and removes everything that they create. runsDir is the parent of the run directories, and stateDir
+// holds the records of runs.
+func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
+	capacity, roomErr := spec.MeasureRoom(".", spec.DefaultSpec())
+	dead, recordsErr := harness.DeadIDs(stateDir)
+	runsDir, dirErr := filepath.Abs(runsDir)
+	if err := errors.Join(roomErr, recordsErr, dirErr); err != nil {
 		return Diagnosis{}, err
 	}
 	d := Diagnosis{SchemaVersion: 1, CanRun: true, Runtime: string(host.Kube)}
 	if cfg.Choice == host.Kube {
-		d.Findings = append(examineCluster(ctx, cfg), diskFinding(room, dir))
+		d.Findings = append(examineCluster(ctx, cfg), diskFinding(capacity, runsDir))
 	} else {
 		engine, err := examineEngine(ctx, cfg)
 		if err != nil {
@@ -60,12 +60,13 @@ func Examine(ctx context.Context, cfg host.Config, dir, state string) (Diagnosis
 		}
 		d.Runtime = string(engine.runtime)
 		d.Findings = append(d.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
-		d.Findings = append(d.Findings, diskFinding(room, dir), memoryFinding(room, engine.runtime == host.Process))
+		d.Findings = append(d.Findings, diskFinding(capacity, runsDir), memoryFinding(capacity, engine.runtime == host.Process))
 	}
-	d.Findings = append(d.Findings, folderFinding(dir), deadFinding(dead))
+	d.Findings = append(d.Findings, runsDirFinding(runsDir), leftoversFinding(dead))
 	for _, finding := range d.Findings {
 		if finding.Fatal {
-			d.CanRun, d.Runtime = false, ""
+			d.CanRun = false
+			d.Runtime = ""
 		}
 	}
 	return d, ctx.Err()

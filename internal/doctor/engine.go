@@ -11,67 +11,87 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// engine is what was found of the container engine, and where members would run.
+// engine is the result of checking the container engine.
 type engine struct {
-	runtime host.Choice // Docker or Process
+	runtime host.Choice // the runtime that members would use: Docker or Process
 	finding Finding
-	present string // the image of etcd, if the engine has it
+	image   string // the etcd image, if the engine already has it
 }
 
-// examineWithin bounds every question to an engine.
-const examineWithin = time.Minute
+// engineTimeout limits all requests to the container engine.
+const engineTimeout = time.Minute
 
 func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
-	ctx, cancel := context.WithTimeout(ctx, examineWithin)
+	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
-	wanted, err := cfg.Settled()
+	requested, err := cfg.Settled()
 	if err != nil {
 		return engine{}, err
 	}
 	cfg.Choice = host.Docker
 	opened, err := host.Open(ctx, cfg)
 	if err != nil {
-		return withoutEngine(wanted, err), nil
+		return withoutEngine(requested, err), nil
 	}
-	defer opened.Close() //nolint:errcheck // nothing is lost by closing
+	defer opened.Close() //nolint:errcheck // there is no buffered data to lose
 	rt, ok := opened.Runtime.(*docker.Runtime)
 	if !ok {
-		return engine{}, errors.New("examine engine: the runtime of engines is another one")
+		return engine{}, fmt.Errorf("check container engine: unexpected runtime type %T", opened.Runtime)
 	}
-	found := engine{runtime: host.Docker}
-	if wanted == host.Process {
-		found.runtime = host.Process
+	result := engine{runtime: host.Docker}
+	if requested == host.Process {
+		result.runtime = host.Process
 	}
 	facts, err := rt.Facts(ctx)
 	if err != nil {
-		return withoutEngine(wanted, err), nil
+		return withoutEngine(requested, err), nil
 	}
-	found.finding = Finding{
-		What: "container engine", State: Yes, Means: "members can run in containers",
+	result.finding = Finding{
+		What:  "container engine",
+		State: Yes,
+		Means: "members can run in containers",
 		Seen: fmt.Sprintf("%s, API %s, %s/%s, cgroup version %s, at %s",
 			facts.Name, facts.API, facts.OS, facts.Arch, facts.Cgroup, facts.Host),
 	}
-	if found.present, err = rt.Present(ctx); err != nil {
+	if result.image, err = rt.Present(ctx); err != nil {
 		return engine{}, err
 	}
-	return found, nil
+	return result, nil
 }
 
-func withoutEngine(wanted host.Choice, reason error) engine {
+// withoutEngine returns the result for an unavailable engine, which is fatal only if the user requested the Docker runtime.
+func withoutEngine(requested host.Choice, reason error) engine {
 	f := Finding{
-		What: "container engine", State: No, Seen: oneLine(reason),
-		Means: "members run as plain processes", Do: "to use containers, start an engine or set DOCKER_HOST",
+		What:  "container engine",
+		State: No,
+		Seen:  oneLine(reason),
+		Means: "members run as local processes",
+		Do:    "to use containers, start a container engine or set DOCKER_HOST",
 	}
-	var connect *docker.ConnectError
-	if errors.As(reason, &connect) && connect.Kind != nil {
-		f.Seen, f.Do = fmt.Sprintf("%v at %s", connect.Kind, connect.Host), connect.Hint
+	var connectErr *docker.ConnectError
+	if errors.As(reason, &connectErr) && connectErr.Kind != nil {
+		f.Seen = fmt.Sprintf("%v at %s", connectErr.Kind, connectErr.Host)
+		f.Do = connectErr.Hint
 	}
-	found := engine{runtime: host.Process}
-	if wanted == host.Docker {
-		found.runtime, f.Fatal, f.Means = host.Docker, true, "nothing can run with --runtime docker"
+	result := engine{runtime: host.Process}
+	if requested == host.Docker {
+		result.runtime = host.Docker
+		f.Fatal = true
+		f.Means = "nothing can run with --runtime docker"
 	}
-	found.finding = f
-	return found
+	result.finding = f
+	return result
+}
+
+// fatalFinding returns the finding for a check whose error prevents drills from running.
+func fatalFinding(check string, err error, consequence string) Finding {
+	return Finding{
+		What:  check,
+		State: No,
+		Seen:  oneLine(err),
+		Means: consequence,
+		Fatal: true,
+	}
 }
 
 func oneLine(err error) string { return strings.Join(strings.Fields(err.Error()), " ") }

@@ -10,46 +10,59 @@ import (
 
 func diskFinding(r spec.Room, dir string) Finding {
 	disk := Finding{
-		What: "free disk", State: Yes, Means: "enough for a default rehearsal",
-		Seen: fmt.Sprintf("%s in %s; a default rehearsal takes up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
+		What:  "free disk",
+		State: Yes,
+		Means: "enough for a default rehearsal",
+		Seen:  fmt.Sprintf("%s in %s; a default rehearsal needs up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
 	}
 	if r.DiskFreeBytes < r.DiskNeedBytes {
-		disk.State, disk.Fatal, disk.Means = No, true, "a default rehearsal cannot run"
-		disk.Do = "free some, name a folder on another file system with --out, or rehearse with fewer --members or --keys"
+		disk.State = No
+		disk.Fatal = true
+		disk.Means = "a default rehearsal cannot run"
+		disk.Do = "free up disk space, use --out to specify a directory on a different file system, or reduce --members or --keys"
 	}
 	return disk
 }
 
+// memoryFinding checks this machine's free memory. A shortage is fatal only if the members run as local processes.
 func memoryFinding(r spec.Room, local bool) Finding {
 	memory := Finding{
-		What: "free memory", State: Yes, Means: "enough for a default rehearsal",
-		Seen: fmt.Sprintf("%s on this machine; a default rehearsal takes up to %s", mebibytes(r.MemoryFreeBytes), mebibytes(r.MemoryNeedBytes)),
+		What:  "free memory",
+		State: Yes,
+		Means: "enough for a default rehearsal",
+		Seen:  fmt.Sprintf("%s on this machine; a default rehearsal needs up to %s", mebibytes(r.MemoryFreeBytes), mebibytes(r.MemoryNeedBytes)),
 	}
 	if r.MemoryFreeBytes < r.MemoryNeedBytes {
-		memory.State, memory.Means = No, "containers use the memory of the engine's machine, which is unknown"
-		memory.Do = "free some, or rehearse with fewer --members or --keys"
+		memory.State = No
+		memory.Means = "containers use the memory of the engine's host, which was not checked"
+		memory.Do = "free up memory, or reduce --members or --keys"
 		if local {
-			memory.Fatal, memory.Means = true, "a default rehearsal cannot run: the kernel would kill members"
+			memory.Fatal = true
+			memory.Means = "a default rehearsal cannot run, because the kernel would kill members"
 		}
 	}
 	return memory
 }
 
-// folderFinding writes where drills go, and takes away what it made.
-func folderFinding(dir string) Finding {
-	f := Finding{What: "folder of drills", State: Yes, Seen: "can be written: " + dir, Means: "evidence has a place"}
+// runsDirFinding checks that run directories can be created in dir.
+func runsDirFinding(dir string) Finding {
+	f := Finding{What: "folder of drills", State: Yes, Seen: "writable: " + dir, Means: "results can be stored"}
 	if err := tryToWrite(dir); err != nil {
-		f.State, f.Fatal, f.Seen = No, true, err.Error()
-		f.Means, f.Do = "results cannot be stored", "change to another folder, or name one with --out"
+		f.State = No
+		f.Fatal = true
+		f.Seen = err.Error()
+		f.Means = "results cannot be stored"
+		f.Do = "change to a writable directory, or specify one with --out"
 	}
 	return f
 }
 
+// tryToWrite creates and removes a directory in dir.
 func tryToWrite(dir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	defer os.Remove(dir) //nolint:errcheck // it stays if something is in it, or was before
+	defer os.Remove(dir) //nolint:errcheck // fails, as intended, if the directory is not empty
 	trial, err := os.MkdirTemp(dir, "doctor-")
 	if err != nil {
 		return err
@@ -59,12 +72,14 @@ func tryToWrite(dir string) error {
 
 func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
-func deadFinding(dead []string) Finding {
-	f := Finding{What: "no leftovers", State: Yes, Seen: "interrupted runs left nothing", Means: "nothing to clean"}
-	if n := len(dead); n > 0 {
+// leftoversFinding reports the dead runs, given their IDs.
+func leftoversFinding(dead []string) Finding {
+	f := Finding{What: "no leftovers", State: Yes, Seen: "no interrupted run left resources behind", Means: "nothing to clean up"}
+	if len(dead) > 0 {
 		f.State = No
-		f.Seen = fmt.Sprintf("%d interrupted runs left something: %s", n, strings.Join(dead, " "))
-		f.Means, f.Do = "they take space; the next run on the same runtime removes them", "etcd-drill clean"
+		f.Seen = "resources remain from interrupted runs: " + strings.Join(dead, " ")
+		f.Means = "they use space until the next run on the same runtime removes them"
+		f.Do = "etcd-drill clean"
 	}
 	return f
 }

@@ -26,7 +26,7 @@ func TestLocalProcessesAreKilledForEveryRuntime(t *testing.T) {
 			script := startNamed(t, id)
 			unrelated := startNamed(t, harness.NewRunID())
 			if _, err := sweeper.Dead(t.Context(), ""); (err != nil) != (sweeper.Absent != nil) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want an error only for an unavailable runtime", err)
 			}
 			if got := terminate(script); got != syscall.SIGKILL {
 				t.Errorf("the sweep did not kill the script: %v", got)

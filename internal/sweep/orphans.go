@@ -12,20 +12,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// tracer is a runtime that finds the remains of runs without their records, see host.Runtime.
+// tracer is a runtime that can find leftover resources without a run's record. See host.Runtime.
 type tracer interface {
 	Traces(ctx context.Context) ([]harness.Trace, error)
 	Left(ctx context.Context, runID string) ([]string, error)
 }
 
-// Orphans finds the remains of runs whose records are lost, for example with a temporary folder. It skips runs that are still running, as
-// far as this machine can see. It removes nothing; Forced does.
+// Orphans finds the leftover resources of runs whose records were lost, for example because they were in a temporary directory. It skips
+// runs that appear to be running, as far as this machine can tell. It removes nothing; use Forced for that.
 func (s Sweeper) Orphans(ctx context.Context) (orphans []Swept, err error) {
-	traces := s.workFolders()
+	traces := s.workDirs()
 	for _, runtime := range s.Runtimes {
 		if runtime, ok := runtime.(tracer); ok {
-			found, failure := runtime.Traces(ctx)
-			traces, err = append(traces, found...), errors.Join(err, failure)
+			found, findErr := runtime.Traces(ctx)
+			traces = append(traces, found...)
+			err = errors.Join(err, findErr)
 		}
 	}
 	slices.SortFunc(traces, func(a, b harness.Trace) int { return a.Made.Compare(b.Made) })
@@ -35,33 +36,35 @@ func (s Sweeper) Orphans(ctx context.Context) (orphans []Swept, err error) {
 			continue
 		}
 		seen[trace.RunID] = true
-		left, failure := s.left(ctx, trace.RunID)
-		if err = errors.Join(err, failure); len(left) > 0 { // otherwise the run has ended in the meantime
-			orphans = append(orphans, Swept{RunID: trace.RunID, Noted: left, Orphaned: trace.Made})
+		resources, findErr := s.leftovers(ctx, trace.RunID)
+		err = errors.Join(err, findErr)
+		if len(resources) > 0 { // otherwise the run has cleaned up in the meantime
+			orphans = append(orphans, Swept{RunID: trace.RunID, Noted: resources, Orphaned: trace.Made})
 		}
 	}
 	return orphans, err
 }
 
-// left names everything with the ID of the run.
-func (s Sweeper) left(ctx context.Context, runID string) (left []string, err error) {
+// leftovers lists all resources that carry the run's ID, each as "kind name".
+func (s Sweeper) leftovers(ctx context.Context, runID string) (resources []string, err error) {
 	for _, runtime := range s.Runtimes {
 		if runtime, ok := runtime.(tracer); ok {
-			found, failure := runtime.Left(ctx, runID)
-			left, err = append(left, found...), errors.Join(err, failure)
+			found, findErr := runtime.Left(ctx, runID)
+			resources = append(resources, found...)
+			err = errors.Join(err, findErr)
 		}
 	}
-	for _, folder := range s.workFolders() {
-		if folder.RunID == runID {
-			left = append(left, "folder "+folder.WorkDir)
+	for _, trace := range s.workDirs() {
+		if trace.RunID == runID {
+			resources = append(resources, "folder "+trace.WorkDir)
 		}
 	}
-	return left, err
+	return resources, err
 }
 
-// workFolders finds the work folders of runs that have not ended, below Folders.
-func (s Sweeper) workFolders() (traces []harness.Trace) {
-	entries, _ := os.ReadDir(s.Folders) // there need not be any
+// workDirs finds the work directories under s.Folders. Only runs that have not finished have one.
+func (s Sweeper) workDirs() (traces []harness.Trace) {
+	entries, _ := os.ReadDir(s.Folders) // the directory may not exist
 	for _, entry := range entries {
 		if trace := harness.TraceOf(artifacts.Folder(filepath.Join(s.Folders, entry.Name())).Work()); trace.RunID != "" {
 			traces = append(traces, trace)
@@ -70,11 +73,11 @@ func (s Sweeper) workFolders() (traces []harness.Trace) {
 	return traces
 }
 
-// removeWork removes the work folder of a run that is not running, below Folders.
+// removeWork removes the run's work directory under s.Folders, unless the run is still running.
 func (s Sweeper) removeWork(runID string) (removed int, err error) {
-	for _, folder := range s.workFolders() {
-		if folder.RunID == runID && !folder.IsAlive() {
-			if err := harness.RemoveWork(folder.WorkDir, runID); err != nil {
+	for _, trace := range s.workDirs() {
+		if trace.RunID == runID && !trace.IsAlive() {
+			if err := harness.RemoveWork(trace.WorkDir, runID); err != nil {
 				return removed, fmt.Errorf("sweep run %s: %w", runID, err)
 			}
 			removed++

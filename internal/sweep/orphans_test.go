@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// traced is a runtime on which these runs have a container each.
+// traced is a runtime on which each of the given runs has one container.
 type traced struct {
 	harness.Runtime
 	traces []harness.Trace
@@ -26,36 +26,40 @@ func (t traced) Left(_ context.Context, id string) ([]string, error) {
 
 func (t traced) Sweep(context.Context, string) (int, error) { return 1, nil }
 
-func TestOrphansAreRunsWithoutARecordThatHaveEnded(t *testing.T) {
-	here, elsewhere, folders := t.TempDir(), t.TempDir(), t.TempDir()
+func TestOrphansAreDeadRunsWithoutRecord(t *testing.T) {
+	stateDir := t.TempDir()
+	otherStateDir := t.TempDir()
+	runsDir := t.TempDir()
 	open := func(state string) *harness.Run {
 		id := harness.NewRunID()
-		run, err := harness.NewRun(harness.RunConfig{ID: id, StateDir: state, WorkDir: artifacts.Folder(filepath.Join(folders, id)).Work()})
+		run, err := harness.NewRun(harness.RunConfig{ID: id, StateDir: state, WorkDir: artifacts.Folder(filepath.Join(runsDir, id)).Work()})
 		if err != nil {
 			t.Fatal(err)
 		}
 		return run
 	}
-	living, recorded, lost := open(elsewhere), open(here), open(elsewhere)
+	running := open(otherStateDir)
+	recorded := open(stateDir)
+	lost := open(otherStateDir)
 	runtime := traced{}
-	for _, run := range []*harness.Run{living, recorded, lost} {
+	for _, run := range []*harness.Run{running, recorded, lost} {
 		runtime.traces = append(runtime.traces, harness.Trace{RunID: run.ID(), WorkDir: run.WorkDir(), Made: time.Now()})
 	}
 	for _, run := range []*harness.Run{recorded, lost} {
-		if err := run.Leave(false); err != nil { // as a run that was killed
+		if err := run.Leave(false); err != nil { // simulates a killed run
 			t.Fatal(err)
 		}
 	}
 
-	sweeper := Sweeper{Runtimes: []harness.Runtime{runtime}, StateDir: here, Folders: folders}
+	sweeper := Sweeper{Runtimes: []harness.Runtime{runtime}, StateDir: stateDir, Folders: runsDir}
 	orphans, err := sweeper.Orphans(t.Context())
 	if err != nil || len(orphans) != 1 || orphans[0].RunID != lost.ID() || len(orphans[0].Noted) != 2 {
-		t.Fatalf("got %+v, %v, want the container and the work folder of %s", orphans, err, lost.ID())
+		t.Fatalf("got %+v, %v, want the container and the work directory of %s", orphans, err, lost.ID())
 	}
 	if swept, err := sweeper.Forced(t.Context(), lost.ID()); err != nil || swept[0].Removed != 2 {
-		t.Errorf("removed %+v, %v", swept, err)
+		t.Errorf("got %+v, %v; want 2 resources removed", swept, err)
 	}
-	if _, err := sweeper.Forced(t.Context(), living.ID()); err != nil || !harness.TraceOf(living.WorkDir()).IsAlive() {
-		t.Errorf("the work folder of a living run is gone, %v", err)
+	if _, err := sweeper.Forced(t.Context(), running.ID()); err != nil || !harness.TraceOf(running.WorkDir()).IsAlive() {
+		t.Errorf("got %v, want no error and the running run's work directory intact", err)
 	}
 }
