@@ -10,29 +10,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Credentials give programs of the user what members and clients have: certificates as files, and the login of the user root.
+// Credentials gives the user's scripts access to a secured cluster: the member and client certificates as files, and the root login.
 type Credentials struct {
 	Security *harness.Security // nil without TLS
 	Root     harness.Login     // zero without authentication
-	Dir      string            // a folder for the files, which goes with the run
+	Dir      string            // directory for the certificate files; removed with the run
 }
 
-// Places returns the same places, at which members find their certificates in the folder.
-func (c Credentials) Places(places harness.Placer) harness.Placer { return certified{places, c.Dir} }
+// Places wraps a Placer so that each member reads its certificates from a subdirectory of c.Dir.
+func (c Credentials) Places(places harness.Placer) harness.Placer {
+	return certificatePlacer{places, c.Dir}
+}
 
-type certified struct {
+type certificatePlacer struct {
 	harness.Placer
 	dir string
 }
 
 // Place implements harness.Placer.
-func (c certified) Place(name string) (harness.Place, error) {
+func (c certificatePlacer) Place(name string) (harness.Place, error) {
 	place, err := c.Placer.Place(name)
 	place.FilesDir = filepath.Join(c.dir, name)
 	return place, err
 }
 
-// Write writes the certificates of these members and of a client, and returns the variables that name them.
+// Write writes certificates for the members and for a client. It returns the environment variables with the client's certificate paths
+// and the root login. Without TLS, it does nothing.
 func (c Credentials) Write(places harness.Placer, members []harness.Seat) (env []string, err error) {
 	if c.Security == nil {
 		return nil, nil
@@ -60,7 +63,7 @@ func (c Credentials) Write(places harness.Placer, members []harness.Seat) (env [
 	}
 	for variable, file := range map[string]string{"CACERT": "ca.pem", "CERT": "client.pem", "KEY": "client-key.pem"} {
 		path := filepath.Join(dir, file)
-		env = append(env, "DRILL_"+variable+"="+path, "ETCDCTL_"+variable+"="+path) // etcdctl reads the second
+		env = append(env, "DRILL_"+variable+"="+path, "ETCDCTL_"+variable+"="+path) // etcdctl reads ETCDCTL_*
 	}
 	if c.Root.User != "" {
 		env = append(env, "DRILL_USER="+c.Root.User, "DRILL_PASSWORD="+c.Root.Password)
@@ -68,7 +71,7 @@ func (c Credentials) Write(places harness.Placer, members []harness.Seat) (env [
 	return env, nil
 }
 
-// Secrets returns what must not be in the log of a program: the password, and each line of a key.
+// Secrets returns the strings to mask in a script's log: the password and each line of the private keys.
 func (c Credentials) Secrets() (secrets []string) {
 	if c.Root.Password != "" {
 		secrets = append(secrets, c.Root.Password)

@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// RunsOnDeleted tells whether a process holds the database of an etcd open that has no name any more. It is false where there is no /proc.
+// RunsOnDeleted reports whether the process has an etcd database open that has been deleted. It returns false on systems without /proc.
 func RunsOnDeleted(pid int) bool {
-	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is right
+	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 	for _, file := range files {
 		if target, err := os.Readlink(file); err == nil && strings.HasSuffix(target, "/member/snap/db (deleted)") {
 			return true

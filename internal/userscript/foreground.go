@@ -11,50 +11,58 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// lingersAfter is how long a runbook may run after all members answer and a client could write.
-const lingersAfter = 30 * time.Second
+// foregroundGrace is how long a runbook may keep running after all members are listening and the cluster has accepted a write.
+const foregroundGrace = 30 * time.Second
 
-// AwaitLingering returns when a runbook only runs because it keeps etcd in the foreground: long after the first write, while nothing more
-// starts. It is an error if the context ends, or if a member was started and no client can write for twice the time that a cluster may
-// take. busy reports whether the runbook has a program running that is not etcd.
+// AwaitLingering detects a runbook that does not exit because it runs etcd in the foreground.
+//
+// It returns nil once the cluster has accepted a write and the runbook has stopped making progress. It returns an error if ctx is done, or
+// if the runbook has started a member but the cluster accepts no write for twice readyTimeout.
+//
+// The caller closes writable at the first acknowledged write. busy reports whether the runbook is running a command other than etcd.
 func AwaitLingering(
-	ctx context.Context, endpoints []string, writable <-chan struct{}, ready time.Duration, busy func(context.Context) bool,
+	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, busy func(context.Context) bool,
 ) error {
-	down, started := map[string]bool{}, map[string]bool{}
-	since := time.Now() // when the last change was seen
-	served := false
+	wasDown := map[string]bool{}
+	started := map[string]bool{}
+	lastProgress := time.Now()
+	written := false
 	var stuck error
-	err := await.Until(ctx, await.Condition{Name: "the end of the runbook", Interval: time.Second}, func(ctx context.Context) error {
-		up := 0
+	err := await.Until(ctx, await.Condition{Name: "the runbook to exit", Interval: time.Second}, func(ctx context.Context) error {
+		listening := 0
 		for _, endpoint := range endpoints {
-			switch {
-			case !accepts(ctx, endpoint):
-				down[endpoint] = true
+			if !isListening(ctx, endpoint) {
+				wasDown[endpoint] = true
 				continue
-			case down[endpoint] && !started[endpoint]:
-				started[endpoint], since = true, time.Now()
 			}
-			up++
+			listening++
+			if wasDown[endpoint] && !started[endpoint] {
+				started[endpoint] = true
+				lastProgress = time.Now()
+			}
 		}
 		select {
 		case <-writable:
-			if !served {
-				served, since = true, time.Now()
+			if !written {
+				written = true
+				lastProgress = time.Now()
 			}
 		default:
 		}
-		idle := time.Since(since)
-		if stuck = nil; !served && len(started) > 0 && idle > ready/8 {
-			stuck = fmt.Errorf("the runbook still runs, has started %d of %d members, and no client can write: start all members in the "+
-				"background before it waits for one", len(started), len(endpoints))
+		idle := time.Since(lastProgress)
+		// Diagnose a stuck runbook well before giving up on it, so that the reason is available if ctx is done first.
+		stuck = nil
+		if !written && len(started) > 0 && idle > readyTimeout/8 {
+			stuck = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster accepts no writes; "+
+				"start all members in the background before waiting for any of them", len(started), len(endpoints))
 		}
 		switch {
-		case served && (idle > 2*ready || up == len(endpoints) && idle > lingersAfter && !busy(ctx)):
+		case (written || stuck != nil) && idle > 2*readyTimeout:
 			return nil
-		case stuck != nil && idle > 2*ready:
+		case written && listening == len(endpoints) && idle > foregroundGrace && !busy(ctx):
 			return nil
 		}
-		return errors.New("it still runs")
+		return errors.New("the runbook is still running")
 	})
 	switch {
 	case err == nil:
@@ -65,8 +73,8 @@ func AwaitLingering(
 	return context.Cause(ctx)
 }
 
-// accepts reports whether something listens at the endpoint.
-func accepts(ctx context.Context, endpoint string) bool {
+// isListening reports whether the endpoint accepts TCP connections.
+func isListening(ctx context.Context, endpoint string) bool {
 	parsed, err := url.Parse(endpoint)
 	if err != nil {
 		return false

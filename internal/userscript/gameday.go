@@ -13,80 +13,81 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// Game is what the players of a game day get.
+// Game describes a game day in progress to its players.
 type Game struct {
 	Handover
-	// Dir holds the files for OpenShell and NextHint.
+	// Dir is the game directory, which holds the files that OpenShell and NextHint read.
 	Dir string
-	// Broken is the time since which clients cannot write.
+	// Broken is the time at which the cluster stopped accepting writes.
 	Broken time.Time
-	// Writable is closed when a client can write again.
+	// Writable is closed when the cluster accepts writes again.
 	Writable <-chan struct{}
 }
 
-// The files of a game, in its Dir.
+// The files in the game directory.
 const (
-	environmentFile = "environment"  // the variables of a player's shell, one in a line
-	commandsFile    = "commands.log" // what players have typed, as history prints it
+	environmentFile = "environment"  // the variables for a player's shell, one per line
+	commandsFile    = "commands.log" // the players' commands, in the format of bash's history builtin
 	hintsFile       = "hints.json"
 )
 
-// WriteEnvironment writes the variables of the players' shells to the folder of the game.
-func WriteEnvironment(game string, env []string) error {
+// WriteEnvironment writes the variables for the players' shells to the game directory.
+func WriteEnvironment(gameDir string, env []string) error {
 	text := strings.Join(env, "\n") + "\n"
-	if err := os.WriteFile(filepath.Join(game, environmentFile), []byte(text), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(gameDir, environmentFile), []byte(text), 0o600); err != nil {
 		return fmt.Errorf("write environment: %w", err)
 	}
 	return nil
 }
 
-// KeepCommands copies the commands of the players from the folder of the game to that of the run, and returns them.
-func KeepCommands(game, folder string) ([]Typed, error) {
-	typed, err := os.ReadFile(filepath.Join(game, commandsFile))
+// KeepCommands copies the players' command log from the game directory to the run directory, and returns the commands.
+func KeepCommands(gameDir, runDir string) ([]Typed, error) {
+	history, err := os.ReadFile(filepath.Join(gameDir, commandsFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil // nobody has joined the game day
+		return nil, nil // no player has joined
 	}
 	if err == nil {
-		err = os.WriteFile(filepath.Join(folder, commandsFile), typed, 0o600)
+		err = os.WriteFile(filepath.Join(runDir, commandsFile), history, 0o600)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("keep commands: %w", err)
+		return nil, fmt.Errorf("save command log: %w", err)
 	}
-	return readCommands(string(typed)), nil
+	return parseCommands(string(history)), nil
 }
 
-// Shell is what a player's shell needs.
+// Shell holds the settings for a player's shell.
 type Shell struct {
 	Environment []string
 	// Commands is the file to which the shell appends every command, as bash's history prints it with HISTTIMEFORMAT="%s ".
 	Commands string
 }
 
-// OpenShell reads the game in this folder.
+// OpenShell reads the shell settings from a game directory.
 func OpenShell(dir string) (Shell, error) {
 	text, err := os.ReadFile(filepath.Join(dir, environmentFile))
 	if err != nil {
-		return Shell{}, fmt.Errorf("join: %w", err)
+		return Shell{}, fmt.Errorf("join game day: %w", err)
 	}
 	return Shell{
-		Environment: strings.Split(strings.TrimSpace(string(text)), "\n"), Commands: filepath.Join(dir, commandsFile),
+		Environment: strings.Split(strings.TrimSpace(string(text)), "\n"),
+		Commands:    filepath.Join(dir, commandsFile),
 	}, nil
 }
 
-// NextHint returns the next hint of the game in this folder, or the last one again, and whether there are more. The hint is added to the
-// commands of the players.
+// NextHint returns the next hint from a game directory, and whether more hints remain. Once all hints are used, it repeats the last one.
+// The request is recorded in the players' command log.
 func NextHint(dir string) (hint string, more bool, err error) {
 	var hints []string
 	path := filepath.Join(dir, hintsFile)
 	if err := artifacts.ReadJSON(path, &hints); err != nil {
 		return "", false, err
 	}
-	record, err := os.OpenFile(filepath.Join(dir, commandsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(filepath.Join(dir, commandsFile), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return "", false, err
 	}
-	defer record.Close() //nolint:errcheck // a missing line does no harm
-	if _, err := fmt.Fprintf(record, "0 %d etcd-drill gameday hint\n", time.Now().Unix()); err != nil {
+	defer log.Close() //nolint:errcheck // a missing line does no harm
+	if _, err := fmt.Fprintf(log, "0 %d etcd-drill gameday hint\n", time.Now().Unix()); err != nil {
 		return "", false, err
 	}
 	if len(hints) == 1 {
@@ -95,31 +96,32 @@ func NextHint(dir string) (hint string, more bool, err error) {
 	return hints[0], true, artifacts.WriteJSON(path, hints[1:])
 }
 
-// Typed is a command of a player.
+// Typed is a command that a player ran.
 type Typed struct {
 	At time.Time
-	// Text is the command up to its first flag, without the folder of its program.
+	// Text is the command in abbreviated form: at most three words, without flags or the binary's directory.
 	Text string
 }
 
-// readCommands reads the commands of the players, each once.
-func readCommands(typed string) (all []Typed) {
+// parseCommands parses the command log and drops duplicate entries.
+func parseCommands(history string) (commands []Typed) {
 	last := ""
-	for line := range strings.Lines(typed) {
+	for line := range strings.Lines(history) {
 		number, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		seconds, command, _ := strings.Cut(strings.TrimSpace(rest), " ")
 		at, err := strconv.ParseInt(seconds, 10, 64)
-		if err != nil || number+seconds == last { // an empty line at the prompt repeats the last command
+		if err != nil || number+seconds == last { // pressing Enter at an empty prompt logs the previous command again
 			continue
 		}
 		last = number + seconds
-		all = append(all, Typed{At: time.Unix(at, 0), Text: shortened(command)})
+		commands = append(commands, Typed{At: time.Unix(at, 0), Text: abbreviate(command)})
 	}
-	return all
+	return commands
 }
 
-// shortened returns the command up to its first flag, without the variables before it and the folder of its program.
-func shortened(command string) string {
+// abbreviate returns the first three words of a command, or fewer if a flag comes first. It drops leading variable assignments and the
+// binary's directory.
+func abbreviate(command string) string {
 	words := strings.Fields(command)
 	for len(words) > 1 && strings.Contains(words[0], "=") {
 		words = words[1:]

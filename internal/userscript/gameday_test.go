@@ -14,7 +14,7 @@ func TestTheLastHintIsRepeated(t *testing.T) {
 	}
 	for i, want := range []string{"look", "restore", "restore"} {
 		if hint, more, err := NextHint(game); err != nil || hint != want || more != (i == 0) {
-			t.Errorf("hint %d: %q, %t, %v; want %q", i+1, hint, more, err, want)
+			t.Errorf("hint %d: got %q, %t, %v; want %q", i+1, hint, more, err, want)
 		}
 	}
 }

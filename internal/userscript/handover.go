@@ -12,16 +12,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// This file hands a broken cluster over to a runbook of the user or to the players of a game day.
-
-// Handover is what a runbook of the user gets. The runbook finds it as JSON in the file $DRILL_FILE, and in the variables that environment
-// returns.
+// Handover describes a broken cluster to the user's runbook or to the players of a game day. They receive it as JSON in the file
+// $DRILL_FILE, and as DRILL_* environment variables.
 type Handover struct {
-	// Backup is a file that etcdutl can restore; empty if a program of the user makes the backups.
+	// Backup is the path of a file that etcdutl can restore. It is empty if the user's backup command takes the backups.
 	Backup string `json:"backup,omitempty"`
-	// Store is the folder for the backups of that program; else it is empty.
+	// Store is the directory for the backups that the user's backup command takes. It is empty if there is no such command.
 	Store string `json:"store,omitempty"`
-	// Endpoints are the client URLs that must take writes again.
+	// Endpoints are the client URLs that must accept writes again.
 	Endpoints      []string `json:"endpoints"`
 	InitialCluster string   `json:"initialCluster"`
 	Members        []Member `json:"members"`
@@ -30,20 +28,20 @@ type Handover struct {
 // Member is one member of the cluster to recover.
 type Member struct {
 	Name string `json:"name"`
-	// DataDir holds the data that the disaster left. It does not exist if there is none.
+	// DataDir holds the data that survived the disaster. The directory does not exist if no data survived.
 	DataDir   string `json:"dataDir"`
 	PeerURL   string `json:"peerURL"`
 	ClientURL string `json:"clientURL"`
-	// Flags are those with which etcd ran, without --data-dir.
+	// Flags are the flags that etcd ran with, except --data-dir.
 	Flags []string `json:"flags"`
-	// PID is the process of a member that still runs; 0 for none.
+	// PID is the member's process ID if it is still running, and otherwise 0.
 	PID int `json:"pid"`
 }
 
-// ErrNotLocal refuses a runtime that a runbook cannot reach.
-var ErrNotLocal = errors.New("a runbook works on plain processes; use --runtime process")
+// ErrNotLocal indicates that the runtime does not run members as local processes, so a runbook cannot reach them.
+var ErrNotLocal = errors.New("a runbook requires members that run as local processes; use --runtime process")
 
-// New returns the members of the layout with their addresses and flags.
+// New returns a Handover with the addresses and flags of the layout's members.
 func New(places harness.Placer, layout harness.Layout, backup string) (Handover, error) {
 	h := Handover{Backup: backup, InitialCluster: layout.InitialCluster()}
 	for _, seat := range layout.Seats {
@@ -58,7 +56,7 @@ func New(places harness.Placer, layout harness.Layout, backup string) (Handover,
 	return h, nil
 }
 
-// WithData returns the handover with these data directories.
+// WithData returns a copy of h in which each member's DataDir is the result of dataDir.
 func WithData(h Handover, dataDir func(member string) string) Handover {
 	h.Members = slices.Clone(h.Members)
 	for i := range h.Members {
@@ -67,15 +65,18 @@ func WithData(h Handover, dataDir func(member string) string) Handover {
 	return h
 }
 
-// environment returns the variables. They begin with DRILL_, because etcd reads its flags from ETCD_*, which would hide a forgotten flag.
+// environment returns h as environment variables. They use the prefix DRILL_ because etcd reads flags from ETCD_* variables, which would
+// hide a flag that the runbook forgot.
 func (h Handover) environment(file string) []string {
 	var names []string
 	for _, m := range h.Members {
 		names = append(names, m.Name)
 	}
 	env := []string{
-		"DRILL_FILE=" + file, "DRILL_ENDPOINTS=" + strings.Join(h.Endpoints, ","),
-		"DRILL_INITIAL_CLUSTER=" + h.InitialCluster, "DRILL_MEMBERS=" + strings.Join(names, " "),
+		"DRILL_FILE=" + file,
+		"DRILL_ENDPOINTS=" + strings.Join(h.Endpoints, ","),
+		"DRILL_INITIAL_CLUSTER=" + h.InitialCluster,
+		"DRILL_MEMBERS=" + strings.Join(names, " "),
 	}
 	if h.Store != "" {
 		env = append(env, "DRILL_STORE="+h.Store)
@@ -84,8 +85,12 @@ func (h Handover) environment(file string) []string {
 	}
 	for _, m := range h.Members {
 		prefix := "DRILL_" + m.Name + "_"
-		env = append(env, prefix+"DATA_DIR="+m.DataDir, prefix+"PEER_URL="+m.PeerURL, prefix+"CLIENT_URL="+m.ClientURL,
-			prefix+"FLAGS="+strings.Join(m.Flags, " "))
+		env = append(env,
+			prefix+"DATA_DIR="+m.DataDir,
+			prefix+"PEER_URL="+m.PeerURL,
+			prefix+"CLIENT_URL="+m.ClientURL,
+			prefix+"FLAGS="+strings.Join(m.Flags, " "),
+		)
 		if m.PID != 0 {
 			env = append(env, fmt.Sprintf("%sPID=%d", prefix, m.PID))
 		}
@@ -93,12 +98,12 @@ func (h Handover) environment(file string) []string {
 	return env
 }
 
-// Write writes the JSON file, and returns the variables, with the programs of this folder first in PATH.
-func (h Handover) Write(dir, programs string) ([]string, error) {
+// Write writes the JSON file to dir and returns the environment variables, including a PATH that starts with binDir.
+func (h Handover) Write(dir, binDir string) ([]string, error) {
 	file := filepath.Join(dir, "handover.json")
 	if err := artifacts.WriteJSON(file, h); err != nil {
 		return nil, err
 	}
-	path := "PATH=" + programs + string(os.PathListSeparator) + os.Getenv("PATH")
+	path := "PATH=" + binDir + string(os.PathListSeparator) + os.Getenv("PATH")
 	return append(h.environment(file), path), nil
 }

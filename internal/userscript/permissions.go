@@ -5,40 +5,43 @@ import (
 	"path/filepath"
 )
 
-// runsDir is the usual folder of all runs. An earlier run has made it, perhaps for one user only.
+// runsDir is the name of the default parent of all run directories. An earlier run may have created it with owner-only permissions.
 const runsDir = ".drill"
 
-// MakeAbove makes the folders above that of a run so that other users can pass through them; see OpenWay. Those that exist keep their mode.
-func MakeAbove(top string) error { return os.MkdirAll(filepath.Dir(top), 0o711) }
+// MakeAbove creates the missing parents of a run directory with search permission for all users, which GrantAccess relies on. Existing
+// directories keep their mode.
+func MakeAbove(runDir string) error { return os.MkdirAll(filepath.Dir(runDir), 0o711) }
 
-// GrantAccess lets all users pass through the folders from top down to these, because a runbook of root can start etcd as another user. Other
-// users cannot list these folders, and cannot enter any other folder of the run. The returned function closes them again, but for runsDir,
-// which other runs may need.
-func GrantAccess(top string, folders ...string) (closeAgain func()) {
-	opened := map[string]os.FileMode{}
-	open := func(dir string) {
+// GrantAccess gives all users search permission on each directory from runDir down to each of dirs, because a runbook that runs as root
+// may start etcd as a different user. Other users still cannot list these directories or enter the run's other directories.
+//
+// The returned function restores the permissions, except on runsDir, which other runs may need.
+func GrantAccess(runDir string, dirs ...string) (revoke func()) {
+	oldModes := map[string]os.FileMode{}
+	grant := func(dir string) {
 		info, err := os.Stat(dir)
 		if err == nil && info.Mode().Perm()&0o011 != 0o011 && os.Chmod(dir, info.Mode().Perm()|0o011) == nil {
-			opened[dir] = info.Mode().Perm()
+			oldModes[dir] = info.Mode().Perm()
 		}
 	}
-	if above := filepath.Dir(top); filepath.Base(above) == runsDir {
-		open(above)
-		delete(opened, above)
+	if parent := filepath.Dir(runDir); filepath.Base(parent) == runsDir {
+		grant(parent)
+		delete(oldModes, parent)
 	}
-	for _, dir := range folders {
-		for ; isBelow(top, dir); dir = filepath.Dir(dir) {
-			open(dir)
+	for _, dir := range dirs {
+		for ; isWithin(runDir, dir); dir = filepath.Dir(dir) {
+			grant(dir)
 		}
 	}
 	return func() {
-		for dir, mode := range opened {
-			_ = os.Chmod(dir, mode) // most are gone
+		for dir, mode := range oldModes {
+			_ = os.Chmod(dir, mode) // most have been removed by now
 		}
 	}
 }
 
-func isBelow(top, dir string) bool {
-	inside, err := filepath.Rel(top, dir)
-	return err == nil && filepath.IsLocal(inside)
+// isWithin reports whether dir is root or one of its descendants.
+func isWithin(root, dir string) bool {
+	relative, err := filepath.Rel(root, dir)
+	return err == nil && filepath.IsLocal(relative)
 }

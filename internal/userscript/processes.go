@@ -13,14 +13,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-const etcd = "etcd"
+// etcdName is the process name of an etcd server.
+const etcdName = "etcd"
 
-// Left names the programs that programs of the user have started and that still run, each once and without etcd. mark is a variable with
-// its value that all of them inherit, see harness.Workplace. It is empty where the system does not show the environment of a process.
-// An etcd without the variable is known by its command line.
+// Left returns the sorted, distinct names of the running processes that the user's scripts started, except etcd.
+//
+// mark is a NAME=VALUE environment entry that all such processes inherit; see harness.Workplace. The result is empty on systems that do
+// not expose the environment of a process.
 func Left(ctx context.Context, mark string) (names []string) {
-	for name := range started(ctx, mark) {
-		if name != etcd {
+	for name := range markedByName(ctx, mark) {
+		if name != etcdName {
 			names = append(names, name)
 		}
 	}
@@ -28,15 +30,16 @@ func Left(ctx context.Context, mark string) (names []string) {
 	return names
 }
 
-// KillEtcds kills the etcds that programs of the user have started, and returns when they have ended.
+// KillEtcds kills the etcd processes that the user's scripts started, and waits until they have exited. An etcd that did not inherit the
+// mark is recognized by its command line.
 func KillEtcds(ctx context.Context, mark string) error {
-	return await.Until(ctx, await.Condition{Name: "the end of the members"}, func(ctx context.Context) error {
-		left := started(ctx, mark)[etcd]
-		for _, one := range left {
-			_ = one.KillWithContext(ctx) // it may have ended
+	return await.Until(ctx, await.Condition{Name: "the members to exit"}, func(ctx context.Context) error {
+		running := markedByName(ctx, mark)[etcdName]
+		for _, proc := range running {
+			_ = proc.KillWithContext(ctx) // it may already have exited
 		}
-		if len(left) > 0 {
-			return fmt.Errorf("%d still run", len(left))
+		if len(running) > 0 {
+			return fmt.Errorf("etcd processes still running: %d", len(running))
 		}
 		return nil
 	})
@@ -46,22 +49,22 @@ func KillEtcds(ctx context.Context, mark string) error {
 func killAll(ctx context.Context, mark string) error {
 	condition := await.Condition{Name: "the script's child processes to exit", Timeout: 10 * time.Second}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		left, err := processes.Started(ctx, mark)
-		for _, one := range left {
-			err = errors.Join(err, fmt.Errorf("process %d is still running", one.Pid), one.KillWithContext(ctx))
+		running, err := processes.Started(ctx, mark)
+		for _, proc := range running {
+			err = errors.Join(err, fmt.Errorf("process %d is still running", proc.Pid), proc.KillWithContext(ctx))
 		}
 		return err
 	})
 }
 
-// started returns these programs by name.
-func started(ctx context.Context, mark string) map[string][]*process.Process {
-	all, _ := processes.Started(ctx, mark) // the site ends them all the same
-	named := map[string][]*process.Process{}
-	for _, one := range all {
-		if name, err := one.NameWithContext(ctx); err == nil {
-			named[name] = append(named[name], one)
+// markedByName returns the processes that have inherited the mark, grouped by name.
+func markedByName(ctx context.Context, mark string) map[string][]*process.Process {
+	marked, _ := processes.Started(ctx, mark) // closing the site kills any process that is missed here
+	byName := map[string][]*process.Process{}
+	for _, proc := range marked {
+		if name, err := proc.NameWithContext(ctx); err == nil {
+			byName[name] = append(byName[name], proc)
 		}
 	}
-	return named
+	return byName
 }

@@ -21,15 +21,17 @@ type Solution struct {
 	Handover Handover
 	Outage   *faults.Outage
 	Seed     uint64
-	// Source is the last backup. Remains are the databases of the members after the disaster.
-	Source  recovery.Source
+	// Source is the latest backup.
+	Source recovery.Source
+	// Remains are the members' databases after the disaster.
 	Remains []recovery.Source
-	Old     harness.Layout
-	Places  harness.Placer
+	// Old is the cluster's layout before the disaster.
+	Old    harness.Layout
+	Places harness.Placer
 }
 
-// Write writes the sheet for the leader of the game day to the folder of the run, and the hints for the players to that of the game.
-func (s Solution) Write(folder, game string) error {
+// Write writes the solution for the game day's facilitator to the run directory, and the players' hints to the game directory.
+func (s Solution) Write(runDir, gameDir string) error {
 	commands, err := s.commands()
 	if err != nil {
 		return err
@@ -41,21 +43,22 @@ func (s Solution) Write(folder, game string) error {
 	solution := strings.Join(shell.HereDocument("bash -ex", "END_OF_SOLUTION", lines), "\n")
 	survivors := "No member is running."
 	if len(s.Outage.Survivors) > 0 {
-		survivors = fmt.Sprintf("Still running: %s. That is no majority, so clients cannot write. "+
-			"Save a snapshot of the data there with etcdctl snapshot save, then stop etcd.", strings.Join(s.Outage.Survivors, ", "))
+		survivors = fmt.Sprintf("Still running: %s. The cluster has lost quorum, so clients cannot write. "+
+			"Save a snapshot from a running member with etcdctl snapshot save, then stop etcd.", strings.Join(s.Outage.Survivors, ", "))
 	}
-	err = artifacts.WriteJSON(filepath.Join(game, hintsFile), []string{
+	err = artifacts.WriteJSON(filepath.Join(gameDir, hintsFile), []string{
 		"Check the state of every member: etcdctl endpoint status -w table",
 		survivors,
 		"Restore every member from the same file, with a new --initial-cluster-token: etcdutl snapshot restore --help. " +
-			"If no member is running, that is the last backup, $DRILL_BACKUP.",
+			"If no member is running, use the latest backup, $DRILL_BACKUP.",
 		"These commands recover the cluster:\n" + solution,
 	})
 	if err != nil {
 		return err
 	}
 	sheet := fmt.Sprintf(
-		"For the leader of the game day, not for players.\n\n%s: %s of %s (--seed %d), at %s\n%s\n\nCommands that recover it:\n%s\n",
+		"For the game day's facilitator. Do not show this to the players.\n\n"+
+			"%s: %s of %s (--seed %d), at %s\n%s\n\nThese commands recover the cluster:\n%s\n",
 		s.Outage.Fault,
 		strings.Join(s.Outage.Victims, ", "),
 		strings.Join(s.Old.Names(), ", "),
@@ -64,13 +67,14 @@ func (s Solution) Write(folder, game string) error {
 		survivors,
 		solution,
 	)
-	if err := os.WriteFile(filepath.Join(folder, "sheet.txt"), []byte(sheet), 0o600); err != nil {
-		return fmt.Errorf("write sheet: %w", err)
+	if err := os.WriteFile(filepath.Join(runDir, "sheet.txt"), []byte(sheet), 0o600); err != nil {
+		return fmt.Errorf("write solution: %w", err)
 	}
 	return nil
 }
 
-// commands returns the commands that recover the cluster: from the surviving member with the most data, or else from the last backup.
+// commands returns the commands that recover the cluster from the surviving member with the most data, or from the latest backup if no
+// member survived.
 func (s Solution) commands() ([]string, error) {
 	source := s.Source
 	source.Path = s.Handover.Backup
@@ -104,21 +108,24 @@ func (s Solution) commands() ([]string, error) {
 	return commands, nil
 }
 
-// survivors returns the databases of the members that still run.
+// survivors returns the databases of the members that are still running.
 func (s Solution) survivors() []recovery.Source {
-	return slices.DeleteFunc(slices.Clone(s.Remains), func(of recovery.Source) bool { return !slices.Contains(s.Outage.Survivors, of.Member) })
+	return slices.DeleteFunc(slices.Clone(s.Remains), func(db recovery.Source) bool {
+		return !slices.Contains(s.Outage.Survivors, db.Member)
+	})
 }
 
-// saveAndStop returns the commands that save the source from its member, and then stop all survivors.
+// saveAndStop returns the commands that save a snapshot from source's member and then stop all survivors.
 func (s Solution) saveAndStop(source recovery.Source, survivors []recovery.Source) []string {
 	var save string
 	var stop []string
 	for _, m := range s.Handover.Members {
-		if m.Name == source.Member { // the shell of a player has this variable, and etcdctl refuses it beside --endpoints
+		if m.Name == source.Member {
+			// The player's shell sets ETCDCTL_ENDPOINTS, and etcdctl rejects that variable in combination with --endpoints.
 			save = fmt.Sprintf("test -e %[1]s || ETCDCTL_ENDPOINTS=%[2]s etcdctl snapshot save %[1]s", shell.Path(source.Path),
 				shell.Quote(m.ClientURL))
 		}
-		if slices.ContainsFunc(survivors, func(of recovery.Source) bool { return of.Member == m.Name }) {
+		if slices.ContainsFunc(survivors, func(db recovery.Source) bool { return db.Member == m.Name }) {
 			stop = append(stop, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))
 		}
 	}

@@ -10,54 +10,55 @@ import (
 	"time"
 )
 
-// Store is a folder with the backups of a user's program.
+// Store is the directory to which the user's backup command writes its backups.
 type Store string
 
-// State tells whether a file was written to.
+// State is a file's size and modification time, which reveal whether the file was written to.
 type State struct {
-	size int64
-	at   time.Time
+	size    int64
+	modTime time.Time
 }
 
-// Files returns the present files of the store, for Damage.
+// Files returns the current state of each regular file in the store, by path. Pass the result to Damage after the next backup.
 func (s Store) Files() (map[string]State, error) {
 	files := map[string]State{}
 	err := filepath.WalkDir(string(s), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
-			return ignoreGone(err)
+			return ignoreNotExist(err)
 		}
 		info, err := entry.Info()
 		if err == nil {
-			files[path] = State{info.Size(), info.ModTime()}
+			files[path] = State{size: info.Size(), modTime: info.ModTime()}
 		}
-		return ignoreGone(err)
+		return ignoreNotExist(err)
 	})
 	return files, err
 }
 
-// ignoreGone ignores that a file is no longer there: processes of the user may go on writing.
-func ignoreGone(err error) error {
+// ignoreNotExist returns nil for fs.ErrNotExist, because the user's processes may still be changing the store.
+func ignoreNotExist(err error) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	return err
 }
 
-// value is the head of a value that the load has written, and the first byte after it.
-var value = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
+// workloadValue matches the prefix of a value that the workload wrote, and the first byte after that prefix.
+var workloadValue = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
 
-// damagedEach is the share of values that Damage changes: one of so many.
-const damagedEach = 5
+// corruptEvery is the spacing of the values that Damage changes: it changes one in every corruptEvery.
+const corruptEvery = 5
 
-// written returns the files of the last backup: the new ones or, if it has taken the place of the one before it, those that were changed. A
-// program can go on with the files of earlier backups, for example with increments.
-func (s Store) written(before map[string]State) (added []string, err error) {
-	now, err := s.Files()
+// latestFiles returns the files of the backup that was taken since before. These are the new files or, if there are none because the
+// backup replaced an earlier one, the modified files. Otherwise modified files are ignored, because a backup tool can keep appending to
+// the files of earlier backups, for example with increments.
+func (s Store) latestFiles(before map[string]State) (added []string, err error) {
+	current, err := s.Files()
 	var changed []string
-	for path, is := range now {
-		if was, old := before[path]; !old {
+	for path, state := range current {
+		if previous, existed := before[path]; !existed {
 			added = append(added, path)
-		} else if was != is {
+		} else if previous != state {
 			changed = append(changed, path)
 		}
 	}
@@ -67,29 +68,29 @@ func (s Store) written(before map[string]State) (added []string, err error) {
 	return added, err
 }
 
-// Damage changes a byte of some values in the files of the last backup, or a byte in the middle of a file that shows none, as a packed one.
-// It returns how many files it has damaged.
+// Damage corrupts the backup that was taken since before, and returns the number of files that it changed. It flips a bit in some of the
+// workload's values. In a file without recognizable values, such as a compressed file, it flips a bit in the middle.
 func (s Store) Damage(before map[string]State) (damaged int, err error) {
-	written, err := s.written(before)
+	paths, err := s.latestFiles(before)
 	if err != nil {
 		return 0, err
 	}
-	for _, path := range written {
-		text, err := os.ReadFile(path)
+	for _, path := range paths {
+		data, err := os.ReadFile(path)
 		if err != nil {
 			return damaged, err
 		}
-		if len(text) == 0 {
+		if len(data) == 0 {
 			continue
 		}
-		found := value.FindAllIndex(text, -1)
-		for i := 0; i < len(found); i += damagedEach {
-			text[found[i][1]-1] ^= 1
+		matches := workloadValue.FindAllIndex(data, -1)
+		for i := 0; i < len(matches); i += corruptEvery {
+			data[matches[i][1]-1] ^= 1
 		}
-		if len(found) == 0 {
-			text[len(text)/2] ^= 1
+		if len(matches) == 0 {
+			data[len(data)/2] ^= 1
 		}
-		if err := os.WriteFile(path, text, 0o600); err != nil {
+		if err := os.WriteFile(path, data, 0o600); err != nil {
 			return damaged, err
 		}
 		damaged++
@@ -97,8 +98,8 @@ func (s Store) Damage(before map[string]State) (damaged int, err error) {
 	return damaged, nil
 }
 
-// RunCut has the program make a backup that breaks off, as on a full disk. tried is false if the program reports success and has written
-// nothing to the store. A program that fails may have removed what it had written.
+// RunCut runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without
+// writing to the store. A failed command always counts as an attempt, because it may have removed its partial output.
 func (p Program) RunCut(ctx context.Context, store Store) (tried bool, err error) {
 	before, err := store.Files()
 	if err != nil {
@@ -109,14 +110,14 @@ func (p Program) RunCut(ctx context.Context, store Store) (tried bool, err error
 	if err != nil || code != 0 {
 		return true, err
 	}
-	written, err := store.written(before)
-	return len(written) > 0, err
+	paths, err := store.latestFiles(before)
+	return len(paths) > 0, err
 }
 
-// cutAt is the size at which a file of a backup that is to be cut ends, in units of 512 bytes. It is smaller than any database of etcd.
-const cutAt = "32"
+// truncateBlocks is the file size limit that Cut sets, in 512-byte blocks. It is smaller than any etcd database.
+const truncateBlocks = "32"
 
-// Cut returns the command so that the files that it writes end early, as on a full disk.
+// Cut wraps a command with a file size limit, so that the files that it writes are truncated, as on a full disk.
 func Cut(command []string) []string {
-	return append([]string{"/bin/sh", "-c", `ulimit -f "$0" && exec "$@"`, cutAt}, command...)
+	return append([]string{"/bin/sh", "-c", `ulimit -f "$0" && exec "$@"`, truncateBlocks}, command...)
 }

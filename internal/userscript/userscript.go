@@ -1,4 +1,5 @@
-// Package userscript runs the user's scripts next to a test cluster: backup commands, runbooks and --verify scripts.
+// Package userscript runs the user's scripts against a test cluster: backup commands, runbooks and --verify scripts. It also prepares
+// their environment, and the environment, hints and solution for a game day.
 package userscript
 
 import (
@@ -25,32 +26,35 @@ type Program struct {
 	Log string
 	// Secrets are masked in the log.
 	Secrets []string
-	// Step, if set, is called with the name of each step that the program prints, up to maxSteps.
+	// Step, if not nil, is called with the name of each step that the script announces, up to maxSteps times.
 	Step func(name string)
 }
 
 const (
-	// stepMark starts a line in which a program announces its next step.
+	// stepMark starts a line in which a script announces its next step.
 	stepMark = "::step::"
-	// maxSteps and maxStepRunes bound what steps add to the report.
+	// maxSteps and maxStepRunes limit the size of the steps in the report.
 	maxSteps     = 1000
 	maxStepRunes = 200
-	// endMark is appended to a program's output when it has exited.
+	// endMark is appended to a script's output when it has exited.
 	endMark = "\x00\n"
 )
 
-// Run runs the program and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
-// the context is done, the program is killed and the error is the context's cause.
+// Run runs the script and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
+// the context is done, the script is killed and the error is the context's cause.
 func (p Program) Run(ctx context.Context) (code int, err error) {
 	output, logged, err := p.readOutput()
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, output.Close()) }()
-	command := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...) //nolint:gosec // the user wants it to run
-	command.Env, command.Stdout, command.Stderr, command.Dir = p.Env, output, output, p.Dir
+	command := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...) //nolint:gosec // running the user's command is the purpose
+	command.Env = p.Env
+	command.Dir = p.Dir
+	command.Stdout = output
+	command.Stderr = output
 	err = p.Site.RunProgram(ctx, command)
-	if _, failure := output.WriteString(endMark); failure == nil {
+	if _, writeErr := output.WriteString(endMark); writeErr == nil {
 		<-logged
 	}
 	var exited *harness.ExitError
@@ -63,14 +67,14 @@ func (p Program) Run(ctx context.Context) (code int, err error) {
 	return 0, nil
 }
 
-// readOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the program
+// readOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
 // started in the background also write to it, and would die without a reader. logged is closed after the endMark.
 func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err error) {
 	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, nil, err
 	}
-	from, to, err := os.Pipe()
+	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, nil, errors.Join(err, log.Close())
 	}
@@ -78,11 +82,11 @@ func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err erro
 	mark := sync.OnceFunc(func() { close(marked) })
 	go func() {
 		defer mark()
-		defer log.Close()  //nolint:errcheck // the verdict does not depend on the log
-		defer from.Close() //nolint:errcheck // only read
-		p.copyLines(log, bufio.NewReader(from), mark)
+		defer log.Close()    //nolint:errcheck // the verdict does not depend on the log
+		defer reader.Close() //nolint:errcheck // read-only
+		p.copyLines(log, bufio.NewReader(reader), mark)
 	}()
-	return to, marked, nil
+	return writer, marked, nil
 }
 
 // copyLines copies the output to the log until EOF. It reports steps, and calls mark at the endMark.

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// localSite runs programs without a site.
+// localSite runs commands directly, without a runtime.
 type localSite struct{ harness.Workplace }
 
 func (localSite) RunProgram(_ context.Context, command *exec.Cmd) error {
@@ -37,34 +37,35 @@ func program(t *testing.T, lines string) Program {
 func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 	p := program(t, "echo ::step::restore; echo login with hunter2, then hunter2; exit 3")
 	steps := make(chan string, 1)
-	p.Secrets, p.Step = []string{"hunter2"}, func(name string) { steps <- name }
+	p.Secrets = []string{"hunter2"}
+	p.Step = func(name string) { steps <- name }
 	if code, err := p.Run(t.Context()); code != 3 || err != nil {
-		t.Errorf("code %d, %v", code, err)
+		t.Errorf("got exit code %d, %v; want 3", code, err)
 	}
 	if got := <-steps; got != "restore" {
-		t.Errorf("step %q", got)
+		t.Errorf("got step %q, want restore", got)
 	}
 	var text []byte
 	for deadline := time.Now().Add(10 * time.Second); !bytes.Contains(text, []byte("then")) && time.Now().Before(deadline); {
-		text, _ = os.ReadFile(p.Log) // it is written beside the program
+		text, _ = os.ReadFile(p.Log) // the log is written concurrently
 	}
 	if !strings.Contains(string(text), "login with [secret], then [secret]") {
-		t.Errorf("the log is %q", text)
+		t.Errorf("got log %q, want both secrets masked", text)
 	}
 }
 
-func TestACutBackupIsHalfWritten(t *testing.T) {
+func TestCutTruncatesFiles(t *testing.T) {
 	p := program(t, "head -c 100000 /dev/zero >backup.db")
 	p.Command = Cut(p.Command)
 	if code, err := p.Run(t.Context()); code == 0 || err != nil {
-		t.Errorf("code %d, %v", code, err)
+		t.Errorf("got exit code %d, %v; want a non-zero code", code, err)
 	}
 	if info, err := os.Stat(filepath.Join(p.Dir, "backup.db")); err != nil || info.Size() != 32*512 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("got %v, %v; want a file of 16 KiB", info, err)
 	}
 }
 
-func TestASecondBackupThatIsNotMadeIsNoticed(t *testing.T) {
+func TestRunCutDetectsSkippedBackup(t *testing.T) {
 	for lines, want := range map[string]bool{
 		"exit 0": false,
 		"head -c 100000 /dev/zero >new || exit 0":              true,
@@ -77,12 +78,12 @@ func TestASecondBackupThatIsNotMadeIsNoticed(t *testing.T) {
 		}
 		p.Dir = string(store)
 		if tried, err := p.RunCut(t.Context(), store); tried != want || err != nil {
-			t.Errorf("%s: %v, %v", lines, tried, err)
+			t.Errorf("%s: got %t, %v; want %t", lines, tried, err, want)
 		}
 	}
 }
 
-func TestOnlyTheLastBackupIsDamaged(t *testing.T) {
+func TestDamageChangesOnlyLatestBackup(t *testing.T) {
 	dir := t.TempDir()
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
@@ -97,14 +98,14 @@ func TestOnlyTheLastBackupIsDamaged(t *testing.T) {
 		t.Fatal(err)
 	}
 	write("plain", "\x00\xffw01 s000002 abc\xff w02 s000003 \xff\xfe")
-	write("packed", "12345")
+	write("compressed", "12345")
 	write("empty", "")
-	write("continued", "12345678") // by the program that has made the backup before
+	write("continued", "12345678") // appended to by the tool that took the earlier backup
 	if damaged, err := store.Damage(before); damaged != 2 || err != nil {
-		t.Errorf("%d damaged, %v", damaged, err)
+		t.Errorf("got %d corrupted files, %v; want 2", damaged, err)
 	}
 	for name, want := range map[string]string{
-		"old": "w01 s000001 abc", "plain": "\x00\xffw01 s000002 `bc\xff w02 s000003 \xff\xfe", "packed": "12245", "empty": "",
+		"old": "w01 s000001 abc", "plain": "\x00\xffw01 s000002 `bc\xff w02 s000003 \xff\xfe", "compressed": "12245", "empty": "",
 		"continued": "12345678",
 	} {
 		if got, err := os.ReadFile(filepath.Join(dir, name)); string(got) != want || err != nil {
@@ -114,13 +115,13 @@ func TestOnlyTheLastBackupIsDamaged(t *testing.T) {
 	if before, err = store.Files(); err != nil {
 		t.Fatal(err)
 	}
-	write("old", "123") // a backup that has taken the place of another
+	write("old", "123") // a backup that replaces an earlier one
 	if damaged, err := store.Damage(before); damaged != 1 || err != nil {
-		t.Errorf("%d damaged, %v", damaged, err)
+		t.Errorf("got %d corrupted files, %v; want 1", damaged, err)
 	}
 }
 
-func TestWhatStillRunsIsNamed(t *testing.T) {
+func TestRunningProcessesAreListed(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux shows the environment of every process")
 	}
@@ -131,10 +132,10 @@ func TestWhatStillRunsIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if names := Left(t.Context(), mark); len(names) != 1 || names[0] != "sleep" {
-		t.Errorf("%q runs", names)
+		t.Errorf("got %q, want only sleep", names)
 	}
 	_ = errors.Join(command.Process.Kill(), command.Wait())
 	if names := Left(t.Context(), mark); len(names) != 0 {
-		t.Errorf("%q runs after its end", names)
+		t.Errorf("got %q after the process exited, want none", names)
 	}
 }

@@ -53,7 +53,7 @@ const (
 func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	mark := subprocess.NameVariable + "=" + subprocess.Name(c.RunID, "verify")
 	var output tail
-	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // the user wants it to run
+	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // running the user's command is the purpose
 	cmd.Env = append(slices.Clone(c.Env), mark)
 	cmd.Stdout = &output
 	cmd.Stderr = &output
