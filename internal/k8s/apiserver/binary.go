@@ -17,135 +17,139 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// ErrNoProgram marks that no kube-apiserver could be had. The error that wraps it says what to give.
-var ErrNoProgram = errors.New("no kube-apiserver")
+// ErrNoBinary indicates that no suitable kube-apiserver was found. The error that wraps it includes a remedy.
+var ErrNoBinary = errors.New("kube-apiserver not found")
 
-// Program is a kube-apiserver that has printed its version.
-type Program struct {
+// Binary is a kube-apiserver binary with a known version.
+type Binary struct {
 	Path    string
 	Version string // for example "v1.36.3"
 }
 
-// programName is the name of the program, and inImage its place in the images of Kubernetes.
 const (
-	programName = "kube-apiserver"
-	inImage     = "/usr/local/bin/" + programName
+	binaryName = "kube-apiserver"
+	// pathInImage is the binary's location in the official Kubernetes images.
+	pathInImage = "/usr/local/bin/" + binaryName
 )
 
-// Search says where to look for a kube-apiserver.
+// Search specifies where to look for a kube-apiserver.
 type Search struct {
-	Asked  string // a path, a version or an image; empty for the one that Facts name
-	Facts  Facts
-	Images harness.Images // nil without a container engine
-	Dir    string         // for a program that is copied out of an image
+	Requested string // a path, version or image; empty for the version in Facts
+	Facts     Facts
+	Images    harness.Images // nil without a container engine
+	Dir       string         // directory for a binary that is extracted from an image
 }
 
-var versionForm = regexp.MustCompile(`^v?1\.\d+(\.\d+)?$`)
+var versionPattern = regexp.MustCompile(`^v?1\.\d+(\.\d+)?$`)
 
-// IsPath reports whether the text names a program and not a version or an image.
-func IsPath(asked string) bool {
-	info, err := os.Stat(asked)
-	return strings.HasPrefix(asked, "/") || strings.HasPrefix(asked, ".") || err == nil && !info.IsDir()
+// IsPath reports whether a --kube-apiserver value is a path, rather than a version or an image.
+func IsPath(requested string) bool {
+	info, err := os.Stat(requested)
+	return strings.HasPrefix(requested, "/") || strings.HasPrefix(requested, ".") || (err == nil && !info.IsDir())
 }
 
-// Find returns the program that was asked for. A version must be that of the kube-apiserver in $PATH.
-func (s Search) Find(ctx context.Context) (Program, error) {
+// Find returns the requested binary. For a version, it uses the kube-apiserver in $PATH, which must have that version.
+func (s Search) Find(ctx context.Context) (Binary, error) {
 	version := s.Facts.Version
 	switch {
-	case versionForm.MatchString(s.Asked):
-		version = "v" + strings.TrimPrefix(s.Asked, "v")
-	case s.Asked != "" && IsPath(s.Asked):
-		return Ask(ctx, s.Asked)
-	case s.Asked != "":
-		return s.fromImage(ctx, s.Asked)
+	case versionPattern.MatchString(s.Requested):
+		version = "v" + strings.TrimPrefix(s.Requested, "v")
+	case s.Requested != "" && IsPath(s.Requested):
+		return inspectBinary(ctx, s.Requested)
+	case s.Requested != "":
+		return s.fromImage(ctx, s.Requested)
 	}
-	if path, err := exec.LookPath(programName); err == nil {
-		found, err := Ask(ctx, path)
-		if err == nil && (version == "" || s.Asked == "" && !s.Facts.Exact || isRelease(found.Version, version)) {
+	if path, err := exec.LookPath(binaryName); err == nil {
+		found, err := inspectBinary(ctx, path)
+		anyVersion := version == "" || (s.Requested == "" && !s.Facts.Exact)
+		if err == nil && (anyVersion || isRelease(found.Version, version)) {
 			return found, nil
 		}
 	}
-	return Program{}, noneInPath(version, s.Facts.Image)
+	return Binary{}, notInPathError(version, s.Facts.Image)
 }
 
-// CheckAsked returns an error if Find would find no program, whatever the facts are. It does not look at images.
-func CheckAsked(ctx context.Context, asked string) error {
+// CheckAsked validates a --kube-apiserver value before the backup is read. It returns an error if Find would fail for every backup. It
+// does not check images.
+func CheckAsked(ctx context.Context, requested string) error {
 	switch {
-	case asked == "" || versionForm.MatchString(asked):
-		if _, err := exec.LookPath(programName); err != nil {
-			return noneInPath(strings.TrimPrefix(asked, "v"), "")
+	case requested == "" || versionPattern.MatchString(requested):
+		if _, err := exec.LookPath(binaryName); err != nil {
+			return notInPathError(strings.TrimPrefix(requested, "v"), "")
 		}
-	case IsPath(asked):
-		_, err := Ask(ctx, asked)
+	case IsPath(requested):
+		_, err := inspectBinary(ctx, requested)
 		return err
 	}
 	return nil
 }
 
-// noneInPath says where to get the version; an empty one is that of the user's cluster. An image that the backup names is not run unasked:
-// nobody knows who wrote the backup.
-func noneInPath(version, image string) error {
-	wanted, release := "version "+version, "v"+strings.TrimPrefix(version, "v")
+// notInPathError returns an error that explains where to get the version. An empty version stands for the version of the user's cluster.
+// The backup's own image is suggested but never run automatically, because a backup is untrusted input.
+func notInPathError(version, image string) error {
+	wanted := "version " + version
+	release := "v" + strings.TrimPrefix(version, "v")
 	switch strings.Count(version, ".") {
 	case 0:
-		wanted, release = "one of your cluster's version", "VERSION"
+		wanted = "your cluster's version"
+		release = "VERSION"
 	case 1:
 		release += ".0"
 	}
-	text := fmt.Sprintf("%s is needed, and not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
-		"and give its path with --%s", wanted, release, runtime.GOARCH, programName, programName)
+	text := fmt.Sprintf("%s is not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
+		"and pass its path to --%s", wanted, release, runtime.GOARCH, binaryName, binaryName)
 	if image != "" {
-		text += fmt.Sprintf(", or the image that the backup names: %s:%s", image, version)
+		text += fmt.Sprintf(" (or pass the image from the backup, %s:%s)", image, version)
 	}
-	return fmt.Errorf("%w: %s", ErrNoProgram, text)
+	return fmt.Errorf("%w: %s", ErrNoBinary, text)
 }
 
-// isRelease reports whether the version is the wanted one, or of the wanted minor release.
+// isRelease reports whether version equals wanted or, if wanted has no patch number, belongs to that minor release.
 func isRelease(version, wanted string) bool {
-	return numbersOf(version) == numbersOf(wanted) || strings.Count(wanted, ".") == 1 && semver.MajorMinor(version) == wanted
+	return trimSuffix(version) == trimSuffix(wanted) || (strings.Count(wanted, ".") == 1 && semver.MajorMinor(version) == wanted)
 }
 
-// numbersOf returns a version without what a distribution appends: the tag of an image and its program differ there.
-func numbersOf(version string) string {
+// trimSuffix removes a distribution's suffix from a version, because the suffix differs between an image's tag and its binary.
+func trimSuffix(version string) string {
 	if end := strings.IndexAny(version, "-+"); end >= 0 {
 		return version[:end]
 	}
 	return version
 }
 
-func (s Search) fromImage(ctx context.Context, image string) (Program, error) {
+func (s Search) fromImage(ctx context.Context, image string) (Binary, error) {
 	if s.Images == nil {
-		return Program{}, fmt.Errorf("%w: %s is no file, and there is no container engine for an image", ErrNoProgram, image)
+		return Binary{}, fmt.Errorf("%w: %s is not a file, and using it as an image requires a container engine", ErrNoBinary, image)
 	}
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
-		return Program{}, err
+		return Binary{}, err
 	}
-	path := filepath.Join(s.Dir, programName)
+	path := filepath.Join(s.Dir, binaryName)
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o700)
 	if err != nil {
-		return Program{}, err
+		return Binary{}, err
 	}
-	if err := errors.Join(s.Images.CopyFromImage(ctx, image, inImage, file), file.Close()); err != nil {
-		return Program{}, fmt.Errorf("%w: %w; give the path of a program with --kube-apiserver", ErrNoProgram, err)
+	if err := errors.Join(s.Images.CopyFromImage(ctx, image, pathInImage, file), file.Close()); err != nil {
+		return Binary{}, fmt.Errorf("%w: %w; pass the path of a binary to --kube-apiserver", ErrNoBinary, err)
 	}
-	return Ask(ctx, path)
+	return inspectBinary(ctx, path)
 }
 
-var printedVersion = regexp.MustCompile(`(?m)^Kubernetes (v\d+\.\d+\.\d+\S*)`)
+var versionOutput = regexp.MustCompile(`(?m)^Kubernetes (v\d+\.\d+\.\d+\S*)`)
 
-// Ask has the program print its version.
-func Ask(ctx context.Context, path string) (Program, error) {
+// inspectBinary runs the binary to read its version.
+func inspectBinary(ctx context.Context, path string) (Binary, error) {
 	path, err := filepath.Abs(path)
 	if err != nil {
-		return Program{}, err
+		return Binary{}, err
 	}
-	printed, err := subprocess.Ask(ctx, []string{}, path, "--version")
-	match := printedVersion.FindStringSubmatch(printed)
+	output, err := subprocess.Ask(ctx, []string{}, path, "--version")
+	match := versionOutput.FindStringSubmatch(output)
 	switch {
 	case err != nil:
-		return Program{}, fmt.Errorf("%w: run %s --version: %w", ErrNoProgram, path, err)
+		return Binary{}, fmt.Errorf("%w: run %s --version: %w", ErrNoBinary, path, err)
 	case match == nil:
-		return Program{}, fmt.Errorf("%w: %s is another program: it does not print a version of Kubernetes", ErrNoProgram, path)
+		return Binary{}, fmt.Errorf("%w: %s --version does not print a Kubernetes version", ErrNoBinary, path)
 	}
-	return Program{Path: path, Version: match[1]}, nil
+	return Binary{Path: path, Version: match[1]}, nil
 }

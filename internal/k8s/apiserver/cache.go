@@ -17,69 +17,70 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Cache holds all objects of some resources, as controllers, kubelets and operators do: it lists them once, and then only watches. After a
-// broken connection it watches from the last revision that it has seen. It lists again only if the server says that this is compacted
-// (client-go's tools/cache/reflector.go).
+// Cache holds all objects of some resources in the same way as controllers, kubelets and operators: it lists them once and then watches.
+// After a connection breaks, it resumes the watch at the last revision that it received. It lists again only if the server reports that
+// this revision was compacted (client-go's tools/cache/reflector.go).
 type Cache struct {
 	client  *Client
 	cancel  context.CancelFunc
-	running sync.WaitGroup
+	watches sync.WaitGroup
 	mu      sync.Mutex
-	objects map[string]map[string]kubediff.Object // by resource and place
+	objects map[string]map[string]kubediff.Object // by resource, then by Object.String
 }
 
-// Cache returns a cache that has listed everything. The caller closes it.
+// Cache lists the resources and returns a cache that watches them. The caller must close it.
 func (c *Client) Cache(ctx context.Context, resources []Resource) (*Cache, error) {
-	watching, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	cache := &Cache{client: c, cancel: cancel, objects: map[string]map[string]kubediff.Object{}}
 	for _, r := range resources {
 		revision, err := cache.list(ctx, r)
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("list %s: %w", r, err), cache.Close())
 		}
-		cache.running.Go(func() { cache.follow(watching, r, revision) })
+		cache.watches.Go(func() { cache.follow(watchCtx, r, revision) })
 	}
 	return cache, nil
 }
 
-// Close ends the watches.
+// Close stops the watches.
 func (c *Cache) Close() error {
 	c.cancel()
-	c.running.Wait()
+	c.watches.Wait()
 	return nil
 }
 
-// Objects returns what the cache holds now.
-func (c *Cache) Objects() (all []kubediff.Object) {
+// Objects returns the objects that are currently in the cache.
+func (c *Cache) Objects() (cached []kubediff.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, objects := range c.objects {
-		all = slices.AppendSeq(all, maps.Values(objects))
+		cached = slices.AppendSeq(cached, maps.Values(objects))
 	}
-	return all
+	return cached
 }
 
 func (c *Cache) list(ctx context.Context, r Resource) (revision string, err error) {
-	objects, revision, err := c.client.listOne(ctx, r)
+	objects, revision, err := c.client.listResource(ctx, r)
 	if err != nil {
 		return "", err
 	}
-	held := map[string]kubediff.Object{}
+	byName := map[string]kubediff.Object{}
 	for _, object := range objects {
-		held[object.String()] = object
+		byName[object.String()] = object
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.objects[r.String()] = held
+	c.objects[r.String()] = byName
 	return revision, nil
 }
 
-// errExpired marks a revision from which the server cannot watch.
+// errExpired indicates that the server cannot watch from the requested revision.
 var errExpired = errors.New("the revision is too old")
 
-// retryAfter is the pause after a broken watch.
-const retryAfter = 200 * time.Millisecond
+// retryInterval is the pause before a broken watch is resumed.
+const retryInterval = 200 * time.Millisecond
 
+// follow keeps one resource up to date until ctx is done.
 func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 	for ctx.Err() == nil {
 		next, err := c.watch(ctx, r, revision)
@@ -90,27 +91,27 @@ func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 				continue
 			}
 		}
-		await.Sleep(ctx, retryAfter)
+		await.Sleep(ctx, retryInterval)
 	}
 }
 
-// watch applies changes until the connection ends. It returns the last revision that it has seen.
+// watch applies events until the connection closes. It returns the last revision that it received.
 func (c *Cache) watch(ctx context.Context, r Resource, revision string) (string, error) {
 	query := url.Values{"watch": {"true"}, "allowWatchBookmarks": {"true"}, "resourceVersion": {revision}}
-	answer, err := c.client.Open(ctx, http.MethodGet, r.path("", "")+"?"+query.Encode(), "", nil)
+	body, err := c.client.Open(ctx, http.MethodGet, r.path("", "")+"?"+query.Encode(), "", nil)
 	if kubeclient.IsStatus(err, http.StatusGone) {
 		return revision, errExpired
 	}
 	if err != nil {
 		return revision, err
 	}
-	defer answer.Close() //nolint:errcheck // it was read
-	for events := json.NewDecoder(answer); ; {
+	defer body.Close() //nolint:errcheck // read-only
+	for events := json.NewDecoder(body); ; {
 		var event struct {
 			Type   string
 			Object struct {
 				item
-				Code int // of an ERROR
+				Code int // HTTP status code of an ERROR event
 			}
 		}
 		if err := events.Decode(&event); err != nil {
@@ -123,7 +124,7 @@ func (c *Cache) watch(ctx context.Context, r Resource, revision string) (string,
 			return revision, err
 		}
 		if event.Type == "" {
-			return revision, nil // an answer that is no event
+			return revision, nil // the response is not a watch event
 		}
 		revision = event.Object.Metadata.ResourceVersion
 		if event.Type != "BOOKMARK" {
@@ -132,10 +133,10 @@ func (c *Cache) watch(ctx context.Context, r Resource, revision string) (string,
 	}
 }
 
-func (c *Cache) apply(r Resource, change string, object kubediff.Object) {
+func (c *Cache) apply(r Resource, eventType string, object kubediff.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if change == "DELETED" {
+	if eventType == "DELETED" {
 		delete(c.objects[r.String()], object.String())
 		return
 	}

@@ -11,41 +11,43 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Checked is what a kube-apiserver shows of an etcd.
+// Checked is the result of reading all objects in etcd through a kube-apiserver.
 type Checked struct {
-	Ready   time.Duration // from the start until it was ready
-	Objects int           // that can be read, each with the revision and UID in etcd
-	Unread  []Unread      // the others
-	// Wrong are objects that are listed in another state than in etcd, or that etcd does not hold.
-	Wrong   []kubediff.Object
+	Ready   time.Duration // how long the server took to become ready
+	Objects int           // number of objects that were read with the same revision and UID as in etcd
+	Unread  []Unread      // objects that could not be read
+	// Wrong holds the listed objects that differ from etcd or do not exist in etcd.
+	Wrong []kubediff.Object
+	// Hazards describes settings that can prevent the restored Kubernetes cluster from working.
 	Hazards []string
 }
 
-// ReadyWithin is how long a kube-apiserver may take. One that cannot read an object gives up its check of that after a minute.
+// ReadyWithin is how long a kube-apiserver may take to become ready. It allows for a server that cannot read an object, which abandons
+// the corresponding readiness check after a minute.
 const ReadyWithin = 80 * time.Second
 
-// Check starts a kube-apiserver on the etcd, reads every object through it, and ends it.
+// Check starts a kube-apiserver, reads every object through it, compares the objects with etcd, and stops the server.
 func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked, err error) {
-	began := time.Now()
+	start := time.Now()
 	server, err := Start(ctx, cfg)
 	if err != nil {
 		return checked, err
 	}
 	defer func() { err = errors.Join(err, server.Stop()) }()
-	before, err := ReadKeys(ctx, client, cfg.Etcd.Prefix) // while it starts
+	before, err := ReadKeys(ctx, client, cfg.Etcd.Prefix) // overlaps with the server's startup
 	if err != nil {
 		return checked, err
 	}
-	err = server.AwaitReady(ctx, ReadyWithin, func(ctx context.Context, stuck *NotReadyError) error {
-		return server.unreadable(ctx, before, stuck)
+	err = server.AwaitReady(ctx, ReadyWithin, func(ctx context.Context, notReady *NotReadyError) error {
+		return server.findUnreadable(ctx, before, notReady)
 	})
-	if found := new(unreadableError); errors.As(err, &found) && (!found.Encrypted || cfg.Encryption != "") {
-		err = nil // it will never be ready, and the other objects can be read
+	if unreadableErr := new(unreadableError); errors.As(err, &unreadableErr) && (!unreadableErr.Encrypted || cfg.Encryption != "") {
+		err = nil // the server will never become ready, but it can serve the other objects
 	}
 	if err != nil {
 		return checked, err
 	}
-	checked.Ready = time.Since(began)
+	checked.Ready = time.Since(start)
 	resources, err := server.Resources(ctx)
 	if err != nil {
 		return checked, fmt.Errorf("read objects through kube-apiserver: %w", err)
@@ -72,24 +74,26 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked
 	return checked, nil
 }
 
-// unreadableError is why a server does not become ready: its caches wait for an object that it cannot read.
+// unreadableError indicates that a server cannot become ready because its caches are waiting for an object that it cannot read.
 type unreadableError struct{ Unread }
 
-func (u *unreadableError) Error() string {
-	if u.Encrypted {
-		return fmt.Sprintf("%s cannot be decrypted: %s; give the --encryption-provider-config of the cluster", u.Path, u.Why)
+func (e *unreadableError) Error() string {
+	if e.Encrypted {
+		return fmt.Sprintf("%s cannot be decrypted: %s; specify the cluster's EncryptionConfiguration with --encryption-provider-config",
+			e.Path, e.Why)
 	}
-	return fmt.Sprintf("%s cannot be read: %s", u.Path, u.Why)
+	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Why)
 }
 
-// maxSuspects bounds the objects that are asked for.
+// maxSuspects limits how many objects findUnreadable requests.
 const maxSuspects = 10
 
-// unreadable asks for the first objects whose values look as if the server could not read them.
-func (c *Client) unreadable(ctx context.Context, reading kubediff.Reading, stuck *NotReadyError) error {
+// findUnreadable requests the first few objects whose stored values look unreadable. It returns an *unreadableError for the first one
+// that the server fails to read.
+func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Reading, notReady *NotReadyError) error {
 	var suspects []kubediff.Key
-	for _, key := range reading.Keys {
-		if (key.Encrypted || key.Foreign && stuck.onlyCaches()) && key.Shown() && len(suspects) < maxSuspects {
+	for _, key := range stored.Keys {
+		if (key.Encrypted || (key.Foreign && notReady.onlyCaches())) && key.Shown() && len(suspects) < maxSuspects {
 			suspects = append(suspects, key)
 		}
 	}
@@ -98,12 +102,12 @@ func (c *Client) unreadable(ctx context.Context, reading kubediff.Reading, stuck
 	}
 	resources, err := c.Resources(ctx)
 	if err != nil {
-		return nil //nolint:nilerr // it may answer later
+		return nil //nolint:nilerr // the server may respond on the next attempt
 	}
 	unread, err := c.Explain(ctx, resources, suspects)
-	for _, one := range unread {
-		if one.Failed && err == nil {
-			return &unreadableError{one}
+	for _, object := range unread {
+		if object.Failed && err == nil {
+			return &unreadableError{object}
 		}
 	}
 	return nil

@@ -10,43 +10,45 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
-// Client asks an API server.
+// Client sends requests to a kube-apiserver that this package started.
 type Client struct {
 	*kubeclient.Client
 	token     string
-	authority []byte // PEM
+	authority []byte // CA certificate, PEM-encoded
 }
 
-// atATime is the number of requests at a time.
-const atATime = 8
+// maxConcurrent is the maximum number of concurrent requests.
+const maxConcurrent = 8
 
-// collect asks several questions at a time, and returns the answers in the order of the questions.
-func collect[Q, A any](ctx context.Context, questions []Q, ask func(context.Context, Q) ([]A, error)) ([]A, error) {
-	answers := make([][]A, len(questions))
-	work, ctx := errgroup.WithContext(ctx)
-	work.SetLimit(atATime)
-	for i, question := range questions {
-		work.Go(func() (err error) {
-			answers[i], err = ask(ctx, question)
+// fetchAll calls fetch for the inputs concurrently, and concatenates the results in the order of the inputs.
+func fetchAll[In, Out any](ctx context.Context, inputs []In, fetch func(context.Context, In) ([]Out, error)) ([]Out, error) {
+	results := make([][]Out, len(inputs))
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(maxConcurrent)
+	for i, input := range inputs {
+		group.Go(func() (err error) {
+			results[i], err = fetch(ctx, input)
 			return err
 		})
 	}
-	err := work.Wait()
-	return slices.Concat(answers...), err
+	err := group.Wait()
+	return slices.Concat(results...), err
 }
 
 func newClient(url, token string, authority []byte) (*Client, error) {
 	client, err := kubeclient.New(kubeclient.Cluster{Server: url, CertificateAuthorityData: authority}, kubeclient.User{Token: token})
-	return &Client{client, token, authority}, err
+	return &Client{Client: client, token: token, authority: authority}, err
 }
 
-// Kubeconfig returns the file with which kubectl reaches the server.
+// Kubeconfig returns a kubeconfig file with which kubectl can connect to the server.
 func (c *Client) Kubeconfig() ([]byte, error) {
-	type named map[string]any
-	return yaml.Marshal(named{
-		"apiVersion": "v1", "kind": "Config", "current-context": user,
-		"clusters": []named{{"name": user, "cluster": named{"server": c.Server, "certificate-authority-data": c.authority}}},
-		"users":    []named{{"name": user, "user": named{"token": c.token}}},
-		"contexts": []named{{"name": user, "context": named{"cluster": user, "user": user}}},
+	type object map[string]any
+	return yaml.Marshal(object{
+		"apiVersion":      "v1",
+		"kind":            "Config",
+		"current-context": user,
+		"clusters":        []object{{"name": user, "cluster": object{"server": c.Server, "certificate-authority-data": c.authority}}},
+		"users":           []object{{"name": user, "user": object{"token": c.token}}},
+		"contexts":        []object{{"name": user, "context": object{"cluster": user, "user": user}}},
 	})
 }

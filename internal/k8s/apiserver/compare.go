@@ -10,27 +10,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Held compares etcd with what the server lists, and with what a client holds that has listed it before.
+// Held is the result of comparing etcd with a kube-apiserver and with a client's cache.
 type Held struct {
-	Listed, Cached kubediff.Comparison
-	// Ahead is set if the server answers with a revision that etcd has not reached: it holds what a restore has lost.
+	Listed kubediff.Comparison // etcd compared with the objects that the server lists
+	Cached kubediff.Comparison // etcd compared with the client's cache
+	// Ahead is set if the server responds with a revision that etcd has not reached, so it still holds data that the restore lost.
 	Ahead bool
 }
 
 // Equal reports whether no difference was found.
 func (h Held) Equal() bool { return h.Listed.Equal() && h.Cached.Equal() }
 
-// Compare reads etcd, then the server and the cache, and then etcd again.
+// Compare compares the server's objects and the cache with etcd. It reads etcd both before and after, to allow for concurrent writes.
 func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, resources []Resource) (Held, error) {
 	before, err := ReadKeys(ctx, client, prefix)
 	if err != nil {
 		return Held{}, err
 	}
-	before = steady(before)
+	before = steadyKeys(before)
 	var listed []kubediff.Object
 	var newest int64
 	for _, r := range resources {
-		objects, revision, err := c.client.listOne(ctx, r)
+		objects, revision, err := c.client.listResource(ctx, r)
 		if err != nil {
 			return Held{}, err
 		}
@@ -41,24 +42,26 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 	}
 	cached := c.Objects()
 	after, err := ReadKeys(ctx, client, prefix)
-	after = steady(after)
+	after = steadyKeys(after)
 	return Held{
-		Listed: kubediff.Compare(before, after, listed), Cached: kubediff.Compare(before, after, cached),
-		Ahead: newest > after.Revision,
+		Listed: kubediff.Compare(before, after, listed),
+		Cached: kubediff.Compare(before, after, cached),
+		Ahead:  newest > after.Revision,
 	}, err
 }
 
-// Steady returns the resources without leases and events, which are written all the time.
-func Steady(resources []Resource) (steady []Resource) {
+// Steady returns the resources other than leases and events, which change constantly.
+func Steady(resources []Resource) (stable []Resource) {
 	for _, r := range resources {
 		if r.Name != "leases" && r.Name != "events" {
-			steady = append(steady, r)
+			stable = append(stable, r)
 		}
 	}
-	return steady
+	return stable
 }
 
-func steady(reading kubediff.Reading) kubediff.Reading {
+// steadyKeys removes the keys of leases and events.
+func steadyKeys(reading kubediff.Reading) kubediff.Reading {
 	reading.Keys = slices.DeleteFunc(reading.Keys, func(key kubediff.Key) bool {
 		return key.Resource() == "leases" || key.Resource() == "events"
 	})

@@ -13,9 +13,9 @@ import (
 // ConfigMaps writes ConfigMaps to the namespace "default".
 type ConfigMaps struct{ *Client }
 
-const configMaps = "/api/v1/namespaces/default/configmaps"
+const configMapsPath = "/api/v1/namespaces/default/configmaps"
 
-// AwaitNamespace waits until the server has made the namespace, which it does after it is ready.
+// AwaitNamespace waits until the "default" namespace exists. The server creates it only after becoming ready.
 func (c ConfigMaps) AwaitNamespace(ctx context.Context) error {
 	condition := await.Condition{Name: "namespace default", Timeout: time.Minute}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
@@ -24,39 +24,40 @@ func (c ConfigMaps) AwaitNamespace(ctx context.Context) error {
 	})
 }
 
-// Create creates NAME-1 to NAME-N.
-func (c ConfigMaps) Create(ctx context.Context, name string, n int) error {
-	return c.each(ctx, http.MethodPost, name, n, func(one string) (path, body string) {
-		return configMaps, fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":%q},"data":{"state":"old"}}`, one)
+// Create creates the ConfigMaps prefix-1 to prefix-n.
+func (c ConfigMaps) Create(ctx context.Context, prefix string, n int) error {
+	return c.each(ctx, http.MethodPost, prefix, n, func(name string) (path, body string) {
+		return configMapsPath, fmt.Sprintf(`{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":%q},"data":{"state":"old"}}`, name)
 	})
 }
 
-// Change changes NAME-1 to NAME-N.
-func (c ConfigMaps) Change(ctx context.Context, name string, n int) error {
-	return c.each(ctx, http.MethodPatch, name, n, func(one string) (path, body string) {
-		return configMaps + "/" + one, `{"data":{"state":"new"}}`
+// Change updates the ConfigMaps prefix-1 to prefix-n.
+func (c ConfigMaps) Change(ctx context.Context, prefix string, n int) error {
+	return c.each(ctx, http.MethodPatch, prefix, n, func(name string) (path, body string) {
+		return configMapsPath + "/" + name, `{"data":{"state":"new"}}`
 	})
 }
 
-// Delete deletes NAME-1 to NAME-N.
-func (c ConfigMaps) Delete(ctx context.Context, name string, n int) error {
-	return c.each(ctx, http.MethodDelete, name, n, func(one string) (path, body string) { return configMaps + "/" + one, "" })
+// Delete deletes the ConfigMaps prefix-1 to prefix-n.
+func (c ConfigMaps) Delete(ctx context.Context, prefix string, n int) error {
+	return c.each(ctx, http.MethodDelete, prefix, n, func(name string) (path, body string) { return configMapsPath + "/" + name, "" })
 }
 
-func (c ConfigMaps) each(ctx context.Context, method, name string, n int, request func(one string) (path, body string)) error {
-	kind := kubeclient.JSON
+// each sends one request for each of the ConfigMaps prefix-1 to prefix-n.
+func (c ConfigMaps) each(ctx context.Context, method, prefix string, n int, request func(name string) (path, body string)) error {
+	contentType := kubeclient.JSON
 	if method == http.MethodPatch {
-		kind = kubeclient.MergePatch
+		contentType = kubeclient.MergePatch
 	}
 	for i := range n {
-		one := fmt.Sprintf("%s-%d", name, i+1)
-		path, body := request(one)
-		_, err := c.Send(ctx, method, path, kind, []byte(body))
+		name := fmt.Sprintf("%s-%d", prefix, i+1)
+		path, body := request(name)
+		_, err := c.Send(ctx, method, path, contentType, []byte(body))
 		if kubeclient.IsStatus(err, http.StatusConflict) && method == http.MethodPost {
-			err = nil // created by a request whose answer was lost
+			err = nil // created by a request whose response was lost
 		}
 		if err != nil {
-			return fmt.Errorf("%s configmap %s: %w", method, one, err)
+			return fmt.Errorf("%s configmap %s: %w", method, name, err)
 		}
 	}
 	return nil

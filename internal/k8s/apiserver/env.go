@@ -13,25 +13,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// This file runs a kube-apiserver on a cluster of a drill, and says what it shows of the objects in there.
-
-// Env says where a kube-apiserver runs, and how it reaches its etcd.
+// Env holds the resources of a drill that a kube-apiserver needs: a place to run, and credentials for etcd.
 type Env struct {
 	RunID    string
-	Dir      string            // for its files
-	Log      string            // a new file for what it prints
+	Dir      string            // directory for the server's files
+	Log      string            // path of a new file for the server's output
 	Images   harness.Images    // nil without a container engine
 	Security *harness.Security // nil without TLS
-	User     string            // of etcd; empty for none
+	User     string            // etcd user; empty without authentication
 }
 
-// Options is what the user says of the kube-apiserver, see spec.Kubernetes. An empty prefix is the default.
-type Options struct{ Server, Encryption, Prefix string }
+// Options holds the user's kube-apiserver settings. It must have the same fields as spec.Kubernetes.
+type Options struct {
+	Server     string // a path, version or image; empty to match the backup
+	Encryption string // path of the EncryptionConfiguration file, if any
+	Prefix     string // the API server's key prefix; empty for DefaultPrefix
+}
 
-// Read reads every object of the cluster through a kube-apiserver. That writes to the cluster. Beside an error it returns what is known.
-func (p Env) Read(ctx context.Context, cluster *harness.Cluster, asked Options) (*report.APIServer, error) {
+// Read reads every object in the cluster through a kube-apiserver. The server writes to the cluster when it starts. On error, the result
+// holds the information that was gathered so far.
+func (e Env) Read(ctx context.Context, cluster *harness.Cluster, opts Options) (*report.APIServer, error) {
 	result := &report.APIServer{}
-	cfg, version, err := p.Config(ctx, cluster, asked)
+	cfg, version, err := e.Config(ctx, cluster, opts)
 	if err != nil {
 		return result, err
 	}
@@ -40,28 +43,31 @@ func (p Env) Read(ctx context.Context, cluster *harness.Cluster, asked Options) 
 	if err != nil {
 		return result, err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // the client only reads
 	checked, err := Check(ctx, cfg, client)
 	if err == nil {
-		describeChecked(checked, result)
+		fillReport(checked, result)
 	}
 	return result, err
 }
 
-// Config returns how to start a kube-apiserver on the cluster, and its version.
-func (p Env) Config(ctx context.Context, cluster *harness.Cluster, asked Options) (Config, string, error) {
+// Config finds a kube-apiserver that suits the cluster's data, and returns its configuration and version.
+func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options) (Config, string, error) {
 	member := cluster.Members()[0]
 	cfg := Config{
-		RunID: p.RunID, Dir: filepath.Join(p.Dir, "apiserver"), Log: p.Log,
-		Etcd: Etcd{Prefix: cmp.Or(asked.Prefix, DefaultPrefix)}, Encryption: asked.Encryption,
+		RunID:      e.RunID,
+		Dir:        filepath.Join(e.Dir, "apiserver"),
+		Log:        e.Log,
+		Etcd:       Etcd{Prefix: cmp.Or(opts.Prefix, DefaultPrefix)},
+		Encryption: opts.Encryption,
 	}
 	endpoint, err := member.Endpoint(ctx)
 	if err != nil {
 		return cfg, "", err
 	}
 	cfg.Etcd.URLs = []string{endpoint.Client}
-	if p.Security != nil {
-		cfg.Etcd.Authority, cfg.Etcd.Certificate, cfg.Etcd.Key, err = p.Security.ClientFiles(cmp.Or(p.User, "etcd-drill"))
+	if e.Security != nil {
+		cfg.Etcd.Authority, cfg.Etcd.Certificate, cfg.Etcd.Key, err = e.Security.ClientFiles(cmp.Or(e.User, "etcd-drill"))
 		if err != nil {
 			return cfg, "", err
 		}
@@ -70,28 +76,33 @@ func (p Env) Config(ctx context.Context, cluster *harness.Cluster, asked Options
 	if err != nil {
 		return cfg, "", err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // the client only reads
 	facts, err := ReadFacts(ctx, client, cfg.Etcd.Prefix)
 	if err != nil {
 		return cfg, "", err
 	}
-	search := Search{Asked: asked.Server, Facts: facts, Dir: filepath.Join(p.Dir, "program"), Images: p.Images}
-	program, err := search.Find(ctx)
+	search := Search{Requested: opts.Server, Facts: facts, Dir: filepath.Join(e.Dir, "program"), Images: e.Images}
+	binary, err := search.Find(ctx)
 	if err == nil {
-		err = facts.CheckVersion(program)
+		err = facts.CheckVersion(binary)
 	}
-	cfg.Program, cfg.ServiceRange = program.Path, facts.ServiceRange
-	return cfg, program.Version, err
+	cfg.Program = binary.Path
+	cfg.ServiceRange = facts.ServiceRange
+	return cfg, binary.Version, err
 }
 
-// describeChecked completes the result. An object that this kube-apiserver does not serve, or not without a webhook, is only a warning.
-func describeChecked(checked Checked, result *report.APIServer) {
-	result.Ready, result.Objects, result.Warnings = checked.Ready, checked.Objects, checked.Hazards
-	unserved, unconverted := map[string]int{}, map[string]int{}
-	note := func(key, why string) {
+// fillReport adds the outcome of Check to result. An object causes only a warning if this kube-apiserver does not serve its resource, or
+// needs a conversion webhook to read it.
+func fillReport(checked Checked, result *report.APIServer) {
+	result.Ready = checked.Ready
+	result.Objects = checked.Objects
+	result.Warnings = checked.Hazards
+	unserved := map[string]int{}
+	unconverted := map[string]int{}
+	addUnread := func(key, reason string) {
 		result.UnreadCount++
 		if len(result.Unread) < maxUnread {
-			result.Unread = append(result.Unread, report.UnreadObject{Key: key, Why: why})
+			result.Unread = append(result.Unread, report.UnreadObject{Key: key, Why: reason})
 		}
 	}
 	for _, unread := range checked.Unread {
@@ -101,23 +112,32 @@ func describeChecked(checked Checked, result *report.APIServer) {
 		case strings.Contains(unread.Why, "conversion webhook for"):
 			unconverted[unread.Resource]++
 		case unread.Encrypted:
-			note(unread.Path, "it cannot be decrypted with the given --encryption-provider-config: "+unread.Why)
+			addUnread(unread.Path, "it cannot be decrypted with the given --encryption-provider-config: "+unread.Why)
 		default:
-			note(unread.Path, unread.Why)
+			addUnread(unread.Path, unread.Why)
 		}
 	}
 	for _, wrong := range checked.Wrong {
-		note(wrong.String(), "kube-apiserver shows it in a state that etcd does not hold")
+		addUnread(wrong.String(), "kube-apiserver returns a version of the object that is not in etcd")
 	}
 	for _, resource := range slices.Sorted(maps.Keys(unserved)) {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("The objects of %s (%d) were not read: this kube-apiserver does not serve them.",
-			resource, unserved[resource]))
+		result.Warnings = append(result.Warnings,
+			fmt.Sprintf("Skipped %s: this kube-apiserver does not serve the resource.", countObjects(unserved[resource], resource)))
 	}
 	for _, resource := range slices.Sorted(maps.Keys(unconverted)) {
-		result.Warnings = append(result.Warnings, fmt.Sprintf("The objects of %s (%d) can be read when their conversion webhook runs.",
-			resource, unconverted[resource]))
+		result.Warnings = append(result.Warnings,
+			fmt.Sprintf("Skipped %s: the resource can be read only while its conversion webhook runs.",
+				countObjects(unconverted[resource], resource)))
 	}
 }
 
-// maxUnread bounds the unreadable objects in a report.
+// countObjects returns a phrase such as "2 objects of type secrets".
+func countObjects(n int, resource string) string {
+	if n == 1 {
+		return "1 object of type " + resource
+	}
+	return fmt.Sprintf("%d objects of type %s", n, resource)
+}
+
+// maxUnread limits how many unreadable objects a report lists.
 const maxUnread = 100

@@ -12,60 +12,66 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Facts are what a backup tells about the API server that wrote it.
+// Facts describes the API server that wrote a backup, as inferred from the backup's objects.
 type Facts struct {
-	// Version is that of Kubernetes, for example "v1.36.3"; empty if nothing tells it. Without Exact it is that of the newest kubelet, and
-	// the API server was not older.
+	// Version is the Kubernetes version, for example "v1.36.3". It is empty if unknown.
 	Version string
-	Exact   bool
-	// Image is the image of the API server without its tag; empty if unknown.
+	// Exact reports whether Version is the API server's own version. Otherwise it is the newest kubelet's version, which is a lower bound.
+	Exact bool
+	// Image is the API server's image without its tag. It is empty if unknown.
 	Image        string
-	ServiceRange string // empty if unknown
+	ServiceRange string // the --service-cluster-ip-range; empty if unknown
 }
 
-// The fields of the messages in k8s.io/api/core/v1/generated.proto and networking/v1/generated.proto that hold the facts.
+// Protobuf field numbers from k8s.io/api/core/v1/generated.proto and networking/v1/generated.proto.
 const (
-	spec, status                  = 2, 3
-	podContainers                 = 2
-	containerImage, containerArgs = 2, 4
-	containerCommand              = 3
-	nodeInfo, kubeletVersion      = 7, 7
-	serviceCIDRs                  = 1
+	fieldSpec        = 2
+	fieldStatus      = 3
+	podContainers    = 2
+	containerImage   = 2
+	containerCommand = 3
+	containerArgs    = 4
+	nodeInfo         = 7
+	kubeletVersion   = 7
+	serviceCIDRs     = 1
 )
 
-// ReadFacts reads the facts from the etcd: from the pod that kubeadm and its likes run the API server in, or else from the newest kubelet.
+// ReadFacts reads the facts from etcd. It takes the version from the API server's static pod, which kubeadm and similar tools create, or
+// else from the newest kubelet.
 func ReadFacts(ctx context.Context, client clientv3.KV, prefix string) (Facts, error) {
 	var f Facts
-	for _, one := range []struct {
+	for _, source := range []struct {
 		path string
-		take func(kubediff.Message)
+		read func(kubediff.Message)
 	}{
-		{"/pods/kube-system/kube-apiserver-", f.takePod},
-		{"/minions/", f.takeNode},
-		{"/servicecidrs/kubernetes", f.takeRange},
+		{"/pods/kube-system/kube-apiserver-", f.readPod},
+		{"/minions/", f.readNode},
+		{"/servicecidrs/kubernetes", f.readServiceCIDR},
 	} {
-		answer, err := client.Get(ctx, prefix+one.path, clientv3.WithPrefix(), clientv3.WithLimit(keysPerRead))
+		response, err := client.Get(ctx, prefix+source.path, clientv3.WithPrefix(), clientv3.WithLimit(keysPerRead))
 		if err != nil {
-			return f, fmt.Errorf("read %s%s: %w", prefix, one.path, err)
+			return f, fmt.Errorf("read %s%s: %w", prefix, source.path, err)
 		}
-		for _, kv := range answer.Kvs {
-			if object, err := kubediff.Stored(kv.Value); err == nil { // what cannot be read tells nothing
-				one.take(object)
+		for _, kv := range response.Kvs {
+			if object, err := kubediff.Stored(kv.Value); err == nil { // skip unreadable values
+				source.read(object)
 			}
 		}
 	}
 	return f, nil
 }
 
-func (f *Facts) takePod(pod kubediff.Message) {
-	container, err := kubediff.Fields(pod.At(spec, podContainers))
+func (f *Facts) readPod(pod kubediff.Message) {
+	container, err := kubediff.Fields(pod.At(fieldSpec, podContainers))
 	if err != nil {
 		return
 	}
 	image := string(container.First(containerImage))
-	if at := strings.LastIndex(image, ":"); at > strings.LastIndex(image, "/") {
-		if version := image[at+1:]; newer(version, f.Version) {
-			f.Version, f.Exact, f.Image = plain(version), true, image[:at]
+	if colon := strings.LastIndex(image, ":"); colon > strings.LastIndex(image, "/") {
+		if version := image[colon+1:]; newer(version, f.Version) {
+			f.Version = trimBuild(version)
+			f.Exact = true
+			f.Image = image[:colon]
 		}
 	}
 	for _, arg := range append(container[containerCommand], container[containerArgs]...) {
@@ -75,42 +81,44 @@ func (f *Facts) takePod(pod kubediff.Message) {
 	}
 }
 
-func (f *Facts) takeNode(node kubediff.Message) {
-	if version := string(node.At(status, nodeInfo, kubeletVersion)); !f.Exact && newer(version, f.Version) {
-		f.Version = plain(version)
+func (f *Facts) readNode(node kubediff.Message) {
+	if version := string(node.At(fieldStatus, nodeInfo, kubeletVersion)); !f.Exact && newer(version, f.Version) {
+		f.Version = trimBuild(version)
 	}
 }
 
-func (f *Facts) takeRange(cidr kubediff.Message) {
-	if ranges, err := kubediff.Fields(cidr.First(spec)); err == nil && len(ranges[serviceCIDRs]) > 0 {
+func (f *Facts) readServiceCIDR(cidr kubediff.Message) {
+	if ranges, err := kubediff.Fields(cidr.First(fieldSpec)); err == nil && len(ranges[serviceCIDRs]) > 0 {
 		f.ServiceRange = string(bytes.Join(ranges[serviceCIDRs], []byte(",")))
 	}
 }
 
-// newer reports whether the version is valid and above the other, which may be empty.
+// newer reports whether version is valid and greater than other, which may be empty.
 func newer(version, other string) bool { return semver.Compare(version, other) > 0 }
 
-// plain cuts what a distribution appends, as in "v1.36.3+k3s1".
-func plain(version string) string { return strings.TrimSuffix(version, semver.Build(version)) }
+// trimBuild removes the build suffix that a distribution appends, as in "v1.36.3+k3s1".
+func trimBuild(version string) string { return strings.TrimSuffix(version, semver.Build(version)) }
 
-// CheckVersion refuses an API server that is too old or too new for the backup: Kubernetes goes up one minor release at a time.
-func (f Facts) CheckVersion(p Program) error {
+// CheckVersion returns an error if the kube-apiserver is too old or too new for the backup. Kubernetes supports upgrades by only one minor
+// version at a time.
+func (f Facts) CheckVersion(binary Binary) error {
 	if f.Version == "" {
 		return nil
 	}
-	server, backup := minor(p.Version), minor(f.Version)
+	server := minor(binary.Version)
+	backup := minor(f.Version)
 	switch {
 	case server < backup:
-		return fmt.Errorf("kube-apiserver %s is too old for this backup, which is of Kubernetes %s; give --kube-apiserver %s",
-			p.Version, f.Version, f.Version)
+		return fmt.Errorf("kube-apiserver %s is too old for this backup of Kubernetes %s; use --kube-apiserver %s",
+			binary.Version, f.Version, f.Version)
 	case f.Exact && server > backup+1:
-		return fmt.Errorf("kube-apiserver %s is too new for this backup, which is of Kubernetes %s: an upgrade goes one minor release "+
-			"at a time; give --kube-apiserver %s", p.Version, f.Version, f.Version)
+		return fmt.Errorf("kube-apiserver %s is too new for this backup of Kubernetes %s (upgrades cannot skip a minor version); "+
+			"use --kube-apiserver %s", binary.Version, f.Version, f.Version)
 	}
 	return nil
 }
 
 func minor(version string) (n int) {
-	_, _ = fmt.Sscanf(strings.TrimPrefix(semver.MajorMinor(version), "v1."), "%d", &n) // it is valid
+	_, _ = fmt.Sscanf(strings.TrimPrefix(semver.MajorMinor(version), "v1."), "%d", &n) // callers pass valid versions
 	return n
 }

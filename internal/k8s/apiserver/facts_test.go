@@ -2,11 +2,11 @@ package apiserver
 
 import "testing"
 
-func TestTheVersionMustFitTheBackup(t *testing.T) {
+func TestCheckVersion(t *testing.T) {
 	for _, c := range []struct {
-		backup Facts
-		server string
-		fits   bool
+		backup     Facts
+		server     string
+		compatible bool
 	}{
 		{Facts{Version: "v1.35.2", Exact: true}, "v1.35.0", true},
 		{Facts{Version: "v1.35.2", Exact: true}, "v1.36.3", true},
@@ -16,8 +16,8 @@ func TestTheVersionMustFitTheBackup(t *testing.T) {
 		{Facts{Version: "v1.33.1"}, "v1.32.0", false},
 		{Facts{}, "v1.20.0", true},
 	} {
-		if err := c.backup.CheckVersion(Program{Version: c.server}); (err == nil) != c.fits {
-			t.Errorf("kube-apiserver %s on a backup of %+v: got %v", c.server, c.backup, err)
+		if err := c.backup.CheckVersion(Binary{Version: c.server}); (err == nil) != c.compatible {
+			t.Errorf("kube-apiserver %s on a backup of %+v: got %v, want compatible: %t", c.server, c.backup, err, c.compatible)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
 
-// closedEgress lets the server reach its etcd and nothing else. The socket does not exist. Its path is relative, because
-// YAML cannot hold every directory name.
+// closedEgress is an EgressSelectorConfiguration that lets the server reach only etcd, by routing all other traffic to a socket that does
+// not exist. The socket's path is relative because YAML cannot represent every directory name.
 const closedEgress = `apiVersion: apiserver.k8s.io/v1beta1
 kind: EgressSelectorConfiguration
 egressSelections:
@@ -25,10 +25,10 @@ egressSelections:
     connection: {proxyProtocol: Direct}
 `
 
-// user is the only client of the server.
+// user is the name of the server's only user.
 const user = "etcd-drill"
 
-// policy is an ABAC policy: rights do not come from the objects in etcd.
+// policy returns an ABAC policy for user. With ABAC, permissions do not depend on the RBAC objects in etcd.
 func policy(writable bool) string {
 	const line = `{"apiVersion": "abac.authorization.kubernetes.io/v1beta1", "kind": "Policy",` +
 		` "spec": {"user": %q, %s, "readonly": %t}}` + "\n"
@@ -36,7 +36,8 @@ func policy(writable bool) string {
 		fmt.Sprintf(line, user, `"nonResourcePath": "*"`, true)
 }
 
-// writeFiles makes the folder of the server and the client that it accepts, and returns its flags.
+// writeFiles creates dir with the server's certificates and configuration, and sets s.Client to a client that the server accepts. It
+// returns the server's flags.
 func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -56,13 +57,19 @@ func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 	}
 	token := rand.Text()
 	contents := map[string][]byte{
-		"server.pem": pair.Certificate, "server-key.pem": pair.Key, "accounts-key.pem": accounts.Key, "accounts.pem": accounts.Certificate,
-		"tokens.csv": []byte(token + "," + user + "," + user + "\n"), "policy.jsonl": []byte(policy(cfg.Writable)),
-		"egress.yaml": []byte(closedEgress),
+		"server.pem":       pair.Certificate,
+		"server-key.pem":   pair.Key,
+		"accounts-key.pem": accounts.Key,
+		"accounts.pem":     accounts.Certificate,
+		"tokens.csv":       []byte(token + "," + user + "," + user + "\n"),
+		"policy.jsonl":     []byte(policy(cfg.Writable)),
+		"egress.yaml":      []byte(closedEgress),
 	}
-	args := append(flagsOf(cfg), "--bind-address="+host, "--secure-port="+port)
+	args := append(baseFlags(cfg), "--bind-address="+host, "--secure-port="+port)
 	if len(cfg.Etcd.Authority) > 0 {
-		contents["etcd-ca.pem"], contents["etcd.pem"], contents["etcd-key.pem"] = cfg.Etcd.Authority, cfg.Etcd.Certificate, cfg.Etcd.Key
+		contents["etcd-ca.pem"] = cfg.Etcd.Authority
+		contents["etcd.pem"] = cfg.Etcd.Certificate
+		contents["etcd-key.pem"] = cfg.Etcd.Key
 		args = append(args, "--etcd-cafile=etcd-ca.pem", "--etcd-certfile=etcd.pem", "--etcd-keyfile=etcd-key.pem")
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -77,21 +84,31 @@ func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 	return args, err
 }
 
-// flagsOf returns the flags of a server that do not depend on its address.
-func flagsOf(cfg Config) []string {
+// baseFlags returns the flags that do not depend on the server's address.
+func baseFlags(cfg Config) []string {
 	flags := []string{
-		"--etcd-servers=" + strings.Join(cfg.Etcd.URLs, ","), "--etcd-prefix=" + cmp.Or(cfg.Etcd.Prefix, DefaultPrefix),
+		"--etcd-servers=" + strings.Join(cfg.Etcd.URLs, ","),
+		"--etcd-prefix=" + cmp.Or(cfg.Etcd.Prefix, DefaultPrefix),
 		"--egress-selector-config-file=egress.yaml",
 		"--disable-admission-plugins=MutatingAdmissionWebhook,ValidatingAdmissionWebhook",
-		"--runtime-config=/v1/componentstatuses=false", // the server would call the controller manager and the scheduler of this machine
-		"--advertise-address=192.0.2.1",                // of no machine (RFC 5737), and published nowhere
+		// Listing component statuses would contact the controller manager and the scheduler on this machine.
+		"--runtime-config=/v1/componentstatuses=false",
+		// This address is reserved for documentation (RFC 5737), and without a reconciler it is never published.
+		"--advertise-address=192.0.2.1",
 		"--endpoint-reconciler-type=none",
 		"--service-cluster-ip-range=" + cmp.Or(cfg.ServiceRange, defaultServiceRange),
 		"--service-account-issuer=https://kubernetes.default.svc",
-		"--service-account-signing-key-file=accounts-key.pem", "--service-account-key-file=accounts.pem",
-		"--tls-cert-file=server.pem", "--tls-private-key-file=server-key.pem", "--cert-dir=.",
-		"--token-auth-file=tokens.csv", "--authorization-mode=ABAC", "--authorization-policy-file=policy.jsonl",
-		"--profiling=false", "--etcd-compaction-interval=0", // the history is compared
+		"--service-account-signing-key-file=accounts-key.pem",
+		"--service-account-key-file=accounts.pem",
+		"--tls-cert-file=server.pem",
+		"--tls-private-key-file=server-key.pem",
+		"--cert-dir=.",
+		"--token-auth-file=tokens.csv",
+		"--authorization-mode=ABAC",
+		"--authorization-policy-file=policy.jsonl",
+		"--profiling=false",
+		// Compaction would remove history that the drill compares.
+		"--etcd-compaction-interval=0",
 	}
 	if cfg.Encryption != "" {
 		flags = append(flags, "--encryption-provider-config="+cfg.Encryption)
@@ -99,8 +116,8 @@ func flagsOf(cfg Config) []string {
 	return flags
 }
 
-// DefaultPrefix is where an API server keeps its keys unless --etcd-prefix names another place.
+// DefaultPrefix is the default value of kube-apiserver's --etcd-prefix flag.
 const DefaultPrefix = "/registry"
 
-// defaultServiceRange is that of kubeadm.
+// defaultServiceRange is kubeadm's default service IP range.
 const defaultServiceRange = "10.96.0.0/12"

@@ -10,10 +10,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// List reads all objects of these resources. It leaves out a resource that the server refuses to list; Explain asks for its objects.
+// List returns all objects of the resources. It skips any resource that the server refuses to list. Use Explain to request that
+// resource's objects individually.
 func (c *Client) List(ctx context.Context, resources []Resource) ([]kubediff.Object, error) {
-	return collect(ctx, resources, func(ctx context.Context, r Resource) ([]kubediff.Object, error) {
-		objects, _, err := c.listOne(ctx, r)
+	return fetchAll(ctx, resources, func(ctx context.Context, r Resource) ([]kubediff.Object, error) {
+		objects, _, err := c.listResource(ctx, r)
 		if _, refused := errors.AsType[*kubeclient.StatusError](err); refused {
 			return nil, nil
 		}
@@ -21,23 +22,23 @@ func (c *Client) List(ctx context.Context, resources []Resource) ([]kubediff.Obj
 	})
 }
 
-// perPage is the number of objects in an answer.
-const perPage = "500"
+// pageSize is the maximum number of objects in a list response.
+const pageSize = "500"
 
-// item is the metadata of an object.
+// item is the part of a Kubernetes object that this package decodes.
 type item struct {
 	Metadata struct{ Namespace, Name, UID, ResourceVersion string }
 }
 
 func (i item) object(r Resource) kubediff.Object {
 	m := i.Metadata
-	revision, _ := strconv.ParseInt(m.ResourceVersion, 10, 64) // empty for what is stored nowhere
+	revision, _ := strconv.ParseInt(m.ResourceVersion, 10, 64) // empty for objects that are not stored in etcd
 	return kubediff.Object{Resource: r.String(), Namespace: m.Namespace, Name: m.Name, UID: m.UID, Revision: revision}
 }
 
-// listOne lists a resource, and returns the revision of the list as well.
-func (c *Client) listOne(ctx context.Context, r Resource) (objects []kubediff.Object, revision string, err error) {
-	query := url.Values{"limit": {perPage}}
+// listResource returns all objects of one resource, and the list's resource version.
+func (c *Client) listResource(ctx context.Context, r Resource) (objects []kubediff.Object, revision string, err error) {
+	query := url.Values{"limit": {pageSize}}
 	for {
 		var page struct {
 			Metadata struct{ ResourceVersion, Continue string }
@@ -46,8 +47,8 @@ func (c *Client) listOne(ctx context.Context, r Resource) (objects []kubediff.Ob
 		if err := c.Get(ctx, r.path("", "")+"?"+query.Encode(), &page); err != nil {
 			return nil, "", err
 		}
-		for _, one := range page.Items {
-			objects = append(objects, one.object(r))
+		for _, entry := range page.Items {
+			objects = append(objects, entry.object(r))
 		}
 		if page.Metadata.Continue == "" {
 			return objects, page.Metadata.ResourceVersion, nil

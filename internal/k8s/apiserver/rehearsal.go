@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Running is a kube-apiserver that clients can write to, with a client that caches its objects.
+// Running is a writable kube-apiserver together with a client that caches its objects. Both keep running while a rehearsal restores etcd.
 type Running struct {
 	*Server
 	version   string
@@ -23,7 +23,7 @@ type Running struct {
 	resources []Resource
 }
 
-// Stop ends both, before their etcd is stopped.
+// Stop stops the cache and the server. Call it before stopping etcd.
 func (r *Running) Stop() (err error) {
 	if r.cache != nil {
 		err = r.cache.Close()
@@ -31,14 +31,14 @@ func (r *Running) Stop() (err error) {
 	return errors.Join(err, r.Server.Stop())
 }
 
-// Start starts both on the cluster.
-func (p Env) Start(ctx context.Context, cluster *harness.Cluster, asked Options) (_ *Running, err error) {
-	cfg, version, err := p.Config(ctx, cluster, asked)
+// Start starts a writable kube-apiserver on the cluster, waits until it is ready, and fills the client's cache.
+func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) (_ *Running, err error) {
+	cfg, version, err := e.Config(ctx, cluster, opts)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Writable = true
-	began := time.Now()
+	start := time.Now()
 	r := &Running{version: version}
 	if r.Server, err = Start(ctx, cfg); err != nil {
 		return nil, err
@@ -51,7 +51,7 @@ func (p Env) Start(ctx context.Context, cluster *harness.Cluster, asked Options)
 	if err := r.AwaitReady(ctx, ReadyWithin); err != nil {
 		return nil, err
 	}
-	r.ready = time.Since(began)
+	r.ready = time.Since(start)
 	if err := (ConfigMaps{Client: r.Client}).AwaitNamespace(ctx); err != nil {
 		return nil, err
 	}
@@ -65,52 +65,59 @@ func (p Env) Start(ctx context.Context, cluster *harness.Cluster, asked Options)
 }
 
 const (
-	// healWithin bounds the time until a kube-apiserver and its clients show what the restored etcd holds.
-	healWithin = 90 * time.Second
-	// staleFor is how long a kube-apiserver that is ahead of its etcd may stay so. With a bumped revision it is never ahead.
-	staleFor = 15 * time.Second
+	// convergeTimeout is how long a kube-apiserver and its client may take to agree with the restored etcd.
+	convergeTimeout = 90 * time.Second
+	// aheadTimeout is how long to wait for a kube-apiserver whose revision is ahead of etcd's. After a revision bump, it is never ahead.
+	aheadTimeout = 15 * time.Second
 )
 
-// errDiffers marks a comparison that found differences.
-var errDiffers = errors.New("kube-apiserver, its client and etcd do not hold the same")
+// errDiffers indicates that a comparison found differences.
+var errDiffers = errors.New("kube-apiserver or its client has different objects than etcd")
 
-// Compare waits until the server and the client hold what the cluster holds. If they never do, it returns the last comparison beside
-// errDiffers.
-func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (held Held, err error) {
+// Compare waits until the server and the client have the same objects as etcd. If they never do, it returns the last comparison and an
+// error that wraps errDiffers.
+func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (comparison Held, err error) {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
-		return held, err
+		return comparison, err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	began := time.Now()
-	condition := await.Condition{Name: "the same objects everywhere", Interval: time.Second, Timeout: healWithin}
+	defer client.Close() //nolint:errcheck // the client only reads
+	start := time.Now()
+	condition := await.Condition{Name: "kube-apiserver to agree with etcd", Interval: time.Second, Timeout: convergeTimeout}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
-		now, err := r.cache.Compare(ctx, clientv3.KV(client), DefaultPrefix, r.resources)
+		latest, err := r.cache.Compare(ctx, clientv3.KV(client), DefaultPrefix, r.resources)
 		if err != nil {
 			return err
 		}
-		held = now
+		comparison = latest
 		switch {
-		case held.Equal():
+		case comparison.Equal():
 			return nil
-		case held.Ahead && time.Since(began) > staleFor:
+		case comparison.Ahead && time.Since(start) > aheadTimeout:
 			return await.Permanent(errDiffers)
 		}
 		return errDiffers
 	})
-	return held, err
+	return comparison, err
 }
 
-// Judge says which objects the kube-apiserver and its client hold in another state than the restored cluster.
+// Judge reports the objects for which the kube-apiserver or its client disagrees with the restored cluster.
 func (r *Running) Judge(ctx context.Context, cluster *harness.Cluster) (*report.APIServer, error) {
-	held, err := r.Compare(ctx, cluster)
+	comparison, err := r.Compare(ctx, cluster)
 	if err != nil && (!errors.Is(err, errDiffers) || context.Cause(ctx) != nil) {
 		return nil, err
 	}
-	result := &report.APIServer{Version: r.version, Ready: r.ready, Objects: held.Listed.Same, After: &report.AfterRestore{
-		Lost: namesOf(held.Listed.Lost), Old: namesOf(held.Listed.Changed), Cached: differences(held.Cached),
-	}}
-	for _, key := range held.Listed.Missing {
+	result := &report.APIServer{
+		Version: r.version,
+		Ready:   r.ready,
+		Objects: comparison.Listed.Same,
+		After: &report.AfterRestore{
+			Lost:   namesOf(comparison.Listed.Lost),
+			Old:    namesOf(comparison.Listed.Changed),
+			Cached: countDifferences(comparison.Cached),
+		},
+	}
+	for _, key := range comparison.Listed.Missing {
 		namespace, name := key.Place()
 		result.After.Hidden = append(result.After.Hidden, kubediff.Object{Resource: key.Resource(), Namespace: namespace, Name: name}.String())
 	}
@@ -118,7 +125,9 @@ func (r *Running) Judge(ctx context.Context, cluster *harness.Cluster) (*report.
 	return result, nil
 }
 
-func differences(c kubediff.Comparison) int { return len(c.Lost) + len(c.Changed) + len(c.Missing) }
+func countDifferences(c kubediff.Comparison) int {
+	return len(c.Lost) + len(c.Changed) + len(c.Missing)
+}
 
 func namesOf(objects []kubediff.Object) (names []string) {
 	for _, object := range objects {

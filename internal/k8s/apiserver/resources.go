@@ -8,14 +8,16 @@ import (
 	"strings"
 )
 
-// Resource is a kind of objects that the server can list.
+// Resource is an API resource that the server can list.
 type Resource struct {
-	Group, Version string // of which the objects are read
-	Name, Kind     string
-	Namespaced     bool
+	Group      string
+	Version    string // the version in which objects are read
+	Name       string
+	Kind       string
+	Namespaced bool
 }
 
-// String names the resource as kubectl does, for example "widgets.shop.example".
+// String returns the resource's name as kubectl prints it, for example "widgets.shop.example".
 func (r Resource) String() string {
 	if r.Group == "" {
 		return r.Name
@@ -23,7 +25,7 @@ func (r Resource) String() string {
 	return r.Name + "." + r.Group
 }
 
-// path returns the path of the resource, or of one object.
+// path returns the URL path of the resource, or of one object if name is not empty.
 func (r Resource) path(namespace, name string) string {
 	path := groupVersion{r.Group, r.Version}.path()
 	if namespace != "" {
@@ -36,7 +38,7 @@ func (r Resource) path(namespace, name string) string {
 	return path
 }
 
-// groupVersion is one version of a group, with its place in the order of the server.
+// groupVersion identifies one version of an API group.
 type groupVersion struct{ group, version string }
 
 func (v groupVersion) path() string {
@@ -46,9 +48,9 @@ func (v groupVersion) path() string {
 	return "/apis/" + v.group + "/" + v.version
 }
 
-// versions returns all versions that the server has, the preferred one of each group first.
+// versions returns all group versions that the server serves, with each group's preferred version first.
 func (c *Client) versions(ctx context.Context) ([]groupVersion, error) {
-	all := []groupVersion{{"", "v1"}}
+	versions := []groupVersion{{"", "v1"}}
 	var groups struct {
 		Groups []struct {
 			Name             string
@@ -60,45 +62,45 @@ func (c *Client) versions(ctx context.Context) ([]groupVersion, error) {
 		return nil, fmt.Errorf("list API groups: %w", err)
 	}
 	for _, g := range groups.Groups {
-		all = append(all, groupVersion{g.Name, g.PreferredVersion.Version})
+		versions = append(versions, groupVersion{g.Name, g.PreferredVersion.Version})
 		for _, v := range g.Versions {
 			if v.Version != g.PreferredVersion.Version {
-				all = append(all, groupVersion{g.Name, v.Version})
+				versions = append(versions, groupVersion{g.Name, v.Version})
 			}
 		}
 	}
-	return all, nil
+	return versions, nil
 }
 
-// Resources returns everything that the server can list, each once: custom resources in the version in which they are stored, because
-// another one may need a webhook. Groups of other API servers, which nobody can ask here, are left out.
+// Resources returns each resource that the server can list, once. Custom resources use their storage version, because other versions may
+// need a conversion webhook. The groups of aggregated API servers are omitted, because those servers are unreachable.
 func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	versions, err := c.versions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	found, err := collect(ctx, versions, c.resourcesOf)
+	found, err := fetchAll(ctx, versions, c.resourcesOf)
 	if err != nil {
 		return nil, err
 	}
-	definitions, err := c.definitions(ctx)
+	stored, err := c.storageVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
-	var all []Resource
-	known := map[string]bool{}
+	var resources []Resource
+	seen := map[string]bool{}
 	for _, r := range found {
-		r.Version = cmp.Or(definitions[r.String()], r.Version)
-		if !known[r.String()] {
-			known[r.String()] = true
-			all = append(all, r)
+		r.Version = cmp.Or(stored[r.String()], r.Version)
+		if !seen[r.String()] {
+			seen[r.String()] = true
+			resources = append(resources, r)
 		}
 	}
-	return all, nil
+	return resources, nil
 }
 
-// resourcesOf returns none for a group that does not answer.
-func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resource, err error) {
+// resourcesOf returns the listable resources of a group version. It returns none if the discovery request fails.
+func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []Resource, err error) {
 	var list struct {
 		Resources []struct {
 			Name, Kind string
@@ -110,16 +112,16 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (all []Resourc
 		return nil, ctx.Err()
 	}
 	for _, r := range list.Resources {
-		// Component statuses are stored nowhere. To list them, the server calls the controller manager and the scheduler of this machine.
+		// Component statuses are not stored in etcd. Listing them would contact the controller manager and the scheduler on this machine.
 		if slices.Contains(r.Verbs, "list") && !strings.Contains(r.Name, "/") && r.Name != "componentstatuses" {
-			all = append(all, Resource{Group: v.group, Version: v.version, Name: r.Name, Kind: r.Kind, Namespaced: r.Namespaced})
+			resources = append(resources, Resource{Group: v.group, Version: v.version, Name: r.Name, Kind: r.Kind, Namespaced: r.Namespaced})
 		}
 	}
-	return all, nil
+	return resources, nil
 }
 
-// definitions returns the versions in which the objects of custom resources are stored, if they are served.
-func (c *Client) definitions(ctx context.Context) (map[string]string, error) {
+// storageVersions maps the name of each custom resource to its storage version, if that version is served.
+func (c *Client) storageVersions(ctx context.Context) (map[string]string, error) {
 	var list struct {
 		Items []struct {
 			Metadata struct{ Name string }
@@ -132,7 +134,7 @@ func (c *Client) definitions(ctx context.Context) (map[string]string, error) {
 		}
 	}
 	if err := c.Get(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &list); err != nil {
-		return nil, fmt.Errorf("list definitions of custom resources: %w", err)
+		return nil, fmt.Errorf("list CustomResourceDefinitions: %w", err)
 	}
 	found := map[string]string{}
 	for _, d := range list.Items {

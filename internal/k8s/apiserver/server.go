@@ -1,6 +1,7 @@
-// Package apiserver runs a kube-apiserver on an etcd of this machine, and reads every object through it.
+// Package apiserver runs a local kube-apiserver against a drill's etcd cluster. It checks that every Kubernetes object in a restored
+// backup can be read, and that the server and its clients agree with etcd after a restore.
 //
-// The server reaches its etcd and nothing else: no webhook, no kubelet and no other API server that its objects name.
+// The server can connect only to its etcd. It cannot reach the webhooks, kubelets or aggregated API servers that its objects refer to.
 package apiserver
 
 import (
@@ -26,34 +27,36 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// Config says what to run, and on which etcd.
+// Config specifies the kube-apiserver to run and the etcd that it uses.
 type Config struct {
-	Program string // path of a kube-apiserver
-	RunID   string // of the run that the process belongs to
+	Program string // path of the kube-apiserver binary
+	RunID   string // the run that the process belongs to
 	Dir     string // directory for its files, which the caller removes
 	Log     string // path of a new file for its output, without encryption keys
 	Etcd    Etcd
-	// ServiceRange is the --service-cluster-ip-range of the cluster.
+	// ServiceRange is the cluster's --service-cluster-ip-range.
 	ServiceRange string
-	// Encryption is the path of the --encryption-provider-config of the cluster; empty for none.
+	// Encryption is the path of the cluster's EncryptionConfiguration file, if it has one.
 	Encryption string
 	// Writable allows clients to write. Otherwise they can only read.
 	Writable bool
 }
 
-// Etcd says how to reach an etcd.
+// Etcd specifies how to connect to an etcd cluster.
 type Etcd struct {
 	URLs   []string
-	Prefix string // below which the API server keeps its keys, for example "/registry"
-	// Authority, Certificate and Key are PEM; empty without TLS.
-	Authority, Certificate, Key []byte
+	Prefix string // the API server's key prefix, for example "/registry"
+	// The CA certificate, client certificate and client key are PEM-encoded. They are empty without TLS.
+	Authority   []byte
+	Certificate []byte
+	Key         []byte
 }
 
 // Server is a running kube-apiserver.
 type Server struct {
 	*Client
 	release func() // releases the thread that started the process; idempotent
-	life    *subprocess.Process
+	process *subprocess.Process
 
 	// logged is closed when all output is in the log. reason and logErr are set by then.
 	logged chan struct{}
@@ -113,7 +116,7 @@ func (s *Server) start(ctx context.Context, cfg Config) (err error) {
 		s.release()
 		return err
 	}
-	s.life = subprocess.Follow(cmd)
+	s.process = subprocess.Follow(cmd)
 	return nil
 }
 
@@ -123,18 +126,18 @@ func (s *Server) openLog(path string, secrets *redactor) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	from, to, err := os.Pipe()
+	reader, writer, err := os.Pipe()
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
 	s.logged = make(chan struct{})
 	go func() {
 		defer close(s.logged)
-		reason, err := copyLog(log, from, secrets)
+		reason, err := copyLog(log, reader, secrets)
 		s.reason = reason
-		s.logErr = errors.Join(err, log.Close(), from.Close())
+		s.logErr = errors.Join(err, log.Close(), reader.Close())
 	}()
-	return to, nil
+	return writer, nil
 }
 
 // awaitLog waits until the output of a server that has exited is in the log.
@@ -142,13 +145,13 @@ func (s *Server) awaitLog() (reason string, err error) {
 	select {
 	case <-s.logged:
 		return s.reason, s.logErr
-	case <-time.After(stopWithin):
+	case <-time.After(exitTimeout):
 		return "", errors.New("a child process of kube-apiserver is still running")
 	}
 }
 
-// stopWithin is how long a kube-apiserver may take to exit after a signal.
-const stopWithin = 10 * time.Second
+// exitTimeout is how long a kube-apiserver may take to exit after a signal.
+const exitTimeout = 10 * time.Second
 
 // Stop stops the server, and returns when it has exited and its log is complete. It is idempotent.
 func (s *Server) Stop() error {
@@ -163,16 +166,16 @@ func (s *Server) Stop() error {
 }
 
 func (s *Server) terminate() error {
-	if !s.life.Running() {
+	if !s.process.Running() {
 		return nil
 	}
 	err := errors.New("kube-apiserver did not exit after SIGKILL")
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
-		err = errors.Join(err, subprocess.SignalGroup(s.life.PID, signal))
+		err = errors.Join(err, subprocess.SignalGroup(s.process.PID, signal))
 		select {
-		case <-s.life.Ended:
+		case <-s.process.Ended:
 			return nil
-		case <-time.After(stopWithin):
+		case <-time.After(exitTimeout):
 		}
 	}
 	return err
@@ -183,22 +186,23 @@ func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-s.life.Ended:
-		return fmt.Errorf("kube-apiserver: %w", s.failure())
+	case <-s.process.Ended:
+		return fmt.Errorf("kube-apiserver: %w", s.exitError())
 	}
 }
 
-// AwaitReady waits until the server is ready. While it is not, each doubt is called, and an error from one of them ends the wait.
-func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ...func(context.Context, *NotReadyError) error) error {
-	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: within}
+// AwaitReady waits until the server is ready. Each time the server reports that it is not ready, AwaitReady calls the diagnose functions,
+// and stops waiting if one of them returns an error.
+func (s *Server) AwaitReady(ctx context.Context, timeout time.Duration, diagnose ...func(context.Context, *NotReadyError) error) error {
+	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: timeout}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		if !s.life.Running() {
-			return await.Permanent(s.failure())
+		if !s.process.Running() {
+			return await.Permanent(s.exitError())
 		}
 		err := s.ready(ctx)
-		if stuck := new(NotReadyError); errors.As(err, &stuck) {
-			for _, doubt := range doubts {
-				if reason := doubt(ctx, stuck); reason != nil {
+		if notReady := new(NotReadyError); errors.As(err, &notReady) {
+			for _, check := range diagnose {
+				if reason := check(ctx, notReady); reason != nil {
 					return await.Permanent(reason)
 				}
 			}
@@ -208,22 +212,24 @@ func (s *Server) AwaitReady(ctx context.Context, within time.Duration, doubts ..
 }
 
 // NotReadyError is the response of a server that is listening but not ready.
-type NotReadyError struct{ Failing []string } // the names of its checks
+type NotReadyError struct {
+	Failing []string // the names of the failing readiness checks
+}
 
 // onlyCaches reports whether the server is only waiting for its caches to fill.
-func (n *NotReadyError) onlyCaches() bool { return slices.Equal(n.Failing, []string{"informer-sync"}) }
+func (e *NotReadyError) onlyCaches() bool { return slices.Equal(e.Failing, []string{"informer-sync"}) }
 
 // Error lists the failing checks.
-func (n *NotReadyError) Error() string { return "not ready: " + strings.Join(n.Failing, ", ") }
+func (e *NotReadyError) Error() string { return "not ready: " + strings.Join(e.Failing, ", ") }
 
 // ready returns a NotReadyError if any of the server's readiness checks fail.
 func (s *Server) ready(ctx context.Context) error {
 	_, err := s.Send(ctx, http.MethodGet, "/readyz?verbose", "", nil)
 	var status *kubeclient.StatusError
 	if err == nil || !errors.As(err, &status) {
-		var refused *net.OpError
-		if errors.As(err, &refused) {
-			return errors.New("it does not listen yet")
+		var netErr *net.OpError
+		if errors.As(err, &netErr) {
+			return errors.New("the server is not listening yet")
 		}
 		return err
 	}
@@ -237,8 +243,8 @@ func (s *Server) ready(ctx context.Context) error {
 	return &NotReadyError{Failing: failing}
 }
 
-// failure describes why the process exited.
-func (s *Server) failure() error {
+// exitError describes why the process exited.
+func (s *Server) exitError() error {
 	reason, _ := s.awaitLog() // Stop reports the error
-	return exitcause.ExplainLimit(fmt.Errorf("it exited (%s): %s", s.life.State, cmp.Or(reason, "its log gives no reason")))
+	return exitcause.ExplainLimit(fmt.Errorf("the process exited (%s): %s", s.process.State, cmp.Or(reason, "its log gives no reason")))
 }

@@ -6,10 +6,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Settings reads the objects that can stop a restored cluster.
+// Settings reads the objects that can prevent a restored Kubernetes cluster from working.
 func (c *Client) Settings(ctx context.Context) (s kubediff.Settings, err error) {
 	for _, resource := range []string{"validatingwebhookconfigurations", "mutatingwebhookconfigurations"} {
-		hooks, err := items[kubediff.Webhooks](ctx, c, "/apis/admissionregistration.k8s.io/v1/"+resource)
+		hooks, err := listItems[kubediff.Webhooks](ctx, c, "/apis/admissionregistration.k8s.io/v1/"+resource)
 		if err != nil {
 			return s, err
 		}
@@ -18,17 +18,19 @@ func (c *Client) Settings(ctx context.Context) (s kubediff.Settings, err error) 
 		}
 		s.Webhooks = append(s.Webhooks, hooks...)
 	}
-	if s.Services, err = items[kubediff.APIService](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices"); err != nil {
+	if s.Services, err = listItems[kubediff.APIService](ctx, c, "/apis/apiregistration.k8s.io/v1/apiservices"); err != nil {
 		return s, err
 	}
-	if s.Slices, err = items[kubediff.EndpointSlice](ctx, c, "/apis/discovery.k8s.io/v1/endpointslices"); err != nil {
+	if s.Slices, err = listItems[kubediff.EndpointSlice](ctx, c, "/apis/discovery.k8s.io/v1/endpointslices"); err != nil {
 		return s, err
 	}
-	s.Namespaces, err = items[kubediff.Namespace](ctx, c, "/api/v1/namespaces")
+	s.Namespaces, err = listItems[kubediff.Namespace](ctx, c, "/api/v1/namespaces")
 	return s, err
 }
 
-func items[T any](ctx context.Context, c *Client, path string) ([]T, error) {
+// listItems returns the items of the list at path.
+func listItems[T any](ctx context.Context, c *Client, path string) ([]T, error) {
 	var list struct{ Items []T }
-	return list.Items, c.Get(ctx, path, &list)
+	err := c.Get(ctx, path, &list)
+	return list.Items, err
 }

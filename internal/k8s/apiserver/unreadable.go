@@ -11,28 +11,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Unread is a key whose object was not listed.
+// Unread is an etcd key whose object could not be read through the kube-apiserver.
 type Unread struct {
 	kubediff.Key
 	Resource string // empty if the server has no such resource
 	Why      string
-	Failed   bool // the server has found it and could not read it
+	Failed   bool // the server found the object but failed to read it
 }
 
-// Explain asks for every object that was not listed. It returns those that cannot be read; the
-// others are fine, although their resource cannot be listed.
+// Explain requests each object that was missing from the lists, and returns those that cannot be read. The others are intact, even though
+// their resource could not be listed.
 func (c *Client) Explain(ctx context.Context, resources []Resource, missing []kubediff.Key) ([]Unread, error) {
-	return collect(ctx, missing, func(ctx context.Context, key kubediff.Key) ([]Unread, error) {
+	return fetchAll(ctx, missing, func(ctx context.Context, key kubediff.Key) ([]Unread, error) {
 		return c.explain(ctx, resources, key)
 	})
 }
 
 func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff.Key) ([]Unread, error) {
-	at := slices.IndexFunc(resources, func(r Resource) bool { return holds(r, key) })
-	if at < 0 {
+	i := slices.IndexFunc(resources, func(r Resource) bool { return belongsTo(key, r) })
+	if i < 0 {
 		return []Unread{{Key: key, Why: "kube-apiserver has no such resource"}}, nil
 	}
-	r := resources[at]
+	r := resources[i]
 	namespace, name := key.Place()
 	if !r.Namespaced {
 		namespace = ""
@@ -42,22 +42,23 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 	var status *kubeclient.StatusError
 	switch {
 	case errors.As(err, &status) && status.Code == http.StatusNotFound:
-		return []Unread{{Key: key, Resource: r.String(), Why: "kube-apiserver does not find it"}}, nil
+		return []Unread{{Key: key, Resource: r.String(), Why: "kube-apiserver cannot find the object"}}, nil
 	case errors.As(err, &status):
 		return []Unread{{Key: key, Resource: r.String(), Why: status.Message, Failed: status.Code == http.StatusInternalServerError}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", key.Path, err)
 	}
-	if object := got.object(r); object.Revision != key.Revision || !key.Sealed && object.UID != key.UID {
-		return []Unread{{Key: key, Resource: r.String(), Why: fmt.Sprintf("kube-apiserver shows revision %d of it, and etcd has %d",
-			object.Revision, key.Revision)}}, nil
+	object := got.object(r)
+	if object.Revision != key.Revision || (!key.Sealed && object.UID != key.UID) {
+		reason := fmt.Sprintf("kube-apiserver returns revision %d of the object, but etcd has revision %d", object.Revision, key.Revision)
+		return []Unread{{Key: key, Resource: r.String(), Why: reason}}, nil
 	}
 	return nil, nil
 }
 
-// holds reports whether the key is of this resource. A value names its kind. The path alone names the resource, and the group only of
-// custom resources.
-func holds(r Resource, key kubediff.Key) bool {
+// belongsTo reports whether the key is an object of the resource. It uses the kind from the stored value if there is one. Otherwise it
+// uses the key's path, which contains the resource name, but the group only for custom resources.
+func belongsTo(key kubediff.Key, r Resource) bool {
 	if key.Kind != "" {
 		return key.Kind == r.Kind && key.Group() == r.Group
 	}
