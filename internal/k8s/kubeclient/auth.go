@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// identity is a transport that proves who sends a request.
-type identity struct {
+// authTransport is an http.RoundTripper that adds the user's credentials to each request.
+type authTransport struct {
 	User
 	cluster Cluster
 	next    *http.Transport
@@ -18,73 +18,74 @@ type identity struct {
 }
 
 // RoundTrip implements http.RoundTripper.
-func (i *identity) RoundTrip(request *http.Request) (*http.Response, error) {
+func (t *authTransport) RoundTrip(request *http.Request) (*http.Response, error) {
 	request = request.Clone(request.Context())
-	token, err := i.token(request.Context()) //nolint:contextcheck // a plugin runs to its end
+	token, err := t.token(request.Context()) //nolint:contextcheck // a plugin always runs to completion
 	if err != nil {
 		return nil, err
 	}
 	if token != "" {
 		request.Header.Set("Authorization", "Bearer "+token)
-	} else if i.Username != "" {
-		request.SetBasicAuth(i.Username, i.Password)
+	} else if t.Username != "" {
+		request.SetBasicAuth(t.Username, t.Password)
 	}
-	if i.Impersonate != "" {
-		request.Header.Set("Impersonate-User", i.Impersonate)
-		request.Header["Impersonate-Group"] = i.ImpersonateGroups
-		if i.ImpersonateUID != "" {
-			request.Header.Set("Impersonate-Uid", i.ImpersonateUID)
+	if t.Impersonate != "" {
+		request.Header.Set("Impersonate-User", t.Impersonate)
+		request.Header["Impersonate-Group"] = t.ImpersonateGroups
+		if t.ImpersonateUID != "" {
+			request.Header.Set("Impersonate-Uid", t.ImpersonateUID)
 		}
-		for name, values := range i.ImpersonateExtra {
+		for name, values := range t.ImpersonateExtra {
 			request.Header["Impersonate-Extra-"+url.QueryEscape(name)] = values
 		}
 	}
-	answer, err := i.next.RoundTrip(request)
-	if err == nil && answer.StatusCode == http.StatusUnauthorized {
-		i.plugin.forget()
-		i.next.CloseIdleConnections() // they may have its certificate
+	response, err := t.next.RoundTrip(request)
+	if err == nil && response.StatusCode == http.StatusUnauthorized {
+		t.plugin.forget()
+		t.next.CloseIdleConnections() // they may use the rejected certificate
 	}
-	return answer, err
+	return response, err
 }
 
-// token returns the token to send; empty for none. One in a file is replaced there before it expires.
-func (i *identity) token(ctx context.Context) (string, error) {
-	if i.TokenFile != "" {
-		text, err := os.ReadFile(i.TokenFile)
+// token returns the bearer token, or "" if there is none. A token file is read every time, because it is rotated before it expires.
+func (t *authTransport) token(ctx context.Context) (string, error) {
+	if t.TokenFile != "" {
+		text, err := os.ReadFile(t.TokenFile)
 		return strings.TrimSpace(string(text)), err
 	}
-	if i.Token != "" || !i.asksPlugin() {
-		return i.Token, nil
+	if t.Token != "" || !t.usesPlugin() {
+		return t.Token, nil
 	}
-	given, err := i.plugin.ask(ctx, i.Exec, i.cluster)
-	return given.Token, err
+	cred, err := t.plugin.get(ctx, t.Exec, t.cluster)
+	return cred.Token, err
 }
 
-// asksPlugin reports whether a plugin gives the credentials, which it does only if there are no others.
-func (i *identity) asksPlugin() bool {
-	return i.Exec != nil && i.Token+i.TokenFile+i.Username+i.ClientCertificate == "" && len(i.ClientCertificateData) == 0
+// usesPlugin reports whether the credentials come from an exec plugin, which is the case only if no others are configured.
+func (t *authTransport) usesPlugin() bool {
+	return t.Exec != nil && t.Token+t.TokenFile+t.Username+t.ClientCertificate == "" && len(t.ClientCertificateData) == 0
 }
 
-// certificate returns that of the client; an empty one for none.
-func (i *identity) certificate(asked *tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	public, err := content(i.ClientCertificateData, i.ClientCertificate)
+// certificate returns the client certificate, which is empty if none is configured.
+func (t *authTransport) certificate(request *tls.CertificateRequestInfo) (*tls.Certificate, error) {
+	certPEM, err := dataOrFile(t.ClientCertificateData, t.ClientCertificate)
 	if err != nil {
 		return nil, err
 	}
-	private, err := content(i.ClientKeyData, i.ClientKey)
+	keyPEM, err := dataOrFile(t.ClientKeyData, t.ClientKey)
 	if err != nil {
 		return nil, err
 	}
-	if i.asksPlugin() {
-		given, err := i.plugin.ask(asked.Context(), i.Exec, i.cluster)
+	if t.usesPlugin() {
+		cred, err := t.plugin.get(request.Context(), t.Exec, t.cluster)
 		if err != nil {
 			return nil, err
 		}
-		public, private = []byte(given.ClientCertificateData), []byte(given.ClientKeyData)
+		certPEM = []byte(cred.ClientCertificateData)
+		keyPEM = []byte(cred.ClientKeyData)
 	}
-	if len(public) == 0 {
+	if len(certPEM) == 0 {
 		return &tls.Certificate{}, nil
 	}
-	pair, err := tls.X509KeyPair(public, private)
+	pair, err := tls.X509KeyPair(certPEM, keyPEM)
 	return &pair, err
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
 
-// answering returns a server that answers with what it sees of the client, and the cluster that it is. It refuses the token "expired".
-func answering(t *testing.T, authority *pki.Authority) Cluster {
+// startEchoServer starts a server that responds with the credentials that it received, and rejects the token "expired".
+func startEchoServer(t *testing.T, authority *pki.Authority) Cluster {
 	t.Helper()
 	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") == "Bearer expired" {
@@ -33,7 +33,7 @@ func answering(t *testing.T, authority *pki.Authority) Cluster {
 				seen += fmt.Sprint(" ", values)
 			}
 		}
-		json.NewEncoder(w).Encode(seen) //nolint:errcheck,gosec // the client sees it
+		json.NewEncoder(w).Encode(seen) //nolint:errcheck,gosec // the client checks it
 	}))
 	clients := x509.NewCertPool()
 	clients.AppendCertsFromPEM(authority.Certificate())
@@ -44,7 +44,7 @@ func answering(t *testing.T, authority *pki.Authority) Cluster {
 	return Cluster{Server: server.URL, CertificateAuthorityData: trusted}
 }
 
-func TestARequestProvesWhoSendsIt(t *testing.T) {
+func TestRequestsCarryCredentials(t *testing.T) {
 	authority, err := pki.NewAuthority("test")
 	if err != nil {
 		t.Fatal(err)
@@ -53,7 +53,7 @@ func TestARequestProvesWhoSendsIt(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cluster := answering(t, authority)
+	cluster := startEchoServer(t, authority)
 	login := write(t, "login", "#!/bin/sh\n"+`echo "$KUBERNETES_EXEC_INFO" >"$0.info"; echo '{"status": {"token": "'$1$SUFFIX'"}}'`)
 	if err := os.Chmod(login, 0o700); err != nil {
 		t.Fatal(err)
@@ -79,23 +79,23 @@ func TestARequestProvesWhoSendsIt(t *testing.T) {
 		}
 		var seen string
 		if err := client.Get(t.Context(), "/", &seen); err != nil || seen != want {
-			t.Errorf("the server sees %q, %v; want %q", seen, err, want)
+			t.Errorf("the server received %q, %v; want %q", seen, err, want)
 		}
 	}
 	if info, err := os.ReadFile(login + ".info"); err != nil || !strings.Contains(string(info), cluster.Server) {
-		t.Errorf("the plugin was told %s, %v", info, err)
+		t.Errorf("got exec info %s, %v; want it to contain the server's URL", info, err)
 	}
 }
 
-// A plugin is slow or asks a question, so it runs again only after its credentials have expired or were refused.
-func TestAPluginRunsAgainWhenItIsNeeded(t *testing.T) {
+// A plugin can be slow or interactive, so it runs again only after its credentials have expired or were rejected.
+func TestPluginRunsAgainOnlyWhenNeeded(t *testing.T) {
 	authority, err := pki.NewAuthority("test")
 	if err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
 	login := write(t, "login", `cd `+dir+`; echo >>runs; echo '{"status": {"token": "'$(cat token)'"}}'`)
-	client, err := New(answering(t, authority), User{Exec: &plugin{Command: "sh", Args: []string{login}}})
+	client, err := New(startEchoServer(t, authority), User{Exec: &plugin{Command: "sh", Args: []string{login}}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -111,14 +111,14 @@ func TestAPluginRunsAgainWhenItIsNeeded(t *testing.T) {
 		err := client.Get(t.Context(), "/", &seen)
 		runs, _ := os.ReadFile(filepath.Join(dir, "runs"))
 		if IsStatus(err, http.StatusUnauthorized) != c.refused || len(runs) != c.runs {
-			t.Errorf("request %d: %q, %v after %d runs", i, seen, err, len(runs))
+			t.Errorf("request %d: got %q, %v after %d runs; want %+v", i, seen, err, len(runs), c)
 		}
 	}
 }
 
 func TestCredentialsAreNotSentInTheClear(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		json.NewEncoder(w).Encode(r.Header.Get("Authorization")) //nolint:errcheck,gosec // the client sees it
+		json.NewEncoder(w).Encode(r.Header.Get("Authorization")) //nolint:errcheck,gosec // the client checks it
 	}))
 	defer server.Close()
 	client, err := New(Cluster{Server: server.URL}, User{Token: "secret"})
@@ -127,6 +127,6 @@ func TestCredentialsAreNotSentInTheClear(t *testing.T) {
 	}
 	var seen string
 	if err := client.Get(t.Context(), "/", &seen); err != nil || seen != "" {
-		t.Errorf("the server sees %q, %v", seen, err)
+		t.Errorf("the server received %q, %v; want no credentials", seen, err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package kubeclient sends requests to the API server of a Kubernetes cluster. It finds the server and the credentials as kubectl does.
+// Package kubeclient sends requests to a Kubernetes API server. It finds the server and the credentials in the same way as kubectl.
 package kubeclient
 
 import (
@@ -16,34 +16,34 @@ import (
 type Client struct {
 	// Server is the URL of the API server.
 	Server string
-	// Namespace is the one that the kubeconfig or the pod of this program names, or else "default".
+	// Namespace is the namespace from the kubeconfig or of the pod that this process runs in, or else "default".
 	Namespace string
 
 	http *http.Client
 }
 
-// The types of what is sent.
+// Content types for request bodies.
 const (
 	JSON       = "application/json"
 	MergePatch = "application/merge-patch+json"
 )
 
-// StatusError is an answer that is not a success.
+// StatusError is a response with a status code outside 2xx.
 type StatusError struct {
 	Code    int
-	Message string // of the API server
-	Text    string // the whole answer
+	Message string // the API server's message
+	Text    string // the complete response body
 }
 
-// Error returns the message of the API server.
+// Error returns the API server's message and the status code.
 func (s *StatusError) Error() string { return fmt.Sprintf("%s (%d)", s.Message, s.Code) }
 
 func statusError(code int, text []byte) error {
-	var said struct{ Message string }
-	if json.Unmarshal(text, &said) != nil || said.Message == "" {
-		said.Message = http.StatusText(code)
+	var status struct{ Message string }
+	if json.Unmarshal(text, &status) != nil || status.Message == "" {
+		status.Message = http.StatusText(code)
 	}
-	return &StatusError{Code: code, Message: said.Message, Text: string(text)}
+	return &StatusError{Code: code, Message: status.Message, Text: string(text)}
 }
 
 // IsStatus reports whether an error wraps a StatusError with this code.
@@ -52,25 +52,25 @@ func IsStatus(err error, code int) bool {
 	return errors.As(err, &status) && status.Code == code
 }
 
-// Get reads an answer in JSON.
-func (c *Client) Get(ctx context.Context, path string, into any) error {
-	answer, err := c.Send(ctx, http.MethodGet, path, "", nil)
+// Get sends a GET request and decodes the JSON response into result.
+func (c *Client) Get(ctx context.Context, path string, result any) error {
+	data, err := c.Send(ctx, http.MethodGet, path, "", nil)
 	if err == nil {
-		err = json.Unmarshal(answer, into)
+		err = json.Unmarshal(data, result)
 	}
 	return err
 }
 
-// busyWithin bounds how long a request is repeated. A server is also busy for ever if it cannot fill its cache of a resource.
-const busyWithin = 5 * time.Second
+// retryTimeout limits how long a throttled request is retried. A server that cannot fill its cache for a resource throttles forever.
+const retryTimeout = 5 * time.Second
 
-// Send sends a request with a body of this type, and again if the server is busy, for a few seconds. It returns the answer. One that is
-// not a success is a StatusError.
-func (c *Client) Send(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
-	for began := time.Now(); ; {
-		answer, err := c.once(ctx, method, path, kind, body)
-		if !IsStatus(err, http.StatusTooManyRequests) || time.Since(began) > busyWithin {
-			return answer, err
+// Send sends a request and returns the response body. It retries for a few seconds while the server responds with 429 Too Many Requests.
+// An unsuccessful response is returned as a *StatusError.
+func (c *Client) Send(ctx context.Context, method, path, contentType string, body []byte) ([]byte, error) {
+	for start := time.Now(); ; {
+		data, err := c.sendOnce(ctx, method, path, contentType, body)
+		if !IsStatus(err, http.StatusTooManyRequests) || time.Since(start) > retryTimeout {
+			return data, err
 		}
 		select {
 		case <-ctx.Done():
@@ -80,27 +80,27 @@ func (c *Client) Send(ctx context.Context, method, path, kind string, body []byt
 	}
 }
 
-func (c *Client) once(ctx context.Context, method, path, kind string, body []byte) ([]byte, error) {
-	answer, err := c.Open(ctx, method, path, kind, body)
+func (c *Client) sendOnce(ctx context.Context, method, path, contentType string, body []byte) ([]byte, error) {
+	stream, err := c.Open(ctx, method, path, contentType, body)
 	if err != nil {
 		return nil, err
 	}
-	defer answer.Close() //nolint:errcheck // it was read
-	return io.ReadAll(io.LimitReader(answer, maxAnswer))
+	defer stream.Close() //nolint:errcheck // read-only
+	return io.ReadAll(io.LimitReader(stream, maxResponseBytes))
 }
 
-// maxAnswer bounds an answer: a page of 500 of the largest objects that etcd takes by default.
-const maxAnswer = 1 << 30
+// maxResponseBytes limits a response body. It fits a page of 500 objects of etcd's default maximum size.
+const maxResponseBytes = 1 << 30
 
-// Open is Send for an answer that is read while it comes. It sends the request once.
-func (c *Client) Open(ctx context.Context, method, path, kind string, body []byte) (io.ReadCloser, error) {
+// Open is like Send, but returns the response body as a stream and does not retry. The caller must close the stream.
+func (c *Client) Open(ctx context.Context, method, path, contentType string, body []byte) (io.ReadCloser, error) {
 	request, err := http.NewRequestWithContext(ctx, method, c.Server+path, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
 	}
 	request.Header.Set("Accept", JSON)
-	if kind != "" {
-		request.Header.Set("Content-Type", kind)
+	if contentType != "" {
+		request.Header.Set("Content-Type", contentType)
 	}
 	response, err := c.http.Do(request)
 	if err != nil {
@@ -109,7 +109,7 @@ func (c *Client) Open(ctx context.Context, method, path, kind string, body []byt
 	if response.StatusCode/100 == 2 {
 		return response.Body, nil
 	}
-	defer response.Body.Close() //nolint:errcheck // it was read
-	text, err := io.ReadAll(io.LimitReader(response.Body, maxAnswer))
+	defer response.Body.Close() //nolint:errcheck // read-only
+	text, err := io.ReadAll(io.LimitReader(response.Body, maxResponseBytes))
 	return nil, errors.Join(statusError(response.StatusCode, text), err)
 }

@@ -14,39 +14,39 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// The channels of the protocol of kubectl exec: the first byte of each message (k8s.io/client-go/tools/remotecommand/websocket.go).
+// Channels of the kubectl exec protocol. The first byte of each message is its channel (k8s.io/client-go/tools/remotecommand/websocket.go).
 const (
-	channelInput byte = iota
-	channelOutput
-	channelErrors
+	channelStdin byte = iota
+	channelStdout
+	channelStderr
 	channelStatus
 )
 
-// messageBytes is the size of the messages of kubectl.
+// messageBytes is the message size that kubectl uses.
 const messageBytes = 32 << 10
 
-// A ping keeps proxies from closing a connection that is silent. The times are those of kubectl.
+// Pings keep proxies from closing an idle connection. The values are the same as kubectl's.
 const (
-	pingEvery  = 5 * time.Second
-	pongWithin = time.Minute
+	pingInterval = 5 * time.Second
+	pongTimeout  = time.Minute
 )
 
-// Exec connects the stream to the input and output of a process in a pod, and returns when the process has ended or the input is closed.
-// The path is that of the subresource exec with its parameters.
+// Exec connects the stream to the stdin and stdout of a process in a pod. It returns when the process exits or the stream reaches EOF.
+// path is the pod's exec subresource, including its query parameters.
 func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	// Version 5 ends the input alone, which older servers cannot do, and nobody needs here.
+	// Version 5 adds closing stdin separately. That is not needed here, so version 4 from older servers also works.
 	options := &websocket.DialOptions{HTTPClient: c.http, Subprotocols: []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
-	connection, answer, err := websocket.Dial(ctx, c.Server+path, options) //nolint:bodyclose // Dial has closed it, or it is the connection
+	connection, response, err := websocket.Dial(ctx, c.Server+path, options) //nolint:bodyclose // Dial has closed it, or it is the connection
 	if errors.Is(err, websocket.ErrBadStatus) {
-		text, _ := io.ReadAll(answer.Body) // its beginning, from memory
-		return statusError(answer.StatusCode, text)
+		text, _ := io.ReadAll(response.Body) // Dial has buffered the beginning of the body
+		return statusError(response.StatusCode, text)
 	}
 	if err != nil {
 		return err
 	}
-	defer connection.CloseNow() //nolint:errcheck // the process has ended, or its connection
+	defer connection.CloseNow() //nolint:errcheck // the process has exited or the connection is broken
 	connection.SetReadLimit(-1)
 	go func() {
 		defer cancel()
@@ -59,22 +59,22 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 	return receive(ctx, connection, stream)
 }
 
-// ping returns when the other side does not answer, or the context has ended.
+// ping sends pings until the server stops responding or ctx is done.
 func ping(ctx context.Context, connection *websocket.Conn) {
 	for ctx.Err() == nil {
-		answered, cancel := context.WithTimeout(ctx, pongWithin)
-		err := connection.Ping(answered)
+		pingCtx, cancel := context.WithTimeout(ctx, pongTimeout)
+		err := connection.Ping(pingCtx)
 		cancel()
 		if err != nil {
 			return
 		}
-		await.Sleep(ctx, pingEvery)
+		await.Sleep(ctx, pingInterval)
 	}
 }
 
-// send returns when the input has ended, or the connection.
+// send copies input to the process until either the input or the connection is closed.
 func send(ctx context.Context, connection *websocket.Conn, input io.Reader) {
-	message := make([]byte, 1+messageBytes) // the first byte is channelInput
+	message := make([]byte, 1+messageBytes) // the first byte is channelStdin
 	for {
 		n, err := input.Read(message[1:])
 		if n > 0 {
@@ -86,9 +86,9 @@ func send(ctx context.Context, connection *websocket.Conn, input io.Reader) {
 	}
 }
 
-// receive returns nil when the process has ended with success.
+// receive copies the process's stdout to output. It returns nil if the process exits successfully.
 func receive(ctx context.Context, connection *websocket.Conn, output io.Writer) error {
-	var printed bytes.Buffer // to its standard error
+	var stderr bytes.Buffer
 	for {
 		_, message, err := connection.Reader(ctx)
 		var channel [1]byte
@@ -97,20 +97,20 @@ func receive(ctx context.Context, connection *websocket.Conn, output io.Writer) 
 		}
 		if err == nil {
 			switch channel[0] {
-			case channelOutput:
+			case channelStdout:
 				_, err = io.Copy(output, message)
-			case channelErrors:
-				_, err = io.Copy(&printed, message)
+			case channelStderr:
+				_, err = io.Copy(&stderr, message)
 			case channelStatus:
-				var end struct{ Status, Message string }
-				if err = json.NewDecoder(message).Decode(&end); err == nil && end.Status == "Success" {
+				var status struct{ Status, Message string }
+				if err = json.NewDecoder(message).Decode(&status); err == nil && status.Status == "Success" {
 					return nil
 				}
-				err = errors.Join(err, errors.New(end.Message))
+				err = errors.Join(err, errors.New(status.Message))
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("%w %s", err, bytes.TrimSpace(printed.Bytes()))
+			return fmt.Errorf("%w %s", err, bytes.TrimSpace(stderr.Bytes()))
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// kubeconfig is what this package reads of the files of kubectl (https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/).
+// kubeconfig is the subset of a kubeconfig file that this package reads (https://kubernetes.io/docs/reference/config-api/kubeconfig.v1/).
 type kubeconfig struct {
 	CurrentContext string `json:"current-context"`
 	Contexts       []namedContext
@@ -37,7 +37,7 @@ type namedUser struct {
 	User User
 }
 
-// Cluster says where an API server is, and how it proves its identity.
+// Cluster holds an API server's address and the settings for verifying its certificate.
 type Cluster struct {
 	Server                   string      `json:"server"`
 	TLSServerName            string      `json:"tls-server-name"`
@@ -53,7 +53,7 @@ type extension struct {
 	Extension any
 }
 
-// User says how a client proves its identity.
+// User holds a client's credentials.
 type User struct {
 	ClientCertificate     string                 `json:"client-certificate"`
 	ClientCertificateData []byte                 `json:"client-certificate-data"`
@@ -71,11 +71,11 @@ type User struct {
 	Exec                  *plugin                `json:"exec"`
 }
 
-// podFiles is the folder in which Kubernetes gives each pod an account.
-const podFiles = "/var/run/secrets/kubernetes.io/serviceaccount/"
+// serviceAccountDir is the directory in which Kubernetes mounts a pod's service account.
+const serviceAccountDir = "/var/run/secrets/kubernetes.io/serviceaccount/"
 
 // Load returns a client for the cluster that kubectl would use with these values of --kubeconfig and --context. Both may be empty. Without
-// a kubeconfig it is the cluster of the pod in which this program runs.
+// a kubeconfig, Load uses the service account of the pod that this process runs in.
 func Load(file, context string) (*Client, error) {
 	config, err := readKubeconfigs(file)
 	if err != nil {
@@ -83,9 +83,11 @@ func Load(file, context string) (*Client, error) {
 	}
 	cluster, user, namespace, err := config.choose(context)
 	if host := os.Getenv("KUBERNETES_SERVICE_HOST"); err != nil && context == "" && host != "" {
-		if _, missing := os.Stat(podFiles + "token"); missing == nil {
+		if _, statErr := os.Stat(serviceAccountDir + "token"); statErr == nil {
 			server := "https://" + net.JoinHostPort(host, os.Getenv("KUBERNETES_SERVICE_PORT"))
-			cluster, user, err = Cluster{Server: server, CertificateAuthority: podFiles + "ca.crt"}, User{TokenFile: podFiles + "token"}, nil
+			cluster = Cluster{Server: server, CertificateAuthority: serviceAccountDir + "ca.crt"}
+			user = User{TokenFile: serviceAccountDir + "token"}
+			err = nil
 		}
 	}
 	if err != nil {
@@ -95,17 +97,17 @@ func Load(file, context string) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, _ := os.ReadFile(podFiles + "namespace") // outside of a pod there is none
-	client.Namespace = cmp.Or(namespace, os.Getenv("POD_NAMESPACE"), string(own), "default")
+	podNamespace, _ := os.ReadFile(serviceAccountDir + "namespace") // exists only in a pod
+	client.Namespace = cmp.Or(namespace, os.Getenv("POD_NAMESPACE"), string(podNamespace), "default")
 	return client, nil
 }
 
-// readKubeconfigs reads this file, or else those that kubectl reads. Of several clusters, users or contexts with one name, the first one
-// counts.
-func readKubeconfigs(file string) (all kubeconfig, err error) {
+// readKubeconfigs reads the file or, if file is empty, merges the files that kubectl would read. If several clusters, users or contexts
+// have the same name, the first one wins.
+func readKubeconfigs(file string) (merged kubeconfig, err error) {
 	files := []string{file}
 	if file == "" {
-		home, _ := os.UserHomeDir() // without one there is no file
+		home, _ := os.UserHomeDir() // without a home directory, the file is not found
 		files = filepath.SplitList(cmp.Or(os.Getenv("KUBECONFIG"), filepath.Join(home, ".kube", "config")))
 	}
 	for _, path := range files {
@@ -113,23 +115,23 @@ func readKubeconfigs(file string) (all kubeconfig, err error) {
 		if file == "" && (path == "" || errors.Is(err, fs.ErrNotExist)) {
 			continue
 		}
-		var one kubeconfig
+		var config kubeconfig
 		if err == nil {
-			err = yaml.Unmarshal(text, &one)
+			err = yaml.Unmarshal(text, &config)
 		}
 		if err != nil {
-			return all, fmt.Errorf("read kubeconfig %s: %w", path, err)
+			return merged, fmt.Errorf("read kubeconfig %s: %w", path, err)
 		}
-		one.resolve(filepath.Dir(path))
-		all.CurrentContext = cmp.Or(all.CurrentContext, one.CurrentContext)
-		all.Contexts = append(all.Contexts, one.Contexts...)
-		all.Clusters = append(all.Clusters, one.Clusters...)
-		all.Users = append(all.Users, one.Users...)
+		config.resolve(filepath.Dir(path))
+		merged.CurrentContext = cmp.Or(merged.CurrentContext, config.CurrentContext)
+		merged.Contexts = append(merged.Contexts, config.Contexts...)
+		merged.Clusters = append(merged.Clusters, config.Clusters...)
+		merged.Users = append(merged.Users, config.Users...)
 	}
-	return all, nil
+	return merged, nil
 }
 
-// resolve makes relative paths begin at the folder of the kubeconfig.
+// resolve interprets relative paths as relative to dir, the kubeconfig's directory.
 func (k *kubeconfig) resolve(dir string) {
 	var paths []*string
 	for i := range k.Clusters {
@@ -149,31 +151,31 @@ func (k *kubeconfig) resolve(dir string) {
 	}
 }
 
-// choose returns what the context names, or the current one if its name is empty.
+// choose returns the cluster, user and namespace of the context, or of the current context if the name is empty.
 func (k *kubeconfig) choose(context string) (cluster Cluster, user User, namespace string, err error) {
 	if len(k.Contexts) == 0 {
-		return cluster, user, "", errors.New("there is no kubeconfig, and this is no pod; name a file with --kubeconfig or $KUBECONFIG")
+		return cluster, user, "", errors.New("no kubeconfig found, and not running in a pod; specify a file with --kubeconfig or $KUBECONFIG")
 	}
 	name := cmp.Or(context, k.CurrentContext)
-	at := slices.IndexFunc(k.Contexts, func(c namedContext) bool { return c.Name == name })
-	if at < 0 {
+	i := slices.IndexFunc(k.Contexts, func(c namedContext) bool { return c.Name == name })
+	if i < 0 {
 		var names []string
-		for _, one := range k.Contexts {
-			names = append(names, one.Name)
+		for _, c := range k.Contexts {
+			names = append(names, c.Name)
 		}
 		slices.Sort(names)
-		missing := "the kubeconfig has no current-context"
+		problem := "the kubeconfig has no current-context"
 		if name != "" {
-			missing = fmt.Sprintf("the kubeconfig has no context %q", name)
+			problem = fmt.Sprintf("the kubeconfig has no context %q", name)
 		}
-		return cluster, user, "", fmt.Errorf("%s; choose one with --context: %s", missing, strings.Join(names, ", "))
+		return cluster, user, "", fmt.Errorf("%s; choose one with --context: %s", problem, strings.Join(names, ", "))
 	}
-	chosen := k.Contexts[at].Context
-	if at = slices.IndexFunc(k.Users, func(u namedUser) bool { return u.Name == chosen.User }); at >= 0 {
-		user = k.Users[at].User
+	chosen := k.Contexts[i].Context
+	if i = slices.IndexFunc(k.Users, func(u namedUser) bool { return u.Name == chosen.User }); i >= 0 {
+		user = k.Users[i].User
 	}
-	if at = slices.IndexFunc(k.Clusters, func(c namedCluster) bool { return c.Name == chosen.Cluster }); at < 0 {
-		return cluster, user, "", fmt.Errorf("the context %q of the kubeconfig names a cluster that is not in it", name)
+	if i = slices.IndexFunc(k.Clusters, func(c namedCluster) bool { return c.Name == chosen.Cluster }); i < 0 {
+		return cluster, user, "", fmt.Errorf("kubeconfig context %q refers to an undefined cluster", name)
 	}
-	return k.Clusters[at].Cluster, user, chosen.Namespace, nil
+	return k.Clusters[i].Cluster, user, chosen.Namespace, nil
 }

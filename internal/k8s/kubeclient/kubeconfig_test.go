@@ -16,25 +16,25 @@ func write(t *testing.T, name, text string) string {
 	return path
 }
 
-func TestAKubeconfigWithoutAClusterIsExplained(t *testing.T) {
+func TestLoadErrors(t *testing.T) {
 	t.Setenv("KUBERNETES_SERVICE_HOST", "")
 	path := write(t, "config", `{apiVersion: v1, kind: Config, clusters: [{name: test, cluster: {server: "https://127.0.0.1:1"}}],
 		contexts: [{name: mine, context: {cluster: test}}, {name: gone, context: {cluster: missing}}]}`)
 	for _, c := range []struct{ path, variable, context, want string }{
 		{path, "", "", "no current-context; choose one with --context: gone, mine"},
 		{path, "", "other", `no context "other"; choose one with --context: gone, mine`},
-		{path, "", "gone", `"gone" of the kubeconfig names a cluster that is not in it`},
-		{"", path + ".none", "", "there is no kubeconfig"},
+		{path, "", "gone", `"gone" refers to an undefined cluster`},
+		{"", path + ".none", "", "no kubeconfig found"},
 		{path + ".none", path, "mine", "no such file"},
 	} {
 		t.Setenv("KUBECONFIG", c.variable)
 		if _, err := Load(c.path, c.context); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%+v: got %v", c, err)
+			t.Errorf("context %q: got %v, want %q", c.context, err, c.want)
 		}
 	}
 }
 
-func TestTheFirstOfSeveralKubeconfigsCounts(t *testing.T) {
+func TestFirstKubeconfigWins(t *testing.T) {
 	first := write(t, "first", `{contexts: [{name: one, context: {cluster: c, user: u, namespace: mine}}],
 		clusters: [{name: c, cluster: {server: "https://first", certificate-authority: ../ca.crt}}]}`)
 	second := write(t, "second", `{current-context: one, contexts: [{name: one, context: {cluster: other}}],
@@ -47,7 +47,7 @@ func TestTheFirstOfSeveralKubeconfigsCounts(t *testing.T) {
 	}
 	cluster, user, namespace, err := config.choose("")
 	if err != nil || cluster.Server != "https://first" || namespace != "mine" {
-		t.Errorf("got %+v, namespace %q, %v", cluster, namespace, err)
+		t.Errorf("got %+v, namespace %q, %v; want the values from the first file", cluster, namespace, err)
 	}
 	for got, want := range map[string]string{
 		cluster.CertificateAuthority: filepath.Join(filepath.Dir(first), "../ca.crt"),

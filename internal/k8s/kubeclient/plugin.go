@@ -13,25 +13,28 @@ import (
 	"golang.org/x/term"
 )
 
-// plugin is a program that prints credentials (https://kubernetes.io/docs/reference/config-api/client-authentication.v1/).
+// plugin is a command that prints credentials (https://kubernetes.io/docs/reference/config-api/client-authentication.v1/).
 type plugin struct {
-	APIVersion, Command, InstallHint, InteractiveMode string
-
+	APIVersion         string
+	Command            string
+	InstallHint        string
+	InteractiveMode    string
 	Args               []string
 	Env                []struct{ Name, Value string }
 	ProvideClusterInfo bool
 }
 
-// credential is what a plugin prints as status.
+// credential is the status field of a plugin's output.
 type credential struct {
-	Token, ClientCertificateData, ClientKeyData string
-
-	ExpirationTimestamp time.Time // zero for never
+	Token                 string
+	ClientCertificateData string
+	ClientKeyData         string
+	ExpirationTimestamp   time.Time // zero if the credential does not expire
 }
 
-// credentials keeps what a plugin has printed until it expires. The zero value has nothing.
+// credentials caches a plugin's credential until it expires. The zero value is an empty cache.
 type credentials struct {
-	mu   sync.Mutex // also held while the plugin runs, because it may ask the user
+	mu   sync.Mutex // also held while the plugin runs, because the plugin may prompt the user
 	last *credential
 }
 
@@ -41,22 +44,22 @@ func (c *credentials) forget() {
 	c.last = nil
 }
 
-func (c *credentials) ask(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
+func (c *credentials) get(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.last != nil && (c.last.ExpirationTimestamp.IsZero() || time.Now().Before(c.last.ExpirationTimestamp)) {
 		return *c.last, nil
 	}
-	given, err := p.run(ctx, cluster)
+	cred, err := p.run(ctx, cluster)
 	if err != nil {
-		return given, fmt.Errorf("get credentials from %s: %w", p.Command, err)
+		return cred, fmt.Errorf("get credentials from %s: %w", p.Command, err)
 	}
-	c.last = &given
-	return given, nil
+	c.last = &cred
+	return cred, nil
 }
 
-// run runs the plugin to its end: somebody may be typing a password.
-func (p *plugin) run(ctx context.Context, cluster Cluster) (given credential, err error) {
+// run runs the plugin to completion even if ctx is done, because the user may be typing a password.
+func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err error) {
 	interactive := p.InteractiveMode != "Never" && term.IsTerminal(int(os.Stdin.Fd()))
 	spec := map[string]any{"interactive": interactive}
 	if p.ProvideClusterInfo {
@@ -64,7 +67,7 @@ func (p *plugin) run(ctx context.Context, cluster Cluster) (given credential, er
 	}
 	info, err := json.Marshal(map[string]any{"apiVersion": p.APIVersion, "kind": "ExecCredential", "spec": spec})
 	if err != nil {
-		return given, err
+		return cred, err
 	}
 	command := exec.CommandContext(context.WithoutCancel(ctx), p.Command, p.Args...)
 	command.Env = os.Environ()
@@ -76,33 +79,36 @@ func (p *plugin) run(ctx context.Context, cluster Cluster) (given credential, er
 	if interactive {
 		command.Stdin = os.Stdin
 	}
-	printed, err := command.Output()
+	output, err := command.Output()
 	if errors.Is(err, exec.ErrNotFound) && p.InstallHint != "" {
 		err = fmt.Errorf("%w; %s", err, p.InstallHint)
 	}
 	if err != nil {
-		return given, err
+		return cred, err
 	}
-	var answer struct{ Status *credential }
-	if err := json.Unmarshal(printed, &answer); err != nil {
-		return given, err
+	var response struct{ Status *credential }
+	if err := json.Unmarshal(output, &response); err != nil {
+		return cred, err
 	}
-	if answer.Status == nil || answer.Status.Token+answer.Status.ClientCertificateData == "" {
-		return given, errors.New("it printed none")
+	if response.Status == nil || response.Status.Token+response.Status.ClientCertificateData == "" {
+		return cred, errors.New("the plugin printed no credentials")
 	}
-	return *answer.Status, nil
+	return *response.Status, nil
 }
 
-// forPlugin returns what a plugin may know of the cluster.
+// forPlugin returns the cluster information that is passed to a plugin.
 func (c Cluster) forPlugin() map[string]any {
-	about := map[string]any{
-		"server": c.Server, "tls-server-name": c.TLSServerName, "insecure-skip-tls-verify": c.InsecureSkipTLSVerify,
-		"certificate-authority-data": c.CertificateAuthorityData, "proxy-url": c.ProxyURL,
+	info := map[string]any{
+		"server":                     c.Server,
+		"tls-server-name":            c.TLSServerName,
+		"insecure-skip-tls-verify":   c.InsecureSkipTLSVerify,
+		"certificate-authority-data": c.CertificateAuthorityData,
+		"proxy-url":                  c.ProxyURL,
 	}
-	for _, one := range c.Extensions {
-		if one.Name == "client.authentication.k8s.io/exec" {
-			about["config"] = one.Extension
+	for _, ext := range c.Extensions {
+		if ext.Name == "client.authentication.k8s.io/exec" {
+			info["config"] = ext.Extension
 		}
 	}
-	return about
+	return info
 }

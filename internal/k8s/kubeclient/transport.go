@@ -13,58 +13,63 @@ import (
 	"time"
 )
 
-// New returns a client for this cluster. It speaks HTTP/1.1, because Exec needs that.
+// New returns a client for the cluster. It uses HTTP/1.1, which Exec requires.
 func New(cluster Cluster, user User) (*Client, error) {
 	if user.AuthProvider != nil {
-		return nil, fmt.Errorf("the kubeconfig has an auth-provider, %s; Kubernetes has replaced it by exec plugins", user.AuthProvider.Name)
+		return nil, fmt.Errorf("the kubeconfig uses the unsupported auth-provider %s; use an exec plugin instead", user.AuthProvider.Name)
 	}
 	var err error
-	cluster.CertificateAuthorityData, err = content(cluster.CertificateAuthorityData, cluster.CertificateAuthority)
+	cluster.CertificateAuthorityData, err = dataOrFile(cluster.CertificateAuthorityData, cluster.CertificateAuthority)
 	if err != nil {
-		return nil, fmt.Errorf("read certificate authority of the cluster: %w", err)
+		return nil, fmt.Errorf("read the cluster's CA certificate: %w", err)
 	}
-	trust, err := cluster.trust()
+	config, err := cluster.tlsConfig()
 	if err != nil {
 		return nil, err
 	}
 	transport := &http.Transport{
-		Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 30 * time.Second}).DialContext,
-		TLSClientConfig: trust, TLSHandshakeTimeout: 10 * time.Second, MaxIdleConnsPerHost: 25, IdleConnTimeout: 90 * time.Second,
+		Proxy:               http.ProxyFromEnvironment,
+		DialContext:         (&net.Dialer{Timeout: 30 * time.Second}).DialContext,
+		TLSClientConfig:     config,
+		TLSHandshakeTimeout: 10 * time.Second,
+		MaxIdleConnsPerHost: 25,
+		IdleConnTimeout:     90 * time.Second,
 	}
 	if cluster.ProxyURL != "" {
 		proxy, err := url.Parse(cluster.ProxyURL)
 		if err != nil {
-			return nil, fmt.Errorf("read proxy-url of the kubeconfig: %w", err)
+			return nil, fmt.Errorf("parse the kubeconfig's proxy-url: %w", err)
 		}
 		transport.Proxy = http.ProxyURL(proxy)
 	}
 	client := &Client{Server: strings.TrimSuffix(cluster.Server, "/"), http: &http.Client{Transport: transport}}
-	if strings.HasPrefix(cluster.Server, "https://") { // anybody could read them otherwise
-		identity := &identity{User: user, cluster: cluster, next: transport}
-		trust.GetClientCertificate = identity.certificate
-		client.http.Transport = identity
+	if strings.HasPrefix(cluster.Server, "https://") { // never send credentials in plain text
+		auth := &authTransport{User: user, cluster: cluster, next: transport}
+		config.GetClientCertificate = auth.certificate
+		client.http.Transport = auth
 	}
 	return client, nil
 }
 
-// content returns the data, or else that of the file; nil without both.
-func content(data []byte, file string) ([]byte, error) {
+// dataOrFile returns data if it is not empty, and otherwise the file's contents. It returns no data if neither is set.
+func dataOrFile(data []byte, file string) ([]byte, error) {
 	if len(data) > 0 || file == "" {
 		return data, nil
 	}
 	return os.ReadFile(file)
 }
 
-// trust says which certificates of a server are accepted.
-func (c Cluster) trust() (*tls.Config, error) {
+// tlsConfig returns the TLS configuration that verifies the server's certificate.
+func (c Cluster) tlsConfig() (*tls.Config, error) {
 	config := &tls.Config{
-		ServerName: c.TLSServerName, MinVersion: tls.VersionTLS12,
-		InsecureSkipVerify: c.InsecureSkipTLSVerify, //nolint:gosec // the user has asked for it
+		ServerName:         c.TLSServerName,
+		MinVersion:         tls.VersionTLS12,
+		InsecureSkipVerify: c.InsecureSkipTLSVerify, //nolint:gosec // set explicitly in the user's kubeconfig
 	}
 	if len(c.CertificateAuthorityData) > 0 {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(c.CertificateAuthorityData) {
-			return nil, errors.New("the certificate authority of the cluster is no certificate in PEM")
+			return nil, errors.New("the cluster's CA data contains no PEM certificate")
 		}
 	}
 	return config, nil
