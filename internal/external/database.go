@@ -29,8 +29,12 @@ func (r Restored) ReadDatabase(
 	absent := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(m.List, id) != nil })
 	// Each revision takes at least one Raft entry, and a restore resets the Raft log.
 	bumped := m.Revision-int64(m.Applied) > source.RestorePoint
-	copied := len(absent) > 0 && source.RaftIndex > 0 && m.Applied+1 >= source.RaftIndex+uint64(max(m.Revision-source.RestorePoint, 0))
-	if !copied && !(compacted && bumped) {
+	// A copied data directory continues the backup's Raft log, so it has an entry for every revision since the backup.
+	newRevisions := uint64(max(m.Revision-source.RestorePoint, 0))
+	continuesLog := source.RaftIndex > 0 && m.Applied+1 >= source.RaftIndex+newRevisions
+	maybeCopied := len(absent) > 0 && continuesLog
+	maybeOnlyMarked := compacted && bumped
+	if !maybeCopied && !maybeOnlyMarked {
 		return compacted, nil
 	}
 	path := filepath.Join(dir, "restored.db")

@@ -31,25 +31,30 @@ func Survey(ctx context.Context, cluster *harness.Cluster, key string) []verify.
 	statuses := make([]verify.MemberStatus, cluster.Size())
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {
-		wg.Go(func() {
-			statuses[i].Name = m.Name()
-			if err := readStatus(ctx, m, key, &statuses[i]); err != nil {
-				statuses[i].Fault = err.Error()
-			}
-			if statuses[i].Member != 0 {
-				return
-			}
-			response, err := m.AskAsPeer(ctx, harness.AnyCluster, "")
-			if errors.Is(err, syscall.ECONNREFUSED) {
-				statuses[i].Fault = faultRefused
-			} else if err == nil {
-				statuses[i].Cluster = response.As
-				statuses[i].Fault = "the member responds to peers but not to clients"
-			}
-		})
+		wg.Go(func() { statuses[i] = surveyMember(ctx, m, key) })
 	}
 	wg.Wait()
 	return statuses
+}
+
+// surveyMember returns one member's status, and falls back to its peer port if its client port does not respond.
+func surveyMember(ctx context.Context, m *harness.Member, key string) verify.MemberStatus {
+	status := verify.MemberStatus{Name: m.Name()}
+	if err := readStatus(ctx, m, key, &status); err != nil {
+		status.Fault = err.Error()
+	}
+	if status.Member != 0 {
+		return status
+	}
+	response, err := m.AskAsPeer(ctx, harness.AnyCluster, "")
+	switch {
+	case errors.Is(err, syscall.ECONNREFUSED):
+		status.Fault = faultRefused
+	case err == nil:
+		status.Cluster = response.As
+		status.Fault = "the member responds to peers but not to clients"
+	}
+	return status
 }
 
 // readStatus fills in result from the member's client port and, unless key is empty, checks that the member has the key.

@@ -114,7 +114,7 @@ func (p Program) RunCut(ctx context.Context, store Store) (tried bool, err error
 	return len(paths) > 0, err
 }
 
-// truncateBlocks is the file size limit that Cut sets, in 512-byte blocks. It is smaller than any etcd database.
+// truncateBlocks is the file size limit for a truncated backup, in 512-byte blocks. It is smaller than any etcd database.
 const truncateBlocks = "32"
 
 // Cut wraps a command with a file size limit, so that the files that it writes are truncated, as on a full disk.

@@ -52,11 +52,11 @@ func newRedactor(secrets []string) *redactor {
 func encodings(value string) []string {
 	quoted := strconv.Quote(value)
 	hexadecimal := hex.EncodeToString([]byte(value))
-	all := []string{value, quoted[1 : len(quoted)-1], url.QueryEscape(value), hexadecimal, strings.ToUpper(hexadecimal)}
+	forms := []string{value, quoted[1 : len(quoted)-1], url.QueryEscape(value), hexadecimal, strings.ToUpper(hexadecimal)}
 	for offset := range 3 { // inside a longer text, the value can start at any position of a base64 group
-		all = append(all, base64.RawStdEncoding.EncodeToString([]byte(value[offset:])))
+		forms = append(forms, base64.RawStdEncoding.EncodeToString([]byte(value[offset:])))
 	}
-	return all
+	return forms
 }
 
 // redact replaces every part of a secret with a placeholder.

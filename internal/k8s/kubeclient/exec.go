@@ -38,7 +38,8 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 	defer cancel()
 	// Version 5 adds closing stdin separately. That is not needed here, so version 4 from older servers also works.
 	options := &websocket.DialOptions{HTTPClient: c.http, Subprotocols: []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
-	connection, response, err := websocket.Dial(ctx, c.Server+path, options) //nolint:bodyclose // Dial has closed it, or it is the connection
+	//nolint:bodyclose // on success, the body is the connection; on failure, Dial closes it
+	connection, response, err := websocket.Dial(ctx, c.Server+path, options)
 	if errors.Is(err, websocket.ErrBadStatus) {
 		text, _ := io.ReadAll(response.Body) // Dial has buffered the beginning of the body
 		return statusError(response.StatusCode, text)
@@ -90,27 +91,38 @@ func send(ctx context.Context, connection *websocket.Conn, input io.Reader) {
 func receive(ctx context.Context, connection *websocket.Conn, output io.Writer) error {
 	var stderr bytes.Buffer
 	for {
-		_, message, err := connection.Reader(ctx)
-		var channel [1]byte
-		if err == nil {
-			_, err = io.ReadFull(message, channel[:])
-		}
-		if err == nil {
-			switch channel[0] {
-			case channelStdout:
-				_, err = io.Copy(output, message)
-			case channelStderr:
-				_, err = io.Copy(&stderr, message)
-			case channelStatus:
-				var status struct{ Status, Message string }
-				if err = json.NewDecoder(message).Decode(&status); err == nil && status.Status == "Success" {
-					return nil
-				}
-				err = errors.Join(err, errors.New(status.Message))
-			}
-		}
+		exited, err := receiveMessage(ctx, connection, output, &stderr)
 		if err != nil {
 			return fmt.Errorf("%w %s", err, bytes.TrimSpace(stderr.Bytes()))
 		}
+		if exited {
+			return nil
+		}
 	}
+}
+
+// receiveMessage handles one message from the server, and reports whether the process has exited successfully.
+func receiveMessage(ctx context.Context, connection *websocket.Conn, stdout, stderr io.Writer) (exited bool, err error) {
+	_, message, err := connection.Reader(ctx)
+	if err != nil {
+		return false, err
+	}
+	var channel [1]byte
+	if _, err := io.ReadFull(message, channel[:]); err != nil {
+		return false, err
+	}
+	switch channel[0] {
+	case channelStdout:
+		_, err = io.Copy(stdout, message)
+	case channelStderr:
+		_, err = io.Copy(stderr, message)
+	case channelStatus:
+		var status struct{ Status, Message string }
+		err = json.NewDecoder(message).Decode(&status)
+		if err == nil && status.Status == "Success" {
+			return true, nil
+		}
+		err = errors.Join(err, errors.New(status.Message))
+	}
+	return false, err
 }

@@ -10,10 +10,10 @@ import (
 // Process tracks a child process until it exits.
 type Process struct {
 	PID int
-	// Ended is closed when the process has exited. State and the exit time are valid only after that.
+	// Ended is closed when the process has exited. The fields below are valid only after that.
 	Ended chan struct{}
 	State *os.ProcessState
-	At    time.Time
+	At    time.Time // exit time
 }
 
 // Follow waits in the background for a command that has been started. The caller must not call cmd.Wait.
