@@ -20,8 +20,8 @@ import (
 // It adds to r.Run.StillListed the backup's members that are still listed in the database although they are not in the cluster. This
 // means that the backup was copied rather than restored, and etcd will load those members when it restarts.
 //
-// compacted is whether the member reports a compaction beyond the backup. The result is whether the cluster was compacted after the
-// restore, which excludes the compaction mark set by a revision bump. If the database is not read, the result equals compacted.
+// compacted is whether the member appears to have been compacted past the backup, which a revision bump also causes. The result is true
+// only for a real compaction after the restore. If the database is not read, the result equals compacted.
 func (r Restored) ReadDatabase(
 	ctx context.Context, source recovery.Source, worker offline.Worker, dir string, compacted bool,
 ) (_ bool, err error) {

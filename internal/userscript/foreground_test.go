@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// A listener stands in for etcd. The error must have the reason whether AwaitLingering gives up or the context times out first.
+// A listener stands in for etcd. The error must include the reason whether the wait gives up or the context times out first.
 func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 	errTimeout := errors.New("it took too long")
 	for name, ready := range map[string]time.Duration{"given up": time.Second, "timeout": 8 * time.Second} {

@@ -191,8 +191,8 @@ func (s *Server) Wait(ctx context.Context) error {
 	}
 }
 
-// AwaitReady waits until the server is ready. Each time the server reports that it is not ready, AwaitReady calls the diagnose functions,
-// and stops waiting if one of them returns an error.
+// AwaitReady waits until the server is ready. The diagnose functions are called each time the server reports that it is not ready, and an
+// error from one of them stops the wait.
 func (s *Server) AwaitReady(ctx context.Context, timeout time.Duration, diagnose ...func(context.Context, *NotReadyError) error) error {
 	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: timeout}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
