@@ -2,17 +2,17 @@ package ledger
 
 import "iter"
 
-// Cursor reads a stream value by value, so that several streams can be merged. After an error it has no head; callers check Err at the end
-// of the merge.
+// Cursor reads a stream one value at a time, so that several streams can be merged. After an error OK is false, so callers must check Err
+// when the merge is done.
 type Cursor[T any] struct {
-	Head T
-	OK   bool // whether there is a head
+	Head T    // the current value
+	OK   bool // whether Head is valid
 	Err  error
-	Stop func() // ends the reading
+	Stop func() // releases the stream
 	pull func() (T, error, bool)
 }
 
-// NewCursor opens a cursor on the first value of a stream; a nil stream is an empty one. The caller calls Stop.
+// NewCursor returns a cursor at the first value of a stream. A nil stream is treated as empty. The caller must call Stop.
 func NewCursor[T any](stream Stream[T]) *Cursor[T] {
 	if stream == nil {
 		stream = func(func(T, error) bool) {}
@@ -29,14 +29,14 @@ func (c *Cursor[T]) Advance() {
 	c.OK = c.OK && c.Err == nil
 }
 
-// Skip advances past all values that come before the wanted one.
+// Skip advances while before reports true for the current value.
 func (c *Cursor[T]) Skip(before func(T) bool) {
 	for c.OK && before(c.Head) {
 		c.Advance()
 	}
 }
 
-// Take returns the head and advances.
+// Take returns the current value and advances.
 func (c *Cursor[T]) Take() T {
 	head := c.Head
 	c.Advance()

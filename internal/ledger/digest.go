@@ -6,18 +6,18 @@ import (
 	"encoding/hex"
 )
 
-// digestBytes is how much of the HMAC is kept: 128 bits are beyond any chance of two values of one drill meeting.
+// digestBytes is the length to which the HMAC is truncated. With 128 bits, a collision within one drill is practically impossible.
 const digestBytes = 16
 
-// Digest returns the keyed digest under which evidence speaks of a value: the first 16 bytes of HMAC-SHA256 in lower-case
-// hexadecimal. It is keyed because small secrets can be guessed from bare digests; digests made with different keys cannot
-// be compared.
+// Digest returns the digest that represents a value in the evidence: the first 16 bytes of its HMAC-SHA256, in lowercase hexadecimal. The
+// digest is keyed because short secrets could be guessed from a plain hash. Digests computed with different keys cannot be compared.
 func Digest(key, value []byte) string { return Digester(key)(value) }
 
-// Digester returns Digest under this key, for one goroutine that makes many.
+// Digester returns a function that computes Digest with the given key and reuses its buffers. The function is not safe for concurrent use.
 func Digester(key []byte) func(value []byte) string {
 	mac := hmac.New(sha256.New, key)
-	sum, text := make([]byte, 0, sha256.Size), make([]byte, hex.EncodedLen(digestBytes))
+	sum := make([]byte, 0, sha256.Size)
+	text := make([]byte, hex.EncodedLen(digestBytes))
 	return func(value []byte) string {
 		mac.Reset()
 		mac.Write(value) // never fails, see hash.Hash

@@ -1,8 +1,9 @@
-// Package ledger holds the drill's written evidence as pure data: what the load asked for and what came of it (Entry), and
-// what a cluster or a backup says it holds (Record, Pair).
+// Package ledger defines the record formats of a drill's evidence. The ledger itself is the record of every write that the workload sent
+// and its outcome (Entry). Record, KeyValue, Lease and State describe the content of a cluster or backup, and ClientHistory holds the
+// responses that readers and watchers received.
 //
-// All of it is kept as sorted streams; no type here holds a whole drill in memory. The package knows neither etcd nor
-// files: it reads from an io.Reader and writes to an io.Writer.
+// Large data is handled as sorted streams, so that a drill never has to fit in memory. The package depends on neither etcd nor the file
+// system: it reads from an io.Reader and writes to an io.Writer.
 package ledger
 
 import (
@@ -13,77 +14,76 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// Outcome tells what is known about a write after its call returned.
+// Outcome is the result of a write as far as the client knows.
 type Outcome string
 
 const (
 	// Acknowledged means that the response reached the client.
 	Acknowledged Outcome = "acknowledged"
-	// Refused means that etcd said no before the proposal, or from apply: the write certainly has no effect. The errors that
-	// count are a closed list, kept with the load.
+	// Refused means that etcd rejected the write, either before proposing it or while applying it, so it certainly had no effect. Package
+	// load has the fixed list of errors that count as rejections.
 	Refused Outcome = "refused"
-	// Unknown means everything else. A timeout is unknown, never lost.
+	// Unknown covers every other result: the write may or may not have been applied. A timeout is unknown, never lost.
 	Unknown Outcome = "unknown"
 )
 
-// Op is the request that was made.
+// Op is the type of a write request.
 type Op string
 
-// The operations of the load.
+// The workload's operations.
 const (
 	OpPut    Op = "put"
 	OpDelete Op = "delete"
 	OpTxn    Op = "txn"
-	OpGrant  Op = "grant" // a lease was granted; owns no revision
-	// OpRevoke ends a lease, which deletes the keys attached to it. Owns is never set, because the answer does not tell whether there were
-	// any.
+	OpGrant  Op = "grant" // grants a lease, which does not create a revision
+	// OpRevoke revokes a lease, which deletes its keys. Entry.Owns is never set, because the response does not show whether there were any.
 	OpRevoke Op = "revoke"
 )
 
-// Guard is a comparison on which a transaction depends, as etcd has it: a number or the digest of a value is compared with a field of a
-// key. A key that does not exist has the version 0.
+// Guard is one comparison in a transaction's condition. It compares a field of a key with a number or a value digest. As in etcd, a key
+// that does not exist has version 0.
 type Guard struct {
 	Key    Key    `json:"k"`
-	End    Key    `json:"e,omitempty"` // if set, the comparison must hold for each key from Key up to, and without, End
-	Field  string `json:"f"`           // FieldVersion, FieldModified, …
+	End    Key    `json:"e,omitempty"` // if set, the comparison must hold for every key in [Key, End)
+	Field  string `json:"f"`           // one of the Field constants
 	Is     string `json:"is"`          // "=", "!=", "<" or ">"
 	Number int64  `json:"n,omitempty"`
 	Digest string `json:"d,omitempty"`
 }
 
-// The fields of a key that are compared, or that order an answer.
+// The key fields that a Guard can compare and a Read can sort by.
 const (
 	FieldVersion  = "version"
 	FieldCreated  = "create"
 	FieldModified = "mod"
 	FieldValue    = "value"
-	FieldLease    = "lease" // not in the order of an answer
+	FieldLease    = "lease" // not a sort field
 )
 
-// ValueHead returns the beginning of all values that this write puts. It tells which of two values is the greater one.
+// ValueHead returns the prefix of every value that the given write puts. It determines the order of two values, which digests do not.
 func ValueHead(worker int, seq int64) string { return fmt.Sprintf("w%02d s%06d ", worker, seq) }
 
-// Change is what a write does to one key.
+// Change is the effect of a write on one key.
 type Change struct {
 	Key    Key    `json:"k"`
 	Delete bool   `json:"del,omitempty"`
-	Digest string `json:"d,omitempty"`    // of the value put; empty for a delete
+	Digest string `json:"d,omitempty"`    // the digest of the new value; empty for a delete
 	Lease  int64  `json:"l,omitempty"`    // the lease attached by the put; 0 for none
-	Kept   bool   `json:"kept,omitempty"` // the put left the value as it was
-	// Void is set on a delete of an acknowledged write that found no key: it leaves no trace in the history.
+	Kept   bool   `json:"kept,omitempty"` // the put kept the existing value
+	// Void is set on an acknowledged delete that found no key and therefore left no record in the history.
 	Void bool `json:"void,omitempty"`
 }
 
-// Entry is one write of the load: the worker that made it, the request and its outcome. Worker and Seq together are unique;
-// Seq grows by one with every call of a worker, and a worker has one call outstanding at most.
+// Entry is one write of the workload: the worker that sent it, the request and its outcome. Worker and Seq identify an entry. Seq increases
+// by one with each of a worker's requests, and a worker has at most one request in flight.
 type Entry struct {
 	Worker  int      `json:"w"`
 	Seq     int64    `json:"s"`
 	Op      Op       `json:"op"`
 	Changes []Change `json:"c,omitempty"`
-	// Prefix is set if the deletes of keys with this prefix are one request. Changes then names all keys that can exist there.
+	// Prefix is set if the request deletes all keys with this prefix. Changes then lists every key that can exist under the prefix.
 	Prefix Key `json:"pre,omitempty"`
-	// If is the guard of a transaction, and And has further ones; Else is set if the answer said that one of them does not hold.
+	// If is a transaction's first comparison, and And holds any further ones. Else is set if the response reported that one of them failed.
 	If   *Guard  `json:"if,omitempty"`
 	And  []Guard `json:"and,omitempty"`
 	Else bool    `json:"else,omitempty"`
@@ -93,20 +93,20 @@ type Entry struct {
 	Call       time.Time `json:"call"`
 	Return     time.Time `json:"ret"`
 	Outcome    Outcome   `json:"out"`
-	// Revision is the revision of the response's header; 0 unless acknowledged. It belongs to this entry only if Owns is set:
-	// a delete of nothing and a transaction that wrote nothing return the revision of another write.
+	// Revision is the revision in the response header, or 0 if the write was not acknowledged.
 	Revision int64 `json:"rev,omitempty"`
-	// Floor is the newest revision of which any client had been told when the call began; 0 in older runs.
-	Floor   int64              `json:"fl,omitempty"`
+	// Floor is the highest revision that any client had seen when the request was sent. It is 0 in older runs.
+	Floor int64 `json:"fl,omitempty"`
+	// Owns is set if this write created Revision. A delete that finds no key, or a transaction that writes nothing, returns the revision of
+	// an earlier write.
 	Owns    bool               `json:"own,omitempty"`
 	Member  identity.MemberID  `json:"m,omitempty"`
 	Cluster identity.ClusterID `json:"cl,omitempty"`
-	// Reason is the error's text for refused and unknown entries.
+	// Reason is the error message of a refused or unknown write.
 	Reason string `json:"why,omitempty"`
 }
 
-// Record is one record of a key-value history, as a backup's "key" bucket or a watch shows it. A history is sorted by Rev,
-// then by Sub.
+// Record is one record of a key-value history, read from a backup's "key" bucket or from a watch. A history is sorted by Rev, then by Sub.
 type Record struct {
 	Rev     int64  `json:"r"`           // main revision: the transaction that wrote the record
 	Sub     int64  `json:"s,omitempty"` // position in the transaction, from 0 without gaps
@@ -129,5 +129,5 @@ type KeyValue struct {
 	Lease   int64  `json:"l,omitempty"`
 }
 
-// Compare orders pairs by key.
+// Compare orders key-value pairs by key.
 func (p KeyValue) Compare(q KeyValue) int { return cmp.Compare(p.Key, q.Key) }

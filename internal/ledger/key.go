@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 )
 
-// Key is a key of the keyspace: any bytes. In JSON it is readable text where it can be, otherwise "\x" and hexadecimal.
+// Key is an etcd key, which may contain arbitrary bytes. In JSON it is plain text if possible, and otherwise `\x` followed by hexadecimal.
 type Key string
 
 const hexMark = `\x`
@@ -20,7 +20,7 @@ func (k Key) MarshalText() ([]byte, error) {
 	return []byte(hexMark + hex.EncodeToString([]byte(k))), nil
 }
 
-// UnmarshalText reads what MarshalText wrote.
+// UnmarshalText decodes the output of MarshalText.
 func (k *Key) UnmarshalText(text []byte) error {
 	encoded, marked := strings.CutPrefix(string(text), hexMark)
 	if !marked {

@@ -42,7 +42,7 @@ func entry(worker int, seq int64) ledger.Entry {
 	}
 }
 
-func TestEntriesComeBackAsWritten(t *testing.T) {
+func TestEntriesRoundTrip(t *testing.T) {
 	var out bytes.Buffer
 	w := ledger.NewWriter(&out)
 	want := []ledger.Entry{entry(1, 1), entry(2, 1), entry(1, 2)}
@@ -62,7 +62,7 @@ func TestEntriesComeBackAsWritten(t *testing.T) {
 		}
 	}
 	if err := w.Append(entry(1, 3)); err == nil {
-		t.Error("an ended ledger took an entry")
+		t.Error("Append after End succeeded, want an error")
 	}
 }
 
@@ -94,8 +94,8 @@ func TestConcurrentAppendsKeepLinesWhole(t *testing.T) {
 	}
 }
 
-// TestEveryCutIsUnended cuts a ledger at each byte: wherever it ends, it is not taken for whole.
-func TestEveryCutIsUnended(t *testing.T) {
+// TestTruncatedLedgerIsUnended truncates a ledger at every byte. It must never be read as complete.
+func TestTruncatedLedgerIsUnended(t *testing.T) {
 	var out bytes.Buffer
 	w := ledger.NewWriter(&out)
 	for seq := range int64(3) {
@@ -109,16 +109,16 @@ func TestEveryCutIsUnended(t *testing.T) {
 	whole := out.String()
 	for at := range len(whole) {
 		if _, err := collect(ledger.ReadEntries(opened(whole[:at]))); !errors.Is(err, ledger.ErrUnended) {
-			t.Fatalf("cut at byte %d of %d: %v", at, len(whole), err)
+			t.Fatalf("truncated at byte %d of %d: got error %v, want ErrUnended", at, len(whole), err)
 		}
 	}
 }
 
-func TestMalformedLinesAreNamed(t *testing.T) {
+func TestMalformedLineErrors(t *testing.T) {
 	good := `{"r":2,"k":"a","d":"x"}` + "\n"
 	for text, want := range map[string]string{
 		good + "{nonsense}\n" + `{"end":"complete"}` + "\n": "line 2",
-		good + `{"end":"complete"}` + "\n" + good:           "more after the closing line",
+		good + `{"end":"complete"}` + "\n" + good:           "after the closing line",
 		good + "\n" + `{"end":"complete"}` + "\n":           "line 2",
 		good + `{"r":"two","k":"a"}` + "\n":                 "line 2",
 		good + `{"r":02,"k":"a"}` + "\n":                    "line 2",
@@ -127,12 +127,12 @@ func TestMalformedLinesAreNamed(t *testing.T) {
 		good + `{"r":2,"k":"a",}` + "\n":                    "line 2",
 	} {
 		if _, err := collect(ledger.ReadRecords(opened(text))); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%q: %v", text, err)
+			t.Errorf("%q: got error %v, want one containing %q", text, err, want)
 		}
 	}
 }
 
-func TestRecordsAndPairsComeBackAsWritten(t *testing.T) {
+func TestRecordsAndKeyValuesRoundTrip(t *testing.T) {
 	keys := rapid.Custom(func(t *rapid.T) ledger.Key {
 		return ledger.Key(rapid.OneOf(rapid.String(), rapid.StringMatching(`[ -~]{0,20}`), rapid.Just(strings.Repeat("long", 40_000)),
 			rapid.Map(rapid.SliceOf(rapid.Byte()), func(b []byte) string { return string(b) })).Draw(t, "key"))
@@ -156,11 +156,11 @@ func TestRecordsAndPairsComeBackAsWritten(t *testing.T) {
 		}
 		gotRecords, err := collect(ledger.ReadRecords(opened(history.String())))
 		if err != nil || !slices.Equal(gotRecords, records) {
-			t.Fatalf("%v: %+v is not %+v", err, gotRecords, records)
+			t.Fatalf("error %v: got %+v, want %+v", err, gotRecords, records)
 		}
 		gotPairs, err := collect(ledger.ReadPairs(opened(keyspace.String())))
 		if err != nil || !slices.Equal(gotPairs, pairs) {
-			t.Fatalf("%v: %+v is not %+v", err, gotPairs, pairs)
+			t.Fatalf("error %v: got %+v, want %+v", err, gotPairs, pairs)
 		}
 	})
 }
@@ -185,7 +185,7 @@ func streamOf[T any](values []T) ledger.Stream[T] {
 	}
 }
 
-// failing accepts some bytes and then no more.
+// failing is a writer that fails after a fixed number of bytes.
 type failing struct{ left int }
 
 func (f *failing) Write(p []byte) (int, error) {
@@ -197,14 +197,14 @@ func (f *failing) Write(p []byte) (int, error) {
 
 var errFull = errors.New("no space left")
 
-func TestTheFirstErrorStays(t *testing.T) {
+func TestWriteErrorIsSticky(t *testing.T) {
 	w := ledger.NewWriter(&failing{left: 10})
 	if err := w.Append(entry(1, 1)); err != nil {
 		t.Fatalf("the first entry is only buffered: %v", err)
 	}
 	for _, err := range []error{w.Flush(), w.Append(entry(1, 2)), w.Flush(), w.End()} {
 		if !errors.Is(err, errFull) {
-			t.Errorf("after the disk was full: %v", err)
+			t.Errorf("after the disk was full: got error %v, want errFull", err)
 		}
 	}
 }
@@ -217,7 +217,7 @@ type item struct {
 
 func byRank(a, b item) int { return cmp.Compare(a.Rank, b.Rank) }
 
-// TestSortIsStableBeyondMemory sorts some runs' worth of values with few ranks, so that equal ones meet across runs.
+// TestSortIsStableBeyondMemory sorts several runs of values with few distinct ranks, so that equal values occur in different runs.
 func TestSortIsStableBeyondMemory(t *testing.T) {
 	for _, count := range []int{0, 1, 100, 20_000, 20_001, 90_000} {
 		items := make([]item, count)
@@ -240,7 +240,7 @@ func TestSortIsStableBeyondMemory(t *testing.T) {
 			}
 		}
 		if wanted := min(1, count/20_000); made != wanted {
-			t.Errorf("%d items took %d spills, not %d", count, made, wanted)
+			t.Errorf("%d items: got %d spills, want %d", count, made, wanted)
 		}
 	}
 }
@@ -256,8 +256,8 @@ func TestSortPassesErrorsOn(t *testing.T) {
 	}
 }
 
-// TestASorterWithoutScratchYieldsNoValue matters because Add reports nothing: a judge must not take a part of the values for all.
-func TestASorterWithoutScratchYieldsNoValue(t *testing.T) {
+// TestSorterWithoutScratchYieldsNoValue matters because Add returns no error: a caller must not mistake some of the values for all.
+func TestSorterWithoutScratchYieldsNoValue(t *testing.T) {
 	for _, count := range []int{20_000, 50_000} {
 		sorter := ledger.NewSorter(byRank, func() (ledger.Spill, error) { return nil, errFull })
 		for range count {
@@ -265,7 +265,7 @@ func TestASorterWithoutScratchYieldsNoValue(t *testing.T) {
 		}
 		for range 2 {
 			if got, err := collect(sorter.Sorted()); len(got) > 0 || !errors.Is(err, errFull) {
-				t.Errorf("%d items: got %d, and %v", count, len(got), err)
+				t.Errorf("%d items: got %d values and error %v, want only an error", count, len(got), err)
 			}
 		}
 	}
@@ -274,6 +274,6 @@ func TestASorterWithoutScratchYieldsNoValue(t *testing.T) {
 func TestDigest(t *testing.T) {
 	// RFC 4231, test case 2, cut to 16 bytes.
 	if got := ledger.Digest([]byte("Jefe"), []byte("what do ya want for nothing?")); got != "5bdcc146bf60754e6a042426089575c7" {
-		t.Errorf("digest is %s", got)
+		t.Errorf("got digest %s, want the RFC 4231 value", got)
 	}
 }

@@ -10,23 +10,23 @@ import (
 	"io"
 )
 
-// ReadEntries returns the entries that a Writer wrote. Each iteration opens the ledger anew and closes it. It ends with an
-// error wrapping ErrUnended if the closing line is not there or a line was cut; a malformed line is named by its number.
+// ReadEntries returns a stream of the entries that a Writer wrote. Each iteration opens and closes the ledger. If the closing line is
+// missing or a line is truncated, the stream ends with an error wrapping ErrUnended. Errors include the line number.
 func ReadEntries(open func() (io.ReadCloser, error)) Stream[Entry] {
 	return readAll[Entry]("ledger", open)
 }
 
-// ReadRecords returns the history that a LineWriter wrote; its errors are those of ReadEntries.
+// ReadRecords is like ReadEntries, but reads a history written by a LineWriter.
 func ReadRecords(open func() (io.ReadCloser, error)) Stream[Record] {
 	return readAll[Record]("history", open)
 }
 
-// ReadPairs returns the keyspace that a LineWriter wrote; its errors are those of ReadEntries.
+// ReadPairs is like ReadEntries, but reads a keyspace written by a LineWriter.
 func ReadPairs(open func() (io.ReadCloser, error)) Stream[KeyValue] {
 	return readAll[KeyValue]("keyspace", open)
 }
 
-// ReadLeases returns the leases that a LineWriter wrote; its errors are those of ReadEntries.
+// ReadLeases is like ReadEntries, but reads leases written by a LineWriter.
 func ReadLeases(open func() (io.ReadCloser, error)) Stream[Lease] {
 	return readAll[Lease]("leases", open)
 }
@@ -34,24 +34,24 @@ func ReadLeases(open func() (io.ReadCloser, error)) Stream[Lease] {
 func readAll[T any](name string, open func() (io.ReadCloser, error)) Stream[T] {
 	return func(yield func(T, error) bool) {
 		var zero T
-		source, err := open()
+		r, err := open()
 		if err != nil {
 			yield(zero, fmt.Errorf("open %s: %w", name, err))
 			return
 		}
-		defer source.Close() //nolint:errcheck // only read
-		if stopped, err := decodeLines(source, yield); err != nil && !stopped {
+		defer r.Close() //nolint:errcheck // read-only
+		if stopped, err := decodeLines(r, yield); err != nil && !stopped {
 			yield(zero, fmt.Errorf("read %s: %w", name, err))
 		}
 	}
 }
 
-// decodeLines yields one value per line up to the closing line. It tells whether the consumer wanted no more.
-func decodeLines[T any](source io.Reader, yield func(T, error) bool) (stopped bool, err error) {
-	lines := bufio.NewReaderSize(source, bufferBytes)
+// decodeLines yields one value per line up to the closing line. stopped reports whether the consumer ended the iteration early.
+func decodeLines[T any](r io.Reader, yield func(T, error) bool) (stopped bool, err error) {
+	lines := bufio.NewReaderSize(r, bufferBytes)
 	for number := 1; ; number++ {
 		line, err := lines.ReadBytes('\n')
-		if errors.Is(err, io.EOF) { // also after a line that was cut
+		if errors.Is(err, io.EOF) { // includes a truncated last line
 			err = ErrUnended
 		}
 		if err != nil {
@@ -59,7 +59,7 @@ func decodeLines[T any](source io.Reader, yield func(T, error) bool) (stopped bo
 		}
 		if bytes.HasPrefix(line, []byte(closingPrefix)) {
 			if _, err := lines.ReadByte(); !errors.Is(err, io.EOF) {
-				return false, fmt.Errorf("line %d: %w", number+1, cmp.Or(err, errors.New("there is more after the closing line")))
+				return false, fmt.Errorf("line %d: %w", number+1, cmp.Or(err, errors.New("unexpected data after the closing line")))
 			}
 			return false, nil
 		}

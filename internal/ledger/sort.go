@@ -10,25 +10,25 @@ import (
 	"slices"
 )
 
-// runItems is how many values a Sorter holds in memory; beyond that they go to its spill.
+// runItems is the number of values that a Sorter holds in memory before it writes them to its Spill as a sorted run.
 const runItems = 20_000
 
-// runBufferBytes is the size of the read buffer of each run while runs are merged.
+// runBufferBytes is the size of each run's read buffer during the merge.
 const runBufferBytes = 16 << 10
 
-// Spill is a place for what does not fit into memory; *os.File is one. It is written from its start to its end, and then
-// read at any place.
+// Spill is temporary storage for values that do not fit in memory, such as an *os.File. It is written sequentially and then read at
+// arbitrary offsets.
 type Spill interface {
 	io.Writer
 	io.ReaderAt
 }
 
-// Scratch makes a new, empty Spill. Whoever supplies it closes and removes what it made, once the sorted streams are no
-// longer read: this package opens and deletes nothing.
+// Scratch creates a new, empty Spill. This package never closes or removes a Spill; the provider does so when the sorted streams are no
+// longer needed.
 type Scratch func() (Spill, error)
 
-// Sort returns the values of in, ordered by compare; equal ones keep their order. Memory is bound by a fixed number of
-// values; the rest lies in one Spill. T must be a type that encoding/gob can carry: exported fields, no interfaces.
+// Sort returns the values of in, stably sorted by compare. It holds a fixed number of values in memory and writes the rest to one Spill. T
+// must be encodable with encoding/gob: exported fields and no interfaces.
 func Sort[T any](in Stream[T], compare func(a, b T) int, scratch Scratch) (Stream[T], error) {
 	sorter := NewSorter(compare, scratch)
 	for value, err := range in {
@@ -41,63 +41,63 @@ func Sort[T any](in Stream[T], compare func(a, b T) int, scratch Scratch) (Strea
 	return sorted, sorter.err
 }
 
-// Sorter is Sort for values that arrive one by one, so that one pass over a stream can feed several. It is not safe for
+// Sorter is like Sort, but accepts values one at a time, so that one pass over a stream can feed several sorters. It is not safe for
 // concurrent use.
 type Sorter[T any] struct {
-	compare func(a, b T) int
-	scratch Scratch
-	count   int64
-	held    []T
-	spill   Spill
-	end     int64 // of what was written to spill
-	runs    []run
-	err     error // of the spill
+	compare  func(a, b T) int
+	scratch  Scratch
+	count    int64
+	buffered []T
+	spill    Spill
+	written  int64 // the number of bytes written to spill
+	runs     []run
+	err      error // the first error from creating or writing spill
 }
 
 // run is one sorted part of the spill.
 type run struct {
-	offset, size int64
-	items        int
+	offset int64
+	size   int64
+	items  int
 }
 
-// NewSorter returns an empty Sorter; compare, scratch and the bounds are those of Sort.
+// NewSorter returns an empty Sorter. See Sort for the arguments and the memory use.
 func NewSorter[T any](compare func(a, b T) int, scratch Scratch) *Sorter[T] {
 	return &Sorter[T]{compare: compare, scratch: scratch}
 }
 
-// Add takes one value. After an error of the scratch space it drops all values, and the stream of Sorted has only that error.
+// Add adds a value. If writing to the Spill fails, further values are dropped and the stream returned by Sorted yields only that error.
 func (s *Sorter[T]) Add(value T) {
 	s.count++
 	if s.err != nil {
 		return
 	}
-	s.held = append(s.held, value)
-	if len(s.held) == runItems {
+	s.buffered = append(s.buffered, value)
+	if len(s.buffered) == runItems {
 		s.err = s.flush()
 	}
 }
 
-// Len returns how many values were added.
+// Len returns the number of values added.
 func (s *Sorter[T]) Len() int64 { return s.count }
 
-// Sorted returns all values in order. Nothing may be added afterwards. The stream can be read several times, also by
-// several readers at once.
+// Sorted returns all values in order. Add must not be called afterwards. The stream can be read repeatedly and concurrently.
 func (s *Sorter[T]) Sorted() Stream[T] {
 	if s.count < runItems {
-		slices.SortStableFunc(s.held, s.compare)
-		return values(s.held)
+		slices.SortStableFunc(s.buffered, s.compare)
+		return sliceStream(s.buffered)
 	}
 	if s.err == nil {
 		s.err = s.flush()
 	}
-	s.held = nil
+	s.buffered = nil
 	return s.merge
 }
 
-// values streams a slice.
-func values[T any](held []T) Stream[T] {
+// sliceStream returns a stream of the slice's values.
+func sliceStream[T any](buffered []T) Stream[T] {
 	return func(yield func(T, error) bool) {
-		for _, value := range held {
+		for _, value := range buffered {
 			if !yield(value, nil) {
 				return
 			}
@@ -105,56 +105,57 @@ func values[T any](held []T) Stream[T] {
 	}
 }
 
-// flush writes the held values as one run.
+// flush sorts the buffered values and writes them as one run.
 func (s *Sorter[T]) flush() (err error) {
-	if len(s.held) == 0 {
+	if len(s.buffered) == 0 {
 		return nil
 	}
 	if s.spill == nil {
 		if s.spill, err = s.scratch(); err != nil {
-			return fmt.Errorf("make scratch space for sorting: %w", err)
+			return fmt.Errorf("create temporary file for sorting: %w", err)
 		}
 	}
-	slices.SortStableFunc(s.held, s.compare)
+	slices.SortStableFunc(s.buffered, s.compare)
 	var encoded bytes.Buffer
 	encoder := gob.NewEncoder(&encoded)
-	for i := range s.held {
-		if err := encoder.Encode(&s.held[i]); err != nil {
-			return fmt.Errorf("spill while sorting: %w", err)
+	for i := range s.buffered {
+		if err := encoder.Encode(&s.buffered[i]); err != nil {
+			return fmt.Errorf("encode sorted run: %w", err)
 		}
 	}
 	size, err := encoded.WriteTo(s.spill)
 	if err != nil {
-		return fmt.Errorf("spill while sorting: %w", err)
+		return fmt.Errorf("write sorted run: %w", err)
 	}
-	s.runs = append(s.runs, run{offset: s.end, size: size, items: len(s.held)})
-	s.end += size
-	clear(s.held) // lets go of what the values point to
-	s.held = s.held[:0]
+	s.runs = append(s.runs, run{offset: s.written, size: size, items: len(s.buffered)})
+	s.written += size
+	clear(s.buffered) // release the memory that the values refer to
+	s.buffered = s.buffered[:0]
 	return nil
 }
 
-// merge is the stream over all runs.
+// merge yields the values of all runs in order.
 func (s *Sorter[T]) merge(yield func(T, error) bool) {
 	var zero T
 	if s.err != nil {
 		yield(zero, s.err)
 		return
 	}
-	var heads []*head[T] // by value
+	var readers []*runReader[T] // sorted by current value
 	for i, r := range s.runs {
 		section := io.NewSectionReader(s.spill, r.offset, r.size)
 		decoder := gob.NewDecoder(bufio.NewReaderSize(section, runBufferBytes))
-		heads = append(heads, &head[T]{run: i, left: r.items, decoder: decoder})
-		if _, err := heads[i].advance(); err != nil {
+		readers = append(readers, &runReader[T]{run: i, remaining: r.items, decoder: decoder})
+		if _, err := readers[i].advance(); err != nil {
 			yield(zero, err)
 			return
 		}
 	}
-	order := func(a, b *head[T]) int { return cmp.Or(s.compare(a.value, b.value), cmp.Compare(a.run, b.run)) }
-	slices.SortFunc(heads, order)
-	for len(heads) > 0 {
-		first, others := heads[0], heads[1:]
+	order := func(a, b *runReader[T]) int { return cmp.Or(s.compare(a.value, b.value), cmp.Compare(a.run, b.run)) }
+	slices.SortFunc(readers, order)
+	for len(readers) > 0 {
+		first := readers[0]
+		others := readers[1:]
 		if !yield(first.value, nil) {
 			return
 		}
@@ -164,32 +165,32 @@ func (s *Sorter[T]) merge(yield func(T, error) bool) {
 			return
 		}
 		if !more {
-			heads = others
+			readers = others
 			continue
 		}
 		at, _ := slices.BinarySearchFunc(others, first, order)
-		copy(heads, others[:at])
-		heads[at] = first
+		copy(readers, others[:at])
+		readers[at] = first
 	}
 }
 
-// head is the next value of one run.
-type head[T any] struct {
-	run     int // earlier runs hold earlier values, so that equal ones keep their order
-	left    int
-	value   T
-	decoder *gob.Decoder
+// runReader reads the values of one run.
+type runReader[T any] struct {
+	run       int // breaks ties: earlier runs hold earlier values, which keeps the sort stable
+	remaining int
+	value     T
+	decoder   *gob.Decoder
 }
 
 // advance reads the next value; more is false at the end of the run.
-func (h *head[T]) advance() (more bool, err error) {
-	if h.left == 0 {
+func (h *runReader[T]) advance() (more bool, err error) {
+	if h.remaining == 0 {
 		return false, nil
 	}
-	h.left--
+	h.remaining--
 	var next T // gob leaves absent fields as they are, so each value starts empty
 	if err := h.decoder.Decode(&next); err != nil {
-		return false, fmt.Errorf("read back what was spilled while sorting: %w", err)
+		return false, fmt.Errorf("read sorted run: %w", err)
 	}
 	h.value = next
 	return true, nil

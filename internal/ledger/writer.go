@@ -9,84 +9,84 @@ import (
 	"sync"
 )
 
-// closing is the line that ends every stream on disk. It holds no count: an entry that was removed leaves a gap in the numbers of its
-// worker, and its changes in the history are then explained by no write.
+// closingLine is the last line of every stream on disk. It needs no entry count: a removed entry leaves a gap in its worker's sequence
+// numbers, and no write explains its changes in the history.
 const (
-	closing       = `{"end":"complete"}`
+	closingLine   = `{"end":"complete"}`
 	closingPrefix = `{"end":`
 )
 
 // bufferBytes is the size of the buffers for reading and writing streams.
 const bufferBytes = 64 << 10
 
-// LineWriter writes values as JSON lines. It is not safe for concurrent use. After the writer below has failed, every call returns its
+// LineWriter writes values as JSON lines. It is not safe for concurrent use. Once the underlying writer has failed, every call returns that
 // error.
 type LineWriter[T Entry | Record | KeyValue | Lease] struct {
-	out   *bufio.Writer
-	lines *json.Encoder
+	out     *bufio.Writer
+	encoder *json.Encoder
 }
 
-// NewLineWriter returns a LineWriter on w.
+// NewLineWriter returns a LineWriter that writes to w.
 func NewLineWriter[T Entry | Record | KeyValue | Lease](w io.Writer) *LineWriter[T] {
 	out := bufio.NewWriterSize(w, bufferBytes)
-	return &LineWriter[T]{out: out, lines: json.NewEncoder(out)}
+	return &LineWriter[T]{out: out, encoder: json.NewEncoder(out)}
 }
 
 // Append writes one value.
 func (w *LineWriter[T]) Append(value T) error {
-	if err := w.lines.Encode(value); err != nil {
+	if err := w.encoder.Encode(value); err != nil {
 		return fmt.Errorf("write %T: %w", value, err)
 	}
 	return nil
 }
 
-// End writes the closing line and flushes; without it the stream reads as unended.
+// End writes the closing line and flushes. Reading a stream without that line returns ErrUnended.
 func (w *LineWriter[T]) End() error {
-	_, err := w.out.WriteString(closing + "\n")
+	_, err := w.out.WriteString(closingLine + "\n")
 	if err = errors.Join(err, w.out.Flush()); err != nil {
-		return fmt.Errorf("end stream: %w", err)
+		return fmt.Errorf("write closing line: %w", err)
 	}
 	return nil
 }
 
-var errEnded = errors.New("the ledger is already ended")
+var errClosed = errors.New("the ledger is already closed")
 
-// Writer is a LineWriter for the entries of a load, in the order of the calls. It is safe for concurrent use. Entries reach the writer
-// below when the buffer is full or Flush is called; the owner calls Flush at least each 100 ms and syncs the file itself.
+// Writer writes a workload's entries in the order of the Append calls. It is safe for concurrent use. Entries reach the underlying writer
+// when the buffer is full or Flush is called. The caller should call Flush at least every 100 ms and is responsible for syncing the file.
 type Writer struct {
-	mu    sync.Mutex
-	lines *LineWriter[Entry]
-	ended bool
+	mu     sync.Mutex
+	lines  *LineWriter[Entry]
+	closed bool
 }
 
-// NewWriter returns a Writer on w.
+// NewWriter returns a Writer that writes to w.
 func NewWriter(w io.Writer) *Writer { return &Writer{lines: NewLineWriter[Entry](w)} }
 
 // Append writes one entry.
 func (w *Writer) Append(e Entry) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ended {
-		return errEnded
+	if w.closed {
+		return errClosed
 	}
 	return w.lines.Append(e)
 }
 
-// Flush hands everything that was appended to the writer below.
+// Flush writes all buffered entries to the underlying writer.
 func (w *Writer) Flush() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return w.lines.out.Flush()
 }
 
-// End writes the closing line and flushes. Nothing can be appended afterwards. A ledger without this line reads as
-// unended, so End is called only when every worker has returned.
+// End writes the closing line and flushes. Append fails afterwards. The closing line marks the ledger as complete, so call End only after
+// every worker has returned.
 func (w *Writer) End() error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.ended {
+	if w.closed {
 		return w.lines.out.Flush()
 	}
-	w.ended = true
+	w.closed = true
 	return w.lines.End()
 }

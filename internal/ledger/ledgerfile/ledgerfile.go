@@ -1,4 +1,4 @@
-// Package ledgerfile keeps streams of package ledger in files.
+// Package ledgerfile stores the streams of package ledger in files.
 package ledgerfile
 
 import (
@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Write makes a file, and the folders on the way, and calls produce with the function that adds to it. After an error of produce the
-// stream reads as unended.
+// Write creates the file and its parent directories, and calls produce with a function that appends one value. If produce fails, the file
+// gets no closing line, so reading it returns ledger.ErrUnended.
 func Write[T ledger.Record | ledger.KeyValue | ledger.Lease](path string, produce func(write func(T) error) error) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -19,21 +19,21 @@ func Write[T ledger.Record | ledger.KeyValue | ledger.Lease](path string, produc
 	if err != nil {
 		return err
 	}
-	lines := ledger.NewLineWriter[T](file)
-	if err = produce(lines.Append); err == nil {
-		err = lines.End()
+	writer := ledger.NewLineWriter[T](file)
+	if err = produce(writer.Append); err == nil {
+		err = writer.End()
 	}
 	return errors.Join(err, file.Close())
 }
 
-// Spill makes temporary files for what does not fit into memory: names of keys and digests of values. The files have no name, so nothing is
-// left of them when the program is killed.
+// Spill provides temporary files for data that does not fit in memory, such as key names and value digests. The files are unlinked as soon
+// as they are created, so nothing remains if the process is killed.
 type Spill struct {
-	Dir   string // the system's for temporary files if empty
+	Dir   string // the directory for the files; os.TempDir if empty
 	files []*os.File
 }
 
-// File makes one more file.
+// File creates a new temporary file. It can be used as a ledger.Scratch.
 func (s *Spill) File() (ledger.Spill, error) {
 	file, err := os.CreateTemp(s.Dir, "etcd-drill-judge-")
 	if err != nil {
@@ -45,9 +45,9 @@ func (s *Spill) File() (ledger.Spill, error) {
 
 // Close closes all files.
 func (s *Spill) Close() error {
-	var failures []error
+	var errs []error
 	for _, file := range s.files {
-		failures = append(failures, file.Close())
+		errs = append(errs, file.Close())
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }
