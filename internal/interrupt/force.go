@@ -7,8 +7,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// startForced starts etcd in a new cluster, and stops it when it has taken a write.
-const startForced = `etcd %s --force-new-cluster --data-dir=%s >/dev/null 2>&1 &
+// forceScript starts etcd with --force-new-cluster and stops it once it has accepted a write. The format arguments are etcd's flags, the
+// data directory, the client URL and the key to write.
+const forceScript = `etcd %s --force-new-cluster --data-dir=%s >/dev/null 2>&1 &
 trap 'kill $!; wait' EXIT
 for n in $(seq 30); do
   kill -0 $! && etcdctl --command-timeout=2s --endpoints %s put %s written && exit
@@ -17,18 +18,21 @@ done
 exit 1
 `
 
-// Force returns the recovery of a lost cluster with --force-new-cluster, on a copy of this data directory of its only member.
-func (f *Finder) Force(cluster Cluster, data string) (r Recovery, err error) {
-	if r.Members, err = cluster.members(); err != nil {
-		return r, err
+// Force returns a recovery that starts the cluster's only member with --force-new-cluster on a copy of dataDir.
+func (f *Finder) Force(cluster Cluster, dataDir string) (Recovery, error) {
+	members, err := cluster.members()
+	if err != nil {
+		return Recovery{}, err
 	}
-	m := &r.Members[0]
+	m := &members[0]
 	m.Lost = true
-	r.Before = func(ctx context.Context, folder string) error {
-		return f.shell(ctx, folder, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, shell.Path(data), m.Data))
-	}
-	r.Run = func(ctx context.Context, folder string) error {
-		return f.shell(ctx, folder, fmt.Sprintf(startForced, shell.Join(m.Flags...), m.Data, m.ClientURL, canaryKey))
-	}
-	return r, nil
+	return Recovery{
+		Members: members,
+		Before: func(ctx context.Context, dir string) error {
+			return f.shell(ctx, dir, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, shell.Path(dataDir), m.Data))
+		},
+		Run: func(ctx context.Context, dir string) error {
+			return f.shell(ctx, dir, fmt.Sprintf(forceScript, shell.Join(m.Flags...), m.Data, m.ClientURL, canaryKey))
+		},
+	}, nil
 }

@@ -1,5 +1,6 @@
-// Package interrupt breaks a recovery off at the operations with which it changes files, and starts etcd on what is left. Etcd may refuse
-// to start, or have all data. Everything else is a trap, because nobody notices it.
+// Package interrupt tests whether a recovery is crash-safe. It kills the recovery after each of its file operations and starts etcd on the
+// partial data directory. etcd may refuse to start, start with all of the data, or wait for members that have not been recovered yet. Any
+// other result is unsafe, because no error tells the operator that something is wrong.
 package interrupt
 
 import (
@@ -20,213 +21,224 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Recovery is a program that makes the data directories of members in a folder.
+// Recovery is a procedure that creates the members' data directories under a given directory.
 type Recovery struct {
-	// Before makes what is in the folder when the recovery begins; nil for nothing.
-	Before func(ctx context.Context, folder string) error
-	// Run runs the program. Its changes of the folder end with it, or kill it.
-	Run func(ctx context.Context, folder string) error
-	// Members are started when it has ended.
+	// Before prepares the directory before the recovery starts. It may be nil.
+	Before func(ctx context.Context, dir string) error
+	// Run runs the recovery. It must not leave behind a process that still modifies the directory.
+	Run func(ctx context.Context, dir string) error
+	// Members are started after Run has returned.
 	Members []Member
 }
 
-// Member is how a service would start a member.
+// Member describes how a service manager would start a member.
 type Member struct {
 	Name      string
 	ClientURL string
-	Data      string   // the data directory, in the folder
-	Flags     []string // without --data-dir
-	// Finished is set for a member that was restored before the recovery begins.
+	Data      string   // the data directory, relative to the recovery's directory
+	Flags     []string // etcd's flags, without --data-dir
+	// Finished is set if the member is restored before the interrupted recovery starts.
 	Finished bool
-	// Lost is set for a member that had others, which are lost. Until the recovery has removed them, it has no leader.
+	// Lost is set if the member's peers are lost. It has no leader until the recovery has removed them.
 	Lost bool
 }
 
-// lastOf names the operation after which the recovery was killed; empty if it was not begun. Its paths are those in the data directory, if
-// the recovery makes only one.
-func (r Recovery) lastOf(left leftover) string {
-	if len(left.made) == 0 {
+// lastOperation describes the operation after which the recovery was killed, or returns "" if the recovery never started. If the recovery
+// creates only one data directory, paths are relative to it.
+func (r Recovery) lastOperation(a attempt) string {
+	if len(a.operations) == 0 {
 		return ""
 	}
-	op := left.made[len(left.made)-1]
-	if made := r.unfinished(); len(made) == 1 {
-		for _, path := range []*string{&op.Path, &op.To} {
-			if *path == made[0].Data {
-				*path = "the data directory"
-			}
-			*path = strings.TrimPrefix(*path, made[0].Data+"/")
-		}
+	op := a.operations[len(a.operations)-1]
+	if members := r.unfinished(); len(members) == 1 {
+		op.Path = relativePath(op.Path, members[0].Data)
+		op.To = relativePath(op.To, members[0].Data)
 	}
 	return op.String()
 }
 
-// unfinished returns the members that the recovery makes.
+// relativePath shortens a path inside dataDir for use in a message.
+func relativePath(path, dataDir string) string {
+	if path == dataDir {
+		return "the data directory"
+	}
+	return strings.TrimPrefix(path, dataDir+"/")
+}
+
+// unfinished returns the members whose data directories the recovery creates.
 func (r Recovery) unfinished() []Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Finished })
 }
 
-// Finder looks for traps.
+// Finder finds the unsafe states that an interrupted recovery can leave behind. Call Open before Find, and Close afterwards.
 type Finder struct {
 	Site harness.Workplace
-	// Programs is the folder of the etcd to start.
+	// Programs is the directory that contains the etcd binaries under test.
 	Programs string
-	// Work is a folder for disks and other files, which goes with the run.
+	// Work is the directory for simulated disks and temporary files. It is removed with the run.
 	Work string
-	// Logs receives a folder for each trap, with the logs of the members.
+	// Logs receives one subdirectory with the members' logs for each unsafe state.
 	Logs string
-	// PowerLoss takes back what the recovery did not sync.
+	// PowerLoss discards everything that the recovery had not synced when it was killed.
 	PowerLoss bool
 	// Keys is the number of keys in the backup.
 	Keys int64
 
-	mount               *faultydisk.Mount // of folder at path; each folder in it is a disk
-	folder, path        string
-	disks, done, chosen atomic.Int64
-	want                string // the digest of the keys
+	mount      *faultydisk.Mount // exposes backingDir at mountPoint; each subdirectory is a separate simulated disk
+	backingDir string
+	mountPoint string
+	wantDigest string // the digest of the keyspace after an uninterrupted recovery
+
+	disks atomic.Int64 // the number of disks created so far
+	done  atomic.Int64 // the number of interruption points tested so far
+	total atomic.Int64 // the number of interruption points to test
 }
 
-// Open makes the disks. The program shows them under this name; see faultydisk.Open.
-func (f *Finder) Open(ctx context.Context, program, name string) (err error) {
-	f.folder, f.path = filepath.Join(f.Work, "interrupted"), filepath.Join(f.Work, "interrupting")
-	if err := errors.Join(os.Mkdir(f.folder, 0o700), os.Mkdir(f.path, 0o700)); err != nil {
+// Open mounts the simulated disks. The binary and name arguments are passed to faultydisk.Open.
+func (f *Finder) Open(ctx context.Context, binary, name string) (err error) {
+	f.backingDir = filepath.Join(f.Work, "interrupted")
+	f.mountPoint = filepath.Join(f.Work, "interrupting")
+	if err := errors.Join(os.Mkdir(f.backingDir, 0o700), os.Mkdir(f.mountPoint, 0o700)); err != nil {
 		return err
 	}
-	f.mount, err = faultydisk.Open(ctx, program, f.folder, f.path, name)
+	f.mount, err = faultydisk.Open(ctx, binary, f.backingDir, f.mountPoint, name)
 	return err
 }
 
-// Close ends the disks.
+// Close unmounts the simulated disks.
 func (f *Finder) Close() error { return f.mount.Close() }
 
-// ErrNoRecovery marks a recovery that does not work even if nobody interrupts it.
-var ErrNoRecovery = errors.New("the recovery does not work without an interruption")
+// ErrNoRecovery indicates that the recovery fails even when it is not interrupted.
+var ErrNoRecovery = errors.New("the recovery fails even without an interruption")
 
-// Find breaks a recovery off at every operation that leaves something new, and returns what became of it. The lanes are the same recovery
-// with members at different addresses, and are used side by side.
+// Find interrupts a recovery after every operation that leaves a new state on disk, and returns the results. Each lane is the same recovery
+// with different member addresses. The lanes run in parallel.
 func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interruption, error) {
 	result := verify.Interruption{PowerLoss: f.PowerLoss, Beside: len(lanes[0].Members) - len(lanes[0].unfinished())}
-	made, err := f.uninterrupted(ctx, lanes[0])
+	operations, err := f.uninterrupted(ctx, lanes[0])
 	if err != nil {
 		return result, err
 	}
-	numbers := steps(made, f.PowerLoss)
+	numbers := interruptionPoints(operations, f.PowerLoss)
 	result.Leftovers = make([]verify.Leftover, len(numbers))
 	var next atomic.Int64
 	f.done.Store(0)
-	f.chosen.Store(int64(len(numbers)))
-	work, ctx := errgroup.WithContext(ctx)
+	f.total.Store(int64(len(numbers)))
+	group, ctx := errgroup.WithContext(ctx)
 	for _, lane := range lanes {
-		work.Go(func() error {
+		group.Go(func() error {
 			for {
 				i := int(next.Add(1)) - 1
 				if i >= len(numbers) {
 					return nil
 				}
 				var err error
-				if result.Leftovers[i], err = f.try(ctx, lane, numbers[i]); err != nil {
+				if result.Leftovers[i], err = f.testPoint(ctx, lane, numbers[i]); err != nil {
 					return fmt.Errorf("interrupt the recovery at operation %d: %w", numbers[i], err)
 				}
 				f.done.Add(1)
 			}
 		})
 	}
-	err = work.Wait()
+	err = group.Wait()
 	return result, err
 }
 
-// Tried returns how many of the leftovers of a running Find have been tried.
-func (f *Finder) Tried() (done, of int64) { return f.done.Load(), f.chosen.Load() }
+// Tried reports the progress of a running Find: the number of interruption points tested so far, and their total number.
+func (f *Finder) Tried() (done, total int64) { return f.done.Load(), f.total.Load() }
 
-// uninterrupted returns the operations of a whole recovery, which must be complete.
+// uninterrupted runs the recovery to completion, checks that it restores all data, and returns its file operations.
 func (f *Finder) uninterrupted(ctx context.Context, r Recovery) ([]faultydisk.Operation, error) {
-	whole, err := f.interrupt(ctx, r, never)
+	complete, err := f.interrupt(ctx, r, never)
 	if err != nil {
 		return nil, err
 	}
-	if whole.failure != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoRecovery, whole.failure)
+	if complete.runErr != nil {
+		return nil, fmt.Errorf("%w: %w", ErrNoRecovery, complete.runErr)
 	}
-	ending, err := f.start(ctx, r, whole, "uninterrupted")
+	ending, err := f.start(ctx, r, complete, "uninterrupted")
 	if err == nil && ending.Kind != verify.Complete {
-		err = fmt.Errorf("%w: the members end up as %s %s", ErrNoRecovery, ending.Kind, ending.Text)
+		err = fmt.Errorf("%w: starting the members had the result %s", ErrNoRecovery, strings.TrimSpace(string(ending.Kind)+" "+ending.Text))
 	}
-	return whole.made, err
+	return complete.operations, err
 }
 
-// try breaks the recovery off once.
-func (f *Finder) try(ctx context.Context, r Recovery, number int) (try verify.Leftover, err error) {
-	left, err := f.interrupt(ctx, r, number)
+// testPoint interrupts the recovery after the operation with the given number. It tests two things that an operator might do next: run the
+// recovery again and then start the members, or start the members right away.
+func (f *Finder) testPoint(ctx context.Context, r Recovery, number int) (result verify.Leftover, err error) {
+	partial, err := f.interrupt(ctx, r, number)
 	if err != nil {
-		return try, err
+		return result, err
 	}
-	try = verify.Leftover{Number: number, After: r.lastOf(left)}
-	again, err := f.run(ctx, r, left, 0)
+	result = verify.Leftover{Number: number, After: r.lastOperation(partial)}
+	rerun, err := f.run(ctx, r, partial.disk, 0)
 	if err != nil {
-		return try, err
+		return result, err
 	}
 	name := strconv.Itoa(number)
-	if len(again.made) > 0 {
-		ending, err := f.start(ctx, r, again, name+"-again")
+	if len(rerun.operations) > 0 {
+		ending, err := f.start(ctx, r, rerun, name+"-again")
 		if err != nil {
-			return try, err
+			return result, err
 		}
-		try.Again = &ending
-		if left, err = f.interrupt(ctx, r, number); err != nil {
-			return try, err
+		result.Again = &ending
+		// The second run changed the disk, so recreate the interrupted state.
+		if partial, err = f.interrupt(ctx, r, number); err != nil {
+			return result, err
 		}
 	}
-	try.Start, err = f.start(ctx, r, left, name)
-	return try, err
+	result.Start, err = f.start(ctx, r, partial, name)
+	return result, err
 }
 
-// leftover is what a recovery has left on a disk.
-type leftover struct {
-	disk    string
-	made    []faultydisk.Operation
-	failure error // of the program
+// attempt is one run of a recovery on a simulated disk.
+type attempt struct {
+	disk       string // the name of the disk's subdirectory
+	operations []faultydisk.Operation
+	runErr     error // the error returned by Recovery.Run
 }
 
-// never stands for the number of an operation: the recovery is not killed.
+// never is the operation number that tells interrupt not to kill the recovery.
 const never = -1
 
-// interrupt runs the recovery on a new disk and kills it as soon as it has made the operation of this number.
-func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (leftover, error) {
-	left := leftover{disk: strconv.FormatInt(f.disks.Add(1), 10)}
-	folder := filepath.Join(f.folder, left.disk)
-	if err := os.Mkdir(folder, 0o700); err != nil {
-		return left, err
+// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. Operations are numbered from 1.
+// For 0, the disk is prepared but the recovery is not run.
+func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt, error) {
+	disk := strconv.FormatInt(f.disks.Add(1), 10)
+	dir := filepath.Join(f.backingDir, disk)
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return attempt{}, err
 	}
 	if r.Before != nil {
-		if err := r.Before(ctx, folder); err != nil {
-			return left, fmt.Errorf("prepare the recovery: %w", err)
+		if err := r.Before(ctx, dir); err != nil {
+			return attempt{}, fmt.Errorf("prepare the recovery: %w", err)
 		}
 	}
 	if number == 0 {
-		return left, nil
+		return attempt{disk: disk}, nil
 	}
-	return f.run(ctx, r, left, max(number, 0))
+	return f.run(ctx, r, disk, max(number, 0))
 }
 
-// run runs the recovery on the disk, and kills it after the operation of this number; 0 for never.
-func (f *Finder) run(ctx context.Context, r Recovery, left leftover, killAt int) (leftover, error) {
-	if err := f.mount.Watch(left.disk, killAt); err != nil {
-		return left, err
+// run runs the recovery on an existing disk and kills it after operation killAt. If killAt is 0, the recovery is not killed.
+func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt int) (attempt, error) {
+	if err := f.mount.Watch(disk, killAt); err != nil {
+		return attempt{}, err
 	}
-	left.failure = r.Run(ctx, filepath.Join(f.path, left.disk))
+	runErr := r.Run(ctx, filepath.Join(f.mountPoint, disk))
 	if ctx.Err() != nil {
-		return left, context.Cause(ctx)
+		return attempt{}, context.Cause(ctx)
 	}
-	made, err := f.mount.Watched(left.disk)
+	operations, err := f.mount.Watched(disk)
 	if err != nil {
-		return left, err
+		return attempt{}, err
 	}
-	left.made = made
-	if left.failure != nil && len(made) < killAt {
-		return left, left.failure // nobody has killed it
+	if runErr != nil && len(operations) < killAt {
+		return attempt{}, runErr // the recovery failed by itself before it could be killed
 	}
-	after := faultydisk.Works
+	mode := faultydisk.Works
 	if f.PowerLoss && killAt > 0 {
-		after = faultydisk.LostPower
+		mode = faultydisk.LostPower
 	}
-	return left, f.mount.Set(left.disk, after)
+	return attempt{disk: disk, operations: operations, runErr: runErr}, f.mount.Set(disk, mode)
 }

@@ -2,15 +2,16 @@ package interrupt
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// DataDir is the data directory of a member, in the folder that stands for its machine.
+// DataDir is the name of a member's data directory inside the directory that represents its host.
 const DataDir = "data"
 
-// Lane places members at addresses that no other lane has, so that one recovery can be tried several times side by side.
+// Lane gives members addresses that no other lane uses, so that several copies of a recovery can run in parallel.
 type Lane struct {
 	harness.Placer
 	Number int
@@ -27,17 +28,29 @@ type Cluster struct {
 	Places harness.Placer
 }
 
-// members returns the members as services would start them, with these further flags.
-func (c Cluster) members(more ...string) (members []Member, err error) {
+// members returns the cluster's members as a service manager would start them, with extraFlags appended.
+func (c Cluster) members(extraFlags ...string) (members []Member, err error) {
 	for _, seat := range c.Layout.Seats {
 		place, err := c.Places.Place(seat.Name)
 		if err != nil {
 			return nil, err
 		}
 		members = append(members, Member{
-			Name: seat.Name, Data: filepath.Join(seat.Name, DataDir), ClientURL: place.ClientURL,
-			Flags: append(harness.Flags(c.Layout, seat, place), more...),
+			Name:      seat.Name,
+			ClientURL: place.ClientURL,
+			Data:      filepath.Join(seat.Name, DataDir),
+			Flags:     append(harness.Flags(c.Layout, seat, place), extraFlags...),
 		})
 	}
 	return members, nil
+}
+
+// createHostDirs creates one directory per member under dir. Each represents that member's host.
+func createHostDirs(dir string, members []Member) error {
+	for _, m := range members {
+		if err := os.Mkdir(filepath.Join(dir, m.Name), 0o700); err != nil {
+			return err
+		}
+	}
+	return nil
 }

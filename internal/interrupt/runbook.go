@@ -16,127 +16,178 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
-// Runbook is a program of the user that restores all members, on machines without data, and starts them.
+const (
+	// runbookTimeout limits each run of the runbook.
+	runbookTimeout = 2 * time.Minute
+	// processTimeout limits the wait for the runbook's processes to start or to exit.
+	processTimeout = 10 * time.Second
+	// markerVariable is the environment variable that identifies the processes of one run of the runbook. Its value is a path in that run's
+	// temporary directory, so it is unique, and child processes inherit it.
+	markerVariable = "DRILL_FILE"
+)
+
+// Runbook is a user's script that restores all members on empty hosts and starts them.
 type Runbook struct {
 	Cluster
 	Command []string
-	Dir     string // in which it runs; a new folder each time if empty
-	// Environment writes the files that the program gets to a folder, and returns its variables. The first differs from folder to folder.
-	// dataDir returns the data directory of a member.
-	Environment func(folder string, dataDir func(member string) string) ([]string, error)
-	Log         string // the file to which its output is appended
+	// Dir is the script's working directory. If it is empty, each run uses a new temporary directory.
+	Dir string
+	// Environment writes the script's input files to tempDir and returns its environment, which must include DRILL_FILE. dataDir maps a
+	// member's name to its data directory.
+	Environment func(tempDir string, dataDir func(member string) string) ([]string, error)
+	// Log is the file to which the script's output is appended.
+	Log string
 }
 
-// Runbook returns the runbook as a recovery. It runs once to see how it starts etcd: a service would do the same.
-func (f *Finder) Runbook(ctx context.Context, b Runbook) (r Recovery, err error) {
-	if r.Members, err = b.members(); err != nil {
-		return r, err
+// Runbook returns a recovery that runs the user's runbook. It runs the runbook once to find out which flags it passes to etcd, so that the
+// members can later be started the same way.
+func (f *Finder) Runbook(ctx context.Context, runbook Runbook) (Recovery, error) {
+	members, err := runbook.members()
+	if err != nil {
+		return Recovery{}, err
 	}
-	r.Before = func(_ context.Context, folder string) (err error) {
-		for _, m := range r.Members {
-			err = errors.Join(err, os.Mkdir(filepath.Join(folder, m.Name), 0o700))
-		}
-		return err
+	if err := f.detectFlags(ctx, runbook, members); err != nil {
+		return Recovery{}, err
 	}
-	r.Run = func(ctx context.Context, folder string) error {
-		return f.runbook(ctx, b, folder, func(string) {})
-	}
-	folder, err := os.MkdirTemp(f.Work, "whole-")
-	if err == nil {
-		err = r.Before(ctx, folder)
-	}
-	if err == nil {
-		err = f.runbook(ctx, b, folder, func(mark string) { learnFlags(ctx, r.Members, folder, mark) })
-	}
-	return r, errors.Join(err, os.RemoveAll(folder))
+	return Recovery{
+		Members: members,
+		Before:  func(_ context.Context, dir string) error { return createHostDirs(dir, members) },
+		Run:     func(ctx context.Context, dir string) error { return f.runScript(ctx, runbook, dir, nil) },
+	}, nil
 }
 
-// runbookWithin is how long a runbook may take that is interrupted.
-const runbookWithin = 2 * time.Minute
-
-// runbook runs the runbook, calls look, and ends what the runbook has started. Its processes have the mark in their environment.
-func (f *Finder) runbook(ctx context.Context, b Runbook, folder string, look func(mark string)) (err error) {
-	work, err := os.MkdirTemp(f.Work, "runbook-")
+// detectFlags runs the runbook without interruption and updates members with the flags and data directories that it starts etcd with.
+func (f *Finder) detectFlags(ctx context.Context, runbook Runbook, members []Member) (err error) {
+	dir, err := os.MkdirTemp(f.Work, "whole-")
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(work)) }()
-	env, err := b.Environment(work, func(member string) string { return filepath.Join(folder, member, DataDir) })
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if err := createHostDirs(dir, members); err != nil {
+		return err
+	}
+	return f.runScript(ctx, runbook, dir, func(processes processSet) { processes.copyFlags(ctx, members, dir) })
+}
+
+// runScript runs the runbook on the host directories under dir, and then kills every process that it started. If the runbook succeeds and
+// inspect is not nil, inspect is called before the processes are killed.
+func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, inspect func(processSet)) (err error) {
+	tempDir, err := os.MkdirTemp(f.Work, "runbook-")
 	if err != nil {
 		return err
 	}
-	within, cancel := context.WithTimeoutCause(ctx, runbookWithin,
-		fmt.Errorf("the runbook still runs after %s; have it start etcd in the background, and end", runbookWithin))
+	defer func() { err = errors.Join(err, os.RemoveAll(tempDir)) }()
+	env, err := runbook.Environment(tempDir, func(member string) string { return filepath.Join(dir, member, DataDir) })
+	if err != nil {
+		return err
+	}
+	processes, err := processSetOf(env)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, processes.kill(context.WithoutCancel(ctx))) }()
+
+	timeoutErr := fmt.Errorf("the runbook is still running after %s; make it start etcd in the background and then exit", runbookTimeout)
+	runCtx, cancel := context.WithTimeoutCause(ctx, runbookTimeout, timeoutErr)
 	defer cancel()
-	code, err := userscript.Program{Site: f.Site, Command: b.Command, Env: env, Dir: cmp.Or(b.Dir, work), Log: b.Log}.Run(within)
-	if err == nil && code != 0 {
-		err = &harness.ExitError{Code: code}
+	script := userscript.Program{
+		Site:    f.Site,
+		Command: runbook.Command,
+		Env:     env,
+		Dir:     cmp.Or(runbook.Dir, tempDir),
+		Log:     runbook.Log,
 	}
-	mark := env[0]
-	if err == nil {
-		look(mark)
+	code, err := script.Run(runCtx)
+	if err != nil {
+		return err
 	}
-	return errors.Join(err, end(context.WithoutCancel(ctx), mark))
+	if code != 0 {
+		return &harness.ExitError{Code: code}
+	}
+	if inspect != nil {
+		inspect(processes)
+	}
+	return nil
 }
 
-// learnFlags notes how the runbook has started the members. One that it has started in another way keeps the flags that it had.
-func learnFlags(ctx context.Context, members []Member, folder, mark string) {
-	started := await.Condition{Name: "etcd", Timeout: 10 * time.Second} // the runbook may end before it runs
-	_ = await.Until(ctx, started, func(context.Context) error {
-		missing := len(members)
-		running, err := process.Started(ctx, mark)
+// processSet identifies the processes that one run of the runbook started.
+type processSet struct {
+	marker string // the NAME=VALUE entry that each of them has in its environment
+}
+
+// processSetOf returns the set of processes that inherit the given environment.
+func processSetOf(env []string) (processSet, error) {
+	for _, entry := range env {
+		if strings.HasPrefix(entry, markerVariable+"=") {
+			return processSet{marker: entry}, nil
+		}
+	}
+	return processSet{}, fmt.Errorf("the runbook's environment does not include %s", markerVariable)
+}
+
+// copyFlags updates each member from the command line of its etcd process. It waits for the processes, because the runbook may exit before
+// they are running. A member whose process is not found keeps its default flags.
+func (s processSet) copyFlags(ctx context.Context, members []Member, dir string) {
+	started := await.Condition{Name: "etcd", Timeout: processTimeout}
+	_ = await.Until(ctx, started, func(ctx context.Context) error {
+		running, err := process.Started(ctx, s.marker)
 		if err != nil {
 			return err
 		}
-		for _, one := range running {
-			args, _ := one.CmdlineSliceWithContext(ctx) // it may have ended
+		missing := len(members)
+		for _, p := range running {
+			args, _ := p.CmdlineSliceWithContext(ctx) // the process may have exited
 			for i := range members {
-				if m := &members[i]; startsMember(args, m.Name) {
-					m.Data, m.Flags = flagsOf(args[1:], folder, m.Data)
+				if m := &members[i]; isEtcdCommand(args, m.Name) {
+					m.Data, m.Flags = splitDataDir(args[1:], dir, m.Data)
 					missing--
 				}
 			}
 		}
 		if missing > 0 {
-			return fmt.Errorf("%d members were not started", missing)
+			return fmt.Errorf("%d of %d members not started", missing, len(members))
 		}
 		return nil
 	})
 }
 
-// startsMember tells whether these are the arguments of an etcd of this name.
-func startsMember(args []string, name string) bool {
-	line := strings.Join(args, " ") + " "
-	return len(args) > 0 && filepath.Base(args[0]) == "etcd" &&
-		(strings.Contains(line, "--name "+name+" ") || strings.Contains(line, "--name="+name+" "))
-}
-
-// flagsOf returns the data directory among the arguments, relative to the folder, and the other arguments.
-func flagsOf(args []string, folder, usual string) (data string, others []string) {
-	data = usual
-	for i := 0; i < len(args); i++ {
-		path, given := strings.CutPrefix(args[i], "--data-dir=")
-		if args[i] == "--data-dir" && i+1 < len(args) {
-			i++
-			path, given = args[i], true
-		}
-		if !given {
-			others = append(others, args[i])
-		} else if inside, err := filepath.Rel(folder, path); err == nil {
-			data = inside
-		}
-	}
-	return data, others
-}
-
-// end kills what the runbook has started, and returns when it has ended.
-func end(ctx context.Context, mark string) error {
-	gone := await.Condition{Name: "the end of what the runbook has started", Timeout: 10 * time.Second}
-	return await.Until(ctx, gone, func(ctx context.Context) error {
-		left, err := process.Started(ctx, mark)
-		for _, one := range left {
-			err = errors.Join(err, fmt.Errorf("process %d still runs", one.Pid), one.KillWithContext(ctx))
+// kill kills the processes and waits until they have exited.
+func (s processSet) kill(ctx context.Context) error {
+	exited := await.Condition{Name: "the runbook's processes to exit", Timeout: processTimeout}
+	return await.Until(ctx, exited, func(ctx context.Context) error {
+		running, err := process.Started(ctx, s.marker)
+		for _, p := range running {
+			err = errors.Join(err, fmt.Errorf("process %d is still running", p.Pid), p.KillWithContext(ctx))
 		}
 		return err
 	})
+}
+
+// isEtcdCommand reports whether args is the command line of the etcd member with the given name.
+func isEtcdCommand(args []string, name string) bool {
+	if len(args) == 0 || filepath.Base(args[0]) != "etcd" {
+		return false
+	}
+	line := strings.Join(args, " ") + " "
+	return strings.Contains(line, "--name "+name+" ") || strings.Contains(line, "--name="+name+" ")
+}
+
+// splitDataDir separates --data-dir from etcd's other flags. It returns the data directory relative to baseDir, or fallback if the flag is
+// missing or its path cannot be made relative.
+func splitDataDir(args []string, baseDir, fallback string) (dataDir string, flags []string) {
+	dataDir = fallback
+	for i := 0; i < len(args); i++ {
+		path, found := strings.CutPrefix(args[i], "--data-dir=")
+		if args[i] == "--data-dir" && i+1 < len(args) {
+			i++
+			path = args[i]
+			found = true
+		}
+		if !found {
+			flags = append(flags, args[i])
+		} else if relative, err := filepath.Rel(baseDir, path); err == nil {
+			dataDir = relative
+		}
+	}
+	return dataDir, flags
 }

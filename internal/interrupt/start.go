@@ -15,76 +15,84 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// started is a member that was started on a leftover.
-type started struct {
+// memberProcess is an etcd process that was started on the data that a recovery left behind.
+type memberProcess struct {
 	Member
-	client *clientv3.Client
-	log    string
-	ended  chan struct{} // closed when its process has ended
-	code   int           // of its end
-	// written is set when it has acknowledged a write, and timeouts counts those that it has given up.
-	written  atomic.Bool
-	timeouts atomic.Int32
+	client   *clientv3.Client
+	log      string        // the path of the log file
+	exited   chan struct{} // closed when the process has exited
+	code     int           // the exit code; valid once exited is closed
+	written  atomic.Bool   // the member has acknowledged a write
+	timeouts atomic.Int32  // the number of writes that timed out in etcd
 }
 
-func (s *started) hasEnded() bool {
+func (m *memberProcess) hasExited() bool {
 	select {
-	case <-s.ended:
+	case <-m.exited:
 		return true
 	default:
 		return false
 	}
 }
 
-// start starts all members on a leftover, as services would, and removes it. The logs of a trap stay under this name.
-func (f *Finder) start(ctx context.Context, r Recovery, left leftover, name string) (ending verify.Ending, err error) {
-	folder, logs := filepath.Join(f.folder, left.disk), filepath.Join(f.Logs, name)
-	if err := os.MkdirAll(logs, 0o700); err != nil {
+// start starts all members on the attempt's disk, classifies the result, and removes the disk. If the result is unsafe or an error occurs,
+// the members' logs are kept in the named subdirectory of f.Logs.
+func (f *Finder) start(ctx context.Context, r Recovery, a attempt, name string) (ending verify.Ending, err error) {
+	dir := filepath.Join(f.backingDir, a.disk)
+	logDir := filepath.Join(f.Logs, name)
+	if err := os.MkdirAll(logDir, 0o700); err != nil {
 		return ending, err
 	}
-	running, stop := context.WithCancel(ctx)
-	var members []*started
+	runCtx, stop := context.WithCancel(ctx)
+	var members []*memberProcess
 	defer func() {
 		stop()
 		for _, m := range members {
-			<-m.ended
+			<-m.exited
 			err = errors.Join(err, m.client.Close())
 		}
 		if err == nil && !ending.IsTrap() {
-			err = os.RemoveAll(logs)
+			err = os.RemoveAll(logDir)
 		}
-		err = errors.Join(err, os.RemoveAll(folder))
+		err = errors.Join(err, os.RemoveAll(dir))
 	}()
 	for _, member := range r.Members {
-		m, err := f.startMember(running, member, folder, logs)
+		m, err := f.startMember(runCtx, member, dir, logDir)
 		if err != nil {
 			return ending, err
 		}
 		members = append(members, m)
 	}
-	return f.judge(ctx, members)
+	return f.classify(ctx, members)
 }
 
-func (f *Finder) startMember(ctx context.Context, member Member, folder, logs string) (*started, error) {
+func (f *Finder) startMember(ctx context.Context, member Member, dir, logDir string) (*memberProcess, error) {
 	client, err := harness.Dial(member.ClientURL, harness.Access{Direct: true})
 	if err != nil {
 		return nil, err
 	}
-	m := &started{Member: member, client: client, log: filepath.Join(logs, member.Name+".log"), ended: make(chan struct{})}
+	m := &memberProcess{
+		Member: member,
+		client: client,
+		log:    filepath.Join(logDir, member.Name+".log"),
+		exited: make(chan struct{}),
+	}
 	log, err := os.Create(m.log)
 	if err != nil {
 		return nil, errors.Join(err, client.Close())
 	}
-	flags := append(slices.Clone(member.Flags), "--data-dir="+filepath.Join(folder, member.Data)) // of a flag given twice, the last counts
+	flags := append(slices.Clone(member.Flags), "--data-dir="+filepath.Join(dir, member.Data)) // if a flag is repeated, the last value wins
 	command := exec.CommandContext(ctx, filepath.Join(f.Programs, "etcd"), flags...)
-	command.Dir, command.Stdout, command.Stderr = folder, log, log
+	command.Dir = dir
+	command.Stdout = log
+	command.Stderr = log
 	go func() {
-		defer close(m.ended)
+		defer close(m.exited)
 		var exit *harness.ExitError
 		if errors.As(f.Site.RunProgram(ctx, command), &exit) {
 			m.code = exit.Code
 		}
-		_ = log.Close() // it was written by etcd
+		_ = log.Close() // only etcd wrote to the file, so there is nothing to flush
 	}()
 	return m, nil
 }

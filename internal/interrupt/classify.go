@@ -1,0 +1,159 @@
+package interrupt
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// canaryPrefix is the prefix of the keys that the drill writes itself. They are ignored in the comparison with the backup.
+const canaryPrefix = "etcd-drill/canary/"
+
+const canaryKey = canaryPrefix + "interrupt"
+
+// settleTimeout limits the wait for every member to accept a write, exit or get stuck. Detecting a stuck member takes 14 s.
+const settleTimeout = 2 * time.Minute
+
+// classify waits until every member has accepted a write, exited or got stuck, and returns the worst result.
+func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst verify.Ending, err error) {
+	writeCtx, stop := context.WithCancel(ctx)
+	defer stop()
+	for _, m := range members {
+		go m.write(writeCtx)
+	}
+	settled := await.Condition{Name: "members to accept a write, exit or time out", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
+	err = await.Until(ctx, settled, func(ctx context.Context) error {
+		worst = verify.Ending{Kind: verify.Complete}
+		var pending error
+		running := false
+		for _, m := range members {
+			ending, err := f.classifyMember(ctx, m, members)
+			if errors.Is(err, errPending) {
+				pending = err
+			} else if err != nil {
+				return err
+			}
+			worst = worst.OrWorse(ending)
+			if ending.Kind != verify.Refused && !m.Finished {
+				running = true
+			}
+		}
+		if !running { // every member under test has exited, so there is no need to wait for the members that were restored earlier
+			return nil
+		}
+		return pending
+	})
+	return worst, err
+}
+
+// errPending indicates that a member has not yet accepted a write, exited or got stuck.
+var errPending = errors.New("has not accepted a write yet")
+
+// classifyMember returns the result for one member, or an error wrapping errPending if it is not known yet.
+func (f *Finder) classifyMember(ctx context.Context, m *memberProcess, members []*memberProcess) (verify.Ending, error) {
+	switch {
+	case m.hasExited():
+		return m.exitResult()
+	case m.written.Load():
+		return f.compare(ctx, m)
+	case m.isStuck():
+		return m.stuckResult(members), nil
+	}
+	return verify.Ending{}, fmt.Errorf("%s %w", m.Name, errPending)
+}
+
+// write retries a write on the member until it is acknowledged, which shows that the member has applied it.
+func (m *memberProcess) write(ctx context.Context) {
+	_ = await.Until(ctx, await.Condition{Name: "a write", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // etcd's own request timeout is 7 s
+		defer cancel()
+		_, err := m.client.Put(ctx, canaryKey, "written")
+		if errors.Is(err, rpctypes.ErrTimeout) {
+			m.timeouts.Add(1)
+		}
+		m.written.Store(err == nil)
+		return err
+	})
+}
+
+// compare compares the member's keyspace with the backup.
+func (f *Finder) compare(ctx context.Context, m *memberProcess) (verify.Ending, error) {
+	keys, digest, err := m.read(ctx)
+	if err != nil {
+		return verify.Ending{}, err
+	}
+	if f.wantDigest == "" && keys == f.Keys { // true only for the uninterrupted recovery, which runs first
+		f.wantDigest = digest
+	}
+	switch {
+	case digest == f.wantDigest:
+		return verify.Ending{Kind: verify.Complete}, nil
+	case keys == 0:
+		return verify.Ending{Kind: verify.Empty, Member: m.Name}, nil
+	}
+	return verify.Ending{Kind: verify.Partial, Member: m.Name, Text: fmt.Sprintf("%d of %d keys", keys, f.Keys)}, nil
+}
+
+// read returns the number of the member's keys and their digest, ignoring canary keys.
+func (m *memberProcess) read(ctx context.Context) (keys int64, digest string, err error) {
+	response, err := m.client.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithSerializable())
+	if err != nil {
+		return 0, "", err
+	}
+	sum := sha256.New()
+	for _, kv := range response.Kvs {
+		if !strings.HasPrefix(string(kv.Key), canaryPrefix) {
+			keys++
+			sum.Write(fmt.Appendf(nil, "%q %q %d %d %d\n", kv.Key, kv.Value, kv.CreateRevision, kv.ModRevision, kv.Version))
+		}
+	}
+	return keys, string(sum.Sum(nil)), nil
+}
+
+// isStuck reports whether the member has timed out twice, after 7 s each. Since etcd 3.6, a member must publish its name to the cluster
+// before it serves clients (etcdserver/server.go, publishV3). Older versions serve clients, but writes time out.
+func (m *memberProcess) isStuck() bool {
+	return m.timeouts.Load() >= 2 || strings.Count(m.readLog(), "failed to publish local member") >= 2
+}
+
+// stuckResult determines why a stuck member does not accept writes.
+func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
+	if strings.Contains(m.readLog(), "elected leader") {
+		return verify.Ending{Kind: verify.Mute, Member: m.Name}
+	}
+	for _, other := range members {
+		if other != m && !other.Finished || m.Lost {
+			return verify.Ending{Kind: verify.Waits, Member: m.Name}
+		}
+	}
+	return verify.Ending{Kind: verify.Idle, Member: m.Name}
+}
+
+func (m *memberProcess) readLog() string {
+	log, _ := os.ReadFile(m.log) // an unreadable log leaves the member pending until the timeout
+	return string(log)
+}
+
+// exitResult returns the reason why the member exited. It returns an error if the test machine caused the exit.
+func (m *memberProcess) exitResult() (verify.Ending, error) {
+	output := strings.TrimSpace(m.readLog())
+	lastLine := output[strings.LastIndex(output, "\n")+1:]
+	reason := cmp.Or(strings.Join(exitcause.FatalLines(m.log), "; "), lastLine)
+	if cause := exitcause.Cause(m.code, reason); cause != "" {
+		err := fmt.Errorf("%s exited with code %d because of a problem with the test machine: %s", m.Name, m.code, cause)
+		return verify.Ending{}, await.Permanent(err)
+	}
+	return verify.Ending{Kind: verify.Refused, Member: m.Name, Text: reason}, nil
+}

@@ -1,0 +1,40 @@
+package interrupt
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+)
+
+func TestInterruptionPointsSkipDuplicateStates(t *testing.T) {
+	operations := []faultydisk.Operation{
+		{Do: faultydisk.Mkdir, Path: "a"},
+		{Do: faultydisk.Create, Path: "a/touch"},
+		{Do: faultydisk.Unlink, Path: "a/touch"}, // same state as after 1
+		{Do: faultydisk.Create, Path: "a/db"},
+		{Do: faultydisk.Write, Path: "a/db"},
+		{Do: faultydisk.Sync, Path: "a/db"}, // same state as after 5
+		{Do: faultydisk.Rename, Path: "a", To: "b"},
+		{Do: faultydisk.Write, Path: "b/db"},
+		{Do: faultydisk.Sync, Path: "b"}, // persists the rename, but not the write
+		{Do: faultydisk.Sync, Path: "b/db"},
+	}
+	if got, want := interruptionPoints(operations, false), []int{0, 1, 2, 4, 5, 7, 8}; !slices.Equal(got, want) {
+		t.Errorf("got points %v, want %v", got, want)
+	}
+	if got, want := interruptionPoints(operations, true), []int{0, 6, 9, 10}; !slices.Equal(got, want) {
+		t.Errorf("with power loss: got points %v, want %v", got, want)
+	}
+}
+
+func TestInterruptionPointsSampleConsecutiveWrites(t *testing.T) {
+	operations := []faultydisk.Operation{{Do: faultydisk.Create, Path: "db"}}
+	for range 1000 {
+		operations = append(operations, faultydisk.Operation{Do: faultydisk.Write, Path: "db"})
+	}
+	got := interruptionPoints(append(operations, faultydisk.Operation{Do: faultydisk.Mkdir, Path: "wal"}), false)
+	if len(got) != 2+maxPointsPerLayout || got[1] != 1 || got[maxPointsPerLayout] != 1001 || got[maxPointsPerLayout+1] != 1002 {
+		t.Errorf("got points %v, want %d points that include the first and the last write", got, 2+maxPointsPerLayout)
+	}
+}
