@@ -11,14 +11,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Judge compares what the clients of a cluster were told with the ledger of their writes. The entries are in the order in which they were
-// written. Nothing is found if the clients have not begun; otherwise the first breach of each kind and member is. Large streams are sorted
-// in the scratch space.
+// Judge checks the clients' history against the ledger and returns the first violation for each kind and member. entries must be in the
+// order in which they were written. If the clients never started, the result is empty. Large streams are sorted in the scratch space.
 //
-// Revisions that no acknowledged write owns belong to writes without an answer, to leases that ended, or to others. Their changes are
-// taken from what the watches were told.
-func Judge(entries ledger.Stream[ledger.Entry], answers ledger.ClientHistory, scratch ledger.Scratch) (verify.Clients, error) {
-	if answers.Begin.Revision == 0 {
+// A revision that no acknowledged write created comes from a write with unknown outcome, an expired or revoked lease, or another client.
+// Its changes are taken from the watch events.
+func Judge(entries ledger.Stream[ledger.Entry], clients ledger.ClientHistory, scratch ledger.Scratch) (verify.Clients, error) {
+	if clients.Begin.Revision == 0 {
 		return verify.Clients{}, nil
 	}
 	steps, err := sortSteps(entries, scratch)
@@ -26,45 +25,53 @@ func Judge(entries ledger.Stream[ledger.Entry], answers ledger.ClientHistory, sc
 		return verify.Clients{}, fmt.Errorf("judge clients: %w", err)
 	}
 	j := &judge{
-		model: newModel(answers.Begin), leases: map[int64]*lease{}, left: map[ledger.Key]left{}, previous: previous{}, waiting: answers.Watches,
+		model:    newModel(clients.Begin),
+		leases:   map[int64]*lease{},
+		suspects: map[ledger.Key]suspectKey{},
+		waiting:  clients.Watches,
 	}
-	err = j.walk(follow(steps, func(s step) int64 { return s.At }),
-		follow(answers.Told, func(t ledger.WatchEvent) int64 { return t.Record.Rev }),
-		follow(answers.Reads, func(r ledger.Read) int64 { return r.At }))
+	err = j.walk(newRevisionReader(steps, func(s step) int64 { return s.At }),
+		newRevisionReader(clients.Told, func(event ledger.WatchEvent) int64 { return event.Record.Rev }),
+		newRevisionReader(clients.Reads, func(r ledger.Read) int64 { return r.At }))
 	if err != nil {
 		return verify.Clients{}, fmt.Errorf("judge clients: %w", err)
 	}
-	j.concludeLeft()
-	j.concludePrevious()
-	for _, w := range answers.Watches {
+	j.reportUnresolvedSuspects()
+	j.reportMissingPrevious()
+	for _, w := range clients.Watches {
 		j.checkOrder(w)
 	}
-	j.checkSilence(answers.Watches)
-	j.result.Watches, j.result.Breaches = len(answers.Watches), j.found.all()
+	j.checkStalled(clients.Watches)
+	j.result.Watches = len(clients.Watches)
+	j.result.Breaches = j.violations.list()
 	return j.result, nil
 }
 
+// judge holds the state of one call to Judge.
 type judge struct {
 	*model
-	found    breaches
-	result   verify.Clients
-	leases   map[int64]*lease
-	left     map[ledger.Key]left
-	previous previous
-	deletes  []ledger.Entry // of shared keys, without an answer
-	misled   bool           // a watch was told something wrong, so that none is believed where no write was acknowledged
-	waiting  []ledger.Watch // that begin later, by From
-	active   []ledger.Watch // that cover the current revision
+	violations      violations
+	result          verify.Clients
+	leases          map[int64]*lease
+	suspects        map[ledger.Key]suspectKey
+	prevOfPuts      prevCount
+	prevOfDeletes   prevCount
+	deletes         []ledger.Entry // writes with unknown outcome that only delete shared keys
+	distrustWatches bool           // a watch missed an event or got a wrong one, so events cannot stand in for unknown writes
+	waiting         []ledger.Watch // watches that start at a later revision, sorted by From
+	active          []ledger.Watch // watches that cover the current revision
 }
 
-// step is an entry of the ledger at the revision of its answer. One without an answer comes after all answers that its worker had before.
+// step is a ledger entry placed at the revision of its response. An entry without a response follows its worker's earlier responses.
 type step struct {
 	At    int64
 	Entry ledger.Entry
 }
 
+// owns reports whether the entry is an acknowledged write that created its revision.
 func (s step) owns() bool { return s.Entry.Outcome == ledger.Acknowledged && s.Entry.Owns }
 
+// sortSteps sorts the ledger's entries by revision, leaving out rejected writes.
 func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (ledger.Stream[step], error) {
 	sorter := ledger.NewSorter(func(a, b step) int { return cmp.Compare(a.At, b.At) }, scratch)
 	seen := map[int]int64{}
@@ -81,72 +88,75 @@ func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (led
 	return sorter.Sorted(), nil
 }
 
-// walk moves from one revision to the next of which anybody knows something.
-func (j *judge) walk(steps *follower[step], told *follower[ledger.WatchEvent], reads *follower[ledger.Read]) error {
+// walk visits, in order, every revision for which there is a write, a watch event or a read.
+func (j *judge) walk(steps *revisionReader[step], events *revisionReader[ledger.WatchEvent], reads *revisionReader[ledger.Read]) error {
 	defer steps.Stop()
-	defer told.Stop()
+	defer events.Stop()
 	defer reads.Stop()
 	for {
-		next := min(steps.due(), told.due(), reads.due())
+		next := min(steps.peek(), events.peek(), reads.peek())
 		if next == math.MaxInt64 {
-			return cmp.Or(steps.Err, told.Err, reads.Err)
+			return cmp.Or(steps.Err, events.Err, reads.Err)
 		}
-		if next > j.at+1 {
-			j.doubt()
+		if next > j.rev+1 {
+			j.markAllUncertain()
 		}
-		now, heard, read := steps.at(next), told.at(next), reads.at(next)
-		j.result.Events += int64(len(heard))
-		if next > j.at {
-			j.at = next
-			j.advance(now, heard)
+		revSteps := steps.take(next)
+		revEvents := events.take(next)
+		revReads := reads.take(next)
+		j.result.Events += int64(len(revEvents))
+		if next > j.rev {
+			j.rev = next
+			j.advance(revSteps, revEvents)
 		}
-		for _, s := range now {
+		for _, s := range revSteps {
 			j.checkFloor(s)
-			j.note(s)
+			j.track(s)
 		}
-		for _, r := range read {
-			j.checkRead(r, next == j.at)
+		for _, r := range revReads {
+			j.checkRead(r, next == j.rev)
 		}
 	}
 }
 
-// advance makes the changes of the next revision and compares them with what the watches were told.
-func (j *judge) advance(steps []step, told []ledger.WatchEvent) {
+// advance applies the current revision's changes to the model and compares them with the watch events.
+func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 	before := map[ledger.Key]ledger.KeyValue{}
 	for key, h := range j.keys {
-		if !h.vague {
-			before[key] = h.now()
+		if !h.uncertain {
+			before[key] = h.current()
 		}
 	}
-	j.cover()
+	j.updateActive()
 	owner := slices.IndexFunc(steps, step.owns)
 	var changes []ledger.Record
-	var by ledger.Entry
+	var write ledger.Entry
 	switch {
 	case owner >= 0:
-		by = steps[owner].Entry
-		j.checkBranch(by)
-		changes = recordsOf(by)
-		if by.Prefix != "" {
-			changes = j.expect(deletedIn(changes, by.Prefix), changes, told, fmt.Sprintf("the delete of all keys with the prefix %q", by.Prefix))
+		write = steps[owner].Entry
+		j.checkBranch(write)
+		changes = recordsOf(write)
+		if write.Prefix != "" {
+			cause := fmt.Sprintf("the delete of prefix %q", write.Prefix)
+			changes = j.expectDeletes(deletedIn(changes, write.Prefix), changes, events, cause)
 		}
 		for _, s := range steps[owner+1:] {
 			if s.owns() {
-				j.found.add(verify.Violation{Kind: verify.Lost, Revision: j.at}, "%s and %s were both acknowledged at revision %d: one of them is lost",
-					nameOf(by), nameOf(s.Entry), j.at)
+				j.violations.add(verify.Violation{Kind: verify.Lost, Revision: j.rev},
+					"%s and %s were both acknowledged at revision %d, so one of them is lost", describeWrite(write), describeWrite(s.Entry), j.rev)
 			}
 		}
-	case len(told) > 0 && !j.misled && slices.ContainsFunc(j.active, complete):
-		changes = union(j.bestFirst(told))
-		if id := j.leaseEnd(steps, changes, told); id != 0 {
+	case len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, isUnfiltered):
+		changes = changesOf(j.unfilteredFirst(events))
+		if id := j.checkLeaseRemoval(steps, changes, events); id != 0 {
 			keys, _ := j.attached(id)
-			changes = j.expect(keys, changes, told, fmt.Sprintf("the end of lease %016x", id))
+			changes = j.expectDeletes(keys, changes, events, leaseRemoval(id))
 		}
 	default:
-		j.doubt()
+		j.markAllUncertain()
 		return
 	}
-	j.checkWatches(j.apply(changes, by), told, before)
+	j.checkWatches(j.apply(changes, write), events, before)
 }
 
 // recordsOf returns the changes of an acknowledged write.
@@ -160,50 +170,53 @@ func recordsOf(e ledger.Entry) []ledger.Record {
 	return records
 }
 
-// apply makes the changes of a write and returns them with what etcd computes for the shared keys. The write is empty if nobody knows it.
-func (j *judge) apply(changes []ledger.Record, by ledger.Entry) []ledger.Record {
+// apply applies a write's changes to the model. It returns them with the revisions and versions of shared keys filled in. write is zero if
+// the changes come from watch events.
+func (j *judge) apply(changes []ledger.Record, write ledger.Entry) []ledger.Record {
 	for i, c := range changes {
 		switch {
 		case !isShared(c.Key):
 		case c.Delete:
 			j.remove(c.Key)
 		default:
-			j.put(c.Key, c.Digest, c.Lease, headOf(by, c.Key))
-			now := j.keys[c.Key].now()
-			changes[i].Create, changes[i].Mod, changes[i].Version = now.Create, now.Mod, now.Version
+			j.put(c.Key, c.Digest, c.Lease, valuePrefixOf(write, c.Key))
+			kv := j.keys[c.Key].current()
+			changes[i].Create = kv.Create
+			changes[i].Mod = kv.Mod
+			changes[i].Version = kv.Version
 		}
 	}
 	return changes
 }
 
-// headOf returns the head of the value that a write has put, or nothing if that is not known.
-func headOf(e ledger.Entry, key ledger.Key) string {
+// valuePrefixOf returns the prefix of the value that the write put for the key, or "" if it is unknown.
+func valuePrefixOf(e ledger.Entry, key ledger.Key) string {
 	if slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Key == key && !c.Kept }) {
 		return ledger.ValueHead(e.Worker, e.Seq)
 	}
 	return ""
 }
 
-// union returns all changes of which any watch was told.
-func union(told []ledger.WatchEvent) []ledger.Record {
-	var all []ledger.Record
-	for _, t := range told {
-		if !slices.ContainsFunc(all, func(r ledger.Record) bool { return r.Key == t.Record.Key }) {
-			r := t.Record
-			all = append(all, ledger.Record{Rev: r.Rev, Key: r.Key, Delete: r.Delete, Digest: r.Digest, Lease: r.Lease})
+// changesOf returns one change for each key that occurs in the watch events.
+func changesOf(events []ledger.WatchEvent) []ledger.Record {
+	var changes []ledger.Record
+	for _, event := range events {
+		if !slices.ContainsFunc(changes, func(r ledger.Record) bool { return r.Key == event.Record.Key }) {
+			r := event.Record
+			changes = append(changes, ledger.Record{Rev: r.Rev, Key: r.Key, Delete: r.Delete, Digest: r.Digest, Lease: r.Lease})
 		}
 	}
-	return all
+	return changes
 }
 
-// checkBranch checks the branch of a transaction with a guard, with the keys as they are now.
+// checkBranch checks that a conditional transaction took the branch that the current state of the keys requires.
 func (j *judge) checkBranch(e ledger.Entry) {
 	if e.If == nil {
 		return
 	}
 	guards := append([]ledger.Guard{*e.If}, e.And...)
-	holds, sure := j.holds(guards)
-	if !sure {
+	holds, certain := j.evaluate(guards)
+	if !certain {
 		if isShared(e.If.Key) {
 			j.result.Unjudged++
 		}
@@ -213,27 +226,30 @@ func (j *judge) checkBranch(e ledger.Entry) {
 	if holds == !e.Else {
 		return
 	}
-	took, why := "then", "does not hold"
+	branch := "then"
+	actual := "false"
 	if e.Else {
-		took, why = "else", "holds"
+		branch = "else"
+		actual = "true"
 	}
 	var conditions []string
 	for _, g := range guards {
-		conditions = append(conditions, j.condition(g))
+		conditions = append(conditions, j.describeGuard(g))
 	}
-	text := fmt.Sprintf("%s took the branch %q at revision %d, but its condition %s: %s",
-		nameOf(e), took, e.Revision, why, strings.Join(conditions, ", and "))
-	j.found.add(verify.Violation{Kind: verify.WrongBranch, Revision: e.Revision}, "%s", text)
+	j.violations.add(verify.Violation{Kind: verify.WrongBranch, Revision: e.Revision},
+		"%s took the %q branch at revision %d, but its condition was %s: %s",
+		describeWrite(e), branch, e.Revision, actual, strings.Join(conditions, " and "))
 }
 
-// condition describes a guard and the key that it compares.
-func (j *judge) condition(g ledger.Guard) string {
-	text := fmt.Sprintf("%s of %q %s %s", g.Field, g.Key, g.Is, cmp.Or(g.Digest, fmt.Sprint(g.Number)))
+// describeGuard describes a comparison and the current state of its key.
+func (j *judge) describeGuard(g ledger.Guard) string {
+	operand := cmp.Or(g.Digest, fmt.Sprint(g.Number))
 	if g.End != "" {
-		return fmt.Sprintf("%s of all keys from %q %s %s", g.Field, g.Key, g.Is, cmp.Or(g.Digest, fmt.Sprint(g.Number)))
+		return fmt.Sprintf("%s of all keys from %q %s %s", g.Field, g.Key, g.Is, operand)
 	}
-	if now, _ := j.get(g.Key); isShared(g.Key) {
-		text += fmt.Sprintf("; the key had version %d and was modified at revision %d", now.Version, now.Mod)
+	text := fmt.Sprintf("%s of %q %s %s", g.Field, g.Key, g.Is, operand)
+	if kv, _ := j.get(g.Key); isShared(g.Key) {
+		text += fmt.Sprintf(" (the key had version %d and mod revision %d)", kv.Version, kv.Mod)
 	}
 	return text
 }
@@ -253,10 +269,12 @@ func deletedIn(changes []ledger.Record, prefix ledger.Key) []ledger.Key {
 	return keys
 }
 
-func nameOf(e ledger.Entry) string { return fmt.Sprintf("%s %d of worker %d", e.Op, e.Seq, e.Worker) }
+func describeWrite(e ledger.Entry) string {
+	return fmt.Sprintf("%s %d of worker %d", e.Op, e.Seq, e.Worker)
+}
 
-// note looks at an entry that has changed nothing at its revision.
-func (j *judge) note(s step) {
+// track registers an entry's keys, leases and unknown deletes. It also checks the branch of a transaction that wrote nothing.
+func (j *judge) track(s step) {
 	e := s.Entry
 	for _, c := range e.Changes {
 		if isShared(c.Key) {
@@ -267,36 +285,36 @@ func (j *judge) note(s step) {
 	case e.Op == ledger.OpGrant:
 		j.leases[e.Lease] = &lease{granted: e.Call, seconds: e.TTLSeconds}
 	case e.Op == ledger.OpRevoke:
-		j.noteRevocation(s)
+		j.trackRevocation(s)
 	case e.Outcome != ledger.Acknowledged && onlyDeletesShared(e):
 		j.deletes = append(j.deletes, e)
-	case e.Outcome == ledger.Acknowledged && !e.Owns && s.At == j.at:
+	case e.Outcome == ledger.Acknowledged && !e.Owns && s.At == j.rev:
 		j.checkBranch(e)
 	}
 }
 
-// follower reads a stream that is sorted by revision.
-type follower[T any] struct {
+// revisionReader reads a stream that is sorted by revision, one revision at a time.
+type revisionReader[T any] struct {
 	*ledger.Cursor[T]
 	revision func(T) int64
 }
 
-func follow[T any](stream ledger.Stream[T], revision func(T) int64) *follower[T] {
-	return &follower[T]{ledger.NewCursor(stream), revision}
+func newRevisionReader[T any](stream ledger.Stream[T], revision func(T) int64) *revisionReader[T] {
+	return &revisionReader[T]{Cursor: ledger.NewCursor(stream), revision: revision}
 }
 
-// due returns the revision of the next value.
-func (f *follower[T]) due() int64 {
-	if !f.OK {
+// peek returns the revision of the next value, or math.MaxInt64 at the end of the stream.
+func (r *revisionReader[T]) peek() int64 {
+	if !r.OK {
 		return math.MaxInt64
 	}
-	return f.revision(f.Head)
+	return r.revision(r.Head)
 }
 
-// at returns all values of a revision.
-func (f *follower[T]) at(revision int64) (all []T) {
-	for f.due() == revision {
-		all = append(all, f.Take())
+// take consumes and returns all values with the given revision.
+func (r *revisionReader[T]) take(revision int64) (values []T) {
+	for r.peek() == revision {
+		values = append(values, r.Take())
 	}
-	return all
+	return values
 }

@@ -10,12 +10,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// run is what clients of a sound etcd did and were told. Each test changes one thing.
+// run is the history of clients of a correct etcd. Each test changes one thing.
 type run struct {
 	writes  []ledger.Entry
 	answers ledger.ClientHistory
 	reads   []ledger.Read
-	told    []ledger.WatchEvent
+	events  []ledger.WatchEvent
 }
 
 const (
@@ -24,7 +24,7 @@ const (
 	b1 = ledger.SharedPrefix + "b/1"
 )
 
-// sound returns a run with every kind of write. Lease 7 is revoked at revision 8, where it takes b/1 with it.
+// sound returns a run with every kind of write. Lease 7 is revoked at revision 8, which deletes b/1.
 func sound() *run {
 	start := time.Unix(1000, 0)
 	put := func(key ledger.Key, digest string, lease int64) ledger.Change {
@@ -37,7 +37,9 @@ func sound() *run {
 	guarded := write(5, ledger.OpTxn, put(a1, "v5", 0), put("/w00/k", "own", 0))
 	guarded.If = &ledger.Guard{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 2}
 	other := write(5, ledger.OpTxn, put(a1, "never", 0))
-	other.Owns, other.Else, other.If = false, true, &ledger.Guard{Key: a1, Field: ledger.FieldVersion, Is: ">", Number: 2}
+	other.Owns = false
+	other.Else = true
+	other.If = &ledger.Guard{Key: a1, Field: ledger.FieldVersion, Is: ">", Number: 2}
 	prefix := write(9, ledger.OpDelete, ledger.Change{Key: a1, Delete: true}, ledger.Change{Key: a2, Delete: true})
 	prefix.Prefix = ledger.SharedPrefix + "a/"
 	r.writes = []ledger.Entry{
@@ -51,13 +53,40 @@ func sound() *run {
 		{Op: ledger.OpRevoke, Outcome: ledger.Acknowledged, Revision: 8, Lease: 7, Call: start},
 		prefix,
 	}
-	pair := func(key ledger.Key, digest string, create, mod, version, lease int64) ledger.KeyValue {
-		return ledger.KeyValue{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
+	r.events = soundEvents(start.Add(time.Minute).UnixNano())
+	all := func(revision int64, pairs ...ledger.KeyValue) ledger.Read {
+		return ledger.Read{
+			Member: "m2", Key: ledger.SharedPrefix, End: "/hot0", Floor: revision, Revision: revision, At: revision,
+			Pairs: pairs, Count: int64(len(pairs)),
+		}
 	}
+	limited := all(6, pair(a1, "v5", 2, 5, 2, 0))
+	limited.Limit = 1
+	limited.More = true
+	limited.Count = 3
+	r.reads = []ledger.Read{
+		all(4, pair(a1, "v2", 2, 2, 1, 0), pair(a2, "v4", 4, 4, 1, 7), pair(b1, "v3", 3, 3, 1, 7)),
+		limited,
+		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
+		all(9),
+	}
+	r.answers = ledger.ClientHistory{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
+		{ID: 1, Member: "m1", From: 2, Last: 9, Before: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
+	}}
+	return r
+}
+
+func pair(key ledger.Key, digest string, create, mod, version, lease int64) ledger.KeyValue {
+	return ledger.KeyValue{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
+}
+
+// soundEvents returns the events that both watches receive in the run that sound returns.
+func soundEvents(received int64) (events []ledger.WatchEvent) {
 	gone := func(key ledger.Key) ledger.KeyValue { return ledger.KeyValue{Key: key} }
 	for _, c := range []struct {
-		revision  int64
-		now, then ledger.KeyValue
+		revision int64
+		after    ledger.KeyValue
+		before   ledger.KeyValue
 	}{
 		{2, pair(a1, "v2", 2, 2, 1, 0), ledger.KeyValue{}},
 		{3, pair(b1, "v3", 3, 3, 1, 7), ledger.KeyValue{}},
@@ -71,30 +100,13 @@ func sound() *run {
 		{9, gone(a2), pair(a2, "v6", 4, 6, 2, 0)},
 	} {
 		for watch := 1; watch <= 2; watch++ {
-			p := c.now
-			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Before: c.then, Received: start.Add(time.Minute).UnixNano(), Record: ledger.Record{
+			p := c.after
+			events = append(events, ledger.WatchEvent{Watch: watch, Before: c.before, Received: received, Record: ledger.Record{
 				Rev: c.revision, Key: p.Key, Delete: p.Mod == 0, Digest: p.Digest, Create: p.Create, Mod: p.Mod, Version: p.Version, Lease: p.Lease,
 			}})
 		}
 	}
-	all := func(revision int64, pairs ...ledger.KeyValue) ledger.Read {
-		return ledger.Read{
-			Member: "m2", Key: ledger.SharedPrefix, End: "/hot0", Floor: revision, Revision: revision, At: revision,
-			Pairs: pairs, Count: int64(len(pairs)),
-		}
-	}
-	limited := all(6, pair(a1, "v5", 2, 5, 2, 0))
-	limited.Limit, limited.More, limited.Count = 1, true, 3
-	r.reads = []ledger.Read{
-		all(4, pair(a1, "v2", 2, 2, 1, 0), pair(a2, "v4", 4, 4, 1, 7), pair(b1, "v3", 3, 3, 1, 7)),
-		limited,
-		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
-		all(9),
-	}
-	r.answers = ledger.ClientHistory{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
-		{ID: 1, Member: "m1", From: 2, Last: 9, Before: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
-	}}
-	return r
+	return events
 }
 
 func stream[T any](values []T) ledger.Stream[T] {
@@ -109,7 +121,7 @@ func stream[T any](values []T) ledger.Stream[T] {
 
 func (r *run) judge(t *testing.T) verify.Clients {
 	t.Helper()
-	r.answers.Reads, r.answers.Told = stream(r.reads), stream(r.told)
+	r.answers.Reads, r.answers.Told = stream(r.reads), stream(r.events)
 	result, err := Judge(stream(r.writes), r.answers, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -117,21 +129,21 @@ func (r *run) judge(t *testing.T) verify.Clients {
 	return result
 }
 
-// hush removes what the watches were told of a key at a revision.
-func (r *run) hush(revision int64, key ledger.Key) {
-	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == revision && t.Record.Key == key })
+// dropEvents removes all watch events for a key at a revision.
+func (r *run) dropEvents(revision int64, key ledger.Key) {
+	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == revision && t.Record.Key == key })
 }
 
-func TestASoundRunIsComparedAndNothingIsFound(t *testing.T) {
+func TestCorrectRunHasNoViolations(t *testing.T) {
 	result := sound().judge(t)
 	want := verify.Clients{Reads: 4, Transactions: 2, Watches: 2, Events: 20}
 	if !reflect.DeepEqual(result, want) {
-		t.Errorf("got %+v", result)
+		t.Errorf("got %+v, want all responses checked and no violations", result)
 	}
 }
 
-func TestEachBrokenPromiseHasItsName(t *testing.T) {
-	for name, c := range brokenPromises() {
+func TestViolationKinds(t *testing.T) {
+	for name, c := range violationCases() {
 		r := sound()
 		c.change(r)
 		result := r.judge(t)
@@ -141,80 +153,87 @@ func TestEachBrokenPromiseHasItsName(t *testing.T) {
 	}
 }
 
-// broken is what a member did wrong, and the name under which it is found.
-type broken struct {
+// violationCase is a misbehavior of a member and the kind of violation that it must produce.
+type violationCase struct {
 	rule   verify.Kind
 	change func(*run)
 }
 
 //nolint:funlen // a table
-func brokenPromises() map[string]broken {
-	return map[string]broken{
+func violationCases() map[string]violationCase {
+	return map[string]violationCase{
 		"a read from before a write that was acknowledged": {verify.Rewound, func(r *run) { r.reads[0].Floor = 5 }},
 		"a read with the newest revision and older keys": {verify.StaleRead, func(r *run) {
-			r.reads[2].Pairs, r.reads[2].Count = r.reads[0].Pairs, 3
+			r.reads[2].Pairs = r.reads[0].Pairs
+			r.reads[2].Count = 3
 		}},
-		"a read with a value that nobody wrote": {verify.WrongRead, func(r *run) { r.reads[0].Pairs[1].Digest = "x" }},
-		"a read with a wrong count":             {verify.WrongRead, func(r *run) { r.reads[1].Count = 9 }},
-		"then although the guard does not hold": {verify.WrongBranch, func(r *run) { r.writes[4].If.Number = 1 }},
-		"else although the guard holds":         {verify.WrongBranch, func(r *run) { r.writes[5].If.Number = 1 }},
+		"a read with a value that was never written": {verify.WrongRead, func(r *run) { r.reads[0].Pairs[1].Digest = "x" }},
+		"a read with a wrong count":                  {verify.WrongRead, func(r *run) { r.reads[1].Count = 9 }},
+		"then although the guard does not hold":      {verify.WrongBranch, func(r *run) { r.writes[4].If.Number = 1 }},
+		"else although the guard holds":              {verify.WrongBranch, func(r *run) { r.writes[5].If.Number = 1 }},
 		"a delete by prefix that leaves a key": {verify.KeysLeft, func(r *run) {
-			r.hush(9, a2)
-			r.reads[3].Pairs, r.reads[3].Count = r.reads[2].Pairs[1:], 1
+			r.dropEvents(9, a2)
+			r.reads[3].Pairs = r.reads[2].Pairs[1:]
+			r.reads[3].Count = 1
 		}},
-		"a delete by prefix of which no watch was told whole": {verify.WatchGap, func(r *run) { r.hush(9, a2) }},
+		"a delete by prefix with a missing event": {verify.WatchGap, func(r *run) { r.dropEvents(9, a2) }},
 		"a revoked lease that leaves its key": {verify.KeysLeft, func(r *run) {
-			r.hush(8, b1)
+			r.dropEvents(8, b1)
 			r.writes[8].Revision = 7
-			r.reads[2].Revision, r.reads[2].At, r.reads[2].Floor = 7, 7, 7
-			r.reads[2].Pairs, r.reads[2].Count = append(r.reads[2].Pairs, r.reads[0].Pairs[2]), 3
+			r.reads[2].Revision = 7
+			r.reads[2].At = 7
+			r.reads[2].Floor = 7
+			r.reads[2].Pairs = append(r.reads[2].Pairs, r.reads[0].Pairs[2])
+			r.reads[2].Count = 3
 		}},
 		"a put that keeps the old lease": {verify.LeaseKept, func(r *run) {
-			r.hush(9, a2)
+			r.dropEvents(9, a2)
 			r.writes[9].Changes[1].Void = true
-			r.reads[2].Pairs, r.reads[2].Count = r.reads[2].Pairs[:1], 1
-			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
-			for _, kept := range slices.Clone(r.told[at : at+2]) {
-				kept.Record.Key, kept.Before = a2, ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
-				r.told = slices.Insert(r.told, at, kept)
+			r.reads[2].Pairs = r.reads[2].Pairs[:1]
+			r.reads[2].Count = 1
+			at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
+			for _, kept := range slices.Clone(r.events[at : at+2]) {
+				kept.Record.Key = a2
+				kept.Before = ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
+				r.events = slices.Insert(r.events, at, kept)
 			}
 		}},
-		"a lease that ends without a revocation": {verify.LeaseEarly, func(r *run) { r.writes = slices.Delete(r.writes, 8, 9) }},
+		"a lease that is removed without a revocation": {verify.LeaseEarly, func(r *run) { r.writes = slices.Delete(r.writes, 8, 9) }},
 		"a watch that misses a change": {verify.WatchGap, func(r *run) {
-			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 6 })
+			r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 6 })
 		}},
-		"a watch that misses a write without an answer": {verify.WatchGap, func(r *run) {
-			r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
+		"a watch that misses a write with unknown outcome": {verify.WatchGap, func(r *run) {
+			r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
 		}},
-		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.hush(5, "/w00/k") }},
-		"a watch with another value":                {verify.WatchWrong, func(r *run) { r.told[0].Record.Digest = "x" }},
-		"a watch with another version":              {verify.WatchWrong, func(r *run) { r.told[0].Record.Version = 2 }},
-		"a watch with another previous value":       {verify.WatchWrong, func(r *run) { r.told[6].Before.Digest = "x" }},
+		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.dropEvents(5, "/w00/k") }},
+		"a watch with a wrong value":                {verify.WatchWrong, func(r *run) { r.events[0].Record.Digest = "x" }},
+		"a watch with a wrong version":              {verify.WatchWrong, func(r *run) { r.events[0].Record.Version = 2 }},
+		"a watch with a wrong previous value":       {verify.WatchWrong, func(r *run) { r.events[6].Before.Digest = "x" }},
 		"watches that get no previous values": {verify.WatchWrong, func(r *run) {
-			for i := range r.told {
-				r.told[i].Before = ledger.KeyValue{}
+			for i := range r.events {
+				r.events[i].Before = ledger.KeyValue{}
 			}
-			for id := 3; id < 30; id++ { // more watches of the same
+			for id := 3; id < 30; id++ { // more identical watches
 				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, Before: true})
-				at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
-				r.told = slices.Insert(r.told, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
+				at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+				r.events = slices.Insert(r.events, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
 			}
 		}},
 		"a watch out of order": {verify.WatchOrder, func(r *run) {
 			r.answers.Watches[0].Disorder = ledger.Disorder{Revision: 3, After: 5}
 		}},
-		"an answer with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
-		"a change that is told twice at once":          {verify.WatchOrder, func(r *run) { r.told = slices.Insert(r.told, 0, r.told[0]) }},
-		"changes of a transaction in another order": {verify.WatchOrder, func(r *run) {
-			at := slices.IndexFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
-			r.told[at], r.told[at+2] = r.told[at+2], r.told[at]
+		"a response with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
+		"a duplicate event in one revision":             {verify.WatchOrder, func(r *run) { r.events = slices.Insert(r.events, 0, r.events[0]) }},
+		"events of a transaction out of order": {verify.WatchOrder, func(r *run) {
+			at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+			r.events[at], r.events[at+2] = r.events[at+2], r.events[at]
 		}},
-		"a change that a watch does not want": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
+		"an event that a watch filters out": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
 		"a watch of one key that misses its change": {verify.WatchGap, func(r *run) {
 			r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
 		}},
-		"a stream that breaks its rules": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].Wrong = "x" }},
-		"a watch that is told of nothing more": {verify.WatchGap, func(r *run) {
+		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].Wrong = "x" }},
+		"a stalled watch": {verify.WatchGap, func(r *run) {
 			r.answers.Watches[1].Silence = ledger.Silence{Due: 12, For: time.Second}
 		}},
 		"one revision for two writes": {verify.Lost, func(r *run) {
@@ -225,8 +244,8 @@ func brokenPromises() map[string]broken {
 	}
 }
 
-// TestDeletesWithoutAnAnswerAreNoEndOfALease deletes one key and then the rest of its directory. Nobody answered either time.
-func TestDeletesWithoutAnAnswerAreNoEndOfALease(t *testing.T) {
+// TestUnknownDeletesAreNotLeaseExpiry deletes one key and then the rest of its prefix. Both writes have an unknown outcome.
+func TestUnknownDeletesAreNotLeaseExpiry(t *testing.T) {
 	r := sound()
 	del := func(keys ...ledger.Key) {
 		e := ledger.Entry{Op: ledger.OpDelete, Outcome: ledger.Unknown, Worker: 2}
@@ -238,37 +257,39 @@ func TestDeletesWithoutAnAnswerAreNoEndOfALease(t *testing.T) {
 	del(a1, b1)
 	del(a1)
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke || e.Revision == 9 })
-	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev >= 8 })
+	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev >= 8 })
 	r.reads = r.reads[:2]
 	for watch := 1; watch <= 2; watch++ {
 		for _, c := range []struct {
 			revision int64
 			key      ledger.Key
 		}{{8, a1}, {9, b1}} {
-			r.told = append(r.told, ledger.WatchEvent{Watch: watch, Record: ledger.Record{Rev: c.revision, Key: c.key, Delete: true}})
+			r.events = append(r.events, ledger.WatchEvent{Watch: watch, Record: ledger.Record{Rev: c.revision, Key: c.key, Delete: true}})
 		}
 	}
-	slices.SortStableFunc(r.told, func(a, b ledger.WatchEvent) int { return int(a.Record.Rev - b.Record.Rev) })
+	slices.SortStableFunc(r.events, func(a, b ledger.WatchEvent) int { return int(a.Record.Rev - b.Record.Rev) })
 	if result := r.judge(t); len(result.Breaches) != 0 {
-		t.Errorf("found %v", result.Breaches)
+		t.Errorf("got violations %v, want none", result.Breaches)
 	}
 }
 
-// TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt has b/1 move from lease 7 to lease 5. Both are revoked. Lease 5 deletes the key,
-// lease 7 deletes nothing, and both answers have revision 8.
-func TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt(t *testing.T) {
+// TestTwoRevocationsAtOneRevision moves b/1 from lease 7 to lease 5 and revokes both. Lease 5 deletes the key,
+// lease 7 deletes nothing, and both responses have revision 8.
+func TestTwoRevocationsAtOneRevision(t *testing.T) {
 	r := sound()
 	then := ledger.KeyValue{Key: b1, Digest: "v3", Create: 3, Mod: 3, Version: 1, Lease: 7}
 	now := ledger.KeyValue{Key: b1, Digest: "v7", Create: 3, Mod: 7, Version: 2, Lease: 5}
-	grant, revoke := r.writes[0], r.writes[8]
-	grant.Lease, revoke.Lease = 5, 5
+	grant := r.writes[0]
+	revoke := r.writes[8]
+	grant.Lease = 5
+	revoke.Lease = 5
 	r.writes[7] = ledger.Entry{
 		Op: ledger.OpPut, Outcome: ledger.Acknowledged, Revision: 7, Owns: true, Call: grant.Call,
 		Changes: []ledger.Change{{Key: b1, Digest: now.Digest, Lease: now.Lease}},
 	}
 	r.writes = slices.Insert(slices.Insert(r.writes, 8, revoke), 0, grant)
-	for i := range r.told {
-		switch told := &r.told[i]; told.Record.Rev {
+	for i := range r.events {
+		switch told := &r.events[i]; told.Record.Rev {
 		case 7:
 			told.Before = then
 			told.Record = ledger.Record{
@@ -279,34 +300,35 @@ func TestOfTwoRevocationsTheOneWithTheKeyHasDeletedIt(t *testing.T) {
 		}
 	}
 	if result := r.judge(t); len(result.Breaches) != 0 {
-		t.Errorf("found %v", result.Breaches)
+		t.Errorf("got violations %v, want none", result.Breaches)
 	}
 }
 
-// TestWhatNobodyKnowsIsNotJudged takes away what the watches were told of the end of a lease.
-func TestWhatNobodyKnowsIsNotJudged(t *testing.T) {
+// TestUnknownChangesAreNotJudged removes the watch events for a lease revocation.
+func TestUnknownChangesAreNotJudged(t *testing.T) {
 	r := sound()
-	r.hush(8, b1)
+	r.dropEvents(8, b1)
 	result := r.judge(t)
 	if len(result.Breaches) > 0 || result.Unjudged == 0 {
-		t.Errorf("got %+v", result)
+		t.Errorf("got %+v, want unjudged responses and no violations", result)
 	}
 }
 
-// TestAWatchOfOneKeyDoesNotKnowTheOrder lets two keys go with a lease. The first watch is of the second key alone.
-func TestAWatchOfOneKeyDoesNotKnowTheOrder(t *testing.T) {
+// TestSingleKeyWatchDoesNotDefineOrder deletes two keys with one lease. The first watch covers only the second key.
+func TestSingleKeyWatchDoesNotDefineOrder(t *testing.T) {
 	r := sound()
 	r.writes = slices.Delete(r.writes, 6, 7) // a2 keeps its lease
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Revision == 9 })
 	r.reads = r.reads[:1]
-	r.told = slices.DeleteFunc(r.told, func(t ledger.WatchEvent) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
+	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
 	for _, c := range []struct {
 		watch int
 		key   ledger.Key
 	}{{0, b1}, {1, a2}, {1, b1}, {2, a2}, {2, b1}} {
-		r.told = append(r.told, ledger.WatchEvent{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
+		r.events = append(r.events, ledger.WatchEvent{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
 	}
-	r.answers.Watches[0].Last, r.answers.Watches[1].Last = 8, 8
+	r.answers.Watches[0].Last = 8
+	r.answers.Watches[1].Last = 8
 	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
 	for _, b := range r.judge(t).Breaches {
 		if b.Kind == verify.WatchOrder {

@@ -10,69 +10,79 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// lease is what the ledger says of a lease.
+// lease is the state of a lease according to the ledger.
 type lease struct {
-	granted time.Time // before that it did not exist
-	seconds int64
-	revoked bool // perhaps
+	granted time.Time // when the grant was sent
+	seconds int64     // the TTL
+	revoked bool      // a revocation with unknown outcome was sent
 }
 
-// leaseEnd returns the lease that ended at this revision, or 0 if something else may have deleted the keys. A lease takes all of its keys
-// with it, and no other (server/lease/lessor.go, Revoke).
-func (j *judge) leaseEnd(steps []step, changes []ledger.Record, told []ledger.WatchEvent) (id int64) {
-	if slices.ContainsFunc(changes, func(c ledger.Record) bool { return !c.Delete || !isShared(c.Key) || j.history(c.Key).vague }) ||
-		j.deletedWithoutAnswer(changes) {
+// leaseRemoval describes the expiry or revocation of a lease in a message.
+func leaseRemoval(id int64) string { return fmt.Sprintf("the expiry or revocation of lease %016x", id) }
+
+// checkLeaseRemoval determines which lease expired or was revoked at the current revision, and checks that it was not too early and deleted
+// only its own keys (server/lease/lessor.go, Revoke). It returns the lease's ID, or 0 if something else may have deleted the keys.
+func (j *judge) checkLeaseRemoval(steps []step, changes []ledger.Record, events []ledger.WatchEvent) (id int64) {
+	for _, c := range changes {
+		if !c.Delete || !isShared(c.Key) || j.history(c.Key).uncertain {
+			return 0
+		}
+	}
+	if j.explainedByUnknownDelete(changes) {
 		return 0
 	}
 	revoked := false
 	for _, s := range steps {
-		if s.Entry.Op == ledger.OpRevoke && j.touches(s.Entry.Lease, changes) {
-			id, revoked = s.Entry.Lease, true
+		if s.Entry.Op == ledger.OpRevoke && j.mayHaveDeleted(s.Entry.Lease, changes) {
+			id = s.Entry.Lease
+			revoked = true
 		}
 	}
 	for _, c := range changes {
-		id = cmp.Or(id, j.keys[c.Key].now().Lease)
+		id = cmp.Or(id, j.keys[c.Key].current().Lease)
 	}
 	known := j.leases[id]
 	if known == nil {
 		return 0
 	}
 	for _, c := range changes {
-		if h := j.keys[c.Key]; h.had(id) {
-			j.found.add(verify.Violation{Kind: verify.LeaseKept, Revision: j.at},
-				"%q was deleted at revision %d with lease %016x, although revision %d had put it without that lease", c.Key, j.at, id, h.now().Mod)
+		if h := j.keys[c.Key]; h.wasDetached(id) {
+			j.violations.add(verify.Violation{Kind: verify.LeaseKept, Revision: j.rev},
+				"%q was deleted at revision %d together with lease %016x, although the put at revision %d had detached it from that lease",
+				c.Key, j.rev, id, h.current().Mod)
 		}
 	}
-	received := slices.MinFunc(told, func(a, b ledger.WatchEvent) int { return cmp.Compare(a.Received, b.Received) }).Received
+	received := slices.MinFunc(events, func(a, b ledger.WatchEvent) int { return cmp.Compare(a.Received, b.Received) }).Received
 	early := known.granted.Add(time.Duration(known.seconds) * time.Second).Sub(time.Unix(0, received))
 	if early > 0 && !revoked && !known.revoked {
-		j.found.add(verify.Violation{Kind: verify.LeaseEarly, Revision: j.at},
-			"lease %016x ended at revision %d, %s before its time: it was granted for %d s", id, j.at, early.Round(time.Second), known.seconds)
+		j.violations.add(verify.Violation{Kind: verify.LeaseEarly, Revision: j.rev},
+			"lease %016x (TTL %ds) expired %s too early, at revision %d", id, known.seconds, early.Round(time.Second), j.rev)
 	}
 	return id
 }
 
-// touches tells whether the end of the lease may have deleted these keys: one of them is attached to it, or to no lease and was attached to
-// it before. A key with another lease went with that one. Several revocations can answer with one revision, if only one deleted anything.
-func (j *judge) touches(id int64, changes []ledger.Record) bool {
+// mayHaveDeleted reports whether revoking the lease may have caused the deletes: one of the keys is attached to it, or was attached to it
+// and has no lease. A key with a different lease was deleted with that lease. This matters because several revocations can return the same
+// revision when only one of them deleted anything.
+func (j *judge) mayHaveDeleted(id int64, changes []ledger.Record) bool {
 	return slices.ContainsFunc(changes, func(c ledger.Record) bool {
 		h := j.keys[c.Key]
-		return h.now().Lease == id || h.now().Lease == 0 && h.had(id)
+		return h.current().Lease == id || h.current().Lease == 0 && h.wasDetached(id)
 	})
 }
 
-// deletedWithoutAnswer tells whether a write without an answer may explain the deletes. Nobody knows which one it was, so each can
-// explain several.
-func (j *judge) deletedWithoutAnswer(changes []ledger.Record) bool {
+// explainedByUnknownDelete reports whether a write with unknown outcome may explain the deletes. It is not known which of those writes were
+// applied, so each may explain several revisions.
+func (j *judge) explainedByUnknownDelete(changes []ledger.Record) bool {
 	return slices.ContainsFunc(j.deletes, func(e ledger.Entry) bool {
 		return !slices.ContainsFunc(changes, func(c ledger.Record) bool {
-			return !slices.ContainsFunc(e.Changes, func(asked ledger.Change) bool { return asked.Key == c.Key })
+			return !slices.ContainsFunc(e.Changes, func(requested ledger.Change) bool { return requested.Key == c.Key })
 		})
 	})
 }
 
-// noteRevocation notes that a lease has ended, or may have. Its keys must be gone.
-func (j *judge) noteRevocation(s step) {
+// trackRevocation records that a lease was, or may have been, revoked. After an acknowledged revocation, its keys must be gone.
+func (j *judge) trackRevocation(s step) {
 	id := s.Entry.Lease
 	if s.Entry.Outcome != ledger.Acknowledged {
 		if j.leases[id] != nil {
@@ -81,66 +91,68 @@ func (j *judge) noteRevocation(s step) {
 		return
 	}
 	delete(j.leases, id)
-	if keys, sure := j.attached(id); sure && s.At == j.at {
+	if keys, certain := j.attached(id); certain && s.At == j.rev {
 		for _, key := range keys {
-			j.suspect(key, fmt.Sprintf("the end of lease %016x", id), ledger.Watch{})
+			j.markSuspect(key, leaseRemoval(id), ledger.Watch{})
 		}
 	}
 }
 
-// left is a key that should have been deleted with others, and no watch was told so. The next read shows whether it is there.
-type left struct {
+// suspectKey is a key that should have been deleted along with others, but for which no watch received a delete event. The next read shows
+// whether the key survived or the event was lost.
+type suspectKey struct {
 	revision int64
-	by       string
-	pair     ledger.KeyValue
-	watch    ledger.Watch // that should have been told; the zero value for none
+	cause    string          // describes the operation that should have deleted the key
+	pair     ledger.KeyValue // the key's state before that operation
+	watch    ledger.Watch    // the watch that should have received the event; zero if there is none
 }
 
-// expect compares the keys that must be deleted together with those of which the watches were told, and returns the changes that are sure.
-func (j *judge) expect(keys []ledger.Key, changes []ledger.Record, told []ledger.WatchEvent, by string) []ledger.Record {
-	if len(told) == 0 {
+// expectDeletes marks each of the keys as a suspect if no watch received an event for it. It returns the changes without the suspects.
+func (j *judge) expectDeletes(keys []ledger.Key, changes []ledger.Record, events []ledger.WatchEvent, cause string) []ledger.Record {
+	if len(events) == 0 {
 		return changes
 	}
-	at := slices.IndexFunc(j.active, complete)
-	if at < 0 {
+	i := slices.IndexFunc(j.active, isUnfiltered)
+	if i < 0 {
 		return changes
 	}
 	for _, key := range keys {
-		if !slices.ContainsFunc(told, func(t ledger.WatchEvent) bool { return t.Record.Key == key }) {
-			j.suspect(key, by, j.active[at])
+		if !slices.ContainsFunc(events, func(event ledger.WatchEvent) bool { return event.Record.Key == key }) {
+			j.markSuspect(key, cause, j.active[i])
 			changes = slices.DeleteFunc(changes, func(c ledger.Record) bool { return c.Key == key })
 		}
 	}
 	return changes
 }
 
-func (j *judge) suspect(key ledger.Key, by string, watch ledger.Watch) {
+// markSuspect records a key as a suspect and makes its state uncertain until a read resolves it.
+func (j *judge) markSuspect(key ledger.Key, cause string, watch ledger.Watch) {
 	h := j.history(key)
-	if !h.vague {
-		j.left[key] = left{revision: j.at, by: by, pair: h.now(), watch: watch}
-		h.vague = true
+	if !h.uncertain {
+		j.suspects[key] = suspectKey{revision: j.rev, cause: cause, pair: h.current(), watch: watch}
+		h.uncertain = true
 	}
 }
 
-// settle decides about suspected keys by a read that shows them.
-func (j *judge) settle(r ledger.Read) {
+// resolveSuspects uses a read to decide whether each suspect in its range survived or a watch missed its delete.
+func (j *judge) resolveSuspects(r ledger.Read) {
 	if r.CountOnly || r.More || r.Bounded() {
 		return
 	}
-	for key, l := range j.left {
+	for key, s := range j.suspects {
 		h := j.keys[key]
-		if !h.vague || !r.Covers(key) { // it was put again
+		if !h.uncertain || !r.Covers(key) { // the key was put again, or the read does not cover it
 			continue
 		}
-		at := slices.IndexFunc(r.Pairs, func(p ledger.KeyValue) bool { return p.Key == key })
-		if at >= 0 {
-			j.found.add(verify.Violation{Kind: verify.KeysLeft, Member: r.Member, Revision: l.revision},
-				"%s at revision %d has left %q: %s returned it at revision %d", l.by, l.revision, key, r.Member, r.At)
-			h.add(l.revision, l.pair, "")
+		i := slices.IndexFunc(r.Pairs, func(p ledger.KeyValue) bool { return p.Key == key })
+		if i >= 0 {
+			j.violations.add(verify.Violation{Kind: verify.KeysLeft, Member: r.Member, Revision: s.revision},
+				"%s at revision %d did not remove %q: %s still returned it at revision %d", s.cause, s.revision, key, r.Member, r.At)
+			h.add(s.revision, s.pair, "")
 		} else {
-			j.gap(l.watch, ledger.Record{Rev: l.revision, Key: key, Delete: true})
-			h.add(l.revision, ledger.KeyValue{}, "")
+			j.reportGap(s.watch, ledger.Record{Rev: s.revision, Key: key, Delete: true})
+			h.add(s.revision, ledger.KeyValue{}, "")
 		}
-		delete(j.left, key)
+		delete(j.suspects, key)
 	}
 }

@@ -8,41 +8,42 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// model has the shared keys at one revision after the other.
+// model tracks the state of the shared keys, one revision at a time.
 type model struct {
-	at   int64
-	keys map[ledger.Key]*history // of all keys that a write has named
+	rev  int64                   // the current revision
+	keys map[ledger.Key]*history // every shared key that a write has mentioned
 }
 
-// history has the last states of a key. The newest comes last.
+// history holds the most recent states of a key, oldest first.
 type history struct {
 	states []state
-	// vague is set if the key may have been changed at a revision of which nobody knows.
-	vague bool
+	// uncertain is set if the key may have been changed by a revision whose changes are unknown.
+	uncertain bool
 }
 
-// state is what a key held from a revision on.
+// state is the content of a key starting at a given revision.
 type state struct {
-	from int64
-	pair ledger.KeyValue // Mod is 0 if the key did not exist
-	head string          // of the value, see ledger.ValueHead; empty if nobody knows it
-	// passing is set if the key may have been changed between this state and the next one.
-	passing bool
+	from        int64
+	pair        ledger.KeyValue // Mod is 0 if the key did not exist
+	valuePrefix string          // see ledger.ValueHead; empty if unknown
+	// maybeChanged is set if the key may have changed between this state and the next.
+	maybeChanged bool
 }
 
-// keptStates bounds the memory for each key. Older states only tell why an answer is wrong.
-const keptStates = 64
+// maxStates limits the number of states kept per key. Older states are only used to explain why a response is wrong.
+const maxStates = 64
 
 func isShared(key ledger.Key) bool { return strings.HasPrefix(string(key), ledger.SharedPrefix) }
 
 func newModel(begin ledger.Begin) *model {
-	m := &model{at: begin.Revision, keys: map[ledger.Key]*history{}}
+	m := &model{rev: begin.Revision, keys: map[ledger.Key]*history{}}
 	for _, p := range begin.Pairs {
 		m.keys[p.Key] = &history{states: []state{{from: begin.Revision, pair: p}}}
 	}
 	return m
 }
 
+// history returns the key's history, creating it if necessary.
 func (m *model) history(key ledger.Key) *history {
 	if m.keys[key] == nil {
 		m.keys[key] = &history{states: []state{{}}}
@@ -50,162 +51,174 @@ func (m *model) history(key ledger.Key) *history {
 	return m.keys[key]
 }
 
-func (h *history) now() ledger.KeyValue { return h.states[len(h.states)-1].pair }
+func (h *history) current() ledger.KeyValue { return h.states[len(h.states)-1].pair }
 
-// get returns a key as it is now; sure is false if its state is not known.
-func (m *model) get(key ledger.Key) (now ledger.KeyValue, sure bool) {
+// get returns the current state of a key; certain is false if that state may be wrong.
+func (m *model) get(key ledger.Key) (kv ledger.KeyValue, certain bool) {
 	h := m.keys[key]
 	if h == nil {
 		return ledger.KeyValue{}, true
 	}
-	return h.now(), !h.vague
+	return h.current(), !h.uncertain
 }
 
-// doubt notes that nobody knows the changes of a revision. Any shared key may be among them.
-func (m *model) doubt() {
+// markAllUncertain records a revision whose changes are unknown. It may have changed any shared key.
+func (m *model) markAllUncertain() {
 	for _, h := range m.keys {
-		h.vague = true
+		h.uncertain = true
 	}
 }
 
-// put changes a key at the current revision. What etcd computes of the state before is 0 if that is not known.
-func (m *model) put(key ledger.Key, digest string, lease int64, head string) {
+// put changes a key at the current revision. If the previous state is uncertain, the create revision and version are set to 0 for unknown.
+func (m *model) put(key ledger.Key, digest string, lease int64, valuePrefix string) {
 	h := m.history(key)
-	next := ledger.KeyValue{Key: key, Digest: digest, Create: m.at, Mod: m.at, Version: 1, Lease: lease}
-	switch now := h.now(); {
-	case h.vague, now.Mod > 0 && now.Version == 0:
-		next.Create, next.Version = 0, 0
-	case now.Mod > 0:
-		next.Create, next.Version = now.Create, now.Version+1
+	next := ledger.KeyValue{Key: key, Digest: digest, Create: m.rev, Mod: m.rev, Version: 1, Lease: lease}
+	switch kv := h.current(); {
+	case h.uncertain, kv.Mod > 0 && kv.Version == 0:
+		next.Create = 0
+		next.Version = 0
+	case kv.Mod > 0:
+		next.Create = kv.Create
+		next.Version = kv.Version + 1
 	}
-	h.add(m.at, next, head)
+	h.add(m.rev, next, valuePrefix)
 }
 
-func (m *model) remove(key ledger.Key) { m.history(key).add(m.at, ledger.KeyValue{}, "") }
+func (m *model) remove(key ledger.Key) { m.history(key).add(m.rev, ledger.KeyValue{}, "") }
 
-func (h *history) add(at int64, pair ledger.KeyValue, head string) {
-	h.states[len(h.states)-1].passing = h.vague
-	h.vague = false
-	if len(h.states) == keptStates {
+func (h *history) add(rev int64, pair ledger.KeyValue, valuePrefix string) {
+	h.states[len(h.states)-1].maybeChanged = h.uncertain
+	h.uncertain = false
+	if len(h.states) == maxStates {
 		h.states = slices.Delete(h.states, 0, 1)
 	}
-	h.states = append(h.states, state{from: at, pair: pair, head: head})
+	h.states = append(h.states, state{from: rev, pair: pair, valuePrefix: valuePrefix})
 }
 
-// holds tells whether all guards hold; sure is false if that is not known.
-func (m *model) holds(guards []ledger.Guard) (holds, sure bool) {
-	holds, sure = true, true
+// evaluate reports whether all guards hold; certain is false if the result depends on unknown state.
+func (m *model) evaluate(guards []ledger.Guard) (holds, certain bool) {
+	holds = true
+	certain = true
 	for _, g := range guards {
-		one, known := m.allow(g)
-		if known && !one {
+		guardHolds, guardCertain := m.evaluateGuard(g)
+		if guardCertain && !guardHolds {
 			return false, true
 		}
-		holds, sure = holds && one, sure && known
+		holds = holds && guardHolds
+		certain = certain && guardCertain
 	}
-	return holds, sure
+	return holds, certain
 }
 
-// allow tells whether a guard holds for its key, or for each one in its range. Without any, etcd compares a key with the version 0
-// (server/etcdserver/txn/txn.go, applyCompare).
-func (m *model) allow(g ledger.Guard) (holds, sure bool) {
+// evaluateGuard reports whether a guard holds for its key, or for every key in its range. If the range is empty, etcd compares against a
+// key with version 0 (server/etcdserver/txn/txn.go, applyCompare).
+func (m *model) evaluateGuard(g ledger.Guard) (holds, certain bool) {
 	if !isShared(g.Key) {
+		// Other keys are not modeled, so only a guard that can never hold has a certain result.
 		return false, g.Field == ledger.FieldVersion && g.Is == ">" && g.Number >= impossibleVersion
 	}
 	if g.End == "" {
-		now, sure := m.get(g.Key)
-		return m.compare(g, now, &sure), sure
+		kv, stateCertain := m.get(g.Key)
+		holds, certain = m.compare(g, kv)
+		return holds, certain && stateCertain
 	}
-	holds, sure = true, true
-	there := false
+	var pairs []ledger.KeyValue
+	certain = true
 	for key, h := range m.keys {
 		if key < g.Key || key >= g.End {
 			continue
 		}
-		sure = sure && !h.vague
-		if now := h.now(); now.Mod > 0 {
-			there = true
-			holds = m.compare(g, now, &sure) && holds
+		certain = certain && !h.uncertain
+		if kv := h.current(); kv.Mod > 0 {
+			pairs = append(pairs, kv)
 		}
 	}
-	if !there {
-		holds = m.compare(g, ledger.KeyValue{}, &sure)
+	if len(pairs) == 0 {
+		pairs = []ledger.KeyValue{{}}
 	}
-	return holds, sure
+	holds = true
+	for _, kv := range pairs {
+		keyHolds, keyCertain := m.compare(g, kv)
+		holds = holds && keyHolds
+		certain = certain && keyCertain
+	}
+	return holds, certain
 }
 
-// compare compares a key with a guard. It sets sure to false if a field is not known.
-func (m *model) compare(g ledger.Guard, now ledger.KeyValue, sure *bool) bool {
+// compare evaluates a guard for one key; certain is false if the compared field is unknown.
+func (m *model) compare(g ledger.Guard, kv ledger.KeyValue) (holds, certain bool) {
 	var order int
+	certain = true
 	switch g.Field {
 	case ledger.FieldValue:
-		if now.Mod == 0 {
-			return false // whatever the comparison is
+		if kv.Mod == 0 {
+			return false, true // every value comparison fails for a missing key
 		}
-		order = m.compareValue(g, now, sure)
+		order, certain = m.compareValue(g, kv)
 	case ledger.FieldVersion:
-		*sure = *sure && (now.Mod == 0 || now.Version > 0)
-		order = cmp.Compare(now.Version, g.Number)
+		certain = kv.Mod == 0 || kv.Version > 0
+		order = cmp.Compare(kv.Version, g.Number)
 	case ledger.FieldCreated:
-		*sure = *sure && (now.Mod == 0 || now.Create > 0)
-		order = cmp.Compare(now.Create, g.Number)
+		certain = kv.Mod == 0 || kv.Create > 0
+		order = cmp.Compare(kv.Create, g.Number)
 	case ledger.FieldLease:
-		order = cmp.Compare(now.Lease, g.Number)
+		order = cmp.Compare(kv.Lease, g.Number)
 	default:
-		order = cmp.Compare(now.Mod, g.Number)
+		order = cmp.Compare(kv.Mod, g.Number)
 	}
 	switch g.Is {
 	case "=":
-		return order == 0
+		return order == 0, certain
 	case "!=":
-		return order != 0
+		return order != 0, certain
 	case "<":
-		return order < 0
+		return order < 0, certain
 	default:
-		return order > 0
+		return order > 0, certain
 	}
 }
 
-// compareValue tells which value is greater by their heads, if both are known.
-func (m *model) compareValue(g ledger.Guard, now ledger.KeyValue, sure *bool) int {
-	if now.Digest == g.Digest {
-		return 0
+// compareValue orders a key's value relative to the guard's value. Digests have no order, so it uses the values' prefixes; certain is false
+// if they do not decide the order.
+func (m *model) compareValue(g ledger.Guard, kv ledger.KeyValue) (order int, certain bool) {
+	if kv.Digest == g.Digest {
+		return 0, true
 	}
 	if g.Is == "=" || g.Is == "!=" {
-		return 1
+		return 1, true
 	}
-	var mine, other string
+	var keyPrefix, guardPrefix string
 	for _, h := range m.keys {
 		for _, s := range h.states {
 			switch s.pair.Digest {
-			case now.Digest:
-				mine = s.head
+			case kv.Digest:
+				keyPrefix = s.valuePrefix
 			case g.Digest:
-				other = s.head
+				guardPrefix = s.valuePrefix
 			}
 		}
 	}
-	*sure = *sure && mine != "" && other != "" && mine != other
-	return cmp.Compare(mine, other)
+	return cmp.Compare(keyPrefix, guardPrefix), keyPrefix != "" && guardPrefix != "" && keyPrefix != guardPrefix
 }
 
-// impossibleVersion is beyond the version of any key.
+// impossibleVersion is higher than any version that a key can reach.
 const impossibleVersion = 1 << 40
 
-// attached returns the shared keys of a lease, sorted; sure is false if there may be others.
-func (m *model) attached(lease int64) (keys []ledger.Key, sure bool) {
-	sure = true
+// attached returns the shared keys that are attached to a lease, sorted; certain is false if there may be more.
+func (m *model) attached(lease int64) (keys []ledger.Key, certain bool) {
+	certain = true
 	for key, h := range m.keys {
-		if h.vague {
-			sure = false
-		} else if h.now().Lease == lease {
+		if h.uncertain {
+			certain = false
+		} else if h.current().Lease == lease {
 			keys = append(keys, key)
 		}
 	}
 	slices.Sort(keys)
-	return keys, sure
+	return keys, certain
 }
 
-// had tells whether the key was attached to the lease before the put that it holds now.
-func (h *history) had(lease int64) bool {
-	return h.now().Lease != lease && slices.ContainsFunc(h.states, func(s state) bool { return s.pair.Lease == lease })
+// wasDetached reports whether the key was attached to the lease earlier, but is not attached to it in its current state.
+func (h *history) wasDetached(lease int64) bool {
+	return h.current().Lease != lease && slices.ContainsFunc(h.states, func(s state) bool { return s.pair.Lease == lease })
 }

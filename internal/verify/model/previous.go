@@ -5,36 +5,45 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// previous counts the previous values that watches asked for, and those that came, by Record.Delete.
-type previous map[bool]struct{ asked, came int }
+// prevCount counts the watch events that should have included a previous value, and those that did.
+type prevCount struct {
+	expected int
+	received int
+}
 
-// checkPrevious compares the previous value of a change with the one that the watch was told.
-func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyValue, told ledger.WatchEvent) {
+// checkPrevious compares the previous value in a watch event with the key's state before the change.
+func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyValue, event ledger.WatchEvent) {
 	if !w.Before {
 		return
 	}
+	received := event.Before.Mod > 0
 	if want.Mod > 0 {
-		n := j.previous[c.Delete]
-		n.asked++
-		if told.Before.Mod > 0 {
-			n.came++
+		count := &j.prevOfPuts
+		if c.Delete {
+			count = &j.prevOfDeletes
 		}
-		j.previous[c.Delete] = n
+		count.expected++
+		if received {
+			count.received++
+		}
 	}
-	if told.Before.Mod > 0 && !equal(want, told.Before) {
-		j.wrong(w, c.Key, "as its previous value that of revision %d instead of %d", told.Before.Mod, want.Mod)
+	if received && !sameKeyValue(want, event.Before) {
+		j.reportWrongEvent(w, c.Key, "wrong previous value (mod revision %d, expected %d)", event.Before.Mod, want.Mod)
 	}
 }
 
-// fewPrevious is how many previous values can all be missing by chance: a compaction takes some away before the watch is told of the
-// change.
-const fewPrevious = 20
+// maxMissingPrevious is the number of previous values that may all be missing by chance. A compaction can remove a previous value before
+// the event is sent.
+const maxMissingPrevious = 20
 
-// concludePrevious reports previous values that never came.
-func (j *judge) concludePrevious() {
-	for isDelete, what := range map[bool]string{false: "puts", true: "deletes"} {
-		if n := j.previous[isDelete]; n.came == 0 && n.asked > fewPrevious {
-			j.found.add(verify.Violation{Kind: verify.WatchWrong}, "watches asked for the previous values of %d %s and got none", n.asked, what)
+// reportMissingPrevious reports a violation if the watches never received a previous value for puts, or never for deletes.
+func (j *judge) reportMissingPrevious() {
+	report := func(count prevCount, operations string) {
+		if count.received == 0 && count.expected > maxMissingPrevious {
+			j.violations.add(verify.Violation{Kind: verify.WatchWrong},
+				"watches requested previous values, but received none for %d %s", count.expected, operations)
 		}
 	}
+	report(j.prevOfPuts, "puts")
+	report(j.prevOfDeletes, "deletes")
 }

@@ -9,60 +9,63 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// checkRead compares the answer to a read with the keys at its revision. It is current unless the keys of that revision are not known any
-// more.
-func (j *judge) checkRead(r ledger.Read, current bool) {
+// checkRead compares a read's response with the model. atCurrentRevision is false if the model has already passed the read's revision, in
+// which case only linearizability is checked.
+func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 	if r.Revision < r.Floor && !r.Serializable {
-		j.found.add(verify.Violation{Kind: verify.Rewound, Member: r.Member, Revision: r.Revision},
-			"%s answered a linearizable read at revision %d after a client was told of revision %d", r.Member, r.Revision, r.Floor)
+		j.violations.add(verify.Violation{Kind: verify.Rewound, Member: r.Member, Revision: r.Revision},
+			"%s served a linearizable read at revision %d after a client had already seen revision %d", r.Member, r.Revision, r.Floor)
 	}
-	if !current {
+	if !atCurrentRevision {
 		return
 	}
 	if len(r.Later) == 0 {
-		j.settle(r)
+		j.resolveSuspects(r)
 	}
-	want, sure := j.answer(r, j.at)
-	if !sure {
+	want, certain := j.expectedResponse(r, j.rev)
+	if !certain {
 		j.result.Unjudged++
 		return
 	}
 	j.result.Reads++
-	if same(want, r) {
+	if sameResponse(want, r) {
 		return
 	}
 	found := verify.Violation{Kind: verify.WrongRead, Member: r.Member, Revision: r.At}
-	switch at := j.asOf(r); {
-	case r.Within && !r.Previous && j.was(r, r.At-1):
-		j.found.add(found, "%s answered %s at revision %d with what was there before the transaction", r.Member, asked(r), r.At)
-	case at > 0:
+	rev := j.staleRevision(r)
+	switch {
+	case r.Within && !r.Previous && j.correctAt(r, r.At-1):
+		j.violations.add(found, "%s responded to %s at revision %d with data from before the transaction", r.Member, describeRequest(r), r.At)
+	case rev > 0:
 		found.Kind = verify.StaleRead
-		j.found.add(found, "%s answered %s at revision %d with what was there at revision %d", r.Member, asked(r), r.At, at)
+		j.violations.add(found, "%s responded to %s at revision %d with stale data from revision %d", r.Member, describeRequest(r), r.At, rev)
 	default:
-		j.found.add(found, "%s answered %s at revision %d wrongly: %s", r.Member, asked(r), r.At, difference(want, r))
+		j.violations.add(found, "%s returned a wrong response to %s at revision %d: %s",
+			r.Member, describeRequest(r), r.At, diffResponse(want, r))
 	}
 }
 
-// answer computes the answer to a read at a revision, as server/etcdserver/txn/range.go does; sure is false if it depends on what is not
-// known. Keys that the order of the request leaves equal come as in the answer.
-func (m *model) answer(r ledger.Read, at int64) (want ledger.Read, sure bool) {
-	sure = true
+// expectedResponse computes the response to a read at a revision, as server/etcdserver/txn/range.go does; certain is false if it depends on
+// unknown state. Keys that tie in the requested sort order are ordered as in the actual response.
+func (m *model) expectedResponse(r ledger.Read, rev int64) (want ledger.Read, certain bool) {
+	certain = true
 	var found []state
 	for key, h := range m.keys {
 		if !r.Covers(key) {
 			continue
 		}
-		s, known := h.as(at), !h.vague
+		s := h.stateAt(rev)
+		known := !h.uncertain
 		if slices.Contains(r.Later, key) {
-			s = h.as(at - 1)
-			known = !s.passing && (known || s.from < h.states[len(h.states)-1].from)
+			s = h.stateAt(rev - 1)
+			known = !s.maybeChanged && (known || s.from < h.states[len(h.states)-1].from)
 		}
-		sure = sure && known
+		certain = certain && known
 		if s.pair.Mod == 0 {
 			continue
 		}
 		want.Count++
-		sure = sure && (s.pair.Create > 0 || r.Created == ledger.Bounds{})
+		certain = certain && (s.pair.Create > 0 || r.Created == ledger.Bounds{})
 		if r.Modified.Have(s.pair.Mod) && r.Created.Have(s.pair.Create) {
 			found = append(found, s)
 		}
@@ -70,31 +73,30 @@ func (m *model) answer(r ledger.Read, at int64) (want ledger.Read, sure bool) {
 	if r.CountOnly {
 		found = nil
 	}
-	sure = sure && sortStates(found, r)
-	if r.End == ledger.FromKey { // the keys that follow the shared ones are not known
-		sure = sure && int64(len(found)) >= r.Limit
-		want.Count, want.More = max(want.Count, r.Count), r.More
+	certain = certain && sortStates(found, r)
+	if r.End == ledger.FromKey { // the keys after the shared ones are not modeled
+		certain = certain && int64(len(found)) >= r.Limit
+		want.Count = max(want.Count, r.Count)
+		want.More = r.More
 	}
 	if r.Limit > 0 && int64(len(found)) > r.Limit {
-		found, want.More = found[:r.Limit], true
+		found = found[:r.Limit]
+		want.More = true
 	}
 	for _, s := range found {
-		if r.KeysOnly { // etcd 3.7 leaves out the lease, too
-			s.pair.Digest, s.pair.Lease = "", 0
+		if r.KeysOnly { // etcd 3.7 also omits the lease
+			s.pair.Digest = ""
+			s.pair.Lease = 0
 		}
 		want.Pairs = append(want.Pairs, s.pair)
 	}
-	return want, sure
+	return want, certain
 }
 
-// sortStates orders the keys as the request says; sure is false if a value is not known by which they are ordered.
-func sortStates(found []state, r ledger.Read) (sure bool) {
-	sure = true
-	for _, s := range found {
-		sure = sure && (r.SortBy != ledger.FieldValue || s.head != "") && (r.SortBy != ledger.FieldVersion || s.pair.Version > 0) &&
-			(r.SortBy != ledger.FieldCreated || s.pair.Create > 0)
-	}
-	answered := func(key ledger.Key) int {
+// sortStates sorts the keys as the request specifies; certain is false if the sort field of any key is unknown.
+func sortStates(found []state, r ledger.Read) (certain bool) {
+	certain = !slices.ContainsFunc(found, func(s state) bool { return !s.knows(r.SortBy) })
+	position := func(key ledger.Key) int {
 		return slices.IndexFunc(r.Pairs, func(p ledger.KeyValue) bool { return p.Key == key })
 	}
 	slices.SortFunc(found, func(a, b state) int {
@@ -102,10 +104,24 @@ func sortStates(found []state, r ledger.Read) (sure bool) {
 		if r.Descending {
 			order = -order
 		}
-		// One that is not in the answer has the place -1, and comes after the others.
-		return cmp.Or(order, cmp.Compare(uint(answered(a.pair.Key)), uint(answered(b.pair.Key))), a.pair.Compare(b.pair))
+		// A key that is not in the response has position -1, which sorts last when converted to uint.
+		return cmp.Or(order, cmp.Compare(uint(position(a.pair.Key)), uint(position(b.pair.Key))), a.pair.Compare(b.pair))
 	})
-	return sure
+	return certain
+}
+
+// knows reports whether the given sort field is known for this state.
+func (s state) knows(field string) bool {
+	switch field {
+	case ledger.FieldValue:
+		return s.valuePrefix != ""
+	case ledger.FieldVersion:
+		return s.pair.Version > 0
+	case ledger.FieldCreated:
+		return s.pair.Create > 0
+	default:
+		return true
+	}
 }
 
 func compareBy(field string, a, b state) int {
@@ -117,69 +133,71 @@ func compareBy(field string, a, b state) int {
 	case ledger.FieldModified:
 		return cmp.Compare(a.pair.Mod, b.pair.Mod)
 	case ledger.FieldValue:
-		return cmp.Compare(a.head, b.head)
+		return cmp.Compare(a.valuePrefix, b.valuePrefix)
 	default:
 		return a.pair.Compare(b.pair)
 	}
 }
 
-// as returns the key as it was at a revision.
-func (h *history) as(at int64) state {
+// stateAt returns the key's state at a revision.
+func (h *history) stateAt(rev int64) state {
 	for _, s := range slices.Backward(h.states) {
-		if s.from <= at {
+		if s.from <= rev {
 			return s
 		}
 	}
 	return state{}
 }
 
-// was tells whether the answer would have been right at an older revision.
-func (j *judge) was(r ledger.Read, at int64) bool {
+// correctAt reports whether the response would have been correct at an older revision.
+func (j *judge) correctAt(r ledger.Read, rev int64) bool {
 	r.Later = nil
-	want, _ := j.answer(r, at)
-	return same(want, r)
+	want, _ := j.expectedResponse(r, rev)
+	return sameResponse(want, r)
 }
 
-// asOf returns an older revision at which the answer would have been right; 0 for none. With an order or bounds, that can be so by chance.
-func (j *judge) asOf(r ledger.Read) (at int64) {
+// staleRevision returns the latest older revision at which the response would have been correct, or 0. It does not try for sorted or
+// filtered reads, which can match by chance.
+func (j *judge) staleRevision(r ledger.Read) (rev int64) {
 	if r.Bounded() || r.SortBy != "" || r.Descending {
 		return 0
 	}
 	for _, h := range j.keys {
 		for _, s := range h.states {
-			if older := s.from - 1; older > at && older < r.At && j.was(r, older) {
-				at = older
+			if older := s.from - 1; older > rev && older < r.At && j.correctAt(r, older) {
+				rev = older
 			}
 		}
 	}
-	return at
+	return rev
 }
 
-func same(want, got ledger.Read) bool {
-	return want.Count == got.Count && want.More == got.More && slices.EqualFunc(want.Pairs, got.Pairs, equal)
+func sameResponse(want, got ledger.Read) bool {
+	return want.Count == got.Count && want.More == got.More && slices.EqualFunc(want.Pairs, got.Pairs, sameKeyValue)
 }
 
-// equal compares two states of a key. What is 0 in the first one is not known.
-func equal(want, got ledger.KeyValue) bool {
+// sameKeyValue compares two states of a key. The version and create revision are ignored if want does not know them.
+func sameKeyValue(want, got ledger.KeyValue) bool {
 	if want.Version == 0 && want.Mod > 0 {
-		got.Version, got.Create = 0, 0
+		got.Version = 0
+		got.Create = 0
 	}
 	return want == got
 }
 
-// asked names the request.
-func asked(r ledger.Read) string {
+// describeRequest describes a read for use in a message.
+func describeRequest(r ledger.Read) string {
 	if r.Previous {
-		return "the request for the previous value of " + target(r)
+		return "the request for the previous value of " + describeRange(r)
 	}
 	if r.Within {
-		return "a read in a transaction of " + target(r)
+		return "a read of " + describeRange(r) + " in a transaction"
 	}
-	return "a read of " + target(r)
+	return "a read of " + describeRange(r)
 }
 
-// target names what was read.
-func target(r ledger.Read) string {
+// describeRange describes the keys that a read selects.
+func describeRange(r ledger.Read) string {
 	if r.End == "" {
 		return fmt.Sprintf("%q", r.Key)
 	}
@@ -188,17 +206,19 @@ func target(r ledger.Read) string {
 		text = fmt.Sprintf("the first %d keys from %q", r.Limit, r.Key)
 	}
 	if r.SortBy != "" || r.Descending {
-		text += " by " + cmp.Or(r.SortBy, "key")
+		text += " sorted by " + cmp.Or(r.SortBy, "key")
 	}
 	if r.Descending {
-		text += ", greatest first"
+		text += " in descending order"
 	}
 	for _, b := range []struct {
 		name     string
 		revision int64
 	}{
-		{"modified at or after", r.Modified.Min}, {"modified at or before", r.Modified.Max},
-		{"created at or after", r.Created.Min}, {"created at or before", r.Created.Max},
+		{"modified at or after", r.Modified.Min},
+		{"modified at or before", r.Modified.Max},
+		{"created at or after", r.Created.Min},
+		{"created at or before", r.Created.Max},
 	} {
 		if b.revision > 0 {
 			text += fmt.Sprintf(", %s revision %d", b.name, b.revision)
@@ -207,13 +227,15 @@ func target(r ledger.Read) string {
 	return text
 }
 
-// difference describes the first difference between two answers.
-func difference(want, got ledger.Read) string {
+// diffResponse describes the first difference between two responses.
+func diffResponse(want, got ledger.Read) string {
 	switch {
 	case want.Count != got.Count:
-		return fmt.Sprintf("%d keys instead of %d", got.Count, want.Count)
-	case want.More != got.More:
-		return fmt.Sprintf("that there are more keys is said to be %t", got.More)
+		return fmt.Sprintf("the count is %d instead of %d", got.Count, want.Count)
+	case got.More && !want.More:
+		return "it reports more keys, but there are none"
+	case !got.More && want.More:
+		return "it does not report that there are more keys"
 	}
 	for i, p := range want.Pairs {
 		if i == len(got.Pairs) {
@@ -221,19 +243,19 @@ func difference(want, got ledger.Read) string {
 		}
 		g := got.Pairs[i]
 		if g.Key != p.Key {
-			return fmt.Sprintf("%q is in the place of %q", g.Key, p.Key)
+			return fmt.Sprintf("it has %q where %q was expected", g.Key, p.Key)
 		}
-		if !equal(p, g) {
-			return fmt.Sprintf("%q has version %d, created at revision %d and modified at %d, with lease %x, instead of %d, %d, %d and %x%s",
-				p.Key, g.Version, g.Create, g.Mod, g.Lease, p.Version, p.Create, p.Mod, p.Lease, otherValue(p, g))
+		if !sameKeyValue(p, g) {
+			return fmt.Sprintf("%q has version %d, created at revision %d, modified at revision %d, lease %x (expected %d, %d, %d, %x)%s",
+				p.Key, g.Version, g.Create, g.Mod, g.Lease, p.Version, p.Create, p.Mod, p.Lease, valueSuffix(p, g))
 		}
 	}
-	return fmt.Sprintf("%d keys instead of %d", len(got.Pairs), len(want.Pairs))
+	return fmt.Sprintf("the number of keys returned is %d instead of %d", len(got.Pairs), len(want.Pairs))
 }
 
-func otherValue(want, got ledger.KeyValue) string {
+func valueSuffix(want, got ledger.KeyValue) string {
 	if want.Digest == got.Digest {
 		return ""
 	}
-	return ", and another value"
+	return ", and a different value"
 }

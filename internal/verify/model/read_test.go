@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// orders has three keys at revision 9. The last two have the same version and were created together.
+// orders returns a model with three keys at revision 9. The last two have the same version and create revision.
 func orders() *model {
 	m := newModel(ledger.Begin{Revision: 1})
-	m.at = 9
+	m.rev = 9
 	for _, s := range []state{
-		{pair: ledger.KeyValue{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, head: "w02 s000001 "},
-		{pair: ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}, head: "w10 s000002 "},
-		{pair: ledger.KeyValue{Key: b1, Digest: "v4", Create: 4, Mod: 4, Version: 2}, head: "w02 s000003 "},
+		{pair: ledger.KeyValue{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, valuePrefix: "w02 s000001 "},
+		{pair: ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}, valuePrefix: "w10 s000002 "},
+		{pair: ledger.KeyValue{Key: b1, Digest: "v4", Create: 4, Mod: 4, Version: 2}, valuePrefix: "w02 s000003 "},
 	} {
 		s.from = s.pair.Mod
 		m.keys[s.pair.Key] = &history{states: []state{s}}
@@ -24,7 +24,7 @@ func orders() *model {
 	return m
 }
 
-func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
+func TestExpectedResponseOrder(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		read ledger.Read
@@ -34,7 +34,7 @@ func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
 		{"greatest key first", ledger.Read{Descending: true}, []ledger.Key{b1, a2, a1}, false},
 		{"by version, equal ones as they came", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.KeyValue{{Key: b1}, {Key: a2}}},
 			[]ledger.Key{b1, a2, a1}, false},
-		{"any of two equal ones", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
+		{"either of a tie", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
 		{"newest first", ledger.Read{SortBy: ledger.FieldModified, Descending: true, Limit: 2}, []ledger.Key{a1, a2}, true},
 		{"last created", ledger.Read{SortBy: ledger.FieldCreated, Limit: 1}, []ledger.Key{a1}, true},
 		{"by value", ledger.Read{SortBy: ledger.FieldValue}, []ledger.Key{a1, b1, a2}, false},
@@ -42,10 +42,11 @@ func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
 		{"created at one revision", ledger.Read{Created: ledger.Bounds{Min: 4, Max: 4}, Limit: 1}, []ledger.Key{a2}, true},
 		{"a count", ledger.Read{CountOnly: true, Limit: 1}, nil, false},
 	} {
-		c.read.Key, c.read.End = ledger.SharedPrefix, "/hot0"
-		got, sure := orders().answer(c.read, 9)
-		if !sure || got.Count != 3 || got.More != c.more || len(got.Pairs) != len(c.want) {
-			t.Errorf("%s: got %+v, %t", c.name, got, sure)
+		c.read.Key = ledger.SharedPrefix
+		c.read.End = "/hot0"
+		got, certain := orders().expectedResponse(c.read, 9)
+		if !certain || got.Count != 3 || got.More != c.more || len(got.Pairs) != len(c.want) {
+			t.Errorf("%s: got %+v, %t", c.name, got, certain)
 			continue
 		}
 		for i, key := range c.want {
@@ -56,60 +57,68 @@ func TestAnAnswerHasTheOrderOfItsRequest(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatDependsOnOtherThingsIsNotJudged(t *testing.T) {
+func TestExpectedResponseIsUncertain(t *testing.T) {
 	m := orders()
-	m.keys[a2].states[0].head = ""
-	m.keys[b1].states[0].pair.Create, m.keys[b1].states[0].pair.Version = 0, 0
+	m.keys[a2].states[0].valuePrefix = ""
+	m.keys[b1].states[0].pair.Create = 0
+	m.keys[b1].states[0].pair.Version = 0
 	for name, read := range map[string]ledger.Read{
-		"a value that nobody knows":    {SortBy: ledger.FieldValue},
-		"a version that nobody knows":  {SortBy: ledger.FieldVersion},
-		"a creation that nobody knows": {Created: ledger.Bounds{Min: 3}},
-		"keys that follow":             {End: ledger.FromKey, Limit: 4},
+		"unknown value":           {SortBy: ledger.FieldValue},
+		"unknown version":         {SortBy: ledger.FieldVersion},
+		"unknown create revision": {Created: ledger.Bounds{Min: 3}},
+		"keys that follow":        {End: ledger.FromKey, Limit: 4},
 	} {
 		read.Key = ledger.SharedPrefix
 		if read.End == "" {
 			read.End = "/hot0"
 		}
-		if got, sure := m.answer(read, 9); sure {
-			t.Errorf("%s: %+v is taken for sure", name, got)
+		if got, certain := m.expectedResponse(read, 9); certain {
+			t.Errorf("%s: got %+v as certain, want uncertain", name, got)
 		}
 	}
-	if got, sure := m.answer(ledger.Read{Key: a1, End: ledger.FromKey, Limit: 2, Count: 40}, 9); !sure || !got.More || got.Count != 40 {
-		t.Errorf("the first of more keys: got %+v, %t", got, sure)
+	fromKey := ledger.Read{Key: a1, End: ledger.FromKey, Limit: 2, Count: 40}
+	if got, certain := m.expectedResponse(fromKey, 9); !certain || !got.More || got.Count != 40 {
+		t.Errorf("the first of more keys: got %+v, %t", got, certain)
 	}
 }
 
-// TestAReadInATransactionShowsItsPuts adds reads to the transaction that made revision 5.
-func TestAReadInATransactionShowsItsPuts(t *testing.T) {
+// TestReadInTransactionSeesItsPuts adds reads to the transaction that created revision 5.
+func TestReadInTransactionSeesItsPuts(t *testing.T) {
 	before := ledger.KeyValue{Key: a1, Digest: "v2", Create: 2, Mod: 2, Version: 1}
 	after := ledger.KeyValue{Key: a1, Digest: "v5", Create: 2, Mod: 5, Version: 2}
 	read := ledger.Read{Member: "m1", Key: a1, Revision: 5, At: 5, Within: true, Count: 1}
-	first, previous, last := read, read, read
-	first.Later, first.Pairs = []ledger.Key{a1, "/w00/k"}, []ledger.KeyValue{before}
-	previous.Previous, previous.Later, previous.Pairs = true, first.Later, first.Pairs
+	first := read
+	previous := read
+	last := read
+	first.Later = []ledger.Key{a1, "/w00/k"}
+	first.Pairs = []ledger.KeyValue{before}
+	previous.Previous = true
+	previous.Later = first.Later
+	previous.Pairs = first.Pairs
 	last.Pairs = []ledger.KeyValue{after}
 	r := sound()
 	r.reads = slices.Insert(r.reads, 1, first, previous, last)
 	if result := r.judge(t); len(result.Breaches) > 0 || result.Reads != 7 {
-		t.Errorf("got %+v", result)
+		t.Errorf("got %+v, want the reads checked and no violations", result)
 	}
 	r.reads[3].Pairs = first.Pairs
 	result := r.judge(t)
 	if len(result.Breaches) != 1 || result.Breaches[0].Kind != verify.WrongRead ||
-		!strings.Contains(result.Breaches[0].Text, "what was there before the transaction") {
-		t.Errorf("found %v", result.Breaches)
+		!strings.Contains(result.Breaches[0].Text, "before the transaction") {
+		t.Errorf("got violations %v, want one about data from before the transaction", result.Breaches)
 	}
-	r.reads[3].Pairs, r.reads[2].Pairs = last.Pairs, last.Pairs
+	r.reads[3].Pairs = last.Pairs
+	r.reads[2].Pairs = last.Pairs
 	if result = r.judge(t); len(result.Breaches) != 1 || !strings.Contains(result.Breaches[0].Text, "the previous value") {
-		t.Errorf("found %v", result.Breaches)
+		t.Errorf("got violations %v, want one about the previous value", result.Breaches)
 	}
 }
 
-func TestAGuardHoldsForAllKeysOfItsRange(t *testing.T) {
+func TestGuardCoversItsRange(t *testing.T) {
 	const end, none = ledger.SharedPrefix + "b0", ledger.SharedPrefix + "x"
 	for _, c := range []struct {
-		guard       ledger.Guard
-		holds, sure bool
+		guard          ledger.Guard
+		holds, certain bool
 	}{
 		{ledger.Guard{Key: a1, Field: ledger.FieldLease, Is: "=", Number: 7}, true, true},
 		{ledger.Guard{Key: a1, End: end, Field: ledger.FieldLease, Is: "=", Number: 7}, false, true},
@@ -119,12 +128,13 @@ func TestAGuardHoldsForAllKeysOfItsRange(t *testing.T) {
 		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: ">", Digest: "v9"}, true, true},
 		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: "<", Digest: "nobody knows"}, false, false},
 	} {
-		if holds, sure := orders().allow(c.guard); sure != c.sure || sure && holds != c.holds {
-			t.Errorf("%+v: got %t, %t", c.guard, holds, sure)
+		if holds, certain := orders().evaluateGuard(c.guard); certain != c.certain || certain && holds != c.holds {
+			t.Errorf("%+v: got %t, %t", c.guard, holds, certain)
 		}
 	}
 	missing := ledger.Guard{Key: none, Field: ledger.FieldVersion, Is: "=", Number: 1}
-	if holds, sure := orders().holds([]ledger.Guard{{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 9}, missing}); holds || !sure {
-		t.Errorf("one of two guards does not hold: got %t, %t", holds, sure)
+	guards := []ledger.Guard{{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 9}, missing}
+	if holds, certain := orders().evaluate(guards); holds || !certain {
+		t.Errorf("one of two guards is false: got holds=%t, certain=%t, want false, true", holds, certain)
 	}
 }

@@ -8,156 +8,159 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// cover finds the watches that must have been told of the current revision.
-func (j *judge) cover() {
-	for len(j.waiting) > 0 && j.waiting[0].From <= j.at {
-		j.active, j.waiting = append(j.active, j.waiting[0]), j.waiting[1:]
+// updateActive updates the list of watches that cover the current revision.
+func (j *judge) updateActive() {
+	for len(j.waiting) > 0 && j.waiting[0].From <= j.rev {
+		j.active = append(j.active, j.waiting[0])
+		j.waiting = j.waiting[1:]
 	}
-	j.active = slices.DeleteFunc(j.active, func(w ledger.Watch) bool { return w.Last < j.at })
+	j.active = slices.DeleteFunc(j.active, func(w ledger.Watch) bool { return w.Last < j.rev })
 }
 
-// complete tells whether the watch is told of all changes of shared keys.
-func complete(w ledger.Watch) bool {
+// isUnfiltered reports whether the watch receives every change to the shared keys.
+func isUnfiltered(w ledger.Watch) bool {
 	return !w.NoPuts && !w.NoDeletes && (w.Key == "" || w.Key == ledger.SharedPrefix && w.End != "")
 }
 
-// bestFirst begins with what a complete watch was told, because that has all keys in their order.
-func (j *judge) bestFirst(told []ledger.WatchEvent) (sorted []ledger.WatchEvent) {
-	best := j.active[slices.IndexFunc(j.active, complete)]
-	for _, t := range told {
-		if t.Watch == best.ID {
-			sorted = append(sorted, t)
+// unfilteredFirst returns the events preceded by those of an unfiltered watch, which cover all keys in transaction order.
+func (j *judge) unfilteredFirst(events []ledger.WatchEvent) (sorted []ledger.WatchEvent) {
+	best := j.active[slices.IndexFunc(j.active, isUnfiltered)]
+	for _, event := range events {
+		if event.Watch == best.ID {
+			sorted = append(sorted, event)
 		}
 	}
-	return append(sorted, told...)
+	return append(sorted, events...)
 }
 
-// checkWatches compares what each watch was told of the current revision with its changes. Before has the shared keys of the last revision.
-func (j *judge) checkWatches(changes []ledger.Record, told []ledger.WatchEvent, before map[ledger.Key]ledger.KeyValue) {
+// checkWatches compares each watch's events at the current revision with the revision's changes. before holds the shared keys as of the
+// previous revision.
+func (j *judge) checkWatches(changes []ledger.Record, events []ledger.WatchEvent, before map[ledger.Key]ledger.KeyValue) {
 	for _, w := range j.active {
-		var heard []ledger.WatchEvent
-		for _, t := range told {
-			if t.Watch == w.ID {
-				heard = append(heard, t)
+		var received []ledger.WatchEvent
+		for _, event := range events {
+			if event.Watch == w.ID {
+				received = append(received, event)
 			}
 		}
-		j.checkOnce(w, heard)
-		next := 0 // the place of the next change in what was told
+		j.checkDuplicates(w, received)
+		next := 0 // the expected position of the next change among the received events
 		for _, c := range changes {
 			if !w.Wants(c.Key, c.Delete) {
 				continue
 			}
-			at := slices.IndexFunc(heard, func(t ledger.WatchEvent) bool { return t.Record.Key == c.Key })
-			if at < 0 {
-				j.gap(w, c)
+			i := slices.IndexFunc(received, func(event ledger.WatchEvent) bool { return event.Record.Key == c.Key })
+			if i < 0 {
+				j.reportGap(w, c)
 				continue
 			}
-			if at < next {
-				j.order(w, "the change of %q before that of %q, which came first in the same transaction", heard[next-1].Record.Key, c.Key)
+			if i < next {
+				j.reportOrder(w, "the event for %q before the event for %q, which came first in the transaction", received[next-1].Record.Key, c.Key)
 			}
-			next = at + 1
-			j.compare(w, c, heard[at])
-			if p, sure := before[c.Key]; sure {
-				j.checkPrevious(w, c, p, heard[at])
+			next = i + 1
+			j.checkEvent(w, c, received[i])
+			if p, certain := before[c.Key]; certain {
+				j.checkPrevious(w, c, p, received[i])
 			}
 		}
-		for _, t := range heard {
-			if !slices.ContainsFunc(changes, func(c ledger.Record) bool { return c.Key == t.Record.Key }) {
-				if _, suspected := j.left[t.Record.Key]; !suspected {
-					j.wrong(w, t.Record.Key, "it was not changed there")
+		for _, event := range received {
+			if !slices.ContainsFunc(changes, func(c ledger.Record) bool { return c.Key == event.Record.Key }) {
+				if _, suspected := j.suspects[event.Record.Key]; !suspected {
+					j.reportWrongEvent(w, event.Record.Key, "the key did not change at that revision")
 				}
-			} else if !w.Wants(t.Record.Key, t.Record.Delete) {
-				j.wrong(w, t.Record.Key, "it had not asked for it")
+			} else if !w.Wants(event.Record.Key, event.Record.Delete) {
+				j.reportWrongEvent(w, event.Record.Key, "the watch's range or filters exclude it")
 			}
 		}
 	}
 }
 
-// checkOnce reports a key of which a watch was told twice in one revision.
-func (j *judge) checkOnce(w ledger.Watch, heard []ledger.WatchEvent) {
-	for i, t := range heard {
-		if slices.ContainsFunc(heard[:i], func(other ledger.WatchEvent) bool { return other.Record.Key == t.Record.Key }) {
-			j.order(w, "%q twice", t.Record.Key)
+// checkDuplicates reports a key for which a watch received two events in one revision.
+func (j *judge) checkDuplicates(w ledger.Watch, received []ledger.WatchEvent) {
+	for i, event := range received {
+		if slices.ContainsFunc(received[:i], func(other ledger.WatchEvent) bool { return other.Record.Key == event.Record.Key }) {
+			j.reportOrder(w, "the event for %q twice", event.Record.Key)
 		}
 	}
 }
 
-func (j *judge) order(w ledger.Watch, format string, args ...any) {
-	j.found.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: j.at},
-		"a watch of %s was told at revision %d of %s", w.Member, j.at, fmt.Sprintf(format, args...))
+func (j *judge) reportOrder(w ledger.Watch, format string, args ...any) {
+	j.violations.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: j.rev},
+		"at revision %d, a watch on %s received %s", j.rev, w.Member, fmt.Sprintf(format, args...))
 }
 
-func (j *judge) gap(w ledger.Watch, c ledger.Record) {
-	j.misled = true
-	what := "put"
+func (j *judge) reportGap(w ledger.Watch, c ledger.Record) {
+	j.distrustWatches = true
+	operation := "put"
 	if c.Delete {
-		what = "delete"
+		operation = "delete"
 	}
-	j.found.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: c.Rev},
-		"a watch of %s from revision %d has come to revision %d and was not told of the %s of %q at revision %d",
-		w.Member, w.From, w.Last, what, c.Key, c.Rev)
+	j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: c.Rev},
+		"a watch on %s missed the %s of %q at revision %d, although it started at revision %d and reached revision %d",
+		w.Member, operation, c.Key, c.Rev, w.From, w.Last)
 }
 
-func (j *judge) wrong(w ledger.Watch, key ledger.Key, format string, args ...any) {
-	j.misled = true
-	j.found.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member, Revision: j.at},
-		"a watch of %s was told of a wrong change of %q at revision %d: %s", w.Member, key, j.at, fmt.Sprintf(format, args...))
+func (j *judge) reportWrongEvent(w ledger.Watch, key ledger.Key, format string, args ...any) {
+	j.distrustWatches = true
+	j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member, Revision: j.rev},
+		"a watch on %s received a wrong event for %q at revision %d: %s", w.Member, key, j.rev, fmt.Sprintf(format, args...))
 }
 
-// compare compares one change with what a watch was told of it.
-func (j *judge) compare(w ledger.Watch, c ledger.Record, t ledger.WatchEvent) {
-	r := t.Record
+// checkEvent compares a change with the event that a watch received for it.
+func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEvent) {
+	r := event.Record
 	switch {
 	case c.Delete != r.Delete && c.Delete:
-		j.wrong(w, c.Key, "a put instead of a delete")
+		j.reportWrongEvent(w, c.Key, "a put instead of a delete")
 	case c.Delete != r.Delete:
-		j.wrong(w, c.Key, "a delete instead of a put")
+		j.reportWrongEvent(w, c.Key, "a delete instead of a put")
 	case c.Digest != r.Digest:
-		j.wrong(w, c.Key, "another value than the one that was put")
+		j.reportWrongEvent(w, c.Key, "a different value than was put")
 	case c.Lease != r.Lease:
-		j.wrong(w, c.Key, "lease %016x instead of %016x", r.Lease, c.Lease)
+		j.reportWrongEvent(w, c.Key, "lease %016x instead of %016x", r.Lease, c.Lease)
 	case c.Version != 0 && !c.Delete && (c.Version != r.Version || c.Create != r.Create || c.Mod != r.Mod):
-		j.wrong(w, c.Key, "version %d, created at revision %d and modified at %d, instead of %d, %d and %d",
+		j.reportWrongEvent(w, c.Key, "version %d, created at revision %d, modified at revision %d (expected %d, %d, %d)",
 			r.Version, r.Create, r.Mod, c.Version, c.Create, c.Mod)
 	}
 }
 
-// checkOrder reports changes that came out of order, and answers that broke the rules of a stream.
+// checkOrder reports out-of-order events and violations of the watch stream protocol.
 func (j *judge) checkOrder(w ledger.Watch) {
 	if w.Wrong != "" {
-		j.found.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member},
-			"a watch of %s from revision %d went wrong: %s", w.Member, w.From, w.Wrong)
+		j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member},
+			"a watch on %s from revision %d violated the watch protocol: %s", w.Member, w.From, w.Wrong)
 	}
 	if d := w.Disorder; d.Revision > 0 {
-		text := fmt.Sprintf("a watch of %s from revision %d was told of revision %d", w.Member, w.From, d.Revision)
+		text := fmt.Sprintf("a watch on %s that started at revision %d received revision %d", w.Member, w.From, d.Revision)
 		switch {
 		case d.Covered:
-			text = fmt.Sprintf("a watch of %s was told of revision %d after it was told that nothing is left up to revision %d",
+			text = fmt.Sprintf("a watch on %s received revision %d after a progress notification for revision %d",
 				w.Member, d.Revision, d.After)
 		case d.After > 0:
-			text = fmt.Sprintf("a watch of %s was told of revision %d after revision %d", w.Member, d.Revision, d.After)
+			text = fmt.Sprintf("a watch on %s received revision %d after revision %d", w.Member, d.Revision, d.After)
 		}
-		j.found.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: d.Revision}, "%s", text).others += d.Others
+		group := j.violations.add(verify.Violation{Kind: verify.WatchOrder, Member: w.Member, Revision: d.Revision}, "%s", text)
+		group.others += d.Others
 	}
 }
 
-// checkSilence reports watches that were told of nothing more.
-func (j *judge) checkSilence(watches []ledger.Watch) {
+// checkStalled reports watches that stopped receiving events.
+func (j *judge) checkStalled(watches []ledger.Watch) {
 	for _, w := range watches {
 		if w.Silence.Due == 0 {
 			continue
 		}
-		j.found.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: w.Last},
-			"a watch of %s from revision %d was told of nothing after revision %d, although its member had revision %d for %s",
+		j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: w.Last},
+			"a watch on %s from revision %d received nothing after revision %d, although the member had been at revision %d for %s",
 			w.Member, w.From, w.Last, w.Silence.Due, w.Silence.For)
 	}
 }
 
-// concludeLeft reports suspected keys that no read has shown.
-func (j *judge) concludeLeft() {
-	for key, l := range j.left {
-		if l.watch.ID != 0 && j.keys[key].vague {
-			j.gap(l.watch, ledger.Record{Rev: l.revision, Key: key, Delete: true})
+// reportUnresolvedSuspects reports a missed delete event for each suspect that no read has resolved.
+func (j *judge) reportUnresolvedSuspects() {
+	for key, suspectedKey := range j.suspects {
+		if suspectedKey.watch.ID != 0 && j.keys[key].uncertain {
+			j.reportGap(suspectedKey.watch, ledger.Record{Rev: suspectedKey.revision, Key: key, Delete: true})
 		}
 	}
 }
