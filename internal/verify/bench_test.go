@@ -19,7 +19,7 @@ const (
 	benchLost   = 100
 )
 
-// benchEntry is write i of a synthetic load: workers in turn, each key over and over.
+// benchEntry returns write i of a synthetic workload that cycles through workers and keys.
 func benchEntry(i int) ledger.Entry {
 	call := time.Unix(1_700_000_000, int64(i)*1000).UTC()
 	return ledger.Entry{
@@ -41,8 +41,8 @@ func benchRecord(i int) ledger.Record {
 	}
 }
 
-// BenchmarkJudgeMillion judges a drill of a million writes on three members, everything on disk. Memory must not grow
-// with it: the peak of RssAnon is reported, which the page cache is not part of.
+// BenchmarkJudgeMillion judges a million writes on three members, with all streams on disk. Memory use must not grow with the number of
+// writes. The benchmark reports the peak RssAnon, which excludes the page cache.
 func BenchmarkJudgeMillion(b *testing.B) {
 	ev := benchEvidence(b)
 	scratch := fileScratch(b)
@@ -93,7 +93,7 @@ func benchEvidence(b *testing.B) Evidence {
 		}
 		lines := ledger.NewLineWriter[ledger.KeyValue](out)
 		for _, i := range last {
-			if err := lines.Append(pairOf(benchRecord(i))); err != nil {
+			if err := lines.Append(keyValueOf(benchRecord(i))); err != nil {
 				return err
 			}
 		}
@@ -101,8 +101,10 @@ func benchEvidence(b *testing.B) Evidence {
 	}))
 	for i := range ev.Restored {
 		m := &ev.Restored[i]
-		m.ReadAt, m.Revision = ev.Source.RestorePoint, ev.Source.RestorePoint
-		m.History, m.Keyspace = ev.Source.History, ev.Source.Keyspace
+		m.ReadAt = ev.Source.RestorePoint
+		m.Revision = ev.Source.RestorePoint
+		m.History = ev.Source.History
+		m.Keyspace = ev.Source.Keyspace
 	}
 	ev.Canary.Revision = ev.Source.RestorePoint + 1
 	return ev

@@ -2,7 +2,7 @@ package verify
 
 import "fmt"
 
-// checkBump checks that a bumped cluster never repeats a revision, and that it rejects requests for the revisions that it skipped.
+// checkBump checks that a cluster with a bumped revision never reuses a revision and rejects requests for the revisions that it skipped.
 func (j *judge) checkBump() {
 	if j.ref == nil || !j.ref.bumped() {
 		return
@@ -13,46 +13,53 @@ func (j *judge) checkBump() {
 	}
 }
 
-// checkMonotonic requires that etcd cancels a watch that resumes after the last revision of the old cluster. etcd cancels a watch below the
-// compaction point, but not one that begins there (server/storage/mvcc/watcher_group.go, chooseAll).
+// checkMonotonic checks that the bump is large enough for etcd to cancel a watch that resumes after the old cluster's last revision. etcd
+// cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
 func (j *judge) checkMonotonic() {
-	if seen := j.book.highest; seen+1 >= j.ref.shown {
+	if seen := j.book.maxRevision; seen+1 >= j.ref.shown {
 		j.notes.damaged(claimBump, Finding{Kind: Rewound, Revision: seen},
-			"revision %d was acknowledged by the lost cluster, and the members begin at %d: the bump is too small", seen, j.ref.shown)
+			"the revision bump is too small: the old cluster acknowledged revision %d, and the restored members start at %d", seen, j.ref.shown)
 	}
 }
 
+// checkGap checks that a member rejects reads and cancels watches below the bumped revision.
 func (j *judge) checkGap(m Member) {
 	f := Finding{Kind: Uncompacted, Member: m.Name}
 	if m.Gap == nil || len(m.Gap.Asked) == 0 || m.Gap.WatchFrom == 0 {
-		j.notes.doubted(claimBump, f.with(NoEvidence), "member %s was not asked for what lies below revision %d", m.Name, j.ref.shown)
+		j.notes.doubted(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.shown)
 		return
 	}
 	for _, rev := range m.Gap.Answered {
 		f.Revision = rev
-		j.notes.damaged(claimBump, f, "member %s answers a read at revision %d, which must be compacted up to %d", m.Name, rev, j.ref.readAt())
+		j.notes.damaged(claimBump, f, "member %s serves a read at revision %d, but revisions below %d should be compacted",
+			m.Name, rev, j.ref.readAt())
 	}
-	if m.Gap.WatchCompacted != j.ref.readAt() {
-		f.Revision = m.Gap.WatchFrom
-		j.notes.damaged(claimBump, f, "member %s cancels a watch from revision %d with the compaction point %d (0 if not at all) instead of %d",
+	f.Revision = m.Gap.WatchFrom
+	switch m.Gap.WatchCompacted {
+	case j.ref.readAt():
+	case 0:
+		j.notes.damaged(claimBump, f, "member %s does not cancel a watch from revision %d, but revisions below %d should be compacted",
+			m.Name, m.Gap.WatchFrom, j.ref.readAt())
+	default:
+		j.notes.damaged(claimBump, f, "member %s cancels a watch from revision %d with compact revision %d instead of %d",
 			m.Name, m.Gap.WatchFrom, m.Gap.WatchCompacted, j.ref.readAt())
 	}
 }
 
 func (j *judge) bumpClaim() Claim {
-	refusing := 0
-	var asked []int64
+	rejecting := 0
+	var requested []int64
 	for _, m := range j.ev.Restored {
 		if m.Gap != nil && len(m.Gap.Answered) == 0 && m.Gap.WatchCompacted == j.ref.readAt() {
-			refusing++
-			asked = m.Gap.Asked
+			rejecting++
+			requested = m.Gap.Asked
 		}
 	}
-	last := fmt.Sprintf("the last acknowledged one was %d", j.book.highest)
+	last := fmt.Sprintf("the last acknowledged revision was %d", j.book.maxRevision)
 	if j.bySource() {
-		last = "which revision its clients saw last is not known"
+		last = "the last revision seen by clients is unknown"
 	}
-	return j.notes.claim(claimBump, fmt.Sprintf("begins at revision %d, %d beyond the source; %s; "+
-		"%d/%d members refuse reads at %v and cancel a watch there as compacted", j.ref.shown, j.ref.shown-j.ref.revision,
-		last, refusing, j.ev.Members, asked))
+	return j.notes.claim(claimBump, fmt.Sprintf("starts at revision %d, %d above the backup (%s); "+
+		"%d/%d members reject reads at revisions %v and cancel a watch there as compacted", j.ref.shown, j.ref.shown-j.ref.revision,
+		last, rejecting, j.ev.Members, requested))
 }

@@ -2,25 +2,28 @@ package verify
 
 import "github.com/etcd-drill/etcd-drill/internal/ledger"
 
-// compactedSince reports whether the restored cluster was compacted after its first write. Its members then lack the revision of the
-// restore, and only their present keys can be compared.
+// compactedSince reports whether the restored cluster was compacted after its first write. Its members then no longer have the restore
+// point, and only their current keys can be compared.
 func (r *reference) compactedSince() bool { return r.since > 0 }
 
-// readAt is the revision at which members are read.
+// readAt returns the revision at which the members are read.
 func (r *reference) readAt() int64 { return max(r.shown, r.since) }
 
-// fromRunbook notes that a runbook has compacted the restored cluster. The members are then compared with each other by HashKV, because the
-// source has none for their revision.
+// fromRunbook adjusts the reference if a runbook compacted the restored cluster. The members' HashKV values are then compared with each
+// other, because the backup has no hash for their revision.
 func (r *reference) fromRunbook(ev Evidence) {
 	if ev.Runbook == nil || ev.Runbook.CompactedTo == 0 || len(ev.Restored) == 0 {
 		return
 	}
-	r.since, r.hashKV = ev.Runbook.CompactedTo, ev.Restored[ev.referenceAt()].HashKV
+	r.since = ev.Runbook.CompactedTo
+	r.hashKV = ev.Restored[ev.referenceAt()].HashKV
 	if r.member == "" {
 		return
 	}
 	r.revision = ev.Canary.Revision - 1
-	r.shown, r.compacted, r.history = r.revision, r.revision, orEmpty[ledger.Record](nil)
+	r.shown = r.revision
+	r.compacted = r.revision
+	r.history = orEmpty[ledger.Record](nil)
 	if keys := r.keyspace; keys != nil {
 		r.keyspace = func(yield func(ledger.KeyValue, error) bool) {
 			for pair, err := range keys {
@@ -32,22 +35,31 @@ func (r *reference) fromRunbook(ev Evidence) {
 	}
 }
 
-// changedSince reports whether the key was written, or can have been deleted, after the restore. It counts those of the source, which
-// cannot be compared.
-func (j *judge) changedSince(member string, v keyView) bool {
-	switch {
-	case !j.ref.compactedSince() || v.got != nil && v.got.Mod <= j.ref.shown || v.got == nil && v.want == nil:
+// mayHaveChanged reports whether a member's key was written, or may have been deleted, after the restore. It is always false unless the
+// restored cluster was compacted, because the key is otherwise read at the restore point.
+func (r *reference) mayHaveChanged(v keyView) bool {
+	if !r.compactedSince() {
 		return false
-	case v.want != nil && (v.got != nil || v.want.Lease == 0) && member == j.ev.Restored[0].Name: // otherwise the lease can have ended
-		j.unsure++
 	}
-	return true
+	if v.got == nil {
+		return v.want != nil
+	}
+	return v.got.Mod > r.shown
 }
 
-// checkChangedSince withholds the verdict if keys of the source cannot be compared.
+// countUnverifiable counts a key of the backup that cannot be compared because it may have changed after the restore. The key is counted
+// only for the first member, and not if an expired lease can explain its absence.
+func (j *judge) countUnverifiable(member string, v keyView) {
+	if v.want != nil && (v.got != nil || v.want.Lease == 0) && member == j.ev.Restored[0].Name {
+		j.unsure++
+	}
+}
+
+// checkChangedSince makes the verdict inconclusive if some of the backup's keys cannot be compared.
 func (j *judge) checkChangedSince() {
 	if j.unsure > 0 {
-		j.notes.doubted(claimMembers, Finding{Kind: NoEvidence}, "%d keys of the backup were changed or deleted after the restore, or were not "+
-			"restored: %s has compacted the history that would tell; compact after the rehearsal", j.unsure, j.ev.Runbook.Program)
+		j.notes.doubted(claimMembers, Finding{Kind: NoEvidence},
+			"%s of the backup either changed after the restore or did not get restored. %s compacted the history that would show which. "+
+				"Run the compaction after the rehearsal instead", plural(j.unsure, "key"), j.ev.Runbook.Program)
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// compacted changes a world: its runbook has compacted the restored cluster at the first write after the restore.
+// compacted returns a world whose runbook compacted the restored cluster at the first write after the restore.
 func compacted() *world {
 	w := newWorld(seeded(7), ordinary)
 	to := w.ev.Canary.Revision
@@ -15,14 +15,18 @@ func compacted() *world {
 	written := ledger.KeyValue{Key: w.ev.Canary.Key, Create: to, Mod: to, Version: 1}
 	for i := range w.members {
 		m := &w.members[i]
-		m.Extent, m.ReadAt, m.Compacted, m.HashKV, m.history = KeysOnly, to, to, 79, nil
+		m.Extent = KeysOnly
+		m.ReadAt = to
+		m.Compacted = to
+		m.HashKV = 79
+		m.history = nil
 		m.keyspace = append([]ledger.KeyValue{written}, m.keyspace...)
 	}
 	w.misread = true // the members have the hash of their own revision
 	return w
 }
 
-// on changes the keys of all members, each with the keys without that of the first write.
+// on applies change to every member's keys, except for the key of the first write.
 func (w *world) on(change func(keys []ledger.KeyValue) []ledger.KeyValue) {
 	for i := range w.members {
 		m := &w.members[i]
@@ -30,11 +34,11 @@ func (w *world) on(change func(keys []ledger.KeyValue) []ledger.KeyValue) {
 	}
 }
 
-func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
+func TestRunbookCompactsRestoredCluster(t *testing.T) {
 	w := compacted()
 	v := judged(t, w)
 	if v.Outcome != Intact || v.Compared.Members != 3 || v.Compared.Revisions == 0 {
-		t.Fatalf("%s: %+v, compared %+v", v.Outcome, v.Findings, v.Compared)
+		t.Fatalf("got %s, findings %+v, compared %+v; want intact", v.Outcome, v.Findings, v.Compared)
 	}
 	for _, test := range []struct {
 		name   string
@@ -44,7 +48,7 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 		{"a value differs", func(w *world) {
 			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
 		}, want{outcome: Damaged, kind: Changed, member: "m1", key: "k00"}},
-		{"a key is there that the backup does not have", func(w *world) {
+		{"a key is not in the backup", func(w *world) {
 			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
 				return append(keys, ledger.KeyValue{Key: "z", Create: 2, Mod: 2, Version: 1})
 			})
@@ -54,7 +58,8 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 		}, want{outcome: Inconclusive, kind: NoEvidence}},
 		{"a key was written again", func(w *world) {
 			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
-				keys[0].Mod, keys[0].Digest = w.ev.Canary.Revision, "x"
+				keys[0].Mod = w.ev.Canary.Revision
+				keys[0].Digest = "x"
 				return keys
 			})
 		}, want{outcome: Inconclusive, kind: NoEvidence}},
@@ -66,7 +71,7 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 			mustFind(t, judged(t, w), test.want)
 		})
 	}
-	t.Run("a lease has ended", func(t *testing.T) {
+	t.Run("a lease has expired", func(t *testing.T) {
 		w := compacted()
 		w.keyspace[0].Lease = 7
 		for i, r := range w.history {
@@ -83,13 +88,13 @@ func TestARunbookMayCompactTheRestoredHistory(t *testing.T) {
 		}
 		w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
 		if v := judged(t, w); v.Outcome != Intact {
-			t.Errorf("%s: %+v", v.Outcome, v.Findings)
+			t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 		}
 	})
 }
 
 // Without a backup, the first member is compared with the ledger.
-func TestARunbookMayCompactAClusterThatWentOn(t *testing.T) {
+func TestRunbookCompactsContinuedCluster(t *testing.T) {
 	build := func() *world {
 		w := compacted()
 		w.keepOldCluster()
@@ -97,7 +102,7 @@ func TestARunbookMayCompactAClusterThatWentOn(t *testing.T) {
 		return w
 	}
 	if v := judged(t, build()); v.Outcome != Intact || v.Compared.Members != 3 {
-		t.Fatalf("%s: %+v, compared %+v", v.Outcome, v.Findings, v.Compared)
+		t.Fatalf("got %s, findings %+v, compared %+v; want intact", v.Outcome, v.Findings, v.Compared)
 	}
 	w := build()
 	w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })

@@ -9,13 +9,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// TestNothingComparedIsInconclusive takes away, one at a time, what a verdict could rest on.
+// TestNothingComparedIsInconclusive removes each kind of evidence in turn.
 func TestNothingComparedIsInconclusive(t *testing.T) {
 	gone, history, _ := small() // everything was deleted, so no key is left to compare
 	gone.wrote(1, 5, del("b"), del("c"))
 	gone.ev.Source.RestorePoint = 5
 	for i := range gone.members {
-		gone.members[i].ReadAt, gone.members[i].Revision = 5, 6
+		gone.members[i].ReadAt = 5
+		gone.members[i].Revision = 6
 	}
 	gone.ev.Canary.Revision = 6
 	history = append(history, ledger.Record{Rev: 5, Key: "b", Delete: true}, ledger.Record{Rev: 5, Sub: 1, Key: "c", Delete: true})
@@ -36,7 +37,7 @@ func TestNothingComparedIsInconclusive(t *testing.T) {
 	}
 }
 
-// TestOldIDsAreStaleEvenIfPlanned: a plan that predicts old IDs is the very mistake.
+// TestOldIDsAreStaleEvenIfPlanned covers a plan that is itself wrong because it reuses old IDs.
 func TestOldIDsAreStaleEvenIfPlanned(t *testing.T) {
 	s, history, keyspace := small()
 	s.ev.Identity.PlannedCluster = s.ev.Identity.OldCluster
@@ -56,29 +57,30 @@ func TestOldIDsAreStaleEvenIfPlanned(t *testing.T) {
 	}
 	for member, want := range map[string][]Kind{"m1": {StaleID, StaleID}, "m2": {StaleID}, "m3": {WrongID, StaleID}} {
 		if got := kinds(member); !slices.Equal(got, want) {
-			t.Errorf("%s: %v instead of %v", member, got, want)
+			t.Errorf("%s: got %v, want %v", member, got, want)
 		}
 	}
 }
 
-func TestUnknownPutIsOnlyAboveWhatItsWorkerHadSeen(t *testing.T) {
+func TestUnknownPutMustFollowWorkersLastRevision(t *testing.T) {
 	history := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 	}
-	keyspace := []ledger.KeyValue{pairOf(history[0]), pairOf(history[1])}
-	before, after := newScript(3, 0), newScript(3, 0)
+	keyspace := []ledger.KeyValue{keyValueOf(history[0]), keyValueOf(history[1])}
+	before := newScript(3, 0)
+	after := newScript(3, 0)
 	before.wrote(1, 0, put("a", "a1"))
 	before.wrote(1, 3, put("b", "b1"))
 	if v := before.holds(history, keyspace); v.Outcome != Intact {
-		t.Errorf("called before: %+v", v.Findings)
+		t.Errorf("put sent before the revision: got findings %+v, want none", v.Findings)
 	}
 	after.wrote(1, 3, put("b", "b1"))
 	after.wrote(1, 0, put("a", "a1"))
 	mustFind(t, after.holds(history, keyspace), want{Damaged, Phantom, "", "a", 2})
 }
 
-// TestPiecesOfTransactions: a piece is torn wherever it lies, a whole transaction at a wrong place is not.
-func TestPiecesOfTransactions(t *testing.T) {
+// TestPartialTransactions checks that part of a transaction is torn at any revision, but a complete one at the wrong revision is not.
+func TestPartialTransactions(t *testing.T) {
 	whole := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 2, Sub: 1, Key: "b", Digest: "b1", Create: 2, Mod: 2, Version: 1},
 		{Rev: 3, Key: "c", Digest: "c1", Create: 3, Mod: 3, Version: 1},
@@ -90,10 +92,10 @@ func TestPiecesOfTransactions(t *testing.T) {
 		s.wrote(2, 3, put("c", "c1"))
 		return s
 	}
-	all := []ledger.KeyValue{pairOf(whole[0]), pairOf(whole[1]), pairOf(whole[2])}
+	all := []ledger.KeyValue{keyValueOf(whole[0]), keyValueOf(whole[1]), keyValueOf(whole[2])}
 	some := []ledger.KeyValue{all[0], all[2]}
 	if v := build(0).holds(whole, all); v.Outcome != Intact || v.Tally.UnknownSeen != 1 {
-		t.Errorf("unknown and whole: %+v", v)
+		t.Errorf("complete transaction with unknown outcome: got %+v, want intact", v)
 	}
 	mustFind(t, build(0).holds(piece, some), want{Damaged, Torn, "", "a", 2})
 	mustFind(t, build(9).holds(piece, some), want{Damaged, Torn, "", "a", 2})
@@ -105,12 +107,12 @@ func TestLostDeleteOfAnAbsentKeyResurrectsNothing(t *testing.T) {
 	s.wrote(1, 5, put("a", "a2")) // a is in the history, but deleted at R
 	s.wrote(1, 6, del("a"))
 	if v := s.holds(history, keyspace); v.Outcome != Intact || v.Loss.Writes != 2 || v.Loss.Resurrected != 0 {
-		t.Errorf("%+v", v.Loss)
+		t.Errorf("got loss %+v, want no resurrected key", v.Loss)
 	}
 }
 
-// TestALoneTombstoneIsNoPieceOfAnAcknowledgedTransaction: nothing in it tells who made it.
-func TestALoneTombstoneIsNoPieceOfAnAcknowledgedTransaction(t *testing.T) {
+// TestLoneTombstoneIsNotTorn checks that a tombstone is not attributed to an acknowledged transaction, as it does not identify its write.
+func TestLoneTombstoneIsNotTorn(t *testing.T) {
 	s := newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
 	s.wrote(1, 4, put("c", "c1"))
@@ -119,11 +121,11 @@ func TestALoneTombstoneIsNoPieceOfAnAcknowledgedTransaction(t *testing.T) {
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "a", Delete: true},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[2])}), want{Damaged, Phantom, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{keyValueOf(history[2])}), want{Damaged, Phantom, "", "a", 3})
 }
 
-// TestTheReferenceIsAMemberThatCouldBeRead keeps the old cluster, of which no member, or not the first, reached the revision.
-func TestTheReferenceIsAMemberThatCouldBeRead(t *testing.T) {
+// TestReferenceIsReadableMember keeps the old cluster, in which either the first member or all members lag behind.
+func TestReferenceIsReadableMember(t *testing.T) {
 	for _, behind := range []int{1, 3} {
 		w := newWorld(seeded(3), ordinary)
 		w.keepOldCluster()
@@ -131,7 +133,11 @@ func TestTheReferenceIsAMemberThatCouldBeRead(t *testing.T) {
 		ev := w.evidence()
 		for i := range behind {
 			m := &ev.Restored[i]
-			m.ReadAt, m.HashKV, m.Revision, m.History, m.Keyspace = 0, 0, 5, nil, nil
+			m.ReadAt = 0
+			m.HashKV = 0
+			m.Revision = 5
+			m.History = nil
+			m.Keyspace = nil
 		}
 		lost := 0
 		v, err := Judge(ev, Output{Scratch: inMemory, Lost: func(ledger.Entry) error { lost++; return nil }})
@@ -139,28 +145,28 @@ func TestTheReferenceIsAMemberThatCouldBeRead(t *testing.T) {
 			t.Fatal(err)
 		}
 		if lost > 0 || v.Loss.Writes > 0 || slices.ContainsFunc(v.Findings, func(f Finding) bool { return f.Kind == Lost }) {
-			t.Errorf("%d behind: %d writes are called lost, which the others hold, and %d reported", behind, v.Loss.Writes, lost)
+			t.Errorf("%d behind: got %d lost writes and %d reported, want none", behind, v.Loss.Writes, lost)
 		}
 		if behind == 3 && (v.Outcome != Inconclusive || v.Loss.Unknown == "") {
-			t.Errorf("all behind: %s, loss %+v", v.Outcome, v.Loss)
+			t.Errorf("all behind: got %s with loss %+v, want the loss to be unknown", v.Outcome, v.Loss)
 		}
 		if behind > 1 {
 			continue
 		}
 		mustFind(t, v, want{Damaged, Diverged, "m1", "", 5}) // it never caught up
 		if v.RestorePoint != whole || v.Loss.Unknown != "" || slices.ContainsFunc(v.Findings, func(f Finding) bool {
-			return f.Member != "m1" || strings.Contains(f.Text, "HashKV") // nobody asked for it
+			return f.Member != "m1" || strings.Contains(f.Text, "HashKV") // its HashKV was never read
 		}) {
-			t.Errorf("up to %d of %d, loss %+v, %+v", v.RestorePoint, whole, v.Loss, v.Findings)
+			t.Errorf("got restore point %d, want %d; loss %+v; findings %+v, want only findings for m1", v.RestorePoint, whole, v.Loss, v.Findings)
 		}
 	}
 }
 
-// TestALossIsUnknownWithoutTheEndOfTheLedger takes the end away, and everything.
-func TestALossIsUnknownWithoutTheEndOfTheLedger(t *testing.T) {
+// TestLossIsUnknownForIncompleteLedger removes the ledger's closing line, and then all of its entries.
+func TestLossIsUnknownForIncompleteLedger(t *testing.T) {
 	w := newWorld(seeded(3), ordinary)
 	if v := judged(t, w); v.Loss.Unknown != "" {
-		t.Errorf("of a whole ledger: %+v", v.Loss)
+		t.Errorf("complete ledger: got loss %+v, want exact figures", v.Loss)
 	}
 	for _, rest := range [][]ledger.Entry{nil, w.entries[:len(w.entries)/2]} {
 		ev := w.evidence()
@@ -174,13 +180,13 @@ func TestALossIsUnknownWithoutTheEndOfTheLedger(t *testing.T) {
 		}
 		v, err := Judge(ev, Output{Scratch: inMemory})
 		if err != nil || v.Loss.Unknown == "" {
-			t.Errorf("of %d entries: %+v, %v", len(rest), v.Loss, err)
+			t.Errorf("%d entries: got loss %+v and error %v, want the loss to be unknown", len(rest), v.Loss, err)
 		}
 	}
 }
 
-// TestALedgerThatLacksLines loses lines, has one twice, and one that says nothing.
-func TestALedgerThatLacksLines(t *testing.T) {
+// TestLedgerWithSequenceGaps removes, duplicates and blanks ledger entries.
+func TestLedgerWithSequenceGaps(t *testing.T) {
 	w := newWorld(seeded(3), ordinary)
 	last := len(w.entries) - 1
 	for w.entries[last].Outcome != ledger.Acknowledged || w.entries[last].Revision <= w.restorePoint() {
@@ -200,18 +206,18 @@ func TestALedgerThatLacksLines(t *testing.T) {
 		ev.Ledger = stream(c.tamper(numbered(w.entries)))
 		v, err := Judge(ev, Output{Scratch: inMemory})
 		if err != nil || v.Outcome != c.want || (v.Loss.Unknown == "") != (c.want == Intact) {
-			t.Errorf("%s: %s, loss %+v, %v, %v", name, v.Outcome, v.Loss, v.Findings, err)
+			t.Errorf("%s: got unexpected outcome %s, loss %+v, findings %v, error %v", name, v.Outcome, v.Loss, v.Findings, err)
 		}
 	}
 }
 
-// TestUnknownDeletesAreGivenAnother has two transactions in flight that both fit the first of two revisions, and only one the second.
-func TestUnknownDeletesAreGivenAnother(t *testing.T) {
+// TestUnknownDeletesAreReassigned has two transactions in flight. Both can explain the first revision, but only one the second.
+func TestUnknownDeletesAreReassigned(t *testing.T) {
 	s := newScript(8, 0)
 	s.wrote(1, 2, put("a", "a1"))
 	s.wrote(1, 3, put("b", "b1"))
-	s.wrote(1, 0, del("a"), del("b")) // came to be at 7
-	s.wrote(1, 0, del("a"), del("c")) // came to be at 4, when there was no c
+	s.wrote(1, 0, del("a"), del("b")) // applied at revision 7
+	s.wrote(1, 0, del("a"), del("c")) // applied at revision 4, when c did not exist
 	s.wrote(2, 5, put("a", "a2"))
 	s.wrote(2, 6, put("y", "y1"))
 	s.wrote(2, 8, put("z", "z1"))
@@ -224,9 +230,9 @@ func TestUnknownDeletesAreGivenAnother(t *testing.T) {
 		{Rev: 7, Key: "a", Delete: true}, {Rev: 7, Sub: 1, Key: "b", Delete: true},
 		{Rev: 8, Key: "z", Digest: "z1", Create: 8, Mod: 8, Version: 1},
 	}
-	keyspace := []ledger.KeyValue{pairOf(history[4]), pairOf(history[7])}
+	keyspace := []ledger.KeyValue{keyValueOf(history[4]), keyValueOf(history[7])}
 	if v := s.holds(history, keyspace); v.Outcome != Intact || v.Tally.UnknownSeen != 2 {
-		t.Errorf("%s: %+v", v.Outcome, v.Findings)
+		t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	s.entries = slices.DeleteFunc(s.entries, func(e ledger.Entry) bool { return e.Outcome == ledger.Unknown && e.Changes[1].Key == "b" })
 	mustFind(t, s.holds(history, keyspace), want{Damaged, Phantom, "", "b", 7})

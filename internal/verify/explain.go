@@ -8,57 +8,57 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// leftover is a revision of the history that no acknowledged write explains.
-type leftover struct {
-	Rev     int64
-	Records []ledger.Record // by key
-	KnownBy int64           // the revision existed at this time, in nanoseconds since 1970; 0 if no such time is known
-	Gap     bool            // see hasGap
-	Early   time.Duration   // it deletes the keys of a lease, at least this long before the lease may end; 0 if not
+// unmatched is a revision in the history that no acknowledged write explains.
+type unmatched struct {
+	Rev       int64
+	Records   []ledger.Record // by key
+	ExistedBy int64           // the revision existed at this time, in nanoseconds since 1970; 0 if no such time is known
+	Gap       bool            // see hasGap
+	Early     time.Duration   // if it deletes a lease's keys too early, the minimum time by which it does; otherwise 0
 }
 
-// anchor returns the put with the smallest key, which is the sort key of a leftover. Without any put it returns the first record.
-func (l leftover) anchor() (a ledger.Record, puts bool) {
-	for _, r := range l.Records {
+// anchor returns the record by which unmatched revisions are sorted: the put with the smallest key, or the first record if there is no put.
+func (u unmatched) anchor() (a ledger.Record, puts bool) {
+	for _, r := range u.Records {
 		if !r.Delete {
 			return r, true
 		}
 	}
-	return l.Records[0], false
+	return u.Records[0], false
 }
 
-func leftoversByAnchor(a, b leftover) int {
+func unmatchedByAnchor(a, b unmatched) int {
 	left, _ := a.anchor()
 	right, _ := b.anchor()
 	return cmp.Or(cmp.Compare(left.Key, right.Key), cmp.Compare(left.Digest, right.Digest), cmp.Compare(a.Rev, b.Rev))
 }
 
-// unexplained holds the leftovers by the next explanation to try.
+// unexplained holds the unmatched revisions, grouped by the explanation to try next.
 type unexplained struct {
-	puts       *ledger.Sorter[leftover] // with at least one put, by anchor
-	tombstones *ledger.Sorter[leftover] // deletes only, by revision: possibly the expiry of a lease
-	deletes    *ledger.Sorter[leftover] // deletes only, by anchor: not the expiry of a lease
-	residue    *ledger.Sorter[leftover] // without explanation
+	puts       *ledger.Sorter[unmatched] // with at least one put, by anchor
+	tombstones *ledger.Sorter[unmatched] // deletes only, by revision: possibly the expiry of a lease
+	deletes    *ledger.Sorter[unmatched] // deletes only, by anchor: not the expiry of a lease
+	residue    *ledger.Sorter[unmatched] // no explanation is left to try
 }
 
 func newRest(scratch ledger.Scratch) *unexplained {
 	return &unexplained{
-		puts:       ledger.NewSorter(leftoversByAnchor, scratch),
-		tombstones: ledger.NewSorter(func(a, b leftover) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
-		deletes:    ledger.NewSorter(leftoversByAnchor, scratch),
-		residue:    ledger.NewSorter(leftoversByAnchor, scratch),
+		puts:       ledger.NewSorter(unmatchedByAnchor, scratch),
+		tombstones: ledger.NewSorter(func(a, b unmatched) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
+		deletes:    ledger.NewSorter(unmatchedByAnchor, scratch),
+		residue:    ledger.NewSorter(unmatchedByAnchor, scratch),
 	}
 }
 
-func (r *unexplained) add(l leftover) {
-	if _, puts := l.anchor(); puts {
-		r.puts.Add(l)
+func (r *unexplained) add(u unmatched) {
+	if _, puts := u.anchor(); puts {
+		r.puts.Add(u)
 		return
 	}
-	r.tombstones.Add(l)
+	r.tombstones.Add(u)
 }
 
-// explainRest explains the leftovers by writes of unknown outcome and by expired leases, and reports the others.
+// explainRest explains the unmatched revisions by writes with unknown outcome and by expired leases, and reports those that remain.
 func (j *judge) explainRest() error {
 	for _, step := range []func() error{j.explainByExpiry, j.explainByPuts, j.explainByDeletes, j.reportResidue} {
 		if err := step(); err != nil {
@@ -68,148 +68,151 @@ func (j *judge) explainRest() error {
 	return nil
 }
 
-// explainByPuts matches leftovers with unknown writes of the same puts. The load writes every value only once, so at most one write should
-// match, but the merge does not rely on it.
+// explainByPuts matches revisions with unknown writes that put the same values. The workload writes each value only once, so at most one
+// write should match, but the merge does not rely on that.
 func (j *judge) explainByPuts() error {
 	unknown := ledger.NewCursor(j.book.puts.Sorted())
 	defer unknown.Stop()
-	var near []write // unused unknown writes with the anchor of the current leftover
-	var nearest ledger.Record
-	for l, err := range j.rest.puts.Sorted() {
+	var candidates []write // unused unknown writes with the same anchor as the current revision
+	var currentAnchor ledger.Record
+	for u, err := range j.rest.puts.Sorted() {
 		if err != nil {
 			return err
 		}
-		if a, _ := l.anchor(); near == nil || a.Key != nearest.Key || a.Digest != nearest.Digest {
-			near, nearest = withAnchor(unknown, a), a
+		if a, _ := u.anchor(); candidates == nil || a.Key != currentAnchor.Key || a.Digest != currentAnchor.Digest {
+			candidates = withAnchor(unknown, a)
+			currentAnchor = a
 		}
-		found := firstFit(near, l)
+		found := firstMatch(candidates, u)
 		if found < 0 {
-			j.rest.residue.Add(l)
+			j.rest.residue.Add(u)
 			continue
 		}
-		near = append(near[:found], near[found+1:]...)
-		j.explainedByUnknown(l)
+		candidates = append(candidates[:found], candidates[found+1:]...)
+		j.explainedByUnknown(u)
 	}
 	return unknown.Err
 }
 
-// withAnchor advances unknown to an anchor and returns all writes that have it.
+// withAnchor advances the cursor past an anchor and returns all writes with that anchor.
 func withAnchor(unknown *ledger.Cursor[write], a ledger.Record) []write {
-	near := []write{}
+	candidates := []write{}
 	for ; unknown.OK; unknown.Advance() {
 		c, _ := anchorOf(unknown.Head.Effects)
 		switch cmp.Or(cmp.Compare(c.Key, a.Key), cmp.Compare(c.Digest, a.Digest)) {
 		case 0:
-			near = append(near, unknown.Head)
+			candidates = append(candidates, unknown.Head)
 		case 1:
-			return near
+			return candidates
 		}
 	}
-	return near
+	return candidates
 }
 
-// firstFit returns the index of the first write that can have left these records at that revision, or -1.
-func firstFit(writes []write, l leftover) int {
+// firstMatch returns the index of the first write that could have produced the revision, or -1.
+func firstMatch(writes []write, u unmatched) int {
 	for i, w := range writes {
-		if w.Rev < l.Rev && explains(w.Effects, l.Records) {
+		if w.Rev < u.Rev && explains(w.Effects, u.Records) {
 			return i
 		}
 	}
 	return -1
 }
 
-func (j *judge) explainedByUnknown(l leftover) {
+func (j *judge) explainedByUnknown(u unmatched) {
 	j.by.unknown++
 	j.compared.Revisions++
-	j.checkNumbers(l)
+	j.checkSubRevisions(u)
 }
 
-// checkNumbers reports a missing record of a revision. Other checks cannot miss it if it was a delete.
-func (j *judge) checkNumbers(l leftover) {
-	if l.Gap {
-		j.notes.damaged(claimPrefix, Finding{Kind: Torn, Key: l.Records[0].Key, Revision: l.Rev},
-			"the records of revision %d are not numbered from 0 without gaps: one is missing", l.Rev)
+// checkSubRevisions reports a revision from which a record is missing. No other check notices this if the record was a delete.
+func (j *judge) checkSubRevisions(u unmatched) {
+	if u.Gap {
+		j.notes.damaged(claimPrefix, Finding{Kind: Torn, Key: u.Records[0].Key, Revision: u.Rev},
+			"revision %d is missing a record: its sub-revisions have a gap", u.Rev)
 	}
 }
 
-// explainByDeletes matches leftovers that only delete with unknown writes that only delete. A tombstone does not name its write, so they
-// are matched by key and count. A write can only explain revisions above those that its worker had seen before the call.
+// explainByDeletes matches delete-only revisions with delete-only unknown writes. A tombstone does not identify its write, so they are
+// matched by key and count. A write can only explain revisions above those that its worker had seen before sending it.
 func (j *judge) explainByDeletes() error {
 	unknown := ledger.NewCursor(j.book.deletes.Sorted())
 	defer unknown.Stop()
-	pool := deletePool{used: make(map[serial]options)}
-	for l, err := range j.rest.deletes.Sorted() {
+	pool := deletePool{used: make(map[writeID]alternatives)}
+	for u, err := range j.rest.deletes.Sorted() {
 		if err != nil {
 			return err
 		}
-		pool.moveTo(unknown, l)
-		if pool.spend(l) {
-			j.explainedByUnknown(l)
+		pool.moveTo(unknown, u)
+		if pool.consume(u) {
+			j.explainedByUnknown(u)
 			continue
 		}
-		j.rest.residue.Add(l)
+		j.rest.residue.Add(u)
 	}
 	return unknown.Err
 }
 
-// serial identifies a write.
-type serial struct {
+// writeID identifies a write.
+type writeID struct {
 	worker int
 	seq    int64
 }
 
-// deletePool holds the unknown deletes of one key that can explain the current leftover.
+// deletePool holds the unknown deletes of one key that can explain the current revision.
 type deletePool struct {
-	key     ledger.Key
-	singles int     // deletes of this key alone, which are interchangeable
-	several []write // transactions that delete this key and others
-	used    map[serial]options
+	key       ledger.Key
+	singleKey int     // deletes of this key alone, which are interchangeable
+	multiKey  []write // transactions that delete this key and others
+	used      map[writeID]alternatives
 }
 
-// options are the transactions that can explain a leftover, those with the fewest changes first.
-type options []serial
+// alternatives lists the transactions that can explain a revision, those with the fewest changes first.
+type alternatives []writeID
 
-// moveTo adds the writes that can explain the leftover. Leftovers are sorted by key and revision.
-func (p *deletePool) moveTo(unknown *ledger.Cursor[candidate], l leftover) {
-	a, _ := l.anchor()
+// moveTo adds the writes that can explain the revision. It must be called in order of key and revision.
+func (p *deletePool) moveTo(unknown *ledger.Cursor[deleteCandidate], u unmatched) {
+	a, _ := u.anchor()
 	if p.key != a.Key {
-		p.key, p.singles, p.several = a.Key, 0, nil
+		p.key = a.Key
+		p.singleKey = 0
+		p.multiKey = nil
 	}
-	unknown.Skip(func(c candidate) bool { return c.Key < a.Key })
-	for ; unknown.OK && unknown.Head.Key == a.Key && unknown.Head.Write.Rev < l.Rev; unknown.Advance() {
+	unknown.Skip(func(c deleteCandidate) bool { return c.Key < a.Key })
+	for ; unknown.OK && unknown.Head.Key == a.Key && unknown.Head.Write.Rev < u.Rev; unknown.Advance() {
 		if w := unknown.Head.Write; len(w.Effects) == 1 {
-			p.singles++
+			p.singleKey++
 		} else {
-			p.several = append(p.several, w)
+			p.multiKey = append(p.multiKey, w)
 		}
 	}
 }
 
-// spend uses a write that explains the leftover. It returns false if there is none.
-func (p *deletePool) spend(l leftover) bool {
-	if len(l.Records) == 1 && p.singles > 0 {
-		p.singles--
+// consume uses up a write that explains the revision. It returns false if there is none.
+func (p *deletePool) consume(u unmatched) bool {
+	if len(u.Records) == 1 && p.singleKey > 0 {
+		p.singleKey--
 		return true
 	}
-	fitting := slices.DeleteFunc(slices.Clone(p.several), func(w write) bool { return !explains(w.Effects, l.Records) })
-	slices.SortStableFunc(fitting, func(a, b write) int { return cmp.Compare(len(a.Effects), len(b.Effects)) })
-	var fit options
-	for _, w := range fitting {
-		fit = append(fit, serial{w.Worker, w.Seq})
+	matching := slices.DeleteFunc(slices.Clone(p.multiKey), func(w write) bool { return !explains(w.Effects, u.Records) })
+	slices.SortStableFunc(matching, func(a, b write) int { return cmp.Compare(len(a.Effects), len(b.Effects)) })
+	var choices alternatives
+	for _, w := range matching {
+		choices = append(choices, writeID{w.Worker, w.Seq})
 	}
-	return p.assign(fit, make(map[serial]struct{}))
+	return p.assign(choices, make(map[writeID]struct{}))
 }
 
-// assign uses one of the options. If all are used, it moves an earlier leftover to another of its options, so that the order of the
-// leftovers does not matter.
-func (p *deletePool) assign(fit options, asked map[serial]struct{}) bool {
-	for _, s := range fit {
-		if _, before := asked[s]; before {
+// assign assigns one of the alternatives to a revision. If all are taken, it tries to reassign an earlier revision to another of its
+// alternatives (an augmenting path in a bipartite matching), so that the order of the revisions does not matter.
+func (p *deletePool) assign(choices alternatives, visited map[writeID]struct{}) bool {
+	for _, s := range choices {
+		if _, ok := visited[s]; ok {
 			continue
 		}
-		asked[s] = struct{}{}
-		if others, used := p.used[s]; !used || p.assign(others, asked) {
-			p.used[s] = fit
+		visited[s] = struct{}{}
+		if others, used := p.used[s]; !used || p.assign(others, visited) {
+			p.used[s] = choices
 			return true
 		}
 	}

@@ -6,28 +6,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// checkKeyspaces walks all keys once. The keyspace of the reference must match its own history. A key without a record above the compaction
-// point must match the older writes in the ledger. The members must have the same keys as the reference.
+// checkKeyspaces checks all keys in a single pass. The reference's keyspace must match its own history. A key without a record above the
+// compaction point must match the ledger's writes at or below that point. Every member must have the same keys as the reference.
 func (j *judge) checkKeyspaces() error {
 	w := j.openKeyWalk()
 	defer w.stop()
-	for key, ok := w.least(); ok; key, ok = w.least() {
-		found := takePair(w.keyspace, key)
+	for key, ok := w.nextKey(); ok; key, ok = w.nextKey() {
+		found := takeKey(w.keyspace, key)
 		if found != nil {
 			j.compared.Keys++
 		}
-		older := recall(w.early, key, found)
-		known := j.fold(w.history, key, older)
+		before := replayCompacted(w.compactedChanges, key, found)
+		known := j.checkKeyHistory(w.history, key, before)
 		if known != nil {
-			j.checkFold(key, *known, found)
+			j.checkLastRecord(key, *known, found)
 		} else {
-			j.checkOlder(key, found, older)
+			j.checkCompactedKey(key, found, before)
 		}
-		if deleteWasLost(w.lostOps, key) && found != nil {
-			j.resurrected(key)
+		if deleteWasLost(w.lostChanges, key) && found != nil {
+			j.countResurrected(key)
 		}
 		for i, c := range w.members {
-			j.checkMemberKey(w.names[i], key, keyView{known: known, want: found, got: takePair(c, key)})
+			j.checkMemberKey(w.names[i], key, keyView{known: known, want: found, got: takeKey(c, key)})
 		}
 	}
 	return cmp.Or(w.err(), j.checkVanished())
@@ -35,18 +35,20 @@ func (j *judge) checkKeyspaces() error {
 
 // keyWalk merges all streams that are sorted by key.
 type keyWalk struct {
-	history  *ledger.Cursor[ledger.Record]
-	keyspace *ledger.Cursor[ledger.KeyValue]
-	early    *ledger.Cursor[op]
-	lostOps  *ledger.Cursor[op]
-	names    []string
-	members  []*ledger.Cursor[ledger.KeyValue]
+	history          *ledger.Cursor[ledger.Record]
+	keyspace         *ledger.Cursor[ledger.KeyValue]
+	compactedChanges *ledger.Cursor[keyChange]
+	lostChanges      *ledger.Cursor[keyChange]
+	names            []string
+	members          []*ledger.Cursor[ledger.KeyValue]
 }
 
 func (j *judge) openKeyWalk() *keyWalk {
 	w := &keyWalk{
-		history: ledger.NewCursor(j.history.Sorted()), keyspace: ledger.NewCursor(j.ref.keyspace),
-		early: ledger.NewCursor(j.book.early.Sorted()), lostOps: ledger.NewCursor(j.book.lostOps.Sorted()),
+		history:          ledger.NewCursor(j.history.Sorted()),
+		keyspace:         ledger.NewCursor(j.ref.keyspace),
+		compactedChanges: ledger.NewCursor(j.book.compactedChanges.Sorted()),
+		lostChanges:      ledger.NewCursor(j.book.lostChanges.Sorted()),
 	}
 	for _, m := range j.ev.Restored {
 		if m.Name != j.ref.member && m.Keyspace != nil && m.ReadAt == j.ref.readAt() && !m.SameKeyspace {
@@ -60,39 +62,40 @@ func (j *judge) openKeyWalk() *keyWalk {
 func (w *keyWalk) stop() {
 	w.history.Stop()
 	w.keyspace.Stop()
-	w.early.Stop()
-	w.lostOps.Stop()
+	w.compactedChanges.Stop()
+	w.lostChanges.Stop()
 	for _, c := range w.members {
 		c.Stop()
 	}
 }
 
 func (w *keyWalk) err() error {
-	err := cmp.Or(w.history.Err, w.keyspace.Err, w.early.Err, w.lostOps.Err)
+	err := cmp.Or(w.history.Err, w.keyspace.Err, w.compactedChanges.Err, w.lostChanges.Err)
 	for _, c := range w.members {
 		err = cmp.Or(err, c.Err)
 	}
 	return err
 }
 
-// least returns the smallest next key; ok is false at the end.
-func (w *keyWalk) least() (key ledger.Key, ok bool) {
-	consider := func(there bool, k ledger.Key) {
-		if there && (!ok || k < key) {
-			key, ok = k, true
+// nextKey returns the smallest key at the head of any stream; ok is false when all streams are exhausted.
+func (w *keyWalk) nextKey() (key ledger.Key, ok bool) {
+	consider := func(exists bool, k ledger.Key) {
+		if exists && (!ok || k < key) {
+			key = k
+			ok = true
 		}
 	}
 	consider(w.history.OK, w.history.Head.Key)
 	consider(w.keyspace.OK, w.keyspace.Head.Key)
-	consider(w.early.OK, w.early.Head.Key)
+	consider(w.compactedChanges.OK, w.compactedChanges.Head.Key)
 	for _, c := range w.members {
 		consider(c.OK, c.Head.Key)
 	}
 	return key, ok
 }
 
-// takePair returns the pair of the key, or nil if the next pair is of another key.
-func takePair(c *ledger.Cursor[ledger.KeyValue], key ledger.Key) *ledger.KeyValue {
+// takeKey consumes and returns the cursor's head if it has the given key. Otherwise it returns nil.
+func takeKey(c *ledger.Cursor[ledger.KeyValue], key ledger.Key) *ledger.KeyValue {
 	if !c.OK || c.Head.Key != key {
 		return nil
 	}
@@ -101,71 +104,76 @@ func takePair(c *ledger.Cursor[ledger.KeyValue], key ledger.Key) *ledger.KeyValu
 }
 
 // deleteWasLost reports whether the last lost change of the key is a delete.
-func deleteWasLost(lost *ledger.Cursor[op], key ledger.Key) bool {
+func deleteWasLost(lost *ledger.Cursor[keyChange], key ledger.Key) bool {
 	deleted := false
-	lost.Skip(func(o op) bool { return o.Key < key })
+	lost.Skip(func(o keyChange) bool { return o.Key < key })
 	for lost.OK && lost.Head.Key == key {
 		deleted = lost.Take().Change.Delete
 	}
 	return deleted
 }
 
-// fold reads the records of a key and returns the last one, or nil if there is none. Create revision and version must follow from the
-// record before. The first record must follow from the older writes in the ledger, unless their result is uncertain.
-func (j *judge) fold(history *ledger.Cursor[ledger.Record], key ledger.Key, before older) *ledger.Record {
+// checkKeyHistory consumes a key's records and returns the last one, or nil if there is none. Each record's create revision and version
+// must follow from the previous record. The first record must follow from the ledger's compacted writes, unless their result is uncertain.
+func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledger.Key, before compactedKey) *ledger.Record {
 	var last, known *ledger.Record
-	given := j.ref.compacted > 0 && (j.bySource() || before.doubtful)
-	if !given && before.there {
+	startUnknown := j.ref.compacted > 0 && (j.bySource() || before.uncertain)
+	if !startUnknown && before.exists {
 		last = &ledger.Record{Create: before.create, Version: before.version}
 	}
 	for history.OK && history.Head.Key == key {
 		r := history.Take()
 		if r.Delete {
-			if last == nil && !given || last != nil && last.Delete {
+			if last == nil && !startUnknown || last != nil && last.Delete {
 				j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: r.Rev},
-					"%q is deleted at revision %d of %s, but was not there to be deleted", key, r.Rev, j.ref.name())
+					"%q is deleted at revision %d of %s, but did not exist at that point", key, r.Rev, j.ref.name())
 			}
 		} else {
-			j.checkContinues(last, r, given)
+			j.checkPutRecord(last, r, startUnknown)
 		}
-		last, known = &r, &r
+		last = &r
+		known = &r
 	}
 	return known
 }
 
-func (j *judge) checkContinues(last *ledger.Record, r ledger.Record, given bool) {
+// checkPutRecord checks the revisions and version of a put against the key's previous record, which is nil if there is none. startUnknown
+// means that the key's state at the compaction point is not known.
+func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknown bool) {
 	f := Finding{Kind: Changed, Key: r.Key, Revision: r.Rev}
 	if r.Mod != r.Rev {
 		j.notes.damaged(claimPrefix, f,
-			"the record of %q at revision %d of %s says that it was modified at %d", r.Key, r.Rev, j.ref.name(), r.Mod)
+			"the record of %q at revision %d of %s has mod revision %d", r.Key, r.Rev, j.ref.name(), r.Mod)
 		return
 	}
-	create, version := r.Rev, int64(1)
+	create := r.Rev
+	version := int64(1)
 	switch {
-	case last == nil && given && r.Version > 1 && r.Create > 0 && r.Create <= j.ref.compacted:
-		return // it continues from before the compaction point
+	case last == nil && startUnknown && r.Version > 1 && r.Create > 0 && r.Create <= j.ref.compacted:
+		return // the key was created at or before the compaction point
 	case last != nil && !last.Delete:
-		create, version = last.Create, last.Version+1
+		create = last.Create
+		version = last.Version + 1
 	}
 	if r.Create != create || r.Version != version {
-		j.notes.damaged(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d; "+
-			"by the records before it must have %d and %d", r.Key, r.Rev, j.ref.name(), r.Create, r.Version, create, version)
+		j.notes.damaged(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, but its history implies %d and %d",
+			r.Key, r.Rev, j.ref.name(), r.Create, r.Version, create, version)
 	}
 }
 
-// checkFold compares a key of the keyspace with the last record of its history.
-func (j *judge) checkFold(key ledger.Key, last ledger.Record, found *ledger.KeyValue) {
+// checkLastRecord compares a key in the keyspace with its last record in the history. found is nil if the key is absent.
+func (j *judge) checkLastRecord(key ledger.Key, last ledger.Record, found *ledger.KeyValue) {
 	f := Finding{Key: key, Revision: last.Rev}
 	switch {
 	case last.Delete && found != nil:
 		j.notes.damaged(claimPrefix, f.with(Undeleted),
-			"%q is in the keyspace of %s, although revision %d of its own history deleted it", key, j.ref.name(), last.Rev)
+			"%q is in the keyspace of %s, although its history shows a delete at revision %d", key, j.ref.name(), last.Rev)
 	case !last.Delete && found == nil:
 		j.notes.damaged(claimPrefix, f.with(Missing),
-			"%q is not in the keyspace of %s, although revision %d of its own history put it", key, j.ref.name(), last.Rev)
+			"%q is missing from the keyspace of %s, although its history shows a put at revision %d", key, j.ref.name(), last.Rev)
 	case found != nil:
-		if difference := differ(pairOf(last), *found); difference != "" {
-			j.notes.damaged(claimPrefix, f.with(Changed), "%q in the keyspace of %s is not what revision %d of its own history put: %s",
+		if difference := diffKeyValue(keyValueOf(last), *found); difference != "" {
+			j.notes.damaged(claimPrefix, f.with(Changed), "%q in the keyspace of %s differs from the put at revision %d in its history: %s",
 				key, j.ref.name(), last.Rev, difference)
 		}
 	}

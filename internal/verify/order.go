@@ -27,17 +27,18 @@ func sortedByKey(records []ledger.Record) []ledger.Record {
 	return sorted
 }
 
-// effects returns the changes that must leave a record, by key.
+// effects returns the changes that must leave a record in the history, sorted by key.
 func effects(changes []ledger.Change) []ledger.Change {
 	if len(changes) == 1 && !changes[0].Void {
 		return changes
 	}
-	left := slices.DeleteFunc(slices.Clone(changes), func(c ledger.Change) bool { return c.Void })
-	slices.SortStableFunc(left, func(a, b ledger.Change) int { return cmp.Compare(a.Key, b.Key) })
-	return slices.CompactFunc(left, func(a, b ledger.Change) bool { return a.Key == b.Key && a.Delete && b.Delete })
+	kept := slices.DeleteFunc(slices.Clone(changes), func(c ledger.Change) bool { return c.Void })
+	slices.SortStableFunc(kept, func(a, b ledger.Change) int { return cmp.Compare(a.Key, b.Key) })
+	return slices.CompactFunc(kept, func(a, b ledger.Change) bool { return a.Key == b.Key && a.Delete && b.Delete })
 }
 
-// anchorOf returns the put with the smallest key, which is the sort key of a transaction; ok is false if there is no put.
+// anchorOf returns a transaction's anchor: its put with the smallest key, by which transactions are sorted. The changes must be sorted by
+// key. ok is false if there is no put.
 func anchorOf(changes []ledger.Change) (anchor ledger.Change, ok bool) {
 	for _, c := range changes {
 		if !c.Delete {

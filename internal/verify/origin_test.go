@@ -46,24 +46,24 @@ func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.KeyVal
 	return found
 }
 
-func TestTheRestoredRevisionIsFound(t *testing.T) {
+func TestFindOrigin(t *testing.T) {
 	for seed := range uint64(30) {
 		old := newWorld(seeded(seed), ordinary).history
 		last := old[len(old)-1].Rev
 		for revision := int64(1); revision <= last; revision += 7 {
 			keys := keyspaceAt(t, old, revision)
 			found := findOrigin(t, old, upTo(old, revision), keys)
-			// A key that is put and deleted again leaves the keys as they were.
+			// Putting and then deleting a key leaves the keyspace unchanged.
 			same := slices.Equal(keyspaceAt(t, old, found.Revision), keys)
 			if !same || found.Revision < revision || found.Renumbered || found.Twice > 0 || found.Known != int64(len(keys)) {
-				t.Fatalf("seed %d, revision %d of %d: %+v", seed, revision, last, found)
+				t.Fatalf("seed %d: want revision %d of %d, got %+v", seed, revision, last, found)
 			}
 			if len(keys) < 3 {
 				continue
 			}
 			lacking := slices.Delete(slices.Clone(keys), 1, 2)
 			if found = findOrigin(t, old, upTo(old, revision), lacking); found.Revision < revision-len64(old)/8 {
-				t.Errorf("seed %d: without one key, %d was found as %+v", seed, revision, found)
+				t.Errorf("seed %d, one key missing: want revision %d, got %+v", seed, revision, found)
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func TestTheRestoredRevisionIsFound(t *testing.T) {
 
 func len64(history []ledger.Record) int64 { return int64(len(history)) }
 
-func TestIncrementsThatOverlapAreFound(t *testing.T) {
+func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	old := newWorld(seeded(3), ordinary).history
 	last := old[len(old)-1].Rev
 	base := upTo(old, last/2)
@@ -79,7 +79,7 @@ func TestIncrementsThatOverlapAreFound(t *testing.T) {
 	again := replayed(slices.Concat(base, rest), 1)
 	found := findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
 	if !found.Renumbered || found.Twice != 0 || found.Revision != last {
-		t.Errorf("replayed once: %+v, and the last revision is %d", found, last)
+		t.Errorf("replayed once: got %+v, want revision %d", found, last)
 	}
 	overlap := base[len(base)-5:]
 	puts := 0
@@ -91,17 +91,18 @@ func TestIncrementsThatOverlapAreFound(t *testing.T) {
 	again = replayed(slices.Concat(base, overlap, rest), 1)
 	found = findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
 	if !found.Renumbered || found.Twice != int64(puts) || found.TwiceKey == "" || found.Revision != last {
-		t.Errorf("%d puts were replayed twice: %+v", puts, found)
+		t.Errorf("want %d duplicate puts, got %+v", puts, found)
 	}
 }
 
-func TestABackupOfAnotherClusterIsFound(t *testing.T) {
-	old, other := newWorld(seeded(1), ordinary).history, newWorld(seeded(2), ordinary).history
+func TestFindOriginDetectsForeignBackup(t *testing.T) {
+	old := newWorld(seeded(1), ordinary).history
+	other := newWorld(seeded(2), ordinary).history
 	for i := range other {
 		other[i].Digest += "other"
 	}
 	found := findOrigin(t, old, other, keyspaceAt(t, other, 1<<40))
 	if found.Keys == 0 || found.Known != 0 || found.Revision != 1 || !found.Renumbered {
-		t.Errorf("%+v: all writes of the old cluster are lost", found)
+		t.Errorf("got %+v, want all of the old cluster's writes to be lost", found)
 	}
 }

@@ -6,12 +6,15 @@ import (
 	"time"
 )
 
-// outageObserved is the minimum time for which the survivors must have no leader. After the loss of only the leader, linearizable reads
+// minOutage is the minimum time for which the survivors must be without a leader. After the loss of only the leader, linearizable reads
 // fail for up to 1.5 s.
-const outageObserved = 3 * time.Second
+const minOutage = 3 * time.Second
 
-// checkOutage requires an observed loss of quorum, and of the survivors all that they can do alone. Without survivors, the observed exits
-// of all members are enough.
+// bumpRemedy tells the operator how to keep the revision from going backwards in a restore.
+const bumpRemedy = "Restore with --bump-revision 1000000000 --mark-compacted"
+
+// checkOutage checks that quorum loss was observed, and that the survivors still did everything that needs no quorum. If there are no
+// survivors, it is enough that all members were seen to exit.
 func (j *judge) checkOutage() {
 	if !j.ev.Demands.QuorumLoss {
 		return
@@ -22,14 +25,14 @@ func (j *judge) checkOutage() {
 	}
 	switch {
 	case !o.QuorumLost:
-		j.notes.doubted(claimOutage, Finding{Kind: NoDisaster}, "the loss of quorum was not proved: %s", cmp.Or(o.Reason, "no reason was given"))
-	case len(o.Survivors) > 0 && o.Observed < outageObserved:
+		j.notes.doubted(claimOutage, Finding{Kind: NoDisaster}, "quorum loss was not confirmed: %s", cmp.Or(o.Reason, "no reason was recorded"))
+	case len(o.Survivors) > 0 && o.Observed < minOutage:
 		j.notes.doubted(claimOutage, Finding{Kind: NoDisaster},
-			"the loss of quorum was watched for %s only; less than %s may be a mere election", o.Observed, outageObserved)
+			"quorum loss was observed for only %s, and anything under %s may be an ordinary leader election", o.Observed, minOutage)
 	}
 }
 
-// checkCanary requires that the recovered cluster acknowledged a write above the restore point, and that every member has it.
+// checkCanary checks that the recovered cluster acknowledged a write above the restore point, and that every member has that write.
 func (j *judge) checkCanary() {
 	if j.onlyRead() {
 		return
@@ -42,20 +45,20 @@ func (j *judge) checkCanary() {
 	}
 	switch {
 	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision:
-	case j.ref.renumbered: // its revisions are not those of the old cluster
-		j.notes.hazard("clients that watch miss changes: the restored cluster goes on at revision %d, and the restored data had revision %d; "+
-			"restore with --bump-revision 1000000000 --mark-compacted", c.Revision, j.ref.revision)
+	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
+		j.notes.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but the data was at revision %d. %s",
+			c.Revision, j.ref.revision, bumpRemedy)
 	default:
-		j.notes.damaged(claimCanary, f, "the recovered cluster gave a new write the revision %d, which is not above the restore point %d",
+		j.notes.damaged(claimCanary, f, "the recovered cluster assigned revision %d to a new write, which is not above the restore point %d",
 			c.Revision, j.ref.revision)
 	}
 	for _, m := range j.ev.Restored {
 		if !slices.Contains(c.SeenBy, m.Name) {
 			f.Member = m.Name
-			j.notes.damaged(claimCanary, f, "member %s does not show the new write of %q", m.Name, c.Key)
+			j.notes.damaged(claimCanary, f, "member %s does not have the new write of %q", m.Name, c.Key)
 		}
 	}
 	if f.Member == "" && len(c.SeenBy) < j.ev.Members {
-		j.notes.damaged(claimCanary, f, "%d of %d members show the new write of %q", len(c.SeenBy), j.ev.Members, c.Key)
+		j.notes.damaged(claimCanary, f, "the new write of %q reached only %d of %d members", c.Key, len(c.SeenBy), j.ev.Members)
 	}
 }

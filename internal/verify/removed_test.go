@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// replaced is a world in which m1 was removed from the living cluster and another m1 was added; the removed one came back.
+// replaced returns a world in which m1 was removed from the running cluster and added again, and the removed member was restarted.
 func replaced() *world {
 	w := newWorld(seeded(3), ordinary)
 	w.keepOldCluster()
@@ -20,26 +20,26 @@ func replaced() *world {
 	return w
 }
 
-func TestARemovedMemberThatIsToldIsFenced(t *testing.T) {
+func TestRemovedMemberThatExitsIsFenced(t *testing.T) {
 	v := judged(t, replaced())
 	if c := claimNamed(t, v, claimFence); v.Outcome != Intact || c.State != Proved {
-		t.Fatalf("%s, fence %+v: %+v", v.Outcome, c, v.Findings)
+		t.Fatalf("got %s, fence claim %+v, findings %+v; want intact with a passed claim", v.Outcome, c, v.Findings)
 	}
 }
 
-func TestARemovedMemberThatComesBack(t *testing.T) {
+func TestRemovedMemberViolations(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(w *world)
 		want  want
 	}{
-		"runs on": {func(w *world) { w.ev.Fence.OldEnded = false }, want{Damaged, Unfenced, "m1", "", 0}},
-		"ends without a word": {
+		"keeps running": {func(w *world) { w.ev.Fence.OldEnded = false }, want{Damaged, Unfenced, "m1", "", 0}},
+		"exits without logging its removal": {
 			func(w *world) { w.ev.Fence.OldSaid = "" }, want{Inconclusive, NoEvidence, "m1", "", 0},
 		},
 		"changes a member": {
 			func(w *world) { w.ev.Fence.Answers[1].Unchanged = false }, want{Damaged, Unfenced, "m2", "", 0},
 		},
-		"meets members at which nobody looked": {
+		"other members were not checked": {
 			func(w *world) { w.ev.Fence.Answers = w.ev.Fence.Answers[:2] }, want{Inconclusive, NoEvidence, "m3", "", 0},
 		},
 		"is a member again": {
@@ -48,7 +48,7 @@ func TestARemovedMemberThatComesBack(t *testing.T) {
 				w.ev.Identity.PlannedMembers["m1"] = w.members[0].ID
 			}, want{Damaged, StaleID, "m1", "", 0},
 		},
-		"is replaced by another than the one that was added": {
+		"replacement has an unexpected ID": {
 			func(w *world) { w.members[0].ID = 0xbad }, want{Damaged, WrongID, "m1", "", 0},
 		},
 	} {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestKeysThatArePutAgainMayHaveLowerRevisions is about runbooks that restore no database but write each key with a put. In the new
+// TestKeysThatArePutAgainMayHaveLowerRevisions covers runbooks that put each key instead of restoring a database. In the new
 // cluster, the keys have lower revisions than in the backup.
 func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 	for renumbered, found := range map[bool]int{true: 0, false: 1} {
@@ -18,7 +18,7 @@ func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 			t.Errorf("renumbered %v: %d findings", renumbered, j.notes.count)
 		}
 		if renumbered && (len(j.notes.hazards) != 1 || !strings.Contains(j.notes.hazards[0].Text, "--bump-revision")) {
-			t.Errorf("no warning about watches: %+v", j.notes.hazards)
+			t.Errorf("got hazards %+v, want a warning about watches", j.notes.hazards)
 		}
 	}
 }

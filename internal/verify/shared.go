@@ -6,65 +6,71 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// fromShared leaves the ledger as the only record of the old cluster: other clients have written to it, too, and a compaction may have
-// removed the history of the load. So the members are compared by the keys of the load.
+// fromShared adjusts the reference for a cluster that other clients also write to. A compaction may have removed the workload's history,
+// so the ledger is the only record of the old cluster, and only the workload's keys are compared.
 func (r *reference) fromShared(o *Origin) {
-	r.shared, r.renumbered = true, o.Renumbered
-	r.revision, r.compacted, r.history = o.Revision, o.Revision, orEmpty[ledger.Record](nil)
+	r.shared = true
+	r.renumbered = o.Renumbered
+	r.revision = o.Revision
+	r.compacted = o.Revision
+	r.history = orEmpty[ledger.Record](nil)
 }
 
-// isShared reports whether other clients write to the cluster, too.
+// isShared reports whether other clients also write to the cluster.
 func (j *judge) isShared() bool { return j.ref != nil && j.ref.shared }
 
-// checkShared checks what a load beside other clients can tell of a restore.
+// checkShared checks the restore of a cluster that the workload shares with other clients.
 func (j *judge) checkShared() {
 	if !j.isShared() {
 		return
 	}
-	j.compared.Revisions = j.book.earlier // each by its keys
+	j.compared.Revisions = j.book.compactedWrites // each write was checked against the keyspace
 	if !j.ev.Identity.Fresh {
 		return
 	}
-	o, first := j.ev.Origin, j.ev.Canary.Revision
+	o := j.ev.Origin
+	first := j.ev.Canary.Revision
 	switch {
-	case o.Known > 0: // calls of the load may have reached the restored cluster, too
+	case o.Known > 0: // some of the workload's keys are present, possibly from requests that reached the restored cluster
 	case o.Empty:
 		j.notes.damaged(claimPrefix, Finding{Kind: NotRestored, Revision: first},
-			"the cluster came back empty: all %d writes are lost, and all data from before them", j.loss.Writes)
+			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
-		j.notes.doubted(claimPrefix, Finding{Kind: NoEvidence, Revision: first}, "none of the %d writes is there: the cluster came back "+
-			"empty, or was restored to a time before them; save the backup when the load is ready", j.loss.Writes)
+		j.notes.doubted(claimPrefix, Finding{Kind: NoEvidence, Revision: first},
+			"the recovered cluster has nothing from the workload (%s). It is either empty or was restored from an earlier backup. "+
+				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
 	}
-	if first <= j.book.highest {
-		j.notes.hazard("clients that watch miss changes: the restored cluster goes on at revision %d, and clients had seen revision %d; "+
-			"restore with --bump-revision 1000000000 --mark-compacted", first, j.book.highest)
+	if first <= j.book.maxRevision {
+		j.notes.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
+			first, j.book.maxRevision, bumpRemedy)
 	}
 }
 
-// emptyStore is the revision of an etcd store without any write.
+// emptyStore is the revision of an etcd store that has never been written to.
 const emptyStore = 1
 
-// checkRenumbered compares the value of a key whose revisions are not those of the old cluster.
-func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, o older) {
-	if o.perhapsPut {
+// checkRenumbered checks the value of a key whose revisions are unrelated to the old cluster's.
+func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, o compactedKey) {
+	if o.maybePut {
 		return
 	}
 	if o.last != nil && !o.last.Change.Delete && o.last.Change.Digest == found.Digest {
 		if o.last.Change.Lease != 0 && found.Lease == 0 {
 			j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
-				"%q was put with a lease, and has none in the keyspace of %s: it never expires", key, j.ref.name())
+				"%q was put with a lease, but has no lease in the keyspace of %s, so it will never expire", key, j.ref.name())
 		}
 		return
 	}
 	j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
-		"%q has the value digest %s in the keyspace of %s, which is not the last one that was put", key, found.Digest, j.ref.name())
+		"%q has value digest %s in the keyspace of %s, which is not the last value that was put", key, found.Digest, j.ref.name())
 }
 
-// sharedClaim says how much of the ledger was compared.
+// sharedClaim returns the prefix claim for a shared cluster.
 func (j *judge) sharedClaim() Claim {
-	text := fmt.Sprintf("%d acknowledged writes up to revision %d checked by their keys", j.book.earlier, j.ref.revision)
-	if n := j.notes.damage[claimPrefix]; n > 0 {
-		text += fmt.Sprintf(", %d findings", n)
+	text := fmt.Sprintf("%s up to revision %d checked against the keyspace",
+		plural(j.book.compactedWrites, "acknowledged write"), j.ref.revision)
+	if n := j.notes.failures[claimPrefix]; n > 0 {
+		text += ", " + plural(n, "finding")
 	}
 	return j.notes.claim(claimPrefix, text)
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// between is the number of revisions of other clients between two of the load.
+// between is the number of revisions that other clients create between two of the workload's writes.
 const between = 3
 
-// besideOthers judges the world as that of a load on a cluster with other clients, of which only the keys of the load are known.
-func besideOthers(t *testing.T, w *world, change func(*Evidence)) Verdict {
+// judgeShared judges the world as a cluster with other clients, in which only the workload's keys are known.
+func judgeShared(t *testing.T, w *world, change func(*Evidence)) Verdict {
 	t.Helper()
 	var entries []ledger.Entry
 	for _, e := range numbered(w.entries) {
@@ -20,7 +20,10 @@ func besideOthers(t *testing.T, w *world, change func(*Evidence)) Verdict {
 		entries = append(entries, e)
 	}
 	ev := w.evidence()
-	ev.Ledger, ev.Source, ev.Fence, ev.Identity.Unplanned = stream(entries), nil, nil, true
+	ev.Ledger = stream(entries)
+	ev.Source = nil
+	ev.Fence = nil
+	ev.Identity.Unplanned = true
 	ev.Canary.Revision = w.restorePoint()*between + 2
 	for i := range ev.Restored {
 		var keys []ledger.KeyValue
@@ -29,14 +32,18 @@ func besideOthers(t *testing.T, w *world, change func(*Evidence)) Verdict {
 			keys = append(keys, pair)
 		}
 		m := &ev.Restored[i]
-		m.Extent, m.History, m.Keyspace = KeysOnly, nil, stream(keys)
-		m.ReadAt, m.Revision = ev.Canary.Revision, ev.Canary.Revision+int64(i)
+		m.Extent = KeysOnly
+		m.History = nil
+		m.Keyspace = stream(keys)
+		m.ReadAt = ev.Canary.Revision
+		m.Revision = ev.Canary.Revision + int64(i)
 	}
 	found, err := FindOriginOfLoad(ev.Ledger, ev.Restored[0].Keyspace, ev.Canary.Revision, inMemory)
 	if err != nil {
 		t.Fatal(err)
 	}
-	found.Shared, found.Least = true, 1
+	found.Shared = true
+	found.Least = 1
 	ev.Origin = &found
 	if change != nil {
 		change(&ev)
@@ -48,16 +55,16 @@ func besideOthers(t *testing.T, w *world, change func(*Evidence)) Verdict {
 	return v
 }
 
-func TestALoadBesideOtherClientsIsIntact(t *testing.T) {
+func TestSharedClusterIsIntact(t *testing.T) {
 	for seed := range uint64(400) {
 		w := newWorld(seeded(seed), ordinary)
-		if v := besideOthers(t, w, nil); v.Outcome != Intact {
-			t.Errorf("seed %d: %s: %+v", seed, v.Outcome, v.Findings)
+		if v := judgeShared(t, w, nil); v.Outcome != Intact {
+			t.Errorf("seed %d: got %s with findings %+v, want intact", seed, v.Outcome, v.Findings)
 		}
 	}
 }
 
-func TestDamageToKeysBesideOthersIsFound(t *testing.T) {
+func TestSharedClusterCorruption(t *testing.T) {
 	for name, c := range map[string]struct {
 		tamper func([]ledger.KeyValue) []ledger.KeyValue
 		kind   Kind
@@ -71,13 +78,13 @@ func TestDamageToKeysBesideOthersIsFound(t *testing.T) {
 		w := newWorld(seeded(4), worldSpec{steps: 300, lost: 50, keys: 100, workers: 3})
 		w.everywhere(slices.Clone[[]ledger.Record], c.tamper)
 		isWanted := func(f Finding) bool { return f.Kind == c.kind }
-		if v := besideOthers(t, w, nil); v.Outcome != Damaged || !slices.ContainsFunc(v.Findings, isWanted) {
-			t.Errorf("%s: %s: %+v", name, v.Outcome, v.Findings)
+		if v := judgeShared(t, w, nil); v.Outcome != Damaged || !slices.ContainsFunc(v.Findings, isWanted) {
+			t.Errorf("%s: got %s with findings %+v, want damaged", name, v.Outcome, v.Findings)
 		}
 	}
 }
 
-func TestIdentityBesideOthers(t *testing.T) {
+func TestSharedClusterIdentity(t *testing.T) {
 	sameID := func(ev *Evidence) {
 		for i := range ev.Restored {
 			ev.Restored[i].ClusterID = ev.Identity.OldCluster
@@ -86,7 +93,7 @@ func TestIdentityBesideOthers(t *testing.T) {
 	for name, c := range map[string]struct {
 		change  func(*Evidence)
 		outcome Outcome
-		hazards int // beside the one about watches
+		hazards int // besides the hazard about watches
 	}{
 		"new":  {func(*Evidence) {}, Intact, 0},
 		"same": {sameID, Damaged, 0},
@@ -94,10 +101,10 @@ func TestIdentityBesideOthers(t *testing.T) {
 			sameID(ev)
 			ev.Identity.Rejoined = true
 		}, Intact, 1},
-		"no key of the load": {noKeys(false), Inconclusive, 0},
-		"no key at all":      {noKeys(true), Damaged, 0},
+		"no workload keys": {noKeys(false), Inconclusive, 0},
+		"no key at all":    {noKeys(true), Damaged, 0},
 	} {
-		v := besideOthers(t, newWorld(seeded(4), ordinary), c.change)
+		v := judgeShared(t, newWorld(seeded(4), ordinary), c.change)
 		if v.Outcome != c.outcome || len(v.Hazards) != 1+c.hazards {
 			t.Errorf("%s: %s, %s: %+v", name, v.Outcome, fmt.Sprint(v.Hazards), v.Findings)
 		}

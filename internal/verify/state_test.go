@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// sides is a small drill with what its source and its members hold beside keys.
-type sides struct {
+// stateFixture is a small drill with leases, users and alarms in its backup and members.
+type stateFixture struct {
 	*world
 	source ledger.State
 	leases []ledger.Lease
@@ -20,19 +20,19 @@ type sides struct {
 	age    time.Duration
 }
 
-func newSides() *sides {
+func newStateFixture() *stateFixture {
 	small, history, keyspace := small()
 	small.holds(history, keyspace)
-	s := &sides{world: small.world, source: sideState(), leases: sideLeases(0), age: time.Second}
+	s := &stateFixture{world: small.world, source: sampleState(), leases: sampleLeases(0), age: time.Second}
 	s.source.Members = []ledger.MemberSeat{{ID: 11, Name: "m1"}}
-	s.ev.Roster = sideState().Members
+	s.ev.Roster = sampleState().Members
 	for range s.members {
-		s.shown, s.held = append(s.shown, sideState()), append(s.held, sideLeases(59))
+		s.shown, s.held = append(s.shown, sampleState()), append(s.held, sampleLeases(59))
 	}
 	return s
 }
 
-func sideState() ledger.State {
+func sampleState() ledger.State {
 	return ledger.State{
 		Auth: ledger.Auth{
 			Enabled: true, Revision: 7,
@@ -49,18 +49,20 @@ func sideState() ledger.State {
 	}
 }
 
-func sideLeases(left int64) []ledger.Lease {
+func sampleLeases(left int64) []ledger.Lease {
 	return []ledger.Lease{{ID: 5, TTL: 60, Left: left, Keys: []ledger.Key{"a", "b"}}, {ID: 9, TTL: 3600, Left: left}}
 }
 
-func (s *sides) verdict(t *testing.T) Verdict {
+func (s *stateFixture) verdict(t *testing.T) Verdict {
 	t.Helper()
 	if s.ev.Source != nil {
 		s.ev.Source.State, s.ev.Source.Leases = &s.source, stream(s.leases)
 	}
 	for i := range s.members {
 		m := &s.members[i].Member
-		m.State, m.Leases, m.Age = &s.shown[i], stream(s.held[i]), s.age
+		m.State = &s.shown[i]
+		m.Leases = stream(s.held[i])
+		m.Age = s.age
 	}
 	return judged(t, s.world)
 }
@@ -69,41 +71,42 @@ func stateClaimOf(v Verdict) Claim {
 	return v.Claims[slices.IndexFunc(v.Claims, func(c Claim) bool { return c.Name == claimState })]
 }
 
-func TestStateThatWasCarriedOverIsProved(t *testing.T) {
-	v := newSides().verdict(t)
+func TestRestoredStatePasses(t *testing.T) {
+	v := newStateFixture().verdict(t)
 	if v.Outcome != Intact || v.Compared.Leases != 2 {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want intact", v)
 	}
-	want := "3/3 members: 2 leases with 2 keys, auth on with 2 users and 2 roles, 1 alarms, as in the source; members listed as planned"
+	want := "3/3 members: 2 leases with 2 keys, auth on with 2 users and 2 roles, 1 alarm, as in the backup; member list as planned"
 	if got := stateClaimOf(v); got.State != Proved || got.Text != want {
-		t.Errorf("claim %+v", got)
+		t.Errorf("got claim %+v, want text %q", got, want)
 	}
-	if len(v.Hazards) != 1 || !strings.Contains(v.Hazards[0].Text, "refuses writes until the alarm is disarmed") {
-		t.Errorf("hazards %+v", v.Hazards)
+	if len(v.Hazards) != 1 || !strings.Contains(v.Hazards[0].Text, "NOSPACE") {
+		t.Errorf("got hazards %+v, want one about the NOSPACE alarm", v.Hazards)
 	}
 }
 
-// TestStateThatNobodyCouldReadIsDoubted fails to read what every member holds beside keys; evidence of drills that did not try says
-// nothing of it.
-func TestStateThatNobodyCouldReadIsDoubted(t *testing.T) {
+// TestUnreadableStateIsInconclusive fails to read the state of every member. Evidence from older releases, which did not try, stays
+// intact.
+func TestUnreadableStateIsInconclusive(t *testing.T) {
 	for why, want := range map[string]Outcome{"": Intact, "read leases: no answer": Inconclusive} {
-		s := newSides()
+		s := newStateFixture()
 		s.keepOldCluster()
 		for i := range s.members {
-			s.members[i].State, s.members[i].Unread = nil, why
+			s.members[i].State = nil
+			s.members[i].Unread = why
 		}
 		v := judged(t, s.world)
 		if v.Outcome != want || stateClaimOf(v).State != LeftOut || !strings.Contains(stateClaimOf(v).Text, why) {
-			t.Errorf("%q: %s, %+v", why, v.Outcome, stateClaimOf(v))
+			t.Errorf("%q: got %s with claim %+v, want %s with a skipped claim", why, v.Outcome, stateClaimOf(v), want)
 		}
 	}
 }
 
-// TestLeasesThatAnElectionProlongs has as many leases as etcd makes end one after the other.
-func TestLeasesThatAnElectionProlongs(t *testing.T) {
+// TestElectionExtendsLeases uses enough leases for etcd to spread out their expiries.
+func TestElectionExtendsLeases(t *testing.T) {
 	const many, ttl = 3000, 300
 	for left, want := range map[int64]Outcome{ttl - 9: Intact, ttl + 55: Intact, ttl + 56: Damaged} {
-		s := newSides()
+		s := newStateFixture()
 		s.source.Leases, s.leases, s.held = many, nil, make([][]ledger.Lease, len(s.members))
 		for id := range int64(many) {
 			s.leases = append(s.leases, ledger.Lease{ID: 1 + id, TTL: ttl})
@@ -117,58 +120,58 @@ func TestLeasesThatAnElectionProlongs(t *testing.T) {
 	}
 }
 
-// TestExpiredLeasesAreCountedOnce loses one lease, whose time has passed, on every member.
+// TestExpiredLeasesAreCountedOnce removes one lease whose TTL has passed from every member.
 func TestExpiredLeasesAreCountedOnce(t *testing.T) {
-	s := newSides()
+	s := newStateFixture()
 	for i := range s.held {
 		s.held[i] = s.held[i][1:]
 	}
 	s.age = time.Minute
-	if got := stateClaimOf(s.verdict(t)).Text; !strings.Contains(got, "; 1 short leases have expired") {
-		t.Error(got)
+	if got := stateClaimOf(s.verdict(t)).Text; !strings.Contains(got, "; 1 short lease expired") {
+		t.Errorf("got claim %q, want it to count one expired lease", got)
 	}
 }
 
-// TestStateOfAMember tampers with what m2 holds beside its keys.
+// TestStateOfAMember tampers with the state of m2.
 func TestStateOfAMember(t *testing.T) {
 	for _, test := range []struct {
 		name   string
-		tamper func(s *sides)
+		tamper func(s *stateFixture)
 		want   want
 	}{
-		{"auth switched off", func(s *sides) { s.shown[1].Auth.Enabled = false }, want{Damaged, Changed, "m2", "", 0}},
-		{"auth revision", func(s *sides) { s.shown[1].Auth.Revision = 6 }, want{Damaged, Changed, "m2", "", 0}},
-		{"user gone", func(s *sides) { s.shown[1].Auth.Users = s.shown[1].Auth.Users[1:] }, want{Damaged, Missing, "m2", "", 0}},
-		{"user of nobody", func(s *sides) { s.shown[1].Auth.Users = append(s.shown[1].Auth.Users, ledger.User{Name: "zoe"}) },
+		{"auth switched off", func(s *stateFixture) { s.shown[1].Auth.Enabled = false }, want{Damaged, Changed, "m2", "", 0}},
+		{"auth revision", func(s *stateFixture) { s.shown[1].Auth.Revision = 6 }, want{Damaged, Changed, "m2", "", 0}},
+		{"user gone", func(s *stateFixture) { s.shown[1].Auth.Users = s.shown[1].Auth.Users[1:] }, want{Damaged, Missing, "m2", "", 0}},
+		{"unexpected user", func(s *stateFixture) { s.shown[1].Auth.Users = append(s.shown[1].Auth.Users, ledger.User{Name: "zoe"}) },
 			want{Damaged, Stray, "m2", "", 0}},
-		{"user with more rights", func(s *sides) { s.shown[1].Auth.Users[0].Roles = []string{"root"} }, want{Damaged, Changed, "m2", "", 0}},
-		{"role gone", func(s *sides) { s.shown[1].Auth.Roles = s.shown[1].Auth.Roles[:1] }, want{Damaged, Missing, "m2", "", 0}},
-		{"role of nobody", func(s *sides) { s.shown[1].Auth.Roles = append(s.shown[1].Auth.Roles, ledger.Role{Name: "z"}) },
+		{"user roles", func(s *stateFixture) { s.shown[1].Auth.Users[0].Roles = []string{"root"} }, want{Damaged, Changed, "m2", "", 0}},
+		{"role gone", func(s *stateFixture) { s.shown[1].Auth.Roles = s.shown[1].Auth.Roles[:1] }, want{Damaged, Missing, "m2", "", 0}},
+		{"unexpected role", func(s *stateFixture) { s.shown[1].Auth.Roles = append(s.shown[1].Auth.Roles, ledger.Role{Name: "z"}) },
 			want{Damaged, Stray, "m2", "", 0}},
-		{"role with more rights", func(s *sides) { s.shown[1].Auth.Roles[0].Permissions = nil }, want{Damaged, Changed, "m2", "", 0}},
-		{"alarm silent", func(s *sides) { s.shown[1].Alarms = nil }, want{Damaged, Missing, "m2", "", 0}},
-		{"alarm raised", func(s *sides) {
+		{"role permissions", func(s *stateFixture) { s.shown[1].Auth.Roles[0].Permissions = nil }, want{Damaged, Changed, "m2", "", 0}},
+		{"alarm gone", func(s *stateFixture) { s.shown[1].Alarms = nil }, want{Damaged, Missing, "m2", "", 0}},
+		{"alarm raised", func(s *stateFixture) {
 			s.shown[1].Alarms = append(s.shown[1].Alarms, ledger.Alarm{Member: 22, Type: "CORRUPT"})
 		},
 			want{Damaged, Stray, "m2", "", 0}},
-		{"older schema", func(s *sides) { s.shown[1].StorageVersion = "3.5.0" }, want{Damaged, Changed, "m2", "", 0}},
-		{"downgrade", func(s *sides) { s.shown[1].DowngradeTo = "3.5.0" }, want{Damaged, Changed, "m2", "", 0}},
-		{"zombie member", func(s *sides) { s.shown[1].Members = append(s.shown[1].Members, ledger.MemberSeat{ID: 99}) },
+		{"older schema", func(s *stateFixture) { s.shown[1].StorageVersion = "3.5.0" }, want{Damaged, Changed, "m2", "", 0}},
+		{"downgrade", func(s *stateFixture) { s.shown[1].DowngradeTo = "3.5.0" }, want{Damaged, Changed, "m2", "", 0}},
+		{"zombie member", func(s *stateFixture) { s.shown[1].Members = append(s.shown[1].Members, ledger.MemberSeat{ID: 99}) },
 			want{Damaged, Stray, "m2", "", 0}},
-		{"member not listed", func(s *sides) { s.shown[1].Members = s.shown[1].Members[1:] }, want{Damaged, Missing, "m2", "", 0}},
-		{"learner", func(s *sides) { s.shown[1].Members[2].Learner = true }, want{Damaged, Changed, "m2", "", 0}},
-		{"peer URL", func(s *sides) { s.shown[1].Members[2].PeerURLs = []string{"http://x"} }, want{Damaged, Changed, "m2", "", 0}},
-		{"lease gone", func(s *sides) { s.held[1] = s.held[1][1:] }, want{Damaged, Missing, "m2", "", 0}},
-		{"lease of nobody", func(s *sides) { s.held[1] = append(s.held[1], ledger.Lease{ID: 10, TTL: 5, Left: 5}) },
+		{"member not listed", func(s *stateFixture) { s.shown[1].Members = s.shown[1].Members[1:] }, want{Damaged, Missing, "m2", "", 0}},
+		{"learner", func(s *stateFixture) { s.shown[1].Members[2].Learner = true }, want{Damaged, Changed, "m2", "", 0}},
+		{"peer URL", func(s *stateFixture) { s.shown[1].Members[2].PeerURLs = []string{"http://x"} }, want{Damaged, Changed, "m2", "", 0}},
+		{"lease gone", func(s *stateFixture) { s.held[1] = s.held[1][1:] }, want{Damaged, Missing, "m2", "", 0}},
+		{"unexpected lease", func(s *stateFixture) { s.held[1] = append(s.held[1], ledger.Lease{ID: 10, TTL: 5, Left: 5}) },
 			want{Damaged, Stray, "m2", "", 0}},
-		{"lease granted for less", func(s *sides) { s.held[1][0].TTL = 59 }, want{Damaged, Changed, "m2", "", 0}},
-		{"lease that goes on for too long", func(s *sides) { s.held[1][0].Left = 60 + 50 + 2 }, want{Damaged, Changed, "m2", "", 0}},
-		{"key not attached", func(s *sides) { s.held[1][0].Keys = []ledger.Key{"b"} }, want{Damaged, Missing, "m2", "a", 0}},
-		{"key attached", func(s *sides) { s.held[1][1].Keys = []ledger.Key{"c"} }, want{Damaged, Stray, "m2", "c", 0}},
-		{"lease of a key not in the source", func(s *sides) { s.leases[0].TTL = 0 }, want{Damaged, Missing, "", "a", 0}},
+		{"lease granted for less", func(s *stateFixture) { s.held[1][0].TTL = 59 }, want{Damaged, Changed, "m2", "", 0}},
+		{"remaining TTL too long", func(s *stateFixture) { s.held[1][0].Left = 60 + 50 + 2 }, want{Damaged, Changed, "m2", "", 0}},
+		{"key not attached", func(s *stateFixture) { s.held[1][0].Keys = []ledger.Key{"b"} }, want{Damaged, Missing, "m2", "a", 0}},
+		{"key attached", func(s *stateFixture) { s.held[1][1].Keys = []ledger.Key{"c"} }, want{Damaged, Stray, "m2", "c", 0}},
+		{"lease of a key not in the source", func(s *stateFixture) { s.leases[0].TTL = 0 }, want{Damaged, Missing, "", "a", 0}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			s := newSides()
+			s := newStateFixture()
 			test.tamper(s)
 			v := s.verdict(t)
 			mustFind(t, v, test.want)
@@ -179,25 +182,28 @@ func TestStateOfAMember(t *testing.T) {
 	}
 }
 
-// TestStateThatMayDiffer holds what a sound recovery shows against the source.
+// TestStateThatMayDiffer lists the differences from the backup that a correct recovery can have.
 func TestStateThatMayDiffer(t *testing.T) {
-	for name, change := range map[string]func(s *sides){
-		"a lease whose time has passed": func(s *sides) { s.held[1], s.age = s.held[1][1:], 60*time.Second },
-		"a lease of which little was left at the checkpoint": func(s *sides) {
+	for name, change := range map[string]func(s *stateFixture){
+		"an expired lease": func(s *stateFixture) { s.held[1], s.age = s.held[1][1:], 60*time.Second },
+		"a lease with a short checkpointed TTL": func(s *stateFixture) {
 			s.leases[0].Left, s.held[1], s.age = 3, s.held[1][1:], 3*time.Second
 		},
-		"an alarm that the drill disarmed": func(s *sides) {
-			s.shown[1].Alarms, s.ev.Disarmed = nil, []ledger.Alarm{{Member: 11, Type: "NOSPACE"}}
+		"an alarm that the drill disarmed": func(s *stateFixture) {
+			s.shown[1].Alarms = nil
+			s.ev.Disarmed = []ledger.Alarm{{Member: 11, Type: "NOSPACE"}}
 		},
-		"no auth revision":           func(s *sides) { s.shown[1].Auth.Revision = 0 },
-		"a newer schema":             func(s *sides) { s.shown[1].StorageVersion = "3.10.0" },
-		"no schema version":          func(s *sides) { s.shown[1].StorageVersion = "" },
-		"a downgrade that has ended": func(s *sides) { s.source.DowngradeTo = "3.5.0" },
-		"a storage version that the downgrade of the source has lowered": func(s *sides) {
-			s.source.StorageVersion, s.source.DowngradeTo = "3.6.0", "3.5.0"
-			s.shown[0].StorageVersion, s.shown[1].StorageVersion = "3.5.0", "3.6.0"
+		"no auth revision":           func(s *stateFixture) { s.shown[1].Auth.Revision = 0 },
+		"a newer schema":             func(s *stateFixture) { s.shown[1].StorageVersion = "3.10.0" },
+		"no schema version":          func(s *stateFixture) { s.shown[1].StorageVersion = "" },
+		"a downgrade that has ended": func(s *stateFixture) { s.source.DowngradeTo = "3.5.0" },
+		"a storage version that the downgrade of the source has lowered": func(s *stateFixture) {
+			s.source.StorageVersion = "3.6.0"
+			s.source.DowngradeTo = "3.5.0"
+			s.shown[0].StorageVersion = "3.5.0"
+			s.shown[1].StorageVersion = "3.6.0"
 		},
-		"an auth store never used": func(s *sides) {
+		"an auth store never used": func(s *stateFixture) {
 			s.source.Auth = ledger.Auth{}
 			for i := range s.shown {
 				s.shown[i].Auth = ledger.Auth{Revision: 1}
@@ -205,20 +211,22 @@ func TestStateThatMayDiffer(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSides()
+			s := newStateFixture()
 			change(s)
 			if v := s.verdict(t); v.Outcome != Intact {
-				t.Errorf("%s: %+v", v.Outcome, v.Findings)
+				t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 			}
 		})
 	}
 }
 
-// TestStateOfAClusterThatGoesOn has no source: the members are held against the first of them, and against the ledger.
-func TestStateOfAClusterThatGoesOn(t *testing.T) {
-	kept := func() *sides {
-		s := newSides()
-		s.ev.Source, s.ev.Fence, s.ev.Demands.NoLoss = nil, nil, true
+// TestStateOfContinuedCluster has no backup, so the members are compared with the first member and with the ledger.
+func TestStateOfContinuedCluster(t *testing.T) {
+	kept := func() *stateFixture {
+		s := newStateFixture()
+		s.ev.Source = nil
+		s.ev.Fence = nil
+		s.ev.Demands.NoLoss = true
 		s.ev.Identity.Fresh, s.ev.Identity.OldCluster = false, s.ev.Identity.PlannedCluster
 		s.ev.Identity.OldMembers = []identity.MemberID{21, 22, 23}
 		s.ev.Identity.PlannedMembers = nil
@@ -229,7 +237,7 @@ func TestStateOfAClusterThatGoesOn(t *testing.T) {
 	}
 	s := kept()
 	if v := s.verdict(t); v.Outcome != Intact || stateClaimOf(v).State != Proved {
-		t.Errorf("%+v", v)
+		t.Errorf("got %+v, want intact", v)
 	}
 	s = kept()
 	s.held[2] = s.held[2][1:]
@@ -241,22 +249,22 @@ func TestStateOfAClusterThatGoesOn(t *testing.T) {
 	mustFind(t, s.verdict(t), want{Damaged, Missing, "m1", "", 0})
 	s.age = time.Hour
 	if v := s.verdict(t); v.Outcome != Intact {
-		t.Errorf("a lease whose time has passed: %+v", v.Findings)
+		t.Errorf("expired lease: got findings %+v, want none", v.Findings)
 	}
 }
 
 // TestWritesBetweenTheReadingOfTwoMembers has etcd apply a grant and a put with a lease after m1 was read and before m3 is. A refused
-// grant makes no lease, so the same lease is a stray there.
+// grant creates no lease, so in that case the lease is unexpected.
 func TestWritesBetweenTheReadingOfTwoMembers(t *testing.T) {
 	for outcome, want := range map[ledger.Outcome]Outcome{ledger.Unknown: Intact, ledger.Refused: Damaged} {
-		s := newSides()
+		s := newStateFixture()
 		s.keepOldCluster()
 		s.ev.Roster = nil
 		s.held[2] = []ledger.Lease{{ID: 5, TTL: 60, Left: 59, Keys: []ledger.Key{"a", "b", "c"}}, {ID: 7, TTL: 60, Left: 59}, s.held[2][1]}
 		s.entries = append(s.entries, ledger.Entry{Worker: 9, Op: ledger.OpGrant, Lease: 7, TTLSeconds: 60, Outcome: outcome})
 		v := s.verdict(t)
 		if v.Outcome != want {
-			t.Errorf("grant %s: %s, %+v", outcome, v.Outcome, v.Findings)
+			t.Errorf("grant %s: got %s with findings %+v, want %s", outcome, v.Outcome, v.Findings, want)
 		}
 		if text := stateClaimOf(v).Text; want == Intact && !strings.HasPrefix(text, "3/3 members: 2 leases, auth on") {
 			t.Error(text)
@@ -264,30 +272,31 @@ func TestWritesBetweenTheReadingOfTwoMembers(t *testing.T) {
 	}
 }
 
-func TestStateThatNobodyReadIsNotProved(t *testing.T) {
-	s := newSides()
+func TestUnreadStateIsSkipped(t *testing.T) {
+	s := newStateFixture()
 	s.verdict(t)
-	s.members[1].State, s.members[1].Unread = nil, "no leader"
+	s.members[1].State = nil
+	s.members[1].Unread = "no leader"
 	v := judged(t, s.world)
 	mustFind(t, v, want{Inconclusive, NoEvidence, "m2", "", 0})
 	if got := stateClaimOf(v); got.State != LeftOut || !strings.Contains(got.Text, "no leader") {
-		t.Errorf("a member: claim %+v", got)
+		t.Errorf("unread member: got claim %+v, want it skipped", got)
 	}
-	s = newSides()
+	s = newStateFixture()
 	s.verdict(t)
 	s.ev.Source.State = nil
 	mustFind(t, judged(t, s.world), want{Inconclusive, NoEvidence, "", "", 0})
 
-	old, history, keyspace := small() // evidence of before states were read
+	old, history, keyspace := small() // evidence from a release that did not read state
 	v = old.holds(history, keyspace)
 	if got := stateClaimOf(v); v.Outcome != Intact || got.State != LeftOut {
-		t.Errorf("%s, claim %+v", v.Outcome, got)
+		t.Errorf("got %s with claim %+v, want intact with a skipped claim", v.Outcome, got)
 	}
 }
 
-// Members of a young cluster raise the version of their schema one after the other.
-func TestSchemasOfMembersAreNotHeldAgainstEachOther(t *testing.T) {
-	s := newSides()
+// The members of a new cluster raise their storage version one after the other.
+func TestStorageVersionsAreNotComparedBetweenMembers(t *testing.T) {
+	s := newStateFixture()
 	s.keepOldCluster()
 	for i, m := range s.members {
 		for j := range s.shown {
@@ -297,23 +306,23 @@ func TestSchemasOfMembersAreNotHeldAgainstEachOther(t *testing.T) {
 	s.ev.Roster = s.shown[0].Members
 	s.shown[1].StorageVersion = "3.5.0"
 	if v := s.verdict(t); v.Outcome != Intact {
-		t.Errorf("%s: %+v", v.Outcome, v.Findings)
+		t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	s.shown[1].DowngradeTo = "3.5.0"
 	mustFind(t, s.verdict(t), want{Damaged, Changed, "m2", "", 0})
 }
 
-func TestStateOfWhichOnlyAPartWasComparedIsSampled(t *testing.T) {
-	s := newSides()
+func TestTruncatedStateIsSampled(t *testing.T) {
+	s := newStateFixture()
 	s.verdict(t)
 	s.ev.Source.State.Auth.Cut = true
 	v := judged(t, s.world)
 	got := stateClaimOf(v)
 	if v.Outcome != Intact || got.State != Sampled || !strings.Contains(got.Text, "only the first 1000 users and roles") {
-		t.Errorf("%s, claim %+v", v.Outcome, got)
+		t.Errorf("got %s with claim %+v, want intact with a sampled claim", v.Outcome, got)
 	}
 	s.members[1].State.Alarms = append(s.members[1].State.Alarms, ledger.Alarm{Type: "CORRUPT", Member: 1})
 	if got := stateClaimOf(judged(t, s.world)); got.State != Disproved {
-		t.Errorf("damage to a sampled claim: %+v", got)
+		t.Errorf("corruption in a sampled claim: got %+v, want it to fail", got)
 	}
 }

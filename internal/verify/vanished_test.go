@@ -7,19 +7,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// TestALeasedKeyThatVanished was put below the compaction point with a lease. That is right only if the lease can have expired.
-func TestALeasedKeyThatVanished(t *testing.T) {
+// TestVanishedLeasedKey puts a leased key below the compaction point. It may be absent only if the lease can have expired.
+func TestVanishedLeasedKey(t *testing.T) {
 	for name, c := range map[string]struct {
 		ttl    int64
 		struck time.Duration // after the grant
 		held   bool
 		want   Outcome
 	}{
-		"its time has passed":         {ttl: 60, struck: time.Hour, want: Intact},
-		"its time has not passed":     {ttl: 3600, struck: time.Minute, want: Damaged},
-		"nobody knows the time":       {ttl: 3600, want: Intact},
-		"it is held":                  {ttl: 60, struck: time.Hour, held: true, want: Damaged},
-		"it is held at whatever time": {ttl: 60, held: true, want: Damaged},
+		"TTL has passed":                         {ttl: 60, struck: time.Hour, want: Intact},
+		"TTL has not passed":                     {ttl: 3600, struck: time.Minute, want: Damaged},
+		"fault time unknown":                     {ttl: 3600, want: Intact},
+		"lease still exists":                     {ttl: 60, struck: time.Hour, held: true, want: Damaged},
+		"lease still exists, fault time unknown": {ttl: 60, held: true, want: Damaged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScript(6, 5)
@@ -29,19 +29,22 @@ func TestALeasedKeyThatVanished(t *testing.T) {
 			s.wrote(1, 6, put("c", "c1"))
 			s.wrote(1, 4, put("b", "b2"))
 			s.wrote(1, 5, put("b", "b3"))
-			state, leases := ledger.State{}, []ledger.Lease(nil)
+			state := ledger.State{}
+			leases := []ledger.Lease(nil)
 			if c.held {
 				leases = append(leases, ledger.Lease{ID: 7, TTL: c.ttl})
 			}
-			s.ev.Source.State, s.ev.Source.Leases = &state, stream(leases)
+			s.ev.Source.State = &state
+			s.ev.Source.Leases = stream(leases)
 			s.ev.Roster = nil
 			for i := range s.members {
-				s.members[i].State, s.members[i].Leases = &state, stream(leases)
+				s.members[i].State = &state
+				s.members[i].Leases = stream(leases)
 			}
 			last := ledger.Record{Rev: 6, Key: "c", Digest: "c1", Create: 6, Mod: 6, Version: 1}
-			v := s.holds([]ledger.Record{last}, []ledger.KeyValue{{Key: "b", Digest: "b3", Create: 3, Mod: 5, Version: 3}, pairOf(last)})
+			v := s.holds([]ledger.Record{last}, []ledger.KeyValue{{Key: "b", Digest: "b3", Create: 3, Mod: 5, Version: 3}, keyValueOf(last)})
 			if v.Outcome != c.want {
-				t.Errorf("%s: %+v", v.Outcome, v.Findings)
+				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
 			}
 			if c.want == Damaged {
 				mustFind(t, v, want{Damaged, Missing, "", "a", 2})
@@ -50,7 +53,7 @@ func TestALeasedKeyThatVanished(t *testing.T) {
 	}
 }
 
-// TestTheLastRevisionIsAnExpiry deletes a leased key after every acknowledged write, so that only the disaster tells the time.
+// TestTheLastRevisionIsAnExpiry deletes a leased key after the last acknowledged write, so that only the fault bounds its time.
 func TestTheLastRevisionIsAnExpiry(t *testing.T) {
 	for struck, want := range map[time.Duration]Outcome{2 * time.Hour: Intact, time.Minute: Damaged, 0: Intact} {
 		s := newScript(4, 0)
@@ -62,13 +65,13 @@ func TestTheLastRevisionIsAnExpiry(t *testing.T) {
 			{Rev: 3, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 			{Rev: 4, Key: "a", Delete: true},
 		}
-		if v := s.holds(history, []ledger.KeyValue{pairOf(history[1])}); v.Outcome != want {
-			t.Errorf("struck after %s: %s, %+v", struck, v.Outcome, v.Findings)
+		if v := s.holds(history, []ledger.KeyValue{keyValueOf(history[1])}); v.Outcome != want {
+			t.Errorf("fault after %s: got unexpected outcome %s with findings %+v", struck, v.Outcome, v.Findings)
 		}
 	}
 }
 
-// granted adds the grant of a lease, and has the disaster strike so long after it; 0 for nobody knows when.
+// granted adds a lease grant and injects the fault the given time after it. 0 leaves the fault time unknown.
 func (s script) granted(lease, ttl int64, struck time.Duration) {
 	at := time.Unix(1_700_000_000, 0).UTC()
 	s.entries = append(s.entries, ledger.Entry{

@@ -19,7 +19,7 @@ func small() (s script, history []ledger.Record, keyspace []ledger.KeyValue) {
 		{Rev: 3, Sub: 1, Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	return s, history, []ledger.KeyValue{pairOf(history[2]), pairOf(history[3])}
+	return s, history, []ledger.KeyValue{keyValueOf(history[2]), keyValueOf(history[3])}
 }
 
 // TestMemberHistories tampers with what a watch on m2 shows.
@@ -57,7 +57,7 @@ func TestMemberHistories(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			s, history, keyspace := small()
 			if v := s.holds(history, keyspace); v.Outcome != Intact {
-				t.Fatalf("untouched: %+v", v.Findings)
+				t.Fatalf("unmodified: got findings %+v, want none", v.Findings)
 			}
 			s.members[1].history = test.tamper(slices.Clone(history))
 			mustFind(t, judged(t, s.world), test.want)
@@ -65,7 +65,7 @@ func TestMemberHistories(t *testing.T) {
 	}
 }
 
-// TestSourceAgainstLedger tampers with the source and all members alike.
+// TestSourceAgainstLedger tampers with the backup and all members in the same way.
 func TestSourceAgainstLedger(t *testing.T) {
 	for _, test := range []struct {
 		name   string
@@ -74,30 +74,31 @@ func TestSourceAgainstLedger(t *testing.T) {
 	}{
 		{"delete is a put", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[1] = ledger.Record{Rev: 3, Key: "a", Digest: "a1", Create: 2, Mod: 3, Version: 2}
-			return h, slices.Insert(k, 0, pairOf(h[1]))
+			return h, slices.Insert(k, 0, keyValueOf(h[1]))
 		}, want{Damaged, Undeleted, "", "a", 3}},
 		{"put is a delete", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[3] = ledger.Record{Rev: 4, Key: "c", Delete: true}
 			return h, k[:1]
 		}, want{Damaged, Missing, "", "c", 4}},
 		{"lease", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
-			h[3].Lease, k[1].Lease = 7, 7
+			h[3].Lease = 7
+			k[1].Lease = 7
 			return h, k
 		}, want{Damaged, Changed, "", "c", 4}},
 		{"change that was not asked for", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h = append(h, ledger.Record{Rev: 4, Sub: 1, Key: "p", Digest: "p", Create: 4, Mod: 4, Version: 1})
-			return h, append(k, pairOf(h[4]))
+			return h, append(k, keyValueOf(h[4]))
 		}, want{Damaged, Phantom, "", "p", 4}},
 		{"above the restore point", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h = append(h, ledger.Record{Rev: 5, Key: "p", Digest: "p", Create: 5, Mod: 5, Version: 1})
-			return h, append(k, pairOf(h[4]))
+			return h, append(k, keyValueOf(h[4]))
 		}, want{Damaged, Phantom, "", "p", 5}},
-		{"tombstone out of nothing", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
+		{"tombstone without a key", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h[3] = ledger.Record{Rev: 4, Key: "c", Delete: true}
 			return h, k[:1]
 		}, want{Damaged, Changed, "", "c", 4}},
-		{"keyspace keeps the deleted", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
-			return h, slices.Insert(k, 0, pairOf(h[0]))
+		{"keyspace keeps a deleted key", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
+			return h, slices.Insert(k, 0, keyValueOf(h[0]))
 		}, want{Damaged, Undeleted, "", "a", 3}},
 		{"keyspace lacks the put", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			return h, k[:1]
@@ -111,7 +112,7 @@ func TestSourceAgainstLedger(t *testing.T) {
 	}
 }
 
-func TestWhatWasNotReadIsNoEvidence(t *testing.T) {
+func TestUnreadDataIsInconclusive(t *testing.T) {
 	s, history, keyspace := small()
 	s.holds(history, keyspace)
 	for name, tamper := range map[string]func(ev *Evidence){
@@ -126,7 +127,7 @@ func TestWhatWasNotReadIsNoEvidence(t *testing.T) {
 		tamper(&ev)
 		v, err := Judge(ev, Output{Scratch: inMemory})
 		if err != nil || v.Outcome != Inconclusive {
-			t.Errorf("%s: %s, %v: %+v", name, v.Outcome, err, v.Findings)
+			t.Errorf("%s: got %s, error %v, findings %+v; want inconclusive", name, v.Outcome, err, v.Findings)
 		}
 	}
 }

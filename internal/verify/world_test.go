@@ -10,18 +10,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// dice makes the choices of a world: a number in [0, n).
+// dice returns a random number in [0, n).
 type dice func(n int) int
 
-// world is a small model of a drill: what an etcd store does with a load, cut off at a restore point. Its slices can be
-// tampered with before evidence is made of them.
+// world is a small model of a drill: a workload applied to an etcd store, cut off at a restore point. Tests can tamper with its slices
+// before turning them into evidence.
 type world struct {
 	entries  []ledger.Entry
-	history  []ledger.Record // of the source
+	history  []ledger.Record // the backup's history
 	keyspace []ledger.KeyValue
 	members  []memberData
 	unended  bool
-	misread  bool     // what members show is not what their HashKV is of
+	misread  bool     // the members' HashKV does not reflect their data
 	ev       Evidence // without streams
 }
 
@@ -31,13 +31,13 @@ type memberData struct {
 	keyspace []ledger.KeyValue
 }
 
-// store models the part of etcd that a load sees.
+// store models the part of etcd that a workload sees.
 type store struct {
 	rev     int64
 	now     time.Time
 	live    map[ledger.Key]ledger.KeyValue
 	history []ledger.Record
-	leases  map[int64]time.Time // live ones, by when they expire
+	leases  map[int64]time.Time // expiry times of the active leases
 	nextID  int64
 }
 
@@ -48,7 +48,7 @@ func newStore() *store {
 	}
 }
 
-// apply does all changes in one transaction, marks the void ones and tells whether it owns a revision.
+// apply applies the changes in one transaction, marks those without effect, and reports whether it created a revision.
 func (s *store) apply(changes []ledger.Change) (owns bool) {
 	var sub int64
 	rev := s.rev + 1
@@ -64,10 +64,15 @@ func (s *store) apply(changes []ledger.Change) (owns bool) {
 		} else {
 			p := ledger.KeyValue{Key: c.Key, Digest: c.Digest, Create: rev, Mod: rev, Version: 1, Lease: c.Lease}
 			if exists {
-				p.Create, p.Version = old.Create, old.Version+1
+				p.Create = old.Create
+				p.Version = old.Version + 1
 			}
 			s.live[c.Key] = p
-			r.Digest, r.Create, r.Mod, r.Version, r.Lease = p.Digest, p.Create, p.Mod, p.Version, p.Lease
+			r.Digest = p.Digest
+			r.Create = p.Create
+			r.Mod = p.Mod
+			r.Version = p.Version
+			r.Lease = p.Lease
 		}
 		s.history = append(s.history, r)
 		sub++
@@ -78,7 +83,7 @@ func (s *store) apply(changes []ledger.Change) (owns bool) {
 	return sub > 0
 }
 
-// expire revokes a lease whose time has come.
+// expire revokes an expired lease.
 func (s *store) expire(lease int64) {
 	s.now = s.now.Add(time.Minute)
 	delete(s.leases, lease)
@@ -97,7 +102,7 @@ func (s *store) snapshot() (history []ledger.Record, keyspace []ledger.KeyValue)
 	return slices.Clone(s.history), keyspace
 }
 
-// worldSpec is how big a world is.
+// worldSpec sets the size of a world.
 type worldSpec struct {
 	steps, lost, keys, workers int
 	compact                    bool
@@ -105,7 +110,7 @@ type worldSpec struct {
 
 var ordinary = worldSpec{steps: 120, lost: 15, keys: 12, workers: 3}
 
-// newWorld plays a load against the model: steps operations up to the restore point and some lost ones after it.
+// newWorld runs a workload against the model: steps operations up to the restore point, followed by some that are lost.
 func newWorld(roll dice, spec worldSpec) *world {
 	s := newStore()
 	w := &world{}
@@ -125,9 +130,11 @@ func newWorld(roll dice, spec worldSpec) *world {
 		}
 		switch n := roll(20); {
 		case n < 9:
-			e.Op, e.Changes = ledger.OpPut, []ledger.Change{put(0)}
+			e.Op = ledger.OpPut
+			e.Changes = []ledger.Change{put(0)}
 		case n < 13:
-			e.Op, e.Changes = ledger.OpDelete, []ledger.Change{{Key: key(), Delete: true}}
+			e.Op = ledger.OpDelete
+			e.Changes = []ledger.Change{{Key: key(), Delete: true}}
 		case n < 18:
 			e.Op = ledger.OpTxn
 			for i := range 2 + roll(3) {
@@ -141,7 +148,9 @@ func newWorld(roll dice, spec worldSpec) *world {
 			}
 		case n < 19:
 			s.nextID++
-			e.Op, e.Lease, e.TTLSeconds = ledger.OpGrant, s.nextID, 30
+			e.Op = ledger.OpGrant
+			e.Lease = s.nextID
+			e.TTLSeconds = 30
 			s.leases[e.Lease] = s.now
 		default:
 			if len(s.leases) > 0 {
@@ -171,20 +180,24 @@ func newWorld(roll dice, spec worldSpec) *world {
 	return w
 }
 
-// play decides how a call ends: mostly well, sometimes refused, sometimes unknown with or without effect.
+// play chooses a request's outcome: usually acknowledged, sometimes refused, and sometimes unknown with or without effect.
 func (s *store) play(e ledger.Entry, luck int) ledger.Entry {
 	asked := slices.Clone(e.Changes)
 	switch luck {
 	case 0:
-		e.Outcome, e.Reason = ledger.Refused, "etcdserver: too many requests"
+		e.Outcome = ledger.Refused
+		e.Reason = "etcdserver: too many requests"
 	case 1:
-		e.Outcome, e.Reason = ledger.Unknown, "context deadline exceeded"
+		e.Outcome = ledger.Unknown
+		e.Reason = "context deadline exceeded"
 	case 2:
-		e.Outcome, e.Reason = ledger.Unknown, "context deadline exceeded"
+		e.Outcome = ledger.Unknown
+		e.Reason = "context deadline exceeded"
 		s.apply(asked)
 	default:
 		e.Owns = s.apply(asked)
-		e.Changes, e.Revision = asked, s.rev
+		e.Changes = asked
+		e.Revision = s.rev
 	}
 	e.Return = s.now
 	return e
@@ -219,7 +232,7 @@ func (w *world) fill(s *store, restorePoint int64) {
 	}
 }
 
-// compact takes the history at or below the point away, everywhere.
+// compact removes the history at or below the point from the backup and all members.
 func (w *world) compact(point int64) {
 	w.ev.Source.Compacted = point
 	cut := func(records []ledger.Record) []ledger.Record {
@@ -231,7 +244,7 @@ func (w *world) compact(point int64) {
 	}
 }
 
-// everywhere tampers with the source and all members alike, so that only the ledger can tell.
+// everywhere tampers with the backup and all members in the same way, so that only the ledger reveals it.
 func (w *world) everywhere(history func([]ledger.Record) []ledger.Record, keyspace func([]ledger.KeyValue) []ledger.KeyValue) {
 	w.history, w.keyspace = history(w.history), keyspace(w.keyspace)
 	for i := range w.members {
@@ -240,9 +253,10 @@ func (w *world) everywhere(history func([]ledger.Record) []ledger.Record, keyspa
 	}
 }
 
-// evidence makes streams of the slices.
+// evidence converts the world's slices to streams.
 func (w *world) evidence() Evidence {
-	ev, entries := w.ev, numbered(w.entries)
+	ev := w.ev
+	entries := numbered(w.entries)
 	ev.Ledger = stream(entries)
 	if w.unended {
 		ev.Ledger = func(yield func(ledger.Entry, error) bool) {
@@ -256,7 +270,8 @@ func (w *world) evidence() Evidence {
 	}
 	if ev.Source != nil {
 		source := *ev.Source
-		source.History, source.Keyspace = stream(w.history), stream(w.keyspace)
+		source.History = stream(w.history)
+		source.Keyspace = stream(w.keyspace)
 		ev.Source = &source
 	}
 	ev.Restored = nil
@@ -270,14 +285,15 @@ func (w *world) evidence() Evidence {
 	return ev
 }
 
-// agrees tells whether a member has the data of the source, as far as it shows any.
+// agrees reports whether the data that a member has matches the backup.
 func (w *world) agrees(m memberData) bool {
 	return (m.history == nil || slices.Equal(m.history, w.history)) && (m.keyspace == nil || slices.Equal(m.keyspace, w.keyspace))
 }
 
-// numbered numbers the entries of each worker anew, as a load that had made just these would have.
+// numbered renumbers each worker's entries without gaps.
 func numbered(entries []ledger.Entry) []ledger.Entry {
-	entries, seqs := slices.Clone(entries), make(map[int]int64)
+	entries = slices.Clone(entries)
+	seqs := make(map[int]int64)
 	for i := range entries {
 		seqs[entries[i].Worker]++
 		entries[i].Seq = seqs[entries[i].Worker]
@@ -313,7 +329,7 @@ func (m *memory) ReadAt(p []byte, offset int64) (int, error) {
 
 func inMemory() (ledger.Spill, error) { return &memory{}, nil }
 
-// seeded is a dice that always falls the same way.
+// seeded returns deterministic dice.
 func seeded(seed uint64) dice {
 	return func(n int) int {
 		seed = seed*6364136223846793005 + 1442695040888963407
@@ -321,5 +337,5 @@ func seeded(seed uint64) dice {
 	}
 }
 
-// restorePoint is R.
+// restorePoint returns the revision at which the backup ends.
 func (w *world) restorePoint() int64 { return w.ev.Source.RestorePoint }

@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// TestASnapshotHoldsWhatItsMemberHadAcknowledged loses writes that were acknowledged before the save, by the member that saved and by
-// others.
-func TestASnapshotHoldsWhatItsMemberHadAcknowledged(t *testing.T) {
+// TestSnapshotMustContainAcknowledgedWrites loses a write that was acknowledged before the snapshot was taken, either by the snapshot's
+// member or by a different member.
+func TestSnapshotMustContainAcknowledgedWrites(t *testing.T) {
 	for name, c := range map[string]struct {
 		saved time.Duration     // after the last write
 		by    identity.MemberID // the member that acknowledged it
@@ -31,26 +31,26 @@ func TestASnapshotHoldsWhatItsMemberHadAcknowledged(t *testing.T) {
 			w.ev.Source.Taken = Taken{From: 12, At: w.entries[last].Return.Add(c.saved)}
 			v := judged(t, w)
 			if v.Outcome != c.want || c.want == Damaged && (v.Findings[0].Kind != Outdated || len(v.Findings) != 1) {
-				t.Errorf("%s %+v", v.Outcome, v.Findings)
+				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
 			}
 		})
 	}
 }
 
-// TestALostGrantIsALostWrite grants a lease that the source lacks.
-func TestALostGrantIsALostWrite(t *testing.T) {
+// TestLostGrantIsLostWrite grants a lease that the backup does not contain.
+func TestLostGrantIsLostWrite(t *testing.T) {
 	for name, c := range map[string]struct {
-		before int64 // revisions between the grant and the end of the source
+		before int64 // revisions between the grant and the restore point
 		ttl    int64
 		want   Outcome
 		lost   int64
 	}{
-		"later than the source":        {0, 3600, Intact, 1},
+		"after the backup":             {0, 3600, Intact, 1},
 		"earlier than the last write":  {1, 3600, Damaged, 0},
-		"too short to be there at all": {1, 30, Intact, 0},
+		"TTL too short to be required": {1, 30, Intact, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSides()
+			s := newStateFixture()
 			now := time.Unix(1_700_000_000, 0)
 			s.entries = append(s.entries, ledger.Entry{
 				Worker: 7, Op: ledger.OpGrant, Lease: 77, TTLSeconds: c.ttl, Outcome: ledger.Acknowledged,
@@ -61,7 +61,7 @@ func TestALostGrantIsALostWrite(t *testing.T) {
 			s.verdict(t)
 			v, err := Judge(s.evidence(), Output{Scratch: inMemory, Lost: func(e ledger.Entry) error { listed = append(listed, e); return nil }})
 			if err != nil || v.Outcome != c.want || v.Loss.Writes != c.lost || v.Loss.Leases != c.lost || len(listed) != int(c.lost) {
-				t.Errorf("%s %+v %+v, listed %d, %v", v.Outcome, v.Loss, v.Findings, len(listed), err)
+				t.Errorf("got %s, loss %+v, findings %+v, %d listed, error %v; want %+v", v.Outcome, v.Loss, v.Findings, len(listed), err, c)
 			}
 		})
 	}
@@ -82,7 +82,7 @@ func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {
 		"no revocation":                   {nil, Damaged},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := newSides()
+			s := newStateFixture()
 			s.ev.Source.Taken.At = now.Add(10 * time.Second)
 			s.entries = append(s.entries, ledger.Entry{
 				Worker:     7,
@@ -108,17 +108,17 @@ func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {
 	}
 }
 
-func TestAMemberThatEndedByItselfIsNamed(t *testing.T) {
+func TestMemberExitIsReported(t *testing.T) {
 	for outside, want := range map[bool]Outcome{false: Damaged, true: Inconclusive} {
 		v := judged(t, newWorld(seeded(3), ordinary)).WithEnded("m2", "panic: no such page", outside)
 		if v.Outcome != want || len(v.Findings) != 1 || v.Findings[0].Kind != Ended || v.Findings[0].Outcome != want {
-			t.Errorf("%t: %s %+v", outside, v.Outcome, v.Findings)
+			t.Errorf("outside=%t: got %s with findings %+v, want a finding for m2", outside, v.Outcome, v.Findings)
 		}
 	}
 }
 
-// TestALoadMayBeginOnAClusterWithData begins in the middle of a world. What was there is the base, and is missed when it is gone.
-func TestALoadMayBeginOnAClusterWithData(t *testing.T) {
+// TestWorkloadStartsOnExistingData starts the ledger on a cluster that has data. Keys of that base must be restored too.
+func TestWorkloadStartsOnExistingData(t *testing.T) {
 	whole, history, keyspace := small()
 	half := func() *world {
 		w := *whole.world
@@ -128,13 +128,15 @@ func TestALoadMayBeginOnAClusterWithData(t *testing.T) {
 		w.entries = slices.Clone(w.entries[2:])                        // c
 		for i := range w.members {
 			m := &w.members[i]
-			m.Compacted, m.ReadAt = 3, 4
-			m.history, m.keyspace = slices.Clone(history[3:]), slices.Clone(keyspace)
+			m.Compacted = 3
+			m.ReadAt = 4
+			m.history = slices.Clone(history[3:])
+			m.keyspace = slices.Clone(keyspace)
 		}
 		return &w
 	}
 	if v := judged(t, half()); v.Outcome != Intact {
-		t.Errorf("%s %+v", v.Outcome, v.Findings)
+		t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	for name, c := range map[string]struct {
 		change func([]ledger.KeyValue) []ledger.KeyValue
@@ -149,7 +151,7 @@ func TestALoadMayBeginOnAClusterWithData(t *testing.T) {
 			w.members[i].keyspace = c.change(w.members[i].keyspace)
 		}
 		if v := judged(t, w); v.Outcome != Damaged || v.Findings[0].Kind != c.kind || v.Findings[0].Key != "b" {
-			t.Errorf("%s: %s %+v", name, v.Outcome, v.Findings)
+			t.Errorf("%s: got %s with findings %+v, want damaged", name, v.Outcome, v.Findings)
 		}
 	}
 }

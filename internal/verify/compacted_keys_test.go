@@ -7,13 +7,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// script builds a small world by hand: acknowledged or unknown writes, a history and a keyspace.
+// script builds a small world from explicit writes, a history and a keyspace.
 type script struct{ *world }
 
 func newScript(restorePoint, compacted int64) script {
 	w := newWorld(seeded(3), ordinary)
-	w.entries, w.history, w.keyspace = nil, nil, nil
-	w.ev.Source.RestorePoint, w.ev.Source.Compacted = restorePoint, compacted
+	w.entries = nil
+	w.history = nil
+	w.keyspace = nil
+	w.ev.Source.RestorePoint = restorePoint
+	w.ev.Source.Compacted = compacted
 	for i := range w.members {
 		w.members[i].ReadAt = restorePoint
 	}
@@ -28,7 +31,8 @@ func (s script) wrote(worker int, rev int64, changes ...ledger.Change) {
 		Outcome: ledger.Acknowledged, Revision: rev, Owns: true,
 	}
 	if rev == 0 {
-		e.Outcome, e.Owns = ledger.Unknown, false
+		e.Outcome = ledger.Unknown
+		e.Owns = false
 	}
 	s.entries = append(s.entries, e)
 }
@@ -45,7 +49,7 @@ func (s script) holds(records []ledger.Record, pairs []ledger.KeyValue) Verdict 
 	return v
 }
 
-// TestBelowTheCompactionPoint holds keys without a history against the ledger. Revision 6 is the only one above the point.
+// TestBelowTheCompactionPoint checks keys without a history against the ledger. Only revision 6 is above the compaction point.
 func TestBelowTheCompactionPoint(t *testing.T) {
 	build := func() script {
 		s := newScript(6, 5)
@@ -64,9 +68,9 @@ func TestBelowTheCompactionPoint(t *testing.T) {
 	other := ledger.KeyValue{Key: "a", Digest: "tampered", Create: 2, Mod: 4, Version: 2}
 	nobody := ledger.KeyValue{Key: "n", Digest: "x", Create: 2, Mod: 2, Version: 1}
 	future := ledger.KeyValue{Key: "n", Digest: "x", Create: 6, Mod: 6, Version: 1}
-	c := pairOf(record)
+	c := keyValueOf(record)
 	if v := build().holds(history, []ledger.KeyValue{a2, c}); v.Outcome != Intact {
-		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
+		t.Fatalf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	for _, test := range []struct {
 		name  string
@@ -83,16 +87,17 @@ func TestBelowTheCompactionPoint(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) { mustFind(t, build().holds(history, test.pairs), test.want) })
 	}
 	doubtful := build()
-	doubtful.entries[3].Outcome, doubtful.entries[3].Revision = ledger.Unknown, 0
+	doubtful.entries[3].Outcome = ledger.Unknown
+	doubtful.entries[3].Revision = 0
 	if v := doubtful.holds(history, []ledger.KeyValue{a2, b1, c}); v.Outcome != Intact {
-		t.Errorf("an unknown delete need not have come to be: %+v", v.Findings)
+		t.Errorf("unknown delete that was not applied: got findings %+v, want none", v.Findings)
 	}
 	if v := doubtful.holds(history, []ledger.KeyValue{a2, c}); v.Outcome != Intact {
-		t.Errorf("an unknown delete may have come to be: %+v", v.Findings)
+		t.Errorf("unknown delete that was applied: got findings %+v, want none", v.Findings)
 	}
 }
 
-// TestAcrossTheCompactionPoint has records that contradict, by create revision and version, what was acknowledged before them.
+// TestAcrossTheCompactionPoint checks a record's create revision and version against the writes below the compaction point.
 func TestAcrossTheCompactionPoint(t *testing.T) {
 	b := ledger.KeyValue{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
 	above := func(create, version int64) ledger.Record {
@@ -113,23 +118,23 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 		record ledger.Record
 		want   Outcome
 	}{
-		"goes on":           {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 3), Intact},
-		"a put was lost":    {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 2), Damaged},
-		"all puts were":     {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(6, 1), Damaged},
-		"begins again":      {build(put("a", "a6"), del("a"), put("x", "x")), above(6, 1), Intact},
-		"a delete was lost": {build(put("a", "a6"), del("a"), put("x", "x")), above(2, 2), Damaged},
-		"deleted":           {build(del("a"), put("a", "a4"), put("x", "x")), gone, Intact},
-		"deleted twice":     {build(del("a"), del("a"), put("x", "x")), gone, Damaged},
-		"a lease may have ended": {
+		"continues":          {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 3), Intact},
+		"a put was lost":     {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 2), Damaged},
+		"all puts were lost": {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(6, 1), Damaged},
+		"recreated":          {build(put("a", "a6"), del("a"), put("x", "x")), above(6, 1), Intact},
+		"a delete was lost":  {build(put("a", "a6"), del("a"), put("x", "x")), above(2, 2), Damaged},
+		"deleted":            {build(del("a"), put("a", "a4"), put("x", "x")), gone, Intact},
+		"deleted twice":      {build(del("a"), del("a"), put("x", "x")), gone, Damaged},
+		"a lease may have expired": {
 			build(put("a", "a6"), ledger.Change{Key: "a", Digest: "a4", Lease: 9}, put("x", "x")), above(6, 1), Intact},
-		"a delete may have come to be": {build(put("a", "a6"), put("a", "a4"), put("x", "x")).unknown(3), above(6, 1), Intact},
+		"a delete may have been applied": {build(put("a", "a6"), put("a", "a4"), put("x", "x")).unknown(3), above(6, 1), Intact},
 	} {
 		pairs := []ledger.KeyValue{b, {Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}}
 		if !c.record.Delete {
-			pairs = append([]ledger.KeyValue{pairOf(c.record)}, pairs...)
+			pairs = append([]ledger.KeyValue{keyValueOf(c.record)}, pairs...)
 		}
 		if v := c.s.holds([]ledger.Record{c.record}, pairs); v.Outcome != c.want {
-			t.Errorf("%s: %s, %+v", name, v.Outcome, v.Findings)
+			t.Errorf("%s: got unexpected outcome %s with findings %+v", name, v.Outcome, v.Findings)
 		}
 	}
 	s := build(put("c", "c6"), put("a", "a4"), put("x", "x"))
@@ -137,13 +142,13 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 	x := ledger.KeyValue{Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}
 	for want, version := range map[Outcome]int64{Intact: 2, Damaged: 1} {
 		a := ledger.KeyValue{Key: "a", Digest: "a4", Create: 2, Mod: 4, Version: version}
-		if v := s.holds([]ledger.Record{c}, []ledger.KeyValue{a, b, pairOf(c), x}); v.Outcome != want {
-			t.Errorf("version %d without a history: %s, %+v", version, v.Outcome, v.Findings)
+		if v := s.holds([]ledger.Record{c}, []ledger.KeyValue{a, b, keyValueOf(c), x}); v.Outcome != want {
+			t.Errorf("version %d without a history: got unexpected outcome %s with findings %+v", version, v.Outcome, v.Findings)
 		}
 	}
 }
 
-// unknown adds the delete of "a" by another worker, of which nobody knows whether it came to be.
+// unknown adds a delete of "a" with unknown outcome by the given worker.
 func (s script) unknown(worker int) script {
 	s.wrote(worker, 0, del("a"))
 	return s
@@ -156,7 +161,7 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 		{Rev: 4, Key: "a", Digest: "a2", Create: 4, Mod: 4, Version: 1}, {Rev: 5, Key: "a", Delete: true},
 		{Rev: 6, Key: "a", Digest: "a3", Create: 6, Mod: 6, Version: 1},
 	}
-	keyspace := []ledger.KeyValue{pairOf(history[4])}
+	keyspace := []ledger.KeyValue{keyValueOf(history[4])}
 	build := func(deletes func(s script)) script {
 		s := newScript(6, 0)
 		s.wrote(1, 2, put("a", "a1"))
@@ -167,13 +172,13 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 	}
 	two := build(func(s script) { s.wrote(2, 0, del("a")); s.wrote(3, 0, del("a"), del("z")) })
 	if v := two.holds(history, keyspace); v.Outcome != Intact || v.Tally.UnknownSeen != 2 {
-		t.Errorf("two unknown deletes for two tombstones: %s %+v", v.Outcome, v.Findings)
+		t.Errorf("two unknown deletes for two tombstones: got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	one := build(func(s script) { s.wrote(2, 0, del("a")) })
 	mustFind(t, one.holds(history, keyspace), want{Damaged, Phantom, "", "a", 5})
 	late := build(func(s script) { s.wrote(1, 0, del("a")); s.wrote(2, 0, del("a")) }) // worker 1 had seen revision 4 before
 	if v := late.holds(history, keyspace); v.Outcome != Intact {
-		t.Errorf("each delete above what its worker had seen: %+v", v.Findings)
+		t.Errorf("each delete above its worker's last revision: got findings %+v, want none", v.Findings)
 	}
 	both := build(func(s script) { s.wrote(1, 0, del("a")); s.wrote(1, 0, del("a")) })
 	mustFind(t, both.holds(history, keyspace), want{Damaged, Phantom, "", "a", 3})
@@ -181,7 +186,7 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 	mustFind(t, part.holds(history, keyspace), want{Damaged, Torn, "", "a", 5})
 }
 
-// TestTombstoneTakenOutOfAnUnknownTransaction leaves a revision that the transaction explains, were it not for the number.
+// TestTombstoneTakenOutOfAnUnknownTransaction removes a record so that only the gap in the sub-revisions reveals it.
 func TestTombstoneTakenOutOfAnUnknownTransaction(t *testing.T) {
 	s := newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
@@ -191,11 +196,11 @@ func TestTombstoneTakenOutOfAnUnknownTransaction(t *testing.T) {
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "a", Delete: true},
 		{Rev: 4, Key: "c", Digest: "c1", Create: 4, Mod: 4, Version: 1},
 	}
-	if v := s.holds(history, []ledger.KeyValue{pairOf(history[2])}); v.Outcome != Intact {
-		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
+	if v := s.holds(history, []ledger.KeyValue{keyValueOf(history[2])}); v.Outcome != Intact {
+		t.Fatalf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	history[1].Sub = 1
-	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[2])}), want{Damaged, Torn, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{keyValueOf(history[2])}), want{Damaged, Torn, "", "a", 3})
 }
 
 func TestHistoryHasNoHoles(t *testing.T) {
@@ -205,15 +210,17 @@ func TestHistoryHasNoHoles(t *testing.T) {
 	history := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 4, Key: "a", Digest: "a2", Create: 2, Mod: 4, Version: 2},
 	}
-	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[1])}), want{Damaged, Missing, "", "", 3})
-	history[1].Rev, history[1].Mod, s.entries[1].Revision = 3, 3, 3
+	mustFind(t, s.holds(history, []ledger.KeyValue{keyValueOf(history[1])}), want{Damaged, Missing, "", "", 3})
+	history[1].Rev = 3
+	history[1].Mod = 3
+	s.entries[1].Revision = 3
 	s.ev.Source.RestorePoint = 3
 	for i := range s.members {
 		s.members[i].ReadAt = 3
 	}
-	if v := s.holds(history, []ledger.KeyValue{pairOf(history[1])}); v.Outcome != Intact {
-		t.Fatalf("%s: %+v", v.Outcome, v.Findings)
+	if v := s.holds(history, []ledger.KeyValue{keyValueOf(history[1])}); v.Outcome != Intact {
+		t.Fatalf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	history[1].Sub = 1
-	mustFind(t, s.holds(history, []ledger.KeyValue{pairOf(history[1])}), want{Damaged, Changed, "", "a", 3})
+	mustFind(t, s.holds(history, []ledger.KeyValue{keyValueOf(history[1])}), want{Damaged, Changed, "", "a", 3})
 }

@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// match walks two sorted lists side by side. It calls visit with each pair of equal values, and with nil for a value that one list lacks.
-func match[A, B any](a []A, b []B, compare func(A, B) int, visit func(*A, *B)) {
+// mergeJoin walks two sorted lists in step. It calls visit for each pair of equal values, passing nil for a value that one list lacks.
+func mergeJoin[A, B any](a []A, b []B, compare func(A, B) int, visit func(*A, *B)) {
 	for len(a) > 0 || len(b) > 0 {
 		var order int
 		switch {
@@ -21,10 +21,12 @@ func match[A, B any](a []A, b []B, compare func(A, B) int, visit func(*A, *B)) {
 		var left *A
 		var right *B
 		if order <= 0 {
-			left, a = &a[0], a[1:]
+			left = &a[0]
+			a = a[1:]
 		}
 		if order >= 0 {
-			right, b = &b[0], b[1:]
+			right = &b[0]
+			b = b[1:]
 		}
 		visit(left, right)
 	}
@@ -35,7 +37,7 @@ func compareKeys(c ledger.Change, r ledger.Record) int { return cmp.Compare(c.Ke
 // overlap counts the keys that are both in the changes and in the records.
 func overlap(changes []ledger.Change, records []ledger.Record) int {
 	n := 0
-	match(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
+	mergeJoin(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
 		if c != nil && r != nil {
 			n++
 		}
@@ -43,18 +45,18 @@ func overlap(changes []ledger.Change, records []ledger.Record) int {
 	return n
 }
 
-// explains reports whether a write of unknown outcome can have left exactly these records: all of its puts and any of its deletes. A
-// delete of an absent key leaves no record.
+// explains reports whether a write with unknown outcome could have produced exactly these records: all of its puts and any of its deletes.
+// A delete of an absent key leaves no record.
 func explains(changes []ledger.Change, records []ledger.Record) bool {
 	fits := len(records) > 0
-	match(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
+	mergeJoin(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
 		switch {
 		case c == nil:
 			fits = false
 		case r == nil:
 			fits = fits && c.Delete
 		default:
-			fits = fits && same(*c, *r)
+			fits = fits && recordMatches(*c, *r)
 		}
 	})
 	return fits
@@ -63,15 +65,15 @@ func explains(changes []ledger.Change, records []ledger.Record) bool {
 // partOf reports whether the records are some, but not all, of the changes of a transaction.
 func partOf(changes []ledger.Change, records []ledger.Record) bool {
 	part := len(records) < len(changes)
-	match(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
+	mergeJoin(changes, records, compareKeys, func(c *ledger.Change, r *ledger.Record) {
 		if r != nil {
-			part = part && c != nil && same(*c, *r)
+			part = part && c != nil && recordMatches(*c, *r)
 		}
 	})
 	return part
 }
 
-func same(c ledger.Change, r ledger.Record) bool {
+func recordMatches(c ledger.Change, r ledger.Record) bool {
 	if c.Delete || r.Delete {
 		return c.Delete == r.Delete
 	}

@@ -2,7 +2,7 @@ package verify
 
 import "testing"
 
-func TestMembersOfARunningClusterThatHoldDifferentData(t *testing.T) {
+func TestRunningClusterDivergence(t *testing.T) {
 	const index, none = 900, "none"
 	quiet := func(member string, revision int64) MemberHash {
 		return MemberHash{Member: member, Fault: "future revision", Applied: index, Revision: revision}
@@ -13,16 +13,16 @@ func TestMembersOfARunningClusterThatHoldDifferentData(t *testing.T) {
 		want   string
 	}{
 		"all are equal":            {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 50)}, none},
-		"one has another revision": {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 40)}, "member c differs from a and b"},
-		"the first is the odd one": {[]MemberHash{quiet("a", 40), quiet("b", 50), quiet("c", 50)}, "member a differs from b and c"},
-		"one has another hash":     {[]MemberHash{busy("a", 77), busy("b", 77), busy("c", 78)}, "member c differs from a and b"},
+		"different revision":       {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 40)}, "member c differs from a and b"},
+		"the first differs":        {[]MemberHash{quiet("a", 40), quiet("b", 50), quiet("c", 50)}, "member a differs from b and c"},
+		"one has a different hash": {[]MemberHash{busy("a", 77), busy("b", 77), busy("c", 78)}, "member c differs from a and b"},
 		"two of two":               {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
 		"two of five": {[]MemberHash{busy("a", 1), busy("b", 77), busy("c", 77), busy("d", 2), busy("e", 77)},
 			"members a and d differ from b, c and e"},
-		"one that cannot be compared":  {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
-		"another revision a bit later": {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
-		"another compaction point":     {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
-		"a member that was writing":    {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
+		"one is not comparable":      {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
+		"later Raft index":           {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
+		"different compaction point": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
+		"a member that was writing":  {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := alone(newWorld(seeded(3), ordinary))
@@ -33,7 +33,7 @@ func TestMembersOfARunningClusterThatHoldDifferentData(t *testing.T) {
 				got = v.Findings[0].Text
 			}
 			if c.want != none {
-				c.want = "Your running cluster is inconsistent: " + c.want + ". Act on this first: " + replaceWrong + "."
+				c.want = "Your running cluster is inconsistent: " + c.want + ". Fix this first. " + divergenceRemedy
 			}
 			if got != c.want || (v.Outcome == Damaged) != (c.want != none) {
 				t.Errorf("%s: %q, want %q", v.Outcome, got, c.want)

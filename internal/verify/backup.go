@@ -1,0 +1,94 @@
+package verify
+
+import (
+	"cmp"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// Taken records when a backup was taken, and from which member. It is zero in evidence from older releases.
+type Taken struct {
+	// From is the member that a snapshot was saved from. It is 0 for a copied database file, which lacks writes that were not flushed.
+	From identity.MemberID `json:"from,omitempty"`
+	Name string            `json:"name,omitempty"` // the name of that member
+	// At is when the snapshot was requested or the copy was started.
+	At time.Time `json:"at,omitzero"`
+}
+
+// hadAcknowledged reports whether the member had acknowledged the entry before the snapshot was requested. A member responds to a write
+// only after applying it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce), so its snapshot must contain the write.
+func (t Taken) hadAcknowledged(e ledger.Entry) bool {
+	return t.From != 0 && e.Member == t.From && e.Return.Before(t.At)
+}
+
+// checkOutdated reports a lost write that the snapshot should contain.
+func (j *judge) checkOutdated(e ledger.Entry) {
+	if j.ev.Source == nil || !j.ev.Source.Taken.hadAcknowledged(e) {
+		return
+	}
+	f := Finding{Kind: Outdated, Revision: e.Revision}
+	operation := string(e.Op)
+	if e.Op == ledger.OpGrant {
+		operation = "grant of lease " + leaseID(e.Lease)
+	} else if changes := effects(e.Changes); len(changes) > 0 {
+		f.Key = changes[0].Key
+	}
+	taken := j.ev.Source.Taken
+	j.notes.damaged(claimPrefix, f,
+		"the snapshot ends at revision %d and is missing a %s that %s acknowledged at revision %d, %s before the snapshot was taken",
+		j.ref.revision, operation, taken.Name, e.Revision, taken.At.Sub(e.Return).Round(time.Millisecond))
+}
+
+// revokedFirst sorts grants and revocations by lease. The revocations of a lease come first.
+func revokedFirst(a, b ledger.Entry) int {
+	return cmp.Or(cmp.Compare(a.Lease, b.Lease), -cmp.Compare(a.Op, b.Op))
+}
+
+// leaseExpiryMargin is the minimum remaining TTL that a lease must have had when the backup was taken to be required in the backup.
+const leaseExpiryMargin = time.Minute
+
+// checkGranted requires the backup to contain every acknowledged lease, unless the lease may have expired or the ledger records its
+// revocation. A grant does not advance the revision: its response carries the revision of the preceding write
+// (server/etcdserver/apply/backend.go, LeaseGrant). A missing lease is therefore corruption only if the backup contains a later revision.
+// Otherwise the backup may have been taken before the grant, which is then a lost write.
+func (j *judge) checkGranted(want *baseline) error {
+	if j.ev.Source.Taken.At.IsZero() || !j.book.usable() {
+		return nil
+	}
+	leases := ledger.NewCursor(inOrder(orEmpty(want.leases), byLease, "leases of "+want.name))
+	defer leases.Stop()
+	revoked := int64(0)
+	for e, err := range j.book.leaseEntries.Sorted() {
+		if err != nil {
+			return err
+		}
+		if e.Op == ledger.OpRevoke {
+			revoked = e.Lease
+		}
+		if e.Lease == revoked {
+			continue
+		}
+		leases.Skip(func(l ledger.Lease) bool { return l.ID < e.Lease })
+		expires := e.Call.Add(time.Duration(e.TTLSeconds) * time.Second)
+		present := leases.OK && leases.Head.ID == e.Lease && leases.Head.TTL > 0
+		if present || expires.Before(j.ev.Source.Taken.At.Add(leaseExpiryMargin)) {
+			continue
+		}
+		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant
+			j.notes.damaged(claimState, Finding{Kind: Missing, Revision: e.Revision},
+				"%s ends at revision %d and does not have lease %s, which was granted at revision %d. "+
+					"Its TTL had not passed, and the ledger records no revocation",
+				want.name, j.ref.revision, leaseID(e.Lease), e.Revision)
+			continue
+		}
+		j.checkOutdated(e)
+		j.loss.Writes++
+		j.loss.Leases++
+		if err := j.reportLost(e); err != nil {
+			return err
+		}
+	}
+	return leases.Err
+}

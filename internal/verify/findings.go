@@ -1,0 +1,142 @@
+package verify
+
+import "fmt"
+
+// Claim names, in the order in which the report lists them.
+const (
+	claimOutage   = "outage"
+	claimPrefix   = "prefix"
+	claimSource   = "source" // for a drill without a ledger; its findings are recorded under claimPrefix
+	claimLiving   = "living"
+	claimMembers  = "members"
+	claimBump     = "bump"
+	claimIdentity = "identity"
+	claimFence    = "fence"
+	claimState    = "state"
+	claimWatch    = "watch"
+	claimClients  = "clients"
+	claimCanary   = "canary"
+	claimVersion  = "version"
+	claimUse      = "use" // the recovered cluster was exercised and then killed
+	claimNone     = ""    // for findings about the drill as a whole, which affect no claim
+)
+
+// firstFormat returns the first evidence format that contains the data needed to judge a claim. Add each new claim here, with the current
+// Format.
+func firstFormat(claim string) int {
+	switch claim {
+	case claimClients:
+		return 2
+	case claimVersion:
+		return 3
+	}
+	return 1
+}
+
+// findings collects the findings and their effect on each claim.
+type findings struct {
+	format        int // the evidence format
+	findings      []Finding
+	hazards       []Finding
+	count         int
+	failures      map[string]int       // the number of failures per claim
+	skipReason    map[string]string    // per claim, the first reason why it could not be judged
+	kinds         map[claimKind]int    // the number of findings per claim and kind
+	failedMembers map[string]bool      // the members whose data is wrong
+	outcomes      map[Outcome]bool     // the outcomes that occur among the findings
+	seen          map[outcomeKind]bool // the combinations of outcome and kind that have occurred
+	replaced      int                  // the number of findings that were overwritten to make room for a new kind
+}
+
+type outcomeKind struct {
+	outcome Outcome
+	kind    Kind
+}
+
+type claimKind struct {
+	claim string
+	kind  Kind
+}
+
+func newNotes(format int) *findings {
+	return &findings{
+		format:        format,
+		failures:      make(map[string]int),
+		skipReason:    make(map[string]string),
+		kinds:         make(map[claimKind]int),
+		failedMembers: make(map[string]bool),
+		outcomes:      make(map[Outcome]bool),
+		seen:          make(map[outcomeKind]bool),
+	}
+}
+
+// damaged records a finding that fails the claim. The text should state what was expected and what was found.
+func (n *findings) damaged(claim string, f Finding, format string, args ...any) {
+	if n.format < firstFormat(claim) {
+		return
+	}
+	f.Outcome = Damaged
+	n.failures[claim]++
+	if claim == claimMembers && f.Member != "" {
+		n.failedMembers[f.Member] = true
+	}
+	n.add(claim, f, format, args)
+}
+
+// memberReporter returns a function that records failures of the claim for one member. It prefixes each text with "member NAME".
+func (j *judge) memberReporter(claim string, m Member) func(kind Kind, format string, args ...any) {
+	return func(kind Kind, format string, args ...any) {
+		j.notes.damaged(claim, Finding{Kind: kind, Member: m.Name}, "member %s "+format, append([]any{m.Name}, args...)...)
+	}
+}
+
+// doubted records a reason why the claim cannot be judged.
+func (n *findings) doubted(claim string, f Finding, format string, args ...any) {
+	if n.format < firstFormat(claim) {
+		return
+	}
+	f.Outcome = Inconclusive
+	if n.skipReason[claim] == "" {
+		n.skipReason[claim] = fmt.Sprintf(format, args...)
+	}
+	n.add(claim, f, format, args)
+}
+
+// hazard records a confirmed risk that does not change the verdict.
+func (n *findings) hazard(format string, args ...any) {
+	n.hazards = append(n.hazards, Finding{Kind: Hazard, Outcome: Intact, Text: fmt.Sprintf(format, args...)})
+}
+
+// add counts a finding and stores it. Once MaxFindings are stored, only the first finding of each kind is kept; it overwrites one of the
+// last findings.
+func (n *findings) add(claim string, f Finding, format string, args []any) {
+	f.Text = fmt.Sprintf(format, args...)
+	n.count++
+	n.kinds[claimKind{claim, f.Kind}]++
+	n.outcomes[f.Outcome] = true
+	kind := outcomeKind{f.Outcome, f.Kind}
+	switch {
+	case len(n.findings) < MaxFindings:
+		n.findings = append(n.findings, f)
+	case !n.seen[kind]:
+		n.replaced++
+		n.findings[MaxFindings-n.replaced] = f
+	}
+	n.seen[kind] = true
+}
+
+// countOf returns the number of findings of one kind that were recorded for the claim.
+func (n *findings) countOf(claim string, kind Kind) int { return n.kinds[claimKind{claim, kind}] }
+
+// claim returns the named claim with the state that follows from the findings. If the claim could not be judged, the reason replaces the
+// text.
+func (n *findings) claim(name, text string) Claim {
+	switch {
+	case n.failures[name] > 0:
+		return Claim{Name: name, State: Disproved, Text: text}
+	case n.skipReason[name] != "":
+		return skippedClaim(name, n.skipReason[name])
+	default:
+		return Claim{Name: name, State: Proved, Text: text}
+	}
+}

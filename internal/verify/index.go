@@ -1,0 +1,229 @@
+package verify
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// ledgerIndex holds the ledger's entries, sorted in each of the orders that the checks need.
+type ledgerIndex struct {
+	ref             reference
+	unended         bool   // the ledger has no closing line
+	skipped         string // describes the first gap or duplicate in a worker's sequence numbers; empty if there is none
+	entries         int64
+	tally           Tally
+	maxRevision     int64 // the highest revision in an acknowledged response
+	compactedWrites int64 // the number of acknowledged writes at or below the compaction point
+	// lastKept is when the last acknowledged write up to the restore point returned. If there is no such write, it is when the first
+	// entry was sent.
+	lastKept  time.Time
+	lastLost  time.Time     // when the last acknowledged write above the restore point returned
+	workerRev map[int]int64 // the highest revision that each worker has seen so far
+	workerSeq map[int]int64 // the Seq of each worker's last entry
+
+	owned            *ledger.Sorter[write]           // acknowledged writes between the compaction point and the restore point, by revision
+	lost             *ledger.Sorter[ledger.Entry]    // acknowledged writes above the restore point, by revision
+	lostChanges      *ledger.Sorter[keyChange]       // changes made by lost writes, by key and revision
+	compactedChanges *ledger.Sorter[keyChange]       // certain and possible changes at or below the compaction point, by key and revision
+	puts             *ledger.Sorter[write]           // unknown writes with at least one put, by anchor (see anchorOf)
+	deletes          *ledger.Sorter[deleteCandidate] // unknown writes that only delete, listed once per key
+	grants           *ledger.Sorter[grant]           // by lease
+	leaseEntries     *ledger.Sorter[ledger.Entry]    // acknowledged grants and all revocations, see revokedFirst
+}
+
+// write is an acknowledged or unknown ledger entry, reduced to the fields that the checks need. The fields of this and the following types
+// are exported because a Sorter encodes them with gob.
+type write struct {
+	Worker int
+	Seq    int64
+	// Rev is the revision that an acknowledged write owns. For an unknown write it is a lower bound: the greatest revision that its worker
+	// had seen before the call.
+	Rev     int64
+	Return  int64           // nanoseconds since 1970
+	Effects []ledger.Change // the changes that leave a record in the history, sorted by key
+}
+
+func (w write) String() string { return fmt.Sprintf("write %d of worker %d", w.Seq, w.Worker) }
+
+// candidate is an unknown write, listed under one of the keys that it may have deleted.
+type deleteCandidate struct {
+	Key   ledger.Key
+	Write write
+}
+
+// keyChange is one change to one key.
+type keyChange struct {
+	Key     ledger.Key
+	Rev     int64
+	Change  ledger.Change
+	Unknown bool // the change may not have been made; Rev is then a lower bound, as in write
+	// Create and Version are the key's create revision and version after the change, or 0 if they follow from earlier changes.
+	Create  int64
+	Version int64
+}
+
+// grant is an acknowledged or unknown grant of a lease, or its revocation.
+type grant struct {
+	Lease        int64
+	Earliest     int64 // the earliest possible expiry, one TTL after the call, in nanoseconds since 1970
+	Acknowledged bool
+	TTL          int64 // in seconds
+	Revoked      bool  // this is a revocation; Earliest is then the time at which it was sent
+}
+
+// byLeaseAndEarliest orders grants by lease, with the revocation of a lease before its grant.
+func byLeaseAndEarliest(a, b grant) int {
+	return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(a.Earliest, b.Earliest))
+}
+
+func newLedgerIndex(ref *reference, scratch ledger.Scratch) *ledgerIndex {
+	b := &ledgerIndex{
+		ref:              reference{revision: math.MaxInt64}, // without a reference no write counts as lost
+		workerRev:        make(map[int]int64),
+		workerSeq:        make(map[int]int64),
+		owned:            ledger.NewSorter(func(a, b write) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
+		lost:             ledger.NewSorter(func(a, b ledger.Entry) int { return cmp.Compare(a.Revision, b.Revision) }, scratch),
+		lostChanges:      ledger.NewSorter(changesByKey, scratch),
+		compactedChanges: ledger.NewSorter(changesByKey, scratch),
+		puts:             ledger.NewSorter(writesByAnchor, scratch),
+		deletes: ledger.NewSorter(func(a, b deleteCandidate) int {
+			return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Write.Rev, b.Write.Rev))
+		}, scratch),
+		grants:       ledger.NewSorter(byLeaseAndEarliest, scratch),
+		leaseEntries: ledger.NewSorter(revokedFirst, scratch),
+	}
+	if ref != nil && !ref.unknown() {
+		b.ref = *ref
+	}
+	return b
+}
+
+func changesByKey(a, b keyChange) int {
+	return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Rev, b.Rev))
+}
+
+func writesByAnchor(a, b write) int {
+	left, _ := anchorOf(a.Effects)
+	right, _ := anchorOf(b.Effects)
+	return cmp.Or(cmp.Compare(left.Key, right.Key), cmp.Compare(left.Digest, right.Digest), cmp.Compare(a.Rev, b.Rev))
+}
+
+// openBook reads the ledger once and returns its index.
+func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex, error) {
+	b := newLedgerIndex(ref, scratch)
+	if err := b.addBase(ev.Base); err != nil {
+		return nil, err
+	}
+	for e, err := range orEmpty(ev.Ledger) {
+		if errors.Is(err, ledger.ErrUnended) {
+			b.unended = true
+			break
+		}
+		if err != nil {
+			return nil, err
+		}
+		b.count(e)
+		if want := b.workerSeq[e.Worker] + 1; e.Seq != want && b.skipped == "" {
+			b.skipped = fmt.Sprintf("worker %d has entry %d where entry %d was expected", e.Worker, e.Seq, want)
+		}
+		b.workerSeq[e.Worker] = e.Seq
+		b.add(e)
+	}
+	return b, nil
+}
+
+// usable reports whether the ledger is complete and not empty. Otherwise it cannot be used to verify the data.
+func (b *ledgerIndex) usable() bool { return !b.unended && b.entries > 0 }
+
+// count updates the counters and timestamps for one entry.
+func (b *ledgerIndex) count(e ledger.Entry) {
+	b.entries++
+	if b.entries == 1 {
+		b.lastKept = e.Call
+	}
+	switch e.Outcome {
+	case ledger.Acknowledged:
+		b.tally.Acknowledged++
+		b.maxRevision = max(b.maxRevision, e.Revision)
+		if e.Owns && e.Revision <= b.ref.compacted {
+			b.compactedWrites++
+		}
+		switch {
+		case !e.Owns:
+		case e.Revision > b.ref.revision:
+			b.lastLost = later(b.lastLost, e.Return)
+		default:
+			b.lastKept = later(b.lastKept, e.Return)
+		}
+	case ledger.Refused:
+		b.tally.Refused++
+	default:
+		b.tally.Unknown++
+	}
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+// add adds an entry to the sorters that need it.
+func (b *ledgerIndex) add(e ledger.Entry) {
+	w := write{Worker: e.Worker, Seq: e.Seq, Rev: b.workerRev[e.Worker], Return: e.Return.UnixNano(), Effects: effects(e.Changes)}
+	acknowledged := e.Outcome == ledger.Acknowledged
+	if acknowledged {
+		b.workerRev[e.Worker] = max(w.Rev, e.Revision)
+		w.Rev = e.Revision
+	}
+	switch {
+	case e.Outcome == ledger.Refused:
+	case e.Op == ledger.OpGrant:
+		earliest := e.Call.Add(time.Duration(e.TTLSeconds) * time.Second)
+		if acknowledged {
+			b.leaseEntries.Add(e)
+		}
+		b.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
+	case e.Op == ledger.OpRevoke:
+		b.leaseEntries.Add(e)
+		b.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
+	case !acknowledged:
+		b.addUnknown(w)
+	case !e.Owns:
+	case w.Rev > b.ref.revision:
+		b.lost.Add(e)
+		addChanges(b.lostChanges, w, false)
+	case w.Rev <= b.ref.compacted:
+		addChanges(b.compactedChanges, w, false)
+	default:
+		b.owned.Add(w)
+	}
+}
+
+func (b *ledgerIndex) addUnknown(w write) {
+	if b.ref.shared {
+		w.Rev = 0 // it may have reached the restored cluster, whose revisions are lower
+	}
+	if w.Rev < b.ref.compacted {
+		addChanges(b.compactedChanges, w, true)
+	}
+	if _, puts := anchorOf(w.Effects); puts {
+		b.puts.Add(w)
+		return
+	}
+	for _, c := range w.Effects {
+		b.deletes.Add(deleteCandidate{Key: c.Key, Write: w})
+	}
+}
+
+func addChanges(sorter *ledger.Sorter[keyChange], w write, unknown bool) {
+	for _, c := range w.Effects {
+		sorter.Add(keyChange{Key: c.Key, Rev: w.Rev, Change: c, Unknown: unknown})
+	}
+}

@@ -1,0 +1,141 @@
+package verify
+
+import (
+	"fmt"
+)
+
+// Inconsistent is the kind of a finding about the running cluster itself, rather than the snapshot that was saved from it.
+const Inconsistent Kind = "inconsistent"
+
+// divergenceRemedy tells the operator how to repair a running cluster whose members have different data.
+const divergenceRemedy = "Save a snapshot of every member and decide which data is correct. Then replace the members with incorrect data " +
+	"one at a time: remove the member (etcdctl member remove), delete its data directory, and add it again (etcdctl member add)."
+
+// MemberHash describes the data of one member of a running cluster: its HashKV at the restore point of a snapshot of that cluster, and its
+// revision at a Raft index.
+type MemberHash struct {
+	Member string `json:"member"`
+	HashKV uint32 `json:"hashKV"`
+	From   int64  `json:"from"`            // the compact revision above which HashKV was computed; 0 or less if there is none
+	Fault  string `json:"fault,omitempty"` // the reason why HashKV is missing
+	// Applied is the Raft index that the member had applied when it was at Revision; 0 if unknown.
+	Applied  uint64 `json:"applied,omitempty"`
+	Revision int64  `json:"revision,omitempty"`
+	// Apart is set if the member belongs to a separate cluster that has the same cluster ID as the other members.
+	Apart bool `json:"apart,omitempty"`
+}
+
+// sameSpan reports whether both hashes cover the same revisions.
+func (s MemberHash) sameSpan(other MemberHash) bool {
+	return s.Fault == "" && other.Fault == "" && max(s.From, 0) == max(other.From, 0)
+}
+
+// compare compares the data of two members. They are comparable if they have applied the same Raft index, in which case their revisions
+// must be equal, or if their hashes cover the same revisions, in which case the hashes must be equal.
+func (s MemberHash) compare(other MemberHash) (canCompare, equal bool) {
+	sameIndex := s.Applied > 0 && s.Applied == other.Applied
+	sameSpan := s.sameSpan(other)
+	differs := (sameIndex && s.Revision != other.Revision) || (sameSpan && s.HashKV != other.HashKV)
+	return sameIndex || sameSpan, !differs
+}
+
+// findDivergence returns the largest group of members with equal data, and the members that differ from it. Both are nil if no member
+// differs.
+func findDivergence(members []MemberHash) (differing, largest []string) {
+	for _, member := range members {
+		var different, agreeing []string
+		for _, other := range members {
+			canCompare, equal := member.compare(other)
+			switch {
+			case (canCompare && equal) || other.Member == member.Member:
+				agreeing = append(agreeing, other.Member)
+			case canCompare:
+				different = append(different, other.Member)
+			}
+		}
+		if len(different) > 0 && len(agreeing) > len(largest) {
+			differing = different
+			largest = agreeing
+		}
+	}
+	return differing, largest
+}
+
+// Separate returns the finding for members that belong to separate clusters. clusters completes the sentence "The members are ...".
+func Separate(clusters string) Finding {
+	return Finding{
+		Kind:    Inconsistent,
+		Outcome: Damaged,
+		Text: "The members are " + clusters + ". Fix this first. Save a snapshot of every member. To form a single cluster, restore all " +
+			"members from the snapshot with the correct data, using the same new --initial-cluster-token and the same --initial-cluster. " +
+			"If the clusters are meant to be separate, specify the members of only one of them.",
+	}
+}
+
+// CompareLiving compares the members of a running cluster with each other. found is false if no difference was detected.
+func CompareLiving(members []MemberHash) (f Finding, found bool) {
+	var apart []string
+	for _, m := range members {
+		if m.Apart {
+			apart = append(apart, m.Member)
+		}
+	}
+	if len(apart) > 0 { // only in stored runs
+		return Separate("in separate clusters that share one cluster ID (separated from the others: " + joinNames(apart) + ")"), true
+	}
+	differing, largest := findDivergence(members)
+	if len(differing) == 0 {
+		return Finding{}, false
+	}
+	subject := "member " + differing[0] + " differs"
+	if len(differing) > 1 {
+		subject = "members " + joinNames(differing) + " differ"
+	}
+	text := fmt.Sprintf("Your running cluster is inconsistent: %s from %s. Fix this first. %s", subject, joinNames(largest), divergenceRemedy)
+	return Finding{Kind: Inconsistent, Outcome: Damaged, Text: text}, true
+}
+
+// checkLiving compares the members of the running cluster with each other and with the snapshot. It returns the number of members that
+// have the snapshot's HashKV.
+func (j *judge) checkLiving() (agreeing int) {
+	inconsistent, found := CompareLiving(j.ev.Living)
+	if found {
+		j.notes.damaged(claimLiving, inconsistent, "%s", inconsistent.Text)
+	}
+	if j.ev.Source == nil || j.ref.bumped() {
+		return 0
+	}
+	snapshot := MemberHash{HashKV: j.ev.Source.HashKV, From: j.ev.Source.HashFrom}
+	for _, s := range j.ev.Living {
+		switch {
+		case !s.sameSpan(snapshot):
+		case s.HashKV == snapshot.HashKV:
+			agreeing++
+		case !found: // otherwise the cluster is at fault, not the snapshot
+			j.notes.damaged(claimLiving, Finding{Kind: Diverged, Member: s.Member, Revision: j.ref.revision},
+				"member %s of the running cluster has HashKV %d at revision %d, but the snapshot has %d",
+				s.Member, s.HashKV, j.ref.revision, snapshot.HashKV)
+		}
+	}
+	return agreeing
+}
+
+func (j *judge) livingClaim() Claim {
+	text := fmt.Sprintf("%d/%d members of the running cluster have the same HashKV as the snapshot", j.agreeing, len(j.ev.Living))
+	for _, s := range j.ev.Living {
+		switch {
+		case s.Fault != "":
+			text += fmt.Sprintf("; %s returned no HashKV (%s)", s.Member, s.Fault)
+		case max(s.From, 0) != max(j.ev.Source.HashFrom, 0):
+			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", s.Member, s.From)
+		}
+	}
+	c := j.notes.claim(claimLiving, text)
+	if c.State != Proved || j.agreeing > 0 {
+		return c
+	}
+	if j.ref != nil && j.ref.bumped() {
+		text = "the backup's hash was computed at a bumped revision, which no member of the running cluster has"
+	}
+	return skippedClaim(claimLiving, text)
+}

@@ -1,0 +1,32 @@
+package verify
+
+import (
+	"slices"
+	"strings"
+)
+
+// MemberVersion is the etcd version that a member reported.
+type MemberVersion struct {
+	Member  string `json:"member"`
+	Version string `json:"version"`
+	Asked   string `json:"asked,omitempty"` // the version that the drill meant to start; empty if unknown
+}
+
+// checkVersionsRun checks that each member ran the requested etcd version.
+func (j *judge) checkVersionsRun() {
+	for _, r := range j.ev.Ran {
+		if r.Asked != "" && r.Version != r.Asked {
+			j.notes.damaged(claimVersion, Finding{Kind: WrongVersion, Member: r.Member},
+				"member %s reports etcd version %s, but was started as version %s", r.Member, r.Version, r.Asked)
+		}
+	}
+}
+
+func (j *judge) versionClaim() Claim {
+	var versions []string
+	for _, r := range j.ev.Ran {
+		versions = append(versions, r.Version)
+	}
+	slices.Sort(versions)
+	return j.notes.claim(claimVersion, "the members reported running etcd "+strings.Join(slices.Compact(versions), " and "))
+}
