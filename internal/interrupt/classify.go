@@ -134,7 +134,7 @@ func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
 		return verify.Ending{Kind: verify.Mute, Member: m.Name}
 	}
 	for _, other := range members {
-		if other != m && !other.Finished || m.Lost {
+		if (other != m && !other.Finished) || m.Lost {
 			return verify.Ending{Kind: verify.Waits, Member: m.Name}
 		}
 	}

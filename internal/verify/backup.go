@@ -46,14 +46,14 @@ func revokedFirst(a, b ledger.Entry) int {
 	return cmp.Or(cmp.Compare(a.Lease, b.Lease), -cmp.Compare(a.Op, b.Op))
 }
 
-// leaseExpiryMargin is the minimum remaining TTL that a lease must have had when the backup was taken to be required in the backup.
+// leaseExpiryMargin exempts leases that were about to expire: a lease with less time left may be absent from the backup.
 const leaseExpiryMargin = time.Minute
 
-// checkGranted requires the backup to contain every acknowledged lease, unless the lease may have expired or the ledger records its
+// checkBackupGrants requires the backup to contain every acknowledged lease, unless it may have expired or the ledger records its
 // revocation. A grant does not advance the revision: its response carries the revision of the preceding write
 // (server/etcdserver/apply/backend.go, LeaseGrant). A missing lease is therefore corruption only if the backup contains a later revision.
 // Otherwise the backup may have been taken before the grant, which is then a lost write.
-func (j *judge) checkGranted(want *baseline) error {
+func (j *judge) checkBackupGrants(want *baseline) error {
 	if j.ev.Source.Taken.At.IsZero() || !j.book.usable() {
 		return nil
 	}

@@ -107,8 +107,8 @@ func (n *findings) hazard(format string, args ...any) {
 	n.hazards = append(n.hazards, Finding{Kind: Hazard, Outcome: Intact, Text: fmt.Sprintf(format, args...)})
 }
 
-// add counts a finding and stores it. Once MaxFindings are stored, only the first finding of each kind is kept; it overwrites one of the
-// last findings.
+// add counts a finding and stores it. Once MaxFindings are stored, a further finding is kept only if its kind is new. It then overwrites
+// one of the last findings.
 func (n *findings) add(claim string, f Finding, format string, args []any) {
 	f.Text = fmt.Sprintf(format, args...)
 	n.count++

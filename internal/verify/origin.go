@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Origin identifies the revision of the old cluster that was restored. It is needed when the user took the backup, so that the drill cannot
-// read it.
+// Origin identifies the revision of the old cluster that was restored. It is needed when the user took the backup, which the drill then
+// cannot read.
 type Origin struct {
 	// Revision is the last revision at which the old cluster's keys and values best match the restored data.
 	Revision int64 `json:"revision"`
@@ -15,8 +15,8 @@ type Origin struct {
 	Least int64 `json:"least"`
 	// Auth is set if the old cluster had authentication enabled.
 	Auth bool `json:"auth,omitempty"`
-	// Shared is set if other clients also write to the cluster, so that only the workload's keys are compared. Least is then the revision
-	// before the workload started.
+	// Shared is set if other clients also write to the cluster, so that only the workload's keys are compared. The minimum revision is then
+	// the revision before the workload started.
 	Shared bool `json:"shared,omitempty"`
 	// Empty is set if the recovered cluster has no data.
 	Empty bool `json:"empty,omitempty"`
@@ -37,7 +37,7 @@ type Shown struct {
 	Keyspace ledger.Stream[ledger.KeyValue]
 }
 
-// FindOrigin determines which revision of the old cluster was restored, given the old cluster's history. The caller must set Origin.Least.
+// FindOrigin determines which revision of the old cluster was restored, given the old cluster's history. It leaves the minimum revision unset.
 //
 // The workload never writes the same value twice, so every revision has a different keyspace than the previous one.
 func FindOrigin(old ledger.Stream[ledger.Record], restored Shown, scratch ledger.Scratch) (Origin, error) {
