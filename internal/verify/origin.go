@@ -37,7 +37,8 @@ type Shown struct {
 	Keyspace ledger.Stream[ledger.KeyValue]
 }
 
-// FindOrigin determines which revision of the old cluster was restored, given the old cluster's history. It leaves the minimum revision unset.
+// FindOrigin determines which revision of the old cluster was restored, given the old cluster's history. The caller sets the minimum
+// revision.
 //
 // The workload never writes the same value twice, so every revision has a different keyspace than the previous one.
 func FindOrigin(old ledger.Stream[ledger.Record], restored Shown, scratch ledger.Scratch) (Origin, error) {

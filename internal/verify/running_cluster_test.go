@@ -12,17 +12,17 @@ func TestRunningClusterDivergence(t *testing.T) {
 		living []MemberHash
 		want   string
 	}{
-		"all are equal":            {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 50)}, none},
-		"different revision":       {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 40)}, "member c differs from a and b"},
-		"the first differs":        {[]MemberHash{quiet("a", 40), quiet("b", 50), quiet("c", 50)}, "member a differs from b and c"},
-		"one has a different hash": {[]MemberHash{busy("a", 77), busy("b", 77), busy("c", 78)}, "member c differs from a and b"},
-		"two of two":               {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
+		"all are equal":      {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 50)}, none},
+		"different revision": {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 40)}, "member c differs from a and b"},
+		"the first differs":  {[]MemberHash{quiet("a", 40), quiet("b", 50), quiet("c", 50)}, "member a differs from b and c"},
+		"different hash":     {[]MemberHash{busy("a", 77), busy("b", 77), busy("c", 78)}, "member c differs from a and b"},
+		"two of two":         {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
 		"two of five": {[]MemberHash{busy("a", 1), busy("b", 77), busy("c", 77), busy("d", 2), busy("e", 77)},
 			"members a and d differ from b, c and e"},
-		"one is not comparable":      {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
-		"later Raft index":           {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
-		"different compaction point": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
-		"a member that was writing":  {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
+		"one is unreadable":      {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
+		"later Raft index":       {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
+		"other compaction point": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
+		"members being written":  {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := alone(newWorld(seeded(3), ordinary))
