@@ -5,44 +5,44 @@ import (
 	"errors"
 )
 
-// Cut drops all packets that come from some members and all that go to some, until the next Cut. Without members it drops nothing. It fails
-// with an error wrapping ErrUnsupported where the runtime cannot do it.
+// Cut drops all packets that the member receives from the members in from or sends to the members in to. It replaces the previous rules, so
+// calling it without members heals the partition. It returns an error wrapping ErrUnsupported if the runtime cannot drop packets.
 func (m *Member) Cut(ctx context.Context, from, to []*Member) error {
-	return m.cut(ctx, "cut off", Cut{From: nodesOf(from), To: nodesOf(to)})
+	return m.cut(ctx, "partition", Cut{From: nodesOf(from), To: nodesOf(to)})
 }
 
-// LosePackets is Cut for so many of a hundred packets, at random.
+// LosePackets is like Cut, but drops only the given percentage of the packets, chosen at random.
 func (m *Member) LosePackets(ctx context.Context, percent int, from, to []*Member) error {
-	return m.cut(ctx, "lose packets of", Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent})
+	return m.cut(ctx, "inject packet loss on", Cut{From: nodesOf(from), To: nodesOf(to), Percent: percent})
 }
 
 func (m *Member) cut(ctx context.Context, verb string, c Cut) error {
-	node, able := m.node.(Filtering)
-	if !able {
-		return m.wrap(verb, Unsupported("this runtime cannot drop packets of members"))
+	node, ok := m.node.(Filtering)
+	if !ok {
+		return m.wrap(verb, Unsupported("this runtime cannot drop packets between members"))
 	}
 	return m.wrap(verb, node.Cut(ctx, c))
 }
 
-// Dropped counts the packets that the last Cut or LosePackets has dropped.
+// Dropped returns the number of packets dropped since the last call to Cut or LosePackets.
 func (m *Member) Dropped(ctx context.Context) (int, error) {
-	node, able := m.node.(Counting)
-	if !able {
-		return 0, m.wrap("count packets of", Unsupported("this runtime cannot count dropped packets"))
+	node, ok := m.node.(Counting)
+	if !ok {
+		return 0, m.wrap("count dropped packets on", Unsupported("this runtime cannot count dropped packets"))
 	}
 	count, err := node.Dropped(ctx)
-	return count, m.wrap("count packets of", err)
+	return count, m.wrap("count dropped packets on", err)
 }
 
-// Reaches tells which of these members accept a connection from this one.
+// Reaches reports, for each of the other members, whether it accepts a connection from m.
 func (m *Member) Reaches(ctx context.Context, others []*Member) ([]bool, error) {
-	node, able := m.node.(Filtering)
-	if !able {
-		return nil, m.wrap("connect from", Unsupported("this runtime cannot connect from member to member"))
+	node, ok := m.node.(Filtering)
+	if !ok {
+		return nil, m.wrap("connect from", Unsupported("this runtime cannot test connections between members"))
 	}
 	reached, err := node.Reaches(ctx, nodesOf(others))
 	if err == nil && len(reached) != len(others) {
-		err = errors.New("the answer is incomplete")
+		err = errors.New("the runtime returned an incomplete result")
 	}
 	return reached, m.wrap("connect from", err)
 }

@@ -5,24 +5,24 @@ import (
 	"time"
 )
 
-var errNotDelaying = Unsupported("this runtime cannot slow down the network of members")
+var errNotDelaying = Unsupported("this runtime cannot add network latency between members")
 
-// Delay has what comes through connections to the member's peer port arrive late, at random between these two times, until the next Delay.
-// Two zeros end it. It fails with an error wrapping ErrUnsupported where the runtime cannot do it.
-func (m *Member) Delay(ctx context.Context, least, most time.Duration) error {
-	node, able := m.node.(Delaying)
-	if !able {
-		return m.wrap("slow down the network of", errNotDelaying)
+// Delay delays the traffic on connections to the member's peer port by a random duration between minDelay and maxDelay, until the next
+// call. Passing zero for both removes the delay. It returns an error wrapping ErrUnsupported if the runtime cannot add latency.
+func (m *Member) Delay(ctx context.Context, minDelay, maxDelay time.Duration) error {
+	node, ok := m.node.(Delaying)
+	if !ok {
+		return m.wrap("add network latency to", errNotDelaying)
 	}
-	return m.wrap("slow down the network of", node.Delay(ctx, least, most))
+	return m.wrap("add network latency to", node.Delay(ctx, minDelay, maxDelay))
 }
 
-// Delayed counts what came late since the last Delay.
+// Delayed returns the number of transmissions that were delayed since the last call to Delay.
 func (m *Member) Delayed(ctx context.Context) (int, error) {
-	node, able := m.node.(Delaying)
-	if !able {
-		return 0, m.wrap("count what came late for", errNotDelaying)
+	node, ok := m.node.(Delaying)
+	if !ok {
+		return 0, m.wrap("count delayed traffic on", errNotDelaying)
 	}
 	count, err := node.Delayed(ctx)
-	return count, m.wrap("count what came late for", err)
+	return count, m.wrap("count delayed traffic on", err)
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// server is an etcd of this process, of a cluster of its own.
+// server is an embedded single-member etcd cluster.
 type server struct {
 	url     string
 	cluster identity.ClusterID
@@ -31,10 +31,16 @@ type server struct {
 func startServer(t *testing.T, token string) *server {
 	t.Helper()
 	config := embed.NewConfig()
-	config.Dir, config.LogLevel, config.UnsafeNoFsync, config.InitialClusterToken = t.TempDir(), "fatal", true, token
-	anyPort, advertised := url.URL{Scheme: "http", Host: "127.0.0.1:0"}, url.URL{Scheme: "http", Host: "127.0.0.1:1"}
-	config.ListenClientUrls, config.ListenPeerUrls = []url.URL{anyPort}, []url.URL{anyPort}
-	config.AdvertiseClientUrls, config.AdvertisePeerUrls = []url.URL{advertised}, []url.URL{advertised}
+	config.Dir = t.TempDir()
+	config.LogLevel = "fatal"
+	config.UnsafeNoFsync = true
+	config.InitialClusterToken = token
+	anyPort := url.URL{Scheme: "http", Host: "127.0.0.1:0"}
+	advertised := url.URL{Scheme: "http", Host: "127.0.0.1:1"}
+	config.ListenClientUrls = []url.URL{anyPort}
+	config.ListenPeerUrls = []url.URL{anyPort}
+	config.AdvertiseClientUrls = []url.URL{advertised}
+	config.AdvertisePeerUrls = []url.URL{advertised}
 	config.InitialCluster = config.InitialClusterFromName(config.Name)
 	etcd, err := embed.StartEtcd(config)
 	if err != nil {
@@ -43,7 +49,8 @@ func startServer(t *testing.T, token string) *server {
 	t.Cleanup(etcd.Close)
 	<-etcd.Server.ReadyNotify()
 	return &server{
-		url: "http://" + etcd.Clients[0].Addr().String(), cluster: identity.ClusterID(etcd.Server.Cluster().ID()),
+		url:     "http://" + etcd.Clients[0].Addr().String(),
+		cluster: identity.ClusterID(etcd.Server.Cluster().ID()),
 	}
 }
 
@@ -57,24 +64,26 @@ func dial(t *testing.T, clientURL string, access Access) *clientv3.Client {
 	return client
 }
 
-// calls are one call of every kind that a drill makes, streams included. Each returns what became of it.
+// calls returns one call for each kind of request that a drill makes, including streams.
 func calls() map[string]func(context.Context, *clientv3.Client) error {
 	return map[string]func(context.Context, *clientv3.Client) error{
-		"get":     func(ctx context.Context, c *clientv3.Client) error { return second(c.Get(ctx, "k")) },
-		"put":     func(ctx context.Context, c *clientv3.Client) error { return second(c.Put(ctx, "k", "v")) },
-		"txn":     func(ctx context.Context, c *clientv3.Client) error { return second(c.Txn(ctx).Commit()) },
-		"grant":   func(ctx context.Context, c *clientv3.Client) error { return second(c.Grant(ctx, 60)) },
-		"leases":  func(ctx context.Context, c *clientv3.Client) error { return second(c.Leases(ctx)) },
-		"members": func(ctx context.Context, c *clientv3.Client) error { return second(c.MemberList(ctx)) },
-		"alarms":  func(ctx context.Context, c *clientv3.Client) error { return second(c.AlarmList(ctx)) },
-		"auth":    func(ctx context.Context, c *clientv3.Client) error { return second(c.AuthStatus(ctx)) },
-		"status":  func(ctx context.Context, c *clientv3.Client) error { return second(c.Status(ctx, c.Endpoints()[0])) },
-		"hash":    func(ctx context.Context, c *clientv3.Client) error { return second(c.HashKV(ctx, c.Endpoints()[0], 0)) },
+		"get":     func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Get(ctx, "k")) },
+		"put":     func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Put(ctx, "k", "v")) },
+		"txn":     func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Txn(ctx).Commit()) },
+		"grant":   func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Grant(ctx, 60)) },
+		"leases":  func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Leases(ctx)) },
+		"members": func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.MemberList(ctx)) },
+		"alarms":  func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.AlarmList(ctx)) },
+		"auth":    func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.AuthStatus(ctx)) },
+		"status":  func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Status(ctx, c.Endpoints()[0])) },
+		"hash": func(ctx context.Context, c *clientv3.Client) error {
+			return errorOf(c.HashKV(ctx, c.Endpoints()[0], 0))
+		},
 		"defragment": func(ctx context.Context, c *clientv3.Client) error {
-			return second(c.Defragment(ctx, c.Endpoints()[0]))
+			return errorOf(c.Defragment(ctx, c.Endpoints()[0]))
 		},
 		"raw grant": func(ctx context.Context, c *clientv3.Client) error {
-			return second(pb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 60}))
+			return errorOf(pb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{TTL: 60}))
 		},
 		"watch": func(ctx context.Context, c *clientv3.Client) error {
 			resp := <-c.Watch(ctx, "k", clientv3.WithCreatedNotify())
@@ -92,100 +101,104 @@ func calls() map[string]func(context.Context, *clientv3.Client) error {
 	}
 }
 
-func second[T any](_ T, err error) error { return err }
+func errorOf[T any](_ T, err error) error { return err }
 
-func TestNoAnswerOfAnotherClusterIsTaken(t *testing.T) {
+func TestDialRejectsResponsesFromOtherClusters(t *testing.T) {
 	old := startServer(t, "old")
 	for name, call := range calls() {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			if err := call(ctx, dial(t, old.url, Access{Cluster: old.cluster})); err != nil {
-				t.Errorf("of the cluster that was asked: %v", err)
+				t.Errorf("expected cluster: got %v, want no error", err)
 			}
 			if err := call(ctx, dial(t, old.url, Access{})); err != nil {
-				t.Errorf("of any cluster: %v", err)
+				t.Errorf("any cluster: got %v, want no error", err)
 			}
 			if err := call(ctx, dial(t, old.url, Access{Cluster: old.cluster + 1})); !errors.Is(err, ErrForeignCluster) {
-				t.Errorf("got %v of another cluster", err)
+				t.Errorf("different cluster: got %v, want ErrForeignCluster", err)
 			}
 		})
 	}
 }
 
-// etcd's own client goes on with whoever comes up at the old address.
-func TestANewClusterAtTheOldAddressIsNotTakenForTheOldOne(t *testing.T) {
+// Without the cluster ID check, etcd's client continues with any cluster that starts at the old address.
+func TestDialDetectsNewClusterAtOldAddress(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := startServer(t, "old"), startServer(t, "new")
-	street := newStreet(t)
-	street.move(old)
-	client, naive := dial(t, street.url(), Access{Cluster: old.cluster}), dial(t, street.url(), Access{})
-	watching := client.Watch(ctx, "k", clientv3.WithCreatedNotify())
-	if resp := <-watching; !resp.Created || resp.Err() != nil {
+	old := startServer(t, "old")
+	newCluster := startServer(t, "new")
+	proxy := newSwitchingProxy(t)
+	proxy.switchTo(old)
+	client := dial(t, proxy.url(), Access{Cluster: old.cluster})
+	naive := dial(t, proxy.url(), Access{})
+	events := client.Watch(ctx, "k", clientv3.WithCreatedNotify())
+	if resp := <-events; !resp.Created || resp.Err() != nil {
 		t.Fatalf("the watch was not created: %+v", resp)
 	}
-	street.move(newCluster)
+	proxy.switchTo(newCluster)
 
-	if resp := <-watching; !errors.Is(resp.Err(), ErrForeignCluster) {
-		t.Errorf("the watch got %+v, %v", resp, resp.Err())
+	if resp := <-events; !errors.Is(resp.Err(), ErrForeignCluster) {
+		t.Errorf("watch: got %+v, %v, want ErrForeignCluster", resp, resp.Err())
 	}
 	if _, err := client.Put(ctx, "k", "v"); !errors.Is(err, ErrForeignCluster) {
-		t.Errorf("got %v for a put", err)
+		t.Errorf("put: got %v, want ErrForeignCluster", err)
 	}
-	answer, err := naive.Get(ctx, "k")
-	if err != nil || identity.ClusterID(answer.Header.ClusterId) != newCluster.cluster {
-		t.Errorf("the control got %v, %v", answer, err)
+	response, err := naive.Get(ctx, "k")
+	if err != nil || identity.ClusterID(response.Header.ClusterId) != newCluster.cluster {
+		t.Errorf("unchecked client: got %v, %v, want a response from the new cluster", response, err)
 	}
 }
 
-// A snapshot does not say whose it is. The server changes here between the question who is there and the snapshot.
-func TestASnapshotOfAnotherClusterIsNotTaken(t *testing.T) {
+// A snapshot stream has no cluster ID. In this test, the server changes between the status request and the snapshot request.
+func TestDialRejectsSnapshotFromOtherCluster(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := startServer(t, "old"), startServer(t, "new")
-	street := newStreet(t)
-	street.move(old)
+	old := startServer(t, "old")
+	newCluster := startServer(t, "new")
+	proxy := newSwitchingProxy(t)
+	proxy.switchTo(old)
 	moves := 0
-	move := func(
+	switchTo := func(
 		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption,
 	) (grpc.ClientStream, error) {
-		street.move(newCluster)
-		conn.WaitForStateChange(ctx, connectivity.Ready) // a stream that begins on the old connection would be repeated
+		proxy.switchTo(newCluster)
+		conn.WaitForStateChange(ctx, connectivity.Ready) // a stream opened on the old connection would be retried
 		moves++
 		return open(ctx, desc, conn, method, append(opts, grpc.WaitForReady(true))...)
 	}
 	client, err := clientv3.New(clientv3.Config{
-		Endpoints: []string{street.url()}, Logger: zap.NewNop(),
-		DialOptions: append(Access{Cluster: old.cluster}.interceptors(), grpc.WithChainStreamInterceptor(move)),
+		Endpoints:   []string{proxy.url()},
+		Logger:      zap.NewNop(),
+		DialOptions: append(Access{Cluster: old.cluster}.interceptors(), grpc.WithChainStreamInterceptor(switchTo)),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer func() { _ = client.Close() }()
 	if err := calls()["snapshot"](ctx, client); !errors.Is(err, ErrForeignCluster) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrForeignCluster", err)
 	}
 	if moves != 1 {
-		t.Errorf("the snapshot was begun %d times", moves)
+		t.Errorf("got %d snapshot requests, want 1", moves)
 	}
 }
 
-// street is an address at which now one server lives and then another.
-type street struct {
+// switchingProxy is a TCP proxy whose target server can be changed.
+type switchingProxy struct {
 	listener net.Listener
 	mu       sync.Mutex
-	resident string
+	target   string
 	open     []net.Conn
 }
 
-func newStreet(t *testing.T) *street {
+func newSwitchingProxy(t *testing.T) *switchingProxy {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &street{listener: listener}
+	s := &switchingProxy{listener: listener}
 	t.Cleanup(func() {
 		_ = listener.Close()
-		s.move(&server{})
+		s.switchTo(&server{})
 	})
 	go func() {
 		for {
@@ -199,23 +212,23 @@ func newStreet(t *testing.T) *street {
 	return s
 }
 
-func (s *street) url() string { return "http://" + s.listener.Addr().String() }
+func (s *switchingProxy) url() string { return "http://" + s.listener.Addr().String() }
 
-// move ends all connections and sends later ones to that server.
-func (s *street) move(to *server) {
+// switchTo closes all connections and forwards new ones to the given server.
+func (s *switchingProxy) switchTo(to *server) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.resident = strings.TrimPrefix(to.url, "http://")
+	s.target = strings.TrimPrefix(to.url, "http://")
 	for _, conn := range s.open {
 		_ = conn.Close()
 	}
 	s.open = nil
 }
 
-func (s *street) connect(from net.Conn) {
+func (s *switchingProxy) connect(from net.Conn) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	to, err := net.Dial("tcp", s.resident)
+	to, err := net.Dial("tcp", s.target)
 	if err != nil {
 		_ = from.Close()
 		return
@@ -225,25 +238,25 @@ func (s *street) connect(from net.Conn) {
 	go func() { _, _ = io.Copy(from, to) }()
 }
 
-// lateAuth is an etcd whose own clock ends a login a moment before the client's does.
+// lateAuth is an auth server on which the login deadline expires just before it does on the client.
 type lateAuth struct{ pb.UnimplementedAuthServer }
 
 func (lateAuth) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
 	return nil, status.Error(codes.DeadlineExceeded, "context deadline exceeded")
 }
 
-func TestALoginThatGetsNoAnswerEndsAtADeadline(t *testing.T) {
+func TestLoginTimeoutIsDeadlineExceeded(t *testing.T) {
 	url := serve(t, func(server *grpc.Server) { pb.RegisterAuthServer(server, lateAuth{}) })
 	client, err := Dial(url, Access{Login: Login{User: "root", Password: "secret"}})
 	if client != nil || !errors.Is(err, ErrNoLogin) || !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, %v", client, err)
+		t.Errorf("got %v, %v, want ErrNoLogin and context.DeadlineExceeded", client, err)
 	}
 	if err == nil || !strings.Contains(err.Error(), "as root") || strings.Contains(err.Error(), "secret") {
-		t.Errorf("the error does not say who, or says too much: %v", err)
+		t.Errorf("got %v, want an error with the user name and without the password", err)
 	}
 }
 
-// oldMaintenance answers as etcd 3.4 does: Alarm has no header.
+// oldMaintenance mimics etcd 3.4, whose Alarm response has no header.
 type oldMaintenance struct {
 	pb.UnimplementedMaintenanceServer
 	cluster uint64
@@ -265,13 +278,13 @@ func TestOnlyAnAlarmMayLackTheClusterID(t *testing.T) {
 	url := serve(t, func(server *grpc.Server) { pb.RegisterMaintenanceServer(server, oldMaintenance{cluster: 7}) })
 	ctx := t.Context()
 	if err := calls()["alarms"](ctx, dial(t, url, Access{Cluster: 7})); err != nil {
-		t.Errorf("alarms of the cluster that was asked: %v", err)
+		t.Errorf("alarms from the expected cluster: got %v, want no error", err)
 	}
 	if err := calls()["alarms"](ctx, dial(t, url, Access{Cluster: 8})); !errors.Is(err, ErrForeignCluster) {
-		t.Errorf("alarms of another cluster: %v", err)
+		t.Errorf("alarms from a different cluster: got %v, want ErrForeignCluster", err)
 	}
 	if err := calls()["hash"](ctx, dial(t, url, Access{Cluster: 7})); !errors.Is(err, ErrForeignCluster) {
-		t.Errorf("a hash of no cluster: %v", err)
+		t.Errorf("hash without a header: got %v, want ErrForeignCluster", err)
 	}
 }
 
@@ -284,7 +297,7 @@ func serve(t *testing.T, register func(*grpc.Server)) string {
 	}
 	server := grpc.NewServer()
 	register(server)
-	go func() { _ = server.Serve(listener) }() // ends with Stop
+	go func() { _ = server.Serve(listener) }() // returns on Stop
 	t.Cleanup(server.Stop)
 	return "http://" + listener.Addr().String()
 }

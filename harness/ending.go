@@ -9,50 +9,52 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
-// Ending is the end of a member's process that the drill did not cause.
+// Ending describes an exit of a member's process that the drill did not cause.
 type Ending struct {
 	Member string `json:"member"`
 	Code   int    `json:"code"`
-	Log    string `json:"log"` // its last lines
-	// Outside is the cause, if it lies outside of etcd: on this machine, or somebody who killed the process. It is empty if etcd is the cause.
+	Log    string `json:"log"` // last lines of the log
+	// Outside is the external cause of the exit, such as a problem on this machine or a signal from another process. It is empty if etcd
+	// itself is the cause.
 	Outside string `json:"outside,omitempty"`
 }
 
-// String describes the ending in a sentence, followed by the last lines of the log.
+// String describes the exit in one sentence, followed by the last lines of the log.
 func (e Ending) String() string {
-	text := fmt.Sprintf("%s ended by itself with code %d", e.Member, e.Code)
+	text := fmt.Sprintf("%s exited unexpectedly with code %d", e.Member, e.Code)
 	if e.Outside != "" {
-		text = fmt.Sprintf("%s ended with code %d: %s", e.Member, e.Code, e.Outside)
+		text = fmt.Sprintf("%s exited with code %d: %s", e.Member, e.Code, e.Outside)
 	}
 	if e.Log != "" {
-		text += "; it printed last:\n" + e.Log
+		text += ". Last log lines:\n" + e.Log
 	}
 	return text
 }
 
-// Ended tells whether the member's process has ended although it was neither stopped nor killed through this Member, and how.
+// Ended reports whether the member's process has exited without being stopped or killed through m, and if so, how.
 func (m *Member) Ended(ctx context.Context) (Ending, bool) {
-	if m.asked.Load() {
+	if m.exitExpected.Load() {
 		return Ending{}, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, endedWithin)
+	ctx, cancel := context.WithTimeout(ctx, exitCheckTimeout)
 	defer cancel()
 	exit, err := m.Wait(ctx)
 	if err != nil {
-		return Ending{}, false // it runs, or was never started
+		return Ending{}, false // still running, or never started
 	}
 	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.LastLines(context.WithoutCancel(ctx), 5)}
 	if strings.Contains(ending.Log, RemovedNotice) {
 		return Ending{}, false
 	}
-	if ending.Outside = exitcause.Cause(exit.Code, ending.Log); exit.OOM {
-		ending.Outside = "the kernel killed it for want of memory"
+	ending.Outside = exitcause.Cause(exit.Code, ending.Log)
+	if exit.OOM {
+		ending.Outside = "it was killed by the kernel's OOM killer"
 	}
 	return ending, true
 }
 
-// ExpectEnd says that the running process may end by itself, because of what was done to it; Ended does not report that.
-func (m *Member) ExpectEnd() { m.asked.Store(true) }
+// ExpectEnd marks the running process as expected to exit, for example because of an injected fault. Ended does not report that exit.
+func (m *Member) ExpectEnd() { m.exitExpected.Store(true) }
 
-// endedWithin is how long a runtime may take to say that a process has ended. One that runs is waited for that long.
-const endedWithin = 50 * time.Millisecond
+// exitCheckTimeout is how long the runtime has to report that a process has exited. Ended blocks this long if the process is running.
+const exitCheckTimeout = 50 * time.Millisecond

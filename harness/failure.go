@@ -2,6 +2,6 @@ package harness
 
 import "errors"
 
-// ErrRuntime marks what the runtime could not do with a member that it made or started: make its node, wait for its end, say
-// where it is reached. It tells nothing about the etcd that runs there, and nothing about that member's data.
+// ErrRuntime indicates that the runtime failed to manage a member, for example to create its node, wait for its exit or look up its
+// address. It implies nothing about etcd or the member's data.
 var ErrRuntime = errors.New("the runtime failed")

@@ -7,45 +7,45 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// Layout is the plan of a cluster: who its members are and which token they are bootstrapped with. It decides every ID of
-// the cluster and can be computed, printed and compared without starting anything.
+// Layout is the bootstrap configuration of a cluster: its members and its cluster token. It determines the cluster ID and all member IDs,
+// and can be computed, printed and compared without starting anything.
 type Layout struct {
 	Token identity.Token `json:"token"`
 	Seats []Seat         `json:"seats"`
 }
 
-// Seat is one member's part of a Layout.
+// Seat is one member's entry in a Layout: the name and peer URL that appear in etcd's --initial-cluster flag.
 type Seat struct {
 	Name    string `json:"name"`
 	PeerURL string `json:"peerURL"`
 }
 
-// MaxMembers is the largest cluster that a drill starts. etcd advises at most 7.
+// MaxMembers is the size of the largest cluster that a drill starts. etcd recommends at most 7 members.
 const MaxMembers = 9
 
-// Placer knows the addresses of members by their names. Every Site is one.
+// Placer looks up a member's URLs and directories by name. Every Site is a Placer.
 type Placer interface {
 	Place(name string) (Place, error)
 }
 
-// NewLayout seats members m1 … mN at their places under this token.
+// NewLayout returns a layout with the given token and size. The members are named m1 to mN and take their peer URLs from places.
 func NewLayout(places Placer, size int, token identity.Token) (Layout, error) {
 	if size < 1 || size > MaxMembers {
-		return Layout{}, fmt.Errorf("lay out cluster: size %d is not between 1 and %d", size, MaxMembers)
+		return Layout{}, fmt.Errorf("create cluster layout: size %d is not between 1 and %d", size, MaxMembers)
 	}
 	layout := Layout{Token: token}
 	for i := range size {
 		name := fmt.Sprintf("m%d", i+1)
 		place, err := places.Place(name)
 		if err != nil {
-			return Layout{}, fmt.Errorf("lay out cluster: %w", err)
+			return Layout{}, fmt.Errorf("create cluster layout: %w", err)
 		}
 		layout.Seats = append(layout.Seats, Seat{Name: name, PeerURL: place.PeerURL})
 	}
 	return layout, nil
 }
 
-// InitialCluster is the value of etcd's --initial-cluster flag for this layout.
+// InitialCluster returns the value of etcd's --initial-cluster flag for this layout.
 func (l Layout) InitialCluster() string {
 	parts := make([]string, 0, len(l.Seats))
 	for _, seat := range l.Seats {
@@ -68,7 +68,7 @@ func (l Layout) ClusterID() identity.ClusterID {
 	return identity.ComputeClusterID(members)
 }
 
-// Names lists the members in the order of their seats.
+// Names returns the member names in layout order.
 func (l Layout) Names() []string {
 	names := make([]string, 0, len(l.Seats))
 	for _, seat := range l.Seats {
@@ -77,8 +77,8 @@ func (l Layout) Names() []string {
 	return names
 }
 
-// QuorumOf returns how many of size members make a quorum.
+// QuorumOf returns the number of members that form a quorum in a cluster of the given size.
 func QuorumOf(size int) int { return size/2 + 1 }
 
-// TolerableLoss returns how many of size members can be lost while quorum stays: (size-1)/2.
+// TolerableLoss returns the number of members that a cluster of the given size can lose without losing quorum.
 func TolerableLoss(size int) int { return (size - 1) / 2 }

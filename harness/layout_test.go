@@ -6,7 +6,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-func TestLayoutSeatsMembersInOrder(t *testing.T) {
+func TestLayoutListsMembersInOrder(t *testing.T) {
 	layout, err := NewLayout(HostPlaces{}, 3, "token")
 	if err != nil {
 		t.Fatal(err)
@@ -20,7 +20,7 @@ func TestLayoutSeatsMembersInOrder(t *testing.T) {
 func TestLayoutRefusesImpossibleSizes(t *testing.T) {
 	for _, size := range []int{-1, 0, MaxMembers + 1} {
 		if layout, err := NewLayout(HostPlaces{}, size, "token"); err == nil {
-			t.Errorf("size %d was laid out as %v", size, layout)
+			t.Errorf("size %d: got layout %v, want an error", size, layout)
 		}
 	}
 }
@@ -33,7 +33,7 @@ func TestLayoutPredictsIDs(t *testing.T) {
 	other := layout
 	other.Token = "two"
 	if layout.ClusterID() == other.ClusterID() {
-		t.Error("another token yields the same cluster")
+		t.Error("different tokens yield the same cluster ID")
 	}
 	seat := layout.Seats[1]
 	if got, want := layout.MemberID(seat), identity.ComputeMemberID([]string{"http://m2:2380"}, "one"); got != want {
@@ -43,15 +43,16 @@ func TestLayoutPredictsIDs(t *testing.T) {
 
 func TestQuorumArithmetic(t *testing.T) {
 	for size := 1; size <= MaxMembers; size++ {
-		quorum, spare := QuorumOf(size), TolerableLoss(size)
+		quorum := QuorumOf(size)
+		spare := TolerableLoss(size)
 		if quorum <= size/2 || quorum > size {
-			t.Errorf("quorum of %d is %d", size, quorum)
+			t.Errorf("QuorumOf(%d) = %d, want a majority", size, quorum)
 		}
 		if size-spare < quorum {
-			t.Errorf("of %d members %d may be lost, which leaves less than the quorum of %d", size, spare, quorum)
+			t.Errorf("size %d: losing %d members leaves fewer than the quorum of %d", size, spare, quorum)
 		}
 		if size-(spare+1) >= quorum {
-			t.Errorf("of %d members %d may be lost, and one more would still leave the quorum of %d", size, spare, quorum)
+			t.Errorf("size %d: tolerable loss is %d, but losing one more still leaves the quorum of %d", size, spare, quorum)
 		}
 	}
 }

@@ -5,29 +5,30 @@ import (
 	"os/exec"
 )
 
-// Workplace is an optional interface for sites whose members are processes in folders of this machine. A program of the user, or a person,
-// can then recover the cluster in place of the drill.
+// Workplace is an optional interface for a Site whose members are local processes with local data directories. On such a site, a user's
+// script or an operator can recover the cluster instead of the drill.
 type Workplace interface {
-	// Programs returns the folder with etcd, etcdutl and etcdctl of this version, as Runtime.Prepare takes it.
+	// Programs returns the directory that contains etcd, etcdutl and etcdctl for the given version, in the form that Runtime.Prepare accepts.
 	Programs(ctx context.Context, version string) (string, error)
-	// Environment returns the variables by which the site knows a process that somebody starts by hand, to end it when the site is closed.
+	// Environment returns the environment variables that mark a manually started process as part of the run, so that closing the site kills
+	// it.
 	Environment() []string
-	// RunProgram runs the command and returns when it has ended. Whatever the command started may go on until the site is closed, which
-	// ends it. An exit code other than 0 is the error of Exited.
+	// RunProgram runs the command and waits for it to exit. Processes that the command starts may keep running until the site is closed. A
+	// non-zero exit code is returned as an *ExitError.
 	RunProgram(ctx context.Context, command *exec.Cmd) error
 }
 
-// Local is what a person needs to work on a member by hand.
+// Local holds the details that an operator needs to work on a local member manually.
 type Local struct {
-	DataDir string // of the member, on this machine; it need not exist
-	PID     int    // of its process; 0 if none runs
+	DataDir string // the member's data directory, which may not exist
+	PID     int    // 0 if the member is not running
 }
 
-// Local returns where the member lives on this machine, and false if its runtime keeps it elsewhere.
+// Local returns the member's data directory and process ID. It returns false if the member is not a local process.
 func (m *Member) Local() (Local, bool) {
-	disk, hasFolder := m.disk.(interface{ Data() string })
+	disk, hasDir := m.disk.(interface{ Data() string })
 	node, isProcess := m.node.(interface{ PID() int })
-	if !hasFolder || !isProcess {
+	if !hasDir || !isProcess {
 		return Local{}, false
 	}
 	return Local{DataDir: disk.Data(), PID: node.PID()}, true

@@ -9,62 +9,62 @@ import (
 	"strings"
 )
 
-// ErrNoLog marks a restored disk without a write-ahead log at the place where its member would look for one. etcd then starts a new log
-// without a warning, and takes its identity from its flags, which it ignores otherwise.
+// ErrNoLog indicates that a restored disk has no write-ahead log (WAL) in the directory where its member would look for one. etcd would
+// silently create a new WAL and take its identity from the bootstrap flags, which it otherwise ignores.
 var ErrNoLog = errors.New("the member would not find its write-ahead log")
 
-// usualLog is where etcd keeps the log if no flag says otherwise, relative to the data directory
-// (server/storage/datadir/datadir.go, ToWALDir).
-const usualLog = "member/wal"
+// defaultWALDir is etcd's default WAL directory, relative to the data directory (server/storage/datadir/datadir.go, ToWALDir).
+const defaultWALDir = "member/wal"
 
-// checkLogs holds every restored disk against the flags of its member.
-func (b ClusterSpec) checkLogs(ctx context.Context, site Site) error {
-	for _, seat := range b.Layout.Seats {
-		disk, restored := b.Disks[seat.Name]
+// checkWALs verifies that every restored disk has its WAL where the member's flags point.
+func (spec ClusterSpec) checkWALs(ctx context.Context, site Site) error {
+	for _, seat := range spec.Layout.Seats {
+		disk, restored := spec.Disks[seat.Name]
 		if !restored {
 			continue
 		}
-		place, err := b.startOptions().Places(site).Place(seat.Name)
+		place, err := spec.startOptions().Places(site).Place(seat.Name)
 		if err != nil {
 			return err
 		}
-		if err := checkLog(ctx, disk, append(Flags(b.Layout, seat, place), b.Args...)); err != nil {
+		if err := checkWAL(ctx, disk, append(Flags(spec.Layout, seat, place), spec.Args...)); err != nil {
 			return fmt.Errorf("member %s: %w", seat.Name, err)
 		}
 	}
 	return nil
 }
 
-// checkLog looks for the log that a member with these flags would open.
-func checkLog(ctx context.Context, disk Disk, args []string) error {
-	sought := logOf(args)
-	if filepath.IsLocal(sought) && hasLog(ctx, disk, sought) {
+// checkWAL verifies that the disk contains the WAL that a member started with args would open.
+func checkWAL(ctx context.Context, disk Disk, args []string) error {
+	expected := walDirOf(args)
+	if filepath.IsLocal(expected) && hasWAL(ctx, disk, expected) {
 		return nil
 	}
-	for _, other := range []string{usualLog, WALName} {
-		if hasLog(ctx, disk, other) {
-			return fmt.Errorf("%w: it looks in %s of its data directory, and the log is in %s; "+
-				"start it with the same --wal-dir as the restore", ErrNoLog, sought, other)
+	for _, other := range []string{defaultWALDir, WALName} {
+		if hasWAL(ctx, disk, other) {
+			return fmt.Errorf("%w: it expects the WAL in %s under its data directory, but the WAL is in %s. "+
+				"Start the member with the --wal-dir that was used for the restore", ErrNoLog, expected, other)
 		}
 	}
-	return fmt.Errorf("%w: it looks in %s of its data directory, and no log is there; restore it first", ErrNoLog, sought)
+	return fmt.Errorf("%w: there is no WAL in %s under its data directory. Restore the member first", ErrNoLog, expected)
 }
 
-// logOf is where a member with these flags keeps its log, relative to its data directory.
-func logOf(args []string) string {
-	data, log := flagOf(args, "data-dir"), flagOf(args, "wal-dir")
-	if log == "" {
-		return usualLog
+// walDirOf returns the WAL directory of a member started with args, relative to its data directory.
+func walDirOf(args []string) string {
+	dataDir := flagValue(args, "data-dir")
+	walDir := flagValue(args, "wal-dir")
+	if walDir == "" {
+		return defaultWALDir
 	}
-	inside, err := filepath.Rel(data, log)
+	relative, err := filepath.Rel(dataDir, walDir)
 	if err != nil {
-		return log
+		return walDir
 	}
-	return inside
+	return relative
 }
 
-// flagOf returns a flag's value; of one that is given twice etcd takes the last.
-func flagOf(args []string, name string) (value string) {
+// flagValue returns the value of the named flag. If the flag is repeated, the last value wins, as in etcd.
+func flagValue(args []string, name string) (value string) {
 	for _, arg := range args {
 		if given, found := strings.CutPrefix(strings.TrimLeft(arg, "-"), name+"="); found {
 			value = given
@@ -73,22 +73,23 @@ func flagOf(args []string, name string) (value string) {
 	return value
 }
 
-// firstSegment is the name of the log's first file (server/storage/wal, walName(0, 0)). A restore makes no other.
+// firstSegment is the name of the first WAL file (server/storage/wal, walName(0, 0)), which is the only one that a restore creates.
 const firstSegment = "0000000000000000-0000000000000000.wal"
 
-func hasLog(ctx context.Context, disk Disk, folder string) bool {
-	return Has(ctx, disk, path.Join(folder, firstSegment))
+func hasWAL(ctx context.Context, disk Disk, dir string) bool {
+	return Has(ctx, disk, path.Join(dir, firstSegment))
 }
 
-// errSeen ends the reading of a file as soon as it is known to exist.
-var errSeen = errors.New("seen")
+// errFileExists aborts the read of a file as soon as the file is known to exist.
+var errFileExists = errors.New("file exists")
 
-type presence struct{}
+// abortingWriter fails the first write with errFileExists.
+type abortingWriter struct{}
 
-func (presence) Write([]byte) (int, error) { return 0, errSeen }
+func (abortingWriter) Write([]byte) (int, error) { return 0, errFileExists }
 
-// Has tells whether the data directory of a disk has this file. It reads no more than the file's beginning.
+// Has reports whether the file exists in the disk's data directory. It reads only the beginning of the file.
 func Has(ctx context.Context, disk Disk, path string) bool {
-	err := disk.Fetch(ctx, path, presence{})
-	return err == nil || errors.Is(err, errSeen)
+	err := disk.Fetch(ctx, path, abortingWriter{})
+	return err == nil || errors.Is(err, errFileExists)
 }

@@ -10,47 +10,48 @@ import (
 	"testing"
 )
 
-func TestAMemberFindsTheLogThatWasRestoredForIt(t *testing.T) {
-	usual, apart := "--data-dir=/disk/data", "--wal-dir=/disk/data/"+WALName
+func TestCheckWAL(t *testing.T) {
+	dataDir := "--data-dir=/disk/data"
+	walDir := "--wal-dir=/disk/data/" + WALName
 	for name, c := range map[string]struct {
 		log   string // relative to the data directory; empty for none
 		flags []string
-		hint  string // of the refusal; empty for none
+		hint  string // expected substring of the error; empty if no error is expected
 	}{
-		"in its place":             {usualLog, []string{usual}, ""},
-		"apart":                    {WALName, []string{usual, apart}, ""},
-		"apart, relative":          {WALName, []string{"--data-dir=data", "--wal-dir=data/" + WALName}, ""},
-		"named in its place":       {usualLog, []string{usual, "--wal-dir=/disk/data/member/wal"}, ""},
-		"apart and forgotten":      {WALName, []string{usual}, "the log is in " + WALName},
-		"in its place and renamed": {usualLog, []string{usual, apart}, "the log is in " + usualLog},
-		"named again by somebody":  {WALName, []string{usual, apart, "--wal-dir=/disk/other"}, "the log is in " + WALName},
-		"none":                     {"", []string{usual}, "restore it first"},
+		"default":                        {defaultWALDir, []string{dataDir}, ""},
+		"separate":                       {WALName, []string{dataDir, walDir}, ""},
+		"separate, relative path":        {WALName, []string{"--data-dir=data", "--wal-dir=data/" + WALName}, ""},
+		"default, explicit flag":         {defaultWALDir, []string{dataDir, "--wal-dir=/disk/data/member/wal"}, ""},
+		"separate, flag missing":         {WALName, []string{dataDir}, "the WAL is in " + WALName},
+		"default, flag points elsewhere": {defaultWALDir, []string{dataDir, walDir}, "the WAL is in " + defaultWALDir},
+		"flag overridden":                {WALName, []string{dataDir, walDir, "--wal-dir=/disk/other"}, "the WAL is in " + WALName},
+		"none":                           {"", []string{dataDir}, "Restore the member first"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			disk := logOnly{path.Join(c.log, firstSegment)}
+			disk := singleFileDisk{path.Join(c.log, firstSegment)}
 			if c.log == "" {
 				disk.file = ""
 			}
-			err := checkLog(t.Context(), disk, c.flags)
+			err := checkWAL(t.Context(), disk, c.flags)
 			if c.hint == "" && err != nil || c.hint != "" && (!errors.Is(err, ErrNoLog) || !strings.Contains(err.Error(), c.hint)) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want ErrNoLog with %q (or no error if that is empty)", err, c.hint)
 			}
 		})
 	}
 }
 
-// logOnly is a disk with one file; empty for none.
-type logOnly struct{ file string }
+// singleFileDisk is a Disk that contains one file, or none if file is empty.
+type singleFileDisk struct{ file string }
 
-func (l logOnly) Fetch(_ context.Context, path string, w io.Writer) error {
-	if l.file == "" || path != l.file {
+func (d singleFileDisk) Fetch(_ context.Context, path string, w io.Writer) error {
+	if d.file == "" || path != d.file {
 		return fs.ErrNotExist
 	}
 	_, err := w.Write([]byte("log"))
 	return err
 }
 
-func (logOnly) Put(context.Context, string, string) error { return errors.ErrUnsupported }
-func (logOnly) Run(context.Context, Command) error        { return errors.ErrUnsupported }
-func (logOnly) CopyTo(context.Context, Disk) error        { return errors.ErrUnsupported }
-func (logOnly) Erase(context.Context) error               { return errors.ErrUnsupported }
+func (singleFileDisk) Put(context.Context, string, string) error { return errors.ErrUnsupported }
+func (singleFileDisk) Run(context.Context, Command) error        { return errors.ErrUnsupported }
+func (singleFileDisk) CopyTo(context.Context, Disk) error        { return errors.ErrUnsupported }
+func (singleFileDisk) Erase(context.Context) error               { return errors.ErrUnsupported }

@@ -14,52 +14,53 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// DialOption changes how the client of a member asks.
+// DialOption configures the client that Member.Dial returns.
 type DialOption func(*Access)
 
-// Patient has the client ask again while the cluster elects a leader or a member falls behind, see Access.Patience. Both happen in healthy
-// clusters: an election on a busy machine, and a member that falls behind on a slow disk.
-func Patient(a *Access) { a.Patience = answeredWithin }
+// Patient is a DialOption that retries requests during a leader election or while the member is lagging; see Access.Patience. Both happen
+// in healthy clusters, for example on a busy machine or a slow disk.
+func Patient(a *Access) { a.Patience = retryTimeout }
 
-// answeredWithin is longer than several failed elections, which etcd repeats every one or two seconds, and longer than a slow disk needs
-// to delete the keys of many leases that end at once.
-const answeredWithin = 2 * time.Minute
+// retryTimeout is longer than several failed elections, which etcd repeats every one or two seconds, and longer than a slow disk needs to
+// delete the keys of many leases that expire at once.
+const retryTimeout = 2 * time.Minute
 
-// repeat is a grpc.UnaryClientInterceptor. When patience ends, what etcd said last is returned as it was said.
-func (a Access) repeat(
+// retryUnary is a grpc.UnaryClientInterceptor that retries transient errors. When Patience runs out, it returns etcd's last error
+// unchanged.
+func (a Access) retryUnary(
 	ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
 ) error {
-	var said error
-	waited := await.Until(ctx, await.Condition{Name: "an answer", Timeout: a.Patience}, func(ctx context.Context) error {
+	var lastErr error
+	waitErr := await.Until(ctx, await.Condition{Name: "a response", Timeout: a.Patience}, func(ctx context.Context) error {
 		err := invoke(ctx, method, req, reply, conn, opts...)
-		if code := status.Code(err); said != nil && (code == codes.DeadlineExceeded || code == codes.Canceled) {
-			return said // that the wait was cut off hides why there was need of it
+		if code := status.Code(err); lastErr != nil && (code == codes.DeadlineExceeded || code == codes.Canceled) {
+			return lastErr // more informative than the cancellation
 		}
-		said = err
-		if passing(err) {
+		lastErr = err
+		if isTransient(err) {
 			return err
 		}
 		return nil
 	})
-	if said == nil {
-		return waited // of a context that had ended before
+	if lastErr == nil {
+		return waitErr // nil on success, or the error of a context that was already done
 	}
-	return said
+	return lastErr
 }
 
-// passing tells whether etcd gave this error because it had no leader at the time, or another one than before, or was behind. What was
-// asked may have been done.
-func passing(err error) bool {
+// isTransient reports whether err means that the cluster had no leader, the leader changed or the member was lagging. The request may still
+// have been applied.
+func isTransient(err error) bool {
 	if err == nil {
 		return false
 	}
-	var known rpctypes.EtcdError
-	if errors.As(rpctypes.Error(err), &known) {
+	var etcdErr rpctypes.EtcdError
+	if errors.As(rpctypes.Error(err), &etcdErr) {
 		return slices.ContainsFunc([]error{
 			rpctypes.ErrNoLeader, rpctypes.ErrNotLeader, rpctypes.ErrLeaderChanged, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail,
 			rpctypes.ErrTimeoutDueToConnectionLost, rpctypes.ErrTimeoutWaitAppliedIndex, rpctypes.ErrTooManyRequests,
-		}, func(one error) bool { return errors.Is(known, one) })
+		}, func(transient error) bool { return errors.Is(etcdErr, transient) })
 	}
-	// raft's ErrProposalDropped, which has no code of etcd's (server/etcdserver/api/v3rpc/util.go, togRPCError)
+	// Raft's ErrProposalDropped has no etcd error code (server/etcdserver/api/v3rpc/util.go, togRPCError).
 	return status.Convert(err).Message() == "raft proposal dropped"
 }

@@ -6,29 +6,29 @@ import (
 	"regexp"
 )
 
-// HostPlaces places every member on a host of its own that is called like the member, at etcd's usual ports.
+// HostPlaces is a Placer that gives every member its own host, named after the member, and etcd's default ports.
 type HostPlaces struct {
-	DataDir  string // where every member finds its data directory; "NAME.etcd", etcd's default, if empty
-	FilesDir string // where every member finds its certificates; "/etc/etcd" if empty
+	DataDir  string // data directory of every member; defaults to "NAME.etcd", as in etcd
+	FilesDir string // certificate directory of every member; defaults to "/etc/etcd"
 }
 
-// etcd's usual ports.
+// etcd's default ports.
 const (
 	ClientPort = "2379"
 	PeerPort   = "2380"
 )
 
-// hostName is what a network name, a container name and a file name can all be.
+// hostName matches names that are valid as host names, container names and file names.
 var hostName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$`)
 
-// ValidName tells whether members, nodes and disks can have this name: letters, digits, "_", "." and "-", of which the last
-// three not first, 63 characters at most.
+// ValidName reports whether name is valid for a member, node or disk. A valid name has at most 63 characters, starts with a letter or
+// digit, and contains only letters, digits, "_", "." and "-".
 func ValidName(name string) bool { return hostName.MatchString(name) }
 
-// Place returns URLs on the member's own network name.
+// Place returns URLs that use the member's name as the host name.
 func (h HostPlaces) Place(name string) (Place, error) {
 	if !ValidName(name) {
-		return Place{}, fmt.Errorf("place member %q: the name has characters that a network name cannot have", name)
+		return Place{}, fmt.Errorf("member name %q is not a valid host name", name)
 	}
 	return Place{
 		PeerURL:         "http://" + name + ":" + PeerPort,

@@ -15,14 +15,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Kept says which cluster goes on: its ID, and those of its members that begin again on the disks that they had. Their nodes
-// must be stopped.
+// Kept identifies an existing cluster to restart: its ID and the members that keep their disks. The members' nodes must be stopped.
 type Kept struct {
 	Cluster identity.ClusterID
 	Members map[string]*Member
 }
 
-// Keep returns what ClusterSpec needs to go on with these members of the cluster.
+// Keep returns the value for ClusterSpec.Kept that restarts the named members on their current disks.
 func (c *Cluster) Keep(names ...string) (*Kept, error) {
 	kept := &Kept{Cluster: c.id, Members: map[string]*Member{}}
 	for _, name := range names {
@@ -35,25 +34,24 @@ func (c *Cluster) Keep(names ...string) (*Kept, error) {
 	return kept, nil
 }
 
-// askVia bounds one request to change the membership.
-const askVia = 5 * time.Second
+// reconfigureTimeout limits one membership change request.
+const reconfigureTimeout = 5 * time.Second
 
-// Addition says how a member joins a living cluster.
+// Addition describes a member to add to a running cluster.
 type Addition struct {
 	Seat Seat
-	Via  string // the member that is asked
-	// Learner adds a member without a vote. It answers serializable reads only, until it is promoted.
+	Via  string // name of the member that receives the request
+	// Learner adds a non-voting member, which serves only serializable reads until it is promoted.
 	Learner bool
-	// Generation keeps the new member's node and disk apart from those of members before it that had the same name.
+	// Generation distinguishes the new member's node and disk from those of earlier members with the same name.
 	Generation int
-	// Within bounds the wait for leave: etcd refuses to add a member until every voter has been connected for 5 s
-	// (server/etcdserver/server.go, HealthInterval), so that the request is repeated until it is accepted.
+	// Within is how long to retry the request. etcd refuses to add a member until every voting member has been connected for 5 seconds
+	// (server/etcdserver/server.go, HealthInterval).
 	Within time.Duration
 }
 
-// Add tells the living cluster of a new member, and prepares that member with an empty disk; it is not started. The
-// returned cluster is this one with the new member; the value itself stays as it is. The member's ID is the one that etcd
-// drew from its URL and the time.
+// Add adds a member to the running cluster and prepares it with an empty disk, but does not start it. It returns a new Cluster that
+// includes the member and leaves c unchanged. etcd derives the member's ID from its peer URL and the current time.
 func (c *Cluster) Add(ctx context.Context, a Addition) (*Cluster, error) {
 	seat := a.Seat
 	id, err := c.register(ctx, a)
@@ -62,7 +60,8 @@ func (c *Cluster) Add(ctx context.Context, a Addition) (*Cluster, error) {
 	}
 	spec := c.spec
 	spec.Generation = a.Generation
-	spec.Disks, spec.Kept = nil, nil
+	spec.Disks = nil
+	spec.Kept = nil
 	spec.Layout = Layout{Token: c.layout.Token, Seats: append(slices.Clone(c.layout.Seats), seat)}
 	spec.Args = append(slices.Clone(spec.Args), "--initial-cluster-state=existing")
 	m, err := prepareMember(ctx, c.site, spec, seat)
@@ -71,27 +70,32 @@ func (c *Cluster) Add(ctx context.Context, a Addition) (*Cluster, error) {
 	}
 	m.id = id
 	return &Cluster{
-		site: c.site, layout: spec.Layout, id: c.id, spec: c.spec, members: append(slices.Clone(c.members), m),
+		site:    c.site,
+		layout:  spec.Layout,
+		id:      c.id,
+		spec:    c.spec,
+		members: append(slices.Clone(c.members), m),
 	}, nil
 }
 
+// register sends the member add request and returns the ID that etcd assigned.
 func (c *Cluster) register(ctx context.Context, a Addition) (id identity.MemberID, err error) {
 	client, err := c.dial(ctx, a.Via)
 	if err != nil {
 		return 0, err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // no requests are in flight
 	add := client.MemberAdd
 	if a.Learner {
 		add = client.MemberAddAsLearner
 	}
-	err = reconfigure(ctx, "leave to add "+a.Seat.Name, a.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
+	err = reconfigure(ctx, "the cluster to add "+a.Seat.Name, a.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
 		response, err := add(ctx, []string{a.Seat.PeerURL})
 		if err == nil {
 			id = identity.MemberID(response.Member.ID)
 		}
-		return addedBefore(err, func() error {
-			added, err := idAt(ctx, client, a.Seat.PeerURL)
+		return ignoreIfAdded(err, func() error {
+			added, err := memberIDByURL(ctx, client, a.Seat.PeerURL)
 			id = added
 			return err
 		})
@@ -99,52 +103,54 @@ func (c *Cluster) register(ctx context.Context, a Addition) (id identity.MemberI
 	if err != nil || id != 0 {
 		return id, err
 	}
-	return idAt(ctx, client, a.Seat.PeerURL)
+	return memberIDByURL(ctx, client, a.Seat.PeerURL)
 }
 
-// addedBefore returns nil instead of a refusal if the member is there. etcd looks at the quorum before it looks at the URL
-// (server/etcdserver/server.go, mayAddMember), so it can refuse a member that an unanswered request has added.
-func addedBefore(refusal error, isThere func() error) error {
-	unready := errors.Is(refusal, rpctypes.ErrMemberNotEnoughStarted) || errors.Is(refusal, rpctypes.ErrUnhealthy)
-	if unready && isThere() == nil {
+// ignoreIfAdded returns nil instead of a quorum error if lookup finds the member. etcd checks quorum before it checks for a duplicate URL
+// (server/etcdserver/server.go, mayAddMember), so it can reject the retry of a request that timed out but was applied.
+func ignoreIfAdded(addErr error, lookup func() error) error {
+	notReady := errors.Is(addErr, rpctypes.ErrMemberNotEnoughStarted) || errors.Is(addErr, rpctypes.ErrUnhealthy)
+	if notReady && lookup() == nil {
 		return nil
 	}
-	return refusal
+	return addErr
 }
 
-// idAt returns the ID of the member that was added with this URL.
-func idAt(ctx context.Context, client *clientv3.Client, peerURL string) (identity.MemberID, error) {
-	ctx, cancel := context.WithTimeout(ctx, answeredWithin)
+// memberIDByURL returns the ID of the member with the given peer URL.
+func memberIDByURL(ctx context.Context, client *clientv3.Client, peerURL string) (identity.MemberID, error) {
+	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
 	defer cancel()
 	response, err := client.MemberList(ctx)
 	if err != nil {
-		return 0, fmt.Errorf("ask which member is at %s: %w", peerURL, err)
+		return 0, fmt.Errorf("look up member with peer URL %s: %w", peerURL, err)
 	}
 	for _, m := range response.Members {
 		if slices.Contains(m.PeerURLs, peerURL) {
 			return identity.MemberID(m.ID), nil
 		}
 	}
-	return 0, fmt.Errorf("no member is at %s, although one was added", peerURL)
+	return 0, fmt.Errorf("a member with peer URL %s was added but is not in the member list", peerURL)
 }
 
-// reconfigure asks for a change of the members until it is granted. What is refused because the cluster is not ready for it has changed
-// nothing. After an election or a timeout the change may have been made, and done is what etcd says when it is then asked for again.
-func reconfigure(ctx context.Context, what string, within time.Duration, done error, ask func(context.Context) error) error {
-	open := false // whether an earlier request may have been granted
-	return await.Until(ctx, await.Condition{Name: what, Interval: 200 * time.Millisecond, Timeout: within}, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, askVia)
+// reconfigure retries a membership change until it succeeds. A request that is rejected because the cluster is not ready has no effect. A
+// request that fails with an election or a timeout may have been applied, so from then on alreadyDone, etcd's error for a repeated change,
+// counts as success.
+func reconfigure(ctx context.Context, goal string, timeout time.Duration, alreadyDone error, request func(context.Context) error) error {
+	maybeApplied := false
+	condition := await.Condition{Name: goal, Interval: 200 * time.Millisecond, Timeout: timeout}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
 		defer cancel()
-		err := ask(ctx)
+		err := request(ctx)
 		switch {
-		case err == nil, open && errors.Is(err, done):
+		case err == nil, maybeApplied && errors.Is(err, alreadyDone):
 			return nil
-		case passing(err), errors.Is(err, context.DeadlineExceeded):
-			open = true
+		case isTransient(err), errors.Is(err, context.DeadlineExceeded):
+			maybeApplied = true
 			return err
 		}
-		for _, unready := range []error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberNotEnoughStarted, rpctypes.ErrMemberLearnerNotReady} {
-			if errors.Is(err, unready) {
+		for _, notReady := range []error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberNotEnoughStarted, rpctypes.ErrMemberLearnerNotReady} {
+			if errors.Is(err, notReady) {
 				return err
 			}
 		}
@@ -152,8 +158,9 @@ func reconfigure(ctx context.Context, what string, within time.Duration, done er
 	})
 }
 
-// Promote gives a learner its vote, as soon as the cluster finds that it has caught up, within the time given.
-func (c *Cluster) Promote(ctx context.Context, via, name string, within time.Duration) error {
+// Promote promotes a learner to a voting member, through the member named via. It retries until the learner has caught up or the timeout
+// expires.
+func (c *Cluster) Promote(ctx context.Context, via, name string, timeout time.Duration) error {
 	m, err := c.Member(name)
 	if err != nil {
 		return fmt.Errorf("promote %s: %w", name, err)
@@ -162,19 +169,20 @@ func (c *Cluster) Promote(ctx context.Context, via, name string, within time.Dur
 	if err != nil {
 		return fmt.Errorf("promote %s: %w", name, err)
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	return reconfigure(ctx, "the promotion of "+name, within, rpctypes.ErrMemberNotLearner, func(ctx context.Context) error {
+	defer client.Close() //nolint:errcheck // no requests are in flight
+	return reconfigure(ctx, "the cluster to promote "+name, timeout, rpctypes.ErrMemberNotLearner, func(ctx context.Context) error {
 		_, err := client.MemberPromote(ctx, uint64(m.id))
 		return err
 	})
 }
 
-// Remove tells the living cluster, through one of its members, that the member of this name is gone for good. The returned
-// cluster is this one without it; the value itself stays as it is. The member's process, if it lives, is told by its peers and
-// ends. Within bounds the wait for leave, as with Addition: etcd does not let go of a member that lives while too few of the others
-// have been connected for 5 s (server/etcdserver/server.go, mayRemoveMember).
-func (c *Cluster) Remove(ctx context.Context, via, name string, within time.Duration) (*Cluster, error) {
-	gone, err := c.Member(name)
+// Remove removes the named member from the running cluster, through the member named via. It returns a new Cluster without the member and
+// leaves c unchanged. If the member is running, it learns of its removal from its peers and exits.
+//
+// The request is retried until the timeout expires, because etcd refuses to remove a running member until enough of the others have been
+// connected for 5 seconds (server/etcdserver/server.go, mayRemoveMember).
+func (c *Cluster) Remove(ctx context.Context, via, name string, timeout time.Duration) (*Cluster, error) {
+	removed, err := c.Member(name)
 	if err != nil {
 		return nil, fmt.Errorf("remove %s: %w", name, err)
 	}
@@ -182,22 +190,22 @@ func (c *Cluster) Remove(ctx context.Context, via, name string, within time.Dura
 	if err != nil {
 		return nil, fmt.Errorf("remove %s: %w", name, err)
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	err = reconfigure(ctx, "leave to remove "+name, within, rpctypes.ErrMemberNotFound, func(ctx context.Context) error {
-		_, err := client.MemberRemove(ctx, uint64(gone.id))
+	defer client.Close() //nolint:errcheck // no requests are in flight
+	err = reconfigure(ctx, "the cluster to remove "+name, timeout, rpctypes.ErrMemberNotFound, func(ctx context.Context) error {
+		_, err := client.MemberRemove(ctx, uint64(removed.id))
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("remove %s: %w", name, err)
 	}
-	less := &Cluster{site: c.site, id: c.id, spec: c.spec, layout: Layout{Token: c.layout.Token}}
+	remaining := &Cluster{site: c.site, id: c.id, spec: c.spec, layout: Layout{Token: c.layout.Token}}
 	for _, m := range c.members {
-		if m != gone {
-			less.members = append(less.members, m)
-			less.layout.Seats = append(less.layout.Seats, m.seat)
+		if m != removed {
+			remaining.members = append(remaining.members, m)
+			remaining.layout.Seats = append(remaining.layout.Seats, m.seat)
 		}
 	}
-	return less, nil
+	return remaining, nil
 }
 
 func (c *Cluster) dial(ctx context.Context, name string) (*clientv3.Client, error) {
@@ -212,12 +220,13 @@ func (c *Cluster) dial(ctx context.Context, name string) (*clientv3.Client, erro
 	return client, err
 }
 
-// RemovedNotice is what a member prints that ends because its peers told it that it is none of theirs any more
-// (server/etcdserver/api/rafthttp/util.go, errMemberRemoved; http.go answers 410 Gone).
+// RemovedNotice is the message that a member logs before it exits because it was removed from the cluster
+// (server/etcdserver/api/rafthttp/util.go, errMemberRemoved; http.go responds with 410 Gone).
 const RemovedNotice = "the member has been permanently removed from the cluster"
 
-// CopyDisks copies the data of these members of a cluster that is down to disks of their own, and returns the cluster as it
-// would go on with them; the originals stay as they are. The generation keeps the copies apart from other disks.
+// CopyDisks creates a new disk for every member of a stopped cluster and copies the named members' data to their new disks. It returns the
+// value for ClusterSpec.Kept that restarts the cluster on the new disks, and leaves the originals unchanged. The generation distinguishes
+// the new disks from existing ones.
 func (c *Cluster) CopyDisks(ctx context.Context, generation int, names ...string) (*Kept, error) {
 	kept := &Kept{Cluster: c.id, Members: map[string]*Member{}}
 	for _, m := range c.members {
@@ -233,14 +242,16 @@ func (c *Cluster) CopyDisks(ctx context.Context, generation int, names ...string
 	return kept, nil
 }
 
-// absentKey is deleted to have something go through raft that changes no revision.
+// absentKey is a key that does not exist. Deleting it commits a Raft entry without changing the revision.
 const absentKey = "etcd-drill-probe"
 
-// AwaitJoined returns when a member that was added to the living cluster answers, and keeps the cluster busy meanwhile through
-// another member. In an idle cluster the new member may never get ready: after it received a snapshot it counts as far behind
-// until it has applied an entry, and refuses its own announcement (server/etcdserver/server.go, applySnapshot does not set the
-// applied index; v3_server.go, maxGapBetweenApplyAndCommitIndex). The entries are deletes of a key that is not there.
-func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, within time.Duration) error {
+// AwaitJoined waits until a newly added member is ready. Meanwhile it commits Raft entries through the member named via, by deleting a key
+// that does not exist.
+//
+// In an idle cluster, the new member may never become ready: after receiving a snapshot it considers itself far behind until it applies an
+// entry, and rejects its own request to publish its attributes (server/etcdserver/server.go, where applySnapshot does not set the applied
+// index; v3_server.go, maxGapBetweenApplyAndCommitIndex).
+func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, timeout time.Duration) error {
 	m, err := c.Member(name)
 	if err != nil {
 		return err
@@ -249,18 +260,18 @@ func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, within time
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // it is asked nothing any more
-	busy, stop := context.WithCancel(ctx)
-	var deleting sync.WaitGroup
-	defer deleting.Wait()
+	defer client.Close() //nolint:errcheck // no requests are in flight
+	deleteCtx, stop := context.WithCancel(ctx)
+	var wg sync.WaitGroup
+	defer wg.Wait()
 	defer stop()
-	deleting.Go(func() {
-		_ = await.Until(busy, await.Condition{Name: "the member", Interval: time.Second}, func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, askVia)
+	wg.Go(func() {
+		_ = await.Until(deleteCtx, await.Condition{Name: "the member", Interval: time.Second}, func(ctx context.Context) error {
+			ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
 			defer cancel()
 			_, err := client.Delete(ctx, absentKey)
 			return errors.Join(errors.New("still joining"), err)
-		}) // it only ends by being stopped
+		}) // runs until stop is called
 	})
-	return m.AwaitReady(ctx, c.id, within)
+	return m.AwaitReady(ctx, c.id, timeout)
 }

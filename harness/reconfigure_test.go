@@ -10,54 +10,55 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 )
 
-func TestAChangeOfMembersIsAskedForUntilItIsGrantedOrWasMade(t *testing.T) {
-	broken, made := errors.New("broken"), errors.New("was made before")
+func TestReconfigureRetries(t *testing.T) {
+	permanent := errors.New("permanent")
+	alreadyDone := errors.New("already done")
 	for name, c := range map[string]struct {
-		answers []error // the last of them is given again and again
-		asked   int     // 0 for more than once, and until the time is over
-		want    error
+		responses []error // the last one is repeated
+		requests  int     // 0 means repeated until the timeout
+		want      error
 	}{
-		"granted": {[]error{nil}, 1, nil},
-		"granted later": {
+		"accepted": {[]error{nil}, 1, nil},
+		"accepted after retries": {
 			[]error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberNotEnoughStarted, rpctypes.ErrMemberLearnerNotReady, nil}, 4, nil,
 		},
-		"broken":                                   {[]error{broken}, 1, broken},
-		"broken later":                             {[]error{rpctypes.ErrUnhealthy, broken}, 2, broken},
-		"made by the request that got no answer":   {[]error{context.DeadlineExceeded, made}, 2, nil},
-		"made while a leader was elected":          {[]error{rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrUnhealthy, made}, 3, nil},
-		"not made by the request without answer":   {[]error{context.DeadlineExceeded, nil}, 2, nil},
-		"made by somebody else before the request": {[]error{rpctypes.ErrUnhealthy, made}, 2, made},
-		"never granted":                            {[]error{rpctypes.ErrUnhealthy}, 0, rpctypes.ErrUnhealthy},
+		"permanent error":                         {[]error{permanent}, 1, permanent},
+		"permanent error after a retry":           {[]error{rpctypes.ErrUnhealthy, permanent}, 2, permanent},
+		"applied by a request that timed out":     {[]error{context.DeadlineExceeded, alreadyDone}, 2, nil},
+		"applied during an election":              {[]error{rpctypes.ErrTimeoutDueToLeaderFail, rpctypes.ErrUnhealthy, alreadyDone}, 3, nil},
+		"not applied by a request that timed out": {[]error{context.DeadlineExceeded, nil}, 2, nil},
+		"applied externally":                      {[]error{rpctypes.ErrUnhealthy, alreadyDone}, 2, alreadyDone},
+		"never accepted":                          {[]error{rpctypes.ErrUnhealthy}, 0, rpctypes.ErrUnhealthy},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				asked := 0
-				err := reconfigure(t.Context(), "leave", time.Minute, made, func(context.Context) error {
-					answer := c.answers[min(asked, len(c.answers)-1)]
-					asked++
-					return answer
+				requests := 0
+				err := reconfigure(t.Context(), "the change", time.Minute, alreadyDone, func(context.Context) error {
+					response := c.responses[min(requests, len(c.responses)-1)]
+					requests++
+					return response
 				})
 				if !errors.Is(err, c.want) || (err == nil) != (c.want == nil) {
 					t.Errorf("got %v, want %v", err, c.want)
 				}
-				if c.asked > 0 && asked != c.asked || c.asked == 0 && asked < 2 {
-					t.Errorf("asked %d times, want %d", asked, c.asked)
+				if c.requests > 0 && requests != c.requests || c.requests == 0 && requests < 2 {
+					t.Errorf("got %d requests, want %d", requests, c.requests)
 				}
 			})
 		})
 	}
 }
 
-func TestAMemberThatAnUnansweredRequestAddedIsNotAskedForAgain(t *testing.T) {
-	absent := errors.New("no member is there")
-	for name, c := range map[string]struct{ refusal, there, want error }{
-		"added before":        {rpctypes.ErrMemberNotEnoughStarted, nil, nil},
-		"not added yet":       {rpctypes.ErrMemberNotEnoughStarted, absent, rpctypes.ErrMemberNotEnoughStarted},
-		"refused for good":    {rpctypes.ErrMemberExist, nil, rpctypes.ErrMemberExist},
-		"granted at the time": {nil, absent, nil},
+func TestIgnoreIfAdded(t *testing.T) {
+	absent := errors.New("member not found")
+	for name, c := range map[string]struct{ addErr, lookupErr, want error }{
+		"added before":    {rpctypes.ErrMemberNotEnoughStarted, nil, nil},
+		"not added yet":   {rpctypes.ErrMemberNotEnoughStarted, absent, rpctypes.ErrMemberNotEnoughStarted},
+		"permanent error": {rpctypes.ErrMemberExist, nil, rpctypes.ErrMemberExist},
+		"accepted":        {nil, absent, nil},
 	} {
-		if got := addedBefore(c.refusal, func() error { return c.there }); !errors.Is(got, c.want) || (got == nil) != (c.want == nil) {
-			t.Errorf("%s: got %v", name, got)
+		if got := ignoreIfAdded(c.addErr, func() error { return c.lookupErr }); !errors.Is(got, c.want) || (got == nil) != (c.want == nil) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }

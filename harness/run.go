@@ -19,46 +19,45 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Run is one run of the program: its ID, its lock, and the record of everything that it makes outside its own memory.
+// Run represents one run of a drill: its ID, its work directory and a record of the external resources that it creates.
 //
-// The record lies in the state directory as RUNID.jsonl and is locked for as long as the process lives; the kernel drops
-// the lock with the process, however that ends. So a record whose lock is free belongs to a dead run, and only such a run
-// is ever swept without being named.
+// The record is the file RUNID.jsonl in the state directory. It stays locked while the process is running, and the kernel releases the lock
+// however the process exits. An unlocked record therefore belongs to a dead run. Only dead runs are cleaned up automatically.
 type Run struct {
-	id      string
-	workDir string
-	// These are those of RunConfig.
-	faultyDisks, slowNetwork bool
+	id          string
+	workDir     string
+	faultyDisks bool // see RunConfig
+	slowNetwork bool // see RunConfig
 
 	mu     sync.Mutex
-	record *os.File // opened under a hidden name; path is where it lies now
+	record *os.File // opened under a temporary name, so use path instead of record.Name
 	path   string
-	marker *os.File // of the work folder; locked like the record
+	marker *os.File // the work directory's marker file, locked like the record
 }
 
-// RunConfig says where a run keeps its record and its working files.
+// RunConfig configures a Run.
 type RunConfig struct {
-	ID       string // from NewRunID; drawn if empty
+	ID       string // from NewRunID; generated if empty
 	StateDir string // holds the records of all runs of this user; created if missing
-	WorkDir  string // the run's own folder; must not exist yet
-	Runtime  string // the name of the runtime that will run members, which is the one to sweep after it
-	Engine   Engine // the engine on which that runtime runs them; see EngineOf
-	// FaultyDisks has the runtime make disks that can be made to misbehave. They are slower.
+	WorkDir  string // the run's work directory; must not exist yet
+	Runtime  string // name of the runtime that runs the members and cleans up after the run
+	Engine   Engine // the engine that the runtime uses; see EngineOf
+	// FaultyDisks requests disks that support fault injection. They are slower than regular disks.
 	FaultyDisks bool
-	// SlowNetwork has the runtime make a network between members that can be slowed down.
+	// SlowNetwork requests a peer network that supports latency injection.
 	SlowNetwork bool
 }
 
-// NewRunID draws an ID for a run: eight hexadecimal digits from crypto/rand.
+// NewRunID returns a random run ID of eight hexadecimal digits.
 func NewRunID() string {
 	var random [4]byte
-	rand.Read(random[:]) // never fails: crypto/rand ends the program instead
+	rand.Read(random[:]) // never returns an error
 	return hex.EncodeToString(random[:])
 }
 
 const recordSuffix = ".jsonl"
 
-// recordHead is the first line of a record, recordItem every other line.
+// recordHead is the first line of a run record.
 type recordHead struct {
 	Run     string    `json:"run"`
 	PID     int       `json:"pid"`
@@ -70,12 +69,13 @@ type recordHead struct {
 	WorkDirBytes []byte `json:"workDirBytes,omitempty"`
 }
 
+// recordItem is any later line of a run record. It identifies one resource.
 type recordItem struct {
 	Kind string `json:"kind"`
 	Name string `json:"name"`
 }
 
-// NewRun opens a run: it draws an ID, makes the work folder and takes the lock. The caller closes it.
+// NewRun creates and locks the run's record and work directory. The caller must call Close or Leave.
 func NewRun(cfg RunConfig) (run *Run, err error) {
 	id := cmp.Or(cfg.ID, NewRunID())
 	workDir, err := filepath.Abs(cfg.WorkDir)
@@ -83,18 +83,27 @@ func NewRun(cfg RunConfig) (run *Run, err error) {
 		return nil, fmt.Errorf("open run: %w", err)
 	}
 	if err := os.MkdirAll(cfg.StateDir, 0o700); err != nil {
-		return nil, fmt.Errorf("open run: make state directory: %w", err)
+		return nil, fmt.Errorf("open run: create state directory: %w", err)
 	}
 	record, err := newRecord(cfg.StateDir, recordHead{
-		Run: id, PID: os.Getpid(), Started: time.Now(), WorkDir: workDir, Runtime: cfg.Runtime, Engine: cfg.Engine,
+		Run:          id,
+		PID:          os.Getpid(),
+		Started:      time.Now(),
+		WorkDir:      workDir,
+		Runtime:      cfg.Runtime,
+		Engine:       cfg.Engine,
 		WorkDirBytes: []byte(workDir),
 	})
 	if err != nil {
 		return nil, fmt.Errorf("open run: %w", err)
 	}
 	run = &Run{
-		id: id, faultyDisks: cfg.FaultyDisks, slowNetwork: cfg.SlowNetwork, workDir: workDir, record: record,
-		path: filepath.Join(cfg.StateDir, id+recordSuffix),
+		id:          id,
+		faultyDisks: cfg.FaultyDisks,
+		slowNetwork: cfg.SlowNetwork,
+		workDir:     workDir,
+		record:      record,
+		path:        filepath.Join(cfg.StateDir, id+recordSuffix),
 	}
 	if run.marker, err = makeWorkDir(workDir, id); err != nil {
 		return nil, errors.Join(fmt.Errorf("open run: %w", err), run.removeRecord())
@@ -102,8 +111,8 @@ func NewRun(cfg RunConfig) (run *Run, err error) {
 	return run, nil
 }
 
-// newRecord writes the record under a hidden name and locks it before anybody can see it, so that no sweep takes a run that
-// is just being born for a dead one.
+// newRecord writes and locks the record under a hidden name before renaming it, so that a concurrent cleanup cannot mistake a starting run
+// for a dead one.
 func newRecord(stateDir string, head recordHead) (*os.File, error) {
 	final := filepath.Join(stateDir, head.Run+recordSuffix)
 	hidden := filepath.Join(stateDir, "."+head.Run)
@@ -121,25 +130,23 @@ func newRecord(stateDir string, head recordHead) (*os.File, error) {
 	return record, nil
 }
 
-// ID returns the run's ID: eight hexadecimal digits that label everything the run makes.
+// ID returns the run ID: eight hexadecimal digits that label every resource of the run.
 func (r *Run) ID() string { return r.id }
 
-// WorkDir returns the run's own folder, which only this user may enter.
+// WorkDir returns the run's work directory, which is accessible only to the current user.
 func (r *Run) WorkDir() string { return r.workDir }
 
-// Note records that the run is about to make something outside this process: a container, a network, a process. It must be
-// called before the thing exists.
+// Note records an external resource of the run, such as a container, network or process. It must be called before the resource is created.
 func (r *Run) Note(kind, name string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := json.NewEncoder(r.record).Encode(recordItem{Kind: kind, Name: name}); err != nil {
-		return fmt.Errorf("note %s %s in run record: %w", kind, name, err)
+		return fmt.Errorf("add %s %s to run record: %w", kind, name, err)
 	}
 	return nil
 }
 
-// Close ends the run: the record goes, and the work folder too unless keepWork is set. The caller has removed everything
-// else before.
+// Close removes the run's record and, unless keepWork is set, its work directory. The caller must have removed all other resources.
 func (r *Run) Close(keepWork bool) error {
 	var err error
 	if keepWork {
@@ -150,11 +157,11 @@ func (r *Run) Close(keepWork bool) error {
 	return errors.Join(err, r.marker.Close(), r.removeRecord())
 }
 
-// Leave ends the run if something could not be removed: it only releases the lock, so that a later sweep finds the
-// record and removes the rest. With keepWork that sweep leaves the work folder alone.
+// Leave is the alternative to Close for a run whose resources could not all be removed. It releases the lock but keeps the record, so that
+// a later cleanup removes the rest. If keepWork is set, that cleanup keeps the work directory.
 func (r *Run) Leave(keepWork bool) error {
 	var err error
-	if keepWork { // a folder without the marker is never removed
+	if keepWork { // a directory without the marker is never removed
 		err = os.Remove(r.marker.Name())
 	}
 	r.mu.Lock()
@@ -168,23 +175,23 @@ func (r *Run) removeRecord() error {
 	return errors.Join(os.Remove(r.path), r.record.Close())
 }
 
-// DeadRun is a run whose process is gone but whose record is still there. The holder of a DeadRun holds its lock.
+// DeadRun is a run whose process has exited without removing its record. A DeadRun holds the lock on the record until Bury or Release is
+// called.
 type DeadRun struct {
 	ID      string
 	WorkDir string
-	Runtime string   // the name of the runtime that ran its members; "docker" if the record does not say
-	Engine  Engine   // on which that runtime ran them; zero if it has none, or the record does not say
-	Things  []string // what the run noted, as "kind name"
-	// Noted is when the run last noted something, which was before the thing came into being.
+	Runtime string   // name of the runtime that ran the members; "docker" if not recorded
+	Engine  Engine   // the engine that the runtime used; zero if there is none or it was not recorded
+	Things  []string // the recorded resources, each as "kind name"
+	// Noted is the time at which the last resource was recorded, which is before that resource was created.
 	Noted  time.Time
 	record *os.File
 	path   string
 }
 
-// DeadRuns returns the runs in this state directory whose process is gone, each locked for the caller, who must Bury or
-// Release every one. Records of living runs are passed over.
+// DeadRuns locks and returns the dead runs in the state directory. The caller must call Bury or Release on each of them.
 func DeadRuns(stateDir string) ([]*DeadRun, error) {
-	entries, err := os.ReadDir(stateDir) // not Glob: people's paths hold brackets
+	entries, err := os.ReadDir(stateDir) // not Glob, because the path may contain brackets
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list run records: %w", err)
 	}
@@ -195,7 +202,7 @@ func DeadRuns(stateDir string) ([]*DeadRun, error) {
 		}
 		run, err := openDead(filepath.Join(stateDir, entry.Name()))
 		if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, fs.ErrNotExist) {
-			continue // alive, or swept by somebody else in this moment
+			continue // still running, or being cleaned up by another process
 		}
 		if err != nil {
 			for _, run := range dead {
@@ -208,7 +215,7 @@ func DeadRuns(stateDir string) ([]*DeadRun, error) {
 	return dead, nil
 }
 
-// DeadIDs names the runs in this state directory whose process is gone, and leaves them as they are.
+// DeadIDs returns the IDs of the dead runs in the state directory without cleaning them up.
 func DeadIDs(stateDir string) ([]string, error) {
 	dead, err := DeadRuns(stateDir)
 	ids := []string{}
@@ -219,32 +226,33 @@ func DeadIDs(stateDir string) ([]string, error) {
 	return ids, err
 }
 
-// LivingIDs names the runs in this state directory whose process is there, or whose record somebody holds just now.
+// LivingIDs returns the IDs of the runs in the state directory whose record is locked, either by the run itself or by a cleanup.
 func LivingIDs(stateDir string) ([]string, error) {
 	entries, err := os.ReadDir(stateDir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("list run records: %w", err)
 	}
 	dead, err := DeadIDs(stateDir)
-	living := []string{}
+	active := []string{}
 	for _, entry := range entries {
 		id, isRecord := strings.CutSuffix(entry.Name(), recordSuffix)
 		if !isRecord || slices.Contains(dead, id) {
 			continue
 		}
-		if _, gone := os.Stat(filepath.Join(stateDir, entry.Name())); gone == nil { // it has not been buried meanwhile
-			living = append(living, id)
+		if _, statErr := os.Stat(filepath.Join(stateDir, entry.Name())); statErr == nil { // not removed in the meantime
+			active = append(active, id)
 		}
 	}
-	return living, err
+	return active, err
 }
 
-// HasRecord tells whether a run has a record in this state directory.
+// HasRecord reports whether the run has a record in the state directory.
 func HasRecord(stateDir, id string) bool {
 	_, err := os.Stat(filepath.Join(stateDir, id+recordSuffix))
 	return err == nil
 }
 
+// openDead locks and reads a run record. It fails with unix.EWOULDBLOCK if the record is already locked.
 func openDead(path string) (*DeadRun, error) {
 	record, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
@@ -253,12 +261,14 @@ func openDead(path string) (*DeadRun, error) {
 	if err := unix.Flock(int(record.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
 		return nil, errors.Join(err, record.Close())
 	}
-	if _, err := os.Stat(path); err != nil { // buried between open and lock
+	if _, err := os.Stat(path); err != nil { // removed between open and lock
 		return nil, errors.Join(err, record.Close())
 	}
 	run := &DeadRun{
-		ID: strings.TrimSuffix(filepath.Base(path), recordSuffix), record: record, path: path,
-		Runtime: "docker", // as long as there was no other, records did not name it
+		ID:      strings.TrimSuffix(filepath.Base(path), recordSuffix),
+		record:  record,
+		path:    path,
+		Runtime: "docker", // older records have no runtime, because Docker was the only one
 	}
 	lines := bufio.NewScanner(record)
 	for first := true; lines.Scan(); first = false {
@@ -284,19 +294,19 @@ func openDead(path string) (*DeadRun, error) {
 	return run, errors.Join(lines.Err(), err)
 }
 
-// Bury removes the dead run's work folder and its record, once everything else that it left is gone.
+// Bury removes the dead run's work directory and record. Call it after all other resources of the run have been removed.
 func (d *DeadRun) Bury() error {
 	if err := RemoveWork(d.WorkDir, d.ID); err != nil {
-		return errors.Join(fmt.Errorf("bury run %s: %w", d.ID, err), d.Release())
+		return errors.Join(fmt.Errorf("clean up run %s: %w", d.ID, err), d.Release())
 	}
 	return errors.Join(os.Remove(d.path), d.record.Close())
 }
 
-// Release gives up the lock and leaves the record for a later sweep.
+// Release unlocks the record and keeps it for a later cleanup.
 func (d *DeadRun) Release() error { return d.record.Close() }
 
-// FaultyDisks tells whether disks of this run must be able to misbehave.
+// FaultyDisks reports whether the run's disks must support fault injection.
 func (r *Run) FaultyDisks() bool { return r.faultyDisks }
 
-// SlowNetwork tells whether the network between members of this run must be one that can be slowed down.
+// SlowNetwork reports whether the run's peer network must support latency injection.
 func (r *Run) SlowNetwork() bool { return r.slowNetwork }

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hold makes a folder that cannot be removed until it is released.
-func hold(t *testing.T, dir string) (release func()) {
+// preventRemoval makes dir impossible to remove until release is called.
+func preventRemoval(t *testing.T, dir string) (release func()) {
 	t.Helper()
-	if os.Getuid() == 0 { // to whom every folder is open, but one that something is mounted on
+	if os.Getuid() == 0 { // root ignores permissions, but cannot remove a mount point
 		if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=1m"); err != nil {
 			t.Skipf("root cannot mount here: %v", err)
 		}
@@ -32,7 +32,7 @@ func hold(t *testing.T, dir string) (release func()) {
 	}
 }
 
-func TestWorkFolderThatCouldNotBeRemovedIsStillKnown(t *testing.T) {
+func TestFailedWorkDirRemovalCanBeResumed(t *testing.T) {
 	dir := t.TempDir()
 	work := filepath.Join(dir, "work")
 	run, err := NewRun(RunConfig{StateDir: filepath.Join(dir, "state"), WorkDir: work})
@@ -43,16 +43,16 @@ func TestWorkFolderThatCouldNotBeRemovedIsStillKnown(t *testing.T) {
 	if err := os.MkdirAll(disk, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	release := hold(t, disk)
+	release := preventRemoval(t, disk)
 	err = RemoveWork(work, run.ID())
 	release()
 	if err == nil {
-		t.Fatal("what cannot be removed was removed")
+		t.Fatal("RemoveWork succeeded, want an error")
 	}
 	if err := run.Close(false); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(work); err == nil {
-		t.Error("the work folder stays, and nothing knows of it")
+		t.Error("the work directory still exists after Close")
 	}
 }

@@ -20,7 +20,7 @@ func TestDeadRunWithNonUTF8PathIsRemoved(t *testing.T) {
 	}
 	dead, err := DeadRuns(state)
 	if err != nil || len(dead) != 1 {
-		t.Fatalf("got %v, %v", dead, err)
+		t.Fatalf("got %v, %v, want one dead run", dead, err)
 	}
 	if err := dead[0].Bury(); err != nil {
 		t.Fatal(err)

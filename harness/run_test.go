@@ -12,7 +12,7 @@ import (
 	"testing"
 )
 
-// TestMain lets this test program act as a harness that dies: a run whose process is gone cannot be had otherwise.
+// TestMain lets the test binary act as a separate process that holds a run, so that tests can kill it to get a dead run.
 func TestMain(m *testing.M) {
 	if dir := os.Getenv("TEST_RUN_AND_WAIT"); dir != "" {
 		os.Exit(runAndWait(dir))
@@ -31,11 +31,11 @@ func runAndWait(dir string) int {
 		return 1
 	}
 	fmt.Println(run.ID())
-	bufio.NewReader(os.Stdin).ReadByte() //nolint:errcheck // it waits to be killed
+	bufio.NewReader(os.Stdin).ReadByte() //nolint:errcheck // blocks until the process is killed
 	return 0
 }
 
-// startRun starts another process with a run of its own below dir and returns its ID.
+// startRun starts a child process that opens a run under dir, and returns the run ID.
 func startRun(t *testing.T, dir string) (id string, kill func()) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), os.Args[0])
@@ -52,7 +52,7 @@ func startRun(t *testing.T, dir string) (id string, kill func()) {
 	}
 	lines := bufio.NewScanner(out)
 	if !lines.Scan() {
-		t.Fatalf("the other process told no ID: %v", cmd.Wait())
+		t.Fatalf("the child process printed no run ID: %v", cmd.Wait())
 	}
 	return lines.Text(), func() {
 		if err := cmd.Process.Kill(); err != nil {
@@ -62,47 +62,48 @@ func startRun(t *testing.T, dir string) (id string, kill func()) {
 	}
 }
 
-func TestLivingRunIsNotDead(t *testing.T) {
+func TestActiveRunIsNotDead(t *testing.T) {
 	dir := t.TempDir()
 	_, kill := startRun(t, dir)
 	defer kill()
 	dead, err := DeadRuns(filepath.Join(dir, "state"))
 	if err != nil || len(dead) != 0 {
-		t.Errorf("a living run was taken for dead: %v %v", dead, err)
+		t.Errorf("got %v, %v, want no dead runs", dead, err)
 	}
 }
 
-func TestKilledRunIsFoundAndBuried(t *testing.T) {
+func TestKilledRunIsFoundAndRemoved(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "runs [1]")
 	id, kill := startRun(t, dir)
 	kill()
-	state, work := filepath.Join(dir, "state"), filepath.Join(dir, "work")
+	state := filepath.Join(dir, "state")
+	work := filepath.Join(dir, "work")
 	dead, err := DeadRuns(state)
 	if err != nil || len(dead) != 1 {
 		t.Fatalf("found %v, %v; want the one that was killed", dead, err)
 	}
 	if dead[0].ID != id || dead[0].WorkDir != work || !slices.Equal(dead[0].Things, []string{"container c-1"}) {
-		t.Errorf("found %+v, want run %s with work folder %s and its container", dead[0], id, work)
+		t.Errorf("found %+v, want run %s with work directory %s and its container", dead[0], id, work)
 	}
 	if again, err := DeadRuns(state); err != nil || len(again) != 0 {
-		t.Errorf("a run that somebody is sweeping was handed out again: %v %v", again, err)
+		t.Errorf("got %v, %v, want no dead runs while the record is locked", again, err)
 	}
 	if err := dead[0].Bury(); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(work); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("the work folder is still there (%v)", err)
+		t.Errorf("the work directory is still there (%v)", err)
 	}
-	if left, err := os.ReadDir(state); err != nil || len(left) != 0 {
-		t.Errorf("the record is still there: %v %v", left, err)
+	if entries, err := os.ReadDir(state); err != nil || len(entries) != 0 {
+		t.Errorf("the record is still there: %v %v", entries, err)
 	}
 }
 
-func TestARunThatLivesIsToldFromOneThatHasDied(t *testing.T) {
+func TestLivingIDs(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "runs [1]")
 	state := filepath.Join(dir, "state")
-	if living, err := LivingIDs(state); err != nil || len(living) > 0 {
-		t.Errorf("got %q, %v where nobody ever ran", living, err)
+	if active, err := LivingIDs(state); err != nil || len(active) > 0 {
+		t.Errorf("got %q, %v, want no runs in a new state directory", active, err)
 	}
 	run, err := NewRun(RunConfig{StateDir: state, WorkDir: filepath.Join(dir, "work")})
 	if err != nil {
@@ -111,14 +112,14 @@ func TestARunThatLivesIsToldFromOneThatHasDied(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(state, "0badcafe"+recordSuffix), []byte("{}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if living, err := LivingIDs(state); err != nil || !slices.Equal(living, []string{run.ID()}) {
-		t.Errorf("got %q, %v, want %s", living, err, run.ID())
+	if active, err := LivingIDs(state); err != nil || !slices.Equal(active, []string{run.ID()}) {
+		t.Errorf("got %q, %v, want %s", active, err, run.ID())
 	}
 	if err := run.Close(false); err != nil {
 		t.Fatal(err)
 	}
-	if living, err := LivingIDs(state); err != nil || len(living) > 0 {
-		t.Errorf("got %q, %v when none lives", living, err)
+	if active, err := LivingIDs(state); err != nil || len(active) > 0 {
+		t.Errorf("got %q, %v, want no runs after Close", active, err)
 	}
 }
 
@@ -129,7 +130,7 @@ func TestReleasedRunIsFoundAgain(t *testing.T) {
 	for range 2 {
 		dead, err := DeadRuns(filepath.Join(dir, "state"))
 		if err != nil || len(dead) != 1 {
-			t.Fatalf("found %v, %v", dead, err)
+			t.Fatalf("got %v, %v, want one dead run", dead, err)
 		}
 		if err := dead[0].Release(); err != nil {
 			t.Fatal(err)
@@ -147,14 +148,14 @@ func TestClosedRunLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, sub := range []string{"state", "work"} {
-		left, err := os.ReadDir(filepath.Join(dir, sub))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) || len(left) != 0 {
-			t.Errorf("%s still holds %v (%v)", sub, left, err)
+		entries, err := os.ReadDir(filepath.Join(dir, sub))
+		if err != nil && !errors.Is(err, fs.ErrNotExist) || len(entries) != 0 {
+			t.Errorf("%s still holds %v (%v)", sub, entries, err)
 		}
 	}
 }
 
-func TestRunKeepsItsWorkFolderIfAsked(t *testing.T) {
+func TestCloseKeepsWorkDirOnRequest(t *testing.T) {
 	dir := t.TempDir()
 	run, err := NewRun(RunConfig{StateDir: filepath.Join(dir, "state"), WorkDir: filepath.Join(dir, "work")})
 	if err != nil {
@@ -164,45 +165,46 @@ func TestRunKeepsItsWorkFolderIfAsked(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "work")); err != nil {
-		t.Errorf("the work folder went: %v", err)
+		t.Errorf("the work directory was removed: %v", err)
 	}
 }
 
-func TestForeignWorkFolderIsNeverRemoved(t *testing.T) {
+func TestForeignWorkDirIsNeverRemoved(t *testing.T) {
 	dir := t.TempDir()
-	mine := filepath.Join(dir, "mine")
-	if err := os.WriteFile(mine, []byte("precious"), 0o600); err != nil {
+	userFile := filepath.Join(dir, "mine")
+	if err := os.WriteFile(userFile, []byte("precious"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := RemoveWork(dir, "00000000"); err != nil {
-		t.Errorf("a folder without a marker is simply left alone, got %v", err)
+		t.Errorf("directory without a marker: got %v, want no error", err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, workMarker), []byte("11111111"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	if err := RemoveWork(dir, "00000000"); err == nil {
-		t.Error("the folder of another run was removed without an error")
+		t.Error("directory of a different run: got no error, want one")
 	}
-	if _, err := os.Stat(mine); err != nil {
-		t.Errorf("a file that is not ours is gone: %v", err)
+	if _, err := os.Stat(userFile); err != nil {
+		t.Errorf("the user's file was removed: %v", err)
 	}
 }
 
-func TestRunDoesNotTakeAnExistingWorkFolder(t *testing.T) {
+func TestNewRunRejectsExistingWorkDir(t *testing.T) {
 	dir := t.TempDir()
 	state := filepath.Join(dir, "state")
 	if _, err := NewRun(RunConfig{StateDir: state, WorkDir: dir}); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("got %v, want an error that the folder exists", err)
+		t.Errorf("got %v, want fs.ErrExist", err)
 	}
-	if left, err := os.ReadDir(state); err != nil || len(left) != 0 {
-		t.Errorf("the failed run left %v (%v)", left, err)
+	if entries, err := os.ReadDir(state); err != nil || len(entries) != 0 {
+		t.Errorf("the failed run left %v (%v)", entries, err)
 	}
 }
 
-func TestRunThatIsLeftIsSwept(t *testing.T) {
+func TestLeaveKeepsRecordForCleanup(t *testing.T) {
 	for _, keep := range []bool{false, true} {
 		dir := t.TempDir()
-		state, work := filepath.Join(dir, "state"), filepath.Join(dir, "work")
+		state := filepath.Join(dir, "state")
+		work := filepath.Join(dir, "work")
 		run, err := NewRun(RunConfig{StateDir: state, WorkDir: work})
 		if err != nil {
 			t.Fatal(err)
@@ -218,7 +220,7 @@ func TestRunThatIsLeftIsSwept(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := os.Stat(work); (err == nil) != keep {
-			t.Errorf("the work folder, which is to stay or not (%t): %v", keep, err)
+			t.Errorf("keepWork is %t, but stat of the work directory returned %v", keep, err)
 		}
 	}
 }

@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// StartOptions change how members start, compared with etcd's recovery page. A restored cluster needs the same options as the lost
-// one: its member IDs depend on the URLs, and a member that does not find its write-ahead log silently starts an empty one.
+// StartOptions are deviations from the member configuration in etcd's disaster recovery guide. A restored cluster needs the same options as
+// the original: member IDs depend on the URLs, and a member that does not find its WAL silently creates an empty one.
 type StartOptions struct {
 	TLS         bool // peers and clients use TLS with certificates
-	SeparateWAL bool // the write-ahead log has a directory of its own
+	SeparateWAL bool // the WAL has a dedicated directory
 }
 
-// Places returns where members are that are started with these options: the same places, with other URLs.
-func (m StartOptions) Places(places Placer) Placer { return placesWithOptions{places, m} }
+// Places returns a Placer that applies the options to the results of places.
+func (o StartOptions) Places(places Placer) Placer { return placesWithOptions{places, o} }
 
 type placesWithOptions struct {
 	Placer
@@ -21,12 +21,12 @@ type placesWithOptions struct {
 }
 
 // Place implements Placer.
-func (m placesWithOptions) Place(name string) (Place, error) {
-	place, err := m.Placer.Place(name)
-	if m.options.TLS {
-		place = place.secured()
+func (p placesWithOptions) Place(name string) (Place, error) {
+	place, err := p.Placer.Place(name)
+	if p.options.TLS {
+		place = place.withTLS()
 	}
-	place.SeparateWAL = place.SeparateWAL || m.options.SeparateWAL
+	place.SeparateWAL = place.SeparateWAL || p.options.SeparateWAL
 	return place, err
 }
 
@@ -35,8 +35,8 @@ const (
 	secureScheme = "https://"
 )
 
-// secured is the place with TLS.
-func (p Place) secured() Place {
+// withTLS returns a copy of p with https URLs.
+func (p Place) withTLS() Place {
 	for _, url := range []*string{&p.PeerURL, &p.ClientURL, &p.ListenPeerURL, &p.ListenClientURL} {
 		if rest, plain := strings.CutPrefix(*url, plainScheme); plain {
 			*url = secureScheme + rest
@@ -45,19 +45,18 @@ func (p Place) secured() Place {
 	return p
 }
 
-// tls tells whether a member at this place speaks TLS.
-func (p Place) tls() bool { return strings.HasPrefix(p.ListenClientURL, secureScheme) }
+// usesTLS reports whether the member serves TLS.
+func (p Place) usesTLS() bool { return strings.HasPrefix(p.ListenClientURL, secureScheme) }
 
-// WALName is the folder in which a member keeps its write-ahead log if it keeps it apart. It lies in the data directory, so
-// that it is kept, copied and lost with it; etcd knows it by its flag alone, wherever it lies.
+// WALName is the name of the dedicated WAL directory that SeparateWAL selects. It is inside the data directory, so that it is kept, copied
+// and lost together with the data. etcd finds it only through --wal-dir, wherever it is.
 const WALName = "wal-apart"
 
-// WALDir is where a member at this place keeps its write-ahead log, if SeparateWAL is set.
+// WALDir returns the member's WAL directory if SeparateWAL is set.
 func (p Place) WALDir() string { return path.Join(p.DataDir, WALName) }
 
-// Flags returns the flags with which a member of this layout is started at this place: those of etcd's recovery page, the
-// same for a new and for a restored member, because etcd ignores the bootstrap flags where a write-ahead log exists; and
-// those of the start options that the place shows.
+// Flags returns the etcd flags for a member: the flags from etcd's disaster recovery guide, plus the TLS and WAL flags that place implies.
+// New and restored members get the same flags, because etcd ignores the bootstrap flags if a WAL exists.
 func Flags(layout Layout, seat Seat, place Place) []string {
 	flags := []string{
 		"--name=" + seat.Name,
@@ -73,26 +72,26 @@ func Flags(layout Layout, seat Seat, place Place) []string {
 	if place.SeparateWAL {
 		flags = append(flags, "--wal-dir="+place.WALDir())
 	}
-	if place.tls() {
+	if place.usesTLS() {
 		flags = append(flags, securityFlags(place.FilesDir)...)
 	}
 	return flags
 }
 
-// CtlFlags returns the flags with which etcdctl asks the member at this place.
+// CtlFlags returns the etcdctl flags for connecting to the member at place.
 func CtlFlags(place Place) []string {
 	flags := []string{"--endpoints", place.ClientURL}
-	if place.tls() {
+	if place.usesTLS() {
 		flags = append(flags, "--cacert", path.Join(place.FilesDir, authorityFile),
 			"--cert", path.Join(place.FilesDir, "client.pem"), "--key", path.Join(place.FilesDir, "client-key.pem"))
 	}
 	return flags
 }
 
-// ListenURLs returns where a member with these flags listens for clients and for peers; empty where they do not say. Of a flag
-// that is given twice etcd takes the last, and of several URLs this the first.
+// ListenURLs returns the client and peer listen URLs in the given etcd flags, or "" for a missing flag. If a flag is repeated, the last
+// value wins, as in etcd. If the value lists several URLs, the first is returned.
 func ListenURLs(args []string) Endpoint {
-	client, _, _ := strings.Cut(flagOf(args, "listen-client-urls"), ",")
-	peer, _, _ := strings.Cut(flagOf(args, "listen-peer-urls"), ",")
+	client, _, _ := strings.Cut(flagValue(args, "listen-client-urls"), ",")
+	peer, _, _ := strings.Cut(flagValue(args, "listen-peer-urls"), ",")
 	return Endpoint{Client: client, Peer: peer}
 }

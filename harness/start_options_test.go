@@ -6,11 +6,12 @@ import (
 	"testing"
 )
 
-func TestStartOptionsShowInPlacesAndFlags(t *testing.T) {
+func TestStartOptionsAffectPlacesAndFlags(t *testing.T) {
 	for name, c := range map[string]struct {
-		options      StartOptions
-		scheme       string
-		flags, never []string
+		options   StartOptions
+		scheme    string
+		flags     []string
+		forbidden []string
 	}{
 		"plain":        {StartOptions{}, "http", nil, []string{"--wal-dir", "file", "cert"}},
 		"separate WAL": {StartOptions{SeparateWAL: true}, "http", []string{"--wal-dir=m1.etcd/wal-apart"}, []string{"file", "cert"}},
@@ -48,19 +49,19 @@ func TestStartOptionsShowInPlacesAndFlags(t *testing.T) {
 					t.Errorf("the flags lack %s: %v", want, flags)
 				}
 			}
-			if more := len(flags) - len(Flags(layout, layout.Seats[0], plain)); more != len(c.flags) {
-				t.Errorf("%d flags more than those of the plain options, want %d: %v", more, len(c.flags), flags)
+			if extra := len(flags) - len(Flags(layout, layout.Seats[0], plain)); extra != len(c.flags) {
+				t.Errorf("got %d more flags than with default options, want %d: %v", extra, len(c.flags), flags)
 			}
-			for _, never := range c.never {
-				if slices.ContainsFunc(flags, func(flag string) bool { return strings.Contains(flag, never) }) {
-					t.Errorf("the flags have %q: %v", never, flags)
+			for _, forbidden := range c.forbidden {
+				if slices.ContainsFunc(flags, func(flag string) bool { return strings.Contains(flag, forbidden) }) {
+					t.Errorf("the flags have %q: %v", forbidden, flags)
 				}
 			}
 		})
 	}
 }
 
-func TestEtcdctlIsToldWhatTheMemberAsksFor(t *testing.T) {
+func TestCtlFlags(t *testing.T) {
 	for options, want := range map[StartOptions]string{
 		{}: "--endpoints http://m1:2379",
 		{TLS: true}: "--endpoints https://m1:2379 --cacert /etc/etcd/ca.pem --cert /etc/etcd/client.pem " +
@@ -76,7 +77,7 @@ func TestEtcdctlIsToldWhatTheMemberAsksFor(t *testing.T) {
 	}
 }
 
-func TestTheLastOfAFlagCounts(t *testing.T) {
+func TestListenURLsUsesLastFlag(t *testing.T) {
 	got := ListenURLs([]string{
 		"--listen-client-urls=http://a:1", "-listen-peer-urls=http://b:2,http://c:3", "--listen-client-urls=https://d:4", "--name=m1",
 	})
@@ -85,7 +86,7 @@ func TestTheLastOfAFlagCounts(t *testing.T) {
 	}
 }
 
-func TestALayoutMustSpeakWhatItsMembersSpeak(t *testing.T) {
+func TestCheckScheme(t *testing.T) {
 	security, err := NewSecurity("test")
 	if err != nil {
 		t.Fatal(err)
@@ -106,7 +107,7 @@ func TestALayoutMustSpeakWhatItsMembersSpeak(t *testing.T) {
 		}
 		err = ClusterSpec{Layout: layout, Security: c.security}.checkScheme()
 		if (err == nil) != c.fits {
-			t.Errorf("options %+v, security %t: %v", c.options, c.security != nil, err)
+			t.Errorf("options %+v, security %t: got %v, want success: %t", c.options, c.security != nil, err, c.fits)
 		}
 	}
 }

@@ -7,23 +7,26 @@ import (
 	"time"
 )
 
-// stopWithin is how long a member may take to end when it is replaced by one of another version.
-const stopWithin = 30 * time.Second
+// stopTimeout is how long a member may take to shut down during an upgrade.
+const stopTimeout = 30 * time.Second
 
-// Upgrade stops a member of the living cluster and starts it on its data with another etcd, as in a rolling upgrade or downgrade. The
-// returned cluster is this one with the new member; the value itself stays as it is. The generation keeps the new node apart from the old
-// one.
+// Upgrade stops a member of the running cluster and restarts it on the same data with a different etcd build, as in a rolling upgrade or
+// downgrade. It returns a new Cluster with the replaced member and leaves c unchanged. The generation distinguishes the new node from the
+// old one.
 func (c *Cluster) Upgrade(ctx context.Context, name, etcd string, generation int) (*Cluster, error) {
 	kept, err := c.Keep(name)
 	if err != nil {
 		return nil, fmt.Errorf("upgrade %s: %w", name, err)
 	}
 	old := kept.Members[name]
-	if _, err := old.Stop(ctx, stopWithin); err != nil {
+	if _, err := old.Stop(ctx, stopTimeout); err != nil {
 		return nil, fmt.Errorf("upgrade %s: %w", name, err)
 	}
 	spec := c.spec
-	spec.Kept, spec.Disks, spec.Etcd, spec.Generation = kept, nil, etcd, generation
+	spec.Kept = kept
+	spec.Disks = nil
+	spec.Etcd = etcd
+	spec.Generation = generation
 	member, err := prepareMember(ctx, c.site, spec, old.seat)
 	if err != nil {
 		return nil, fmt.Errorf("upgrade %s: %w", name, err)

@@ -11,49 +11,49 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// workMarker lies in the work folder of every run that has not ended, and holds the run's ID. The run holds a lock on it. A folder without
-// it is never removed.
+// workMarker is the file that marks the work directory of an unfinished run. It contains the run ID and is locked by the run. A directory
+// without it is never removed.
 const workMarker = ".etcd-drill-run"
 
-// makeWorkDir makes the folder and returns its marker, locked.
+// makeWorkDir creates the work directory and returns its locked marker file.
 func makeWorkDir(dir, id string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o700); err != nil {
-		return nil, fmt.Errorf("make work folder: %w", err)
+		return nil, fmt.Errorf("create work directory: %w", err)
 	}
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make work folder: %w", err)
+		return nil, fmt.Errorf("create work directory: %w", err)
 	}
 	marker, err := os.OpenFile(filepath.Join(dir, workMarker), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
-		return nil, fmt.Errorf("mark work folder: %w", err)
+		return nil, fmt.Errorf("mark work directory: %w", err)
 	}
 	if _, err := marker.WriteString(id); err != nil {
-		return nil, errors.Join(fmt.Errorf("mark work folder: %w", err), marker.Close())
+		return nil, errors.Join(fmt.Errorf("mark work directory: %w", err), marker.Close())
 	}
-	_ = unix.Flock(int(marker.Fd()), unix.LOCK_EX) // where a file system has no locks, IsAlive errs on the safe side
+	_ = unix.Flock(int(marker.Fd()), unix.LOCK_EX) // on a file system without locks, IsAlive assumes that the run is active
 	return marker, nil
 }
 
-// Trace is something that carries the ID of a run: a container, a process, a work folder.
+// Trace is a resource that is labeled with a run ID, such as a container, a process or a work directory.
 type Trace struct {
 	RunID   string
-	WorkDir string // of the run; empty if it is unknown
-	Made    time.Time
+	WorkDir string    // the run's work directory; empty if unknown
+	Made    time.Time // creation time
 }
 
-// TraceOf returns the trace of a run in its work folder. It is zero if the run has ended, or if this is no work folder.
+// TraceOf returns the Trace for a work directory. It returns the zero Trace if the run has finished or workDir is not a work directory.
 func TraceOf(workDir string) Trace {
 	path := filepath.Join(workDir, workMarker)
 	id, err := os.ReadFile(path)
-	info, failed := os.Stat(path)
-	if err != nil || failed != nil {
+	info, statErr := os.Stat(path)
+	if err != nil || statErr != nil {
 		return Trace{}
 	}
 	return Trace{RunID: string(id), WorkDir: workDir, Made: info.ModTime()}
 }
 
-// IsAlive tells whether the run still runs, as far as this machine can see. A work folder that cannot be read, such as that of another
-// user, counts as one of a living run.
+// IsAlive reports whether the run is still active, as far as can be determined on this machine. If the work directory is unreadable, for
+// example because it belongs to another user, the run is assumed to be active.
 func (t Trace) IsAlive() bool {
 	if t.WorkDir == "" {
 		return false
@@ -62,33 +62,33 @@ func (t Trace) IsAlive() bool {
 	if err != nil {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
-	defer marker.Close() //nolint:errcheck // only read
+	defer marker.Close() //nolint:errcheck // read-only
 	return unix.Flock(int(marker.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
 }
 
-// RemoveWork removes the work folder of the run, known by its marker. A folder that is gone already is no error; one that is marked
-// otherwise is not ours and stays.
+// RemoveWork removes the run's work directory. It does nothing if the directory or its marker file does not exist, and fails if the marker
+// belongs to a different run.
 func RemoveWork(dir, id string) error {
 	if dir == "" {
 		return nil
 	}
-	mark, err := os.ReadFile(filepath.Join(dir, workMarker))
+	owner, err := os.ReadFile(filepath.Join(dir, workMarker))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("remove work folder: %w", err)
+		return fmt.Errorf("remove work directory: %w", err)
 	}
-	if string(mark) != id {
-		return fmt.Errorf("remove work folder: %s belongs to run %q, not to %s", dir, mark, id)
+	if string(owner) != id {
+		return fmt.Errorf("remove work directory: %s belongs to run %q, not to %s", dir, owner, id)
 	}
 	if err := removeMarked(dir); err != nil {
-		return fmt.Errorf("remove work folder: %w", err)
+		return fmt.Errorf("remove work directory: %w", err)
 	}
 	return nil
 }
 
-// removeMarked removes the marker last: where the removal is interrupted, the next one still knows the folder.
+// removeMarked removes a work directory. The marker goes last, so that an interrupted removal can be resumed.
 func removeMarked(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
