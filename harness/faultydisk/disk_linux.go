@@ -14,89 +14,94 @@ import (
 	"github.com/hanwen/go-fuse/v2/fs"
 )
 
+// server holds the disks of one mount.
 type server struct {
-	folder string // that is shown
-	mu     sync.Mutex
-	disks  map[string]*disk
+	dir   string // the backing directory
+	mu    sync.Mutex
+	disks map[string]*disk
 }
 
+// disk returns the named disk, creating its state on first use.
 func (s *server) disk(name string) *disk {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.disks[name] == nil {
-		d := &disk{folder: filepath.Join(s.folder, name), files: map[uint64]*unsynced{}, reserved: map[*fs.Inode]int64{}}
+		d := &disk{dir: filepath.Join(s.dir, name), files: map[uint64]*unsynced{}, reserved: map[*fs.Inode]int64{}}
 		d.changed = sync.NewCond(&d.mu)
 		s.disks[name] = d
 	}
 	return s.disks[name]
 }
 
-// release lets everybody go who waits for a disk.
+// release unblocks all operations that are waiting for a disk, by making them fail.
 func (s *server) release() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range s.disks {
-		_ = d.set(Fails) // which cannot fail
+		_ = d.set(Fails) // only LostPower can return an error
 	}
 }
 
-// disk is a folder whose changes can be held up and taken back.
+// disk is a directory whose changes can be delayed, failed and rolled back.
 type disk struct {
-	folder  string
-	mu      sync.Mutex
-	changed *sync.Cond
-	state   State
-	files   map[uint64]*unsynced // by inode
-	names   []renaming           // since the last sync, see names_linux.go
-	watch   watch
+	dir        string
+	mu         sync.Mutex
+	changed    *sync.Cond
+	state      State
+	files      map[uint64]*unsynced // by inode
+	dirChanges []dirChange          // directory changes since the last sync
+	watch      watch
 
-	hindered atomic.Int64        // operations that were delayed or refused since the state was set
-	room     int64               // bytes that a Full disk still takes
-	reserved map[*fs.Inode]int64 // the bytes of a file that have a place on the disk, written or not
-	opened   sync.Map            // has every open *file as a key
+	hindered atomic.Int64        // operations delayed or failed since the state was set
+	room     int64               // free bytes left on a Full disk
+	reserved map[*fs.Inode]int64 // bytes preallocated for each file
+	opened   sync.Map            // set of open *file values
 }
 
-// unsynced is what was written to a file since it was last synced.
+// unsynced is the undo log for the writes to a file since its last sync.
 type unsynced struct {
 	file *os.File
-	old  []content
+	undo []undoRecord
 }
 
-// content is what a write replaced, and the size of the file before.
-type content struct {
-	offset, size int64
-	bytes        []byte
+// undoRecord holds the bytes that a write replaced and the previous size of the file.
+type undoRecord struct {
+	offset int64
+	size   int64
+	bytes  []byte
 }
 
-// set sets the state and counts anew.
+// set changes the state and resets the count of affected operations.
 func (d *disk) set(state State) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.hindered.Store(0)
 	d.room = rand.Int64N(maxRoom/blockBytes) * blockBytes
 	var err error
-	if d.state = state; state == LostPower {
-		err, d.state = d.revert(), Works
+	d.state = state
+	if state == LostPower {
+		err = d.revert()
+		d.state = Works
 	}
 	d.changed.Broadcast()
 	return err
 }
 
-// revert takes back what was not synced, the last change first: contents before names, because a file that was removed comes back with its
-// content.
+// revert rolls back all unsynced changes, newest first. File contents are reverted before directory entries, because restoring a removed
+// file copies its content.
 func (d *disk) revert() (err error) {
 	for inode, u := range d.files {
-		for _, c := range slices.Backward(u.old) {
-			_, failure := u.file.WriteAt(c.bytes, c.offset)
-			err = errors.Join(err, failure, u.file.Truncate(c.size))
+		for _, c := range slices.Backward(u.undo) {
+			_, writeErr := u.file.WriteAt(c.bytes, c.offset)
+			err = errors.Join(err, writeErr, u.file.Truncate(c.size))
 		}
 		err = errors.Join(err, u.file.Close())
 		delete(d.files, inode)
 	}
-	return errors.Join(err, d.revertNames())
+	return errors.Join(err, d.revertDirChanges())
 }
 
-// do makes a change of the disk. Every operation that changes a file or its name comes through here, one at a time.
+// do applies a change, subject to the disk's state. All operations that modify a file or directory are serialized through it.
 func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno) syscall.Errno {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -108,7 +113,7 @@ func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno
 	}
 	errno := change()
 	if errno == 0 {
-		d.made(ctx, op)
+		d.record(ctx, op)
 	}
 	return errno
 }

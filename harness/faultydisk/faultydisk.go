@@ -1,7 +1,8 @@
-// Package faultydisk shows a folder under another path, where the disks in it can be made to misbehave: each folder in it is a disk of
-// its own. It is a FUSE file system in a process of its own, because a program that waits for a disk must not be the one that serves it.
+// Package faultydisk injects disk faults through a FUSE file system. It mounts a backing directory at a second path and treats each
+// subdirectory as a separate disk. The file system runs in its own process, because a process that may block on a disk must not also
+// serve it.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package faultydisk
 
 import (
@@ -15,25 +16,26 @@ import (
 	"syscall"
 )
 
-// State is how a disk behaves.
+// State is the fault state of a disk.
 type State string
 
-// The states. LostPower is none that lasts: it takes back what was written and not synced, and leaves the disk working. Nobody may use
-// the disk then.
+// The fault states. LostPower is a one-time action: it discards all unsynced changes and returns the disk to Works. The disk must not be in
+// use when it is applied.
 const (
 	Works      State = "works"
-	Hangs      State = "hangs"      // writes and syncs wait
-	Fails      State = "fails"      // writes and syncs end with an I/O error, those that waited as well
-	Full       State = "full"       // soon there is no room: a write that needs more ends in the middle, and all later ones fail
+	Hangs      State = "hangs"      // writes and syncs block
+	Fails      State = "fails"      // writes and syncs fail with EIO, including blocked ones
+	Full       State = "full"       // little space is left: the write that exceeds it is partial, and later ones fail
 	Slow       State = "slow"       // each sync takes between 0.1 and 2 s
-	Unreadable State = "unreadable" // reads end with an I/O error
-	LostPower  State = "lost power" // see above
+	Unreadable State = "unreadable" // reads fail with EIO
+	LostPower  State = "lost power" // unsynced changes are discarded
 )
 
-// Command is the first argument with which a Mount starts its program; the program then calls Serve with the others.
+// Command is the first argument that Open passes to the server binary, which must call Serve with the remaining arguments.
 const Command = "__disks"
 
-// request asks for one thing: a list of operations, or a state, or about the disk if the state is empty.
+// request is a message to the server. It starts or stops recording operations, or sets a state. If none of these fields is set, it queries
+// the number of affected operations.
 type request struct {
 	Disk    string `json:"disk"`
 	State   State  `json:"state"`
@@ -41,24 +43,25 @@ type request struct {
 	Watched bool   `json:"watched,omitempty"` // see Mount.Watched
 }
 
-type answer struct {
+// response is the server's reply to a request.
+type response struct {
 	Error    string      `json:"error,omitempty"`
 	Hindered int         `json:"hindered,omitempty"`
 	Made     []Operation `json:"made,omitempty"`
 }
 
-// Mount is a folder that is shown under another path. It is safe for concurrent use.
+// Mount is a mounted fault injection file system. It is safe for concurrent use.
 type Mount struct {
-	mu      sync.Mutex
-	cmd     *exec.Cmd
-	in      io.WriteCloser
-	answers *json.Decoder
+	mu        sync.Mutex
+	cmd       *exec.Cmd
+	in        io.WriteCloser
+	responses *json.Decoder
 }
 
-// Open starts the program, which shows the folder at the path, and returns when it does. The name is that of the mount. The mount ends
-// with this process.
-func Open(ctx context.Context, program, folder, path, name string) (*Mount, error) {
-	m := &Mount{cmd: exec.CommandContext(context.WithoutCancel(ctx), program, Command, folder, path, name)}
+// Open starts program as the file system server and waits until it has mounted dir at path. The name identifies the mount for Unmount. The
+// server unmounts and exits when this process exits.
+func Open(ctx context.Context, program, dir, path, name string) (*Mount, error) {
+	m := &Mount{cmd: exec.CommandContext(context.WithoutCancel(ctx), program, Command, dir, path, name)}
 	in, err := m.cmd.StdinPipe()
 	if err != nil {
 		return nil, err
@@ -67,49 +70,50 @@ func Open(ctx context.Context, program, folder, path, name string) (*Mount, erro
 	if err != nil {
 		return nil, err
 	}
-	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a terminal's Ctrl-C must not end it: the end of its input does
+	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // ignore Ctrl-C; the server exits when its input is closed
 	if err := m.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
-	m.in, m.answers = in, json.NewDecoder(out)
-	if _, err := m.wait(); err != nil {
+	m.in = in
+	m.responses = json.NewDecoder(out)
+	if _, err := m.receive(); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
 	return m, nil
 }
 
-// Set has a disk behave like this from now on.
+// Set changes the fault state of a disk.
 func (m *Mount) Set(disk string, state State) error {
-	_, err := m.ask(request{Disk: disk, State: state})
+	_, err := m.send(request{Disk: disk, State: state})
 	return err
 }
 
-// Hindered returns how many operations the disk has delayed or refused since its state was set.
+// Hindered returns the number of operations that the disk has delayed or failed since its state was set.
 func (m *Mount) Hindered(disk string) (int, error) {
-	a, err := m.ask(request{Disk: disk})
-	return a.Hindered, err
+	resp, err := m.send(request{Disk: disk})
+	return resp.Hindered, err
 }
 
-func (m *Mount) ask(r request) (answer, error) {
+func (m *Mount) send(r request) (response, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if err := json.NewEncoder(m.in).Encode(r); err != nil {
-		return answer{}, fmt.Errorf("change disk %s: %w", r.Disk, err)
+		return response{}, fmt.Errorf("send request for disk %s: %w", r.Disk, err)
 	}
-	return m.wait()
+	return m.receive()
 }
 
-func (m *Mount) wait() (a answer, err error) {
-	if err := m.answers.Decode(&a); err != nil {
-		return a, fmt.Errorf("the file system of faulty disks has ended: %w", err)
+func (m *Mount) receive() (resp response, err error) {
+	if err := m.responses.Decode(&resp); err != nil {
+		return resp, fmt.Errorf("the faulty disk server has exited: %w", err)
 	}
-	if a.Error != "" {
-		return a, errors.New(a.Error)
+	if resp.Error != "" {
+		return resp, errors.New(resp.Error)
 	}
-	return a, nil
+	return resp, nil
 }
 
-// Close removes the path from view and ends the program. Nobody may use the disks any more.
+// Close unmounts the file system and waits for the server to exit. The disks must no longer be in use.
 func (m *Mount) Close() error {
 	return errors.Join(m.in.Close(), m.cmd.Wait())
 }

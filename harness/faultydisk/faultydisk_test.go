@@ -14,7 +14,7 @@ import (
 	"time"
 )
 
-// TestMain lets the test binary be the program that shows the disks.
+// TestMain lets the test binary act as the file system server.
 func TestMain(m *testing.M) {
 	if len(os.Args) == 5 && os.Args[1] == Command {
 		if err := Serve(os.Args[2], os.Args[3], os.Args[4], os.Stdin, os.Stdout); err != nil {
@@ -26,21 +26,22 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func open(t *testing.T) (m *Mount, folder, path string) {
+func open(t *testing.T) (m *Mount, dir, path string) {
 	t.Helper()
 	if err := Unable(); err != nil {
 		t.Skip(err)
 	}
-	folder, path = t.TempDir(), t.TempDir()
-	check(t, os.Mkdir(filepath.Join(folder, "m1"), 0o700))
-	m, err := Open(t.Context(), os.Args[0], folder, path, "etcd-drill-test")
+	dir = t.TempDir()
+	path = t.TempDir()
+	check(t, os.Mkdir(filepath.Join(dir, "m1"), 0o700))
+	m, err := Open(t.Context(), os.Args[0], dir, path, "etcd-drill-test")
 	check(t, err)
 	t.Cleanup(func() { check(t, m.Close()) })
-	return m, folder, filepath.Join(path, "m1")
+	return m, dir, filepath.Join(path, "m1")
 }
 
-func TestPowerTakesWhatWasNotSynced(t *testing.T) {
-	m, folder, disk := open(t)
+func TestPowerLossDiscardsUnsyncedWrites(t *testing.T) {
+	m, dir, disk := open(t)
 	file, err := os.Create(filepath.Join(disk, "wal"))
 	check(t, err)
 	write := func(offset int64, text string) {
@@ -55,44 +56,50 @@ func TestPowerTakesWhatWasNotSynced(t *testing.T) {
 	check(t, os.Rename(file.Name(), filepath.Join(disk, "renamed")))
 	names, err := os.Open(disk)
 	check(t, err)
-	check(t, errors.Join(names.Sync(), names.Close())) // keeps the new name, and not what was written
+	check(t, errors.Join(names.Sync(), names.Close())) // persists the new name, but not the writes
 	check(t, file.Close())
 	check(t, m.Set("m1", LostPower))
-	text, err := os.ReadFile(filepath.Join(folder, "m1", "renamed"))
+	text, err := os.ReadFile(filepath.Join(dir, "m1", "renamed"))
 	if check(t, err); string(text) != "synced" {
-		t.Errorf("%q is left", text)
+		t.Errorf("got %q, want only the synced content", text)
 	}
 }
 
-func TestPowerTakesNamesBackThatWereMadeAfterTheLastSync(t *testing.T) {
-	m, folder, disk := open(t)
+func TestPowerLossRevertsUnsyncedDirectoryChanges(t *testing.T) {
+	m, dir, disk := open(t)
 	sh := func(script string) {
 		t.Helper()
 		command := exec.CommandContext(t.Context(), "sh", "-ec", script)
 		command.Dir = disk
-		if said, err := command.CombinedOutput(); err != nil {
-			t.Fatalf("%s: %v: %s", script, err, said)
+		if output, err := command.CombinedOutput(); err != nil {
+			t.Fatalf("%s: %v: %s", script, err, output)
 		}
 	}
 	sh(`mkdir kept kept/empty; echo old >kept/a; echo other >kept/b; ln -s a kept/link; sync kept/a kept/b`)
-	before := tree(t, filepath.Join(folder, "m1"))
+	before := tree(t, filepath.Join(dir, "m1"))
 	sh(`echo new >kept/a; mv kept/a kept/b; rmdir kept/empty; rm kept/link; mkdir -p more/below; echo c >more/below/c; mv kept more/kept`)
 	check(t, m.Set("m1", LostPower))
-	if after := tree(t, filepath.Join(folder, "m1")); !maps.Equal(after, before) {
-		t.Errorf("left are %v, want %v", after, before)
+	if after := tree(t, filepath.Join(dir, "m1")); !maps.Equal(after, before) {
+		t.Errorf("got %v, want %v", after, before)
 	}
 	sh(`mkdir new; echo new >kept/a; mv kept/a kept/b; sync new`)
 	check(t, m.Set("m1", LostPower))
-	want := map[string]string{"kept": "", "kept/b": "old\n", "kept/empty": "", "kept/link": "-> a", "new": ""}
-	if after := tree(t, filepath.Join(folder, "m1")); !maps.Equal(after, want) { // the names are synced, the content is not
-		t.Errorf("left are %v, want %v", after, want)
+	want := map[string]string{
+		"kept":       "",
+		"kept/b":     "old\n",
+		"kept/empty": "",
+		"kept/link":  "-> a",
+		"new":        "",
+	}
+	if after := tree(t, filepath.Join(dir, "m1")); !maps.Equal(after, want) { // the names are synced, the content is not
+		t.Errorf("got %v, want %v", after, want)
 	}
 }
 
-// tree returns everything in a folder with its content.
+// tree returns the names and contents of everything under root.
 func tree(t *testing.T, root string) map[string]string {
 	t.Helper()
-	all := map[string]string{}
+	entries := map[string]string{}
 	check(t, filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || path == root {
 			return err
@@ -103,49 +110,50 @@ func tree(t *testing.T, root string) map[string]string {
 		case entry.Type().IsRegular():
 			var text []byte
 			text, err = os.ReadFile(path)
-			all[name] = string(text)
+			entries[name] = string(text)
 		case entry.IsDir():
-			all[name] = ""
+			entries[name] = ""
 		default:
-			all[name], err = os.Readlink(path)
-			all[name] = "-> " + all[name]
+			entries[name], err = os.Readlink(path)
+			entries[name] = "-> " + entries[name]
 		}
 		return err
 	}))
-	return all
+	return entries
 }
 
-func TestAProgramIsKilledAtAnOperation(t *testing.T) {
-	m, folder, disk := open(t)
-	script := func(killAt int) (made []string, killed bool) {
+func TestWatchKillsProcessAtOperation(t *testing.T) {
+	m, dir, disk := open(t)
+	script := func(killAt int) (applied []string, killed bool) {
 		t.Helper()
 		check(t, m.Set("m1", Works))
 		check(t, os.RemoveAll(filepath.Join(disk, "a")))
 		check(t, m.Watch("m1", killAt))
 		command := exec.CommandContext(t.Context(), "sh", "-c",
 			"mkdir a; : >a/b; echo text >a/b; sync a/b; truncate -s 1 a/b; mv a/b a/c; rm a/c; rmdir a")
-		command.Dir, command.SysProcAttr = disk, &syscall.SysProcAttr{Setpgid: true}
+		command.Dir = disk
+		command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 		killed = command.Run() != nil
-		all, err := m.Watched("m1")
+		ops, err := m.Watched("m1")
 		check(t, err)
-		for _, one := range all {
-			made = append(made, one.String())
+		for _, op := range ops {
+			applied = append(applied, op.String())
 		}
-		return made, killed
+		return applied, killed
 	}
 	want := []string{"mkdir a", "create a/b", "resize a/b", "write a/b", "sync a/b", "resize a/b", "rename a/b a/c", "unlink a/c", "rmdir a"}
-	if all, killed := script(0); killed || !slices.Equal(all, want) {
-		t.Errorf("operations %q, want %q", all, want)
+	if ops, killed := script(0); killed || !slices.Equal(ops, want) {
+		t.Errorf("operations %q, want %q", ops, want)
 	}
-	if made, killed := script(4); !killed || !slices.Equal(made, want[:4]) {
-		t.Errorf("killed %t after %q, want %q", killed, made, want[:4])
+	if applied, killed := script(4); !killed || !slices.Equal(applied, want[:4]) {
+		t.Errorf("killed %t after %q, want %q", killed, applied, want[:4])
 	}
-	if left := tree(t, filepath.Join(folder, "m1")); !maps.Equal(left, map[string]string{"a": "", "a/b": "text\n"}) {
-		t.Errorf("left is %v", left)
+	if remaining := tree(t, filepath.Join(dir, "m1")); !maps.Equal(remaining, map[string]string{"a": "", "a/b": "text\n"}) {
+		t.Errorf("got %v, want only the effects of the first four operations", remaining)
 	}
 }
 
-func TestADiskHangsAndFails(t *testing.T) {
+func TestDiskHangsAndFails(t *testing.T) {
 	m, _, disk := open(t)
 	file, err := os.Create(filepath.Join(disk, "db"))
 	check(t, err)
@@ -160,12 +168,12 @@ func TestADiskHangsAndFails(t *testing.T) {
 	go func() { written <- write() }()
 	select {
 	case err := <-written:
-		t.Errorf("a disk that hangs has answered: %v", err)
+		t.Errorf("a write to a hanging disk returned %v, want it to block", err)
 	case <-time.After(200 * time.Millisecond):
 	}
 	check(t, m.Set("m1", Fails))
 	if err := <-written; !errors.Is(err, syscall.EIO) {
-		t.Errorf("a disk that fails says %v", err)
+		t.Errorf("got %v, want EIO", err)
 	}
 	check(t, m.Set("m1", Works))
 	check(t, write())

@@ -21,37 +21,38 @@ type file struct {
 	inode *fs.Inode
 }
 
-// path is the present one on the disk; a file that was removed has none.
+// path returns the file's current path on the disk, or a placeholder if the file was removed.
 func (f *file) path() string {
 	top, path, _ := strings.Cut(filepath.ToSlash(f.inode.Path(f.inode.Root())), "/")
-	if top != filepath.Base(f.disk.folder) {
+	if top != filepath.Base(f.disk.dir) {
 		return "a removed file"
 	}
 	return path
 }
 
-// PassthroughFd keeps the kernel from writing to the file without asking.
+// PassthroughFd disables FUSE passthrough, which would let the kernel bypass this file system.
 func (*file) PassthroughFd() (int, bool) { return 0, false }
 
-// Write writes what fits on the disk. The rest comes in a further call, which fails.
+// Write writes as much as fits on the disk. The caller retries the remainder, which then fails.
 func (f *file) Write(ctx context.Context, data []byte, offset int64) (written uint32, errno syscall.Errno) {
-	fits := f.take(offset, int64(len(data)))
+	fits := f.claimSpace(offset, int64(len(data)))
 	if fits == 0 && len(data) > 0 {
-		return 0, f.counted(syscall.ENOSPC)
+		return 0, f.countFailure(syscall.ENOSPC)
 	}
 	errno = f.change(ctx, Write, span{offset, offset + fits}, func() (errno syscall.Errno) {
 		written, errno = f.LoopbackFile.Write(ctx, data[:fits], offset)
 		return errno
 	})
-	return written, f.counted(errno)
+	return written, f.countFailure(errno)
 }
 
+// Allocate implements fs.FileAllocater. Preallocated space stays writable when the disk becomes full.
 func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) syscall.Errno {
-	if f.disk.is(Full) {
-		return f.counted(syscall.ENOSPC)
+	if f.disk.inState(Full) {
+		return f.countFailure(syscall.ENOSPC)
 	}
 	end := int64(offset + size)
-	return f.counted(f.change(ctx, Allocate, span{end, end}, func() syscall.Errno {
+	return f.countFailure(f.change(ctx, Allocate, span{end, end}, func() syscall.Errno {
 		errno := f.LoopbackFile.Allocate(ctx, offset, size, mode)
 		if errno == 0 {
 			f.disk.reserved[f.inode] = max(f.disk.reserved[f.inode], end)
@@ -60,6 +61,7 @@ func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) s
 	}))
 }
 
+// Setattr implements fs.FileSetattrer. A change of size can be rolled back like a write.
 func (f *file) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	set := func() syscall.Errno { return f.LoopbackFile.Setattr(ctx, in, out) }
 	if size, ok := in.GetSize(); ok {
@@ -68,10 +70,11 @@ func (f *file) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOu
 	return set()
 }
 
+// Fsync implements fs.FileFsyncer. It makes the file's writes and all directory changes survive a power loss.
 func (f *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 	d := f.disk
-	d.waitSlowly()
-	return f.counted(d.do(ctx, Operation{Do: Sync, Path: f.path()}, func() syscall.Errno {
+	d.delaySync()
+	return f.countFailure(d.do(ctx, Operation{Do: Sync, Path: f.path()}, func() syscall.Errno {
 		errno := f.LoopbackFile.Fsync(ctx, flags)
 		if errno != 0 {
 			return errno
@@ -80,26 +83,28 @@ func (f *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 			_ = u.file.Close() // synced
 			delete(d.files, f.inode.StableAttr().Ino)
 		}
-		d.keepNames()
+		d.commitDirChanges()
 		return 0
 	}))
 }
 
-// span is the part of a file that a change replaces. One that ends where it begins sets the size of the file and may cut off all that is
-// behind.
-type span struct{ begin, end int64 }
+// span is the byte range that a change overwrites. An empty span sets the file size, and so affects everything from begin onward.
+type span struct {
+	begin int64
+	end   int64
+}
 
-// change keeps what a write will replace, and makes the write.
-func (f *file) change(ctx context.Context, what Change, at span, write func() syscall.Errno) syscall.Errno {
+// change saves the bytes that a write will overwrite and then performs the write.
+func (f *file) change(ctx context.Context, kind Change, affected span, write func() syscall.Errno) syscall.Errno {
 	d := f.disk
-	return d.do(ctx, Operation{Do: what, Path: f.path()}, func() syscall.Errno {
+	return d.do(ctx, Operation{Do: kind, Path: f.path()}, func() syscall.Errno {
 		u := d.files[f.inode.StableAttr().Ino]
 		if u == nil {
-			own, err := f.reopen()
+			reopened, err := f.reopen()
 			if err != nil {
 				return fs.ToErrno(err)
 			}
-			u = &unsynced{file: own}
+			u = &unsynced{file: reopened}
 			d.files[f.inode.StableAttr().Ino] = u
 		}
 		info, err := u.file.Stat()
@@ -108,19 +113,19 @@ func (f *file) change(ctx context.Context, what Change, at span, write func() sy
 		}
 		size := info.Size()
 		replaced := size
-		if at.end > at.begin {
-			replaced = min(at.end, size)
+		if affected.end > affected.begin {
+			replaced = min(affected.end, size)
 		}
-		kept := content{offset: at.begin, size: size, bytes: make([]byte, max(0, replaced-at.begin))}
-		if _, err := u.file.ReadAt(kept.bytes, at.begin); err != nil && !errors.Is(err, io.EOF) {
+		record := undoRecord{offset: affected.begin, size: size, bytes: make([]byte, max(0, replaced-affected.begin))}
+		if _, err := u.file.ReadAt(record.bytes, affected.begin); err != nil && !errors.Is(err, io.EOF) {
 			return fs.ToErrno(err)
 		}
-		u.old = append(u.old, kept)
+		u.undo = append(u.undo, record)
 		return write()
 	})
 }
 
-// reopen opens the file again, for reading too, whatever its name is by now.
+// reopen returns a new read-write handle for the file, even if it has been renamed or removed.
 func (f *file) reopen() (*os.File, error) {
 	fd, ok := f.LoopbackFile.PassthroughFd()
 	if !ok {

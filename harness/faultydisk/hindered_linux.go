@@ -10,38 +10,39 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// blockBytes is what a disk gives to a file at once.
+// blockBytes is the disk's allocation unit.
 const blockBytes = 4096
 
-// maxRoom is more than a commit of a database takes, so that the disk is full at any moment of one.
+// maxRoom is the upper limit of the random free space on a Full disk. It exceeds the size of a database commit, so that the disk can fill
+// up at any point during one.
 const maxRoom = 64 * blockBytes
 
-// The time of a sync on a Slow disk.
+// The range of sync latencies on a Slow disk.
 const (
 	minSync = 100 * time.Millisecond
 	maxSync = 2 * time.Second
 )
 
-// behave sets the state, and has it apply to what the kernel holds in memory.
+// behave sets the state. For Unreadable, it also invalidates the kernel's page cache, so that reads reach this file system.
 func (d *disk) behave(state State) error {
 	err := d.set(state)
 	if state == Unreadable {
 		for open := range d.opened.Range {
-			_ = open.(*file).inode.NotifyContent(0, 0) // the kernel must read it again; a file that was closed needs nothing
+			_ = open.(*file).inode.NotifyContent(0, 0) // fails harmlessly if the file was closed
 		}
 	}
 	return err
 }
 
-// is tells whether the disk is in this state.
-func (d *disk) is(state State) bool {
+// inState reports whether the disk is in the given state.
+func (d *disk) inState(state State) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.state == state
 }
 
-// waitSlowly returns when a Slow disk is ready for a sync.
-func (d *disk) waitSlowly() {
+// delaySync blocks for a random time if the disk is Slow, or until the state changes.
+func (d *disk) delaySync() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.state != Slow {
@@ -60,28 +61,30 @@ func (d *disk) waitSlowly() {
 	}
 }
 
-// counted counts an operation that was refused.
-func (f *file) counted(errno syscall.Errno) syscall.Errno {
+// countFailure counts errno as an affected operation if it is EIO or ENOSPC, and returns it.
+func (f *file) countFailure(errno syscall.Errno) syscall.Errno {
 	if errno == syscall.EIO || errno == syscall.ENOSPC {
 		f.disk.hindered.Add(1)
 	}
 	return errno
 }
 
+// Release implements fs.FileReleaser.
 func (f *file) Release(ctx context.Context) syscall.Errno {
 	f.disk.opened.Delete(f)
 	return f.LoopbackFile.Release(ctx)
 }
 
+// Read implements fs.FileReader.
 func (f *file) Read(ctx context.Context, into []byte, offset int64) (fuse.ReadResult, syscall.Errno) {
-	if f.disk.is(Unreadable) {
-		return nil, f.counted(syscall.EIO)
+	if f.disk.inState(Unreadable) {
+		return nil, f.countFailure(syscall.EIO)
 	}
 	return f.LoopbackFile.Read(ctx, into, offset)
 }
 
-// take returns how many bytes of a write fit on the disk, and takes their place.
-func (f *file) take(offset, size int64) int64 {
+// claimSpace returns the number of bytes of a write that fit on the disk, and subtracts them from the free space.
+func (f *file) claimSpace(offset, size int64) int64 {
 	d := f.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -93,13 +96,13 @@ func (f *file) take(offset, size int64) int64 {
 	return size
 }
 
-// needsRoom tells whether a part of the file has no place on the disk yet. Where the file system does not tell holes, that is the part
-// behind the end of the file.
+// needsRoom reports whether any part of the range is unallocated. If the file system does not report holes, only the part beyond the end of
+// the file counts as unallocated.
 func (f *file) needsRoom(offset, end int64) bool {
 	fd, ok := f.LoopbackFile.PassthroughFd()
 	if !ok {
 		return true
 	}
 	hole, err := unix.Seek(fd, offset, unix.SEEK_HOLE)
-	return err != nil || hole < end // an offset behind the end is an error
+	return err != nil || hole < end // seeking beyond the end fails
 }

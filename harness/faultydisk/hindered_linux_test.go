@@ -10,64 +10,64 @@ import (
 	"time"
 )
 
-// TestAFullDiskCutsAWrite writes more than the disk takes, into a place that it has reserved and into others.
-func TestAFullDiskCutsAWrite(t *testing.T) {
-	m, folder, disk := open(t)
+// The test writes more than the free space, both to preallocated space and to a sparse file.
+func TestFullDiskCausesPartialWrite(t *testing.T) {
+	m, dir, disk := open(t)
 	log, err := os.Create(filepath.Join(disk, "wal"))
 	check(t, err)
-	defer log.Close() //nolint:errcheck // only a test
+	defer log.Close() //nolint:errcheck // test cleanup
 	check(t, syscall.Fallocate(int(log.Fd()), 0, 0, 2*maxRoom))
 	database, err := os.Create(filepath.Join(disk, "db"))
 	check(t, err)
 	defer database.Close() //nolint:errcheck // its last write fails
 	check(t, database.Truncate(2*maxRoom))
 	check(t, m.Set("m1", Full))
-	whole := bytes.Repeat([]byte("x"), 2*maxRoom)
-	if written, err := database.WriteAt(whole, 0); !errors.Is(err, syscall.ENOSPC) || written >= maxRoom {
-		t.Errorf("%d bytes were written into holes: %v", written, err)
+	data := bytes.Repeat([]byte("x"), 2*maxRoom)
+	if written, err := database.WriteAt(data, 0); !errors.Is(err, syscall.ENOSPC) || written >= maxRoom {
+		t.Errorf("sparse file: wrote %d bytes, %v, want a partial write and ENOSPC", written, err)
 	}
-	if _, err := log.WriteAt(whole, 0); err != nil {
-		t.Errorf("what was reserved cannot be written: %v", err)
+	if _, err := log.WriteAt(data, 0); err != nil {
+		t.Errorf("preallocated file: got %v, want no error", err)
 	}
-	if refused, err := m.Hindered("m1"); refused == 0 || err != nil {
-		t.Errorf("%d refusals were counted: %v", refused, err)
+	if count, err := m.Hindered("m1"); count == 0 || err != nil {
+		t.Errorf("got %d affected operations, %v, want at least one", count, err)
 	}
 	check(t, m.Set("m1", Works))
-	_, err = database.WriteAt(whole, 0)
+	_, err = database.WriteAt(data, 0)
 	check(t, err)
-	if text, err := os.ReadFile(filepath.Join(folder, "m1", "db")); err != nil || !bytes.Equal(text, whole) {
-		t.Errorf("with room again, the file has %d bytes, or others than were written: %v", len(text), err)
+	if text, err := os.ReadFile(filepath.Join(dir, "m1", "db")); err != nil || !bytes.Equal(text, data) {
+		t.Errorf("read %d bytes, %v, want the data written after the fault ended", len(text), err)
 	}
 }
 
-func TestASlowDiskSyncsLateAndAnUnreadableOneForgets(t *testing.T) {
+func TestSlowAndUnreadableDisk(t *testing.T) {
 	m, _, disk := open(t)
 	file, err := os.Create(filepath.Join(disk, "db"))
 	check(t, err)
-	defer file.Close() //nolint:errcheck // only a test
+	defer file.Close() //nolint:errcheck // test cleanup
 	_, err = file.WriteString("text")
 	check(t, err)
 	check(t, m.Set("m1", Slow))
-	begun := time.Now()
+	start := time.Now()
 	check(t, file.Sync())
-	if took := time.Since(begun); took < minSync {
-		t.Errorf("a sync took %s", took)
+	if took := time.Since(start); took < minSync {
+		t.Errorf("sync took %s, want at least %s", took, minSync)
 	}
 	mapped, err := syscall.Mmap(int(file.Fd()), 0, 4, syscall.PROT_READ, syscall.MAP_SHARED)
 	check(t, err)
 	defer func() { check(t, syscall.Munmap(mapped)) }()
-	if string(mapped) != "text" { // which the kernel keeps from now on
-		t.Errorf("the file has %q", mapped)
+	if string(mapped) != "text" { // loads the page into the kernel's cache
+		t.Errorf("got %q, want the written text", mapped)
 	}
 	check(t, m.Set("m1", Unreadable))
 	if _, err := file.ReadAt(make([]byte, 4), 0); !errors.Is(err, syscall.EIO) {
-		t.Errorf("a disk that cannot be read says %v", err)
+		t.Errorf("got %v, want EIO", err)
 	}
-	if refused, err := m.Hindered("m1"); refused == 0 || err != nil {
-		t.Errorf("%d refusals were counted: %v", refused, err)
+	if count, err := m.Hindered("m1"); count == 0 || err != nil {
+		t.Errorf("got %d affected operations, %v, want at least one", count, err)
 	}
 	check(t, m.Set("m1", Works))
 	if string(mapped) != "text" {
-		t.Errorf("the file has %q", mapped)
+		t.Errorf("got %q, want the written text", mapped)
 	}
 }

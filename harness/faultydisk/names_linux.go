@@ -14,75 +14,80 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// renaming is a change of names that a power loss takes back.
-type renaming struct {
-	undo func() error
-	kept *remains // what the change has removed; nil for nothing
+// dirChange is an unsynced change to a directory, which a power loss rolls back.
+type dirChange struct {
+	undo    func() error
+	removed *removedEntry // the entry that the change removed, if any
 }
 
-// keepNames makes all names last. A sync of any file or folder does so, because the journals of ext4 and XFS keep the order of changes.
-func (d *disk) keepNames() {
-	for _, one := range d.names {
-		one.kept.forget()
+// commitDirChanges makes all directory changes durable. Syncing any file or directory has this effect, because the ext4 and XFS journals
+// preserve the order of changes.
+func (d *disk) commitDirChanges() {
+	for _, change := range d.dirChanges {
+		change.removed.release()
 	}
-	d.names = nil
+	d.dirChanges = nil
 }
 
-// revertNames takes back the changes of names since the last sync.
-func (d *disk) revertNames() (err error) {
-	for _, one := range slices.Backward(d.names) {
-		err = errors.Join(err, one.undo())
+// revertDirChanges rolls back the directory changes since the last sync.
+func (d *disk) revertDirChanges() (err error) {
+	for _, change := range slices.Backward(d.dirChanges) {
+		err = errors.Join(err, change.undo())
 	}
-	d.keepNames()
+	d.commitDirChanges()
 	return err
 }
 
-// makeName makes a new name in the folder.
-func (n *node) makeName(ctx context.Context, what Change, name string, change func() syscall.Errno) syscall.Errno {
-	d, path := n.at(name)
-	return d.do(ctx, Operation{Do: what, Path: path}, func() syscall.Errno {
+// addEntry runs change, which creates the named entry in this directory, and records how to undo it.
+func (n *node) addEntry(ctx context.Context, kind Change, name string, change func() syscall.Errno) syscall.Errno {
+	d, path := n.resolve(name)
+	return d.do(ctx, Operation{Do: kind, Path: path}, func() syscall.Errno {
 		errno := change()
 		if errno == 0 {
-			d.names = append(d.names, renaming{undo: func() error { return os.Remove(filepath.Join(d.folder, path)) }})
+			d.dirChanges = append(d.dirChanges, dirChange{undo: func() error { return os.Remove(filepath.Join(d.dir, path)) }})
 		}
 		return errno
 	})
 }
 
-// removeName removes a name from the folder.
-func (n *node) removeName(ctx context.Context, what Change, name string, change func() syscall.Errno) syscall.Errno {
-	d, path := n.at(name)
-	return d.do(ctx, Operation{Do: what, Path: path}, func() syscall.Errno {
-		kept, err := keep(filepath.Join(d.folder, path))
+// removeEntry runs change, which removes the named entry from this directory, and records how to undo it.
+func (n *node) removeEntry(ctx context.Context, kind Change, name string, change func() syscall.Errno) syscall.Errno {
+	d, path := n.resolve(name)
+	return d.do(ctx, Operation{Do: kind, Path: path}, func() syscall.Errno {
+		removed, err := saveEntry(filepath.Join(d.dir, path))
 		if err != nil {
 			return fs.ToErrno(err)
 		}
 		errno := change()
 		if errno != 0 {
-			kept.forget()
+			removed.release()
 			return errno
 		}
-		d.names = append(d.names, renaming{undo: func() error { return kept.restore(filepath.Join(d.folder, path)) }, kept: kept})
+		undo := func() error { return removed.restore(filepath.Join(d.dir, path)) }
+		d.dirChanges = append(d.dirChanges, dirChange{undo: undo, removed: removed})
 		return 0
 	})
 }
 
+// Mkdir implements fs.NodeMkdirer.
 func (n *node) Mkdir(ctx context.Context, name string, mode uint32, out *fuse.EntryOut) (inode *fs.Inode, errno syscall.Errno) {
-	errno = n.makeName(ctx, Mkdir, name, func() (errno syscall.Errno) {
+	errno = n.addEntry(ctx, Mkdir, name, func() (errno syscall.Errno) {
 		inode, errno = n.LoopbackNode.Mkdir(ctx, name, mode, out)
 		return errno
 	})
 	return inode, errno
 }
 
+// Symlink implements fs.NodeSymlinker.
 func (n *node) Symlink(ctx context.Context, target, name string, out *fuse.EntryOut) (inode *fs.Inode, errno syscall.Errno) {
-	errno = n.makeName(ctx, Link, name, func() (errno syscall.Errno) {
+	errno = n.addEntry(ctx, Link, name, func() (errno syscall.Errno) {
 		inode, errno = n.LoopbackNode.Symlink(ctx, target, name, out)
 		return errno
 	})
 	return inode, errno
 }
 
+// Link implements fs.NodeLinker.
 func (n *node) Link(
 	ctx context.Context, target fs.InodeEmbedder, name string, out *fuse.EntryOut,
 ) (inode *fs.Inode, errno syscall.Errno) {
@@ -90,95 +95,104 @@ func (n *node) Link(
 	if !ok {
 		return nil, syscall.EXDEV
 	}
-	errno = n.makeName(ctx, Link, name, func() (errno syscall.Errno) {
+	errno = n.addEntry(ctx, Link, name, func() (errno syscall.Errno) {
 		inode, errno = n.LoopbackNode.Link(ctx, other.LoopbackNode, name, out)
 		return errno
 	})
 	return inode, errno
 }
 
+// Unlink implements fs.NodeUnlinker.
 func (n *node) Unlink(ctx context.Context, name string) syscall.Errno {
-	return n.removeName(ctx, Unlink, name, func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) })
+	return n.removeEntry(ctx, Unlink, name, func() syscall.Errno { return n.LoopbackNode.Unlink(ctx, name) })
 }
 
+// Rmdir implements fs.NodeRmdirer.
 func (n *node) Rmdir(ctx context.Context, name string) syscall.Errno {
-	return n.removeName(ctx, Rmdir, name, func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
+	return n.removeEntry(ctx, Rmdir, name, func() syscall.Errno { return n.LoopbackNode.Rmdir(ctx, name) })
 }
 
-func (n *node) Rename(ctx context.Context, name string, folder fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
-	target, ok := folder.(*node)
+// Rename implements fs.NodeRenamer.
+func (n *node) Rename(ctx context.Context, name string, newParent fs.InodeEmbedder, newName string, flags uint32) syscall.Errno {
+	target, ok := newParent.(*node)
 	if !ok {
 		return syscall.EXDEV
 	}
-	d, from := n.at(name)
-	other, to := target.at(newName)
-	if other != d || from == "" || to == "" { // a disk cannot be moved to another
+	d, from := n.resolve(name)
+	other, to := target.resolve(newName)
+	if other != d || from == "" || to == "" { // neither across disks nor of a disk itself
 		return syscall.EXDEV
 	}
 	return d.do(ctx, Operation{Do: Rename, Path: from, To: to}, func() syscall.Errno {
-		old, new := filepath.Join(d.folder, from), filepath.Join(d.folder, to)
-		var replaced *remains
+		oldPath := filepath.Join(d.dir, from)
+		newPath := filepath.Join(d.dir, to)
+		var replaced *removedEntry
 		if flags&unix.RENAME_EXCHANGE == 0 {
 			var err error
-			if replaced, err = keep(new); err != nil && !errors.Is(err, os.ErrNotExist) {
+			if replaced, err = saveEntry(newPath); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return fs.ToErrno(err)
 			}
 		}
 		if errno := n.LoopbackNode.Rename(ctx, name, target.LoopbackNode, newName, flags); errno != 0 {
-			replaced.forget()
+			replaced.release()
 			return errno
 		}
-		d.names = append(d.names, renaming{kept: replaced, undo: func() error {
-			err := unix.Renameat2(unix.AT_FDCWD, new, unix.AT_FDCWD, old, uint(flags)&unix.RENAME_EXCHANGE)
-			if replaced != nil {
-				err = errors.Join(err, replaced.restore(new))
-			}
-			return err
-		}})
+		d.dirChanges = append(d.dirChanges, dirChange{
+			removed: replaced,
+			undo: func() error {
+				err := unix.Renameat2(unix.AT_FDCWD, newPath, unix.AT_FDCWD, oldPath, uint(flags)&unix.RENAME_EXCHANGE)
+				if replaced != nil {
+					err = errors.Join(err, replaced.restore(newPath))
+				}
+				return err
+			},
+		})
 		return 0
 	})
 }
 
-// remains is a file, a link or an empty folder that was removed.
-type remains struct {
+// removedEntry holds the data needed to restore a removed file, symbolic link or empty directory.
+type removedEntry struct {
 	info   os.FileInfo
-	target string   // of a link
-	file   *os.File // open, so that its content stays
+	target string   // target of a symbolic link
+	file   *os.File // kept open to preserve the content
 }
 
-func keep(path string) (*remains, error) {
+// saveEntry captures the entry at path before it is removed or replaced.
+func saveEntry(path string) (*removedEntry, error) {
 	info, err := os.Lstat(path)
 	if err != nil {
 		return nil, err
 	}
-	kept := &remains{info: info}
+	removed := &removedEntry{info: info}
 	switch {
 	case info.Mode().IsRegular():
-		kept.file, err = os.Open(path)
+		removed.file, err = os.Open(path)
 	case info.Mode()&os.ModeSymlink != 0:
-		kept.target, err = os.Readlink(path)
+		removed.target, err = os.Readlink(path)
 	}
-	return kept, err
+	return removed, err
 }
 
-func (r *remains) forget() {
+// release closes the saved file, if any. The receiver may be nil.
+func (r *removedEntry) release() {
 	if r != nil && r.file != nil {
-		_ = r.file.Close() // only read
+		_ = r.file.Close() // read-only
 	}
 }
 
-// restore makes it again.
-func (r *remains) restore(path string) error {
+// restore recreates the entry at path.
+func (r *removedEntry) restore(path string) error {
 	switch {
 	case r.info.IsDir():
 		return os.Mkdir(path, r.info.Mode().Perm())
 	case r.file == nil:
 		return os.Symlink(r.target, path)
 	}
-	again, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, r.info.Mode().Perm())
+	restored, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, r.info.Mode().Perm())
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(again, r.file)
-	return errors.Join(err, again.Close())
+	_, err = io.Copy(restored, r.file)
+	return errors.Join(err, restored.Close())
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
-// node is a file or a folder of the disks.
+// node is a file or directory in the mounted file system.
 type node struct {
 	*fs.LoopbackNode
 	server *server
 }
 
-// wrap returns the node as one whose files can misbehave.
+// wrap adds fault injection to a loopback node.
 func (s *server) wrap(plain fs.InodeEmbedder) fs.InodeEmbedder {
 	if loop, ok := plain.(*fs.LoopbackNode); ok {
 		return &node{LoopbackNode: loop, server: s}
@@ -24,7 +24,7 @@ func (s *server) wrap(plain fs.InodeEmbedder) fs.InodeEmbedder {
 	return plain
 }
 
-// WrapChild is called for every node that is found or made below this one.
+// WrapChild implements fs.NodeWrapChilder. It is called for every child that is looked up or created.
 func (n *node) WrapChild(_ context.Context, child fs.InodeEmbedder) fs.InodeEmbedder {
 	return n.server.wrap(child)
 }
@@ -37,13 +37,13 @@ var (
 	_ fs.NodeWrapChilder    = (*node)(nil)
 )
 
-// at returns the disk of a node, or of a name in it, and the path on that disk.
-func (n *node) at(name string) (*disk, string) {
+// resolve returns the disk and the disk-relative path of the named child, or of the node itself if name is empty.
+func (n *node) resolve(name string) (*disk, string) {
 	top, path, _ := strings.Cut(filepath.ToSlash(filepath.Join(n.Path(n.Root()), name)), "/")
 	return n.server.disk(top), path
 }
 
-// open returns the file that a handle stands for as one of its disk.
+// open adds fault injection to a loopback file handle and registers it with the disk.
 func (d *disk) open(inode *fs.Inode, handle fs.FileHandle) fs.FileHandle {
 	if loop, ok := handle.(*fs.LoopbackFile); ok {
 		f := &file{LoopbackFile: loop, disk: d, inode: inode}
@@ -53,29 +53,31 @@ func (d *disk) open(inode *fs.Inode, handle fs.FileHandle) fs.FileHandle {
 	return handle
 }
 
+// Open implements fs.NodeOpener.
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	d, _ := n.at("")
-	handle, more, errno := n.LoopbackNode.Open(ctx, flags)
-	return d.open(n.EmbeddedInode(), handle), more, errno
+	d, _ := n.resolve("")
+	handle, fuseFlags, errno := n.LoopbackNode.Open(ctx, flags)
+	return d.open(n.EmbeddedInode(), handle), fuseFlags, errno
 }
 
+// Create implements fs.NodeCreater.
 func (n *node) Create(
 	ctx context.Context, name string, flags, mode uint32, out *fuse.EntryOut,
-) (inode *fs.Inode, handle fs.FileHandle, more uint32, errno syscall.Errno) {
-	d, _ := n.at(name)
-	errno = n.makeName(ctx, Create, name, func() (errno syscall.Errno) {
-		inode, handle, more, errno = n.LoopbackNode.Create(ctx, name, flags, mode, out)
+) (inode *fs.Inode, handle fs.FileHandle, fuseFlags uint32, errno syscall.Errno) {
+	d, _ := n.resolve(name)
+	errno = n.addEntry(ctx, Create, name, func() (errno syscall.Errno) {
+		inode, handle, fuseFlags, errno = n.LoopbackNode.Create(ctx, name, flags, mode, out)
 		return errno
 	})
 	if errno != 0 {
 		return nil, nil, 0, errno
 	}
-	return inode, d.open(inode, handle), more, 0
+	return inode, d.open(inode, handle), fuseFlags, 0
 }
 
-// Setattr is called with a handle, or without one for a path, as when a file is opened to be emptied.
+// Setattr implements fs.NodeSetattrer. A truncation without a handle, as for O_TRUNC, opens the file so that it can be rolled back.
 func (n *node) Setattr(ctx context.Context, handle fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
-	if _, sized := in.GetSize(); !sized || handle != nil {
+	if _, resizes := in.GetSize(); !resizes || handle != nil {
 		return n.LoopbackNode.Setattr(ctx, handle, in, out)
 	}
 	opened, _, errno := n.Open(ctx, syscall.O_RDWR)
@@ -89,36 +91,36 @@ func (n *node) Setattr(ctx context.Context, handle fs.FileHandle, in *fuse.SetAt
 	return errno
 }
 
-// OpendirHandle returns a folder whose syncs are those of its disk.
+// OpendirHandle implements fs.NodeOpendirHandler. Syncs of the returned handle are subject to the disk's state.
 func (n *node) OpendirHandle(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
-	handle, more, errno := n.LoopbackNode.OpendirHandle(ctx, flags)
-	if loop, ok := handle.(openFolder); ok && errno == 0 {
-		return &folder{openFolder: loop, node: n}, more, 0
+	handle, fuseFlags, errno := n.LoopbackNode.OpendirHandle(ctx, flags)
+	if loop, ok := handle.(loopbackDir); ok && errno == 0 {
+		return &dirHandle{loopbackDir: loop, node: n}, fuseFlags, 0
 	}
-	return handle, more, errno
+	return handle, fuseFlags, errno
 }
 
-// openFolder is what go-fuse opens a folder as.
-type openFolder interface {
+// loopbackDir is the directory handle that go-fuse returns.
+type loopbackDir interface {
 	fs.FileReaddirenter
 	fs.FileSeekdirer
 	fs.FileReleasedirer
 	fs.FileFsyncdirer
 }
 
-// folder is an open folder of a disk.
-type folder struct {
-	openFolder
+// dirHandle is an open directory of a disk.
+type dirHandle struct {
+	loopbackDir
 	node *node
 }
 
 // Fsyncdir implements fs.FileFsyncdirer.
-func (f *folder) Fsyncdir(ctx context.Context, flags uint32) syscall.Errno {
-	d, path := f.node.at("")
+func (f *dirHandle) Fsyncdir(ctx context.Context, flags uint32) syscall.Errno {
+	d, path := f.node.resolve("")
 	return d.do(ctx, Operation{Do: Sync, Path: path}, func() syscall.Errno {
-		errno := f.openFolder.Fsyncdir(ctx, flags)
+		errno := f.loopbackDir.Fsyncdir(ctx, flags)
 		if errno == 0 {
-			d.keepNames()
+			d.commitDirChanges()
 		}
 		return errno
 	})

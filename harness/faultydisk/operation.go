@@ -5,7 +5,7 @@ import "fmt"
 // Change is a kind of Operation.
 type Change string
 
-// The changes that a disk makes.
+// The kinds of operations that a disk records.
 const (
 	Create   Change = "create"
 	Mkdir    Change = "mkdir"
@@ -19,14 +19,14 @@ const (
 	Rmdir    Change = "rmdir"
 )
 
-// Operation is a change of a disk that succeeded.
+// Operation is a successful modification of a disk.
 type Operation struct {
 	Do   Change `json:"do"`
-	Path string `json:"path"`         // on the disk
-	To   string `json:"to,omitempty"` // of a Rename
+	Path string `json:"path"`         // relative to the disk
+	To   string `json:"to,omitempty"` // destination of a Rename
 }
 
-// String is the operation as a command.
+// String formats the operation like a shell command.
 func (o Operation) String() string {
 	if o.To != "" {
 		return fmt.Sprintf("%s %s %s", o.Do, o.Path, o.To)
@@ -34,15 +34,15 @@ func (o Operation) String() string {
 	return fmt.Sprintf("%s %s", o.Do, o.Path)
 }
 
-// Watch has the disk list its operations from now on. killAt is the number of the operation, from 1, with which the disk fails and kills
-// the process group of whoever made it; 0 for none.
+// Watch starts recording the disk's operations. If killAt is not 0, then after the operation with that number, counting from 1, the disk
+// enters the Fails state and kills the process group that performed the operation.
 func (m *Mount) Watch(disk string, killAt int) error {
-	_, err := m.ask(request{Disk: disk, Watch: &killAt})
+	_, err := m.send(request{Disk: disk, Watch: &killAt})
 	return err
 }
 
-// Watched ends the list that Watch has begun, and returns it.
+// Watched stops the recording that Watch started and returns the operations.
 func (m *Mount) Watched(disk string) ([]Operation, error) {
-	a, err := m.ask(request{Disk: disk, Watched: true})
-	return a.Made, err
+	resp, err := m.send(request{Disk: disk, Watched: true})
+	return resp.Made, err
 }

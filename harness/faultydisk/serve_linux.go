@@ -14,32 +14,32 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Unable returns why this machine cannot show faulty disks; nil if it can.
+// Unable returns the reason why this machine cannot mount faulty disks, or nil if it can.
 func Unable() error {
 	if os.Getuid() != 0 {
-		return errors.New("mounting a faulty disk needs root")
+		return errors.New("mounting a faulty disk requires root")
 	}
 	if _, err := os.Stat("/dev/fuse"); err != nil {
-		return fmt.Errorf("the kernel has no FUSE: %w", err)
+		return fmt.Errorf("FUSE is not available: %w", err)
 	}
 	return nil
 }
 
-// Serve shows the folder at the path until there are no more requests, and then unmounts it.
-func Serve(folder, path, name string, in io.Reader, out io.Writer) error {
-	answers := json.NewEncoder(out)
-	s := &server{folder: folder, disks: map[string]*disk{}}
-	mounted, err := s.mount(folder, path, name)
+// Serve mounts dir at path under the given name and handles the requests from in. When in is closed, it unmounts the file system.
+func Serve(dir, path, name string, in io.Reader, out io.Writer) error {
+	responses := json.NewEncoder(out)
+	s := &server{dir: dir, disks: map[string]*disk{}}
+	mounted, err := s.mount(dir, path, name)
 	if err != nil {
-		return errors.Join(err, answers.Encode(answer{Error: err.Error()}))
+		return errors.Join(err, responses.Encode(response{Error: err.Error()}))
 	}
-	err = answers.Encode(answer{})
+	err = responses.Encode(response{})
 	for requests := json.NewDecoder(in); err == nil; {
 		var r request
 		if err = requests.Decode(&r); err != nil {
 			break
 		}
-		err = answers.Encode(s.disk(r.Disk).answer(r))
+		err = responses.Encode(s.disk(r.Disk).handle(r))
 	}
 	if errors.Is(err, io.EOF) {
 		err = nil
@@ -50,30 +50,32 @@ func Serve(folder, path, name string, in io.Reader, out io.Writer) error {
 	return err
 }
 
-func (d *disk) answer(r request) (a answer) {
+// handle executes one request.
+func (d *disk) handle(r request) (resp response) {
 	switch {
 	case r.Watch != nil:
-		d.swap(watch{on: true, killAt: *r.Watch})
+		d.swapWatch(watch{active: true, killAt: *r.Watch})
 	case r.Watched:
-		a.Made = d.swap(watch{})
+		resp.Made = d.swapWatch(watch{})
 	case r.State == "":
-		a.Hindered = int(d.hindered.Load())
+		resp.Hindered = int(d.hindered.Load())
 	default:
 		if err := d.behave(r.State); err != nil {
-			a.Error = err.Error()
+			resp.Error = err.Error()
 		}
 	}
-	return a
+	return resp
 }
 
-func (s *server) mount(folder, path, name string) (*fuse.Server, error) {
-	root, err := fs.NewLoopbackRoot(folder)
+func (s *server) mount(dir, path, name string) (*fuse.Server, error) {
+	root, err := fs.NewLoopbackRoot(dir)
 	if err != nil {
 		return nil, err
 	}
-	var never time.Duration
+	var noCache time.Duration
 	mounted, err := fs.Mount(path, s.wrap(root), &fs.Options{
-		AttrTimeout: &never, EntryTimeout: &never, // a disk that lost power has changed
+		AttrTimeout:  &noCache,
+		EntryTimeout: &noCache, // a power loss changes files without the kernel's knowledge
 		MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: name, Name: "etcd-drill", DisableXAttrs: true},
 	})
 	if err != nil {
@@ -82,13 +84,13 @@ func (s *server) mount(folder, path, name string) (*fuse.Server, error) {
 	return mounted, nil
 }
 
-// Unmount removes the mounts of this name that a killed program has left.
+// Unmount removes all mounts with the given name, which a killed server may have left behind.
 func Unmount(name string) error {
 	text, err := os.ReadFile("/proc/self/mountinfo")
 	if err != nil {
 		return err
 	}
-	for _, path := range pathsOf(name, string(text)) {
+	for _, path := range mountPoints(name, string(text)) {
 		if err := unix.Unmount(path, unix.MNT_DETACH); err != nil {
 			return fmt.Errorf("unmount %s: %w", path, err)
 		}
@@ -96,13 +98,14 @@ func Unmount(name string) error {
 	return nil
 }
 
-// pathsOf returns where the mounts of this name are. A line of mountinfo has the path in its fifth field, and the name behind " - " and
-// the type (proc_pid_mountinfo(5)).
-func pathsOf(name, mountinfo string) (paths []string) {
+// mountPoints returns the paths of the mounts with the given name. In a mountinfo line, the path is the fifth field, and the name follows
+// the " - " separator and the file system type (proc_pid_mountinfo(5)).
+func mountPoints(name, mountinfo string) (paths []string) {
 	for line := range strings.Lines(mountinfo) {
-		place, source, _ := strings.Cut(line, " - ")
-		fields, about := strings.Fields(place), strings.Fields(source)
-		if len(fields) > 4 && len(about) > 1 && about[1] == name {
+		mountPart, fsPart, _ := strings.Cut(line, " - ")
+		fields := strings.Fields(mountPart)
+		fsFields := strings.Fields(fsPart)
+		if len(fields) > 4 && len(fsFields) > 1 && fsFields[1] == name {
 			paths = append(paths, fields[4])
 		}
 	}

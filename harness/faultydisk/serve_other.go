@@ -7,13 +7,13 @@ import (
 	"io"
 )
 
-var errLinux = errors.New("faulty disks need Linux")
+var errLinux = errors.New("faulty disks require Linux")
 
-// Unable returns why this machine cannot show faulty disks.
+// Unable returns the reason why this machine cannot mount faulty disks.
 func Unable() error { return errLinux }
 
-// Serve fails.
+// Serve always fails on this platform.
 func Serve(string, string, string, io.Reader, io.Writer) error { return errLinux }
 
-// Unmount has nothing to do.
+// Unmount does nothing on this platform.
 func Unmount(string) error { return nil }

@@ -7,37 +7,37 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// watch lists the operations of a disk, and ends whoever makes one of them.
+// watch records a disk's operations and optionally kills the process that performs a given one.
 type watch struct {
-	on     bool
+	active bool
 	killAt int // 0 for never
-	made   []Operation
+	ops    []Operation
 }
 
-// made notes an operation; the lock is held.
-func (d *disk) made(ctx context.Context, op Operation) {
-	if !d.watch.on {
+// record appends an operation to the active watch. The caller must hold d.mu.
+func (d *disk) record(ctx context.Context, op Operation) {
+	if !d.watch.active {
 		return
 	}
-	d.watch.made = append(d.watch.made, op)
-	if len(d.watch.made) != d.watch.killAt {
+	d.watch.ops = append(d.watch.ops, op)
+	if len(d.watch.ops) != d.watch.killAt {
 		return
 	}
-	d.state = Fails // nothing that still runs changes the disk any more
+	d.state = Fails // block further changes by surviving processes
 	caller, ok := fuse.FromContext(ctx)
 	if !ok {
 		return
 	}
 	if group, err := unix.Getpgid(int(caller.Pid)); err == nil {
-		_ = unix.Kill(-group, unix.SIGKILL) // it may have ended
+		_ = unix.Kill(-group, unix.SIGKILL) // may already have exited
 	}
 }
 
-// swap replaces the watch, and returns the list of the one before.
-func (d *disk) swap(next watch) []Operation {
+// swapWatch replaces the watch and returns the operations that the previous one recorded.
+func (d *disk) swapWatch(next watch) []Operation {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	made := d.watch.made
+	ops := d.watch.ops
 	d.watch = next
-	return made
+	return ops
 }

@@ -1,9 +1,7 @@
-// Package folder keeps disks in folders of this machine: the data directory of every member below one root. Runtimes whose
-// members see this machine's files build their disks on it.
+// Package folder stores member disks as subdirectories of one local root directory. It is used by runtimes whose members can access the
+// local file system.
 //
-// It knows files and nothing of what runs on them.
-//
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package folder
 
 import (
@@ -22,25 +20,24 @@ import (
 // DataName is the name of the data directory on every disk.
 const DataName = "data"
 
-// ErrHasData refuses to mix two data directories.
-var ErrHasData = fmt.Errorf("the disk has a data directory already: %w", fs.ErrExist)
+// ErrHasData is returned when the target of a copy already has a data directory. It wraps fs.ErrExist.
+var ErrHasData = fmt.Errorf("the disk already has a data directory: %w", fs.ErrExist)
 
-// Root is the folder that holds the disks of one site.
+// Root is the directory that holds the disks of one site.
 type Root struct{ dir string }
 
-// Open makes the folder, which only this user may enter. One that is there already is taken.
+// Open returns the Root at dir. If the directory does not exist, it is created with access for the current user only.
 func Open(dir string) (*Root, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return nil, fmt.Errorf("make folder of disks: %w", err)
+		return nil, fmt.Errorf("create disk directory: %w", err)
 	}
 	return &Root{dir: dir}, nil
 }
 
-// Dir returns the path of the folder.
+// Dir returns the path of the root directory.
 func (r *Root) Dir() string { return r.dir }
 
-// NewDisk makes an empty disk. The caller has made sure that the name is a valid one; a name that is taken is an error
-// wrapping fs.ErrExist.
+// NewDisk creates an empty disk. The caller must validate the name. If the name is in use, the error wraps fs.ErrExist.
 func (r *Root) NewDisk(name string) (*Disk, error) {
 	dir := filepath.Join(r.dir, name)
 	if err := os.Mkdir(dir, 0o700); err != nil {
@@ -49,27 +46,27 @@ func (r *Root) NewDisk(name string) (*Disk, error) {
 	return &Disk{name: name, dir: dir, root: r}, nil
 }
 
-// Erase removes all disks and the folder.
+// Erase removes the root directory and all disks in it.
 func (r *Root) Erase() error { return os.RemoveAll(r.dir) }
 
-// Disk is the storage of one member. It does what harness.Disk asks for.
+// Disk is the storage of one member. It provides the file operations of harness.Disk.
 type Disk struct {
 	name string
 	dir  string
 	root *Root
 }
 
-// At returns the disk in a folder that is there.
+// At returns the Disk in an existing directory.
 func At(dir string) *Disk { return &Disk{name: filepath.Base(dir), dir: dir} }
 
-// Dir returns the folder of the disk, in which the data directory lies.
+// Dir returns the disk's directory, which is the parent of the data directory.
 func (d *Disk) Dir() string { return d.dir }
 
 // Data returns the path of the data directory, which need not exist.
 func (d *Disk) Data() string { return filepath.Join(d.dir, DataName) }
 
-// Fetch writes the content of the file, named relative to the data directory, to w. Symbolic links that lead out of the data
-// directory are refused. A file that is not there is an error wrapping fs.ErrNotExist.
+// Fetch writes the contents of a file to w. The path is relative to the data directory, and symbolic links that lead outside it are
+// rejected. If the file does not exist, the error wraps fs.ErrNotExist.
 func (d *Disk) Fetch(_ context.Context, path string, w io.Writer) error {
 	if err := d.fetch(path, w); err != nil {
 		return fmt.Errorf("fetch %s from disk %s: %w", path, d.name, err)
@@ -97,7 +94,7 @@ func (d *Disk) fetch(path string, w io.Writer) (err error) {
 	return err
 }
 
-// Put copies a file of this machine into the data directory, as Write does.
+// Put copies a local file to path in the data directory; see Write.
 func (d *Disk) Put(_ context.Context, path, file string) error {
 	source, err := os.Open(file)
 	if err != nil {
@@ -106,8 +103,7 @@ func (d *Disk) Put(_ context.Context, path, file string) error {
 	return errors.Join(d.Write(path, source), source.Close())
 }
 
-// Write writes a file of the data directory, under a name relative to it, and replaces one of that name. Symbolic links that lead out of
-// the data directory are refused.
+// Write creates or replaces a file. The path is relative to the data directory, and symbolic links that lead outside it are rejected.
 func (d *Disk) Write(path string, content io.Reader) error {
 	if err := d.write(path, content); err != nil {
 		return fmt.Errorf("put %s on disk %s: %w", path, d.name, err)
@@ -138,7 +134,7 @@ func (d *Disk) write(path string, content io.Reader) (err error) {
 	return errors.Join(err, target.Close())
 }
 
-// copyIn copies beside the data directory and renames when all is there, so that no member starts on half of it.
+// copyIn copies dir to a staging directory and renames that to the data directory, so that no member starts on a partial copy.
 func (d *Disk) copyIn(ctx context.Context, dir string) error {
 	staging := filepath.Join(d.dir, "."+DataName)
 	err := os.RemoveAll(staging)
@@ -154,11 +150,11 @@ func (d *Disk) copyIn(ctx context.Context, dir string) error {
 	return nil
 }
 
-// CopyTo copies the data directory, with the modes of its files, to another empty disk of the same root. Any other target,
-// nil included, is refused.
+// CopyTo copies the data directory to an empty disk, preserving file modes. It fails unless the target is a different disk with the same
+// root.
 func (d *Disk) CopyTo(ctx context.Context, to *Disk) error {
 	if to == nil || to.root != d.root || to == d {
-		return fmt.Errorf("copy disk %s: the target is not another disk of this site", d.name)
+		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
 	}
 	err := to.requireEmpty()
 	if err == nil {
@@ -170,7 +166,7 @@ func (d *Disk) CopyTo(ctx context.Context, to *Disk) error {
 	return nil
 }
 
-// Erase removes the data directory. A disk without one is no error.
+// Erase removes the data directory. It succeeds if there is none.
 func (d *Disk) Erase(context.Context) error {
 	if err := os.RemoveAll(d.Data()); err != nil {
 		return fmt.Errorf("erase disk %s: %w", d.name, err)
@@ -178,26 +174,26 @@ func (d *Disk) Erase(context.Context) error {
 	return nil
 }
 
-// unlinkWithin bounds the deletion of a directory in which somebody goes on making files.
-const unlinkWithin = 10 * time.Second
+// unlinkTimeout limits the attempts to remove a directory in which a process keeps creating files.
+const unlinkTimeout = 10 * time.Second
 
-// Unlink destroys the data directory under whoever works in it. A file that was made in the meantime is removed, too.
+// Unlink removes the data directory while it may be in use. It retries if files are created during the removal.
 func (d *Disk) Unlink(ctx context.Context) error {
-	gone := await.Condition{Name: "deletion of " + d.Data(), Interval: time.Millisecond, Timeout: unlinkWithin}
-	err := await.Until(ctx, gone, func(context.Context) error { return os.RemoveAll(d.Data()) })
+	condition := await.Condition{Name: d.Data() + " to be removed", Interval: time.Millisecond, Timeout: unlinkTimeout}
+	err := await.Until(ctx, condition, func(context.Context) error { return os.RemoveAll(d.Data()) })
 	if err != nil {
 		return fmt.Errorf("unlink disk %s: %w", d.name, err)
 	}
 	return nil
 }
 
-// requireEmpty removes an empty data directory and refuses one with content.
+// requireEmpty removes the data directory if it is empty, and returns ErrHasData if it is not.
 func (d *Disk) requireEmpty() error {
 	err := os.Remove(d.Data())
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if _, unreadable := os.ReadDir(d.Data()); unreadable != nil {
+	if _, readErr := os.ReadDir(d.Data()); readErr != nil {
 		return err
 	}
 	return ErrHasData

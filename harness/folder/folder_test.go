@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestARefusedCopyLeavesNoDataDirectory copies a tree that is refused half-way.
-func TestARefusedCopyLeavesNoDataDirectory(t *testing.T) {
+// The symbolic link makes the copy fail halfway.
+func TestFailedCopyLeavesNoDataDirectory(t *testing.T) {
 	root, err := Open(t.TempDir())
 	check(t, err)
 	d, err := root.NewDisk("d1")
@@ -20,15 +20,15 @@ func TestARefusedCopyLeavesNoDataDirectory(t *testing.T) {
 	if err := d.copyIn(t.Context(), source); err == nil {
 		t.Error("a symbolic link was copied")
 	}
-	if left, err := os.ReadDir(d.dir); err != nil || len(left) != 0 {
-		t.Errorf("after a refused copy the disk holds %v, %v", left, err)
+	if entries, err := os.ReadDir(d.dir); err != nil || len(entries) != 0 {
+		t.Errorf("got %v, %v, want an empty disk after a failed copy", entries, err)
 	}
 	check(t, os.Remove(filepath.Join(source, "a", "link")))
 	check(t, d.copyIn(t.Context(), source))
 	info, err := os.Stat(filepath.Join(d.Data(), "a", "file"))
 	check(t, err)
 	if info.Mode().Perm() != 0o640 {
-		t.Errorf("the copy's mode is %s", info.Mode())
+		t.Errorf("got mode %s, want 0640", info.Mode())
 	}
 }
 

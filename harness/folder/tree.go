@@ -10,16 +10,16 @@ import (
 	"path/filepath"
 )
 
-// CheckPath refuses names that are not below the data directory, with an error that wraps fs.ErrInvalid.
+// CheckPath returns an error wrapping fs.ErrInvalid unless path is a relative path inside the data directory.
 func CheckPath(path string) error {
 	if !filepath.IsLocal(path) {
-		return fmt.Errorf("the path leads out of the data directory: %w", fs.ErrInvalid)
+		return fmt.Errorf("path is outside the data directory: %w", fs.ErrInvalid)
 	}
 	return nil
 }
 
-// Walk calls visit for the root of the tree and everything in it, with names relative to the root. It refuses what a data
-// directory cannot hold: symbolic links, which could lead out of it, and other special files.
+// Walk calls visit for root and everything under it, with names relative to root. It fails on symbolic links, which could lead outside the
+// tree, and on other special files.
 func Walk(ctx context.Context, root string, visit func(name string, info fs.FileInfo) error) error {
 	return filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 		if err == nil && ctx.Err() != nil {
@@ -43,7 +43,7 @@ func Walk(ctx context.Context, root string, visit func(name string, info fs.File
 	})
 }
 
-// copyTree copies files and directories with their permissions to a place that does not exist yet.
+// copyTree copies a directory tree, preserving permissions. The destination must not exist.
 func copyTree(ctx context.Context, from, to string) error {
 	return Walk(ctx, from, func(name string, info fs.FileInfo) error {
 		target := filepath.Join(to, name)
@@ -54,7 +54,7 @@ func copyTree(ctx context.Context, from, to string) error {
 	})
 }
 
-// copyFile lets the kernel copy, which shares blocks where the file system can.
+// copyFile copies a file inside the kernel, which shares the blocks if the file system supports it.
 func copyFile(from, to string, perm fs.FileMode) (err error) {
 	source, err := os.Open(from)
 	if err != nil {

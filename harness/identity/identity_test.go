@@ -9,8 +9,8 @@ import (
 // The expected IDs were read from the log of etcd 3.7.3, bootstrapped with these URLs and the token "vector".
 const vectorToken Token = "vector"
 
-func TestComputedMemberIDIsThatOfEtcd(t *testing.T) {
-	// etcd logs which member is its own, and the others without their URLs.
+func TestMemberIDMatchesEtcd(t *testing.T) {
+	// etcd logs the local member's ID, but lists the other IDs without their URLs.
 	if got, want := ComputeMemberID([]string{"http://127.0.0.1:23801"}, vectorToken), MemberID(0xdaf18c95c0888394); got != want {
 		t.Errorf("member ID is %s, etcd's is %s", got, want)
 	}
@@ -24,7 +24,7 @@ func TestComputedMemberIDIsThatOfEtcd(t *testing.T) {
 	}
 }
 
-func TestComputedClusterIDIsThatOfEtcd(t *testing.T) {
+func TestClusterIDMatchesEtcd(t *testing.T) {
 	members := []MemberID{0xdaf18c95c0888394, 0x71a36e70bc37290a, 0x73c6b86ff554ad22}
 	if got, want := ComputeClusterID(members), ClusterID(0xc11229f97d70b35a); got != want {
 		t.Errorf("cluster ID is %s, etcd's is %s", got, want)
@@ -32,21 +32,21 @@ func TestComputedClusterIDIsThatOfEtcd(t *testing.T) {
 }
 
 func TestOrderDoesNotMatter(t *testing.T) {
-	one := ComputeMemberID([]string{"http://a:1", "http://b:2"}, "t")
-	other := ComputeMemberID([]string{"http://b:2", "http://a:1"}, "t")
-	if one != other {
-		t.Errorf("the order of URLs changes the member ID: %s, %s", one, other)
+	sorted := ComputeMemberID([]string{"http://a:1", "http://b:2"}, "t")
+	reversed := ComputeMemberID([]string{"http://b:2", "http://a:1"}, "t")
+	if sorted != reversed {
+		t.Errorf("the order of URLs changes the member ID: %s, %s", sorted, reversed)
 	}
 	if a, b := ComputeClusterID([]MemberID{1, 2, 3}), ComputeClusterID([]MemberID{3, 1, 2}); a != b {
 		t.Errorf("the order of members changes the cluster ID: %s, %s", a, b)
 	}
 }
 
-func TestTokenAndURLDecideTheID(t *testing.T) {
+func TestTokenAndURLDetermineID(t *testing.T) {
 	base := ComputeMemberID([]string{"http://a:1"}, "t")
 	for name, other := range map[string]MemberID{
-		"another token": ComputeMemberID([]string{"http://a:1"}, "u"),
-		"another URL":   ComputeMemberID([]string{"http://a:2"}, "t"),
+		"a different token": ComputeMemberID([]string{"http://a:1"}, "u"),
+		"a different URL":   ComputeMemberID([]string{"http://a:2"}, "t"),
 	} {
 		if other == base {
 			t.Errorf("%s gives the same member ID %s", name, base)
@@ -59,7 +59,7 @@ func TestFreshTokensDiffer(t *testing.T) {
 	for range 1000 {
 		token := FreshToken()
 		if seen[token] {
-			t.Fatalf("token %s was drawn twice", token)
+			t.Fatalf("token %s was generated twice", token)
 		}
 		seen[token] = true
 	}
@@ -84,6 +84,6 @@ func TestJSONKeepsEveryBit(t *testing.T) {
 		t.Errorf("decoded as %+v (%v), want %+v", got, err, want)
 	}
 	if err := json.Unmarshal([]byte(`{"Cluster":"xyz"}`), &got); err == nil {
-		t.Error("a word that is no ID was read without an error")
+		t.Error("decoding an invalid ID succeeded, want an error")
 	}
 }

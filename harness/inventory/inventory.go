@@ -1,6 +1,6 @@
-// Package inventory holds the disks and the nodes of a site by their names.
+// Package inventory tracks the disks and nodes of a harness.Site by name.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package inventory
 
 import (
@@ -13,52 +13,54 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Inventory is that of one site, with the disks and the nodes of its runtime. The zero value is empty. It is safe for concurrent use.
+// Inventory holds the disks and nodes of one site. D and N are the runtime's disk and node types. The zero value is empty and ready to use.
+// It is safe for concurrent use.
 type Inventory[D harness.Disk, N harness.Node] struct {
-	making sync.RWMutex // held for reading while something is made, for writing by Close
-	closed bool
-	mu     sync.Mutex // guards what follows
-	taken  []string   // names of disks, also while they are made
-	disks  []D
-	nodes  map[string]N
+	lifecycle sync.RWMutex // held for reading while a resource is created, and for writing by Close
+	closed    bool
+	mu        sync.Mutex // guards the fields below
+	diskNames []string   // including disks that are still being created
+	disks     []D
+	nodes     map[string]N
 }
 
-// Enter keeps Close waiting until the caller has made what it is about to make and calls Leave.
+// Enter blocks Close until the caller has created a resource and called Leave. It fails if the inventory is closed.
 func (i *Inventory[D, N]) Enter() error {
-	i.making.RLock()
+	i.lifecycle.RLock()
 	if i.closed {
-		i.making.RUnlock()
+		i.lifecycle.RUnlock()
 		return errors.New("the site is closed")
 	}
 	return nil
 }
 
-// Leave ends what Enter began.
-func (i *Inventory[D, N]) Leave() { i.making.RUnlock() }
+// Leave must be called once after each successful Enter.
+func (i *Inventory[D, N]) Leave() { i.lifecycle.RUnlock() }
 
-// Close has every later Enter fail, and reports whether it is the first call.
+// Close waits for pending Leave calls and makes later Enter calls fail. It reports whether this was the first call to Close.
 func (i *Inventory[D, N]) Close() (first bool) {
-	i.making.Lock()
-	defer i.making.Unlock()
-	first, i.closed = !i.closed, true
+	i.lifecycle.Lock()
+	defer i.lifecycle.Unlock()
+	first = !i.closed
+	i.closed = true
 	return first
 }
 
-// NewDisk makes a disk under a name that was never taken.
+// NewDisk calls create and registers the disk. The name must be valid and must not have been used before.
 func (i *Inventory[D, N]) NewDisk(name string, create func() (D, error)) (_ harness.Disk, err error) {
 	if !harness.ValidName(name) {
-		return nil, fmt.Errorf("make disk %q: not a valid name", name)
+		return nil, fmt.Errorf("create disk %q: invalid name", name)
 	}
 	defer func() {
 		if err != nil {
-			err = fmt.Errorf("make disk %s: %w", name, err)
+			err = fmt.Errorf("create disk %s: %w", name, err)
 		}
 	}()
 	if err := i.Enter(); err != nil {
 		return nil, err
 	}
 	defer i.Leave()
-	if err := i.take(name); err != nil {
+	if err := i.reserveDiskName(name); err != nil {
 		return nil, err
 	}
 	disk, err := create()
@@ -71,32 +73,33 @@ func (i *Inventory[D, N]) NewDisk(name string, create func() (D, error)) (_ harn
 	return disk, nil
 }
 
-// take reserves the name of a disk, which is made without the lock.
-func (i *Inventory[D, N]) take(name string) error {
+// reserveDiskName reserves a name, so that the disk can be created without holding mu.
+func (i *Inventory[D, N]) reserveDiskName(name string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	if slices.Contains(i.taken, name) {
-		return errors.New("the name is taken")
+	if slices.Contains(i.diskNames, name) {
+		return errors.New("the name is already in use")
 	}
-	i.taken = append(i.taken, name)
+	i.diskNames = append(i.diskNames, name)
 	return nil
 }
 
-// NewNode makes a node on its disk, which must be of this inventory, under a name that was never taken.
+// NewNode calls create with the spec's disk and registers the node. The disk must belong to this inventory, and the name must not have been
+// used before.
 func (i *Inventory[D, N]) NewNode(spec harness.NodeSpec, create func(disk D) N) (harness.Node, error) {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	if _, taken := i.nodes[spec.Name]; taken {
-		return nil, fmt.Errorf("make node %s: the name is taken", spec.Name)
+		return nil, fmt.Errorf("create node %s: the name is already in use", spec.Name)
 	}
-	at := slices.IndexFunc(i.disks, func(disk D) bool { return harness.Disk(disk) == spec.Disk })
-	if at < 0 {
-		return nil, fmt.Errorf("make node %s: its disk is not of this site", spec.Name)
+	index := slices.IndexFunc(i.disks, func(disk D) bool { return harness.Disk(disk) == spec.Disk })
+	if index < 0 {
+		return nil, fmt.Errorf("create node %s: its disk belongs to a different site", spec.Name)
 	}
 	if i.nodes == nil {
 		i.nodes = map[string]N{}
 	}
-	node := create(i.disks[at])
+	node := create(i.disks[index])
 	i.nodes[spec.Name] = node
 	return node, nil
 }

@@ -11,7 +11,9 @@ import (
 // etcdutlMain is the main function of etcdutl, whose root command cannot be imported (etcdutl/main.go and ctl.go).
 func etcdutlMain() {
 	root := &cobra.Command{
-		Use: "etcdutl", Short: "An administrative command line tool for etcd3.", SuggestFor: []string{"etcdutl"},
+		Use:        "etcdutl",
+		Short:      "An administrative command line tool for etcd3.",
+		SuggestFor: []string{"etcdutl"},
 	}
 	flags := root.PersistentFlags()
 	flags.DurationVar(&etcdutl.FlockTimeout, "timeout", 10*time.Second,

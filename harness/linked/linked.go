@@ -1,11 +1,11 @@
-// Package linked makes etcd, etcdutl and etcdctl part of a program. Only programs import it: main calls Main first, and hands Etcd to the
-// runtime.
+// Package linked embeds etcd, etcdutl and etcdctl in a binary. Import it only from a main package or a test binary. Call Main first, and
+// pass the result of Etcd to the runtime:
 //
 //	func main() {
 //		linked.Main()
 //		runtime, err := host.Open(ctx, host.Config{Linked: linked.Etcd()})
 //
-// This package is public: what it offers works in every later release.
+// This package is public: its API remains compatible in later releases.
 package linked
 
 import (
@@ -21,10 +21,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// Main runs etcd, etcdutl or etcdctl, and ends the program, if the program was started under one of these names. Otherwise it returns. Call
-// it before the program reads flags, handles signals or changes package state.
+// Main runs etcd, etcdutl or etcdctl and exits if the binary was invoked under one of these names. Otherwise it returns. Call it before
+// parsing flags, handling signals or changing package state.
 //
-// ctlv3 has cobra accept abbreviated commands in the whole program. Main switches that off before it returns.
+// Importing ctlv3 makes cobra accept abbreviated commands in the whole process. Main disables that before it returns.
 func Main() {
 	switch filepath.Base(os.Args[0]) {
 	case "etcd":
@@ -40,18 +40,18 @@ func Main() {
 	os.Exit(0)
 }
 
-// Etcd is the etcd of this program, which calls Main.
+// Etcd describes the etcd that is embedded in the running binary. The binary must call Main.
 func Etcd() release.Linked {
-	return release.Linked{Version: version.Version, Program: ownPath()}
+	return release.Linked{Version: version.Version, Program: executablePath()}
 }
 
-// ownPath names the running program. On Linux the name stays good after the file was deleted or replaced.
-func ownPath() string {
+// executablePath returns the path of the running binary. On Linux, the path stays valid after the file is deleted or replaced.
+func executablePath() string {
 	path := fmt.Sprintf("/proc/%d/exe", os.Getpid())
-	if file, err := os.Open(path); err == nil { // fails also for a program that its user may run and not read
+	if file, err := os.Open(path); err == nil { // also fails if the binary is executable but not readable
 		_ = file.Close()
 		return path
 	}
-	path, _ = os.Executable() // fails where a program cannot find itself; starting an etcd then says so
+	path, _ = os.Executable() // on failure the path is empty, and starting etcd reports the error
 	return path
 }

@@ -9,33 +9,43 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Where IPv4 and IPv6 headers hold the addresses.
+// Offsets of the addresses in IPv4 and IPv6 headers.
 const (
-	source4, destination4 = 12, 16
-	source6, destination6 = 8, 24
+	source4      = 12
+	destination4 = 16
+	source6      = 8
+	destination6 = 24
 )
 
-// drop sets the rules in a table of its own, all at once.
+// drop atomically replaces the rules in a dedicated nftables table.
 func drop(rules Rules) error {
 	conn, err := nftables.New()
 	if err != nil {
 		return err
 	}
 	table := &nftables.Table{Name: "etcd-drill", Family: nftables.TableFamilyINet}
-	conn.AddTable(table) // which must be there to be deleted
+	conn.AddTable(table) // deleting a missing table would fail
 	conn.DelTable(table)
 	conn.AddTable(table)
 	incoming := conn.AddChain(&nftables.Chain{
-		Name: "in", Table: table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookInput, Priority: nftables.ChainPriorityFilter,
+		Name:     "in",
+		Table:    table,
+		Type:     nftables.ChainTypeFilter,
+		Hooknum:  nftables.ChainHookInput,
+		Priority: nftables.ChainPriorityFilter,
 	})
 	outgoing := conn.AddChain(&nftables.Chain{
-		Name: "out", Table: table, Type: nftables.ChainTypeFilter, Hooknum: nftables.ChainHookOutput, Priority: nftables.ChainPriorityFilter,
+		Name:     "out",
+		Table:    table,
+		Type:     nftables.ChainTypeFilter,
+		Hooknum:  nftables.ChainHookOutput,
+		Priority: nftables.ChainPriorityFilter,
 	})
 	for _, address := range rules.From {
-		conn.AddRule(&nftables.Rule{Table: table, Chain: incoming, Exprs: dropping(address, source4, source6, rules.Percent)})
+		conn.AddRule(&nftables.Rule{Table: table, Chain: incoming, Exprs: dropRule(address, source4, source6, rules.Percent)})
 	}
 	for _, address := range rules.To {
-		conn.AddRule(&nftables.Rule{Table: table, Chain: outgoing, Exprs: dropping(address, destination4, destination6, rules.Percent)})
+		conn.AddRule(&nftables.Rule{Table: table, Chain: outgoing, Exprs: dropRule(address, destination4, destination6, rules.Percent)})
 	}
 	if rules.All {
 		for _, chain := range []*nftables.Chain{incoming, outgoing} {
@@ -45,12 +55,14 @@ func drop(rules Rules) error {
 	return conn.Flush()
 }
 
-// dropping matches the IP version, which the table does not, and the address, and then as many packets of a hundred; 0 stands for all. It
-// counts what it drops.
-func dropping(address netip.Addr, offset4, offset6 uint32, percent int) []expr.Any {
-	version, offset := byte(2), offset4 // NFPROTO_IPV4
+// dropRule returns the expressions that count and drop the given percentage of packets for an address; 0 means all packets. They match the
+// IP version first, because the table handles both versions.
+func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.Any {
+	version := byte(2) // NFPROTO_IPV4
+	offset := offset4
 	if address.Is6() {
-		version, offset = 10, offset6 // NFPROTO_IPV6
+		version = 10 // NFPROTO_IPV6
+		offset = offset6
 	}
 	raw := address.AsSlice()
 	match := []expr.Any{
@@ -62,14 +74,20 @@ func dropping(address netip.Addr, offset4, offset6 uint32, percent int) []expr.A
 	if percent > 0 {
 		match = append(match,
 			&expr.Numgen{Register: 1, Modulus: 100, Type: unix.NFT_NG_RANDOM},
-			&expr.Byteorder{SourceRegister: 1, DestRegister: 1, Op: expr.ByteorderHton, Len: 4, Size: 4}, // which a comparison needs
+			&expr.Byteorder{
+				SourceRegister: 1,
+				DestRegister:   1,
+				Op:             expr.ByteorderHton,
+				Len:            4,
+				Size:           4,
+			}, // Cmp expects big-endian
 			&expr.Cmp{Op: expr.CmpOpLt, Register: 1, Data: binary.BigEndian.AppendUint32(nil, uint32(percent))},
 		)
 	}
 	return append(match, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 }
 
-// dropped counts the packets that the present rules have dropped.
+// dropped returns the number of packets that the current rules have dropped.
 func dropped() (count uint64, err error) {
 	conn, err := nftables.New()
 	if err != nil {
@@ -82,8 +100,8 @@ func dropped() (count uint64, err error) {
 			return 0, err
 		}
 		for _, rule := range rules {
-			for _, one := range rule.Exprs {
-				if counter, ok := one.(*expr.Counter); ok {
+			for _, expression := range rule.Exprs {
+				if counter, ok := expression.(*expr.Counter); ok {
 					count += counter.Packets
 				}
 			}

@@ -4,7 +4,7 @@ package packets
 
 import "errors"
 
-var errLinux = errors.New("only Linux has network namespaces")
+var errLinux = errors.New("dropping packets is only supported on Linux")
 
 func drop(Rules) error { return errLinux }
 

@@ -1,7 +1,7 @@
-// Package packets drops packets in the network namespace of this process, and tells whom it reaches. etcd-drill runs it in the
-// network of a member, because images of etcd contain no tools.
+// Package packets drops packets and tests connectivity in the network namespace of the current process. etcd-drill runs it inside a
+// member's network namespace, because etcd images contain no network tools.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package packets
 
 import (
@@ -15,36 +15,37 @@ import (
 	"time"
 )
 
-// Request says what to do, in this order.
+// Request lists the operations for Serve, which performs them in field order.
 type Request struct {
-	// Drop replaces the rules that an earlier request has set; nil leaves them as they are.
+	// Drop replaces the rules of an earlier request; nil keeps them.
 	Drop *Rules `json:"drop,omitempty"`
-	// Count asks how many packets the present rules have dropped.
+	// Count requests the number of packets that the current rules have dropped.
 	Count bool `json:"count,omitempty"`
-	// Reach are addresses to connect to.
+	// Reach lists the addresses to test with a TCP connection.
 	Reach []netip.AddrPort `json:"reach,omitempty"`
 }
 
-// Rules say which packets to drop: those from the addresses in From, and those to the addresses in To; or all.
+// Rules select the packets to drop: either all packets, or those received from an address in From or sent to an address in To.
 type Rules struct {
 	All  bool         `json:"all,omitempty"`
 	From []netip.Addr `json:"from,omitempty"`
 	To   []netip.Addr `json:"to,omitempty"`
-	// Percent is how many of a hundred packets are dropped, at random; 0 stands for all. It has no meaning with All.
+	// Percent is the percentage of packets to drop at random; 0 means all packets. It is ignored if All is set.
 	Percent int `json:"percent,omitempty"`
 }
 
-// Answer tells of each address of Request.Reach whether it took a connection, and counts the dropped packets if Request.Count is set.
+// Answer is the response to a Request. Dropped is set if Request.Count was, and Reached reports for each address in Request.Reach whether
+// it accepted a connection.
 type Answer struct {
 	Dropped uint64 `json:"dropped,omitempty"`
 	Reached []bool `json:"reached,omitempty"`
 }
 
-// reachWithin is how long an address may take to accept. On one machine that takes less than a millisecond; a packet that is lost is sent
-// again after a second.
-const reachWithin = 250 * time.Millisecond
+// connectTimeout limits each connection test. A connection on the same machine takes less than a millisecond, whereas a dropped packet is
+// retransmitted only after a second.
+const connectTimeout = 250 * time.Millisecond
 
-// Serve does what the request says, which is JSON, and writes the answer as JSON.
+// Serve executes a JSON-encoded Request and writes the JSON-encoded Answer to out.
 func Serve(ctx context.Context, request string, out io.Writer) error {
 	var r Request
 	if err := json.Unmarshal([]byte(request), &r); err != nil {
@@ -55,22 +56,22 @@ func Serve(ctx context.Context, request string, out io.Writer) error {
 			return fmt.Errorf("drop packets: %w", err)
 		}
 	}
-	answer := Answer{Reached: make([]bool, len(r.Reach))}
+	response := Answer{Reached: make([]bool, len(r.Reach))}
 	if r.Count {
 		var err error
-		if answer.Dropped, err = dropped(); err != nil {
+		if response.Dropped, err = dropped(); err != nil {
 			return fmt.Errorf("count dropped packets: %w", err)
 		}
 	}
-	var calls sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, address := range r.Reach {
-		calls.Go(func() {
-			dialer := net.Dialer{Timeout: reachWithin}
+		wg.Go(func() {
+			dialer := net.Dialer{Timeout: connectTimeout}
 			if conn, err := dialer.DialContext(ctx, "tcp", address.String()); err == nil {
-				answer.Reached[i] = conn.Close() == nil
+				response.Reached[i] = conn.Close() == nil
 			}
 		})
 	}
-	calls.Wait()
-	return json.NewEncoder(out).Encode(answer)
+	wg.Wait()
+	return json.NewEncoder(out).Encode(response)
 }

@@ -1,10 +1,8 @@
-// Package pki makes the certificates of one run: an authority of its own, what members show to their peers and to clients, and
-// what clients show to members.
+// Package pki issues the TLS certificates for one run: a certificate authority, member certificates and client certificates.
 //
-// Keys exist in memory only. A caller that needs one as a file writes it, keeps it private and removes it. The package must not
-// know what the certificates are for.
+// Keys are held in memory only. A caller that writes a key to a file must keep that file private and remove it.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package pki
 
 import (
@@ -21,46 +19,50 @@ import (
 	"time"
 )
 
-// Certificates are good for longer than any run, and not for much longer. They begin in the past, because the clock of an
-// engine's machine may lag behind.
+// Certificates are valid for a little longer than any run. They are backdated, because the clock of the container engine's host may be
+// behind.
 const (
-	validBefore = time.Hour
-	validFor    = 7 * 24 * time.Hour
+	backdate = time.Hour
+	validFor = 7 * 24 * time.Hour
 )
 
-// Authority issues the certificates of one run. It is safe for concurrent use.
+// Authority is the certificate authority (CA) of one run. It is safe for concurrent use.
 type Authority struct {
 	certificate *x509.Certificate
 	key         crypto.Signer
 }
 
-// Pair is a certificate and its private key, both in PEM.
-type Pair struct{ Certificate, Key []byte }
+// Pair is a PEM-encoded certificate and its private key.
+type Pair struct {
+	Certificate []byte
+	Key         []byte
+}
 
-// NewAuthority makes an authority of this name, with a key that never leaves the process.
+// NewAuthority creates a CA with the given common name. Its key never leaves the process.
 func NewAuthority(name string) (*Authority, error) {
 	key, err := newKey()
 	if err != nil {
-		return nil, fmt.Errorf("make certificate authority: %w", err)
+		return nil, fmt.Errorf("create certificate authority: %w", err)
 	}
 	a := &Authority{key: key}
 	template := newTemplate(name)
-	template.IsCA, template.BasicConstraintsValid = true, true
+	template.IsCA = true
+	template.BasicConstraintsValid = true
 	template.KeyUsage = x509.KeyUsageCertSign | x509.KeyUsageCRLSign
 	if a.certificate, err = a.sign(template, template, key.Public()); err != nil {
-		return nil, fmt.Errorf("make certificate authority: %w", err)
+		return nil, fmt.Errorf("create certificate authority: %w", err)
 	}
 	return a, nil
 }
 
-// Certificate returns the authority's own certificate in PEM: what those trust who trust it.
+// Certificate returns the PEM-encoded CA certificate.
 func (a *Authority) Certificate() []byte { return encode("CERTIFICATE", a.certificate.Raw) }
 
-// Member issues a certificate with which a member serves clients and peers and calls its peers, good for these hosts: names
-// and IP addresses. At least one is needed, because clients refuse a certificate without a host.
+// Member issues a server and client certificate for a member, valid for the given host names and IP addresses. At least one host is
+// required, because clients reject a server certificate without one.
 func (a *Authority) Member(name string, hosts ...string) (Pair, error) {
 	if len(hosts) == 0 {
-		return Pair{}, fmt.Errorf("issue certificate of member %s: it has no host", name)
+		return Pair{}, fmt.Errorf("issue certificate for member %s: no hosts specified", name)
 	}
 	template := newTemplate(name)
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
@@ -74,19 +76,19 @@ func (a *Authority) Member(name string, hosts ...string) (Pair, error) {
 	return a.issue(template)
 }
 
-// Client issues a certificate with which a client calls members, and nobody can serve. etcd uses its common name as the
-// name of the user (server/auth/store.go, AuthInfoFromTLS). It names no host, because etcd would then compare the caller's
-// address with it (client/pkg/transport/listener_tls.go, checkCertSAN).
+// Client issues a certificate for client authentication only. etcd uses its common name as the user name (server/auth/store.go,
+// AuthInfoFromTLS). The certificate lists no hosts, because etcd would check the client's address against them
+// (client/pkg/transport/listener_tls.go, checkCertSAN).
 func (a *Authority) Client(commonName string) (Pair, error) {
 	template := newTemplate(commonName)
 	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	return a.issue(template)
 }
 
-// ClientConfig returns the settings of a client that shows this pair and trusts this authority alone. Whom it calls must be
-// set as ServerName, unless the address says it.
-func (a *Authority) ClientConfig(shown Pair) (*tls.Config, error) {
-	pair, err := tls.X509KeyPair(shown.Certificate, shown.Key)
+// ClientConfig returns a TLS configuration that presents the given client certificate and trusts only this CA. The caller must set
+// ServerName unless the server's certificate is valid for the dialed address.
+func (a *Authority) ClientConfig(client Pair) (*tls.Config, error) {
+	pair, err := tls.X509KeyPair(client.Certificate, client.Key)
 	if err != nil {
 		return nil, fmt.Errorf("read client certificate: %w", err)
 	}
@@ -99,21 +101,21 @@ func (a *Authority) issue(template *x509.Certificate) (Pair, error) {
 	name := template.Subject.CommonName
 	key, err := newKey()
 	if err != nil {
-		return Pair{}, fmt.Errorf("issue certificate of %s: %w", name, err)
+		return Pair{}, fmt.Errorf("issue certificate for %s: %w", name, err)
 	}
 	certificate, err := a.sign(template, a.certificate, key.Public())
 	if err != nil {
-		return Pair{}, fmt.Errorf("issue certificate of %s: %w", name, err)
+		return Pair{}, fmt.Errorf("issue certificate for %s: %w", name, err)
 	}
 	der, err := x509.MarshalPKCS8PrivateKey(key)
 	if err != nil {
-		return Pair{}, fmt.Errorf("issue certificate of %s: %w", name, err)
+		return Pair{}, fmt.Errorf("issue certificate for %s: %w", name, err)
 	}
 	return Pair{Certificate: encode("CERTIFICATE", certificate.Raw), Key: encode("PRIVATE KEY", der)}, nil
 }
 
 func (a *Authority) sign(template, parent *x509.Certificate, public crypto.PublicKey) (*x509.Certificate, error) {
-	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, a.key) // which draws the serial number
+	der, err := x509.CreateCertificate(rand.Reader, template, parent, public, a.key) // generates the serial number
 	if err != nil {
 		return nil, err
 	}
@@ -126,8 +128,9 @@ func newTemplate(commonName string) *x509.Certificate {
 	now := time.Now()
 	return &x509.Certificate{
 		Subject:   pkix.Name{CommonName: commonName},
-		NotBefore: now.Add(-validBefore), NotAfter: now.Add(validFor),
-		KeyUsage: x509.KeyUsageDigitalSignature,
+		NotBefore: now.Add(-backdate),
+		NotAfter:  now.Add(validFor),
+		KeyUsage:  x509.KeyUsageDigitalSignature,
 	}
 }
 
