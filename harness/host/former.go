@@ -7,12 +7,12 @@ import (
 	"strings"
 )
 
-// WithDefaults returns the configuration with the etcd of an environment, where the choice can run it: an image for an engine, or a program
-// for plain processes. It changes nothing if an etcd is set.
+// WithDefaults returns c with Etcd set to an image or a binary, typically from the environment. The image applies to the Docker runtime and
+// the binary to the process runtime. If Etcd is already set, it is kept.
 //
 // Deprecated: set Etcd.
-func (c Config) WithDefaults(image, program string) Config {
-	c = c.withoutOldNames()
+func (c Config) WithDefaults(image, binary string) Config {
+	c = c.migrateProgram()
 	if c.Etcd != "" {
 		return c
 	}
@@ -20,38 +20,39 @@ func (c Config) WithDefaults(image, program string) Config {
 		image = ""
 	}
 	if c.Choice == Docker || c.Choice == Kube {
-		program = ""
+		binary = ""
 	}
-	if image != "" && program != "" {
-		c.excluded = image + ", " + program
+	if image != "" && binary != "" {
+		c.conflict = image + ", " + binary
 	}
-	c.Etcd = cmp.Or(image, absolute(program))
+	c.Etcd = cmp.Or(image, absolutePath(binary))
 	return c
 }
 
-// withoutOldNames returns the configuration with an etcd in Etcd. It was in Program before Program named the etcd-drill that helps with
-// faults, and both keep working.
-func (c Config) withoutOldNames() Config {
+// migrateProgram moves Program to Etcd if it is an etcd binary. In the first release, Program selected the etcd to run, and that usage is
+// still supported.
+func (c Config) migrateProgram() Config {
 	if !isEtcd(c.Program) {
 		return c
 	}
-	c.Etcd, c.Program = cmp.Or(c.Etcd, absolute(c.Program)), ""
+	c.Etcd = cmp.Or(c.Etcd, absolutePath(c.Program))
+	c.Program = ""
 	return c
 }
 
-// absolute makes a path one that release.IsFolder knows.
-func absolute(program string) string {
-	if path, err := filepath.Abs(program); program != "" && err == nil {
+// absolutePath makes a non-empty path absolute, so that release.IsFolder recognizes it.
+func absolutePath(binary string) string {
+	if path, err := filepath.Abs(binary); binary != "" && err == nil {
 		return path
 	}
-	return program
+	return binary
 }
 
-// isEtcd tells an etcd from other programs without running it.
-func isEtcd(program string) bool {
-	if program == "" || filepath.Base(program) == "etcd" {
-		return program != ""
+// isEtcd reports whether the binary is etcd, without running it.
+func isEtcd(binary string) bool {
+	if binary == "" || filepath.Base(binary) == "etcd" {
+		return binary != ""
 	}
-	info, err := buildinfo.ReadFile(program)
+	info, err := buildinfo.ReadFile(binary)
 	return err == nil && strings.HasPrefix(info.Path, "go.etcd.io/etcd/")
 }

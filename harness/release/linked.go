@@ -7,36 +7,36 @@ import (
 	"path/filepath"
 )
 
-// Linked is an etcd that is part of a program, see package linked. The zero value is none.
+// Linked describes an etcd that is embedded in a binary; see package linked. The zero value means that there is none.
 type Linked struct {
-	// Version is that of etcd, etcdutl and etcdctl.
+	// Version is the version of etcd, etcdutl and etcdctl.
 	Version string
-	// Program is the path of the program. Started under the name of one of the three, it is that one.
+	// Program is the path of the binary. It acts as etcd, etcdutl or etcdctl when it is invoked under that name.
 	Program string
 }
 
-// Origin tells in a few words where this etcd comes from.
-func (l Linked) Origin() string { return "part of etcd-drill" }
+// Origin briefly describes where this etcd comes from.
+func (l Linked) Origin() string { return "embedded in etcd-drill" }
 
-// Is tells whether this etcd, as Parse returns it, is the linked one.
+// Is reports whether a result of Parse selects the embedded etcd.
 func (l Linked) Is(etcd string) bool { return l.Version != "" && l.Version == etcd }
 
-// Install makes etcd, etcdctl and etcdutl in a folder, which is made if it is missing: links to the program, or copies where the file
-// system knows no links.
-func (l Linked) Install(folder string) error { return l.install(folder, os.Symlink) }
+// Install creates etcd, etcdctl and etcdutl in dir as symbolic links to the binary, or as copies if the file system does not support links.
+// It creates dir if necessary.
+func (l Linked) Install(dir string) error { return l.install(dir, os.Symlink) }
 
-func (l Linked) install(folder string, link func(program, path string) error) error {
-	if err := os.MkdirAll(folder, 0o700); err != nil {
+func (l Linked) install(dir string, link func(binary, path string) error) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return fmt.Errorf("install etcd: %w", err)
 	}
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		path := filepath.Join(folder, name)
+		path := filepath.Join(dir, name)
 		err := link(l.Program, path)
-		if errors.Is(err, os.ErrExist) { // installed before
+		if errors.Is(err, os.ErrExist) { // already installed
 			continue
 		}
 		if err != nil {
-			err = copyProgram(l.Program, path)
+			err = copyBinary(l.Program, path)
 		}
 		if err != nil {
 			return fmt.Errorf("install etcd: %w", err)
@@ -45,10 +45,10 @@ func (l Linked) install(folder string, link func(program, path string) error) er
 	return nil
 }
 
-func copyProgram(from, to string) error {
-	program, err := os.ReadFile(from)
+func copyBinary(from, to string) error {
+	binary, err := os.ReadFile(from)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(to, program, 0o755) //nolint:gosec // a runbook may run it as another user
+	return os.WriteFile(to, binary, 0o755) //nolint:gosec // a runbook may run it as another user
 }

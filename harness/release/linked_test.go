@@ -9,9 +9,9 @@ import (
 	"testing"
 )
 
-func TestTheLinkedEtcdIsInstalledAsLinksOrCopies(t *testing.T) {
-	program := filepath.Join(t.TempDir(), "program")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho $0\n"), 0o700); err != nil { //nolint:gosec // it is run
+func TestInstallCreatesLinksOrCopies(t *testing.T) {
+	binary := filepath.Join(t.TempDir(), "program")
+	if err := os.WriteFile(binary, []byte("#!/bin/sh\necho $0\n"), 0o700); err != nil { //nolint:gosec // it is run
 		t.Fatal(err)
 	}
 	for name, link := range map[string]func(string, string) error{
@@ -19,22 +19,22 @@ func TestTheLinkedEtcdIsInstalledAsLinksOrCopies(t *testing.T) {
 		"a file system without links": func(string, string) error { return errors.New("operation not permitted") },
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder := filepath.Join(t.TempDir(), "etcd")
-			if err := (Linked{Version: Default, Program: program}).install(folder, link); err != nil {
+			dir := filepath.Join(t.TempDir(), "etcd")
+			if err := (Linked{Version: Default, Program: binary}).install(dir, link); err != nil {
 				t.Fatal(err)
 			}
 			for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-				printed, err := exec.CommandContext(t.Context(), filepath.Join(folder, name)).Output()
-				if err != nil || !strings.HasSuffix(string(printed), "/"+name+"\n") {
-					t.Errorf("%s printed %q, %v", name, printed, err)
+				output, err := exec.CommandContext(t.Context(), filepath.Join(dir, name)).Output()
+				if err != nil || !strings.HasSuffix(string(output), "/"+name+"\n") {
+					t.Errorf("%s: got %q, %v, want its own path", name, output, err)
 				}
 			}
-			if err := (Linked{Program: program}).Install(folder); err != nil {
-				t.Errorf("installed again: %v", err)
+			if err := (Linked{Program: binary}).Install(dir); err != nil {
+				t.Errorf("second Install: got %v, want no error", err)
 			}
 		})
 	}
-	if err := (Linked{Program: program}).Install(program); err == nil {
-		t.Error("a file was taken for a folder")
+	if err := (Linked{Program: binary}).Install(binary); err == nil {
+		t.Error("Install into a regular file succeeded, want an error")
 	}
 }

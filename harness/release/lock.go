@@ -7,21 +7,22 @@ import (
 	"os"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-var errHeld = errors.New("held by somebody else")
+var errHeld = errors.New("the lock is held by another run")
 
-// Lock waits until it holds the lock of this file, which it makes if it is missing, and returns what gives it back. It
-// excludes other processes as well as other goroutines. The file stays: removing it would let two holders in, one on the
-// removed file and one on its successor. The lock of a dead process is free.
+// Lock acquires an exclusive lock on the file at path, creating it if necessary, and returns a function that releases the lock. The lock
+// excludes both other processes and other goroutines, and is released if the process dies. The file is never removed, because that would
+// allow two holders: one on the removed file and one on its replacement.
 func Lock(ctx context.Context, path string, progress func(string)) (unlock func() error, err error) {
 	file, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("open lock: %w", err)
 	}
-	take := func(context.Context) error {
+	tryLock := func(context.Context) error {
 		err := unix.Flock(int(file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
 		switch {
 		case errors.Is(err, unix.EWOULDBLOCK):
@@ -33,15 +34,15 @@ func Lock(ctx context.Context, path string, progress func(string)) (unlock func(
 		}
 		return nil
 	}
-	if take(ctx) == nil {
+	if tryLock(ctx) == nil {
 		return file.Close, nil
 	}
 	stop := Tick(progress, func(waited time.Duration) string {
 		return fmt.Sprintf("waiting for another run to release %s, %s", path, waited)
 	})
 	defer stop()
-	if err := await.Until(ctx, await.Condition{Name: "the lock " + path, Interval: 100 * time.Millisecond}, take); err != nil {
+	if err := await.Until(ctx, await.Condition{Name: "the lock " + path, Interval: 100 * time.Millisecond}, tryLock); err != nil {
 		return nil, errors.Join(err, file.Close())
 	}
-	return file.Close, nil // which gives the lock back
+	return file.Close, nil // closing the file releases the lock
 }

@@ -34,43 +34,44 @@ func (r *recorder) mentions(words string) bool {
 	return slices.ContainsFunc(r.lines, func(line string) bool { return strings.Contains(line, words) })
 }
 
-// other is a release that other tests build, too: most of it is compiled once.
-const other = "3.6.16"
+// testVersion is a release that other tests also build, so most of it is in Go's build cache.
+const testVersion = "3.6.16"
 
-func TestTwoWhoWantTheSameProgramsBuildThemOnce(t *testing.T) {
+func TestConcurrentBuildsCompileOnce(t *testing.T) {
 	if testing.Short() {
 		t.Skip("compiles etcd")
 	}
-	seen, dir := &recorder{}, t.TempDir()
+	seen := &recorder{}
+	dir := t.TempDir()
 	var group sync.WaitGroup
 	for range 2 {
 		group.Go(func() {
-			built, err := Build(t.Context(), Request{Version: other, CacheDir: dir, Progress: seen.progress})
-			if err != nil || built.Version != other || filepath.Dir(built.Etcdutl) != filepath.Dir(built.Etcd) {
-				t.Errorf("got %+v, %v", built, err)
+			built, err := Build(t.Context(), Request{Version: testVersion, CacheDir: dir, Progress: seen.progress})
+			if err != nil || built.Version != testVersion || filepath.Dir(built.Etcdutl) != filepath.Dir(built.Etcd) {
+				t.Errorf("got %+v, %v, want the requested version in one directory", built, err)
 			}
 		})
 	}
 	group.Wait()
-	built, ok := Cached(Request{Version: other, CacheDir: dir})
+	built, ok := Cached(Request{Version: testVersion, CacheDir: dir})
 	if !ok {
 		t.Fatal("nothing is in the cache")
 	}
 	for _, call := range [][]string{{built.Etcd, "--version"}, {built.Etcdutl, "version"}, {built.Etcdctl, "version"}} {
 		printed, err := exec.CommandContext(t.Context(), call[0], call[1:]...).Output()
-		if version, _ := ParseVersion(string(printed)); version != other {
+		if version, _ := ParseVersion(string(printed)); version != testVersion {
 			t.Errorf("%s printed %q, %v", call, printed, err)
 		}
 	}
-	if !seen.mentions("building etcd "+other+" from module source: ") || !seen.mentions("waiting for another run to release") {
-		t.Errorf("progress said %q", seen.lines)
+	if !seen.mentions("building etcd "+testVersion+" from module source: ") || !seen.mentions("waiting for another run to release") {
+		t.Errorf("got progress %q, want both a build and a wait", seen.lines)
 	}
-	leftOnly(t, dir, "etcd-"+other+"-"+runtime.GOOS+"-"+runtime.GOARCH)
+	checkCacheContents(t, dir, "etcd-"+testVersion+"-"+runtime.GOOS+"-"+runtime.GOARCH)
 	if err := os.Truncate(built.Etcdctl, 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, ok := Cached(Request{Version: other, CacheDir: dir}); ok {
-		t.Error("an empty program is reused")
+	if _, ok := Cached(Request{Version: testVersion, CacheDir: dir}); ok {
+		t.Error("an empty binary counts as cached")
 	}
 }
 
@@ -83,20 +84,23 @@ func TestCancelledBuildLeavesNothing(t *testing.T) {
 	stop := errors.New("enough")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	defer cancel(nil)
-	_, err := Build(ctx, Request{CacheDir: dir, Progress: func(line string) {
-		if strings.HasPrefix(line, "building") && !strings.Contains(line, ": 0 steps") {
-			cancel(stop)
-		}
-	}})
+	_, err := Build(ctx, Request{
+		CacheDir: dir,
+		Progress: func(line string) {
+			if strings.HasPrefix(line, "building") && !strings.Contains(line, ": 0 steps") {
+				cancel(stop)
+			}
+		},
+	})
 	if !errors.Is(err, stop) {
-		t.Fatalf("got %v", err)
+		t.Fatalf("got %v, want the cancellation cause", err)
 	}
-	leftOnly(t, dir, "")
-	// A compiler that lives on is known by its working folder, which lies below the cache folder.
-	gone := await.Condition{Name: "the end of the compilers"}
-	if err := await.Until(t.Context(), gone, func(context.Context) error {
-		if left := processesBelow(t, dir); len(left) > 0 {
-			return fmt.Errorf("still running: %s", left)
+	checkCacheContents(t, dir, "")
+	// A surviving compiler has the staging directory, which is inside the cache directory, on its command line.
+	condition := await.Condition{Name: "the compilers to exit"}
+	if err := await.Until(t.Context(), condition, func(context.Context) error {
+		if running := processesBelow(t, dir); len(running) > 0 {
+			return fmt.Errorf("still running: %s", running)
 		}
 		return nil
 	}); err != nil {
@@ -104,8 +108,8 @@ func TestCancelledBuildLeavesNothing(t *testing.T) {
 	}
 }
 
-// leftOnly checks that the cache folder holds this entry and lock files, and nothing else.
-func leftOnly(t *testing.T, dir, key string) {
+// checkCacheContents checks that the cache directory contains nothing but the given entry and lock files.
+func checkCacheContents(t *testing.T, dir, key string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -135,15 +139,17 @@ func processesBelow(t *testing.T, dir string) []string {
 	return found
 }
 
-func TestBuildNamesWhatIsMissing(t *testing.T) {
+func TestBuildErrorsExplainWhatIsMissing(t *testing.T) {
 	for name, c := range map[string]struct {
-		variable, value string
-		version, says   string
+		variable string
+		value    string
+		version  string
+		wantErr  string
 	}{
-		"a release without modules": {version: "3.4.23", says: "releases from 3.5.0 on"},
-		"a version that is a path":  {version: "../../x", says: "releases from 3.5.0 on"},
-		"no go program":             {variable: "PATH", value: t.TempDir(), says: "executable file not found"},
-		"no module source":          {variable: "GOPROXY", value: "off", says: "GOPROXY=off"},
+		"a release without modules": {version: "3.4.23", wantErr: "only 3.5.0 and later"},
+		"a version that is a path":  {version: "../../x", wantErr: "only 3.5.0 and later"},
+		"no go command":             {variable: "PATH", value: t.TempDir(), wantErr: "executable file not found"},
+		"no module source":          {variable: "GOPROXY", value: "off", wantErr: "GOPROXY=off"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Setenv("GOMODCACHE", t.TempDir())
@@ -152,17 +158,17 @@ func TestBuildNamesWhatIsMissing(t *testing.T) {
 			}
 			dir := t.TempDir()
 			_, err := Build(t.Context(), Request{Version: c.version, CacheDir: dir})
-			if !errors.Is(err, ErrNotBuilt) || !strings.Contains(err.Error(), c.says) ||
-				!strings.Contains(err.Error(), "give a folder with") {
-				t.Errorf("got %v", err)
+			if !errors.Is(err, ErrNotBuilt) || !strings.Contains(err.Error(), c.wantErr) ||
+				!strings.Contains(err.Error(), "Specify a directory with") {
+				t.Errorf("got %v, want ErrNotBuilt with %q and a remedy", err, c.wantErr)
 			}
-			leftOnly(t, dir, "")
+			checkCacheContents(t, dir, "")
 		})
 	}
 }
 
 func TestOutputCountsLinesAndKeepsTheLast(t *testing.T) {
-	o := &output{}
+	o := &buildOutput{}
 	for _, part := range []string{strings.Repeat("x\n", keepBytes), "noi", "se\nlast", " words\n"} {
 		if n, err := o.Write([]byte(part)); n != len(part) || err != nil {
 			t.Fatalf("got %d, %v", n, err)
@@ -174,7 +180,7 @@ func TestOutputCountsLinesAndKeepsTheLast(t *testing.T) {
 	}
 }
 
-func TestLockExcludesAndCanBeGivenUp(t *testing.T) {
+func TestLockIsExclusiveAndCancelable(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "lock")
 	seen := &recorder{}
 	unlock, err := Lock(t.Context(), path, seen.progress)
@@ -182,12 +188,12 @@ func TestLockExcludesAndCanBeGivenUp(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	giveUp := func(line string) {
+	cancelOnProgress := func(line string) {
 		seen.progress(line)
 		cancel()
 	}
-	if _, err := Lock(ctx, path, giveUp); !errors.Is(err, context.Canceled) {
-		t.Errorf("second holder: got %v", err)
+	if _, err := Lock(ctx, path, cancelOnProgress); !errors.Is(err, context.Canceled) {
+		t.Errorf("second holder: got %v, want context.Canceled", err)
 	}
 	if !seen.mentions(path) {
 		t.Errorf("the waiting was not reported: %q", seen.lines)
@@ -211,10 +217,10 @@ func TestParseVersion(t *testing.T) {
 		"etcdctl version: 3.4.23\nAPI version: 3.4\n":                                      "3.4.23",
 	} {
 		if got, err := ParseVersion(printed); err != nil || got != want {
-			t.Errorf("got %q, %v", got, err)
+			t.Errorf("got %q, %v, want %q", got, err, want)
 		}
 	}
 	if _, err := ParseVersion("hello"); err == nil || !strings.Contains(err.Error(), "hello") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error that quotes the output", err)
 	}
 }

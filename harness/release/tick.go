@@ -5,30 +5,30 @@ import (
 	"time"
 )
 
-// tickEvery is how often the time in the line changes.
-const tickEvery = time.Second
+// tickInterval is the time between progress lines.
+const tickInterval = time.Second
 
-// Tick reports line at once and then every second until stop is called, so that long work shows that it is alive. The line
-// is asked for anew each time, with the time gone by in whole seconds. After stop has returned progress is not called any
-// more; stop may be called twice.
+// Tick passes the result of line to progress immediately and then every second, until stop is called. The elapsed time is rounded to whole
+// seconds. Once stop has returned, progress is not called again. It is safe to call stop more than once.
 func Tick(progress func(string), line func(elapsed time.Duration) string) (stop func()) {
 	start := time.Now()
-	ended, left := make(chan struct{}), make(chan struct{})
+	stopping := make(chan struct{})
+	stopped := make(chan struct{})
 	go func() {
-		defer close(left)
-		ticker := time.NewTicker(tickEvery)
+		defer close(stopped)
+		ticker := time.NewTicker(tickInterval)
 		defer ticker.Stop()
 		for {
 			progress(line(time.Since(start).Round(time.Second)))
 			select {
-			case <-ended:
+			case <-stopping:
 				return
 			case <-ticker.C:
 			}
 		}
 	}()
 	return sync.OnceFunc(func() {
-		close(ended)
-		<-left
+		close(stopping)
+		<-stopped
 	})
 }
