@@ -15,77 +15,79 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
-// ErrNoLoopback says that this machine has no loopback address for members to listen on.
-var ErrNoLoopback = errors.New("no IPv4 loopback address can be used")
+// ErrNoLoopback indicates that this machine has no loopback address that members can listen on.
+var ErrNoLoopback = errors.New("no usable IPv4 loopback address")
 
-// seat is where one member listens: an address, and two ports on it that the system chose.
-type seat struct {
-	client, peer netip.AddrPort
-	relay        *tcpproxy.Relay // in front of the peer port; nil unless the network can be slowed down
-	front        net.Addr        // of the relay
-	release      func() error    // gives the ports back
+// memberPorts are the client and peer ports that are reserved for one member on a loopback address.
+type memberPorts struct {
+	client    netip.AddrPort
+	peer      netip.AddrPort
+	relay     *tcpproxy.Relay // proxy in front of the peer port; nil unless RunConfig.SlowNetwork is set
+	relayAddr net.Addr        // the proxy's address
+	release   func() error    // releases both ports
 }
 
-// takeSeat takes a random address of 127.0.0.0/8 where the system has them all, and 127.0.0.1 elsewhere.
-func takeSeat(ctx context.Context) (seat, error) {
-	var reasons []error
+// reserveMemberPorts reserves ports on a random address in 127.0.0.0/8 if the system supports the whole range, and on 127.0.0.1 otherwise.
+func reserveMemberPorts(ctx context.Context) (memberPorts, error) {
+	var errs []error
 	for _, address := range []netip.Addr{loopback.Any(), netip.AddrFrom4([4]byte{127, 0, 0, 1})} {
-		taken, err := takePorts(address)
+		ports, err := reservePortsOn(address)
 		if err == nil {
-			if err = reaches(ctx, taken.client); err == nil {
-				return taken, nil
+			if err = checkReachable(ctx, ports.client); err == nil {
+				return ports, nil
 			}
-			err = errors.Join(err, taken.release())
+			err = errors.Join(err, ports.release())
 		}
-		reasons = append(reasons, err)
+		errs = append(errs, err)
 	}
-	return seat{}, fmt.Errorf("%w: %w (bring the loopback interface up, or use a container engine)",
-		ErrNoLoopback, errors.Join(reasons...))
+	return memberPorts{}, fmt.Errorf("%w: %w (bring the loopback interface up, or use a container engine)",
+		ErrNoLoopback, errors.Join(errs...))
 }
 
-func takePorts(address netip.Addr) (seat, error) {
-	client, releaseClient, err := hold(address)
+func reservePortsOn(address netip.Addr) (memberPorts, error) {
+	client, releaseClient, err := reservePort(address)
 	if err != nil {
-		return seat{}, err
+		return memberPorts{}, err
 	}
-	peer, releasePeer, err := hold(address)
+	peer, releasePeer, err := reservePort(address)
 	if err != nil {
-		return seat{}, errors.Join(err, releaseClient())
+		return memberPorts{}, errors.Join(err, releaseClient())
 	}
-	return seat{
-		client: client, peer: peer,
+	return memberPorts{
+		client:  client,
+		peer:    peer,
 		release: func() error { return errors.Join(releaseClient(), releasePeer()) },
 	}, nil
 }
 
-// reaches returns nil if connections arrive at the address. Nothing listens at its port yet, so the connection must be refused.
-// An address can also be bound if its interface is down; then there is no answer.
-func reaches(ctx context.Context, at netip.AddrPort) error {
+// checkReachable verifies that connections reach the address. Nothing is listening on the port yet, so the connection must be refused.
+// Binding alone is not enough, because it also succeeds if the interface is down.
+func checkReachable(ctx context.Context, address netip.AddrPort) error {
 	dialer := net.Dialer{Timeout: time.Second}
-	conn, err := dialer.DialContext(ctx, "tcp", at.String())
+	conn, err := dialer.DialContext(ctx, "tcp", address.String())
 	switch {
 	case err == nil:
-		return errors.Join(fmt.Errorf("another program listens at %s", at), conn.Close())
+		return errors.Join(fmt.Errorf("another process is listening on %s", address), conn.Close())
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return nil
 	}
 	return err
 }
 
-// requireFree returns an error if another program listens where a member is about to. etcd would say so itself, in its log.
-func requireFree(ctx context.Context, listens harness.Endpoint) error {
-	for flag, url := range map[string]string{"listen-client-urls": listens.Client, "listen-peer-urls": listens.Peer} {
+// requireFree returns an error if another process is using one of the member's listen addresses. etcd would report this only in its log.
+func requireFree(ctx context.Context, urls harness.Endpoint) error {
+	for flag, url := range map[string]string{"listen-client-urls": urls.Client, "listen-peer-urls": urls.Peer} {
 		_, address, found := strings.Cut(url, "://")
 		if !found {
-			continue // etcd refuses it, with its own words
+			continue // etcd reports the invalid URL itself
 		}
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err == nil {
 			err = listener.Close()
 		}
 		if err != nil {
-			return fmt.Errorf("another program has the port of --%s; if your etcd is a script, it must start the program with exec: %w: %w",
-				flag, harness.ErrRuntime, err)
+			return fmt.Errorf("%w: the port in --%s is in use: %w. If your etcd is a wrapper script, it must start the binary with exec",
+				harness.ErrRuntime, flag, err)
 		}
 	}
 	return nil

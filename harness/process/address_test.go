@@ -11,66 +11,67 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-func TestSeatsAreApartAndTheirPortsStayTaken(t *testing.T) {
-	one, two := taken(t), taken(t)
+func TestMemberPortsAreDistinctAndReserved(t *testing.T) {
+	first := mustReserve(t)
+	second := mustReserve(t)
 	addresses := map[string]bool{}
-	for _, at := range []netip.AddrPort{one.client, one.peer, two.client, two.peer} {
-		if !at.Addr().IsLoopback() || at.Port() == 0 {
-			t.Errorf("%s is no port of a loopback address", at)
+	for _, address := range []netip.AddrPort{first.client, first.peer, second.client, second.peer} {
+		if !address.Addr().IsLoopback() || address.Port() == 0 {
+			t.Errorf("got %s, want a port on a loopback address", address)
 		}
-		addresses[at.String()] = true
+		addresses[address.String()] = true
 	}
 	if len(addresses) != 4 {
-		t.Errorf("two seats share a port: %v", addresses)
+		t.Errorf("got %v, want four distinct ports", addresses)
 	}
 	if runtime.GOOS != "linux" {
-		t.Skip("elsewhere than on Linux a port cannot be kept for a member")
+		t.Skip("ports can be reserved only on Linux")
 	}
-	if one.client.Addr() == two.client.Addr() {
-		t.Errorf("both seats are at %s", one.client.Addr())
+	if first.client.Addr() == second.client.Addr() {
+		t.Errorf("both members have the address %s", first.client.Addr())
 	}
-	if conn, err := net.Dial("tcp", one.client.String()); err == nil {
-		t.Errorf("somebody answers at an empty seat: %v", conn.Close())
+	if conn, err := net.Dial("tcp", first.client.String()); err == nil {
+		t.Errorf("a reserved port accepted a connection (close: %v)", conn.Close())
 	}
-	// A member may come and go on it, as often as it likes.
+	// A member can listen on the reserved port repeatedly.
 	for range 2 {
-		listener, err := net.Listen("tcp", one.client.String())
+		listener, err := net.Listen("tcp", first.client.String())
 		check(t, err)
 		check(t, listener.Close())
 	}
 }
 
-func taken(t *testing.T) seat {
+func mustReserve(t *testing.T) memberPorts {
 	t.Helper()
-	taken, err := takeSeat(t.Context())
+	ports, err := reserveMemberPorts(t.Context())
 	check(t, err)
-	t.Cleanup(func() { check(t, taken.release()) })
-	return taken
+	t.Cleanup(func() { check(t, ports.release()) })
+	return ports
 }
 
-func TestTakenPortIsNamedWithItsFlag(t *testing.T) {
+func TestRequireFreeReportsFlagAndAddress(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
-	defer listener.Close() //nolint:errcheck // nothing is lost by closing
+	defer listener.Close() //nolint:errcheck // test cleanup
 	at := listener.Addr().String()
 	err = requireFree(t.Context(), harness.Endpoint{Client: "nonsense", Peer: "https://" + at})
 	if err == nil || !strings.Contains(err.Error(), "--listen-peer-urls") || !strings.Contains(err.Error(), at) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want an error with the flag and the address", err)
 	}
 	check(t, listener.Close())
 	check(t, requireFree(t.Context(), harness.Endpoint{Client: "nonsense", Peer: "https://" + at}))
 }
 
-func TestSomebodyAtASeatIsNoticed(t *testing.T) {
+func TestUnusableAddressIsDetected(t *testing.T) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	check(t, err)
-	defer listener.Close() //nolint:errcheck // nothing is lost by closing
+	defer listener.Close() //nolint:errcheck // test cleanup
 	at, err := netip.ParseAddrPort(listener.Addr().String())
 	check(t, err)
-	if err := reaches(t.Context(), at); err == nil || !strings.Contains(err.Error(), "another program listens") {
-		t.Errorf("got %v", err)
+	if err := checkReachable(t.Context(), at); err == nil || !strings.Contains(err.Error(), "another process is listening") {
+		t.Errorf("got %v, want an error about the listener", err)
 	}
-	if _, _, err := hold(netip.MustParseAddr("192.0.2.1")); err == nil || errors.Is(err, ErrNoLoopback) {
-		t.Errorf("an address of nobody could be held: %v", err)
+	if _, _, err := reservePort(netip.MustParseAddr("192.0.2.1")); err == nil || errors.Is(err, ErrNoLoopback) {
+		t.Errorf("non-local address: got %v, want a bind error", err)
 	}
 }

@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-func TestAProgramAloneGetsTheToolsOfItsVersion(t *testing.T) {
-	alone := filepath.Join(folder(t, map[string]string{"etcd": release.Default}), "etcd")
-	prepared, err := runtimeWith(t, process.Config{Etcd: alone, CacheDir: t.TempDir()}).Prepare(t.Context(), alone)
-	if err != nil || prepared.Version != release.Default || !strings.HasPrefix(prepared.Origin, alone+", with etcdutl "+release.Default) {
-		t.Errorf("got %+v, %v", prepared, err)
+func TestStandaloneBinaryGetsMatchingTools(t *testing.T) {
+	standalone := filepath.Join(fakeBinaries(t, map[string]string{"etcd": release.Default}), "etcd")
+	prepared, err := runtimeWith(t, process.Config{Etcd: standalone, CacheDir: t.TempDir()}).Prepare(t.Context(), standalone)
+	if err != nil || prepared.Version != release.Default || !strings.HasPrefix(prepared.Origin, standalone+", with etcdutl "+release.Default) {
+		t.Errorf("got %+v, %v, want the tools of the default release", prepared, err)
 	}
-	whole := filepath.Join(folder(t, map[string]string{"etcd": "3.6.99", "etcdutl": "3.6.99"}), "etcd")
-	if prepared, err = runtimeWith(t, process.Config{Etcd: whole}).Prepare(t.Context(), ""); err != nil || prepared.Origin != whole {
-		t.Errorf("with its tools beside it: %+v, %v", prepared, err)
+	complete := filepath.Join(fakeBinaries(t, map[string]string{"etcd": "3.6.99", "etcdutl": "3.6.99"}), "etcd")
+	if prepared, err = runtimeWith(t, process.Config{Etcd: complete}).Prepare(t.Context(), ""); err != nil || prepared.Origin != complete {
+		t.Errorf("with tools next to the binary: got %+v, %v, want those tools", prepared, err)
 	}
 }

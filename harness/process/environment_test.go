@@ -6,19 +6,19 @@ import (
 	"testing"
 )
 
-// TestMembersAreNotGivenVariablesOfEtcd sets what would rename every member, and tell systemd that a harness is ready.
-func TestMembersAreNotGivenVariablesOfEtcd(t *testing.T) {
+// If inherited, ETCD_NAME would rename every member, and NOTIFY_SOCKET would let a member tell systemd that the harness is ready.
+func TestEnvironmentOmitsEtcdVariables(t *testing.T) {
 	t.Setenv("ETCD_NAME", "somebody")
 	t.Setenv("ETCDCTL_ENDPOINTS", "http://127.0.0.1:1")
 	t.Setenv("NOTIFY_SOCKET", "/run/systemd/notify")
 	t.Setenv("GODEBUG", "gctrace=0")
-	given := environment()
-	if !slices.Contains(given, "GODEBUG=gctrace=0") {
-		t.Errorf("what is not etcd's was taken away: %q", given)
+	env := environment()
+	if !slices.Contains(env, "GODEBUG=gctrace=0") {
+		t.Errorf("got %q, want GODEBUG to be kept", env)
 	}
-	for _, variable := range given {
+	for _, variable := range env {
 		if strings.HasPrefix(variable, "ETCD") || strings.HasPrefix(variable, "NOTIFY_SOCKET") {
-			t.Errorf("members are given %s", variable)
+			t.Errorf("the environment contains %s", variable)
 		}
 	}
 }

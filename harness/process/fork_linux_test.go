@@ -19,10 +19,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// asHarness makes this test program a harness that starts one process and then waits to be killed.
+// asHarness is the environment variable that makes the test binary start one child process and wait to be killed.
 const asHarness = "PROCESS_TEST_HARNESS"
 
-// asSpinner makes it a program whose threads are always at work.
+// asSpinner is the environment variable that makes the test binary spin on several threads.
 const asSpinner = "PROCESS_TEST_SPINNER"
 
 func TestMain(m *testing.M) {
@@ -39,57 +39,57 @@ func TestMain(m *testing.M) {
 	if os.Getenv(asHarness) == "" {
 		os.Exit(m.Run())
 	}
-	runtime.LockOSThread() // keeps the program's first thread for itself, which never ends before the program does
+	runtime.LockOSThread() // reserve the main thread, which lives as long as the process
 	cmd := exec.Command("sleep", "1000")
 	if err := subprocess.NewStarter().Start(cmd); err != nil {
 		fmt.Println(err)
 		os.Exit(1)
 	}
-	endThreads() // none of which is the one that counts
+	churnThreads() // must not kill the child process
 	fmt.Println(cmd.Process.Pid)
-	<-time.After(time.Hour) // where nothing waits for a time, Go calls this a deadlock and ends the program
+	<-time.After(time.Hour) // without a timer, the Go runtime would report a deadlock and exit
 }
 
-// endThreads has Go start threads and end them again.
-func endThreads() {
-	var ending sync.WaitGroup
+// churnThreads makes the Go runtime start and terminate many threads.
+func churnThreads() {
+	var wg sync.WaitGroup
 	for range 500 {
-		ending.Go(runtime.LockOSThread) // a goroutine that ends locked takes its thread along
+		wg.Go(runtime.LockOSThread) // a goroutine that exits while locked terminates its thread
 	}
-	ending.Wait()
+	wg.Wait()
 }
 
 func TestProcessesLiveAsLongAsTheHarness(t *testing.T) {
 	harness := exec.Command(os.Args[0])
 	harness.Env = append(os.Environ(), asHarness+"=1")
-	said, err := harness.StdoutPipe()
+	stdout, err := harness.StdoutPipe()
 	check(t, err)
 	check(t, harness.Start())
 	defer func() {
-		_ = harness.Process.Kill() // it may have been already
+		_ = harness.Process.Kill() // may already have exited
 		_ = harness.Wait()
 	}()
-	line, err := bufio.NewReader(said).ReadString('\n')
+	line, err := bufio.NewReader(stdout).ReadString('\n')
 	check(t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(line))
 	check(t, err)
 
-	// A signal that follows a thread would have come by now.
-	held := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
+	// A parent-death signal that is tied to a terminated thread would arrive within this time.
+	survives := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
 	begin := time.Now()
-	check(t, await.Until(t.Context(), held, func(context.Context) error {
+	check(t, await.Until(t.Context(), survives, func(context.Context) error {
 		switch {
-		case !runs(pid, "sleep"):
-			return await.Permanent(errors.New("the process ended before the harness did"))
+		case !isRunning(pid, "sleep"):
+			return await.Permanent(errors.New("the child exited before the harness did"))
 		case time.Since(begin) < 500*time.Millisecond:
 			return errors.New("not yet")
 		}
 		return nil
 	}))
 	check(t, harness.Process.Kill())
-	gone := await.Condition{Name: "the end of the process", Interval: 5 * time.Millisecond}
-	check(t, await.Until(t.Context(), gone, func(context.Context) error {
-		if runs(pid, "sleep") {
+	exited := await.Condition{Name: "the child to exit", Interval: 5 * time.Millisecond}
+	check(t, await.Until(t.Context(), exited, func(context.Context) error {
+		if isRunning(pid, "sleep") {
 			return errors.New("it outlived the harness")
 		}
 		return nil

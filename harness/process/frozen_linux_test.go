@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// TestFrozenMeansEveryThread freezes a program that is busy on many threads, more than there are processors.
-func TestFrozenMeansEveryThread(t *testing.T) {
+// The process spins on more threads than there are CPUs.
+func TestFreezeStopsEveryThread(t *testing.T) {
 	spinner := exec.Command(os.Args[0])
 	spinner.Env = append(os.Environ(), asSpinner+"=1", "GOMAXPROCS=8")
 	subprocess.OwnGroup(spinner)
@@ -30,26 +30,26 @@ func TestFrozenMeansEveryThread(t *testing.T) {
 		condition := await.Condition{Name: name, Interval: time.Millisecond}
 		check(t, await.Until(t.Context(), condition, func(context.Context) error { return do() }))
 	}
-	until("eight threads at work", func() error {
+	until("the threads to start", func() error {
 		if running := runningThreads(t, pid); len(running) < 3 {
-			return fmt.Errorf("%d threads run", len(running))
+			return fmt.Errorf("only %d threads are running", len(running))
 		}
 		return nil
 	})
 	for range 20 {
 		check(t, subprocess.SignalGroup(pid, syscall.SIGSTOP))
-		until("the stop", func() error { return subprocess.CheckStopped(pid) })
+		until("the process to stop", func() error { return subprocess.CheckStopped(pid) })
 		if running := runningThreads(t, pid); len(running) > 0 {
-			t.Errorf("frozen, and threads %q run", running)
+			t.Errorf("threads %q are still running in a frozen process", running)
 		}
 		check(t, subprocess.SignalGroup(pid, syscall.SIGCONT))
 		if err := subprocess.CheckStopped(pid); err == nil {
-			t.Error("a thawed process is said to be frozen")
+			t.Error("a thawed process is reported as stopped")
 		}
 	}
 }
 
-// runningThreads names those that are not stopped.
+// runningThreads returns the IDs of the threads that are not stopped.
 func runningThreads(t *testing.T, pid int) []string {
 	t.Helper()
 	stats, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/stat", pid))

@@ -13,10 +13,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/process"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
-// TestMemberOnAFullDiskSaysSo gives two members less room than one write-ahead log takes.
-func TestMemberOnAFullDiskSaysSo(t *testing.T) {
+// The two members get less space than one WAL segment needs.
+func TestFullDiskIsReported(t *testing.T) {
 	if os.Getuid() != 0 {
 		t.Skip("only root can mount a small file system")
 	}
@@ -41,23 +42,24 @@ func TestMemberOnAFullDiskSaysSo(t *testing.T) {
 	if err == nil {
 		err = cluster.AwaitReady(t.Context(), time.Minute)
 	}
-	if err == nil || !strings.Contains(err.Error(), "no space left on device") || !strings.Contains(err.Error(), "m1 ended with code") {
-		t.Errorf("members on a full disk: %v", err)
+	var exit *exitcause.ExitError
+	if err == nil || !strings.Contains(err.Error(), "no space left on device") || !errors.As(err, &exit) || exit.Process != "m1" {
+		t.Errorf("got %v, want m1 to exit because the disk is full", err)
 	}
 
 	check(t, site.Close(t.Context(), false))
 	check(t, run.Close(false))
-	left, err := rt.Left(t.Context(), run.ID())
+	remaining, err := rt.Left(t.Context(), run.ID())
 	check(t, err)
 	files, err := os.ReadDir(small)
 	check(t, err)
-	if len(left) > 0 || len(files) > 0 {
-		t.Errorf("left on the full disk: %q, %v", left, files)
+	if len(remaining) > 0 || len(files) > 0 {
+		t.Errorf("left on the full disk: %q, %v", remaining, files)
 	}
 }
 
-// TestTakenPortIsAnErrorAtOnce takes the port of a member that is not running.
-func TestTakenPortIsAnErrorAtOnce(t *testing.T) {
+// Another listener takes the port of a member that is not running.
+func TestStartFailsIfPortIsInUse(t *testing.T) {
 	rt := runtimeWith(t, process.Config{})
 	run, err := harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	check(t, err)
@@ -70,17 +72,18 @@ func TestTakenPortIsAnErrorAtOnce(t *testing.T) {
 	disk, err := site.NewDisk(t.Context(), "m1")
 	check(t, err)
 	node, err := site.NewNode(t.Context(), harness.NodeSpec{
-		Name: "m1", Disk: disk,
+		Name: "m1",
+		Disk: disk,
 		Args: []string{"--listen-client-urls=" + place.ListenClientURL, "--listen-peer-urls=" + place.ListenPeerURL},
 	})
 	check(t, err)
 
-	squatter := listen(t, strings.TrimPrefix(place.ListenPeerURL, "http://"))
+	listener := listen(t, strings.TrimPrefix(place.ListenPeerURL, "http://"))
 	err = node.Start(t.Context())
-	const says = "start node m1: another program has the port of --listen-peer-urls"
-	if !errors.Is(err, harness.ErrRuntime) || !strings.Contains(err.Error(), says) {
-		t.Errorf("starting on a taken port: %v", err)
+	const want = "the port in --listen-peer-urls is in use"
+	if !errors.Is(err, harness.ErrRuntime) || !strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "start node m1") {
+		t.Errorf("got %v, want ErrRuntime for m1 with %q", err, want)
 	}
-	check(t, squatter.Close())
+	check(t, listener.Close())
 	check(t, node.Start(t.Context()))
 }

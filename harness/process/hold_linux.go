@@ -8,14 +8,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// hold reserves a free port of the address for a member, which can start and end on it several times.
-// The socket is bound and never listens. The kernel then gives the port to no program that asks for any free port, refuses
-// connections to it, and still accepts a listener that allows the reuse of its address, as every Go program does
-// (net/ipv4/inet_connection_sock.c, inet_csk_bind_conflict).
-func hold(address netip.Addr) (netip.AddrPort, func() error, error) {
+// reservePort reserves a free port on the address and returns a function that releases it. The reservation survives member restarts.
+//
+// The socket is bound but never listens. The kernel then does not assign the port as an ephemeral port and refuses connections to it, but
+// still allows a listener that sets SO_REUSEADDR, as all Go listeners do (net/ipv4/inet_connection_sock.c, inet_csk_bind_conflict).
+func reservePort(address netip.Addr) (netip.AddrPort, func() error, error) {
 	fd, err := unix.Socket(unix.AF_INET, unix.SOCK_STREAM|unix.SOCK_CLOEXEC, 0)
 	if err != nil {
-		return netip.AddrPort{}, nil, fmt.Errorf("make socket: %w", err)
+		return netip.AddrPort{}, nil, fmt.Errorf("create socket: %w", err)
 	}
 	release := func() error { return unix.Close(fd) }
 	port, err := bind(fd, address)
@@ -38,7 +38,7 @@ func bind(fd int, address netip.Addr) (port uint16, err error) {
 	}
 	inet, ok := bound.(*unix.SockaddrInet4)
 	if !ok {
-		return 0, fmt.Errorf("the socket has an address of another family: %T", bound)
+		return 0, fmt.Errorf("unexpected socket address type %T", bound)
 	}
 	return uint16(inet.Port), nil
 }

@@ -7,16 +7,16 @@ import (
 	"net/netip"
 )
 
-// hold finds a free port of the address. It cannot keep the port: elsewhere than on Linux a bound socket keeps members away,
-// too. A member that finds its port taken fails with an error that says so.
-func hold(address netip.Addr) (netip.AddrPort, func() error, error) {
+// reservePort finds a free port on the address. It cannot keep the port reserved, because on systems other than Linux a bound socket would
+// also block the member. If the port is taken in the meantime, the member fails to start with an error that says so.
+func reservePort(address netip.Addr) (netip.AddrPort, func() error, error) {
 	listener, err := net.Listen("tcp", netip.AddrPortFrom(address, 0).String())
 	if err != nil {
 		return netip.AddrPort{}, nil, err
 	}
 	bound, err := netip.ParseAddrPort(listener.Addr().String())
-	if closed := listener.Close(); err == nil {
-		err = closed
+	if closeErr := listener.Close(); err == nil {
+		err = closeErr
 	}
 	return bound, func() error { return nil }, err
 }

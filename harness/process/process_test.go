@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/runtimetest"
 )
 
-// open returns a runtime on the etcd that is part of this test program, unless ETCD_DRILL_ETCD names another.
+// open returns a runtime that uses the embedded etcd, unless ETCD_DRILL_ETCD selects a different build.
 func open(t *testing.T) harness.Runtime {
 	t.Helper()
 	etcd, _, err := release.Parse(os.Getenv("ETCD_DRILL_ETCD"), "../..")

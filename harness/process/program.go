@@ -13,45 +13,49 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// ErrNoProgram says that no etcd program could be had. The error that wraps it says why, and what to do.
-var ErrNoProgram = errors.New("no etcd program")
+// ErrNoProgram indicates that no usable etcd binary was found or built. The wrapping error gives the reason and the remedy.
+var ErrNoProgram = errors.New("no usable etcd binary")
 
-// program is an etcd that can run. The program that restores its snapshots lies in the same folder.
-type program struct {
-	folder          string // empty for the linked etcd, which each site installs for itself
-	version, origin string
+// etcdBuild is a verified etcd binary, with its restore tool in the same directory.
+type etcdBuild struct {
+	dir     string // empty for the embedded etcd, which each site installs itself
+	version string
+	origin  string
 }
 
-func (r *Runtime) find(ctx context.Context, etcd string) (program, error) {
-	folder, origin := etcd, etcd
+// find locates or builds an etcd that release.Parse returned, and determines its version.
+func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
+	dir := etcd
+	origin := etcd
 	switch {
 	case r.cfg.Linked.Is(etcd):
-		return program{version: etcd, origin: r.cfg.Linked.Origin()}, nil
+		return etcdBuild{version: etcd, origin: r.cfg.Linked.Origin()}, nil
 	case release.IsVersion(etcd):
 		built, err := release.Build(ctx, release.Request{Version: etcd, CacheDir: r.cfg.CacheDir, Progress: r.cfg.Progress})
 		if err != nil {
-			return program{}, err
+			return etcdBuild{}, err
 		}
-		folder, origin = filepath.Dir(built.Etcd), built.Origin()
+		dir = filepath.Dir(built.Etcd)
+		origin = built.Origin()
 	case release.IsProgram(etcd):
 		var err error
-		if folder, origin, err = r.withTools(ctx, etcd); err != nil {
-			return program{}, err
+		if dir, origin, err = r.withTools(ctx, etcd); err != nil {
+			return etcdBuild{}, err
 		}
 	case !release.IsFolder(etcd):
-		return program{}, fmt.Errorf("%s is neither a version nor a folder, and an image needs --runtime docker", etcd)
+		return etcdBuild{}, fmt.Errorf("%s is neither a version nor a directory. If it is an image, use --runtime docker", etcd)
 	}
-	version, err := release.AskVersion(func(program, arg string) (string, error) {
-		return subprocess.Ask(ctx, environment(), filepath.Join(folder, program), arg)
+	version, err := release.AskVersion(func(binary, arg string) (string, error) {
+		return subprocess.Ask(ctx, environment(), filepath.Join(dir, binary), arg)
 	})
 	if err != nil {
-		return program{}, fmt.Errorf("%w; give a folder with etcd, etcdutl and etcdctl of one build for this machine", err)
+		return etcdBuild{}, fmt.Errorf("%w. Specify a directory that contains etcd, etcdutl and etcdctl from one build for this platform", err)
 	}
-	return program{folder: folder, version: version, origin: origin}, nil
+	return etcdBuild{dir: dir, version: version, origin: origin}, nil
 }
 
-// environment is this process's without what would change an etcd: it takes every flag from a variable ETCD_… as well
-// (pkg/flags/flag.go, SetFlagsFromEnv), and tells systemd about itself.
+// environment returns this process's environment without the variables that affect etcd. etcd reads every flag from an ETCD_* variable
+// (pkg/flags/flag.go, SetFlagsFromEnv), and notifies systemd if NOTIFY_SOCKET is set.
 func environment() []string {
 	return slices.DeleteFunc(os.Environ(), func(variable string) bool {
 		return strings.HasPrefix(variable, "ETCD") || strings.HasPrefix(variable, "NOTIFY_SOCKET=")

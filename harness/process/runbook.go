@@ -11,11 +11,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// nameByPath returns the name of programs of the user for an etcd with a path below the work folder of a run in its command line: a runbook
-// can start etcd without the variable, for example with env -i. The name is empty for other programs, which may only read such a file, and
-// for an etcd that this user may not end.
-func nameByPath(one *process.Process, args []string) string {
-	if program, err := one.Name(); err != nil || program != "etcd" || syscall.Kill(int(one.Pid), 0) != nil {
+// nameByPath identifies an etcd that a runbook started without the name variable, for example with env -i. If the command line contains a
+// path in a run's work directory, it returns that run's name for user processes. It returns "" for any other binary, which may just be
+// reading a file there, and for an etcd that the current user cannot signal.
+func nameByPath(proc *process.Process, args []string) string {
+	if name, err := proc.Name(); err != nil || name != "etcd" || syscall.Kill(int(proc.Pid), 0) != nil {
 		return ""
 	}
 	for _, arg := range args {
@@ -27,7 +27,7 @@ func nameByPath(one *process.Process, args []string) string {
 		}
 		for dir := filepath.Clean(arg); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			if run := harness.TraceOf(dir).RunID; run != "" {
-				return subprocess.Name(run, userProgram)
+				return subprocess.Name(run, userProcess)
 			}
 		}
 	}

@@ -10,26 +10,26 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// withoutEnvironment starts a process of a program with this name, as a runbook does with env -i. It waits until it is killed.
-func withoutEnvironment(t *testing.T, program string, args ...string) (pid int, path string) {
+// startWithoutEnv starts a process with the given binary name and an empty environment, like env -i. It runs until it is killed.
+func startWithoutEnv(t *testing.T, binary string, args ...string) (pid int, path string) {
 	t.Helper()
 	shell, err := exec.LookPath("sh")
 	check(t, err)
-	path = filepath.Join(t.TempDir(), program)
+	path = filepath.Join(t.TempDir(), binary)
 	check(t, os.Symlink(shell, path))
 	cmd := exec.Command(path, append([]string{"-c", "echo; read line"}, args...)...)
 	cmd.Env = []string{}
 	subprocess.OwnGroup(cmd)
 	_, err = cmd.StdinPipe() // it stays open
 	check(t, err)
-	said, err := cmd.StdoutPipe()
+	stdout, err := cmd.StdoutPipe()
 	check(t, err)
 	check(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill() // it may have been swept
 		_ = cmd.Wait()
 	})
-	_, err = said.Read(make([]byte, 1)) // it runs
+	_, err = stdout.Read(make([]byte, 1)) // wait until it is running
 	check(t, err)
 	return cmd.Process.Pid, path
 }
@@ -42,16 +42,19 @@ func newRun(t *testing.T, work string) *harness.Run {
 	return run
 }
 
-// TestSweepEndsEtcdsWithoutTheirEnvironment leaves alone an etcd of another run whose folder begins with the same letters, an etcd of
-// nobody's run, and a program of the user that only reads a file of the run.
-func TestSweepEndsEtcdsWithoutTheirEnvironment(t *testing.T) {
-	rt, dir := newRuntime(t), t.TempDir()
-	run, other := newRun(t, filepath.Join(dir, "ab")), newRun(t, filepath.Join(dir, "abc"))
+// Sweep must spare an etcd of a run whose directory has the same prefix, an etcd that belongs to no run, and a process that only reads one
+// of the run's files.
+func TestSweepKillsEtcdWithoutEnvironment(t *testing.T) {
+	rt := newRuntime(t)
+	dir := t.TempDir()
+	run := newRun(t, filepath.Join(dir, "ab"))
+	other := newRun(t, filepath.Join(dir, "abc"))
 	data := filepath.Join(run.WorkDir(), "disks", "m1", "data-restored")
 	for _, c := range []struct {
-		what, program string
-		args          []string
-		ended         bool
+		name   string
+		binary string
+		args   []string
+		killed bool
 	}{
 		{"etcd of the run", "etcd", []string{"--data-dir", data}, true},
 		{"etcd of the run, flag with =", "etcd", []string{"--data-dir=" + data}, true},
@@ -59,13 +62,13 @@ func TestSweepEndsEtcdsWithoutTheirEnvironment(t *testing.T) {
 		{"etcd of no run", "etcd", []string{"--data-dir", filepath.Join(dir, "data")}, false},
 		{"reader", "tail", []string{"-f", filepath.Join(data, "log")}, false},
 	} {
-		pid, path := withoutEnvironment(t, c.program, c.args...)
-		left, err := rt.Left(t.Context(), run.ID())
+		pid, path := startWithoutEnv(t, c.binary, c.args...)
+		remaining, err := rt.Left(t.Context(), run.ID())
 		check(t, err)
 		removed, err := rt.Sweep(t.Context(), run.ID())
 		check(t, err)
-		if ended := !runs(pid, path); ended != c.ended || (removed == 1) != c.ended || (len(left) == 1) != c.ended {
-			t.Errorf("%s: ended: %t, removed %d, left %q", c.what, ended, removed, left)
+		if killed := !isRunning(pid, path); killed != c.killed || (removed == 1) != c.killed || (len(remaining) == 1) != c.killed {
+			t.Errorf("%s: got killed %t, removed %d, listed %q, want killed %t", c.name, killed, removed, remaining, c.killed)
 		}
 	}
 }

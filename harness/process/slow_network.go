@@ -12,43 +12,44 @@ import (
 
 var _ harness.Delaying = (*node)(nil)
 
-// addRelay starts a relay in front of the peer port. It listens at another port of the same address, so that certificates fit.
-func (s *seat) addRelay() error {
-	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", net.JoinHostPort(s.peer.Addr().String(), "0"))
+// addRelay starts a proxy in front of the peer port. It listens on the same address, so that the member's certificate stays valid.
+func (p *memberPorts) addRelay() error {
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", net.JoinHostPort(p.peer.Addr().String(), "0"))
 	if err != nil {
 		return err
 	}
-	s.front, s.relay = listener.Addr(), tcpproxy.Start(listener, s.peer.String())
+	p.relayAddr = listener.Addr()
+	p.relay = tcpproxy.Start(listener, p.peer.String())
 	return nil
 }
 
-// relay returns the one in front of the node.
+// relay returns the proxy in front of the node's peer port.
 func (n *node) relay() (*tcpproxy.Relay, error) {
-	_, listens, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Peer, "://")
+	_, peerAddr, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Peer, "://")
 	n.site.mu.Lock()
 	defer n.site.mu.Unlock()
-	for _, taken := range n.site.seats {
-		if taken.relay != nil && taken.peer.String() == listens {
-			return taken.relay, nil
+	for _, reserved := range n.site.ports {
+		if reserved.relay != nil && reserved.peer.String() == peerAddr {
+			return reserved.relay, nil
 		}
 	}
-	return nil, harness.Unsupported("the run has no slow network")
+	return nil, harness.Unsupported("network latency is not enabled for this run")
 }
 
 // Delay implements harness.Delaying.
-func (n *node) Delay(_ context.Context, least, most time.Duration) error {
-	front, err := n.relay()
+func (n *node) Delay(_ context.Context, minDelay, maxDelay time.Duration) error {
+	relay, err := n.relay()
 	if err == nil {
-		front.Set(tcpproxy.Delay{Min: least, Max: most})
+		relay.Set(tcpproxy.Delay{Min: minDelay, Max: maxDelay})
 	}
 	return err
 }
 
 // Delayed implements harness.Delaying.
 func (n *node) Delayed(context.Context) (int, error) {
-	front, err := n.relay()
+	relay, err := n.relay()
 	if err != nil {
 		return 0, err
 	}
-	return front.Delayed(), nil
+	return relay.Delayed(), nil
 }

@@ -12,17 +12,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// TestSweepEndsWhatAWrapperHasLeft kills a wrapper around a program, as the system does when the harness has died.
-func TestSweepEndsWhatAWrapperHasLeft(t *testing.T) {
-	run := harness.NewRunID() // another test on this machine sweeps its own
-	rt, name := newRuntime(t), subprocess.Name(run, "m1")
+// The test kills only the wrapper script, as the kernel does when the harness dies.
+func TestSweepKillsChildOfWrapper(t *testing.T) {
+	run := harness.NewRunID() // unique, because other tests on this machine also sweep
+	rt := newRuntime(t)
+	name := subprocess.Name(run, "m1")
 	wrapper := exec.Command("sh", "-c", "sleep 1000 & echo $!; wait")
 	wrapper.Env = append(os.Environ(), subprocess.NameVariable+"="+name)
 	subprocess.OwnGroup(wrapper)
-	said, err := wrapper.StdoutPipe()
+	stdout, err := wrapper.StdoutPipe()
 	check(t, err)
 	check(t, wrapper.Start())
-	line, err := bufio.NewReader(said).ReadString('\n')
+	line, err := bufio.NewReader(stdout).ReadString('\n')
 	check(t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(line))
 	check(t, err)
@@ -30,14 +31,14 @@ func TestSweepEndsWhatAWrapperHasLeft(t *testing.T) {
 	check(t, wrapper.Process.Kill())
 	_ = wrapper.Wait() // it was killed
 
-	left, err := rt.Left(t.Context(), run)
+	remaining, err := rt.Left(t.Context(), run)
 	check(t, err)
-	if len(left) != 1 || !strings.Contains(left[0], " "+strconv.Itoa(pid)+" ") {
-		t.Errorf("what the wrapper has left is not seen: %q", left)
+	if len(remaining) != 1 || !strings.Contains(remaining[0], " "+strconv.Itoa(pid)+" ") {
+		t.Errorf("got %q, want the wrapper's child", remaining)
 	}
 	removed, err := rt.Sweep(t.Context(), run)
 	check(t, err)
-	if removed != 1 || runs(pid, "sleep") {
-		t.Errorf("the sweep ended %d processes; the one that the wrapper has left runs: %t", removed, runs(pid, "sleep"))
+	if removed != 1 || isRunning(pid, "sleep") {
+		t.Errorf("Sweep killed %d processes, want 1 (child still running: %t)", removed, isRunning(pid, "sleep"))
 	}
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// sleeper starts a process that has nothing to do with any run, under this name.
+// sleeper starts an idle process with the given argv[0].
 func sleeper(t *testing.T, name string) (pid int) {
 	t.Helper()
 	cmd := exec.Command("sleep", "1000")
@@ -27,17 +27,17 @@ func sleeper(t *testing.T, name string) (pid int) {
 		_ = cmd.Wait()
 	})
 	// Linux shows the arguments of a process a moment after its start.
-	check(t, await.Until(t.Context(), await.Condition{Name: "its name", Interval: time.Millisecond}, func(context.Context) error {
-		if !runs(cmd.Process.Pid, name) {
-			return errors.New("it has none")
+	check(t, await.Until(t.Context(), await.Condition{Name: "the process name", Interval: time.Millisecond}, func(context.Context) error {
+		if !isRunning(cmd.Process.Pid, name) {
+			return errors.New("not visible yet")
 		}
 		return nil
 	}))
 	return cmd.Process.Pid
 }
 
-// runs tells whether a process has this number and this first argument. One that has ended and was not waited for has none.
-func runs(pid int, name string) bool {
+// isRunning reports whether the process exists and has the given argv[0]. A zombie has no arguments.
+func isRunning(pid int, name string) bool {
 	found, err := process.NewProcess(int32(pid))
 	if err != nil {
 		return false
@@ -46,10 +46,13 @@ func runs(pid int, name string) bool {
 	return err == nil && len(args) > 0 && args[0] == name
 }
 
-func TestSweepEndsTheProcessesOfOneRun(t *testing.T) {
+func TestSweepKillsOnlyProcessesOfRun(t *testing.T) {
 	const run = "0badf00d"
-	rt, ours, others := newRuntime(t), subprocess.Name(run, "m1"), subprocess.Name("feedf00d", "m1")
-	pid, other := sleeper(t, ours), sleeper(t, others)
+	rt := newRuntime(t)
+	ours := subprocess.Name(run, "m1")
+	others := subprocess.Name("feedf00d", "m1")
+	pid := sleeper(t, ours)
+	other := sleeper(t, others)
 	traces, err := rt.Traces(t.Context())
 	check(t, err)
 	if !slices.ContainsFunc(traces, func(trace harness.Trace) bool { return trace.RunID == run && time.Since(trace.Made) < time.Minute }) {
@@ -57,12 +60,13 @@ func TestSweepEndsTheProcessesOfOneRun(t *testing.T) {
 	}
 	removed, err := rt.Sweep(t.Context(), run)
 	check(t, err)
-	if removed != 1 || runs(pid, ours) || !runs(other, others) {
-		t.Errorf("the sweep ended %d processes; alive are the run's: %t, another's: %t", removed, runs(pid, ours), runs(other, others))
+	if removed != 1 || isRunning(pid, ours) || !isRunning(other, others) {
+		t.Errorf("Sweep killed %d processes, want 1 (target running: %t, other run's process running: %t)",
+			removed, isRunning(pid, ours), isRunning(other, others))
 	}
-	for _, odd := range []string{"", "../0badcafe", "a=b"} {
-		if _, err := rt.Sweep(t.Context(), odd); err == nil {
-			t.Errorf("%q is taken for a run", odd)
+	for _, invalid := range []string{"", "../0badcafe", "a=b"} {
+		if _, err := rt.Sweep(t.Context(), invalid); err == nil {
+			t.Errorf("Sweep accepted the invalid run ID %q", invalid)
 		}
 	}
 }

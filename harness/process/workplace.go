@@ -13,38 +13,38 @@ var _ harness.Workplace = (*site)(nil)
 
 // Programs implements harness.Workplace.
 func (s *site) Programs(ctx context.Context, version string) (string, error) {
-	found, err := s.runtime.programs.Prepare(ctx, version, s.runtime.cfg.Etcd)
-	if err != nil || found.folder != "" {
-		return found.folder, err
+	found, err := s.runtime.builds.Prepare(ctx, version, s.runtime.cfg.Etcd)
+	if err != nil || found.dir != "" {
+		return found.dir, err
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.linked(), s.runtime.cfg.Linked.Install(s.linked())
+	return s.embeddedDir(), s.runtime.cfg.Linked.Install(s.embeddedDir())
 }
 
-// linked is the folder of the linked etcd.
-func (s *site) linked() string { return filepath.Join(s.run.WorkDir(), "etcd") }
+// embeddedDir returns the directory in which the embedded etcd is installed.
+func (s *site) embeddedDir() string { return filepath.Join(s.run.WorkDir(), "etcd") }
 
-// userProgram is the name of programs of the user among the nodes of a run.
-const userProgram = "user"
+// userProcess takes the place of the node name in the names of processes that users or their scripts start.
+const userProcess = "user"
 
 // Environment implements harness.Workplace.
 func (s *site) Environment() []string {
-	return []string{subprocess.NameVariable + "=" + subprocess.Name(s.run.ID(), userProgram)}
+	return []string{subprocess.NameVariable + "=" + subprocess.Name(s.run.ID(), userProcess)}
 }
 
-// RunProgram implements harness.Workplace. What the program starts inherits the variable by which it is found later.
+// RunProgram implements harness.Workplace. Child processes inherit the variable that identifies them during cleanup.
 func (s *site) RunProgram(ctx context.Context, command *exec.Cmd) error {
 	command.Env = append(environment(), command.Env...)
-	return s.runNamed(ctx, command, subprocess.Name(s.run.ID(), userProgram))
+	return s.runNamed(ctx, command, subprocess.Name(s.run.ID(), userProcess))
 }
 
-// PID returns the ID of the node's process; 0 if none runs.
+// PID returns the ID of the node's process, or 0 if it is not running.
 func (n *node) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if life, err := n.running(); err == nil {
-		return life.PID
+	if proc, err := n.running(); err == nil {
+		return proc.PID
 	}
 	return 0
 }

@@ -16,16 +16,16 @@ import (
 
 const (
 	backend = "member/snap/db"
-	// firstLog is the first segment of the write-ahead log (server/storage/wal: walName(0, 0)).
-	firstLog = "member/wal/0000000000000000-0000000000000000.wal"
+	// firstWAL is the first WAL segment (server/storage/wal, walName(0, 0)).
+	firstWAL = "member/wal/0000000000000000-0000000000000000.wal"
 )
 
-// disk fetches from, copies and erases a disk.
-func disk(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	m := b.single()
+// testDisk checks Fetch, CopyTo and Erase.
+func testDisk(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.single()
 	m.put("key", "original")
-	m.end(harness.Terminate)
+	m.stop(harness.Terminate)
 
 	if db := m.fetch(backend); len(db) == 0 {
 		t.Error("the backend's file is empty")
@@ -40,70 +40,73 @@ func disk(t *testing.T, rt harness.Runtime) {
 		"member":                       false,
 	} {
 		var content bytes.Buffer
-		err := m.Disk().Fetch(b.ctx, path, &content)
+		err := m.Disk().Fetch(f.ctx, path, &content)
 		if err == nil || content.Len() > 0 || errors.Is(err, fs.ErrNotExist) != missing {
 			t.Errorf("fetching %q gave %d bytes and %v; want fs.ErrNotExist: %t", path, content.Len(), err, missing)
 		}
 	}
 
-	copied := b.disk("copy")
-	must(t, m.Disk().CopyTo(b.ctx, copied))
-	refused(t, "copying to a disk that has data", m.Disk().CopyTo(b.ctx, copied))
-	refused(t, "copying a disk without data", b.disk("empty").CopyTo(b.ctx, b.disk("empty2")))
+	copied := f.disk("copy")
+	must(t, m.Disk().CopyTo(f.ctx, copied))
+	wantError(t, "copying to a disk that has data", m.Disk().CopyTo(f.ctx, copied))
+	wantError(t, "copying a disk without data", f.disk("empty").CopyTo(f.ctx, f.disk("empty2")))
 	second := m.startOn(copied)
-	second.wants("key", "original")
+	second.checkValue("key", "original")
 	second.put("key", "copy")
-	second.end(harness.Terminate)
-	m.up()
-	m.wants("key", "original")
-	m.end(harness.Kill)
+	second.stop(harness.Terminate)
+	m.startAndWait()
+	m.checkValue("key", "original")
+	m.stop(harness.Kill)
 
-	must(t, m.Disk().Erase(b.ctx))
-	must(t, m.Disk().Erase(b.ctx))
-	must(t, b.disk("untouched").Erase(b.ctx))
-	if err := m.Disk().Fetch(b.ctx, backend, &bytes.Buffer{}); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("an erased disk yields %v", err)
+	must(t, m.Disk().Erase(f.ctx))
+	must(t, m.Disk().Erase(f.ctx))
+	must(t, f.disk("untouched").Erase(f.ctx))
+	if err := m.Disk().Fetch(f.ctx, backend, &bytes.Buffer{}); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("fetch from an erased disk: got %v, want fs.ErrNotExist", err)
 	}
-	m.up()
-	m.wants("key", "")
+	m.startAndWait()
+	m.checkValue("key", "")
 }
 
-// put boots a member on files that were copied to its disk one by one.
-func put(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	m := b.single()
+// testPut starts a member on files that were copied to its disk one by one.
+func testPut(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.single()
 	m.put("key", "copied")
-	m.end(harness.Terminate)
-	local, target := filepath.Join(t.TempDir(), "local"), b.disk("target")
+	m.stop(harness.Terminate)
+	local := filepath.Join(t.TempDir(), "local")
+	target := f.disk("target")
 	must(t, os.WriteFile(local, []byte("first"), 0o600))
-	must(t, target.Put(b.ctx, backend, local))
-	for _, file := range []string{backend, firstLog} {
+	must(t, target.Put(f.ctx, backend, local))
+	for _, file := range []string{backend, firstWAL} {
 		must(t, os.WriteFile(local, m.fetch(file), 0o600))
-		must(t, target.Put(b.ctx, file, local))
+		must(t, target.Put(f.ctx, file, local))
 	}
-	refused(t, "a file that is not there", target.Put(b.ctx, backend, local+"-none"))
-	refused(t, "a name that leads out of the data directory", target.Put(b.ctx, "../outside", local))
-	m.startOn(target).wants("key", "copied")
+	wantError(t, "putting a missing file", target.Put(f.ctx, backend, local+"-none"))
+	wantError(t, "putting a file outside the data directory", target.Put(f.ctx, "../outside", local))
+	m.startOn(target).checkValue("key", "copied")
 }
 
-// hanging runs a program that does not end by itself, and ends it with its context.
-func hanging(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	ctx, cancel := context.WithTimeout(b.ctx, 3*time.Second)
+// testCancel checks that Disk.Run kills a hanging command when its context is done.
+func testCancel(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	ctx, cancel := context.WithTimeout(f.ctx, 3*time.Second)
 	defer cancel()
-	err := b.disk("target").Run(ctx, harness.Command{
-		Program: "etcdctl", Input: os.DevNull, Output: io.Discard,
+	err := f.disk("target").Run(ctx, harness.Command{
+		Program: "etcdctl",
+		Input:   os.DevNull,
+		Output:  io.Discard,
 		Args: func(string) []string {
 			return []string{"get", "key", "--endpoints=127.0.0.1:1", "--dial-timeout=10m", "--command-timeout=10m"}
 		},
 	})
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a program that hangs ended with %v", err)
+		t.Errorf("hanging command: got %v, want context.DeadlineExceeded", err)
 	}
-	must(t, b.site.Close(b.ctx, false))
-	removed, err := rt.Sweep(b.ctx, b.run.ID())
+	must(t, f.site.Close(f.ctx, false))
+	removed, err := rt.Sweep(f.ctx, f.run.ID())
 	must(t, err)
 	if removed != 0 {
-		t.Errorf("it left %d things", removed)
+		t.Errorf("Sweep removed %d resources after Close, want 0", removed)
 	}
 }

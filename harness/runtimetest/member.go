@@ -9,63 +9,65 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// quick makes elections short and spares the disk. Skipping fsync is safe here: no machine crashes, only processes do.
-func quick() []string {
+// fastFlags returns etcd flags that shorten elections and skip fsync, which is safe because only processes crash in these tests.
+func fastFlags() []string {
 	return []string{"--heartbeat-interval=50", "--election-timeout=500", "--unsafe-no-fsync"}
 }
 
 // member is one etcd under test.
 type member struct {
-	*bench
+	*fixture
 	*harness.Member
 	cluster *harness.Cluster
 }
 
-func (b *bench) layout(size int) harness.Layout {
-	b.t.Helper()
-	layout, err := harness.NewLayout(b.site, size, identity.FreshToken())
-	must(b.t, err)
+func (f *fixture) layout(size int) harness.Layout {
+	f.t.Helper()
+	layout, err := harness.NewLayout(f.site, size, identity.FreshToken())
+	must(f.t, err)
 	return layout
 }
 
-// members prepares a cluster and starts nothing.
-func (b *bench) members(spec harness.ClusterSpec) (all []*member) {
-	b.t.Helper()
-	spec.Args = append(quick(), spec.Args...)
-	cluster, err := harness.Prepare(b.ctx, b.site, spec)
-	must(b.t, err)
+// members prepares a cluster without starting it.
+func (f *fixture) members(spec harness.ClusterSpec) (members []*member) {
+	f.t.Helper()
+	spec.Args = append(fastFlags(), spec.Args...)
+	cluster, err := harness.Prepare(f.ctx, f.site, spec)
+	must(f.t, err)
 	for _, m := range cluster.Members() {
-		all = append(all, &member{bench: b, Member: m, cluster: cluster})
+		members = append(members, &member{fixture: f, Member: m, cluster: cluster})
 	}
-	return all
+	return members
 }
 
-// single starts a cluster of one.
-func (b *bench) single() *member {
-	b.t.Helper()
-	m := b.members(harness.ClusterSpec{Layout: b.layout(1)})[0]
-	m.up()
+// single starts a single-member cluster.
+func (f *fixture) single() *member {
+	f.t.Helper()
+	m := f.members(harness.ClusterSpec{Layout: f.layout(1)})[0]
+	m.startAndWait()
 	return m
 }
 
-// up starts the member, and returns when its whole cluster answers.
-func (m *member) up() {
+// startAndWait starts the member and waits until its whole cluster is ready.
+func (m *member) startAndWait() {
 	m.t.Helper()
 	must(m.t, m.Start(m.ctx))
-	must(m.t, m.cluster.AwaitReady(m.ctx, patience))
+	must(m.t, m.cluster.AwaitReady(m.ctx, readyTimeout))
 }
 
-// startOn starts the only member of a cluster a second time, on a copy of its data.
+// startOn starts a new node for the member of a single-member cluster, on a disk with a copy of its data.
 func (m *member) startOn(disk harness.Disk) *member {
 	m.t.Helper()
 	second := m.members(harness.ClusterSpec{
-		Layout: m.cluster.Layout(), Generation: 2, Disks: map[string]harness.Disk{m.Name(): disk},
+		Layout:     m.cluster.Layout(),
+		Generation: 2,
+		Disks:      map[string]harness.Disk{m.Name(): disk},
 	})[0]
-	second.up()
+	second.startAndWait()
 	return second
 }
 
-// client returns a client of the running member, which waits for a leader.
+// client returns a client for the running member that retries during elections.
 func (m *member) client() *clientv3.Client {
 	m.t.Helper()
 	client, err := m.Dial(m.ctx, harness.Patient)
@@ -80,8 +82,8 @@ func (m *member) put(key, value string) {
 	must(m.t, err)
 }
 
-// wants compares the value that a linearizable read shows; an empty one stands for none.
-func (m *member) wants(key, value string) {
+// checkValue checks the key's value with a linearizable read. An empty value means that the key must not exist.
+func (m *member) checkValue(key, value string) {
 	m.t.Helper()
 	response, err := m.client().Get(m.ctx, key)
 	must(m.t, err)
@@ -94,19 +96,19 @@ func (m *member) wants(key, value string) {
 	}
 }
 
-// end sends the signal and waits for the exit.
-func (m *member) end(s harness.Signal) harness.Exit {
+// stop sends the signal and waits for the process to exit.
+func (m *member) stop(s harness.Signal) harness.Exit {
 	m.t.Helper()
 	must(m.t, m.Signal(m.ctx, s))
 	exit, err := m.Wait(m.ctx)
 	must(m.t, err)
 	if s == harness.Kill && exit.Code == 0 {
-		m.t.Errorf("the killed %s ended with %+v", m.NodeName(), exit)
+		m.t.Errorf("%s: got exit %+v after Kill, want a non-zero code", m.NodeName(), exit)
 	}
 	return exit
 }
 
-// fetch returns a file of the member's disk, which must be there.
+// fetch returns the contents of a file that must exist on the member's disk.
 func (m *member) fetch(path string) []byte {
 	m.t.Helper()
 	var content bytes.Buffer

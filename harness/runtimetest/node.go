@@ -14,128 +14,129 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// clusterLife starts a cluster, restarts a member of it and kills all.
-func clusterLife(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	members := b.members(harness.ClusterSpec{Layout: b.layout(3)})
-	first, last := members[0], members[2]
-	must(t, first.cluster.Start(b.ctx))
-	must(t, first.cluster.AwaitReady(b.ctx, patience))
+// testClusterLifecycle starts a cluster, restarts one member and kills all members.
+func testClusterLifecycle(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	members := f.members(harness.ClusterSpec{Layout: f.layout(3)})
+	first := members[0]
+	last := members[2]
+	must(t, first.cluster.Start(f.ctx))
+	must(t, first.cluster.AwaitReady(f.ctx, readyTimeout))
 	first.put("before", "restart")
-	last.wants("before", "restart")
-	last.end(harness.Terminate)
-	last.up()
-	last.wants("before", "restart")
+	last.checkValue("before", "restart")
+	last.stop(harness.Terminate)
+	last.startAndWait()
+	last.checkValue("before", "restart")
 	last.put("after", "restart")
-	first.wants("after", "restart")
+	first.checkValue("after", "restart")
 	for _, m := range members {
-		m.end(harness.Kill)
+		m.stop(harness.Kill)
 	}
 }
 
-// nodeLife follows one node over several starts.
-func nodeLife(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	m := b.members(harness.ClusterSpec{Layout: b.layout(1)})[0]
-	_, err := m.Wait(b.ctx)
-	refused(t, "waiting for a node that was never started", err)
-	_, err = m.Endpoint(b.ctx)
-	refused(t, "asking a node that was never started for its address", err)
-	refused(t, "a signal to a node that was never started", m.Signal(b.ctx, harness.Kill))
-	if _, err := m.Logs(b.ctx); !errors.Is(err, harness.ErrNeverStarted) {
-		t.Errorf("the log of a node that was never started: %v, want %v", err, harness.ErrNeverStarted)
+// testNodeLifecycle checks one node across several starts.
+func testNodeLifecycle(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.members(harness.ClusterSpec{Layout: f.layout(1)})[0]
+	_, err := m.Wait(f.ctx)
+	wantError(t, "waiting for a node that was never started", err)
+	_, err = m.Endpoint(f.ctx)
+	wantError(t, "getting the address of a node that was never started", err)
+	wantError(t, "a signal to a node that was never started", m.Signal(f.ctx, harness.Kill))
+	if _, err := m.Logs(f.ctx); !errors.Is(err, harness.ErrNeverStarted) {
+		t.Errorf("log of a node that was never started: got %v, want %v", err, harness.ErrNeverStarted)
 	}
 
-	must(t, m.Start(b.ctx))
-	stillRunning(b, m) // at once, before etcd is up
-	must(t, m.cluster.AwaitReady(b.ctx, patience))
-	if at, err := m.Endpoint(b.ctx); err != nil || at.Peer == "" {
-		t.Errorf("the node is at %+v, %v", at, err)
+	must(t, m.Start(f.ctx))
+	checkRunning(f, m) // immediately, before etcd is ready
+	must(t, m.cluster.AwaitReady(f.ctx, readyTimeout))
+	if endpoint, err := m.Endpoint(f.ctx); err != nil || endpoint.Peer == "" {
+		t.Errorf("got endpoint %+v, %v, want a peer URL", endpoint, err)
 	}
-	value := "flushed-" + b.run.ID()
+	value := "flushed-" + f.run.ID()
 	m.put("key", value)
 	before := time.Now()
-	exit := m.end(harness.Terminate)
+	exit := m.stop(harness.Terminate)
 	if exit.OOM || exit.At.Before(before.Add(-time.Minute)) || exit.At.After(time.Now().Add(time.Minute)) {
-		t.Errorf("the exit makes no sense: %+v at %s", exit, time.Now())
+		t.Errorf("got exit %+v, want no OOM kill and a time near %s", exit, time.Now())
 	}
 	if db := m.fetch(backend); !strings.Contains(string(db), value) {
 		t.Error("the file of a terminated member lacks the last write")
 	}
-	if again, err := m.Wait(b.ctx); err != nil || again.Code != exit.Code || !again.At.Equal(exit.At) {
-		t.Errorf("a second wait says %+v, %v; the first %+v", again, err, exit)
+	if again, err := m.Wait(f.ctx); err != nil || again.Code != exit.Code || !again.At.Equal(exit.At) {
+		t.Errorf("second Wait: got %+v, %v, want %+v", again, err, exit)
 	}
-	_, err = m.Endpoint(b.ctx)
-	refused(t, "asking a stopped node for its address", err)
+	_, err = m.Endpoint(f.ctx)
+	wantError(t, "getting the address of a stopped node", err)
 
-	must(t, m.Start(b.ctx))
-	stillRunning(b, m) // although it had ended before
-	must(t, m.cluster.AwaitReady(b.ctx, patience))
-	m.wants("key", value)
-	m.end(harness.Kill)
+	must(t, m.Start(f.ctx))
+	checkRunning(f, m) // Wait must not return the previous exit
+	must(t, m.cluster.AwaitReady(f.ctx, readyTimeout))
+	m.checkValue("key", value)
+	m.stop(harness.Kill)
 	const ready = "ready to serve client requests" // server/embed/etcd.go or serve.go, in every supported version
-	logs, err := m.Logs(b.ctx)
+	logs, err := m.Logs(f.ctx)
 	must(t, err)
 	text, err := io.ReadAll(logs)
 	must(t, errors.Join(err, logs.Close()))
 	if n := bytes.Count(text, []byte(ready)); n != 2 {
-		t.Errorf("the log shows %d of 2 starts:\n%s", n, text)
+		t.Errorf("got %d starts in the log, want 2:\n%s", n, text)
 	}
 }
 
-func stillRunning(b *bench, m *member) {
-	b.t.Helper()
-	ctx, cancel := context.WithTimeout(b.ctx, 200*time.Millisecond)
+func checkRunning(f *fixture, m *member) {
+	f.t.Helper()
+	ctx, cancel := context.WithTimeout(f.ctx, 200*time.Millisecond)
 	defer cancel()
 	if exit, err := m.Wait(ctx); !errors.Is(err, context.DeadlineExceeded) {
-		b.t.Errorf("waiting for a running node returned %+v, %v", exit, err)
+		f.t.Errorf("Wait on a running node: got %+v, %v, want context.DeadlineExceeded", exit, err)
 	}
 }
 
-// silent checks a pair of signals, of which the first has a node answer nobody and the second undoes that: the silent node runs, it is back
-// after the end, and one that is killed while silent is back with its next start.
-func silent(begin, end harness.Signal, unable func(harness.Abilities) error) func(*testing.T, harness.Runtime) {
+// testUnresponsive returns a test for a pair of signals, where suspend makes a node unresponsive and resume undoes that. The node must keep
+// running while it is unresponsive, and must respond again after resume or after a kill and restart.
+func testUnresponsive(suspend, resume harness.Signal, unsupported func(harness.Abilities) error) func(*testing.T, harness.Runtime) {
 	return func(t *testing.T, rt harness.Runtime) {
 		abilities, err := rt.Abilities(t.Context())
 		must(t, err)
-		b := newBench(t, rt)
-		m := b.single()
-		if reason := unable(abilities); reason != nil {
-			if err := m.Signal(b.ctx, begin); !errors.Is(err, harness.ErrUnsupported) {
-				t.Errorf("a runtime that cannot do it returned %v", err)
+		f := newFixture(t, rt)
+		m := f.single()
+		if reason := unsupported(abilities); reason != nil {
+			if err := m.Signal(f.ctx, suspend); !errors.Is(err, harness.ErrUnsupported) {
+				t.Errorf("unsupported signal: got %v, want ErrUnsupported", err)
 			}
 			t.Skip(reason)
 		}
 		m.put("silent", "no")
-		must(t, m.Signal(b.ctx, begin))
-		ctx, cancel := context.WithTimeout(b.ctx, 500*time.Millisecond)
+		must(t, m.Signal(f.ctx, suspend))
+		ctx, cancel := context.WithTimeout(f.ctx, 500*time.Millisecond)
 		defer cancel()
 		_, err = m.client().Get(ctx, "silent", clientv3.WithSerializable())
-		refused(t, "a read of a silent member", err)
-		stillRunning(b, m)
-		must(t, m.Signal(b.ctx, end))
-		if end == harness.Rejoin {
-			must(t, m.Signal(b.ctx, end)) // nobody can tell from outside that it is back
+		wantError(t, "reading from an unresponsive member", err)
+		checkRunning(f, m)
+		must(t, m.Signal(f.ctx, resume))
+		if resume == harness.Rejoin {
+			must(t, m.Signal(f.ctx, resume)) // must be idempotent
 		}
-		m.wants("silent", "no")
-		must(t, m.Signal(b.ctx, begin))
-		m.end(harness.Kill)
-		m.up()
-		m.wants("silent", "no")
+		m.checkValue("silent", "no")
+		must(t, m.Signal(f.ctx, suspend))
+		m.stop(harness.Kill)
+		m.startAndWait()
+		m.checkValue("silent", "no")
 	}
 }
 
-// broken starts etcd with a flag that it does not know.
-func broken(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	m := b.members(harness.ClusterSpec{Layout: b.layout(1), Args: []string{"--no-such-flag-in-etcd"}})[0]
-	must(t, m.Start(b.ctx))
-	exit, err := m.Wait(b.ctx)
+// testInvalidFlag starts etcd with an unknown flag.
+func testInvalidFlag(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.members(harness.ClusterSpec{Layout: f.layout(1), Args: []string{"--no-such-flag-in-etcd"}})[0]
+	must(t, m.Start(f.ctx))
+	exit, err := m.Wait(f.ctx)
 	must(t, err)
 	if exit.Code == 0 {
 		t.Errorf("etcd accepted an unknown flag: %+v", exit)
 	}
-	if said, err := m.Said(b.ctx, "no-such-flag-in-etcd"); err != nil || said == "" {
-		t.Errorf("the log of a node that ended at once lacks the reason: %v", err)
+	if line, err := m.Said(f.ctx, "no-such-flag-in-etcd"); err != nil || line == "" {
+		t.Errorf("the log does not mention the unknown flag (read error: %v)", err)
 	}
 }

@@ -1,8 +1,7 @@
-// Package runtimetest is the conformance suite that every harness.Runtime must pass. It runs real etcd through the runtime
-// and knows nothing about how the runtime does it. It has what the scenarios do not show: they lose, restore and secure clusters on every
-// runtime, too. Only tests import it.
+// Package runtimetest is the conformance suite that every harness.Runtime must pass. It runs real etcd members and uses only the runtime's
+// interfaces. It complements the scenarios, which cover quorum loss, restores and TLS on every runtime. Import it only from tests.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package runtimetest
 
 import (
@@ -17,15 +16,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// patience ends a wait that hangs.
-const patience = 10 * time.Minute
+// readyTimeout limits the wait for a cluster to become ready.
+const readyTimeout = 10 * time.Minute
 
 // Suite is a set of checks for one kind of runtime.
 type Suite struct {
-	// Open returns the runtime to check, and closes it with the test. It is called once; all checks share the runtime.
+	// Open returns the runtime under test and arranges for it to be closed when the test ends. It is called once, and all checks share the
+	// runtime.
 	Open func(t *testing.T) harness.Runtime
-	// Other is a version of etcd beside the runtime's default; its checks are skipped if it is empty, because making an etcd
-	// available can take minutes.
+	// Other is an etcd version that differs from the runtime's default. If it is empty, the version checks are skipped, because preparing
+	// another version can take minutes.
 	Other string
 }
 
@@ -36,19 +36,19 @@ func Run(t *testing.T, open func(t *testing.T) harness.Runtime) { Suite{Open: op
 func (s Suite) Run(t *testing.T) {
 	rt := s.Open(t)
 	groups := map[string]func(*testing.T, harness.Runtime){
-		"prepares":  prepares,
-		"names":     names,
-		"node":      nodeLife,
-		"frozen":    silent(harness.Freeze, harness.Thaw, func(a harness.Abilities) error { return a.Freeze }),
-		"broken":    broken,
-		"disk":      disk,
-		"put":       put,
-		"hanging":   hanging,
-		"unlink":    unlink,
-		"files":     files,
-		"close":     closes,
-		"sweep":     sweeps,
-		"keep data": keeps,
+		"prepares":  testPrepare,
+		"names":     testNames,
+		"node":      testNodeLifecycle,
+		"frozen":    testUnresponsive(harness.Freeze, harness.Thaw, func(a harness.Abilities) error { return a.Freeze }),
+		"broken":    testInvalidFlag,
+		"disk":      testDisk,
+		"put":       testPut,
+		"hanging":   testCancel,
+		"unlink":    testUnlink,
+		"files":     testFiles,
+		"close":     testClose,
+		"sweep":     testSweep,
+		"keep data": testKeepData,
 	}
 	for name, check := range groups {
 		t.Run(name, func(t *testing.T) {
@@ -59,79 +59,79 @@ func (s Suite) Run(t *testing.T) {
 	if s.Other != "" {
 		t.Run("version", func(t *testing.T) {
 			t.Parallel()
-			versions(t, rt, s.Other)
+			testVersions(t, rt, s.Other)
 		})
 	}
-	clusters(t, rt)
+	runClusterTests(t, rt)
 }
 
-// RunClusters runs only the part that starts clusters, which is what differs between ways to reach a member.
-func (s Suite) RunClusters(t *testing.T) { clusters(t, s.Open(t)) }
+// RunClusters runs only the checks that depend on how members are reached over the network.
+func (s Suite) RunClusters(t *testing.T) { runClusterTests(t, s.Open(t)) }
 
-func clusters(t *testing.T, rt harness.Runtime) {
+func runClusterTests(t *testing.T, rt harness.Runtime) {
 	t.Run("cluster", func(t *testing.T) {
 		t.Parallel()
-		clusterLife(t, rt)
+		testClusterLifecycle(t, rt)
 	})
 	t.Run("isolated", func(t *testing.T) {
 		t.Parallel()
-		silent(harness.Isolate, harness.Rejoin, func(a harness.Abilities) error { return a.Isolate })(t, rt)
+		testUnresponsive(harness.Isolate, harness.Rejoin, func(a harness.Abilities) error { return a.Isolate })(t, rt)
 	})
 }
 
-func prepares(t *testing.T, rt harness.Runtime) {
+func testPrepare(t *testing.T, rt harness.Runtime) {
 	ctx := t.Context()
 	if rt.Name() == "" {
 		t.Error("the runtime has no name")
 	}
 	prepared := make([]harness.Prepared, 3)
-	var work errgroup.Group
+	var group errgroup.Group
 	for i := range prepared {
-		work.Go(func() (err error) {
+		group.Go(func() (err error) {
 			prepared[i], err = rt.Prepare(ctx, "")
 			return err
 		})
 	}
-	must(t, work.Wait())
-	for _, one := range prepared {
-		if one.Version == "" || one.Version != prepared[0].Version || one.Origin == "" || one.Engine == "" {
-			t.Errorf("Prepare found %+v, and at the same time %+v", one, prepared[0])
+	must(t, group.Wait())
+	for _, result := range prepared {
+		if result.Version == "" || result.Version != prepared[0].Version || result.Origin == "" || result.Engine == "" {
+			t.Errorf("concurrent Prepare calls returned %+v and %+v, want the same complete result", result, prepared[0])
 		}
 	}
 	abilities, err := rt.Abilities(ctx)
 	must(t, err)
 	for _, reason := range []error{abilities.Freeze, abilities.Isolate} {
 		if reason != nil && !errors.Is(reason, harness.ErrUnsupported) {
-			t.Errorf("the reason not to do something does not wrap ErrUnsupported: %v", reason)
+			t.Errorf("got ability error %v, want it to wrap ErrUnsupported", reason)
 		}
 	}
 }
 
-// bench is one run with its site, both closed with the test.
-type bench struct {
+// fixture is a run and its site, both of which are closed when the test ends.
+type fixture struct {
 	t    *testing.T
 	ctx  context.Context
 	run  *harness.Run
 	site harness.Site
 }
 
-func newBench(t *testing.T, rt harness.Runtime) *bench {
+func newFixture(t *testing.T, rt harness.Runtime) *fixture {
 	t.Helper()
-	b := &bench{t: t, ctx: t.Context()}
+	f := &fixture{t: t, ctx: t.Context()}
 	var err error
-	b.run, err = harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
+	f.run, err = harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	must(t, err)
-	t.Cleanup(func() { must(t, b.run.Close(false)) })
-	b.site, err = rt.Open(b.ctx, b.run)
+	t.Cleanup(func() { must(t, f.run.Close(false)) })
+	f.site, err = rt.Open(f.ctx, f.run)
 	must(t, err)
-	t.Cleanup(func() { must(t, b.site.Close(context.Background(), false)) })
-	return b
+	t.Cleanup(func() { must(t, f.site.Close(context.Background(), false)) })
+	return f
 }
 
-func (b *bench) disk(name string) harness.Disk {
-	b.t.Helper()
-	disk, err := b.site.NewDisk(b.ctx, name)
-	must(b.t, err)
+func (f *fixture) disk(name string) harness.Disk {
+	f.t.Helper()
+	disk, err := f.site.NewDisk(f.ctx, name)
+	must(f.t, err)
 	return disk
 }
 
@@ -142,9 +142,9 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func refused(t *testing.T, what string, err error) {
+func wantError(t *testing.T, operation string, err error) {
 	t.Helper()
 	if err == nil {
-		t.Errorf("%s was not refused", what)
+		t.Errorf("%s succeeded, want an error", operation)
 	}
 }

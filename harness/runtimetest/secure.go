@@ -13,43 +13,45 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// files checks that a node finds its files, and that they are its own: not those of the node before it on the same disk, and
-// nobody's once the site is closed.
-func files(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	_, err := b.site.NewNode(b.ctx, harness.NodeSpec{
-		Name: "odd", Disk: b.disk("odd"), Files: map[string][]byte{"../ca.pem": nil},
+// testFiles checks that a node sees its own files rather than those of the previous node on the same disk, and that the files are removed
+// when the site is closed.
+func testFiles(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	_, err := f.site.NewNode(f.ctx, harness.NodeSpec{
+		Name:  "invalid",
+		Disk:  f.disk("invalid"),
+		Files: map[string][]byte{"../ca.pem": nil},
 	})
-	refused(t, "a file whose name is a path", err)
+	wantError(t, "creating a node with a path as a file name", err)
 
-	layout, err := harness.NewLayout(harness.StartOptions{TLS: true}.Places(b.site), 1, identity.FreshToken())
+	layout, err := harness.NewLayout(harness.StartOptions{TLS: true}.Places(f.site), 1, identity.FreshToken())
 	must(t, err)
-	security, err := harness.NewSecurity(b.run.ID())
+	security, err := harness.NewSecurity(f.run.ID())
 	must(t, err)
-	first := b.members(harness.ClusterSpec{Layout: layout, Security: security})[0]
-	first.up()
-	first.end(harness.Terminate)
-	first.up() // again with the same files
-	first.end(harness.Terminate)
+	first := f.members(harness.ClusterSpec{Layout: layout, Security: security})[0]
+	first.startAndWait()
+	first.stop(harness.Terminate)
+	first.startAndWait() // again with the same files
+	first.stop(harness.Terminate)
 
 	kept, err := first.cluster.Keep(first.Name())
 	must(t, err)
-	other, err := harness.NewSecurity(b.run.ID())
+	other, err := harness.NewSecurity(f.run.ID())
 	must(t, err)
-	second := b.members(harness.ClusterSpec{Layout: layout, Security: other, Kept: kept, Generation: 2})[0]
-	second.up() // for a client of its own authority
-	endpoint, err := second.Endpoint(b.ctx)
+	second := f.members(harness.ClusterSpec{Layout: layout, Security: other, Kept: kept, Generation: 2})[0]
+	second.startAndWait() // verified by a client of the new CA
+	endpoint, err := second.Endpoint(f.ctx)
 	must(t, err)
-	stranger, err := harness.Dial(endpoint.Client, first.cluster.Access().To(first.Name()))
+	oldClient, err := harness.Dial(endpoint.Client, first.cluster.Access().To(first.Name()))
 	must(t, err)
-	defer stranger.Close() //nolint:errcheck // the call has been answered by then
-	ctx, cancel := context.WithTimeout(b.ctx, refusedWithin)
+	defer oldClient.Close() //nolint:errcheck // no requests are in flight
+	ctx, cancel := context.WithTimeout(f.ctx, rejectionTimeout)
 	defer cancel()
-	_, err = stranger.Get(ctx, "any")
-	refused(t, "a client of the authority before", err)
+	_, err = oldClient.Get(ctx, "any")
+	wantError(t, "a request from a client of the previous CA", err)
 
-	must(t, b.site.Close(b.ctx, true))
-	must(t, filepath.WalkDir(b.run.WorkDir(), func(path string, entry fs.DirEntry, err error) error {
+	must(t, f.site.Close(f.ctx, true))
+	must(t, filepath.WalkDir(f.run.WorkDir(), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
 		}
@@ -61,5 +63,5 @@ func files(t *testing.T, rt harness.Runtime) {
 	}))
 }
 
-// refusedWithin is how long a client tries that must not succeed: gRPC takes a refused handshake for a reason to try again.
-const refusedWithin = 300 * time.Millisecond
+// rejectionTimeout limits a request that is expected to fail, because gRPC keeps retrying a rejected handshake.
+const rejectionTimeout = 300 * time.Millisecond

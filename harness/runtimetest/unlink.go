@@ -9,24 +9,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// unlink deletes a data directory under a running member, which must go on, and find nothing when it is started again.
-func unlink(t *testing.T, rt harness.Runtime) {
-	b := newBench(t, rt)
-	m := b.single()
-	disk, able := m.Disk().(harness.Unlinker)
-	if !able {
-		t.Skip("disks of this runtime are left alone while a node runs")
+// testUnlink deletes a running member's data directory. The member must keep working, and must be empty after a restart.
+func testUnlink(t *testing.T, rt harness.Runtime) {
+	f := newFixture(t, rt)
+	m := f.single()
+	disk, ok := m.Disk().(harness.Unlinker)
+	if !ok {
+		t.Skip("this runtime cannot delete the data of a running node")
 	}
 	m.put("key", "before")
-	must(t, disk.Unlink(b.ctx))
-	if err := m.Disk().Fetch(b.ctx, backend, io.Discard); !errors.Is(err, fs.ErrNotExist) {
+	must(t, disk.Unlink(f.ctx))
+	if err := m.Disk().Fetch(f.ctx, backend, io.Discard); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("fetching the database of a deleted directory: %v, want fs.ErrNotExist", err)
 	}
-	m.wants("key", "before")
+	m.checkValue("key", "before")
 	m.put("key", "after")
-	m.wants("key", "after")
-	m.end(harness.Kill)
-	must(t, disk.Unlink(b.ctx))
-	m.up()
-	m.wants("key", "")
+	m.checkValue("key", "after")
+	m.stop(harness.Kill)
+	must(t, disk.Unlink(f.ctx))
+	m.startAndWait()
+	m.checkValue("key", "")
 }

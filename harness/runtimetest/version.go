@@ -7,24 +7,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// versions checks that a node runs the version that was asked for: the default by its name, and this one on the same site.
-func versions(t *testing.T, rt harness.Runtime, other string) {
-	b := newBench(t, rt)
-	byDefault, err := rt.Prepare(b.ctx, "")
+// testVersions checks that nodes on one site run the requested versions: the default version, given explicitly, and another one.
+func testVersions(t *testing.T, rt harness.Runtime, other string) {
+	f := newFixture(t, rt)
+	defaultBuild, err := rt.Prepare(f.ctx, "")
 	must(t, err)
-	for i, asked := range []string{byDefault.Version, other} {
-		prepared, err := rt.Prepare(b.ctx, asked)
+	for i, requested := range []string{defaultBuild.Version, other} {
+		prepared, err := rt.Prepare(f.ctx, requested)
 		must(t, err)
-		if !strings.HasPrefix(prepared.Version, asked) || prepared.Engine != byDefault.Engine {
-			t.Fatalf("asked for etcd %s, the runtime prepared %+v; the default is %+v", asked, prepared, byDefault)
+		if !strings.HasPrefix(prepared.Version, requested) || prepared.Engine != defaultBuild.Engine {
+			t.Fatalf("requested etcd %s, got %+v (the default is %+v)", requested, prepared, defaultBuild)
 		}
-		m := b.members(harness.ClusterSpec{Layout: b.layout(1), Generation: i + 1, Etcd: asked})[0]
-		m.up()
-		health, err := m.Health(b.ctx)
+		m := f.members(harness.ClusterSpec{Layout: f.layout(1), Generation: i + 1, Etcd: requested})[0]
+		m.startAndWait()
+		health, err := m.Health(f.ctx)
 		must(t, err)
 		if health.Version != prepared.Version {
-			t.Errorf("a node runs etcd %s, not %s as asked", health.Version, prepared.Version)
+			t.Errorf("the node runs etcd %s, want %s", health.Version, prepared.Version)
 		}
-		m.end(harness.Terminate)
+		m.stop(harness.Terminate)
 	}
 }
