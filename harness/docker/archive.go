@@ -16,52 +16,54 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/folder"
 )
 
-// copyIn unpacks an archive in a folder of a container, which need not run.
-func (r *Runtime) copyIn(ctx context.Context, id, dir string, pack func(io.Writer) error) error {
+// copyIn extracts the tar archive that write produces into a directory of a container. The container does not need to be running.
+func (r *Runtime) copyIn(ctx context.Context, id, dir string, write func(io.Writer) error) error {
 	reader, writer := io.Pipe()
-	go func() { writer.CloseWithError(pack(writer)) }()
+	go func() { writer.CloseWithError(write(writer)) }()
 	_, err := r.engine.CopyToContainer(ctx, id, client.CopyToContainerOptions{
-		DestinationPath: dir, Content: reader, AllowOverwriteDirWithFile: true, // for packReplacement
+		DestinationPath:           dir,
+		Content:                   reader,
+		AllowOverwriteDirWithFile: true, // required by writeEmptyDataDir
 	})
 	return errors.Join(err, reader.Close())
 }
 
-// filesDir is where a node finds its files. They are in the container and on no disk, and go with it.
+// filesDir is the directory that holds NodeSpec.Files. It is in the container's own file system, so the files are removed with it.
 const filesDir = "/etcd-drill"
 
-// placeFiles sends the node's files into its container.
-func (n *node) placeFiles(ctx context.Context, id string) error {
+// copyFiles copies the node's files into its container.
+func (n *node) copyFiles(ctx context.Context, id string) error {
 	for name, content := range n.spec.Files {
 		err := n.site.runtime.copyIn(ctx, id, "/", func(w io.Writer) error {
-			return pack(w, n.site.user(), path.Join(filesDir, name)[1:], int64(len(content)), bytes.NewReader(content))
+			return writeArchive(w, n.site.user(), path.Join(filesDir, name)[1:], int64(len(content)), bytes.NewReader(content))
 		})
 		if err != nil {
-			return fmt.Errorf("place file %s: %w", name, err)
+			return fmt.Errorf("copy file %s: %w", name, err)
 		}
 	}
 	return nil
 }
 
-// packFile writes an archive with a file of this machine, see pack.
-func packFile(w io.Writer, user, name, file string) error {
+// archiveFile is like writeArchive, but reads the content from a local file.
+func archiveFile(w io.Writer, user, name, file string) error {
 	source, err := os.Open(file)
 	if err != nil {
 		return err
 	}
-	defer source.Close() //nolint:errcheck // only read
+	defer source.Close() //nolint:errcheck // read-only
 	info, err := source.Stat()
 	if err != nil {
 		return err
 	}
-	return pack(w, user, name, info.Size(), source)
+	return writeArchive(w, user, name, info.Size(), source)
 }
 
-// pack writes an archive with one file and the folders on its way. All of it belongs to the container's user, "UID:GID", who alone may
-// enter and read it.
-func pack(w io.Writer, user, name string, size int64, content io.Reader) error {
+// writeArchive writes a tar archive that contains one file and its parent directories. All entries are accessible only to user, which is
+// given as "UID:GID".
+func writeArchive(w io.Writer, user, name string, size int64, content io.Reader) error {
 	var uid, gid int
 	if _, err := fmt.Sscanf(user, "%d:%d", &uid, &gid); err != nil {
-		return fmt.Errorf("read user %q: %w", user, err)
+		return fmt.Errorf("parse user %q: %w", user, err)
 	}
 	headers := []*tar.Header{{Typeflag: tar.TypeReg, Name: name, Mode: 0o600, Size: size}}
 	for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
@@ -69,19 +71,21 @@ func pack(w io.Writer, user, name string, size int64, content io.Reader) error {
 	}
 	archive := tar.NewWriter(w)
 	for _, header := range headers {
-		header.Format, header.Uid, header.Gid = tar.FormatPAX, uid, gid
+		header.Format = tar.FormatPAX
+		header.Uid = uid
+		header.Gid = gid
 		if err := archive.WriteHeader(header); err != nil {
 			return err
 		}
 	}
 	if _, err := io.Copy(archive, content); err != nil {
-		return err // the archive stays without its end, so that it is not taken for whole
+		return err // omit the trailer, so that the archive does not look complete
 	}
 	return archive.Close()
 }
 
-// packReplacement writes the archive that empties a data directory: first a file of its name, then a directory.
-func packReplacement(w io.Writer) error {
+// writeEmptyDataDir writes a tar archive that empties the data directory by replacing it with a file and then with a new directory.
+func writeEmptyDataDir(w io.Writer) error {
 	archive := tar.NewWriter(w)
 	err := errors.Join(
 		archive.WriteHeader(&tar.Header{Name: folder.DataName, Typeflag: tar.TypeReg, Mode: 0o600}),
@@ -90,22 +94,22 @@ func packReplacement(w io.Writer) error {
 	return errors.Join(err, archive.Close())
 }
 
-// readArchive returns the archive of a file or a directory of a container. One that is missing is an error wrapping fs.ErrNotExist.
+// readArchive returns a file or directory of a container as a tar archive. If the path does not exist, the error wraps fs.ErrNotExist.
 func (r *Runtime) readArchive(ctx context.Context, id, path string) (io.ReadCloser, error) {
 	found, err := r.engine.CopyFromContainer(ctx, id, client.CopyFromContainerOptions{SourcePath: path})
-	if isAbsent(err) {
+	if isNotFound(err) {
 		return nil, fmt.Errorf("%w: %w", fs.ErrNotExist, err)
 	}
 	return found.Content, err
 }
 
-// copyOut copies one regular file out of a container, which need not run.
+// copyOut copies one regular file out of a container. The container does not need to be running.
 func (r *Runtime) copyOut(ctx context.Context, id, path string, to io.Writer) error {
 	archive, err := r.readArchive(ctx, id, path)
 	if err != nil {
 		return err
 	}
-	defer archive.Close() //nolint:errcheck // only read
+	defer archive.Close() //nolint:errcheck // read-only
 	entries := tar.NewReader(archive)
 	header, err := entries.Next()
 	if err != nil {

@@ -13,35 +13,35 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// containerSpec says what container to make.
+// containerSpec describes a container to create.
 type containerSpec struct {
 	name   string
 	labels map[string]string
 	mounts []mount.Mount
 	args   []string
-	// offline boxes have no network: they are handles on their mounts, or programs that run beside the data.
+	// offline disables networking, for containers that only run a tool or give access to their mounts.
 	offline bool
-	// hostname is the box's network name; empty for none.
+	// hostname is the container's network alias. It may be empty.
 	hostname string
-	// program is what runs instead of etcd; empty for etcd.
+	// program is the entry point; etcd if empty.
 	program string
-	// image is another one than the site's; empty for the site's.
+	// image overrides the site's default image.
 	image string
 }
 
-// create makes a container that is not running. It is never attached to a network that the request does not name.
-func (s *site) create(ctx context.Context, b containerSpec) (testcontainers.Container, error) {
-	if err := s.run.Note("container", b.name); err != nil {
+// create creates a container without starting it. The container is attached to no network other than the site's.
+func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.Container, error) {
+	if err := s.run.Note("container", spec.name); err != nil {
 		return nil, err
 	}
 	var host *container.HostConfig
 	request := testcontainers.ContainerRequest{
-		Image:      cmp.Or(b.image, s.image),
-		Name:       b.name,
-		Entrypoint: []string{cmp.Or(b.program, "etcd")},
-		Cmd:        b.args,
-		Labels:     b.labels,
-		// The ports are named so that testcontainers does not publish those that the image names on every address.
+		Image:      cmp.Or(spec.image, s.image),
+		Name:       spec.name,
+		Entrypoint: []string{cmp.Or(spec.program, "etcd")},
+		Cmd:        spec.args,
+		Labels:     spec.labels,
+		// Without explicit ports, testcontainers would publish the image's ports on all addresses.
 		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
 			c.User = s.user()
@@ -49,20 +49,20 @@ func (s *site) create(ctx context.Context, b containerSpec) (testcontainers.Cont
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
 			host = h
-			s.confine(h, b)
+			s.configureHost(h, spec)
 		},
 		EndpointSettingsModifier: func(settings map[string]*network.EndpointSettings) {
-			if !b.offline {
-				settings[s.link.name] = s.link.settings(b.hostname)
+			if !spec.offline {
+				settings[s.network.name] = s.network.settings(spec.hostname)
 			}
 		},
-		// testcontainers publishes every named port; its own hook has run when this one does.
+		// testcontainers publishes every exposed port in its own hook, which runs before this one.
 		LifecycleHooks: []testcontainers.ContainerLifecycleHooks{{
 			PreCreates: []testcontainers.ContainerRequestHook{
 				func(context.Context, testcontainers.ContainerRequest) error {
 					host.PortBindings = nil
-					if !b.offline {
-						host.PortBindings = s.link.bindings()
+					if !spec.offline {
+						host.PortBindings = s.network.bindings()
 					}
 					return nil
 				},
@@ -72,31 +72,31 @@ func (s *site) create(ctx context.Context, b containerSpec) (testcontainers.Cont
 	if err := ctx.Err(); err != nil {
 		return nil, err
 	}
-	whole, cancel := making(ctx)
+	createCtx, cancel := createContext(ctx)
 	defer cancel()
-	created, err := s.runtime.provider.CreateContainer(whole, request)
+	created, err := s.runtime.provider.CreateContainer(createCtx, request)
 	if err != nil {
-		return nil, fmt.Errorf("create container %s: %w", b.name, err)
+		return nil, fmt.Errorf("create container %s: %w", spec.name, err)
 	}
 	return created, ctx.Err()
 }
 
-// confine sets what the engine grants to the box: its mounts, one network, a log that is kept whole, no restart.
-func (s *site) confine(h *container.HostConfig, b containerSpec) {
-	h.Mounts = b.mounts
+// configureHost sets the container's mounts, log driver and network.
+func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
+	h.Mounts = spec.mounts
 	h.LogConfig = container.LogConfig{Type: "json-file"}
 	h.NetworkMode = "none"
-	if !b.offline {
-		h.NetworkMode = container.NetworkMode(s.link.name)
+	if !spec.offline {
+		h.NetworkMode = container.NetworkMode(s.network.name)
 	}
-	// An engine with SELinux hides folders that do not carry its label, and relabelling them is not ours to do.
-	bound := slices.ContainsFunc(b.mounts, func(m mount.Mount) bool { return m.Type == mount.TypeBind })
-	if bound && s.runtime.has("selinux") {
+	// With SELinux, containers cannot access unlabeled directories, and the user's files must not be relabeled.
+	hasBindMount := slices.ContainsFunc(spec.mounts, func(m mount.Mount) bool { return m.Type == mount.TypeBind })
+	if hasBindMount && s.runtime.hasSecurityOption("selinux") {
 		h.SecurityOpt = []string{"label=disable"}
 	}
 }
 
-// settings are those of a container in the network, under this name unless it is empty.
-func (l link) settings(hostname string) *network.EndpointSettings {
-	return &network.EndpointSettings{NetworkID: l.id, Aliases: strings.Fields(hostname)}
+// settings returns the endpoint settings that attach a container to the network, with hostname as its alias unless that is empty.
+func (n siteNetwork) settings(hostname string) *network.EndpointSettings {
+	return &network.EndpointSettings{NetworkID: n.id, Aliases: strings.Fields(hostname)}
 }

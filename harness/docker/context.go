@@ -12,22 +12,22 @@ import (
 	"github.com/moby/moby/client"
 )
 
-var errNoContext = errors.New("the context is missing or names no engine")
+var errNoContext = errors.New("the context does not exist or has no Docker endpoint")
 
-// contextEngine returns how to reach the engine of the current docker context: that of $DOCKER_CONTEXT, or of `docker context use`. It
-// returns nothing for the context "default". The files are those of the docker program (cli/context/store).
+// contextEngine returns the client options for the current Docker context, which is set by $DOCKER_CONTEXT or "docker context use". It
+// returns nil for the default context. It reads the Docker CLI's files (cli/context/store).
 func contextEngine() ([]client.Opt, error) {
-	folder := os.Getenv("DOCKER_CONFIG")
-	if folder == "" {
+	configDir := os.Getenv("DOCKER_CONFIG")
+	if configDir == "" {
 		home, err := os.UserHomeDir()
 		if err != nil {
-			return nil, nil //nolint:nilerr // without a home there is no context
+			return nil, nil //nolint:nilerr // without a home directory, there is no context
 		}
-		folder = filepath.Join(home, ".docker")
+		configDir = filepath.Join(home, ".docker")
 	}
 	var config struct{ CurrentContext string }
-	if text, err := os.ReadFile(filepath.Join(folder, "config.json")); err == nil {
-		_ = json.Unmarshal(text, &config) // a broken file has other readers that say so
+	if text, err := os.ReadFile(filepath.Join(configDir, "config.json")); err == nil {
+		_ = json.Unmarshal(text, &config) // the Docker CLI reports a corrupt file
 	}
 	name := cmp.Or(os.Getenv("DOCKER_CONTEXT"), config.CurrentContext)
 	if name == "" || name == "default" {
@@ -35,7 +35,7 @@ func contextEngine() ([]client.Opt, error) {
 	}
 	sum := sha256.Sum256([]byte(name))
 	id := hex.EncodeToString(sum[:])
-	text, err := os.ReadFile(filepath.Join(folder, "contexts", "meta", id, "meta.json"))
+	text, err := os.ReadFile(filepath.Join(configDir, "contexts", "meta", id, "meta.json"))
 	var meta struct {
 		Endpoints struct{ Docker struct{ Host string } }
 	}
@@ -44,19 +44,24 @@ func contextEngine() ([]client.Opt, error) {
 	}
 	if err != nil || meta.Endpoints.Docker.Host == "" {
 		return nil, &ConnectError{
-			Host: "docker context " + name, Kind: ErrNoEngine, Cause: errNoContext,
-			Hint: "choose another with docker context use, or set DOCKER_HOST",
+			Host:  "docker context " + name,
+			Kind:  ErrNoEngine,
+			Cause: errNoContext,
+			Hint:  "select a different context with docker context use, or set DOCKER_HOST",
 		}
 	}
 	options := []client.Opt{client.WithHost(meta.Endpoints.Docker.Host)}
-	tls := filepath.Join(folder, "contexts", "tls", id, "docker")
+	tlsDir := filepath.Join(configDir, "contexts", "tls", id, "docker")
 	file := func(name string) string {
-		if _, err := os.Stat(filepath.Join(tls, name)); err != nil {
+		if _, err := os.Stat(filepath.Join(tlsDir, name)); err != nil {
 			return ""
 		}
-		return filepath.Join(tls, name)
+		return filepath.Join(tlsDir, name)
 	}
-	if ca, cert, key := file("ca.pem"), file("cert.pem"), file("key.pem"); ca+cert+key != "" {
+	ca := file("ca.pem")
+	cert := file("cert.pem")
+	key := file("key.pem")
+	if ca != "" || cert != "" || key != "" {
 		options = append(options, client.WithTLSClientConfig(ca, cert, key))
 	}
 	return options, nil

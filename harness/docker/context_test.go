@@ -12,10 +12,10 @@ import (
 	"github.com/moby/moby/client"
 )
 
-func TestTheCurrentDockerContextNamesTheEngine(t *testing.T) {
-	folder := t.TempDir()
+func TestContextEngine(t *testing.T) {
+	configDir := t.TempDir()
 	write := func(name, text string) {
-		path := filepath.Join(folder, name)
+		path := filepath.Join(configDir, name)
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			t.Fatal(err)
 		}
@@ -24,11 +24,11 @@ func TestTheCurrentDockerContextNamesTheEngine(t *testing.T) {
 		}
 	}
 	sum := sha256.Sum256([]byte("colima"))
-	t.Setenv("DOCKER_CONFIG", folder)
+	t.Setenv("DOCKER_CONFIG", configDir)
 	t.Setenv("DOCKER_CONTEXT", "")
 	t.Setenv("DOCKER_HOST", "")
 	if options, err := contextEngine(); len(options) != 0 || err != nil {
-		t.Errorf("without a context: got %d options, %v", len(options), err)
+		t.Errorf("without a context: got %d options, %v, want none", len(options), err)
 	}
 	write("config.json", `{"currentContext": "colima"}`)
 	write("contexts/meta/"+hex.EncodeToString(sum[:])+"/meta.json",
@@ -41,12 +41,12 @@ func TestTheCurrentDockerContextNamesTheEngine(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer engine.Close() //nolint:errcheck // it was never connected
+	defer engine.Close() //nolint:errcheck // never connected
 	if host := engine.DaemonHost(); host != "unix:///home/a/.colima/docker.sock" {
-		t.Errorf("got %s", host)
+		t.Errorf("got host %s, want the context's socket", host)
 	}
 	t.Setenv("DOCKER_CONTEXT", "gone")
 	if _, err := contextEngine(); !errors.Is(err, ErrNoEngine) || !strings.Contains(err.Error(), "docker context gone") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrNoEngine with the context name", err)
 	}
 }

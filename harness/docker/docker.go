@@ -1,10 +1,10 @@
-// Package docker runs etcd members as containers: a harness.Runtime on testcontainers-go and the engine's own client, both
-// of which only this package knows.
+// Package docker implements a harness.Runtime that runs etcd members as containers. It is the only package that imports testcontainers-go
+// and the Docker client.
 //
-// It assumes nothing about the machine that the engine runs on: whether folders are shared with it and whether container
-// addresses can be reached is found out, not guessed. It must not know what the members are for.
+// The container engine may be remote. The package detects whether the engine can mount local directories and whether container addresses
+// are reachable from this machine.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package docker
 
 import (
@@ -26,41 +26,41 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// Sharing says where members keep their data.
+// Sharing selects where members store their data.
 type Sharing string
 
-// The ways to keep data. SharingAuto takes folders of this machine if the engine sees them, and volumes otherwise.
+// The values of Sharing. SharingAuto uses bind mounts if the engine can access local directories, and volumes otherwise.
 const (
 	SharingAuto   Sharing = ""
 	SharingBind   Sharing = "bind"
 	SharingVolume Sharing = "volume"
 )
 
-// Reach says how this machine connects to members.
+// Reach selects how this machine connects to members.
 type Reach string
 
-// The ways to connect. ReachAuto takes the containers' own addresses if this machine has a leg in their network, and ports
-// published on the engine's machine otherwise.
+// The values of Reach. ReachAuto uses container addresses if this machine has an interface on the containers' network, and ports published
+// on the engine's host otherwise.
 const (
 	ReachAuto      Reach = ""
 	ReachAddress   Reach = "address"
 	ReachPublished Reach = "published"
 )
 
-// Config says what a Runtime runs and how. The zero value finds out everything by itself.
+// Config configures a Runtime. Only CacheDir is required.
 type Config struct {
-	// Etcd is the etcd to run by default, as release.Parse returns it; the linked one if empty, or else release.Default.
+	// Etcd is the default etcd build, as returned by release.Parse. If it is empty, Linked is used, or else release.Default.
 	Etcd string
-	// Linked is the etcd that is part of this program. An image is made of it where the engine has no official one.
+	// Linked is the etcd embedded in this binary. It is imported as an image if the engine does not have the official one.
 	Linked release.Linked
-	// CacheDir is where programs that were built from source are kept, and versions that images printed. Required.
+	// CacheDir holds the binaries that are built from source and the etcd versions of known images.
 	CacheDir string
-	// Program is the etcd-drill that runs in the network of members to drop packets there; empty for none. It calls packets.Serve when its
+	// Program is the binary that drops packets in a member's network namespace, or empty if there is none. It must call packets.Serve when its
 	// first argument is PacketsCommand.
 	Program string
-	// Progress is told about long work in words; nil for nobody.
+	// Progress receives status lines during slow steps. It may be nil.
 	Progress func(string)
-	// Log receives what may help to understand a decision; nil for silence.
+	// Log receives diagnostic messages. It may be nil.
 	Log     *slog.Logger
 	Sharing Sharing
 	Reach   Reach
@@ -72,9 +72,9 @@ type Runtime struct {
 	engine   *client.Client
 	provider *testcontainers.DockerProvider
 	info     system.Info
-	about    engineFacts
+	facts    engineFacts
 	images   *release.Stock[image]
-	stall    time.Duration // how long a registry may send nothing
+	stall    time.Duration // how long a pull may make no progress
 }
 
 var (
@@ -82,13 +82,13 @@ var (
 	_ harness.Resident = (*Runtime)(nil)
 )
 
-// ErrReaperOn is returned by New when testcontainers would start its reaper: a privileged container of an image that must be
-// pulled, and that may remove members while a drill looks at their remains. See DisableReaper.
-var ErrReaperOn = errors.New("the reaper of testcontainers is on")
+// ErrReaperOn is returned by New if the testcontainers reaper (Ryuk) is enabled. The reaper is a privileged container whose image must be
+// pulled, and it may remove stopped members while a drill is inspecting them. See DisableReaper.
+var ErrReaperOn = errors.New("the testcontainers reaper is enabled")
 
-// DisableReaper prepares testcontainers for this process: no reaper, and no lines on standard error. Programs call it once,
-// before anything else uses testcontainers, which reads its configuration only once; it sets the environment variable
-// TESTCONTAINERS_RYUK_DISABLED. It fails if it comes too late. Leftovers of dead runs are removed by Runtime.Sweep instead.
+// DisableReaper sets TESTCONTAINERS_RYUK_DISABLED and silences the testcontainers logger for this process. Call it before anything else
+// uses testcontainers, which reads its configuration only once; otherwise it fails. Runtime.Sweep cleans up after dead runs instead of the
+// reaper.
 func DisableReaper() error {
 	if err := os.Setenv("TESTCONTAINERS_RYUK_DISABLED", "true"); err != nil {
 		return fmt.Errorf("disable reaper: %w", err)
@@ -100,10 +100,10 @@ func DisableReaper() error {
 	return nil
 }
 
-// New connects to the engine that DOCKER_HOST, the current docker context or the usual socket names. It returns an error
-// wrapping ErrNoEngine, ErrNotPermitted or ErrReaperOn where that is the reason. The caller closes the Runtime.
+// New connects to the engine at DOCKER_HOST, in the current Docker context or at the default socket. Errors wrap ErrNoEngine,
+// ErrNotPermitted or ErrReaperOn where applicable. The caller must close the Runtime.
 func New(ctx context.Context, cfg Config) (*Runtime, error) {
-	if err := complete(&cfg); err != nil {
+	if err := applyDefaults(&cfg); err != nil {
 		return nil, err
 	}
 	if !testcontainers.ReadConfig().Config.RyukDisabled {
@@ -115,13 +115,14 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 	}
 	r := &Runtime{cfg: cfg, engine: engine, stall: pullStall}
 	r.images = r.newStock()
-	if err := r.introduce(ctx); err != nil {
+	if err := r.initProvider(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("open docker runtime: %w", err), engine.Close())
 	}
 	return r, nil
 }
 
-func complete(cfg *Config) error {
+// applyDefaults fills in the unset fields of cfg and creates the cache directory.
+func applyDefaults(cfg *Config) error {
 	if err := os.MkdirAll(cfg.CacheDir, 0o700); err != nil {
 		return fmt.Errorf("open docker runtime: %w", err)
 	}
@@ -135,17 +136,17 @@ func complete(cfg *Config) error {
 	return nil
 }
 
-// introduce learns what kind of engine this is and hands its client to testcontainers.
-func (r *Runtime) introduce(ctx context.Context) error {
+// initProvider queries the engine's properties and creates a testcontainers provider that uses the engine's client.
+func (r *Runtime) initProvider(ctx context.Context) error {
 	info, err := r.engine.Info(ctx, client.InfoOptions{})
 	if err != nil {
-		return fmt.Errorf("ask engine about itself: %w", err)
+		return fmt.Errorf("get engine info: %w", err)
 	}
 	r.info = info.Info
-	if r.about, err = describeEngine(ctx, r.engine); err != nil {
+	if r.facts, err = describeEngine(ctx, r.engine); err != nil {
 		return err
 	}
-	if r.about.podman { // which draws a new ID for every answer (pkg/api/handlers/compat/info.go)
+	if r.facts.podman { // Podman returns a new ID in every response (pkg/api/handlers/compat/info.go)
 		r.info.ID = ""
 	}
 	r.provider, err = testcontainers.NewDockerProvider(
@@ -155,34 +156,35 @@ func (r *Runtime) introduce(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("prepare testcontainers: %w", err)
 	}
-	r.provider.SetClient(guarded{r.engine})
+	r.provider.SetClient(restrictedClient{r.engine})
 	return nil
 }
 
 // Name returns "docker".
 func (r *Runtime) Name() string { return "docker" }
 
-// Engine tells the engine from others. Podman has no ID that lasts.
+// Engine implements harness.Resident. The ID is empty for Podman, which has no stable one.
 func (r *Runtime) Engine() harness.Engine {
 	return harness.Engine{ID: r.info.ID, Host: r.engine.DaemonHost()}
 }
 
-// Close ends the connections to the engine. It leaves containers alone; those belong to a Site.
+// Close closes the connections to the engine. It does not remove containers, which belong to a Site.
 func (r *Runtime) Close() error { return r.engine.Close() }
 
-// Prepare finds, pulls or makes the image of the etcd that is asked for: a folder with its programs, a released version, an image, or
+// Prepare finds, pulls or creates the image for the requested etcd, which is a directory of binaries, a released version, an image, or
 // empty for the default.
 func (r *Runtime) Prepare(ctx context.Context, etcd string) (harness.Prepared, error) {
 	found, err := r.prepare(ctx, etcd)
 	return found.prepared, err
 }
 
-// Abilities tells whether nodes can be frozen here, and whether their packets can be dropped.
+// Abilities implements harness.Runtime.
 func (r *Runtime) Abilities(context.Context) (harness.Abilities, error) {
 	abilities := harness.Abilities{
-		Cut: r.unableToFilter(), LoseMachine: harness.ErrOneMachine,
-		FaultyDisks: harness.Unsupported("disks of containers cannot be made to fail; use --runtime process"),
-		SlowNetwork: harness.Unsupported("the network of containers cannot be slowed down; use --runtime process"),
+		Cut:         r.checkPacketFilter(),
+		LoseMachine: harness.ErrOneMachine,
+		FaultyDisks: harness.Unsupported("disk faults cannot be injected into containers; use --runtime process"),
+		SlowNetwork: harness.Unsupported("network latency cannot be injected into containers; use --runtime process"),
 	}
 	switch {
 	case r.info.OSType != "" && r.info.OSType != "linux":
@@ -193,14 +195,14 @@ func (r *Runtime) Abilities(context.Context) (harness.Abilities, error) {
 	return abilities, nil
 }
 
-// Sweep removes the containers, networks and volumes that carry the run's ID.
+// Sweep removes the containers, networks and volumes that are labeled with the run ID.
 func (r *Runtime) Sweep(ctx context.Context, runID string) (int, error) {
 	if runID == "" || strings.ContainsAny(runID, "= \t\n") {
-		return 0, fmt.Errorf("sweep: %q is not the ID of a run", runID)
+		return 0, fmt.Errorf("clean up run: invalid run ID %q", runID)
 	}
-	removed, err := r.remove(ctx, runID, everything)
+	removed, err := r.remove(ctx, runID, allResources)
 	if err != nil {
-		return removed, fmt.Errorf("sweep run %s: %w", runID, err)
+		return removed, fmt.Errorf("clean up run %s: %w", runID, err)
 	}
 	return removed, nil
 }

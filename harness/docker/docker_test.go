@@ -23,7 +23,7 @@ func TestMain(m *testing.M) {
 func open(cfg docker.Config) func(t *testing.T) harness.Runtime {
 	return func(t *testing.T) harness.Runtime {
 		t.Helper()
-		cfg := docker.OnTheGiven(t, cfg)
+		cfg := docker.WithTestDefaults(t, cfg)
 		cfg.Progress = func(line string) { t.Log(line) }
 		runtime, err := docker.New(t.Context(), cfg)
 		docker.NeedEngine(t, err)
@@ -36,7 +36,7 @@ func open(cfg docker.Config) func(t *testing.T) harness.Runtime {
 	}
 }
 
-func TestFoldersAndAddresses(t *testing.T) {
+func TestBindMountsAndAddresses(t *testing.T) {
 	t.Parallel()
 	runtimetest.Suite{
 		Open:  open(docker.Config{Sharing: docker.SharingBind, Reach: docker.ReachAddress}),
@@ -51,7 +51,7 @@ func TestVolumesAndAddresses(t *testing.T) {
 	}.Run(t)
 }
 
-func TestFoldersAndPublishedPorts(t *testing.T) {
+func TestBindMountsAndPublishedPorts(t *testing.T) {
 	t.Parallel()
 	runtimetest.Suite{
 		Open: open(docker.Config{Sharing: docker.SharingBind, Reach: docker.ReachPublished}),

@@ -17,21 +17,21 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 )
 
-// ErrNoEngine marks that nothing answers where the engine should be.
-var ErrNoEngine = errors.New("no container engine answers")
+// ErrNoEngine indicates that no container engine responds at the configured address.
+var ErrNoEngine = errors.New("no container engine is available")
 
-// ErrNotPermitted marks that an engine is there but not for this user.
-var ErrNotPermitted = errors.New("this user may not use the container engine")
+// ErrNotPermitted indicates that the current user has no permission to use the container engine.
+var ErrNotPermitted = errors.New("no permission to use the container engine")
 
-// ConnectError says why no engine could be used.
+// ConnectError describes a failure to connect to the container engine.
 type ConnectError struct {
-	Host  string // where the engine was looked for
+	Host  string // the address that was tried
 	Kind  error  // ErrNoEngine or ErrNotPermitted; nil for any other reason
 	Cause error
-	Hint  string // what a person can do; empty if Kind is nil
+	Hint  string // the remedy; empty if Kind is nil
 }
 
-// Error tells all of it.
+// Error returns a message with the address, the cause and the hint, if there is one.
 func (e *ConnectError) Error() string {
 	if e.Kind == nil {
 		return fmt.Sprintf("connect to engine at %s: %v", e.Host, e.Cause)
@@ -47,92 +47,96 @@ func (e *ConnectError) Unwrap() []error {
 	return []error{e.Kind, e.Cause}
 }
 
-const connectPatience = 20 * time.Second
+const connectTimeout = 20 * time.Second
 
-// connect returns a client of an engine that answered. An address that DOCKER_HOST or a docker context names is the only one tried, because
-// a drill on another engine than the one asked for is worse than none.
+// connect returns a client for an engine that responds. If DOCKER_HOST or a Docker context specifies an address, no other is tried, because
+// a drill must never run on a different engine than the requested one.
 func connect(ctx context.Context) (*client.Client, error) {
-	ctx, cancel := context.WithTimeout(ctx, connectPatience)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
-	var chosen []client.Opt
+	var contextOpts []client.Opt
 	if os.Getenv(client.EnvOverrideHost) == "" {
 		var err error
-		if chosen, err = contextEngine(); err != nil {
+		if contextOpts, err = contextEngine(); err != nil {
 			return nil, err
 		}
 	}
-	named, err := client.New(append([]client.Opt{client.FromEnv, readsGateways()}, chosen...)...)
+	engine, err := client.New(append([]client.Opt{client.FromEnv, fixGateways()}, contextOpts...)...)
 	if err != nil {
-		return nil, fmt.Errorf("read DOCKER_HOST: %w", err)
+		return nil, fmt.Errorf("parse DOCKER_HOST: %w", err)
 	}
-	if strings.HasPrefix(named.DaemonHost(), "ssh://") {
-		refusal := &ConnectError{Host: named.DaemonHost(), Kind: ErrNoEngine, Cause: errNoSSH, Hint: sshHint}
-		return nil, errors.Join(refusal, named.Close())
+	if strings.HasPrefix(engine.DaemonHost(), "ssh://") {
+		connectErr := &ConnectError{Host: engine.DaemonHost(), Kind: ErrNoEngine, Cause: errNoSSH, Hint: sshHint}
+		return nil, errors.Join(connectErr, engine.Close())
 	}
-	if chosen == nil && os.Getenv(client.EnvOverrideHost) == "" {
+	if contextOpts == nil && os.Getenv(client.EnvOverrideHost) == "" {
 		// testcontainers also knows the sockets of rootless engines.
-		if found, err := testcontainers.NewDockerClientWithOpts(ctx, readsGateways()); err == nil && ping(ctx, found.Client) == nil {
-			return found.Client, named.Close()
+		if found, err := testcontainers.NewDockerClientWithOpts(ctx, fixGateways()); err == nil && ping(ctx, found.Client) == nil {
+			return found.Client, engine.Close()
 		}
 	}
-	if err := ping(ctx, named); err != nil {
-		return nil, errors.Join(explain(ctx, named.DaemonHost(), err), named.Close())
+	if err := ping(ctx, engine); err != nil {
+		return nil, errors.Join(newConnectError(ctx, engine.DaemonHost(), err), engine.Close())
 	}
-	return named, nil
+	return engine, nil
 }
 
-// errNoSSH is why an address that the docker program understands is none for this client. A socket that ssh forwards is no way
-// out: the ports of members would be published on the other machine and dialled on this one.
+// errNoSSH rejects ssh:// addresses, which only the Docker CLI supports. Forwarding the socket with SSH does not help, because member ports
+// would be published on the remote host but dialed locally.
 var errNoSSH = errors.New("ssh addresses are not supported")
 
-const sshHint = "run etcd-drill on the engine's machine, or set DOCKER_HOST to a TCP address such as tcp://HOST:2376; " +
-	"a socket forwarded by ssh works for clean only, because the ports of members are not forwarded"
+const sshHint = "run etcd-drill on the engine's host, or set DOCKER_HOST to a TCP address such as tcp://HOST:2376. " +
+	"A socket forwarded with SSH works only for etcd-drill clean, because member ports are not forwarded"
 
 func ping(ctx context.Context, engine *client.Client) error {
 	_, err := engine.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
 	return err
 }
 
-// explain turns the reason why an engine did not answer into one that a person can act on. The client keeps only the text
-// of a permission error (moby/client request.go: doRequest), so the socket is asked once more.
-func explain(ctx context.Context, host string, cause error) error {
+// newConnectError classifies a failed ping and adds a hint. The client keeps only the text of a permission error (moby/client request.go,
+// doRequest), so the socket is dialed again to detect one.
+func newConnectError(ctx context.Context, host string, cause error) error {
 	if path, ok := strings.CutPrefix(host, "unix://"); ok {
 		conn, err := new(net.Dialer).DialContext(ctx, "unix", path)
 		if err == nil {
 			cause = errors.Join(cause, conn.Close())
 		}
 		if errors.Is(err, fs.ErrPermission) {
-			return &ConnectError{Host: host, Kind: ErrNotPermitted, Cause: err,
-				Hint: "join the group docker and log in again, use sudo, or set DOCKER_HOST to an engine of your own"}
+			return &ConnectError{
+				Host:  host,
+				Kind:  ErrNotPermitted,
+				Cause: err,
+				Hint:  "join the docker group and log in again, use sudo, or set DOCKER_HOST to an engine that you can access",
+			}
 		}
 	}
 	if !client.IsErrConnectionFailed(cause) && !errors.Is(cause, context.DeadlineExceeded) {
 		return &ConnectError{Host: host, Cause: cause}
 	}
-	return &ConnectError{Host: host, Kind: ErrNoEngine, Cause: cause, Hint: "start the engine, or set DOCKER_HOST to where it listens"}
+	return &ConnectError{Host: host, Kind: ErrNoEngine, Cause: cause, Hint: "start the engine, or set DOCKER_HOST to its address"}
 }
 
-// guarded is the client that testcontainers is given. It keeps testcontainers from pulling images and from making a network that outlives
-// the run.
-type guarded struct{ *client.Client }
+// restrictedClient is the Docker client for testcontainers. It prevents testcontainers from pulling images and from creating a network that
+// outlives the run.
+type restrictedClient struct{ *client.Client }
 
-// ImagePull refuses: the image was prepared before, with a progress report and a stall limit. The error is one that
-// testcontainers does not retry.
-func (guarded) ImagePull(_ context.Context, ref string, _ client.ImagePullOptions) (client.ImagePullResponse, error) {
-	return nil, fmt.Errorf("use image %s: it is not on the engine (removed since it was prepared, or renamed by the "+
-		"setting hub.image.name.prefix of testcontainers): %w", ref, errdefs.ErrNotFound)
+// ImagePull always fails, because Prepare has already pulled the image with progress reporting and a stall timeout. It returns an error
+// that testcontainers does not retry.
+func (restrictedClient) ImagePull(_ context.Context, ref string, _ client.ImagePullOptions) (client.ImagePullResponse, error) {
+	return nil, fmt.Errorf("image %s is not on the engine (it was removed after it was prepared, or renamed by the "+
+		"testcontainers setting hub.image.name.prefix): %w", ref, errdefs.ErrNotFound)
 }
 
-// NetworkList shows the default network that testcontainers looks for before every first container. Where it finds none it
-// makes one that outlives the run, and attaches every container to it (testcontainers docker.go: ensureDefaultNetwork).
-func (guarded) NetworkList(context.Context, client.NetworkListOptions) (client.NetworkListResult, error) {
+// NetworkList always returns the default bridge network. If testcontainers does not find that network, it creates one that outlives the run
+// and attaches every container to it (testcontainers docker.go, ensureDefaultNetwork).
+func (restrictedClient) NetworkList(context.Context, client.NetworkListOptions) (client.NetworkListResult, error) {
 	return client.NetworkListResult{
 		Items: []network.Summary{{Network: network.Network{Name: testcontainers.Bridge}}},
 	}, nil
 }
 
-// has tells whether the engine runs with this security option, for example "rootless".
-func (r *Runtime) has(option string) bool {
+// hasSecurityOption reports whether the engine runs with the given security option, for example "rootless".
+func (r *Runtime) hasSecurityOption(option string) bool {
 	return slices.ContainsFunc(r.info.SecurityOptions, func(s string) bool {
 		name, _, _ := strings.Cut(s, ",")
 		return name == "name="+option

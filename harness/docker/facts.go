@@ -4,22 +4,29 @@ import (
 	"context"
 )
 
-// Facts is what an engine tells about itself, for `etcd-drill doctor`.
+// Facts describes a container engine, for "etcd-drill doctor".
 type Facts struct {
-	Host     string // where it listens
-	Name     string // for example "docker 20.10.24"
-	API      string // the version of its API that is spoken
-	OS, Arch string // what it runs
-	Cgroup   string // "1" or "2"; empty if it does not say
+	Host   string // the engine's address
+	Name   string // for example "docker 20.10.24"
+	API    string // the negotiated API version
+	OS     string // the operating system of its containers
+	Arch   string // the architecture of its containers
+	Cgroup string // "1" or "2"; empty if unknown
 }
 
-// Facts returns what the engine said when it was opened.
+// Facts returns the properties that the engine reported when the Runtime was created.
 func (r *Runtime) Facts(context.Context) (Facts, error) {
 	return Facts{
-		Host: r.engine.DaemonHost(), Name: r.about.name, API: r.engine.ClientVersion(), OS: r.about.os, Arch: r.about.arch,
+		Host:   r.engine.DaemonHost(),
+		Name:   r.facts.name,
+		API:    r.engine.ClientVersion(),
+		OS:     r.facts.os,
+		Arch:   r.facts.arch,
 		Cgroup: r.info.CgroupVersion,
 	}, nil
 }
 
-// Present returns the name of the default etcd's image, if the engine has one without pulling or building it.
-func (r *Runtime) Present(ctx context.Context) (string, error) { return r.onEngine(ctx, r.cfg.Etcd) }
+// Present returns the name of the default etcd image if the engine already has it, and "" otherwise.
+func (r *Runtime) Present(ctx context.Context) (string, error) {
+	return r.findOnEngine(ctx, r.cfg.Etcd)
+}

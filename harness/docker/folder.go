@@ -11,16 +11,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/folder"
 )
 
-// user is the user that containers run as. On folders it is that of this process, so that it owns all files; in a rootless engine that
-// user is called root. A fresh volume belongs to root.
+// user returns the "UID:GID" that containers run as. With bind mounts, it is the current user, so that this process owns all files; a
+// rootless engine maps that user to root. With volumes, it is root, which owns a new volume.
 func (s *site) user() string {
-	if s.folders == nil || s.runtime.has("rootless") {
+	if s.bindRoot == nil || s.runtime.hasSecurityOption("rootless") {
 		return "0:0"
 	}
 	return strconv.Itoa(os.Getuid()) + ":" + strconv.Itoa(os.Getgid())
 }
 
-// bindDisk is a disk in a folder of this machine.
+// bindDisk is a disk in a local directory that is bind-mounted into containers.
 type bindDisk struct {
 	*folder.Disk
 	site *site
@@ -29,17 +29,17 @@ type bindDisk struct {
 
 var _ mountable = (*bindDisk)(nil)
 
-// mount is of the kind that fails if the engine's machine lacks the folder, instead of making an empty one there.
+// mount returns a bind mount that fails if the directory does not exist on the engine's host, instead of creating an empty one.
 func (d *bindDisk) mount() mount.Mount {
 	return mount.Mount{Type: mount.TypeBind, Source: d.Dir(), Target: diskMount}
 }
 
-// Run runs the program in a container of its own.
+// Run runs the command in a new container.
 func (d *bindDisk) Run(ctx context.Context, c harness.Command) error {
-	return d.site.runBeside(ctx, d, d.name, c)
+	return d.site.runTool(ctx, d, d.name, c)
 }
 
-// CopyTo copies to another folder of the same site.
+// CopyTo copies the data directory to another disk of the same site.
 func (d *bindDisk) CopyTo(ctx context.Context, to harness.Disk) error {
 	if other, ok := to.(*bindDisk); ok {
 		return d.Disk.CopyTo(ctx, other.Disk)

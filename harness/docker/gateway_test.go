@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// networkEngine speaks the API of an engine as far as networks need it. Its networks have this IPv6 gateway.
+// networkEngine is a fake engine that implements the network API. Its networks report the given IPv6 gateway.
 type networkEngine struct {
 	gateway string
 
@@ -31,13 +31,16 @@ func (e *networkEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	path := strings.TrimPrefix(r.URL.Path, "/v1.47")
 	switch {
 	case path == "/networks/create":
-		var asked struct {
+		var request struct {
 			Name   string
 			Labels map[string]string
 		}
-		_ = json.NewDecoder(r.Body).Decode(&asked)
+		_ = json.NewDecoder(r.Body).Decode(&request)
 		e.networks[id] = map[string]any{
-			"Name": asked.Name, "Id": id, "Driver": "bridge", "Labels": asked.Labels,
+			"Name":   request.Name,
+			"Id":     id,
+			"Driver": "bridge",
+			"Labels": request.Labels,
 			"IPAM": map[string]any{"Config": []any{
 				map[string]any{"Subnet": "172.19.0.0/16", "Gateway": "172.19.0.1"},
 				map[string]any{"Subnet": "fdcf:eadc:be2c::/64", "Gateway": e.gateway},
@@ -49,11 +52,11 @@ func (e *networkEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		delete(e.networks, id)
 		w.WriteHeader(http.StatusNoContent)
 	case path == "/networks":
-		all := []any{}
+		list := []any{}
 		for _, network := range e.networks {
-			all = append(all, network)
+			list = append(list, network)
 		}
-		reply(w, all)
+		reply(w, list)
 	case strings.HasPrefix(path, "/networks/"):
 		reply(w, e.networks[id])
 	case path == "/containers/json":
@@ -65,12 +68,12 @@ func (e *networkEngine) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-func TestNetworksAreReadAsEveryEngineReportsThem(t *testing.T) {
+func TestInvalidGatewaysAreTolerated(t *testing.T) {
 	for _, gateway := range []string{"fdcf:eadc:be2c::1", "fdcf:eadc:be2c::1/64", "<nil>"} {
 		engine := &networkEngine{gateway: gateway, networks: map[string]any{}}
 		server := httptest.NewServer(engine)
 		t.Cleanup(server.Close)
-		c, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.47"), readsGateways())
+		c, err := client.New(client.WithHost("tcp://"+server.Listener.Addr().String()), client.WithAPIVersion("1.47"), fixGateways())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,11 +83,11 @@ func TestNetworksAreReadAsEveryEngineReportsThem(t *testing.T) {
 		}
 		r := &Runtime{engine: c, cfg: Config{Log: slog.New(slog.DiscardHandler), Reach: ReachPublished}}
 		s := &site{runtime: r, run: run}
-		if err := s.openLink(t.Context()); err != nil {
+		if err := s.openNetwork(t.Context()); err != nil {
 			t.Errorf("gateway %s: %v", gateway, err)
 		}
 		if removed, err := r.Sweep(t.Context(), run.ID()); removed != 1 || err != nil || len(engine.networks) != 0 {
-			t.Errorf("gateway %s: removed %d, %d left, %v", gateway, removed, len(engine.networks), err)
+			t.Errorf("gateway %s: removed %d, %d left, %v, want 1 removed and none left", gateway, removed, len(engine.networks), err)
 		}
 	}
 }

@@ -15,16 +15,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// ErrNoImage says that no image of etcd could be had. The error that wraps it says why, and what to do.
-var ErrNoImage = errors.New("no image of etcd")
+// ErrNoImage indicates that no usable etcd image could be found, pulled or built. The wrapping error gives the reason and the remedy.
+var ErrNoImage = errors.New("no usable etcd image")
 
-// image is what members run.
+// image is an etcd image whose version has been verified.
 type image struct {
 	ref      string
 	prepared harness.Prepared
 }
 
-// newStock returns the stock of the images of this runtime.
+// newStock returns an empty cache of prepared images.
 func (r *Runtime) newStock() *release.Stock[image] {
 	return release.NewStock(func(ctx context.Context, etcd string) (image, error) {
 		found, err := r.prepareImage(ctx, etcd)
@@ -36,9 +36,9 @@ func (r *Runtime) newStock() *release.Stock[image] {
 	}, func(found image) string { return found.prepared.Version })
 }
 
-// prepare finds or makes the image of the etcd that is asked for, once.
-func (r *Runtime) prepare(ctx context.Context, asked string) (image, error) {
-	return r.images.Prepare(ctx, asked, r.cfg.Etcd)
+// prepare returns the image for the requested etcd. Each image is prepared only once.
+func (r *Runtime) prepare(ctx context.Context, requested string) (image, error) {
+	return r.images.Prepare(ctx, requested, r.cfg.Etcd)
 }
 
 // AtHand implements harness.Stocked.
@@ -47,11 +47,11 @@ func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, er
 	if err != nil {
 		return harness.Prepared{}, err
 	}
-	ref, err := r.onEngine(ctx, etcd)
+	ref, err := r.findOnEngine(ctx, etcd)
 	if err != nil {
 		return harness.Prepared{}, err
 	}
-	request := release.Request{Version: etcd, OS: r.about.os, Arch: r.about.arch, CacheDir: r.cfg.CacheDir}
+	request := release.Request{Version: etcd, OS: r.facts.os, Arch: r.facts.arch, CacheDir: r.cfg.CacheDir}
 	_, built := release.Cached(request)
 	if ref != "" || built || !release.IsVersion(etcd) || r.hasLinked(etcd) || r.pullQuickly(ctx, etcd) {
 		return r.Prepare(ctx, etcd)
@@ -59,7 +59,7 @@ func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, er
 	return harness.Prepared{}, fmt.Errorf("%w: %s", harness.ErrNotAtHand, etcd)
 }
 
-// pullQuickly reports whether a registry has served the image of a release within seconds.
+// pullQuickly tries to pull a release's official image with a short stall timeout, and reports whether it succeeded.
 func (r *Runtime) pullQuickly(ctx context.Context, version string) bool {
 	for _, name := range release.Images(version) {
 		if r.pull(ctx, name, min(r.stall, quickStall)) == nil {
@@ -69,69 +69,76 @@ func (r *Runtime) pullQuickly(ctx context.Context, version string) bool {
 	return false
 }
 
-// prepareImage has the image print its version, which a release must have printed right.
+// prepareImage finds the image and determines its etcd version. For a release, that version must match.
 func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) {
 	ref, origin, err := r.findImage(ctx, etcd)
 	if err != nil {
 		return image{}, err
 	}
-	version, err := r.askImage(ctx, ref)
+	version, err := r.imageVersion(ctx, ref)
 	if err == nil && release.IsVersion(etcd) && version != etcd {
-		err = fmt.Errorf("it holds etcd %s; remove it from the engine", version)
+		err = fmt.Errorf("the image contains etcd %s. Remove it from the engine", version)
 	}
-	if err != nil && strings.HasPrefix(ref, ownImages) {
+	if err != nil && strings.HasPrefix(ref, importedPrefix) {
 		err = errors.Join(err, r.discardImage(ctx, ref))
 	}
 	if err != nil {
-		return image{}, fmt.Errorf("%s, %s: %w", ref, origin, err)
+		return image{}, fmt.Errorf("image %s (%s): %w", ref, origin, err)
 	}
-	return image{ref: ref, prepared: harness.Prepared{Version: version, Origin: origin, Engine: r.about.name}}, nil
+	return image{ref: ref, prepared: harness.Prepared{Version: version, Origin: origin, Engine: r.facts.name}}, nil
 }
 
-// findImage takes a folder into the engine, and an image from the engine or its registry. A release is the official image if the engine has
-// it, or else the linked etcd if that is the same release. Any other is pulled, and built where it cannot be pulled.
+// findImage makes the image for an etcd build available on the engine. A directory is imported, and an image is pulled if necessary. For a
+// release, it tries these sources in order: the official image on the engine, the embedded etcd, cached binaries, the registries, and a
+// build from source.
 func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin string, err error) {
 	if release.IsFolder(etcd) {
-		ref, err = r.loadFolder(ctx, etcd, etcd)
+		ref, err = r.loadDir(ctx, etcd, etcd)
 		return ref, etcd, err
 	}
-	if ref, err := r.onEngine(ctx, etcd); ref != "" || err != nil {
+	if ref, err := r.findOnEngine(ctx, etcd); ref != "" || err != nil {
 		return ref, "found on the engine", err
 	}
 	if r.hasLinked(etcd) {
 		ref, err = r.loadLinked(ctx)
 		return ref, r.cfg.Linked.Origin(), err
 	}
-	request := release.Request{Version: etcd, OS: r.about.os, Arch: r.about.arch, CacheDir: r.cfg.CacheDir, Progress: r.cfg.Progress}
-	var failures []error
+	request := release.Request{
+		Version:  etcd,
+		OS:       r.facts.os,
+		Arch:     r.facts.arch,
+		CacheDir: r.cfg.CacheDir,
+		Progress: r.cfg.Progress,
+	}
+	var errs []error
 	if _, built := release.Cached(request); !built {
 		for _, name := range imageNames(etcd) {
 			err := r.pull(ctx, name, r.stall)
 			if err == nil || ctx.Err() != nil {
 				return name, "pulled", err
 			}
-			failures = append(failures, err)
+			errs = append(errs, err)
 		}
 	}
 	if !release.IsVersion(etcd) {
-		return "", "", fmt.Errorf("%s is neither a version, nor a folder, nor on the engine, and %w; give one of them",
-			etcd, errors.Join(failures...))
+		return "", "", fmt.Errorf("%s is not a version, a directory or an image on the engine: %w",
+			etcd, errors.Join(errs...))
 	}
 	built, err := release.Build(ctx, request)
 	if err != nil {
-		return "", "", errors.Join(append(failures, err)...)
+		return "", "", errors.Join(append(errs, err)...)
 	}
-	ref, err = r.loadFolder(ctx, filepath.Dir(built.Etcd), "etcd "+etcd)
+	ref, err = r.loadDir(ctx, filepath.Dir(built.Etcd), "etcd "+etcd)
 	return ref, built.Origin(), err
 }
 
-// onEngine returns the name of the image if the engine has it.
-func (r *Runtime) onEngine(ctx context.Context, etcd string) (string, error) {
+// findOnEngine returns the name of the etcd build's image if the engine has it, and "" otherwise.
+func (r *Runtime) findOnEngine(ctx context.Context, etcd string) (string, error) {
 	for _, name := range imageNames(etcd) {
 		if _, err := r.engine.ImageInspect(ctx, name); err == nil {
 			return name, nil
-		} else if !isAbsent(err) {
-			return "", fmt.Errorf("look for image %s: %w", name, err)
+		} else if !isNotFound(err) {
+			return "", fmt.Errorf("inspect image %s: %w", name, err)
 		}
 	}
 	return "", nil
@@ -144,52 +151,56 @@ func imageNames(etcd string) []string {
 	return []string{etcd}
 }
 
-func isAbsent(err error) bool { return cerrdefs.IsNotFound(err) }
+func isNotFound(err error) bool { return cerrdefs.IsNotFound(err) }
 
-// engineFacts tell what the engine is and for what it needs programs.
+// engineFacts holds the engine's name and version, and the platform of its containers.
 type engineFacts struct {
-	name, os, arch string
-	podman         bool
+	name   string
+	os     string
+	arch   string
+	podman bool
 }
 
-// describeEngine asks the engine, not this machine: the engine may be elsewhere, and of another architecture.
+// describeEngine queries the engine for its platform, which may differ from this machine's.
 func describeEngine(ctx context.Context, engine *client.Client) (engineFacts, error) {
 	v, err := engine.ServerVersion(ctx, client.ServerVersionOptions{})
 	if err != nil {
-		return engineFacts{}, fmt.Errorf("ask engine for its version: %w", err)
+		return engineFacts{}, fmt.Errorf("get engine version: %w", err)
 	}
-	name, podman := "docker", false
+	name := "docker"
+	podman := false
 	for _, component := range v.Components {
 		if strings.Contains(strings.ToLower(component.Name), "podman") {
-			name, podman = "podman", true
+			name = "podman"
+			podman = true
 		}
 	}
-	number, _, _ := strings.Cut(v.Version, "+") // what a distribution appends
+	number, _, _ := strings.Cut(v.Version, "+") // drop a distribution's suffix
 	return engineFacts{name: name + " " + number, os: v.Os, arch: v.Arch, podman: podman}, nil
 }
 
-// pullStall is how long a pull may bring nothing before it is given up. A registry that is alive shows progress several times a second.
+// pullStall is how long a pull may make no progress before it is canceled. A working registry reports progress several times per second.
 const pullStall = 10 * time.Second
 
-// quickStall is pullStall for an image that nobody has asked for.
+// quickStall replaces pullStall for an image that the user did not explicitly request.
 const quickStall = 3 * time.Second
 
-var errStalled = errors.New("the registry sent nothing")
+var errStalled = errors.New("no response from the registry")
 
-// pull has the engine fetch an image, unless nothing comes for the time of stall.
+// pull pulls an image. It fails if the pull makes no progress for the stall duration.
 func (r *Runtime) pull(ctx context.Context, ref string, stall time.Duration) error {
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string { return fmt.Sprintf("pulling %s, %s", ref, elapsed) })
 	defer stop()
-	watched, cancel := context.WithCancelCause(ctx)
+	pullCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	timer := time.AfterFunc(stall, func() { cancel(fmt.Errorf("%w for %s", errStalled, stall)) })
 	defer timer.Stop()
-	stream, err := r.engine.ImagePull(watched, ref, client.ImagePullOptions{})
+	stream, err := r.engine.ImagePull(pullCtx, ref, client.ImagePullOptions{})
 	if err == nil {
 		err = readMessages(stream, func() { timer.Reset(stall) })
 	}
-	if watched.Err() != nil {
-		err = context.Cause(watched) // more telling than "context canceled"
+	if pullCtx.Err() != nil {
+		err = context.Cause(pullCtx) // more informative than "context canceled"
 	}
 	if err != nil {
 		return fmt.Errorf("pull %s: %w", ref, err)
@@ -197,30 +208,30 @@ func (r *Runtime) pull(ctx context.Context, ref string, stall time.Duration) err
 	return nil
 }
 
-// discardImage removes an image that may not be there, even if ctx has ended.
+// discardImage removes an image if it exists, even if ctx is done.
 func (r *Runtime) discardImage(ctx context.Context, ref string) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), discardWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()
-	if _, err := r.engine.ImageRemove(ctx, ref, client.ImageRemoveOptions{Force: true}); !isAbsent(err) {
+	if _, err := r.engine.ImageRemove(ctx, ref, client.ImageRemoveOptions{Force: true}); !isNotFound(err) {
 		return err
 	}
 	return nil
 }
 
-// DropImages removes the images of etcd that this program has loaded into the engine, and no others. An image that a container
-// still uses stays, and is an error.
+// DropImages removes the images that etcd-drill has imported into the engine. It returns an error for each image that is still in use by a
+// container.
 func (r *Runtime) DropImages(ctx context.Context) error {
 	found, err := r.engine.ImageList(ctx, client.ImageListOptions{Filters: make(client.Filters).Add("label", labelImage)})
 	if err != nil {
-		return fmt.Errorf("list own images: %w", err)
+		return fmt.Errorf("list imported images: %w", err)
 	}
-	var failures []error
+	var errs []error
 	for _, image := range found.Items {
 		for _, tag := range image.RepoTags {
 			if _, err := r.engine.ImageRemove(ctx, tag, client.ImageRemoveOptions{PruneChildren: true}); err != nil {
-				failures = append(failures, fmt.Errorf("remove image %s: %w", tag, err))
+				errs = append(errs, fmt.Errorf("remove image %s: %w", tag, err))
 			}
 		}
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }

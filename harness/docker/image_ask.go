@@ -16,12 +16,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// askWithin is how long an image may take to print its version. An engine under load can take seconds to start a container.
-const askWithin = time.Minute
+// versionTimeout limits the version check of an image. A busy engine can take seconds to start a container.
+const versionTimeout = time.Minute
 
-// askImage returns the version that the image's etcd prints, and so must the program that restores its snapshots. An image ID names
-// content, so the version is kept in the cache folder and not asked again.
-func (r *Runtime) askImage(ctx context.Context, ref string) (string, error) {
+// imageVersion returns the version of the image's etcd, which must match that of its restore tool. Image IDs are content hashes, so the
+// result is cached on disk by ID.
+func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) {
 	found, err := r.engine.ImageInspect(ctx, ref)
 	if err != nil {
 		return "", err
@@ -31,30 +31,36 @@ func (r *Runtime) askImage(ctx context.Context, ref string) (string, error) {
 		return string(known), nil
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
-		return fmt.Sprintf("asking the image for its version, %s", elapsed)
+		return fmt.Sprintf("checking the image's etcd version, %s", elapsed)
 	})
 	defer stop()
-	ctx, cancel := context.WithTimeoutCause(ctx, askWithin, fmt.Errorf("no answer within %s", askWithin))
+	ctx, cancel := context.WithTimeoutCause(ctx, versionTimeout, fmt.Errorf("no response within %s", versionTimeout))
 	defer cancel()
-	version, err := release.AskVersion(func(program, arg string) (string, error) { return r.askProgram(ctx, found.ID, program, arg) })
+	version, err := release.AskVersion(func(binary, arg string) (string, error) { return r.runInImage(ctx, found.ID, binary, arg) })
 	if err != nil {
 		return "", err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return "", err
 	}
-	temp := path + "." + rand.Text() // renamed, so that nobody reads half a version
+	temp := path + "." + rand.Text() // write and rename, so that readers never see a partial file
 	return version, errors.Join(os.WriteFile(temp, []byte(version), 0o600), os.Rename(temp, path))
 }
 
-// askProgram runs a program in a container without network, privileges or anything to write to. A runtime is prepared before its run opens,
-// so the container carries the ID of a run of its own, by which clean finds it if this program dies.
-func (r *Runtime) askProgram(ctx context.Context, image, program, arg string) (string, error) {
+// runInImage runs a binary in a read-only container without network access or privileges. Images are prepared before a run is opened, so
+// the container gets its own run ID, which lets "etcd-drill clean" find it if this process dies.
+func (r *Runtime) runInImage(ctx context.Context, image, binary, arg string) (string, error) {
 	run := harness.NewRunID()
-	printed, err := r.runOnce(ctx, "etcd-drill-"+run+"-version", &container.Config{
-		Image: image, Entrypoint: []string{program}, Cmd: []string{arg}, Labels: map[string]string{labelRun: run},
+	output, err := r.runOnce(ctx, "etcd-drill-"+run+"-version", &container.Config{
+		Image:      image,
+		Entrypoint: []string{binary},
+		Cmd:        []string{arg},
+		Labels:     map[string]string{labelRun: run},
 	}, &container.HostConfig{
-		NetworkMode: "none", ReadonlyRootfs: true, CapDrop: []string{"ALL"}, SecurityOpt: []string{"no-new-privileges"},
+		NetworkMode:    "none",
+		ReadonlyRootfs: true,
+		CapDrop:        []string{"ALL"},
+		SecurityOpt:    []string{"no-new-privileges"},
 	})
-	return string(printed), err
+	return string(output), err
 }

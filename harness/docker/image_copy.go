@@ -14,14 +14,14 @@ import (
 
 var _ harness.Images = (*Runtime)(nil)
 
-// CopyFromImage copies one file out of an image, which is pulled if the engine does not have it. Nothing of the image runs.
+// CopyFromImage copies one file out of an image, pulling the image if necessary. It does not run anything from the image.
 func (r *Runtime) CopyFromImage(ctx context.Context, image, path string, to io.Writer) error {
-	if _, err := r.engine.ImageInspect(ctx, image); isAbsent(err) {
+	if _, err := r.engine.ImageInspect(ctx, image); isNotFound(err) {
 		if err := r.pull(ctx, image, r.stall); err != nil {
 			return err
 		}
 	} else if err != nil {
-		return fmt.Errorf("look for image %s: %w", image, err)
+		return fmt.Errorf("inspect image %s: %w", image, err)
 	}
 	if err := r.copyFromImage(ctx, image, path, to); err != nil {
 		return fmt.Errorf("copy %s out of image %s: %w", path, image, err)
@@ -29,15 +29,17 @@ func (r *Runtime) CopyFromImage(ctx context.Context, image, path string, to io.W
 	return nil
 }
 
-// copyFromImage makes a container that is never started. It carries the ID of a run of its own, by which clean finds it.
+// copyFromImage copies the file out of a container that is never started. The container gets its own run ID, which lets "etcd-drill clean"
+// find it if this process dies.
 func (r *Runtime) copyFromImage(ctx context.Context, image, path string, to io.Writer) (err error) {
 	run := harness.NewRunID()
 	name := "etcd-drill-" + run + "-copy"
 	defer func() { err = errors.Join(err, r.discard(ctx, name)) }()
-	whole, cancel := making(ctx)
+	createCtx, cancel := createContext(ctx)
 	defer cancel()
-	_, err = r.engine.ContainerCreate(whole, client.ContainerCreateOptions{
-		Name: name, Config: &container.Config{Image: image, Entrypoint: []string{path}, Labels: map[string]string{labelRun: run}},
+	_, err = r.engine.ContainerCreate(createCtx, client.ContainerCreateOptions{
+		Name:       name,
+		Config:     &container.Config{Image: image, Entrypoint: []string{path}, Labels: map[string]string{labelRun: run}},
 		HostConfig: &container.HostConfig{NetworkMode: "none"},
 	})
 	if err != nil {

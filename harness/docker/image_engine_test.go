@@ -16,26 +16,28 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// imageEngine speaks as much of the engine's API as a search for an image needs. Its images are known by reference. Their programs
-// print a version.
+// imageEngine is a fake engine that implements the API calls needed to prepare an image. The binaries in its images only print a version.
 type imageEngine struct {
 	mu       sync.Mutex
 	arch     string
 	refs     map[string]string            // reference → ID
-	programs map[string]map[string]string // ID → name of a program → version
+	binaries map[string]map[string]string // ID → binary name → version
 	registry map[string]func(w http.ResponseWriter, r *http.Request, e *imageEngine)
 
-	calls      []string          // what was asked, in order: "pull REF", "import REF", "run PROGRAM in ID", "remove REF"
-	containers map[string]string // name → what its program prints
+	calls      []string          // in order: "pull REF", "import", "run BINARY" or "remove"
+	containers map[string]string // name → output
 	imported   map[string]tar.Header
 }
 
 func newImageEngine(t *testing.T) (*imageEngine, *client.Client) {
 	t.Helper()
 	e := &imageEngine{
-		arch: "arm64",
-		refs: map[string]string{}, programs: map[string]map[string]string{}, containers: map[string]string{},
-		registry: map[string]func(http.ResponseWriter, *http.Request, *imageEngine){}, imported: map[string]tar.Header{},
+		arch:       "arm64",
+		refs:       map[string]string{},
+		binaries:   map[string]map[string]string{},
+		containers: map[string]string{},
+		registry:   map[string]func(http.ResponseWriter, *http.Request, *imageEngine){},
+		imported:   map[string]tar.Header{},
 	}
 	server := httptest.NewServer(e)
 	t.Cleanup(server.Close)
@@ -47,17 +49,19 @@ func newImageEngine(t *testing.T) (*imageEngine, *client.Client) {
 	return e, c
 }
 
-func (e *imageEngine) has(ref string, programs map[string]string) {
+func (e *imageEngine) addImage(ref string, binaries map[string]string) {
 	id := "sha256:" + strings.NewReplacer("/", "-", ":", "-").Replace(ref)
-	e.refs[ref], e.refs[id], e.programs[id] = id, id, programs
+	e.refs[ref] = id
+	e.refs[id] = id
+	e.binaries[id] = binaries
 }
 
-// of are the programs of one version.
-func of(version string) map[string]string {
+// binariesOf returns a complete set of binaries with the given version.
+func binariesOf(version string) map[string]string {
 	return map[string]string{"etcd": version, "etcdctl": version, "etcdutl": version}
 }
 
-func (e *imageEngine) did() []string {
+func (e *imageEngine) recordedCalls() []string {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.calls)
@@ -93,31 +97,31 @@ func (e *imageEngine) pull(w http.ResponseWriter, r *http.Request) {
 	serve(w, r, e)
 }
 
-// unreachable is what an engine without a way to the registry answers.
+// unreachable responds like an engine that cannot reach the registry.
 func unreachable(w http.ResponseWriter, _ *http.Request, _ *imageEngine) {
 	w.WriteHeader(http.StatusInternalServerError)
 	reply(w, map[string]string{"message": `Get "https://r.example/v2/": dial tcp: lookup r.example: no such host`})
 }
 
-// denied is what it passes on from a registry that has no such image for us.
+// denied responds like a registry that does not have the image.
 func denied(w http.ResponseWriter, _ *http.Request, _ *imageEngine) {
 	w.WriteHeader(http.StatusNotFound)
 	reply(w, map[string]string{"message": "manifest unknown"})
 }
 
-// hangs sends one message and then nothing more.
+// hangs sends one progress message and then stalls.
 func hangs(w http.ResponseWriter, r *http.Request, _ *imageEngine) {
 	reply(w, map[string]any{"id": "a", "status": "Downloading", "progressDetail": map[string]int{"current": 1, "total": 9}})
 	w.(http.Flusher).Flush()
 	<-r.Context().Done()
 }
 
-// serves pulls an image that prints this version.
+// serves returns a handler that successfully pulls an image of the given version.
 func serves(ref, version string) func(http.ResponseWriter, *http.Request, *imageEngine) {
 	return func(w http.ResponseWriter, _ *http.Request, e *imageEngine) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.has(ref, of(version))
+		e.addImage(ref, binariesOf(version))
 		reply(w, map[string]string{"status": "Pull complete", "id": "a"})
 	}
 }
@@ -127,7 +131,8 @@ func (e *imageEngine) importImage(w http.ResponseWriter, r *http.Request) {
 	defer e.mu.Unlock()
 	ref := r.URL.Query().Get("repo")
 	e.calls = append(e.calls, "import")
-	archive, programs := tar.NewReader(r.Body), map[string]string{}
+	archive := tar.NewReader(r.Body)
+	binaries := map[string]string{}
 	for {
 		header, err := archive.Next()
 		if errors.Is(err, io.EOF) {
@@ -138,12 +143,12 @@ func (e *imageEngine) importImage(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 		e.imported[header.Name] = *header
-		if name, is := strings.CutPrefix(header.Name, "usr/local/bin/"); is && name != "" {
+		if name, ok := strings.CutPrefix(header.Name, "usr/local/bin/"); ok && name != "" {
 			content, _ := io.ReadAll(archive)
-			programs[name] = string(content) + programs[strings.TrimPrefix(header.Linkname, binDir)]
+			binaries[name] = string(content) + binaries[strings.TrimPrefix(header.Linkname, binDir)]
 		}
 	}
-	e.has(ref, programs)
+	e.addImage(ref, binaries)
 	reply(w, map[string]string{"status": e.refs[ref]})
 }
 
@@ -178,11 +183,14 @@ func (e *imageEngine) container(w http.ResponseWriter, r *http.Request, path []s
 			w.WriteHeader(http.StatusBadRequest)
 			return
 		}
-		program := request.Entrypoint[0]
-		e.calls = append(e.calls, "run "+program)
+		binary := request.Entrypoint[0]
+		e.calls = append(e.calls, "run "+binary)
 		e.containers[r.URL.Query().Get("name")] = ""
-		if version := e.programs[request.Image][program]; version != "" {
-			title := map[bool]string{true: "etcd Version", false: program + " version"}[program == "etcd"]
+		if version := e.binaries[request.Image][binary]; version != "" {
+			title := binary + " version"
+			if binary == "etcd" {
+				title = "etcd Version"
+			}
 			e.containers[r.URL.Query().Get("name")] = title + ": " + version + "\nGo Version: go1\n"
 		}
 		w.WriteHeader(http.StatusCreated)

@@ -7,24 +7,24 @@ import (
 	"runtime"
 )
 
-// hasLinked tells whether the linked etcd is the one that is asked for, and can run on this engine.
+// hasLinked reports whether etcd selects the embedded build and that build can run on this engine.
 func (r *Runtime) hasLinked(etcd string) bool {
-	if !r.cfg.Linked.Is(etcd) || r.about.os != runtime.GOOS || r.about.arch != runtime.GOARCH {
+	if !r.cfg.Linked.Is(etcd) || r.facts.os != runtime.GOOS || r.facts.arch != runtime.GOARCH {
 		return false
 	}
-	program, err := os.Open(r.cfg.Linked.Program)
-	return err == nil && program.Close() == nil
+	binary, err := os.Open(r.cfg.Linked.Program)
+	return err == nil && binary.Close() == nil
 }
 
-// loadLinked makes an image of the linked etcd.
+// loadLinked imports the embedded etcd as an image.
 func (r *Runtime) loadLinked(ctx context.Context) (ref string, err error) {
-	folder, err := os.MkdirTemp("", "etcd-drill-")
+	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(folder)) }()
-	if err := r.cfg.Linked.Install(folder); err != nil {
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	if err := r.cfg.Linked.Install(dir); err != nil {
 		return "", err
 	}
-	return r.loadFolder(ctx, folder, "etcd "+r.cfg.Linked.Version)
+	return r.loadDir(ctx, dir, "etcd "+r.cfg.Linked.Version)
 }

@@ -9,29 +9,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-func TestTheLinkedEtcdIsLoadedWhereNoOfficialImageIs(t *testing.T) {
+func TestEmbeddedEtcdIsUsedWithoutOfficialImage(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("only a program for Linux runs in containers")
+		t.Skip("only a Linux binary can run in a container")
 	}
-	asked := []string{"run etcd", "run etcdutl"}
+	versionChecks := []string{"run etcd", "run etcdutl"}
 	for name, c := range map[string]struct {
 		prepare func(e *imageEngine)
 		etcd    string
 		origin  string
 		calls   []string
 	}{
-		"the engine has no image": {func(*imageEngine) {}, "", "part of etcd-drill", append([]string{"import"}, asked...)},
-		"its version was named":   {func(*imageEngine) {}, "3.7", "part of etcd-drill", append([]string{"import"}, asked...)},
+		"the engine has no image":  {func(*imageEngine) {}, "", "embedded in etcd-drill", append([]string{"import"}, versionChecks...)},
+		"its version is requested": {func(*imageEngine) {}, "3.7", "embedded in etcd-drill", append([]string{"import"}, versionChecks...)},
 		"the engine has the official image": {
-			func(e *imageEngine) { e.has(quay, of("3.7.4")) }, "", "found on the engine", asked,
+			func(e *imageEngine) { e.addImage(quay, binariesOf("3.7.4")) }, "", "found on the engine", versionChecks,
 		},
-		"the engine is of another architecture": {
-			func(e *imageEngine) { e.arch, e.registry[gcr] = "mips", serves(gcr, "3.7.4") }, "", "pulled",
-			append([]string{"pull " + gcr}, asked...),
+		"the engine has a different architecture": {
+			func(e *imageEngine) {
+				e.arch = "mips"
+				e.registry[gcr] = serves(gcr, "3.7.4")
+			}, "", "pulled",
+			append([]string{"pull " + gcr}, versionChecks...),
 		},
-		"another etcd was named": {
+		"a different etcd is requested": {
 			func(e *imageEngine) { e.registry["r.example/etcd:1"] = serves("r.example/etcd:1", "3.7.4") }, "r.example/etcd:1", "pulled",
-			append([]string{"pull r.example/etcd:1"}, asked...),
+			append([]string{"pull r.example/etcd:1"}, versionChecks...),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -40,14 +43,15 @@ func TestTheLinkedEtcdIsLoadedWhereNoOfficialImageIs(t *testing.T) {
 			c.prepare(engine)
 			r := runtimeOn(t, api, "")
 			r.cfg.Linked = release.Linked{
-				Version: "3.7.4", Program: filepath.Join(folderOf(t, t.TempDir(), map[string]string{"etcd-drill": "3.7.4"}), "etcd-drill"),
+				Version: "3.7.4",
+				Program: filepath.Join(fakeBinaries(t, t.TempDir(), map[string]string{"etcd-drill": "3.7.4"}), "etcd-drill"),
 			}
 			prepared, err := r.Prepare(t.Context(), c.etcd)
 			if err != nil || prepared.Version != "3.7.4" || prepared.Origin != c.origin {
-				t.Errorf("got %+v, %v", prepared, err)
+				t.Errorf("got %+v, %v, want version 3.7.4 with origin %q", prepared, err, c.origin)
 			}
-			if got := engine.did(); !slices.Equal(got, c.calls) {
-				t.Errorf("the engine was asked to %q, want %q", got, c.calls)
+			if got := engine.recordedCalls(); !slices.Equal(got, c.calls) {
+				t.Errorf("got engine calls %q, want %q", got, c.calls)
 			}
 		})
 	}

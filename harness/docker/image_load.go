@@ -21,20 +21,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// The images that are made here carry this label, and a name that begins like this and ends with a digest of their programs.
+// Imported images have the label labelImage. The name of an imported etcd image is importedPrefix followed by a digest of its contents.
 const (
-	labelImage = "io.etcd-drill.recipe"
-	ownImages  = "etcd-drill/etcd:"
+	labelImage     = "io.etcd-drill.recipe"
+	importedPrefix = "etcd-drill/etcd:"
 )
 
-// loadFolder makes an image of the programs in a folder, unless the engine has one of the same programs, and returns its name. Progress
-// calls them by the name source.
-func (r *Runtime) loadFolder(ctx context.Context, folder, source string) (string, error) {
-	return r.loadOnce(ctx, ownImages, source, func(w io.Writer) error { return writeRoot(ctx, w, folder) })
+// loadDir imports the binaries in dir as an image, unless the engine already has it, and returns the image name. The source describes the
+// binaries in progress messages.
+func (r *Runtime) loadDir(ctx context.Context, dir, source string) (string, error) {
+	return r.loadOnce(ctx, importedPrefix, source, func(w io.Writer) error { return writeRoot(ctx, w, dir) })
 }
 
-// loadOnce makes an image of a root file system, unless the engine has one of the same content, and returns its name: the prefix and a
-// digest.
+// loadOnce imports the root file system that write produces, unless the engine already has an image with the same content. It returns the
+// image name, which is prefix followed by a digest of the content.
 func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write func(io.Writer) error) (ref string, err error) {
 	digest := sha256.New()
 	if err := write(digest); err != nil {
@@ -47,7 +47,7 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 	}
 	defer func() { err = errors.Join(err, unlock()) }()
 	ref = prefix + sum
-	if _, err := r.engine.ImageInspect(ctx, ref); !isAbsent(err) {
+	if _, err := r.engine.ImageInspect(ctx, ref); !isNotFound(err) {
 		return ref, err
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
@@ -57,24 +57,24 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 	return ref, r.importImage(ctx, ref, sum, write)
 }
 
-// importImage makes an image of a root file system. That is one request, the same since API 1.21 and on podman; it starts no
-// container, and needs neither the classic builder nor BuildKit.
+// importImage creates an image from a root file system. This is a single request that has not changed since API 1.21 and also works on
+// Podman. It starts no container and needs neither the classic builder nor BuildKit.
 func (r *Runtime) importImage(ctx context.Context, ref, label string, write func(io.Writer) error) error {
-	body, feed := io.Pipe()
-	fed := make(chan struct{})
+	body, writer := io.Pipe()
+	done := make(chan struct{})
 	go func() {
-		defer close(fed)
-		feed.CloseWithError(write(feed))
+		defer close(done)
+		writer.CloseWithError(write(writer))
 	}()
 	defer func() {
-		body.CloseWithError(errors.New("the engine stopped reading")) // ends the feeder if it is still at work
-		<-fed
+		body.CloseWithError(errors.New("the engine stopped reading")) // unblocks the writer
+		<-done
 	}()
-	answer, err := r.engine.ImageImport(ctx, client.ImageImportSource{Source: body, SourceName: "-"}, ref, client.ImageImportOptions{
+	response, err := r.engine.ImageImport(ctx, client.ImageImportSource{Source: body, SourceName: "-"}, ref, client.ImageImportOptions{
 		Changes: []string{"LABEL " + labelImage + "=" + label, "ENV PATH=/usr/local/bin", `CMD ["etcd"]`},
 	})
 	if err == nil {
-		err = readMessages(answer, func() {})
+		err = readMessages(response, func() {})
 	}
 	if err != nil {
 		return fmt.Errorf("load image %s: %w", ref, err)
@@ -82,10 +82,10 @@ func (r *Runtime) importImage(ctx context.Context, ref, label string, write func
 	return nil
 }
 
-// readMessages reads the answer to a pull or an import to its end, because both can fail after their status 200, and closes it.
-func readMessages(answer io.ReadCloser, progressed func()) error {
-	defer answer.Close() //nolint:errcheck // only read
-	for messages := json.NewDecoder(answer); ; {
+// readMessages reads and closes the response to a pull or import, either of which can still fail after HTTP status 200.
+func readMessages(response io.ReadCloser, onProgress func()) error {
+	defer response.Close() //nolint:errcheck // read-only
+	for messages := json.NewDecoder(response); ; {
 		var m jsonstream.Message
 		switch err := messages.Decode(&m); {
 		case errors.Is(err, io.EOF):
@@ -94,63 +94,68 @@ func readMessages(answer io.ReadCloser, progressed func()) error {
 			return err
 		case m.Error != nil:
 			return m.Error
-		case !strings.HasPrefix(m.Status, "Retrying in"): // a countdown to the next try of a layer (moby's distribution/xfer/download.go)
-			progressed()
+		case !strings.HasPrefix(m.Status, "Retrying in"): // a retry countdown is not progress (moby's distribution/xfer/download.go)
+			onProgress()
 		}
 	}
 }
 
-// binDir is where an image has its programs.
+// binDir is the directory that holds an image's binaries.
 const binDir = "usr/local/bin/"
 
-// writeRoot writes a root file system with the programs of a folder as a tar archive: the same programs make the same bytes. It works
-// for every user ID, because all but /tmp is only read.
-func writeRoot(ctx context.Context, w io.Writer, folder string) error {
+// writeRoot writes a reproducible tar archive of a root file system that contains the binaries in dir. The image works for any user ID,
+// because everything is world-readable and only /tmp is written to.
+func writeRoot(ctx context.Context, w io.Writer, dir string) error {
 	archive := tar.NewWriter(w)
 	for _, name := range []string{"etc/", "tmp/", "usr/", "usr/local/", binDir} {
-		mode := map[bool]int64{true: 0o1777, false: 0o755}[name == "tmp/"]
+		mode := int64(0o755)
+		if name == "tmp/" {
+			mode = 0o1777
+		}
 		if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: name, Mode: mode}); err != nil {
 			return err
 		}
 	}
 	var written []fs.FileInfo
-	var programs []string
+	var binaries []string
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		path := filepath.Join(folder, name)
-		info, err := writeProgram(archive, path, written)
-		if errors.Is(err, fs.ErrNotExist) && name != "etcd" { // which of the others is needed depends on the version
+		path := filepath.Join(dir, name)
+		info, err := writeBinary(archive, path, written)
+		if errors.Is(err, fs.ErrNotExist) && name != "etcd" { // the required tools depend on the version
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("%w; give a folder with etcd, etcdutl and etcdctl of one build", err)
+			return fmt.Errorf("%w. Specify a directory that contains etcd, etcdutl and etcdctl from one build", err)
 		}
 		written = append(written, info)
-		programs = append(programs, path)
+		binaries = append(binaries, path)
 	}
-	if err := writeLibraries(ctx, archive, programs...); err != nil {
+	if err := writeLibraries(ctx, archive, binaries...); err != nil {
 		return err
 	}
 	return archive.Close()
 }
 
-// writeProgram writes a program, or a link if it is the same file as one of those before.
-func writeProgram(archive *tar.Writer, path string, before []fs.FileInfo) (fs.FileInfo, error) {
+// writeBinary adds a binary to the archive, as a hard link if the same file has already been written.
+func writeBinary(archive *tar.Writer, path string, written []fs.FileInfo) (fs.FileInfo, error) {
 	file, err := os.Open(path)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only
 	info, err := file.Stat()
 	if err != nil {
 		return nil, err
 	}
 	if !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
-		return nil, fmt.Errorf("%s cannot be run: its mode is %s", path, info.Mode())
+		return nil, fmt.Errorf("%s is not an executable file (mode %s)", path, info.Mode())
 	}
 	header := &tar.Header{Typeflag: tar.TypeReg, Name: binDir + info.Name(), Mode: 0o755, Size: info.Size()}
-	for _, other := range before {
+	for _, other := range written {
 		if os.SameFile(info, other) {
-			header.Typeflag, header.Linkname, header.Size = tar.TypeLink, binDir+other.Name(), 0
+			header.Typeflag = tar.TypeLink
+			header.Linkname = binDir + other.Name()
+			header.Size = 0
 			return info, archive.WriteHeader(header)
 		}
 	}

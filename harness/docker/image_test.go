@@ -21,91 +21,124 @@ const (
 	quay = "quay.io/coreos/etcd:v3.7.4"
 )
 
-// runtimeOn returns a runtime on an engine that cannot build anything.
+// runtimeOn returns a runtime for the fake engine. PATH is emptied, so that it cannot build etcd.
 func runtimeOn(t *testing.T, api *client.Client, etcd string) *Runtime {
 	t.Helper()
 	t.Setenv("PATH", t.TempDir())
 	cfg := Config{Etcd: etcd, CacheDir: t.TempDir()}
-	check(t, complete(&cfg))
-	about, err := describeEngine(t.Context(), api)
+	check(t, applyDefaults(&cfg))
+	facts, err := describeEngine(t.Context(), api)
 	check(t, err)
-	r := &Runtime{cfg: cfg, engine: api, about: about, stall: 2 * time.Second}
+	r := &Runtime{cfg: cfg, engine: api, facts: facts, stall: 2 * time.Second}
 	r.images = r.newStock()
 	return r
 }
 
-// folderOf makes a folder of files in place of programs; the fake engine takes their content for the version that they print.
-func folderOf(t *testing.T, dir string, programs map[string]string) string {
+// fakeBinaries writes placeholder binaries to dir. The fake engine treats their content as the version that they print.
+func fakeBinaries(t *testing.T, dir string, binaries map[string]string) string {
 	t.Helper()
 	check(t, os.MkdirAll(dir, 0o700))
-	for name, version := range programs {
+	for name, version := range binaries {
 		check(t, os.WriteFile(filepath.Join(dir, name), []byte(version), 0o700))
 	}
 	return dir
 }
 
-//nolint:funlen // one table: the order is what is tested
-func TestImagesAreTakenInOrder(t *testing.T) {
-	asked := []string{"run etcd", "run etcdutl"}
+//nolint:funlen // a single table of cases
+func TestImageSourceOrder(t *testing.T) {
+	versionChecks := []string{"run etcd", "run etcdutl"}
 	for name, c := range map[string]struct {
 		etcd     string
 		prepare  func(e *imageEngine)
-		programs map[string]string // of the folder, or in the cache
+		binaries map[string]string // in the directory, or in the cache
 		version  string
 		origin   string
-		says     []string // of the error, if there is no version
+		wantErrs []string // substrings of the error, if version is empty
 		calls    []string
 	}{
 		"a release that is on the engine": {
-			prepare: func(e *imageEngine) { e.has(quay, of("3.7.4")) },
-			version: "3.7.4", origin: "found on the engine", calls: asked,
+			prepare: func(e *imageEngine) { e.addImage(quay, binariesOf("3.7.4")) },
+			version: "3.7.4",
+			origin:  "found on the engine",
+			calls:   versionChecks,
 		},
-		"another release under its name": {
-			prepare: func(e *imageEngine) { e.has(quay, of("3.5.0")) },
-			says:    []string{quay, "it holds etcd 3.5.0"}, calls: asked,
+		"an image with the wrong version": {
+			prepare:  func(e *imageEngine) { e.addImage(quay, binariesOf("3.5.0")) },
+			wantErrs: []string{quay, "the image contains etcd 3.5.0"},
+			calls:    versionChecks,
 		},
-		"the second registry is asked when the first stalls": {
-			prepare: func(e *imageEngine) { e.registry[gcr] = hangs; e.registry[quay] = serves(quay, "3.7.4") },
-			version: "3.7.4", origin: "pulled", calls: append([]string{"pull " + gcr, "pull " + quay}, asked...),
+		"the first registry stalls": {
+			prepare: func(e *imageEngine) {
+				e.registry[gcr] = hangs
+				e.registry[quay] = serves(quay, "3.7.4")
+			},
+			version: "3.7.4",
+			origin:  "pulled",
+			calls:   append([]string{"pull " + gcr, "pull " + quay}, versionChecks...),
 		},
-		"programs that were built before need no registry": {
-			programs: of("3.7.4"), version: "3.7.4", origin: "built from module source", calls: append([]string{"import"}, asked...),
+		"cached binaries need no registry": {
+			binaries: binariesOf("3.7.4"),
+			version:  "3.7.4",
+			origin:   "built from module source",
+			calls:    append([]string{"import"}, versionChecks...),
 		},
-		"a release that is nowhere": {
-			prepare: func(e *imageEngine) { e.registry[gcr] = hangs; e.registry[quay] = denied },
-			says:    []string{"sent nothing for 2s", "manifest unknown", "cannot build etcd 3.7.4", "give a folder"},
-			calls:   []string{"pull " + gcr, "pull " + quay},
+		"an unavailable release": {
+			prepare: func(e *imageEngine) {
+				e.registry[gcr] = hangs
+				e.registry[quay] = denied
+			},
+			wantErrs: []string{"no response from the registry for 2s", "manifest unknown", "cannot build etcd 3.7.4", "Specify a directory"},
+			calls:    []string{"pull " + gcr, "pull " + quay},
 		},
 		"an image": {
-			etcd: "own/etcd:x", prepare: func(e *imageEngine) { e.has("own/etcd:x", of("3.8.0-dev")) },
-			version: "3.8.0-dev", origin: "found on the engine", calls: asked,
+			etcd:    "own/etcd:x",
+			prepare: func(e *imageEngine) { e.addImage("own/etcd:x", binariesOf("3.8.0-dev")) },
+			version: "3.8.0-dev",
+			origin:  "found on the engine",
+			calls:   versionChecks,
 		},
 		"an image in a registry": {
-			etcd: "r.example/etcd:x", prepare: func(e *imageEngine) { e.registry["r.example/etcd:x"] = serves("r.example/etcd:x", "3.6.1") },
-			version: "3.6.1", origin: "pulled", calls: append([]string{"pull r.example/etcd:x"}, asked...),
+			etcd:    "r.example/etcd:x",
+			prepare: func(e *imageEngine) { e.registry["r.example/etcd:x"] = serves("r.example/etcd:x", "3.6.1") },
+			version: "3.6.1",
+			origin:  "pulled",
+			calls:   append([]string{"pull r.example/etcd:x"}, versionChecks...),
 		},
-		"an image that is nowhere": {
-			etcd: "r.example/etcd:x", says: []string{"r.example/etcd:x", "nor on the engine", "no such host"},
-			calls: []string{"pull r.example/etcd:x"},
+		"an unavailable image": {
+			etcd:     "r.example/etcd:x",
+			wantErrs: []string{"r.example/etcd:x", "or an image on the engine", "no such host"},
+			calls:    []string{"pull r.example/etcd:x"},
 		},
 		"an image without etcdutl": {
-			etcd: "own/etcd:x", prepare: func(e *imageEngine) { e.has("own/etcd:x", map[string]string{"etcd": "3.5.1", "etcdctl": "3.5.1"}) },
-			says: []string{"own/etcd:x", "run etcdutl version", "executable file not found"}, calls: asked,
+			etcd:     "own/etcd:x",
+			prepare:  func(e *imageEngine) { e.addImage("own/etcd:x", map[string]string{"etcd": "3.5.1", "etcdctl": "3.5.1"}) },
+			wantErrs: []string{"own/etcd:x", "run etcdutl version", "executable file not found"},
+			calls:    versionChecks,
 		},
 		"an image of etcd 3.4": {
-			etcd: "own/etcd:x", prepare: func(e *imageEngine) { e.has("own/etcd:x", map[string]string{"etcd": "3.4.9", "etcdctl": "3.4.9"}) },
-			version: "3.4.9", origin: "found on the engine", calls: []string{"run etcd", "run etcdctl"},
+			etcd:    "own/etcd:x",
+			prepare: func(e *imageEngine) { e.addImage("own/etcd:x", map[string]string{"etcd": "3.4.9", "etcdctl": "3.4.9"}) },
+			version: "3.4.9",
+			origin:  "found on the engine",
+			calls:   []string{"run etcd", "run etcdctl"},
 		},
-		"a folder": {
-			etcd: "folder", programs: of("3.8.0-dev"), version: "3.8.0-dev", origin: "folder", calls: append([]string{"import"}, asked...),
+		"a directory": {
+			etcd:     "directory",
+			binaries: binariesOf("3.8.0-dev"),
+			version:  "3.8.0-dev",
+			origin:   "directory",
+			calls:    append([]string{"import"}, versionChecks...),
 		},
-		"a folder with programs of two versions": {
-			etcd: "folder", programs: map[string]string{"etcd": "3.7.4", "etcdutl": "3.7.2"},
-			says:  []string{"its etcdutl is of version 3.7.2, and its etcd of 3.7.4"},
-			calls: append(append([]string{"import"}, asked...), "remove"),
+		"a directory with mismatched versions": {
+			etcd:     "directory",
+			binaries: map[string]string{"etcd": "3.7.4", "etcdutl": "3.7.2"},
+			wantErrs: []string{"etcdutl is version 3.7.2, but etcd is version 3.7.4"},
+			calls:    append(append([]string{"import"}, versionChecks...), "remove"),
 		},
-		"a folder without etcd": {
-			etcd: "folder", programs: map[string]string{"etcdutl": "3.7.4"}, says: []string{"etcd: no such file", "give a folder with etcd"},
+		"a directory without etcd": {
+			etcd:     "directory",
+			binaries: map[string]string{"etcdutl": "3.7.4"},
+			wantErrs: []string{"etcd: no such file", "Specify a directory that contains etcd"},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -114,80 +147,82 @@ func TestImagesAreTakenInOrder(t *testing.T) {
 				c.prepare(engine)
 			}
 			r := runtimeOn(t, api, c.etcd)
-			if c.etcd == "folder" {
-				r.cfg.Etcd = folderOf(t, filepath.Join(t.TempDir(), "folder"), c.programs)
-			} else if c.programs != nil {
-				folderOf(t, filepath.Join(r.cfg.CacheDir, "etcd-3.7.4-linux-arm64"), c.programs)
+			if c.etcd == "directory" {
+				r.cfg.Etcd = fakeBinaries(t, filepath.Join(t.TempDir(), "directory"), c.binaries)
+			} else if c.binaries != nil {
+				fakeBinaries(t, filepath.Join(r.cfg.CacheDir, "etcd-3.7.4-linux-arm64"), c.binaries)
 			}
 			prepared, err := r.Prepare(t.Context(), "")
 			if prepared.Version != c.version || !strings.HasSuffix(prepared.Origin, c.origin) {
-				t.Errorf("got %+v, %v", prepared, err)
+				t.Errorf("got %+v, %v, want version %q with origin %q", prepared, err, c.version, c.origin)
 			}
 			if c.version != "" && (err != nil || prepared.Engine != "docker 20.10.24") {
-				t.Errorf("got %+v, %v", prepared, err)
+				t.Errorf("got %+v, %v, want engine docker 20.10.24", prepared, err)
 			}
 			if c.version == "" && !errors.Is(err, ErrNoImage) {
-				t.Errorf("got error %v", err)
+				t.Errorf("got %v, want ErrNoImage", err)
 			}
-			for _, words := range c.says {
-				if !strings.Contains(err.Error(), words) {
-					t.Errorf("%q does not say %q", err, words)
+			for _, want := range c.wantErrs {
+				if !strings.Contains(err.Error(), want) {
+					t.Errorf("got %q, want it to contain %q", err, want)
 				}
 			}
-			if got := engine.did(); !slices.Equal(got, c.calls) {
-				t.Errorf("the engine was asked to %q, want %q", got, c.calls)
+			if got := engine.recordedCalls(); !slices.Equal(got, c.calls) {
+				t.Errorf("got engine calls %q, want %q", got, c.calls)
 			}
 			if len(engine.containers) != 0 {
-				t.Errorf("containers stay: %v", engine.containers)
+				t.Errorf("containers were not removed: %v", engine.containers)
 			}
 		})
 	}
 }
 
-func TestAFolderIsLoadedOnceAndWorksForEveryUser(t *testing.T) {
+func TestDirectoryIsImportedOnceForAllUsers(t *testing.T) {
 	engine, api := newImageEngine(t)
 	r := runtimeOn(t, api, "")
 	var first image
 	for i := range 3 {
-		folder := folderOf(t, t.TempDir(), of([]string{"3.7.4", "3.7.4", "3.8.0-dev"}[i]))
-		found, err := r.prepare(t.Context(), folder)
+		dir := fakeBinaries(t, t.TempDir(), binariesOf([]string{"3.7.4", "3.7.4", "3.8.0-dev"}[i]))
+		found, err := r.prepare(t.Context(), dir)
 		check(t, err)
 		if i == 0 {
 			first = found
 		}
 		if same := found.ref == first.ref; same != (i < 2) {
-			t.Errorf("folder %d became %s, the first %s", i, found.ref, first.ref)
+			t.Errorf("directory %d: got image %s (first image: %s), want equal names only for equal content", i, found.ref, first.ref)
 		}
 	}
-	if got := engine.did(); len(got) != 6 { // two imports, each asked for two versions, which are remembered
-		t.Errorf("the engine was asked to %q", got)
+	if got := engine.recordedCalls(); len(got) != 6 { // two imports with two version checks each; versions are cached
+		t.Errorf("got engine calls %q, want 6", got)
 	}
-	if program, tmp := engine.imported["usr/local/bin/etcdutl"], engine.imported["tmp/"]; program.Mode != 0o755 || tmp.Mode != 0o1777 {
-		t.Errorf("etcdutl has mode %o, /tmp %o", program.Mode, tmp.Mode)
+	binary := engine.imported["usr/local/bin/etcdutl"]
+	tmp := engine.imported["tmp/"]
+	if binary.Mode != 0o755 || tmp.Mode != 0o1777 {
+		t.Errorf("got modes %o for etcdutl and %o for /tmp, want 755 and 1777", binary.Mode, tmp.Mode)
 	}
 }
 
-func TestAProgramThatCannotRunInAnImageIsRefused(t *testing.T) {
+func TestUnusableBinaryIsRejected(t *testing.T) {
 	_, api := newImageEngine(t)
-	for says, spoil := range map[string]func(path string) error{
-		"etcdutl cannot be run": func(path string) error { return os.Chmod(path, 0o600) },
-		"find the libraries of": func(path string) error { // for another system: its loader is not here
-			program, err := os.ReadFile("/bin/sh")
+	for wantErrs, corrupt := range map[string]func(path string) error{
+		"etcdutl is not an executable file": func(path string) error { return os.Chmod(path, 0o600) },
+		"list the shared libraries of": func(path string) error { // a binary whose loader is missing
+			binary, err := os.ReadFile("/bin/sh")
 			if err != nil {
 				return err
 			}
-			return os.WriteFile(path, bytes.ReplaceAll(program, []byte("/ld-linux"), []byte("/ld-other")), 0o700)
+			return os.WriteFile(path, bytes.ReplaceAll(binary, []byte("/ld-linux"), []byte("/ld-other")), 0o700)
 		},
 	} {
-		folder := folderOf(t, t.TempDir(), of("3.7.4"))
-		check(t, spoil(filepath.Join(folder, "etcdutl")))
-		if _, err := runtimeOn(t, api, folder).Prepare(t.Context(), ""); err == nil || !strings.Contains(err.Error(), says) {
-			t.Errorf("got %v, which does not say %q", err, says)
+		dir := fakeBinaries(t, t.TempDir(), binariesOf("3.7.4"))
+		check(t, corrupt(filepath.Join(dir, "etcdutl")))
+		if _, err := runtimeOn(t, api, dir).Prepare(t.Context(), ""); err == nil || !strings.Contains(err.Error(), wantErrs) {
+			t.Errorf("got %v, want it to contain %q", err, wantErrs)
 		}
 	}
 }
 
-func TestCancelledPullEndsTheSearch(t *testing.T) {
+func TestCanceledPullStopsSearch(t *testing.T) {
 	engine, api := newImageEngine(t)
 	engine.registry[gcr] = hangs
 	stop := errors.New("enough")
@@ -200,43 +235,43 @@ func TestCancelledPullEndsTheSearch(t *testing.T) {
 		}
 	}
 	if _, err := r.Prepare(ctx, ""); !errors.Is(err, stop) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want the cancellation cause", err)
 	}
-	if got := engine.did(); slices.Contains(got, "pull "+quay) {
-		t.Errorf("the search went on: %q", got)
+	if got := engine.recordedCalls(); slices.Contains(got, "pull "+quay) {
+		t.Errorf("got engine calls %q, want no pull from the second registry", got)
 	}
 }
 
-func TestAProgramWithLibrariesRunsInAnImage(t *testing.T) {
-	r, err := New(t.Context(), OnTheGiven(t, Config{}))
+func TestDynamicBinaryRunsInImage(t *testing.T) {
+	r, err := New(t.Context(), WithTestDefaults(t, Config{}))
 	NeedEngine(t, err)
 	t.Cleanup(func() { check(t, r.Close()) })
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
-		check(t, os.Symlink("/bin/ls", filepath.Join(folder, name)))
+		check(t, os.Symlink("/bin/ls", filepath.Join(dir, name)))
 	}
-	const itRan = `it prints no version of etcd, but "ls`
-	if _, err := r.Prepare(t.Context(), folder); err == nil || !strings.Contains(err.Error(), itRan) {
-		t.Errorf("got %v", err)
+	const want = `no etcd version in output "ls` // shows that ls ran
+	if _, err := r.Prepare(t.Context(), dir); err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want it to contain %q", err, want)
 	}
 }
 
-func TestAFolderBecomesAnImageThatRuns(t *testing.T) {
-	r, err := New(t.Context(), OnTheGiven(t, Config{}))
+func TestDirectoryBecomesWorkingImage(t *testing.T) {
+	r, err := New(t.Context(), WithTestDefaults(t, Config{}))
 	NeedEngine(t, err)
 	t.Cleanup(func() { check(t, r.Close()) })
 	if !r.hasLinked(release.Default) {
-		t.Skip("the engine runs no programs of this machine")
+		t.Skip("the engine cannot run this machine's binaries")
 	}
-	folder := filepath.Join(t.TempDir(), "etcd")
-	check(t, r.cfg.Linked.Install(folder))
-	prepared, err := r.Prepare(t.Context(), folder)
+	dir := filepath.Join(t.TempDir(), "etcd")
+	check(t, r.cfg.Linked.Install(dir))
+	prepared, err := r.Prepare(t.Context(), dir)
 	if err != nil || prepared.Version != release.Default {
-		t.Errorf("got %+v, %v", prepared, err)
+		t.Errorf("got %+v, %v, want the default version", prepared, err)
 	}
-	text := folderOf(t, t.TempDir(), of("no program"))
+	text := fakeBinaries(t, t.TempDir(), binariesOf("not a binary"))
 	if _, err := r.Prepare(t.Context(), text); !errors.Is(err, ErrNoImage) ||
 		!strings.Contains(err.Error(), "run etcd --version") {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrNoImage from the version check", err)
 	}
 }

@@ -11,50 +11,52 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// seat is where a running node is.
-type seat struct {
+// location holds the addresses of a running node.
+type location struct {
 	harness.Endpoint
-	address netip.Addr // in the site's network
+	address netip.Addr // on the site's network
 }
 
-// isolate takes the container off the site's network, which is its only one. Open connections are not reset: they
-// get no answer any more.
+// isolate disconnects the container from the site's network, which is its only one. Open connections are not reset, but stop carrying
+// traffic.
 func (n *node) isolate(ctx context.Context, id string) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.left != nil {
+	if n.isolatedFrom != nil {
 		return nil
 	}
-	engine, link := n.site.runtime.engine, n.site.link
-	at, err := n.locate(ctx, id, nil)
+	engine := n.site.runtime.engine
+	siteNet := n.site.network
+	loc, err := n.locate(ctx, id, nil)
 	if err != nil {
 		return err
 	}
-	if _, err := engine.NetworkDisconnect(ctx, link.id, client.NetworkDisconnectOptions{Container: id}); err != nil {
-		return fmt.Errorf("take it off network %s: %w", link.name, err)
+	if _, err := engine.NetworkDisconnect(ctx, siteNet.id, client.NetworkDisconnectOptions{Container: id}); err != nil {
+		return fmt.Errorf("disconnect container from network %s: %w", siteNet.name, err)
 	}
-	n.left = &at
+	n.isolatedFrom = &loc
 	return nil
 }
 
-// reconnect brings the container back under its name if it was isolated, at the address that it had: connections that were open go on
-// there, as they do when a cable is plugged in again, and at another one etcd would hold on to them for a minute. If somebody else has
-// that address by now, it gets another one. The lock is held.
+// reconnect reattaches an isolated container to the network. It requests the previous IP address, so that open connections resume; with a
+// different address, etcd would keep the dead connections for a minute. If that address has been reassigned, the container gets a new one.
+// The caller must hold n.mu.
 func (n *node) reconnect(ctx context.Context, id string) error {
-	if n.left == nil {
+	if n.isolatedFrom == nil {
 		return nil
 	}
-	engine, link := n.site.runtime.engine, n.site.link
-	back := link.settings(n.spec.Hostname)
-	back.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: n.left.address}
-	_, err := engine.NetworkConnect(ctx, link.id, client.NetworkConnectOptions{Container: id, EndpointConfig: back})
+	engine := n.site.runtime.engine
+	siteNet := n.site.network
+	settings := siteNet.settings(n.spec.Hostname)
+	settings.IPAMConfig = &network.EndpointIPAMConfig{IPv4Address: n.isolatedFrom.address}
+	_, err := engine.NetworkConnect(ctx, siteNet.id, client.NetworkConnectOptions{Container: id, EndpointConfig: settings})
 	if err != nil && ctx.Err() == nil {
-		back.IPAMConfig = nil
-		_, err = engine.NetworkConnect(ctx, link.id, client.NetworkConnectOptions{Container: id, EndpointConfig: back})
+		settings.IPAMConfig = nil
+		_, err = engine.NetworkConnect(ctx, siteNet.id, client.NetworkConnectOptions{Container: id, EndpointConfig: settings})
 	}
 	if err != nil {
-		return fmt.Errorf("bring it back to network %s: %w", link.name, err)
+		return fmt.Errorf("reconnect container to network %s: %w", siteNet.name, err)
 	}
-	n.left = nil
+	n.isolatedFrom = nil
 	return nil
 }

@@ -10,44 +10,45 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// ownContainer finds the container of this process: engines mount its hostname and its resolver's configuration from a folder with its ID.
-var ownContainer = regexp.MustCompile(`containers/([0-9a-f]{64})/`)
+// containerIDPattern extracts the current container's ID from its mount table. Engines mount /etc/hostname and /etc/resolv.conf from a
+// directory that is named after the ID.
+var containerIDPattern = regexp.MustCompile(`containers/([0-9a-f]{64})/`)
 
-// ownID returns the ID of the container of this process; empty outside of containers, and on systems without them.
-func ownID() string {
-	mounts, _ := os.ReadFile("/proc/self/mountinfo") // other systems have none
-	if own := ownContainer.FindSubmatch(mounts); own != nil {
-		return string(own[1])
+// currentContainerID returns the ID of the container that this process runs in, or "" if it does not run in one.
+func currentContainerID() string {
+	mounts, _ := os.ReadFile("/proc/self/mountinfo") // exists only on Linux
+	if match := containerIDPattern.FindSubmatch(mounts); match != nil {
+		return string(match[1])
 	}
 	return ""
 }
 
-// joins puts the container in which this program runs into a network of the engine, and tells whether it then has an address there. It
-// returns false if this program runs in no container of that engine, or in one that shares the network of another.
-func (r *Runtime) joins(ctx context.Context, network string) bool {
-	id := ownID()
+// joinNetwork connects the container that this process runs in to the network, and reports whether the process now has an address on it. It
+// returns false if the process does not run in a container of this engine, or if that container shares another one's network namespace.
+func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
+	id := currentContainerID()
 	if id == "" {
 		return false
 	}
 	if _, err := r.engine.NetworkConnect(ctx, network, client.NetworkConnectOptions{Container: id}); err != nil {
-		r.cfg.Log.Info("the container of this program cannot join the network of the members", "error", err)
+		r.cfg.Log.Info("cannot connect the etcd-drill container to the members' network", "error", err)
 		return false
 	}
 	found, err := r.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return false
 	}
-	here, err := net.InterfaceAddrs()
-	for _, at := range found.Container.NetworkSettings.Networks {
-		if err == nil && at.NetworkID == network && hasIP(here, at.IPAddress) {
+	localAddrs, err := net.InterfaceAddrs()
+	for _, endpoint := range found.Container.NetworkSettings.Networks {
+		if err == nil && endpoint.NetworkID == network && hasIP(localAddrs, endpoint.IPAddress) {
 			return true
 		}
 	}
 	return false
 }
 
-// vacate takes all containers off a network: those of programs that joined it.
-func (r *Runtime) vacate(ctx context.Context, network string) error {
+// disconnectAll disconnects all containers from a network, including those that were added by joinNetwork.
+func (r *Runtime) disconnectAll(ctx context.Context, network string) error {
 	found, err := r.engine.NetworkInspect(ctx, network, client.NetworkInspectOptions{})
 	if err != nil {
 		return err

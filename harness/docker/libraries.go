@@ -14,56 +14,55 @@ import (
 	"slices"
 )
 
-// loaded finds the paths in the list that the dynamic loaders of glibc and musl print: "libc.so.6 => /lib/libc.so.6 (0x7f…)".
-var loaded = regexp.MustCompile(`(?m)(/\S+) \(0x[0-9a-f]+\)$`)
+// libraryPath matches the paths in the output of the glibc and musl dynamic loaders: "libc.so.6 => /lib/libc.so.6 (0x7f…)".
+var libraryPath = regexp.MustCompile(`(?m)(/\S+) \(0x[0-9a-f]+\)$`)
 
-// librariesOf returns the dynamic loader that the program names, and the libraries that this loader finds for it; none for a static
-// program.
-func librariesOf(ctx context.Context, program string) ([]string, error) {
-	file, err := elf.Open(program)
+// librariesOf returns the paths of a binary's dynamic loader and shared libraries. It returns nil for a static binary.
+func librariesOf(ctx context.Context, binary string) ([]string, error) {
+	file, err := elf.Open(binary)
 	if err != nil {
-		return nil, nil // a script, or a program of another system: running it in the image tells more
+		return nil, nil // not an ELF file; running it in the image gives a better error
 	}
-	defer file.Close() //nolint:errcheck // only read
-	at := slices.IndexFunc(file.Progs, func(part *elf.Prog) bool { return part.Type == elf.PT_INTERP })
-	if at < 0 {
+	defer file.Close() //nolint:errcheck // read-only
+	index := slices.IndexFunc(file.Progs, func(part *elf.Prog) bool { return part.Type == elf.PT_INTERP })
+	if index < 0 {
 		return nil, nil
 	}
-	name, err := io.ReadAll(file.Progs[at].Open())
+	name, err := io.ReadAll(file.Progs[index].Open())
 	if err != nil {
-		return nil, fmt.Errorf("read the loader of %s: %w", program, err)
+		return nil, fmt.Errorf("read the loader of %s: %w", binary, err)
 	}
 	loader := string(bytes.TrimRight(name, "\x00"))
-	list, err := exec.CommandContext(ctx, loader, "--list", program).CombinedOutput()
+	list, err := exec.CommandContext(ctx, loader, "--list", binary).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("find the libraries of %s: %w: %s; link it statically (CGO_ENABLED=0), or use --runtime process",
-			program, err, bytes.TrimSpace(list))
+		return nil, fmt.Errorf("list the shared libraries of %s: %w: %s. Link it statically (CGO_ENABLED=0), or use --runtime process",
+			binary, err, bytes.TrimSpace(list))
 	}
 	found := []string{loader}
-	for _, match := range loaded.FindAllStringSubmatch(string(list), -1) {
+	for _, match := range libraryPath.FindAllStringSubmatch(string(list), -1) {
 		found = append(found, match[1])
 	}
 	return found, nil
 }
 
-// writeLibraries writes what the programs need to start, each file once and at its own path.
-func writeLibraries(ctx context.Context, archive *tar.Writer, programs ...string) error {
-	var paths, folders []string
-	for _, program := range programs {
-		needed, err := librariesOf(ctx, program)
+// writeLibraries adds the binaries' loaders and shared libraries to the archive, each once and at its original path.
+func writeLibraries(ctx context.Context, archive *tar.Writer, binaries ...string) error {
+	var paths, dirs []string
+	for _, binary := range binaries {
+		needed, err := librariesOf(ctx, binary)
 		if err != nil {
 			return err
 		}
 		paths = append(paths, needed...)
 	}
 	for _, path := range paths {
-		for folder := filepath.Dir(path); folder != "/"; folder = filepath.Dir(folder) {
-			folders = append(folders, folder)
+		for dir := filepath.Dir(path); dir != "/"; dir = filepath.Dir(dir) {
+			dirs = append(dirs, dir)
 		}
 	}
-	slices.Sort(folders)
-	for _, folder := range slices.Compact(folders) {
-		if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: folder[1:] + "/", Mode: 0o755}); err != nil {
+	slices.Sort(dirs)
+	for _, dir := range slices.Compact(dirs) {
+		if err := archive.WriteHeader(&tar.Header{Typeflag: tar.TypeDir, Name: dir[1:] + "/", Mode: 0o755}); err != nil {
 			return err
 		}
 	}
@@ -71,7 +70,7 @@ func writeLibraries(ctx context.Context, archive *tar.Writer, programs ...string
 	for _, path := range slices.Compact(paths) {
 		content, err := os.ReadFile(path)
 		if err != nil {
-			return fmt.Errorf("copy a library: %w", err)
+			return fmt.Errorf("copy shared library: %w", err)
 		}
 		header := &tar.Header{Typeflag: tar.TypeReg, Name: path[1:], Mode: 0o755, Size: int64(len(content))}
 		if err := archive.WriteHeader(header); err != nil {

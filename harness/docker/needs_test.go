@@ -10,13 +10,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// NeedEngine fails the test that could not reach the engine, for this reason. Only where nobody expects an engine is the
-// test skipped instead: with ETCD_DRILL_RUNTIME=process, or where auto finds none.
+// NeedEngine fails the test if err, the result of connecting to the engine, is not nil. It skips the test instead if no engine is expected:
+// with ETCD_DRILL_RUNTIME=process, or if the runtime is selected automatically and no engine is available.
 func NeedEngine(t *testing.T, err error) {
 	t.Helper()
 	switch wanted := os.Getenv("ETCD_DRILL_RUNTIME"); {
 	case wanted == "process":
-		t.Skip("ETCD_DRILL_RUNTIME=process asks for no engine")
+		t.Skip("ETCD_DRILL_RUNTIME=process disables container tests")
 	case wanted != "docker" && (errors.Is(err, ErrNoEngine) || errors.Is(err, ErrNotPermitted)):
 		t.Skip(err)
 	case err != nil:
@@ -24,11 +24,11 @@ func NeedEngine(t *testing.T, err error) {
 	}
 }
 
-// OnTheGiven completes the settings with the etcd that ETCD_DRILL_ETCD names, the one in this test program, and this user's cache.
-func OnTheGiven(t *testing.T, cfg Config) Config {
+// WithTestDefaults fills in cfg with the etcd from ETCD_DRILL_ETCD, the embedded etcd and the user's cache directory.
+func WithTestDefaults(t *testing.T, cfg Config) Config {
 	t.Helper()
 	if cfg.Sharing == SharingBind {
-		NeedFolders(t)
+		NeedBindMounts(t)
 	}
 	cache, err := os.UserCacheDir()
 	check(t, err)
@@ -39,10 +39,10 @@ func OnTheGiven(t *testing.T, cfg Config) Config {
 	return cfg
 }
 
-// NeedFolders skips a test that shares folders with the engine if this process runs in a container.
-func NeedFolders(t *testing.T) {
+// NeedBindMounts skips the test if this process runs in a container, whose directories the engine cannot mount.
+func NeedBindMounts(t *testing.T) {
 	t.Helper()
-	if ownID() != "" {
-		t.Skip("an engine does not see the folders of a container")
+	if currentContainerID() != "" {
+		t.Skip("the engine cannot mount directories from inside a container")
 	}
 }

@@ -2,7 +2,7 @@ package docker
 
 import "testing"
 
-func TestPortsArePublishedInTheFamilyThatIsDialled(t *testing.T) {
+func TestPublishedPortsUseDialedIPFamily(t *testing.T) {
 	for daemon, want := range map[string]struct{ bind, dial string }{
 		"unix:///var/run/docker.sock": {"127.0.0.1", "127.0.0.1"},
 		"tcp://127.0.0.1:2375":        {"127.0.0.1", "127.0.0.1"},
@@ -10,8 +10,8 @@ func TestPortsArePublishedInTheFamilyThatIsDialled(t *testing.T) {
 		"tcp://192.0.2.7:2375":        {"0.0.0.0", "192.0.2.7"},
 		"tcp://[2001:db8::7]:2375":    {"::", "2001:db8::7"},
 	} {
-		if l := publishedLink(remoteHost(daemon)); l.bindIP.String() != want.bind || l.dialHost != want.dial {
-			t.Errorf("%s: the engine listens at %s and %s is dialled, want %+v", daemon, l.bindIP, l.dialHost, want)
+		if l := publishedNetwork(remoteHost(daemon)); l.bindIP.String() != want.bind || l.dialHost != want.dial {
+			t.Errorf("%s: got bind address %s and dial host %s, want %+v", daemon, l.bindIP, l.dialHost, want)
 		}
 	}
 }

@@ -17,20 +17,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// node is one container, made by the first start and kept for all others, so that its log spans them.
+// node runs etcd in a container. The container is created by the first start and then reused, so that its log covers all starts.
 type node struct {
-	site  *site
-	spec  harness.NodeSpec
-	image string // what its container is made of
-	disk  mountable
-	mu    sync.Mutex // held while the container is made or started
-	box   testcontainers.Container
-	left  *seat // nil unless the node is isolated
+	site         *site
+	spec         harness.NodeSpec
+	image        string // the container's image
+	disk         mountable
+	mu           sync.Mutex // held while the container is created or started
+	container    testcontainers.Container
+	isolatedFrom *location // the location before isolation; nil unless the node is isolated
 }
 
 var _ harness.Node = (*node)(nil)
 
-// Start makes the container if this is the first start, and starts it.
+// Start starts the container, creating it first if necessary.
 func (n *node) Start(ctx context.Context) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -38,7 +38,7 @@ func (n *node) Start(ctx context.Context) error {
 		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 	}
 	defer n.site.Leave()
-	if n.box == nil {
+	if n.container == nil {
 		created, err := n.site.create(ctx, containerSpec{
 			name:     n.site.name(n.spec.Name),
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
@@ -50,21 +50,21 @@ func (n *node) Start(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 		}
-		if err := n.placeFiles(ctx, created.GetContainerID()); err != nil { // a next start shall not find half of them
+		if err := n.copyFiles(ctx, created.GetContainerID()); err != nil { // a retry must not find an incomplete set
 			return fmt.Errorf("start node %s: %w", n.spec.Name, errors.Join(err, created.Terminate(context.WithoutCancel(ctx))))
 		}
-		n.box = created
+		n.container = created
 	}
-	if err := n.reconnect(ctx, n.box.GetContainerID()); err != nil {
+	if err := n.reconnect(ctx, n.container.GetContainerID()); err != nil {
 		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 	}
-	if err := n.box.Start(ctx); err != nil {
-		return fmt.Errorf("start node %s: %w%s", n.spec.Name, err, n.tail(ctx, n.box.GetContainerID()))
+	if err := n.container.Start(ctx); err != nil {
+		return fmt.Errorf("start node %s: %w%s", n.spec.Name, err, n.tail(ctx, n.container.GetContainerID()))
 	}
 	return nil
 }
 
-// Signal sends the signal through the engine. Thaw and Freeze return when the engine has done it.
+// Signal sends the signal through the engine. Freeze and Thaw return once they have taken effect.
 func (n *node) Signal(ctx context.Context, s harness.Signal) error {
 	id, err := n.id()
 	if err != nil {
@@ -76,7 +76,7 @@ func (n *node) Signal(ctx context.Context, s harness.Signal) error {
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGTERM"})
 	case harness.Kill:
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
-		if errdefs.IsConflict(err) && n.thawed(ctx, id) { // engines that do not kill what is paused
+		if errdefs.IsConflict(err) && n.tryUnpause(ctx, id) { // some engines cannot kill a paused container
 			_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
 		}
 	case harness.Freeze:
@@ -90,20 +90,20 @@ func (n *node) Signal(ctx context.Context, s harness.Signal) error {
 		defer n.mu.Unlock()
 		err = n.reconnect(ctx, id)
 	default:
-		err = harness.Unsupported("no such signal")
+		err = harness.Unsupported("unknown signal")
 	}
 	if errdefs.IsNotImplemented(err) {
-		return harness.Unsupported("the engine says: " + err.Error())
+		return harness.Unsupported("the engine reported: " + err.Error())
 	}
 	return err
 }
 
-func (n *node) thawed(ctx context.Context, id string) bool {
+func (n *node) tryUnpause(ctx context.Context, id string) bool {
 	_, err := n.site.runtime.engine.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{})
 	return err == nil
 }
 
-// Wait returns when the container is not running.
+// Wait blocks until the container is not running.
 func (n *node) Wait(ctx context.Context) (harness.Exit, error) {
 	id, err := n.id()
 	if err != nil {
@@ -115,36 +115,36 @@ func (n *node) Wait(ctx context.Context) (harness.Exit, error) {
 	}
 	found, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("inspect its container: %w", err)
+		return harness.Exit{}, fmt.Errorf("inspect container: %w", err)
 	}
 	started, err := time.Parse(time.RFC3339Nano, found.Container.State.StartedAt)
-	if err == nil && started.IsZero() { // the engine made the container and could not start it
+	if err == nil && started.IsZero() { // the container was created, but failed to start
 		err = harness.ErrNeverStarted
 	}
 	if err != nil {
 		return harness.Exit{}, err
 	}
-	at, err := time.Parse(time.RFC3339Nano, found.Container.State.FinishedAt)
+	finished, err := time.Parse(time.RFC3339Nano, found.Container.State.FinishedAt)
 	if err != nil {
-		return harness.Exit{}, fmt.Errorf("read its exit time: %w", err)
+		return harness.Exit{}, fmt.Errorf("parse container exit time: %w", err)
 	}
-	return harness.Exit{Code: code, OOM: found.Container.State.OOMKilled, At: at}, nil
+	return harness.Exit{Code: code, OOM: found.Container.State.OOMKilled, At: finished}, nil
 }
 
-// Endpoint asks the engine anew with every call.
+// Endpoint queries the engine on every call, because the addresses can change.
 func (n *node) Endpoint(ctx context.Context) (harness.Endpoint, error) {
 	id, err := n.id()
 	if err != nil {
 		return harness.Endpoint{}, err
 	}
 	n.mu.Lock()
-	left := n.left
+	isolatedFrom := n.isolatedFrom
 	n.mu.Unlock()
-	at, err := n.locate(ctx, id, left)
-	return at.Endpoint, err
+	loc, err := n.locate(ctx, id, isolatedFrom)
+	return loc.Endpoint, err
 }
 
-// Logs returns standard output and standard error in one.
+// Logs returns the container's combined standard output and standard error.
 func (n *node) Logs(ctx context.Context) (io.ReadCloser, error) {
 	id, err := n.id()
 	if err != nil {
@@ -155,20 +155,20 @@ func (n *node) Logs(ctx context.Context) (io.ReadCloser, error) {
 	return reader, nil
 }
 
-// tail returns the last lines of the log, to be put behind an error; nothing if there are none.
+// tail returns the last lines of the log as a suffix for an error message, or "" if there are none.
 func (n *node) tail(ctx context.Context, id string) string {
-	var printed strings.Builder
-	if n.site.runtime.copyLogs(ctx, id, tailLines, &printed) != nil || printed.Len() == 0 {
+	var output strings.Builder
+	if n.site.runtime.copyLogs(ctx, id, tailLines, &output) != nil || output.Len() == 0 {
 		return ""
 	}
-	return "; last log lines:\n" + strings.TrimSpace(printed.String())
+	return ". Last log lines:\n" + strings.TrimSpace(output.String())
 }
 
 func (n *node) id() (string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.box == nil {
+	if n.container == nil {
 		return "", harness.ErrNeverStarted
 	}
-	return n.box.GetContainerID(), nil
+	return n.container.GetContainerID(), nil
 }

@@ -17,25 +17,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// extent says what a removal covers.
-type extent int
+// removalScope selects the kinds of resources to remove.
+type removalScope int
 
 const (
-	everything extent = iota
+	allResources removalScope = iota
 	allButVolumes
 )
 
-// remove removes what carries the run's label and returns how many things are gone. It repeats until nothing is
-// left, because the engine briefly refuses to remove what another request is removing, and networks whose last container
-// is still ending.
-func (r *Runtime) remove(ctx context.Context, runID string, what extent) (int, error) {
+// remove removes the resources that have the run's label and returns their number. It retries, because the engine briefly refuses to remove
+// a resource that another request is removing, or a network whose last container is still stopping.
+func (r *Runtime) remove(ctx context.Context, runID string, scope removalScope) (int, error) {
 	var removed atomic.Int64
-	found := client.Filters{}.Add("label", labelRun+"="+runID)
-	condition := await.Condition{Name: "the removal of run " + runID, Interval: 100 * time.Millisecond, Timeout: 30 * time.Second}
+	filters := client.Filters{}.Add("label", labelRun+"="+runID)
+	condition := await.Condition{Name: "run " + runID + " to be removed", Interval: 100 * time.Millisecond, Timeout: 30 * time.Second}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		var errs []error
-		for _, sweep := range r.sweeps(found, what) {
-			errs = append(errs, sweep.all(ctx, &removed))
+		for _, kind := range r.resourceKinds(filters, scope) {
+			errs = append(errs, kind.removeAll(ctx, &removed))
 		}
 		err := errors.Join(errs...)
 		if client.IsErrConnectionFailed(err) {
@@ -46,90 +45,91 @@ func (r *Runtime) remove(ctx context.Context, runID string, what extent) (int, e
 	return int(removed.Load()), err
 }
 
-// Left names what still carries the run's label, as "kind name".
+// Left lists the remaining resources of a run, each as "kind name".
 func (r *Runtime) Left(ctx context.Context, runID string) ([]string, error) {
-	found := client.Filters{}.Add("label", labelRun+"="+runID)
-	var left []string
-	for _, sweep := range r.sweeps(found, everything) {
-		items, err := sweep.list(ctx)
+	filters := client.Filters{}.Add("label", labelRun+"="+runID)
+	var remaining []string
+	for _, kind := range r.resourceKinds(filters, allResources) {
+		items, err := kind.list(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("list %ss of run %s: %w", sweep.kind, runID, err)
+			return nil, fmt.Errorf("list %ss of run %s: %w", kind.name, runID, err)
 		}
 		for _, item := range items {
-			left = append(left, sweep.kind+" "+item.name)
+			remaining = append(remaining, kind.name+" "+item.name)
 		}
 	}
-	return left, nil
+	return remaining, nil
 }
 
-// Traces returns everything on the engine that carries the label of a run.
+// Traces returns all resources on the engine that have a run label.
 func (r *Runtime) Traces(ctx context.Context) ([]harness.Trace, error) {
 	var traces []harness.Trace
-	for _, sweep := range r.sweeps(client.Filters{}.Add("label", labelRun), everything) {
-		items, err := sweep.list(ctx)
+	for _, kind := range r.resourceKinds(client.Filters{}.Add("label", labelRun), allResources) {
+		items, err := kind.list(ctx)
 		if err != nil {
-			return nil, fmt.Errorf("list %ss of all runs: %w", sweep.kind, err)
+			return nil, fmt.Errorf("list %ss of all runs: %w", kind.name, err)
 		}
 		for _, item := range items {
-			traces = append(traces, harness.Trace{RunID: item.labels[labelRun], WorkDir: item.labels[labelWork], Made: item.made})
+			traces = append(traces, harness.Trace{RunID: item.labels[labelRun], WorkDir: item.labels[labelWork], Made: item.created})
 		}
 	}
 	return traces, nil
 }
 
-// labelled is something on the engine with labels.
-type labelled struct {
-	id, name string
-	labels   map[string]string
-	made     time.Time
+// resource is a container, network or volume.
+type resource struct {
+	id      string
+	name    string
+	labels  map[string]string
+	created time.Time
 }
 
-// sweep lists and removes the things of one kind.
-type sweep struct {
-	kind   string
-	list   func(ctx context.Context) ([]labelled, error)
+// resourceKind lists and removes the resources of one kind.
+type resourceKind struct {
+	name   string
+	list   func(ctx context.Context) ([]resource, error)
 	remove func(ctx context.Context, id string) error
 }
 
-// all removes in parallel. What is gone already is no error.
-func (s sweep) all(ctx context.Context, removed *atomic.Int64) error {
-	items, err := s.list(ctx)
+// removeAll removes the listed resources in parallel and ignores those that no longer exist.
+func (k resourceKind) removeAll(ctx context.Context, removed *atomic.Int64) error {
+	items, err := k.list(ctx)
 	if err != nil {
-		return fmt.Errorf("list %ss: %w", s.kind, err)
+		return fmt.Errorf("list %ss: %w", k.name, err)
 	}
 	errs := make([]error, len(items))
-	var work sync.WaitGroup
+	var wg sync.WaitGroup
 	for i, item := range items {
-		work.Go(func() {
-			switch err := s.remove(ctx, item.id); {
+		wg.Go(func() {
+			switch err := k.remove(ctx, item.id); {
 			case err == nil:
 				removed.Add(1)
 			case !errdefs.IsNotFound(err):
-				errs[i] = fmt.Errorf("remove %s %s: %w", s.kind, item.name, err)
+				errs[i] = fmt.Errorf("remove %s %s: %w", k.name, item.name, err)
 			}
 		})
 	}
-	work.Wait()
+	wg.Wait()
 	return errors.Join(errs...)
 }
 
-// sweeps returns the kinds in the order in which they can be removed.
-func (r *Runtime) sweeps(found client.Filters, what extent) []sweep {
-	sweeps := []sweep{r.containers(found), r.networks(found)}
-	if what == everything {
-		sweeps = append(sweeps, r.volumes(found))
+// resourceKinds returns the kinds in scope, in the order in which they must be removed.
+func (r *Runtime) resourceKinds(filters client.Filters, scope removalScope) []resourceKind {
+	kinds := []resourceKind{r.containers(filters), r.networks(filters)}
+	if scope == allResources {
+		kinds = append(kinds, r.volumes(filters))
 	}
-	return sweeps
+	return kinds
 }
 
-func (r *Runtime) containers(found client.Filters) sweep {
-	return sweep{
-		kind: "container",
-		list: func(ctx context.Context) (items []labelled, err error) {
-			listed, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: found})
+func (r *Runtime) containers(filters client.Filters) resourceKind {
+	return resourceKind{
+		name: "container",
+		list: func(ctx context.Context) (items []resource, err error) {
+			listed, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 			for _, item := range listed.Items {
 				name := strings.TrimPrefix(strings.Join(item.Names, " "), "/")
-				items = append(items, labelled{item.ID, cmp.Or(name, item.ID), item.Labels, time.Unix(item.Created, 0)})
+				items = append(items, resource{item.ID, cmp.Or(name, item.ID), item.Labels, time.Unix(item.Created, 0)})
 			}
 			return items, err
 		},
@@ -140,33 +140,33 @@ func (r *Runtime) containers(found client.Filters) sweep {
 	}
 }
 
-func (r *Runtime) networks(found client.Filters) sweep {
-	return sweep{
-		kind: "network",
-		list: func(ctx context.Context) (items []labelled, err error) {
-			listed, err := r.engine.NetworkList(ctx, client.NetworkListOptions{Filters: found})
+func (r *Runtime) networks(filters client.Filters) resourceKind {
+	return resourceKind{
+		name: "network",
+		list: func(ctx context.Context) (items []resource, err error) {
+			listed, err := r.engine.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
 			for _, item := range listed.Items {
-				items = append(items, labelled{item.ID, item.Name, item.Labels, item.Created})
+				items = append(items, resource{item.ID, item.Name, item.Labels, item.Created})
 			}
 			return items, err
 		},
 		remove: func(ctx context.Context, id string) error {
 			if _, err := r.engine.NetworkRemove(ctx, id, client.NetworkRemoveOptions{}); err != nil {
-				return errors.Join(err, r.vacate(ctx, id)) // the next try removes it
+				return errors.Join(err, r.disconnectAll(ctx, id)) // the next attempt removes the network
 			}
 			return nil
 		},
 	}
 }
 
-func (r *Runtime) volumes(found client.Filters) sweep {
-	return sweep{
-		kind: "volume",
-		list: func(ctx context.Context) (items []labelled, err error) {
-			listed, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: found})
+func (r *Runtime) volumes(filters client.Filters) resourceKind {
+	return resourceKind{
+		name: "volume",
+		list: func(ctx context.Context) (items []resource, err error) {
+			listed, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
 			for _, item := range listed.Items {
-				made, _ := time.Parse(time.RFC3339, item.CreatedAt) // an engine need not tell
-				items = append(items, labelled{item.Name, item.Name, item.Labels, made})
+				created, _ := time.Parse(time.RFC3339, item.CreatedAt) // some engines omit the time
+				items = append(items, resource{item.Name, item.Name, item.Labels, created})
 			}
 			return items, err
 		},

@@ -18,32 +18,33 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// newVolume makes the volume and its keeper: a container that never starts and through which the engine reads and writes.
+// newVolume creates a volume and its helper container. The helper is never started; it only lets the engine copy files to and from the
+// volume.
 func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
 	d := &volume{name: name, volume: s.name(name), site: s}
 	labels := s.labels(map[string]string{labelDisk: name})
 	if err := s.run.Note("volume", d.volume); err != nil {
 		return nil, err
 	}
-	whole, cancel := making(ctx)
+	createCtx, cancel := createContext(ctx)
 	defer cancel()
-	_, err := s.runtime.engine.VolumeCreate(whole, client.VolumeCreateOptions{Name: d.volume, Labels: labels})
+	_, err := s.runtime.engine.VolumeCreate(createCtx, client.VolumeCreateOptions{Name: d.volume, Labels: labels})
 	if err != nil {
 		return nil, fmt.Errorf("create volume %s: %w", d.volume, err)
 	}
-	keeper, err := s.create(ctx, containerSpec{name: s.name("_disk." + name), labels: labels, mounts: []mount.Mount{d.mount()}, offline: true})
+	helper, err := s.create(ctx, containerSpec{name: s.name("_disk." + name), labels: labels, mounts: []mount.Mount{d.mount()}, offline: true})
 	if err != nil {
 		return nil, err
 	}
-	d.keeper = keeper.GetContainerID()
+	d.helper = helper.GetContainerID()
 	return d, nil
 }
 
-// volume is a disk on the engine's machine.
+// volume is a disk that is stored in a volume on the engine's host.
 type volume struct {
-	name   string
-	volume string
-	keeper string
+	name   string // disk name
+	volume string // volume name on the engine
+	helper string // ID of the helper container
 	site   *site
 }
 
@@ -58,12 +59,11 @@ func (d *volume) mount() mount.Mount {
 	}
 }
 
-// Fetch reads one file of the archive that the engine sends. There is no symbolic link to follow on the disk: etcd makes
-// none, and Put copies files only.
+// Fetch implements harness.Disk. The volume contains no symbolic links to guard against, because neither etcd nor Put creates any.
 func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 	err := folder.CheckPath(name)
 	if err == nil {
-		err = d.site.runtime.copyOut(ctx, d.keeper, path.Join(dataDir, name), w)
+		err = d.site.runtime.copyOut(ctx, d.helper, path.Join(dataDir, name), w)
 	}
 	if err != nil {
 		return fmt.Errorf("fetch %s from disk %s: %w", name, d.name, err)
@@ -71,12 +71,12 @@ func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 	return nil
 }
 
-// Put sends the file to the engine, in an archive with the folders on its way.
+// Put uploads the file and its parent directories as a tar archive.
 func (d *volume) Put(ctx context.Context, name, file string) error {
 	err := folder.CheckPath(name)
 	if err == nil {
-		err = d.site.runtime.copyIn(ctx, d.keeper, diskMount, func(w io.Writer) error {
-			return packFile(w, d.site.user(), path.Join(folder.DataName, name), file)
+		err = d.site.runtime.copyIn(ctx, d.helper, diskMount, func(w io.Writer) error {
+			return archiveFile(w, d.site.user(), path.Join(folder.DataName, name), file)
 		})
 	}
 	if err != nil {
@@ -85,16 +85,16 @@ func (d *volume) Put(ctx context.Context, name, file string) error {
 	return nil
 }
 
-// Run runs the program in a container of its own.
+// Run runs the command in a new container.
 func (d *volume) Run(ctx context.Context, c harness.Command) error {
-	return d.site.runBeside(ctx, d, d.name, c)
+	return d.site.runTool(ctx, d, d.name, c)
 }
 
-// CopyTo passes the archive of one disk on to the other.
+// CopyTo streams the data directory to another volume of the same site.
 func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	other, ok := to.(*volume)
 	if !ok || other.site != d.site || other == d {
-		return fmt.Errorf("copy disk %s: the target is not another disk of this site", d.name)
+		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
 	}
 	err := other.requireEmpty(ctx)
 	if err == nil {
@@ -106,14 +106,14 @@ func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	return nil
 }
 
-// copyTo leaves no data directory on the other disk if it fails half-way.
+// copyTo copies the data directory, and erases the partial copy on failure.
 func (d *volume) copyTo(ctx context.Context, other *volume) error {
-	archive, err := d.site.runtime.readArchive(ctx, d.keeper, dataDir)
+	archive, err := d.site.runtime.readArchive(ctx, d.helper, dataDir)
 	if err != nil {
 		return err
 	}
-	defer archive.Close() //nolint:errcheck // only read
-	_, err = d.site.runtime.engine.CopyToContainer(ctx, other.keeper, client.CopyToContainerOptions{
+	defer archive.Close() //nolint:errcheck // read-only
+	_, err = d.site.runtime.engine.CopyToContainer(ctx, other.helper, client.CopyToContainerOptions{
 		DestinationPath: diskMount,
 		Content:         archive,
 	})
@@ -125,7 +125,7 @@ func (d *volume) copyTo(ctx context.Context, other *volume) error {
 	return errors.Join(err, other.erase(cleanup))
 }
 
-// Erase replaces the data directory by an empty one.
+// Erase replaces the data directory with an empty one.
 func (d *volume) Erase(ctx context.Context) error {
 	if err := d.erase(ctx); err != nil {
 		return fmt.Errorf("erase disk %s: %w", d.name, err)
@@ -133,36 +133,36 @@ func (d *volume) Erase(ctx context.Context) error {
 	return nil
 }
 
-// Unlink replaces the data directory by an empty one, also while etcd runs on it: the engine does not check that.
+// Unlink replaces the data directory with an empty one. The engine allows this even while etcd is running.
 func (d *volume) Unlink(ctx context.Context) error {
-	gone := await.Condition{Name: "deletion of its data", Timeout: unlinkWithin} // a file can be made meanwhile
-	if err := await.Until(ctx, gone, d.erase); err != nil {
+	condition := await.Condition{Name: "the data directory to be removed", Timeout: unlinkTimeout} // etcd may create files meanwhile
+	if err := await.Until(ctx, condition, d.erase); err != nil {
 		return fmt.Errorf("unlink disk %s: %w", d.name, err)
 	}
 	return nil
 }
 
-const unlinkWithin = 30 * time.Second
+const unlinkTimeout = 30 * time.Second
 
-// erase needs no shell: the engine can be told to replace a directory by a file and the file by a directory, which removes
-// everything below (Docker API, PutContainerArchive, noOverwriteDirNonDir). The outcome is checked.
+// erase empties the data directory without a shell, by making the engine replace it with a file and then with a new directory (Docker API,
+// PutContainerArchive, noOverwriteDirNonDir). It verifies the result.
 func (d *volume) erase(ctx context.Context) error {
-	if err := d.site.runtime.copyIn(ctx, d.keeper, diskMount, packReplacement); err != nil {
+	if err := d.site.runtime.copyIn(ctx, d.helper, diskMount, writeEmptyDataDir); err != nil {
 		return err
 	}
 	return d.requireEmpty(ctx)
 }
 
-// requireEmpty accepts an empty data directory and none.
+// requireEmpty returns folder.ErrHasData unless the data directory is empty or missing.
 func (d *volume) requireEmpty(ctx context.Context) error {
-	archive, err := d.site.runtime.readArchive(ctx, d.keeper, dataDir)
+	archive, err := d.site.runtime.readArchive(ctx, d.helper, dataDir)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	defer archive.Close() //nolint:errcheck // only read
+	defer archive.Close() //nolint:errcheck // read-only
 	entries := tar.NewReader(archive)
 	if _, err := entries.Next(); err != nil {
 		return err
