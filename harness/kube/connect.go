@@ -18,34 +18,35 @@ import (
 )
 
 var (
-	// ErrNoCluster marks that no cluster is configured, or that it does not answer.
+	// ErrNoCluster indicates that no Kubernetes cluster is configured or that it does not respond.
 	ErrNoCluster = errors.New("no Kubernetes cluster")
-	// ErrNoRights marks that this user may not do on the cluster what a drill does.
-	ErrNoRights = errors.New("this user may not do all that is needed")
+	// ErrNoRights indicates that the user lacks RBAC permissions that a drill needs.
+	ErrNoRights = errors.New("missing RBAC permissions")
 )
 
-// connectWithin bounds every question to the cluster before the first pod.
-const connectWithin = 20 * time.Second
+// connectTimeout limits the initial version and permission checks.
+const connectTimeout = 20 * time.Second
 
+// connect loads the kubeconfig, reads the server version and checks the user's permissions.
 func (r *Runtime) connect(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, connectWithin)
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	var err error
 	if r.api, err = kubeclient.Load(r.cfg.Kubeconfig, r.cfg.Context); err != nil {
 		return fmt.Errorf("%w: %w", ErrNoCluster, err)
 	}
-	r.home = cmp.Or(r.cfg.Namespace, r.api.Namespace)
+	r.defaultNamespace = cmp.Or(r.cfg.Namespace, r.api.Namespace)
 	var version struct{ GitVersion, Platform string }
 	if err := r.api.Get(ctx, "/version", &version); err != nil {
-		return fmt.Errorf("%w answers at %s: %w", ErrNoCluster, r.api.Server, err)
+		return fmt.Errorf("%w responds at %s: %w", ErrNoCluster, r.api.Server, err)
 	}
 	r.version = version.GitVersion
-	_, r.arch, _ = strings.Cut(version.Platform, "/") // that of the API server; its nodes rarely have another
-	return r.checkRights(ctx)
+	_, r.arch, _ = strings.Cut(version.Platform, "/") // the API server's architecture, which the nodes usually share
+	return r.checkPermissions(ctx)
 }
 
-// needed are the verbs that a drill uses, by resource. The Role in deploy/role.yaml grants them.
-func needed() map[string][]string {
+// requiredVerbs returns the verbs that a drill uses, by resource. The Role in deploy/role.yaml grants them.
+func requiredVerbs() map[string][]string {
 	return map[string][]string{
 		"pods":                   {"get", "list", "create", "patch", "delete"},
 		"pods/exec":              {"get", "create"},
@@ -55,20 +56,20 @@ func needed() map[string][]string {
 	}
 }
 
-// checkRights names everything that this user may not do and must.
-func (r *Runtime) checkRights(ctx context.Context) error {
-	wanted := needed()
+// checkPermissions returns an error that lists all missing permissions.
+func (r *Runtime) checkPermissions(ctx context.Context) error {
+	required := requiredVerbs()
 	if r.cfg.Namespace == "" {
-		wanted["namespaces"] = []string{"create", "list", "delete"}
+		required["namespaces"] = []string{"create", "list", "delete"}
 	}
 	var mu sync.Mutex
 	var missing []string
-	work, ctx := errgroup.WithContext(ctx)
-	for resource, verbs := range wanted {
+	group, ctx := errgroup.WithContext(ctx)
+	for resource, verbs := range required {
 		for _, verb := range verbs {
-			work.Go(func() error {
-				kind, sub, _ := strings.Cut(resource, "/")
-				allowed, err := r.may(ctx, verb, kind, sub)
+			group.Go(func() error {
+				kind, subresource, _ := strings.Cut(resource, "/")
+				allowed, err := r.isAllowed(ctx, verb, kind, subresource)
 				if err == nil && !allowed {
 					mu.Lock()
 					defer mu.Unlock()
@@ -78,40 +79,42 @@ func (r *Runtime) checkRights(ctx context.Context) error {
 			})
 		}
 	}
-	if err := work.Wait(); err != nil {
-		return fmt.Errorf("ask the cluster what this user may do: %w", err)
+	if err := group.Wait(); err != nil {
+		return fmt.Errorf("check RBAC permissions: %w", err)
 	}
 	if len(missing) == 0 {
 		return nil
 	}
 	slices.Sort(missing)
 	if r.cfg.Namespace == "" {
-		return fmt.Errorf("%w in all namespaces: %s; name one with --namespace, in which the Role of deploy/role.yaml suffices",
+		return fmt.Errorf("%w in all namespaces: %s. Specify one namespace with --namespace and apply the Role from deploy/role.yaml there",
 			ErrNoRights, strings.Join(missing, ", "))
 	}
-	return fmt.Errorf("%w in namespace %s: %s; the Role of deploy/role.yaml grants it",
+	return fmt.Errorf("%w in namespace %s: %s. Apply the Role from deploy/role.yaml",
 		ErrNoRights, r.cfg.Namespace, strings.Join(missing, ", "))
 }
 
-// may tells whether this user may do this to things of this kind.
-func (r *Runtime) may(ctx context.Context, verb, kind, sub string) (bool, error) {
+// isAllowed reports whether the user may perform the verb on the resource, using a SelfSubjectAccessReview.
+func (r *Runtime) isAllowed(ctx context.Context, verb, kind, subresource string) (bool, error) {
 	namespace := r.cfg.Namespace
-	if kind == "nodes" { // they are in none
+	if kind == "nodes" { // nodes are cluster-scoped
 		namespace = ""
 	}
-	question, err := json.Marshal(map[string]any{
-		"apiVersion": "authorization.k8s.io/v1", "kind": "SelfSubjectAccessReview", "spec": map[string]any{
-			"resourceAttributes": map[string]string{"namespace": namespace, "verb": verb, "resource": kind, "subresource": sub},
+	request, err := json.Marshal(map[string]any{
+		"apiVersion": "authorization.k8s.io/v1",
+		"kind":       "SelfSubjectAccessReview",
+		"spec": map[string]any{
+			"resourceAttributes": map[string]string{"namespace": namespace, "verb": verb, "resource": kind, "subresource": subresource},
 		},
 	})
 	if err != nil {
 		return false, err
 	}
-	answer, err := r.api.Send(ctx, http.MethodPost, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", kubeclient.JSON, question)
+	response, err := r.api.Send(ctx, http.MethodPost, "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews", kubeclient.JSON, request)
 	if err != nil {
 		return false, err
 	}
 	var review struct{ Status struct{ Allowed bool } }
-	err = json.Unmarshal(answer, &review)
+	err = json.Unmarshal(response, &review)
 	return review.Status.Allowed, err
 }

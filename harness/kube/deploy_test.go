@@ -19,30 +19,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// TestNightly applies the manifests of deploy/ as docs/kubernetes.md says, and runs the CronJob on a good and on a damaged backup. Its
-// account has no other rights than those of role.yaml.
+// TestNightly applies the manifests in deploy/ as described in docs/kubernetes.md, and runs the CronJob on a valid and on a corrupt backup.
+// The service account has only the permissions from role.yaml.
 func TestNightly(t *testing.T) {
 	t.Parallel()
 	d := deploy(t)
 	const backup = "../../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db"
 	content, err := os.ReadFile(backup)
 	must(t, err)
-	d.place("etcd-2026-01-01.db", content)
+	d.upload("etcd-2026-01-01.db", content)
 	d.apply("role.yaml", "nightly.yaml")
 
 	succeeded, log := d.run("etcd-drill", "good")
 	if !succeeded || !strings.Contains(log, "PASSED") || !strings.Contains(log, "Would it come back?") {
-		t.Errorf("a good backup: succeeded: %t\n%s", succeeded, log)
+		t.Errorf("valid backup: got success %t, want a passed job\n%s", succeeded, log)
 	}
 	copy(content[len(content)/2:], make([]byte, 8192))
-	d.place("etcd-2026-01-02.db", content)
+	d.upload("etcd-2026-01-02.db", content)
 	succeeded, log = d.run("etcd-drill", "damaged")
 	if succeeded || !strings.Contains(log, "FAILED") {
-		t.Errorf("a damaged backup: succeeded: %t\n%s", succeeded, log)
+		t.Errorf("corrupt backup: got success %t, want a failed job\n%s", succeeded, log)
 	}
 }
 
-// deployment is a namespace of its own in which manifests are applied.
+// deployment is a temporary namespace in which the test applies manifests.
 type deployment struct {
 	t         *testing.T
 	runtime   *Runtime
@@ -52,14 +52,16 @@ type deployment struct {
 func deploy(t *testing.T) *deployment {
 	t.Helper()
 	if os.Getenv("ETCD_DRILL_RUNTIME") != "kube" {
-		t.Skip("it works on the current Kubernetes cluster; make test-kube runs it")
+		t.Skip("requires a Kubernetes cluster; run make test-kube")
 	}
 	r, err := New(t.Context(), Config{CacheDir: os.Getenv("ETCD_DRILL_CACHE_DIR")})
 	must(t, err)
 	id := harness.NewRunID()
 	d := &deployment{t, r, "etcd-drill-test-" + id}
 	must(t, r.create(t.Context(), "", namespaces, fields{
-		"apiVersion": "v1", "kind": "Namespace", "metadata": metadataOf(d.namespace, id, ""),
+		"apiVersion": "v1",
+		"kind":       "Namespace",
+		"metadata":   metadataOf(d.namespace, id, ""),
 	}))
 	t.Cleanup(func() {
 		_, err := r.Sweep(context.Background(), id)
@@ -70,28 +72,28 @@ func deploy(t *testing.T) *deployment {
 	return d
 }
 
-// place writes a file to the volume of backups.
-func (d *deployment) place(name string, content []byte) {
+// upload writes a file to the backup volume.
+func (d *deployment) upload(name string, content []byte) {
 	d.t.Helper()
 	r, err := New(d.t.Context(), d.runtime.cfg)
 	must(d.t, err)
 	must(d.t, json.Unmarshal([]byte(`{"spec": {
 		"containers": [{"name": "etcd", "volumeMounts": [{"name": "backups", "mountPath": "/disk/input"}]}],
 		"volumes": [{"name": "backups", "persistentVolumeClaim": {"claimName": "backups"}}]}}`), &r.template))
-	p, err := r.start(d.t.Context(), podSpec{namespace: d.namespace, name: "place", etcd: etcd{image: r.cfg.Image}})
+	p, err := r.start(d.t.Context(), podSpec{namespace: d.namespace, name: "place", etcd: etcdBuild{image: r.cfg.Image}})
 	must(d.t, err)
 	must(d.t, p.inside.SendInput(d.t.Context(), name, strings.NewReader(string(content))))
 	must(d.t, p.discard(d.t.Context()))
 }
 
-// apply creates everything in these files.
+// apply creates the objects in the given manifest files.
 func (d *deployment) apply(files ...string) {
 	d.t.Helper()
 	for _, file := range files {
 		content, err := os.ReadFile(filepath.Join("../../deploy", file))
 		must(d.t, err)
-		years := strings.Replace(string(content), "--rpo=25h", "--rpo=876000h", 1) // the backup of the test is old
-		for document := range strings.SplitSeq(years, "\n---\n") {
+		manifest := strings.Replace(string(content), "--rpo=25h", "--rpo=876000h", 1) // the test's backup is old
+		for document := range strings.SplitSeq(manifest, "\n---\n") {
 			text, err := yaml.YAMLToJSON([]byte(document))
 			must(d.t, err)
 			d.create(text)
@@ -99,10 +101,11 @@ func (d *deployment) apply(files ...string) {
 	}
 }
 
-// object is what create reads of an object.
+// object holds the fields of a manifest that create needs.
 type object struct {
-	APIVersion, Kind string
-	Metadata         struct{ Name string }
+	APIVersion string
+	Kind       string
+	Metadata   struct{ Name string }
 }
 
 func (d *deployment) create(text []byte) {
@@ -113,7 +116,7 @@ func (d *deployment) create(text []byte) {
 	must(d.t, err)
 }
 
-// path is that of all objects of its kind.
+// path returns the API path of the collection that o belongs to.
 func (d *deployment) path(o object) string {
 	prefix := "/api/"
 	if strings.Contains(o.APIVersion, "/") {
@@ -122,7 +125,7 @@ func (d *deployment) path(o object) string {
 	return prefix + o.APIVersion + "/namespaces/" + d.namespace + "/" + strings.ToLower(o.Kind) + "s"
 }
 
-// run makes a Job of the CronJob, and returns whether it succeeded and what its pod has printed.
+// run creates a Job from the CronJob, waits for it, and returns whether it succeeded and its pod's output.
 func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 	d.t.Helper()
 	ctx := d.t.Context()
@@ -132,12 +135,14 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 	}
 	must(d.t, d.runtime.api.Get(ctx, d.path(object{APIVersion: "batch/v1", Kind: "CronJob"})+"/"+cron, &found))
 	job := found.Spec.JobTemplate
-	job["apiVersion"], job["kind"], job["metadata"] = "batch/v1", "Job", map[string]any{"name": name}
+	job["apiVersion"] = "batch/v1"
+	job["kind"] = "Job"
+	job["metadata"] = map[string]any{"name": name}
 	text, err := json.Marshal(job)
 	must(d.t, err)
 	d.create(text)
-	end := await.Condition{Name: "the end of job " + name, Interval: time.Second, Timeout: 5 * time.Minute}
-	err = await.Until(ctx, end, func(ctx context.Context) error {
+	finished := await.Condition{Name: "job " + name + " to finish", Interval: time.Second, Timeout: 5 * time.Minute}
+	err = await.Until(ctx, finished, func(ctx context.Context) error {
 		var job struct {
 			Status struct{ Succeeded, Failed int }
 		}
@@ -146,7 +151,7 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 		}
 		succeeded = job.Status.Succeeded > 0
 		if !succeeded && job.Status.Failed == 0 {
-			return errors.New("it goes on")
+			return errors.New("the job is still running")
 		}
 		return nil
 	})

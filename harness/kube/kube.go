@@ -1,9 +1,9 @@
-// Package kube runs etcd members in pods of Kubernetes: a harness.Runtime.
+// Package kube implements a harness.Runtime that runs etcd members in Kubernetes pods.
 //
-// A member is a pod without a controller, so that nobody but the drill starts it again; its disk is a PersistentVolumeClaim. Package
-// inside runs in the pod, and is reached through the API server alone. It must not know what the members are for.
+// Each member is a pod without a controller, so that only the drill restarts it, and its disk is a PersistentVolumeClaim. The agent from
+// package inside runs in each pod and is reached only through the API server.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package kube
 
 import (
@@ -21,51 +21,52 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
-// DefaultImage is what make image calls the image of etcd-drill.
+// DefaultImage is the name of the etcd-drill image that "make image" builds.
 const DefaultImage = "etcd-drill:devel"
 
-// Config says what a Runtime runs, and on which cluster.
+// Config configures a Runtime.
 type Config struct {
-	// Etcd is the etcd to run by default, as release.Parse returns it; the linked one if empty, or else release.Default.
+	// Etcd is the default etcd build, as returned by release.Parse. If it is empty, Linked is used, or else release.Default.
 	Etcd string
-	// Linked is the etcd that is part of this program, and so of Image.
+	// Linked is the etcd embedded in this binary, and therefore in Image.
 	Linked release.Linked
-	// CacheDir is where programs that were built from source are kept. Required.
+	// CacheDir holds the binaries that are built from source. It is required.
 	CacheDir string
-	// Kubeconfig and Context choose the cluster as kubectl does. Without any configuration it is the cluster of the pod in which this
-	// program runs.
-	Kubeconfig, Context string
-	// Namespace is where everything is made; empty for a new namespace for every run.
+	// Kubeconfig and Context select the cluster, as in kubectl. If there is no kubeconfig, the in-cluster configuration is used.
+	Kubeconfig string
+	Context    string
+	// Namespace holds all resources. If it is empty, each run creates its own namespace.
 	Namespace string
-	// StorageClass is that of the members' volumes; the default of the cluster if empty.
+	// StorageClass is the storage class of the members' volumes. If it is empty, the cluster's default is used.
 	StorageClass string
-	// VolumeSize is that of a member's volume; 10Gi if empty.
+	// VolumeSize is the size of each member's volume. The default is 10Gi.
 	VolumeSize string
-	// PodTemplate is a file with a pod that is merged into those of members; empty for none.
+	// PodTemplate is the path of an optional partial pod manifest that is merged into each member's pod.
 	PodTemplate string
-	// LoseNode is a shell command that stops the machine $NODE if $ACTION is stop, and starts it if that is start; empty to cordon it.
+	// LoseNode is a shell command that stops or starts the Kubernetes node $NODE, depending on whether $ACTION is "stop" or "start". If it is
+	// empty, the node is cordoned instead.
 	LoseNode string
-	// Image is that of this program, which runs in every pod of a member; DefaultImage if empty.
+	// Image is the etcd-drill image that provides the agent for each pod. The default is DefaultImage.
 	Image string
-	// Forward has members reached through the API server even where their addresses answer.
+	// Forward routes connections to members through the API server even if pod addresses are reachable.
 	Forward bool
-	// Progress is told about long work in words; nil for nobody.
+	// Progress receives status lines during slow steps. It may be nil.
 	Progress func(string)
-	// Log receives what may help to understand a decision; nil for silence.
+	// Log receives diagnostic messages. It may be nil.
 	Log *slog.Logger
 }
 
 // Runtime runs members on one Kubernetes cluster. It is safe for concurrent use.
 type Runtime struct {
-	cfg      Config
-	template fields // nil for none
-	api      *kubeclient.Client
-	home     string // the namespace of what belongs to no run
-	version  string // of the cluster
-	arch     string // of its machines, as Go names it
-	etcds    *release.Stock[etcd]
-	reach    sync.Mutex
-	reached  *bool // whether this machine reaches the addresses of pods; nil before the first try
+	cfg              Config
+	template         fields // the pod template; nil if there is none
+	api              *kubeclient.Client
+	defaultNamespace string // namespace for pods that belong to no run
+	version          string // Kubernetes version
+	arch             string // GOARCH of the cluster's nodes
+	builds           *release.Stock[etcdBuild]
+	directMu         sync.Mutex // guards direct
+	direct           *bool      // whether pod addresses are reachable from this machine; nil until tested
 }
 
 var (
@@ -73,8 +74,8 @@ var (
 	_ harness.Resident = (*Runtime)(nil)
 )
 
-// New connects to the cluster, and checks that this user may do there what a drill does. It returns an error wrapping ErrNoCluster
-// or ErrNoRights where that is the reason.
+// New connects to the cluster and checks that the user has the permissions that a drill needs. Errors wrap ErrNoCluster or ErrNoRights
+// where applicable.
 func New(ctx context.Context, cfg Config) (*Runtime, error) {
 	r, err := open(ctx, cfg)
 	if err != nil {
@@ -83,13 +84,15 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 	return r, nil
 }
 
-// quantity is the form of a number of bytes in Kubernetes (k8s.io/apimachinery/pkg/api/resource).
+// quantity matches a Kubernetes resource quantity (k8s.io/apimachinery/pkg/api/resource).
 var quantity = regexp.MustCompile(`^\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?\d+)?$`)
 
 func open(ctx context.Context, cfg Config) (*Runtime, error) {
-	cfg.Etcd, cfg.Image = cmp.Or(cfg.Etcd, cfg.Linked.Version, release.Default), cmp.Or(cfg.Image, DefaultImage)
-	if cfg.VolumeSize = cmp.Or(cfg.VolumeSize, "10Gi"); !quantity.MatchString(cfg.VolumeSize) {
-		return nil, fmt.Errorf("volume size %q: write it like 20Gi", cfg.VolumeSize)
+	cfg.Etcd = cmp.Or(cfg.Etcd, cfg.Linked.Version, release.Default)
+	cfg.Image = cmp.Or(cfg.Image, DefaultImage)
+	cfg.VolumeSize = cmp.Or(cfg.VolumeSize, "10Gi")
+	if !quantity.MatchString(cfg.VolumeSize) {
+		return nil, fmt.Errorf("invalid volume size %q: use a quantity such as 20Gi", cfg.VolumeSize)
 	}
 	if cfg.Log == nil {
 		cfg.Log = slog.New(slog.DiscardHandler)
@@ -98,7 +101,7 @@ func open(ctx context.Context, cfg Config) (*Runtime, error) {
 		cfg.Progress = func(string) {}
 	}
 	r := &Runtime{cfg: cfg}
-	r.etcds = release.NewStock(r.find, func(found etcd) string { return found.prepared.Version })
+	r.builds = release.NewStock(r.find, func(found etcdBuild) string { return found.prepared.Version })
 	var err error
 	if r.template, err = readTemplate(cfg.PodTemplate); err != nil {
 		return nil, err
@@ -117,22 +120,24 @@ func (r *Runtime) Engine() harness.Engine {
 	return harness.Engine{Host: r.api.Server + ", namespace " + r.cfg.Namespace}
 }
 
-// Close has nothing to give back; pods belong to a Site.
+// Close does nothing, because the pods belong to a Site.
 func (r *Runtime) Close() error { return nil }
 
-// Abilities tells that members can be frozen, and cut off if the pod template lets them change their network.
+// Abilities implements harness.Runtime. Network faults require the NET_ADMIN capability in the pod template.
 func (r *Runtime) Abilities(ctx context.Context) (harness.Abilities, error) {
 	return harness.Abilities{
-		Isolate: r.unableToCut(), Cut: r.unableToCut(), LoseMachine: r.unableToLose(ctx),
+		Isolate:     r.checkPacketFilter(),
+		Cut:         r.checkPacketFilter(),
+		LoseMachine: r.checkLoseMachine(ctx),
 		RemoteDisks: true,
-		FaultyDisks: harness.Unsupported("volumes of Kubernetes cannot be made to fail; use --runtime process"),
-		SlowNetwork: harness.Unsupported("the network of pods cannot be slowed down; use --runtime process"),
+		FaultyDisks: harness.Unsupported("disk faults cannot be injected into Kubernetes volumes; use --runtime process"),
+		SlowNetwork: harness.Unsupported("network latency cannot be injected into pods; use --runtime process"),
 	}, nil
 }
 
-// unableToCut returns why packets of members cannot be dropped; nil if the pod template lets them change their network.
-func (r *Runtime) unableToCut() error {
-	text, err := json.Marshal(merge(r.pod(podSpec{}), r.template))
+// checkPacketFilter returns an error unless the pod template grants the member's container the NET_ADMIN capability.
+func (r *Runtime) checkPacketFilter() error {
+	text, err := json.Marshal(merge(r.podManifest(podSpec{}), r.template))
 	if err != nil {
 		return err
 	}
@@ -152,5 +157,5 @@ func (r *Runtime) unableToCut() error {
 			return nil
 		}
 	}
-	return harness.Unsupported("members may not change their network; add the capability NET_ADMIN with --pod-template")
+	return harness.Unsupported("member pods cannot drop packets; add the NET_ADMIN capability with --pod-template")
 }

@@ -10,14 +10,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/runtimetest"
 )
 
-// open connects to the current cluster, on which the image of etcd-drill must be, if somebody asked for that.
+// open connects to the current cluster, which must have the etcd-drill image. It skips the test unless ETCD_DRILL_RUNTIME is kube.
 func open(cfg kube.Config) func(t *testing.T) harness.Runtime {
 	return func(t *testing.T) harness.Runtime {
 		t.Helper()
 		if os.Getenv("ETCD_DRILL_RUNTIME") != "kube" {
-			t.Skip("it works on the current Kubernetes cluster; make test-kube runs it")
+			t.Skip("requires a Kubernetes cluster; run make test-kube")
 		}
-		cfg.Etcd, cfg.CacheDir = os.Getenv("ETCD_DRILL_ETCD"), os.Getenv("ETCD_DRILL_CACHE_DIR")
+		cfg.Etcd = os.Getenv("ETCD_DRILL_ETCD")
+		cfg.CacheDir = os.Getenv("ETCD_DRILL_CACHE_DIR")
 		cfg.Linked = linked.Etcd()
 		cfg.Progress = func(line string) { t.Log(line) }
 		runtime, err := kube.New(t.Context(), cfg)

@@ -14,51 +14,52 @@ import (
 
 var _ harness.OnMachine = (*node)(nil)
 
-// What Config.LoseNode finds in $ACTION.
+// The values of $ACTION for Config.LoseNode.
 const (
 	actionStop  = "stop"
 	actionStart = "start"
 )
 
-// unableToLose returns why no machine can be taken away; nil if a command does it, or this user may cordon nodes.
-func (r *Runtime) unableToLose(ctx context.Context) error {
+// checkLoseMachine returns an error unless a machine can be taken down, either with Config.LoseNode or by cordoning it.
+func (r *Runtime) checkLoseMachine(ctx context.Context) error {
 	if r.cfg.LoseNode != "" {
 		return nil
 	}
-	allowed, err := r.mayCordon(ctx)
+	allowed, err := r.canCordon(ctx)
 	if err == nil && !allowed {
-		err = harness.Unsupported("this user may not cordon nodes; give a command that stops them, with --lose-node-command")
+		err = harness.Unsupported("no permission to cordon nodes; specify a command that stops a node with --lose-node-command")
 	}
 	return err
 }
 
-func (r *Runtime) mayCordon(ctx context.Context) (bool, error) {
+func (r *Runtime) canCordon(ctx context.Context) (bool, error) {
 	for _, verb := range []string{"list", "patch"} {
-		if allowed, err := r.may(ctx, verb, "nodes", ""); err != nil || !allowed {
+		if allowed, err := r.isAllowed(ctx, verb, "nodes", ""); err != nil || !allowed {
 			return false, err
 		}
 	}
 	return true, nil
 }
 
-// loseWithin is how long Kubernetes may take to notice that a node is silent; 50 s by default.
-const loseWithin = 2 * time.Minute
+// nodeLossTimeout limits the wait for Kubernetes to notice an unresponsive node, which takes 50 seconds by default.
+const nodeLossTimeout = 2 * time.Minute
 
-// LoseMachine has the command stop the node of the cluster, or cordons it and removes the member there. Then it gives up the volume.
+// LoseMachine stops the member's Kubernetes node with Config.LoseNode, or else cordons that node and kills the member. It then deletes the
+// member's volume.
 func (n *node) LoseMachine(ctx context.Context) error {
-	life, err := n.now()
+	proc, err := n.current()
 	if err == nil {
-		err = n.site.lose(ctx, life.pod.node)
+		err = n.site.takeDown(ctx, proc.pod.node)
 	}
 	if err == nil && n.site.runtime.cfg.LoseNode == "" {
 		err = n.Signal(ctx, harness.Kill)
 	}
 	if err == nil {
-		late := fmt.Errorf("after %s Kubernetes still calls node %s ready", loseWithin, life.pod.node)
-		ctx, cancel := context.WithTimeoutCause(ctx, loseWithin, late)
+		timeoutErr := fmt.Errorf("node %s is still ready after %s", proc.pod.node, nodeLossTimeout)
+		ctx, cancel := context.WithTimeoutCause(ctx, nodeLossTimeout, timeoutErr)
 		defer cancel()
 		select {
-		case <-life.ended:
+		case <-proc.exited:
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}
@@ -69,18 +70,18 @@ func (n *node) LoseMachine(ctx context.Context) error {
 	return err
 }
 
-// lose takes the machine away. It refuses one on which another member runs, because that would be lost with it.
-func (s *site) lose(ctx context.Context, machine string) error {
-	users := 0
+// takeDown stops or cordons a Kubernetes node. It fails if more than one member runs there, because all of them would be lost.
+func (s *site) takeDown(ctx context.Context, machine string) error {
+	members := 0
 	for _, other := range s.Nodes() {
 		other.mu.Lock()
-		if other.life != nil && other.life.running() && other.life.pod.node == machine {
-			users++
+		if other.proc != nil && other.proc.running() && other.proc.pod.node == machine {
+			members++
 		}
 		other.mu.Unlock()
 	}
-	if users > 1 {
-		return fmt.Errorf("%d members run on node %s; every member needs a node of its own", users, machine)
+	if members > 1 {
+		return fmt.Errorf("%d members are running on node %s, but this fault requires one node per member", members, machine)
 	}
 	kind := "node"
 	if s.runtime.cfg.LoseNode != "" {
@@ -93,54 +94,56 @@ func (s *site) lose(ctx context.Context, machine string) error {
 		s.mu.Lock()
 		s.lost = append(s.lost, machine)
 		s.mu.Unlock()
-		return s.runtime.command(ctx, machine, actionStop)
+		return s.runtime.runNodeCommand(ctx, machine, actionStop)
 	}
-	return s.runtime.cordon(ctx, machine, fmt.Sprintf(`{"metadata":{"labels":{%q:%q}},"spec":{"unschedulable":true}}`, labelRun, s.run.ID()))
+	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}},"spec":{"unschedulable":true}}`, labelRun, s.run.ID())
+	return s.runtime.patchNode(ctx, machine, patch)
 }
 
-// command runs Config.LoseNode.
-func (r *Runtime) command(ctx context.Context, machine, action string) error {
+// runNodeCommand runs Config.LoseNode for the given Kubernetes node and action.
+func (r *Runtime) runNodeCommand(ctx context.Context, machine, action string) error {
 	cmd := exec.CommandContext(ctx, "sh", "-c", r.cfg.LoseNode)
 	cmd.Env = append(os.Environ(), "NODE="+machine, "ACTION="+action)
 	cmd.WaitDelay = time.Second
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("%s node %s with --lose-node-command: %w: %s", action, machine, err, bytes.TrimSpace(said))
+		return fmt.Errorf("%s node %s with --lose-node-command: %w: %s", action, machine, err, bytes.TrimSpace(output))
 	}
 	return nil
 }
 
-func (r *Runtime) cordon(ctx context.Context, machine, patch string) error {
+// patchNode applies a merge patch that cordons or uncordons a Kubernetes node.
+func (r *Runtime) patchNode(ctx context.Context, machine, patch string) error {
 	if err := r.patch(ctx, "", "nodes", machine, patch); err != nil {
-		return fmt.Errorf("cordon node %s: %w", machine, err)
+		return fmt.Errorf("patch node %s: %w", machine, err)
 	}
 	return nil
 }
 
-// returnMachines starts the nodes that the command has stopped.
-func (s *site) returnMachines(ctx context.Context) (err error) {
+// restartMachines starts the Kubernetes nodes that Config.LoseNode has stopped.
+func (s *site) restartMachines(ctx context.Context) (err error) {
 	s.mu.Lock()
 	lost := s.lost
 	s.lost = nil
 	s.mu.Unlock()
 	for _, machine := range lost {
-		err = errors.Join(err, s.runtime.command(ctx, machine, actionStart))
+		err = errors.Join(err, s.runtime.runNodeCommand(ctx, machine, actionStart))
 	}
 	return err
 }
 
-// uncordon lets Kubernetes use the nodes again that a run has cordoned.
+// uncordon uncordons the Kubernetes nodes that the run has cordoned.
 func (r *Runtime) uncordon(ctx context.Context, runID string) error {
-	if allowed, err := r.mayCordon(ctx); err != nil || !allowed {
+	if allowed, err := r.canCordon(ctx); err != nil || !allowed {
 		return err
 	}
 	var found struct{ Items []struct{ Metadata metadata } }
 	if err := r.list(ctx, "", "nodes", labelRun+"="+runID, &found); err != nil {
-		return fmt.Errorf("look for cordoned nodes: %w", err)
+		return fmt.Errorf("list cordoned nodes: %w", err)
 	}
 	for _, machine := range found.Items {
 		patch := fmt.Sprintf(`{"metadata":{"labels":{%q:null}},"spec":{"unschedulable":null}}`, labelRun)
-		if err := r.cordon(ctx, machine.Metadata.Name, patch); err != nil {
+		if err := r.patchNode(ctx, machine.Metadata.Name, patch); err != nil {
 			return err
 		}
 	}

@@ -13,57 +13,71 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// fields are those of an object of Kubernetes, as in a manifest.
+// fields is a Kubernetes object, or a part of one, in unstructured form.
 type fields = map[string]any
 
-// metadata is what this package reads of an object's metadata.
+// metadata is the subset of an object's metadata that this package reads.
 type metadata struct {
-	Name, Namespace     string
-	Labels, Annotations map[string]string
-	CreationTimestamp   time.Time
-	DeletionTimestamp   *time.Time // nil unless it is being deleted
+	Name              string
+	Namespace         string
+	Labels            map[string]string
+	Annotations       map[string]string
+	CreationTimestamp time.Time
+	DeletionTimestamp *time.Time // nil unless it is being deleted
 }
 
-// metadataOf returns the metadata of an object of a run. The folder of the run may be empty.
+// metadataOf returns the metadata for an object of a run. The workDir may be empty.
 func metadataOf(name, runID, workDir string) fields {
 	return fields{"name": name, "labels": fields{labelRun: runID}, "annotations": fields{annotationWork: workDir}}
 }
 
-// podObject is what this package reads of a pod.
+// podObject is the subset of a Pod that this package reads.
 type podObject struct {
 	Metadata metadata
 	Spec     struct {
 		NodeName string
 	}
 	Status struct {
-		Phase, Reason, Message, PodIP string
+		Phase   string
+		Reason  string
+		Message string
+		PodIP   string
 
-		Conditions                               []condition
-		InitContainerStatuses, ContainerStatuses []container
+		Conditions            []condition
+		InitContainerStatuses []containerStatus
+		ContainerStatuses     []containerStatus
 	}
 }
 
-type condition struct{ Type, Status, Reason, Message string }
+// condition is an entry in a pod's status.conditions.
+type condition struct {
+	Type    string
+	Status  string
+	Reason  string
+	Message string
+}
 
-// container is the status of a container. Its state is the one that is not nil.
-type container struct {
-	Name, Image string
-	State       struct {
+// containerStatus is the status of a container. At most one field of State is set.
+type containerStatus struct {
+	Name  string
+	Image string
+	State struct {
 		Waiting    *struct{ Reason, Message string }
 		Running    *struct{}
 		Terminated *termination
 	}
 }
 
-// termination is how a container has ended.
+// termination is the state of a terminated container.
 type termination struct {
-	ExitCode        int
-	Reason, Message string
-	FinishedAt      time.Time
+	ExitCode   int
+	Reason     string
+	Message    string
+	FinishedAt time.Time
 }
 
-// pathOf returns the path of an object in the core group, or of all of its kind if the name is empty. An empty namespace is for kinds that
-// are in none, and for all namespaces.
+// pathOf returns the API path of an object in the core group, or of its collection if name is empty. The namespace is empty for
+// cluster-scoped kinds and for requests across all namespaces.
 func pathOf(namespace, kind, name string) string {
 	path := "/api/v1/"
 	if namespace != "" {
@@ -76,12 +90,12 @@ func pathOf(namespace, kind, name string) string {
 	return path
 }
 
-// list reads the objects that a selector chooses.
+// list decodes the objects that match a label selector.
 func (r *Runtime) list(ctx context.Context, namespace, kind, selector string, into any) error {
 	return r.api.Get(ctx, pathOf(namespace, kind, "")+"?"+url.Values{"labelSelector": {selector}}.Encode(), into)
 }
 
-// create makes an object. A field that its kind does not have is an error.
+// create creates an object. The API server rejects unknown fields.
 func (r *Runtime) create(ctx context.Context, namespace, kind string, object fields) error {
 	text, err := json.Marshal(object)
 	if err == nil {
@@ -95,17 +109,18 @@ func (r *Runtime) patch(ctx context.Context, namespace, kind, name, patch string
 	return err
 }
 
-// delete does not wait until the object is gone.
+// delete requests the immediate deletion of an object, but does not wait for it.
 func (r *Runtime) delete(ctx context.Context, namespace, kind, name string) error {
 	_, err := r.api.Send(ctx, http.MethodDelete, pathOf(namespace, kind, name)+"?gracePeriodSeconds=0", "", nil)
 	return err
 }
 
-// discard deletes an object, and returns when Kubernetes knows of it no more. One that is not there is no error.
+// discard deletes an object and waits until it is gone. It succeeds if the object does not exist.
 func (r *Runtime) discard(ctx context.Context, namespace, kind, name string) error {
-	return await.Until(ctx, await.Condition{Name: "removal of " + kind + "/" + name, Timeout: discardWithin}, func(ctx context.Context) error {
+	deleted := await.Condition{Name: kind + "/" + name + " to be deleted", Timeout: deleteTimeout}
+	return await.Until(ctx, deleted, func(ctx context.Context) error {
 		if err := r.delete(ctx, namespace, kind, name); !isNotFound(err) {
-			return cmp.Or(err, errors.New("it is still there"))
+			return cmp.Or(err, errors.New("the object still exists"))
 		}
 		return nil
 	})

@@ -13,27 +13,27 @@ import (
 )
 
 const (
-	closeWithin = 2 * time.Minute
-	claims      = "persistentvolumeclaims"
-	namespaces  = "namespaces"
+	closeTimeout = 2 * time.Minute
+	claims       = "persistentvolumeclaims"
+	namespaces   = "namespaces"
 )
 
-// kinds are those of what runs make, in the order in which they are removed.
+// kinds returns the resource kinds that runs create, in the order in which they are removed.
 func kinds() []string { return []string{"pods", "services", claims, namespaces} }
 
-// resource is something on the cluster that carries the label of a run.
+// resource is a Kubernetes object that has a run label.
 type resource struct {
 	kind string
 	metadata
 }
 
-func (t resource) String() string {
-	return strings.TrimSuffix(t.kind, "s") + " " + t.Namespace + "/" + t.Name
+func (r resource) String() string {
+	return strings.TrimSuffix(r.kind, "s") + " " + r.Namespace + "/" + r.Name
 }
 
-// labelled returns what a selector finds: in the namespace that was given, and else in all in which this user may look. A namespace that
-// is being removed is as good as gone: Kubernetes waits for seconds before it does it.
-func (r *Runtime) labelled(ctx context.Context, selector string) (all []resource, err error) {
+// listResources returns the objects that match a label selector, in the configured namespace or else in all namespaces. It omits
+// terminating namespaces, because Kubernetes takes seconds to remove them.
+func (r *Runtime) listResources(ctx context.Context, selector string) (resources []resource, err error) {
 	for _, kind := range kinds() {
 		if kind == namespaces && r.cfg.Namespace != "" {
 			continue
@@ -44,69 +44,71 @@ func (r *Runtime) labelled(ctx context.Context, selector string) (all []resource
 		}
 		for _, item := range found.Items {
 			if kind != namespaces || item.Metadata.DeletionTimestamp == nil {
-				all = append(all, resource{kind, item.Metadata})
+				resources = append(resources, resource{kind, item.Metadata})
 			}
 		}
 	}
-	return all, nil
+	return resources, nil
 }
 
-// remove removes what carries the run's label, returns when it is gone, and tells how many things that were.
+// remove deletes the run's resources, waits until they are gone and returns their number.
 func (r *Runtime) remove(ctx context.Context, runID string) (removed int, err error) {
-	cordoned := r.uncordon(ctx, runID)
-	condition := await.Condition{Name: "the removal of run " + runID, Interval: 100 * time.Millisecond, Timeout: time.Minute}
+	uncordonErr := r.uncordon(ctx, runID)
+	condition := await.Condition{Name: "run " + runID + " to be removed", Interval: 100 * time.Millisecond, Timeout: time.Minute}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
-		found, err := r.labelled(ctx, labelRun+"="+runID)
+		found, err := r.listResources(ctx, labelRun+"="+runID)
 		if err != nil {
 			return err
 		}
-		var left []error
-		for _, one := range found {
-			if one.DeletionTimestamp == nil {
+		var errs []error
+		for _, res := range found {
+			if res.DeletionTimestamp == nil {
 				removed++
 			}
-			err := r.delete(ctx, one.Namespace, one.kind, one.Name)
-			if !isNotFound(err) && (err != nil || one.kind != namespaces) {
-				left = append(left, errors.Join(fmt.Errorf("%s is still there", one), err))
+			err := r.delete(ctx, res.Namespace, res.kind, res.Name)
+			if !isNotFound(err) && (err != nil || res.kind != namespaces) {
+				errs = append(errs, errors.Join(fmt.Errorf("%s still exists", res), err))
 			}
 		}
-		return errors.Join(left...)
+		return errors.Join(errs...)
 	})
-	return removed, errors.Join(err, cordoned)
+	return removed, errors.Join(err, uncordonErr)
 }
 
-// runID is the form of the ID of a run. Other IDs are refused, because the ID becomes a part of a selector.
-var runID = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
+// validRunID matches the run IDs that are safe to use in a label selector.
+var validRunID = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
-// Sweep removes the pods, services, volumes and namespaces that carry the run's ID.
+// Sweep removes the pods, Services, volumes and namespaces that are labeled with the run ID.
 func (r *Runtime) Sweep(ctx context.Context, id string) (int, error) {
-	if !runID.MatchString(id) {
-		return 0, fmt.Errorf("sweep: %q is not the ID of a run", id)
+	if !validRunID.MatchString(id) {
+		return 0, fmt.Errorf("clean up run: invalid run ID %q", id)
 	}
 	removed, err := r.remove(ctx, id)
 	if err != nil {
-		return removed, fmt.Errorf("sweep run %s: %w", id, err)
+		return removed, fmt.Errorf("clean up run %s: %w", id, err)
 	}
 	return removed, nil
 }
 
-// Left names what still carries the run's ID, as "kind name".
+// Left lists the remaining resources of a run, each as "kind name".
 func (r *Runtime) Left(ctx context.Context, id string) ([]string, error) {
-	found, err := r.labelled(ctx, labelRun+"="+id)
-	var left []string
-	for _, one := range found {
-		left = append(left, one.String())
+	found, err := r.listResources(ctx, labelRun+"="+id)
+	var remaining []string
+	for _, res := range found {
+		remaining = append(remaining, res.String())
 	}
-	return left, err
+	return remaining, err
 }
 
-// Traces returns what carries the ID of any run.
+// Traces returns the resources of all runs.
 func (r *Runtime) Traces(ctx context.Context) ([]harness.Trace, error) {
-	found, err := r.labelled(ctx, labelRun)
+	found, err := r.listResources(ctx, labelRun)
 	var traces []harness.Trace
-	for _, one := range found {
+	for _, res := range found {
 		traces = append(traces, harness.Trace{
-			RunID: one.Labels[labelRun], WorkDir: one.Annotations[annotationWork], Made: one.CreationTimestamp,
+			RunID:   res.Labels[labelRun],
+			WorkDir: res.Annotations[annotationWork],
+			Made:    res.CreationTimestamp,
 		})
 	}
 	return traces, err

@@ -10,7 +10,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// readTemplate reads a part of a pod in YAML or JSON; nil for no file. Kubernetes will refuse fields that no pod has.
+// readTemplate reads a partial pod manifest in YAML or JSON. It returns nil if path is empty. Unknown fields are rejected later, by the API
+// server.
 func readTemplate(path string) (template fields, err error) {
 	if path == "" {
 		return nil, nil
@@ -25,17 +26,26 @@ func readTemplate(path string) (template fields, err error) {
 	return template, nil
 }
 
-// mergeKeys has the lists of a pod whose entries are merged one by one, and the field by which an entry is known: patchMergeKey in the Go
-// types of Kubernetes. Any other list is replaced.
+// mergeKeys maps each pod list that is merged entry by entry to the field that identifies an entry (patchMergeKey in the Kubernetes API
+// types). All other lists are replaced.
 func mergeKeys() map[string]string {
 	return map[string]string{
-		"containers": "name", "initContainers": "name", "volumes": "name", "imagePullSecrets": "name", "hostAliases": "ip",
-		"topologySpreadConstraints": "topologyKey", "schedulingGates": "name", "resourceClaims": "name",
-		"env": "name", "ports": "containerPort", "volumeMounts": "mountPath", "volumeDevices": "devicePath",
+		"containers":                "name",
+		"initContainers":            "name",
+		"volumes":                   "name",
+		"imagePullSecrets":          "name",
+		"hostAliases":               "ip",
+		"topologySpreadConstraints": "topologyKey",
+		"schedulingGates":           "name",
+		"resourceClaims":            "name",
+		"env":                       "name",
+		"ports":                     "containerPort",
+		"volumeMounts":              "mountPath",
+		"volumeDevices":             "devicePath",
 	}
 }
 
-// merge returns the object with the fields of the patch, as kubectl patch does it. A null removes a field.
+// merge returns a copy of object with patch applied, like "kubectl patch". A null value removes a field.
 func merge(object, patch fields) fields {
 	merged := fields{}
 	maps.Copy(merged, object)
@@ -44,11 +54,11 @@ func merge(object, patch fields) fields {
 		case nil:
 			delete(merged, name)
 		case fields:
-			before, _ := merged[name].(fields)
-			merged[name] = merge(before, value)
+			original, _ := merged[name].(fields)
+			merged[name] = merge(original, value)
 		case []any:
-			before, _ := merged[name].([]any)
-			merged[name] = mergeList(before, value, mergeKeys()[name])
+			original, _ := merged[name].([]any)
+			merged[name] = mergeList(original, value, mergeKeys()[name])
 		default:
 			merged[name] = value
 		}
@@ -56,7 +66,7 @@ func merge(object, patch fields) fields {
 	return merged
 }
 
-// mergeList merges entries that have the same value in the field key, and puts new ones behind the entry before them in the patch.
+// mergeList merges the entries that have the same value for key. A new entry is inserted after its predecessor in patch.
 func mergeList(list, patch []any, key string) []any {
 	if key == "" {
 		return patch
@@ -65,13 +75,13 @@ func mergeList(list, patch []any, key string) []any {
 	next := 0
 	for _, entry := range patch {
 		changed, _ := entry.(fields)
-		at := slices.IndexFunc(list, func(one any) bool { return reflect.DeepEqual(one.(fields)[key], changed[key]) })
-		if at < 0 {
-			at = next
-			list = slices.Insert(list, at, any(fields{}))
+		index := slices.IndexFunc(list, func(existing any) bool { return reflect.DeepEqual(existing.(fields)[key], changed[key]) })
+		if index < 0 {
+			index = next
+			list = slices.Insert(list, index, any(fields{}))
 		}
-		list[at] = merge(list[at].(fields), changed)
-		next = at + 1
+		list[index] = merge(list[index].(fields), changed)
+		next = index + 1
 	}
 	return list
 }

@@ -8,7 +8,7 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-func TestAPodTemplateIsMergedAsKubectlPatchDoes(t *testing.T) {
+func TestMergeMatchesKubectlPatch(t *testing.T) {
 	const pod = `{metadata: {labels: {run: a}}, spec: {affinity: {node: x}, volumes: [{name: drill}, {name: disk}],
 		containers: [{name: etcd, args: [a, b], volumeMounts: [{name: drill, mountPath: /drill}], securityContext: {runAsUser: 0}}]}}`
 	for _, c := range []struct{ template, want string }{
@@ -25,7 +25,7 @@ func TestAPodTemplateIsMergedAsKubectlPatchDoes(t *testing.T) {
 	} {
 		if got := merge(parse(t, pod), parse(t, c.template)); !reflect.DeepEqual(got, parse(t, c.want)) {
 			text, _ := json.Marshal(got)
-			t.Errorf("%s\ngives %s\nwant %s", c.template, text, c.want)
+			t.Errorf("%s\ngot %s\nwant %s", c.template, text, c.want)
 		}
 	}
 }

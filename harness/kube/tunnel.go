@@ -14,48 +14,53 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// relay connects the stream to a port of the pod, or to the program in it if that is empty, until one side ends: through the API server and
-// the input and output of a process in the pod. That works from everywhere, also while the pod is cut off, and needs only pods/exec.
+// relay connects stream to a port of the pod, or to the agent if port is empty, until either side closes. The data passes through the API
+// server and the standard streams of a process in the pod. This works from anywhere, even while the pod is isolated, and requires only the
+// pods/exec permission.
 func (p *pod) relay(ctx context.Context, port string, stream io.ReadWriter) error {
 	query := url.Values{
-		"container": {memberContainer}, "command": inside.RelayCommand(port), "stdin": {"true"}, "stdout": {"true"}, "stderr": {"true"},
+		"container": {memberContainer},
+		"command":   inside.RelayCommand(port),
+		"stdin":     {"true"},
+		"stdout":    {"true"},
+		"stderr":    {"true"},
 	}
 	return p.runtime.api.Exec(ctx, pathOf(p.namespace, "pods", p.name)+"/exec?"+query.Encode(), stream)
 }
 
-// dialInside connects to the program in the pod. The connection outlives the context.
-func (p *pod) dialInside(ctx context.Context) (net.Conn, error) {
+// dialAgent connects to the agent in the pod. The connection outlives ctx.
+func (p *pod) dialAgent(ctx context.Context) (net.Conn, error) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	ours, theirs := net.Pipe()
-	t := &tunnel{Conn: ours, cancel: cancel}
+	local, remote := net.Pipe()
+	t := &tunnel{Conn: local, cancel: cancel}
 	go func() {
-		if err := p.relay(ctx, "", theirs); err != nil {
-			t.reason.Store(new(fmt.Errorf("run a program in pod %s: %w", p.name, err)))
+		if err := p.relay(ctx, "", remote); err != nil {
+			t.reason.Store(new(fmt.Errorf("exec in pod %s: %w", p.name, err)))
 		}
-		theirs.Close() //nolint:errcheck,gosec // of a pipe it cannot fail
+		remote.Close() //nolint:errcheck,gosec // closing a pipe never fails
 	}()
 	return t, nil
 }
 
-// tunnel is a connection whose end says why.
+// tunnel is a connection to the agent that reports the relay's error instead of a bare EOF.
 type tunnel struct {
 	net.Conn
 	cancel context.CancelFunc
-	reason atomic.Pointer[error] // nil unless the other side has failed
+	reason atomic.Pointer[error] // nil unless the relay has failed
 }
 
 func (t *tunnel) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
-	return n, t.why(err)
+	return n, t.explain(err)
 }
 
 func (t *tunnel) Write(p []byte) (int, error) {
 	n, err := t.Conn.Write(p)
-	return n, t.why(err)
+	return n, t.explain(err)
 }
 
-// why returns the reason why the other side is gone, if that is what the error says.
-func (t *tunnel) why(err error) error {
+// explain replaces an EOF or closed-pipe error with the relay's error, if there is one.
+func (t *tunnel) explain(err error) error {
 	if reason := t.reason.Load(); reason != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe)) {
 		return *reason
 	}
@@ -67,7 +72,7 @@ func (t *tunnel) Close() error {
 	return t.Conn.Close()
 }
 
-// forward listens on this machine, and passes every connection on to a port of the pod.
+// forward listens on a local port and relays every connection to a port of the pod.
 func (p *pod) forward(ctx context.Context, port string) (net.Listener, error) {
 	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
 	if err != nil {
@@ -75,39 +80,44 @@ func (p *pod) forward(ctx context.Context, port string) (net.Listener, error) {
 	}
 	go func() {
 		for {
-			here, err := listener.Accept()
+			conn, err := listener.Accept()
 			if err != nil {
-				return // it was closed
+				return // the listener was closed
 			}
 			go func() {
-				_ = p.relay(context.WithoutCancel(ctx), port, here) // the client sees the end of its connection
-				_ = here.Close()
+				_ = p.relay(context.WithoutCancel(ctx), port, conn) // the client sees a closed connection
+				_ = conn.Close()
 			}()
 		}
 	}()
 	return listener, nil
 }
 
-// reachWithin is how long the first member may take to accept a connection at its own address. After that all are reached through the
-// API server.
-const reachWithin = 3 * time.Second
+// directDialTimeout is how long the first member has to accept a direct connection. If it does not, all members are reached through the API
+// server.
+const directDialTimeout = 3 * time.Second
 
-// reaches finds out once whether this machine reaches the addresses of pods.
-func (r *Runtime) reaches(ctx context.Context, address string) bool {
-	r.reach.Lock()
-	defer r.reach.Unlock()
-	if r.reached == nil {
-		direct := !r.cfg.Forward && await.Until(ctx, await.Condition{Name: address, Timeout: reachWithin}, func(ctx context.Context) error {
-			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
-			if err == nil {
-				err = conn.Close()
-			}
-			return err
-		}) == nil
-		if ctx.Err() != nil {
-			return direct
-		}
-		r.reached = &direct
+// canDialPods reports whether this machine can connect to pod addresses directly. The first result is cached.
+func (r *Runtime) canDialPods(ctx context.Context, address string) bool {
+	r.directMu.Lock()
+	defer r.directMu.Unlock()
+	if r.direct != nil {
+		return *r.direct
 	}
-	return *r.reached
+	direct := false
+	if !r.cfg.Forward {
+		condition := await.Condition{Name: "a connection to " + address, Timeout: directDialTimeout}
+		err := await.Until(ctx, condition, func(ctx context.Context) error {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			if err != nil {
+				return err
+			}
+			return conn.Close()
+		})
+		direct = err == nil
+	}
+	if ctx.Err() == nil {
+		r.direct = &direct
+	}
+	return direct
 }

@@ -16,25 +16,26 @@ import (
 	"syscall"
 )
 
-// Client asks the program in one pod.
-type Client struct{ http *http.Transport }
+// Client sends requests to the agent in one pod.
+type Client struct{ transport *http.Transport }
 
-// NewClient returns a client whose connections are those of RelayCommand.
+// NewClient returns a client that connects with dial, which should run RelayCommand in the pod.
 func NewClient(dial func(ctx context.Context) (net.Conn, error)) *Client {
 	return &Client{&http.Transport{
-		WriteBufferSize: 256 << 10, // every write becomes a message of its own on the way
+		WriteBufferSize: 256 << 10, // each write becomes a separate message in the tunnel
 		DialContext:     func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 	}}
 }
 
-// Close gives back the connections.
-func (c *Client) Close() { c.http.CloseIdleConnections() }
+// Close closes the client's idle connections.
+func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// ask returns the answer to a request. A body that is no io.Reader is sent as JSON. A missing file is an error wrapping fs.ErrNotExist.
-func (c *Client) ask(ctx context.Context, method, path, name string, body any) (*http.Response, error) {
+// do sends a request and returns the response. The body is sent as JSON unless it is an io.Reader. For a missing file, the error wraps
+// fs.ErrNotExist.
+func (c *Client) do(ctx context.Context, method, path, name string, body any) (*http.Response, error) {
 	var content io.Reader
 	if stream, ok := body.(io.Reader); ok {
-		content = io.NopCloser(stream) // it is the caller's to close
+		content = io.NopCloser(stream) // the caller closes the stream
 	} else if body != nil {
 		text, err := json.Marshal(body)
 		if err != nil {
@@ -46,115 +47,117 @@ func (c *Client) ask(ctx context.Context, method, path, name string, body any) (
 	if err != nil {
 		return nil, err
 	}
-	answer, err := c.http.RoundTrip(request)
+	response, err := c.transport.RoundTrip(request)
 	if ctx.Err() != nil {
 		if err == nil {
-			err = answer.Body.Close()
+			err = response.Body.Close()
 		}
 		return nil, errors.Join(context.Cause(ctx), err)
 	}
 	if err != nil {
 		return nil, err
 	}
-	if answer.StatusCode == http.StatusOK {
-		return answer, nil
+	if response.StatusCode == http.StatusOK {
+		return response, nil
 	}
-	text, err := io.ReadAll(answer.Body)
-	if err := errors.Join(err, answer.Body.Close()); err != nil {
+	text, err := io.ReadAll(response.Body)
+	if err := errors.Join(err, response.Body.Close()); err != nil {
 		return nil, err
 	}
-	said := strings.TrimSpace(string(text))
-	if answer.StatusCode == http.StatusNotFound {
-		return nil, fmt.Errorf("%w: %s", fs.ErrNotExist, said)
+	message := strings.TrimSpace(string(text))
+	if response.StatusCode == http.StatusNotFound {
+		return nil, fmt.Errorf("%w: %s", fs.ErrNotExist, message)
 	}
-	return nil, errors.New(said)
+	return nil, errors.New(message)
 }
 
-// send sends a request that has an empty answer.
+// send sends a request whose response has no body.
 func (c *Client) send(ctx context.Context, method, path, name string, body any) error {
-	answer, err := c.ask(ctx, method, path, name, body)
+	response, err := c.do(ctx, method, path, name, body)
 	if err != nil {
 		return err
 	}
-	return answer.Body.Close()
+	return response.Body.Close()
 }
 
-// read is ask for answers in JSON.
-func (c *Client) read(ctx context.Context, method, path string, body any, value any) error {
-	answer, err := c.ask(ctx, method, path, "", body)
+// doJSON sends a request and decodes the JSON response into value.
+func (c *Client) doJSON(ctx context.Context, method, path string, body any, value any) error {
+	response, err := c.do(ctx, method, path, "", body)
 	if err != nil {
 		return err
 	}
-	return errors.Join(json.NewDecoder(answer.Body).Decode(value), answer.Body.Close())
+	return errors.Join(json.NewDecoder(response.Body).Decode(value), response.Body.Close())
 }
 
-// List returns the names of all files in the data directory; none if there is no directory.
+// List returns the names of all files in the data directory, or none if it does not exist.
 func (c *Client) List(ctx context.Context) (names []string, err error) {
-	return names, c.read(ctx, http.MethodGet, "/list", nil, &names)
+	err = c.doJSON(ctx, http.MethodGet, "/list", nil, &names)
+	return names, err
 }
 
-// Fetch writes the content of a file of the data directory. One that is not there is an error wrapping fs.ErrNotExist.
+// Fetch writes the contents of a file in the data directory to w. If the file does not exist, the error wraps fs.ErrNotExist.
 func (c *Client) Fetch(ctx context.Context, name string, w io.Writer) error {
-	answer, err := c.ask(ctx, http.MethodGet, "/file", name, nil)
+	response, err := c.do(ctx, http.MethodGet, "/file", name, nil)
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(w, answer.Body)
-	return errors.Join(err, answer.Body.Close())
+	_, err = io.Copy(w, response.Body)
+	return errors.Join(err, response.Body.Close())
 }
 
-// Put writes a file of the data directory.
+// Put writes a file in the data directory.
 func (c *Client) Put(ctx context.Context, name string, content io.Reader) error {
 	return c.send(ctx, http.MethodPut, "/file", name, content)
 }
 
-// Unlink deletes the data directory under whoever works in it.
+// Unlink removes the data directory, even while etcd is running.
 func (c *Client) Unlink(ctx context.Context) error {
 	return c.send(ctx, http.MethodDelete, "/data", "", nil)
 }
 
-// SendInput places what the next program of Run reads, at InputPath.
+// SendInput uploads the input file for the next Run to InputPath(name).
 func (c *Client) SendInput(ctx context.Context, name string, content io.Reader) error {
 	return c.send(ctx, http.MethodPut, "/input", name, content)
 }
 
-// SendProgram places a program, which is found before those of the image.
+// SendProgram uploads a binary, which takes precedence over the image's binary of the same name.
 func (c *Client) SendProgram(ctx context.Context, name string, content io.Reader) error {
 	return c.send(ctx, http.MethodPut, "/program", name, content)
 }
 
-// Run runs a program beside the data, passes on what it prints, and returns its exit code. The program ends with the context.
+// Run runs a command in the member's container, copies its output and returns its exit code. The command is killed when ctx is done.
 func (c *Client) Run(ctx context.Context, command []string, output io.Writer) (code int, err error) {
-	answer, err := c.ask(ctx, http.MethodPost, "/run", "", command)
+	response, err := c.do(ctx, http.MethodPost, "/run", "", command)
 	if err != nil {
 		return 0, err
 	}
-	_, err = io.Copy(output, answer.Body)
+	_, err = io.Copy(output, response.Body)
 	if ctx.Err() != nil {
 		err = context.Cause(ctx)
 	}
-	if err = errors.Join(err, answer.Body.Close()); err != nil {
+	if err = errors.Join(err, response.Body.Close()); err != nil {
 		return 0, err
 	}
-	return strconv.Atoi(answer.Trailer.Get(codeTrailer))
+	return strconv.Atoi(response.Trailer.Get(codeTrailer))
 }
 
-// Start starts etcd. It finds the files in FilesDir.
+// Start writes the files to FilesDir and starts etcd.
 func (c *Client) Start(ctx context.Context, args []string, files map[string][]byte) error {
 	return c.send(ctx, http.MethodPost, "/start", "", startRequest{args, files})
 }
 
-// Signal signals etcd.
+// Signal sends a signal to etcd.
 func (c *Client) Signal(ctx context.Context, signal syscall.Signal) error {
 	return c.send(ctx, http.MethodPost, "/signal", strconv.Itoa(int(signal)), nil)
 }
 
-// Exit returns when etcd has ended.
+// Exit waits for etcd to exit and returns its exit status.
 func (c *Client) Exit(ctx context.Context) (exit Exit, err error) {
-	return exit, c.read(ctx, http.MethodGet, "/exit", nil, &exit)
+	err = c.doJSON(ctx, http.MethodGet, "/exit", nil, &exit)
+	return exit, err
 }
 
-// Packets does what package packets does, in the network of the pod.
-func (c *Client) Packets(ctx context.Context, request, answer any) error {
-	return c.read(ctx, http.MethodPost, "/packets", request, answer)
+// Packets executes a packets.Request in the pod's network namespace and decodes the packets.Answer into response.
+func (c *Client) Packets(ctx context.Context, request, response any) error {
+	return c.doJSON(ctx, http.MethodPost, "/packets", request, response)
 }

@@ -20,48 +20,50 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// startRequest says how to start etcd.
+// startRequest is the body of a request to start etcd.
 type startRequest struct {
 	Args  []string          `json:"args"`
 	Files map[string][]byte `json:"files"`
 }
 
-// Exit tells how etcd ended: 128 and the signal for a process that died of one.
+// Exit is etcd's exit status. If etcd was killed, Code is 128 plus the signal number.
 type Exit struct {
 	Code int       `json:"code"`
-	OOM  bool      `json:"oom,omitempty"` // the kernel killed it for its memory
+	OOM  bool      `json:"oom,omitempty"` // killed by the OOM killer
 	At   time.Time `json:"at"`
 }
 
-// etcd is the one etcd of the pod. Its output is that of the container.
+// etcd manages the pod's etcd process, whose output goes to the container log.
 type etcd struct {
-	mu     sync.Mutex
-	life   *subprocess.Process // nil before the first start
-	killed int                 // killedForMemory at that start
+	mu       sync.Mutex
+	proc     *subprocess.Process // nil before the first start
+	oomKills int                 // result of oomKillCount at the last start
 }
 
-var errNotRunning = errors.New("it is not running")
+var errNotRunning = errors.New("etcd is not running")
 
 func (e *etcd) start(args []string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.life != nil && e.life.Running() {
-		return errors.New("it is running")
+	if e.proc != nil && e.proc.Running() {
+		return errors.New("etcd is already running")
 	}
-	cmd := exec.Command("etcd", args...) //nolint:noctx // it lives until it is signalled
-	cmd.Stdout, cmd.Stderr = os.Stdout, os.Stderr
-	killed := killedForMemory()
+	cmd := exec.Command("etcd", args...) //nolint:noctx // runs until it receives a signal
+	cmd.Stdout = os.Stdout
+	cmd.Stderr = os.Stderr
+	oomKills := oomKillCount()
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	e.life, e.killed = subprocess.Follow(cmd), killed
+	e.proc = subprocess.Follow(cmd)
+	e.oomKills = oomKills
 	return nil
 }
 
-// killedForMemory counts the processes of this container that the kernel has killed for their memory; 0 where it does not say.
-func killedForMemory() (count int) {
+// oomKillCount returns the number of OOM kills in this container, or 0 if it is unknown.
+func oomKillCount() (count int) {
 	for _, path := range []string{"/sys/fs/cgroup/memory.events", "/sys/fs/cgroup/memory/memory.oom_control"} {
-		text, _ := os.ReadFile(path) // each version of cgroups has one of them
+		text, _ := os.ReadFile(path) // cgroup v2 and v1 each have only one of the files
 		for line := range strings.Lines(string(text)) {
 			_, _ = fmt.Sscanf(line, "oom_kill %d\n", &count) // other lines do not match
 		}
@@ -69,30 +71,32 @@ func killedForMemory() (count int) {
 	return count
 }
 
-// send signals etcd. It returns from a SIGSTOP when all threads have stopped: on a busy machine etcd answers for milliseconds more.
+// send sends a signal to etcd. After SIGSTOP it waits until all threads have stopped, because on a busy machine etcd keeps responding for a
+// few milliseconds.
 func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	if e.life == nil || !e.life.Running() {
+	if e.proc == nil || !e.proc.Running() {
 		return errNotRunning
 	}
-	pid := e.life.PID
+	pid := e.proc.PID
 	if err := unix.Kill(pid, signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
-	return await.Until(ctx, await.Condition{Name: "its stop", Interval: time.Millisecond, Timeout: time.Minute}, func(context.Context) error {
+	stopped := await.Condition{Name: "etcd to stop", Interval: time.Millisecond, Timeout: time.Minute}
+	return await.Until(ctx, stopped, func(context.Context) error {
 		return subprocess.CheckStopped(pid)
 	})
 }
 
-// end asks etcd to stop, and waits for that.
-func (e *etcd) end(ctx context.Context) error {
+// stop shuts etcd down gracefully and waits for it to exit.
+func (e *etcd) stop(ctx context.Context) error {
 	err := e.send(ctx, syscall.SIGTERM)
 	if errors.Is(err, errNotRunning) {
 		return nil
 	}
 	if err == nil {
-		<-e.life.Ended
+		<-e.proc.Ended
 	}
 	return err
 }
@@ -105,36 +109,38 @@ func (s *server) signal(_ http.ResponseWriter, r *http.Request) error {
 	return s.etcd.send(r.Context(), syscall.Signal(number))
 }
 
-// exit answers when etcd has ended.
+// exit responds with the exit status once etcd has exited.
 func (s *server) exit(w http.ResponseWriter, r *http.Request) error {
 	s.etcd.mu.Lock()
-	life, killed := s.etcd.life, s.etcd.killed
+	proc := s.etcd.proc
+	oomKills := s.etcd.oomKills
 	s.etcd.mu.Unlock()
-	if life == nil {
-		return errors.New("it was never started")
+	if proc == nil {
+		return errors.New("etcd was never started")
 	}
 	select {
-	case <-life.Ended:
-		exit := Exit{Code: subprocess.ExitCode(life.State), At: life.At}
-		exit.OOM = exit.Code == 128+int(syscall.SIGKILL) && killedForMemory() > killed
+	case <-proc.Ended:
+		exit := Exit{Code: subprocess.ExitCode(proc.State), At: proc.At}
+		exit.OOM = exit.Code == 128+int(syscall.SIGKILL) && oomKillCount() > oomKills
 		return json.NewEncoder(w).Encode(exit)
 	case <-r.Context().Done():
 		return r.Context().Err()
 	}
 }
 
-// codeTrailer carries the exit code of a program behind its output.
+// codeTrailer is the HTTP trailer that carries a command's exit code.
 const codeTrailer = "Exit-Code"
 
-// run runs a program beside the data, and ends it if the client goes.
+// run runs a command and streams its output. The command is killed if the client disconnects.
 func (s *server) run(w http.ResponseWriter, r *http.Request) error {
 	var command []string
 	if err := json.NewDecoder(r.Body).Decode(&command); err != nil {
 		return err
 	}
-	defer os.RemoveAll(inputDir) //nolint:errcheck // it takes room, and ends with the volume
+	defer os.RemoveAll(inputDir) //nolint:errcheck // only frees space; the input is removed with the volume at the latest
 	cmd := exec.CommandContext(r.Context(), command[0], command[1:]...)
-	cmd.Stdout, cmd.Stderr = w, w
+	cmd.Stdout = w
+	cmd.Stderr = w
 	cmd.WaitDelay = 5 * time.Second
 	w.Header().Set("Trailer", codeTrailer)
 	err := cmd.Run()

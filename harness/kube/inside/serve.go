@@ -1,9 +1,11 @@
-// Package inside is the program that runs in the pod of a member. It starts and ends etcd there, works on the files of the member, and
-// runs etcdutl beside them: an image of etcd has no shell and no tar, and Kubernetes cannot kill a process without ending its pod.
+// Package inside implements the agent that runs in each member's pod, and its client. The agent starts and stops etcd, accesses the
+// member's files and runs tools such as etcdutl. It is needed because etcd images have no shell or tar, and because Kubernetes cannot kill
+// a process without terminating its pod.
 //
-// Install copies the program into the pod, Serve is the first process of the member's container, and Relay connects a Client to it.
+// An init container copies the etcd-drill binary into the pod (InstallArgs), where it runs as the main process of the member's container
+// (ServeCommand). A Client connects to it by executing RelayCommand in the pod.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package inside
 
 import (
@@ -25,21 +27,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Where things are in the container of a member.
+// Paths in a member's container.
 const (
-	ProgramDir = "/drill"              // a volume that ends with the pod
-	DiskDir    = "/disk"               // the volume of the member
+	ProgramDir = "/drill"              // an emptyDir volume
+	DiskDir    = "/disk"               // the member's persistent volume
 	FilesDir   = ProgramDir + "/files" // certificates and keys
-	inputDir   = DiskDir + "/input"    // what a program beside the data reads; the volume has room for it, the node may not
-	binDir     = ProgramDir + "/bin"   // programs that were sent
-	program    = ProgramDir + "/etcd-drill"
+	inputDir   = DiskDir + "/input"    // input files for tools; the volume has space for them, but the node may not
+	binDir     = ProgramDir + "/bin"   // uploaded binaries
+	agentPath  = ProgramDir + "/etcd-drill"
 	socket     = ProgramDir + "/socket"
 )
 
-// Command is the first argument with which this program runs in a pod. Do takes the second.
+// Command is the first argument that makes etcd-drill run as the agent. The second argument is passed to Do.
 const Command = "__pod"
 
-// Do does what the argument says. The commands of pods are made of InstallArgs, ServeCommand and RelayCommand.
+// Do runs the agent. The verb is the last element of InstallArgs, ServeCommand or RelayCommand.
 func Do(ctx context.Context, verb string, in io.Reader, out io.Writer) error {
 	switch verb {
 	case "install":
@@ -51,15 +53,16 @@ func Do(ctx context.Context, verb string, in io.Reader, out io.Writer) error {
 	}
 }
 
-// InstallArgs are the arguments of the container that brings the program into the pod. Its image is that of etcd-drill.
+// InstallArgs returns the arguments for the init container, which runs the etcd-drill image and copies the binary into the pod.
 func InstallArgs() []string { return []string{Command, "install"} }
 
-// ServeCommand is the command of the member's container.
-func ServeCommand() []string { return []string{program, Command, "serve"} }
+// ServeCommand returns the command for the member's container.
+func ServeCommand() []string { return []string{agentPath, Command, "serve"} }
 
-// RelayCommand connects its standard input and output to the program that serves, or to a port of the pod unless that is empty.
-func RelayCommand(port string) []string { return []string{program, Command, port} }
+// RelayCommand returns a command that connects its standard input and output to a port of the pod, or to the agent if port is empty.
+func RelayCommand(port string) []string { return []string{agentPath, Command, port} }
 
+// install copies the running binary to the pod's shared volume.
 func install() error {
 	self, err := os.Executable()
 	if err != nil {
@@ -69,15 +72,19 @@ func install() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(save(program, 0o755, from), from.Close())
+	return errors.Join(save(agentPath, 0o755, from), from.Close())
 }
 
-const listenWithin = 30 * time.Second
+// listenTimeout is how long a relay waits for the agent to start listening.
+const listenTimeout = 30 * time.Second
 
+// relay copies data between in and out and a port of the pod, or the agent's socket if port is empty.
 func relay(ctx context.Context, port string, in io.Reader, out io.Writer) error {
-	network, address := "unix", socket
+	network := "unix"
+	address := socket
 	if port != "" {
-		network, address = "tcp", net.JoinHostPort("127.0.0.1", port)
+		network = "tcp"
+		address = net.JoinHostPort("127.0.0.1", port)
 	}
 	var conn net.Conn
 	dial := func(ctx context.Context) (err error) {
@@ -85,23 +92,27 @@ func relay(ctx context.Context, port string, in io.Reader, out io.Writer) error 
 		return err
 	}
 	err := dial(ctx)
-	if err != nil && port == "" { // a container runs a moment before its program listens
-		err = await.Until(ctx, await.Condition{Name: "the program in the pod", Interval: 10 * time.Millisecond, Timeout: listenWithin}, dial)
+	if err != nil && port == "" { // the container is running shortly before the agent listens
+		err = await.Until(ctx, await.Condition{Name: "the agent to listen", Interval: 10 * time.Millisecond, Timeout: listenTimeout}, dial)
 	}
 	if err != nil {
 		return err
 	}
-	ended := make(chan error, 2) // one end is the end of both
-	go func() { _, err := io.Copy(conn, in); ended <- err }()
-	go func() { _, err := io.Copy(out, conn); ended <- err }()
+	done := make(chan error, 2) // stop when either direction finishes
+	pipe := func(dst io.Writer, src io.Reader) {
+		_, err := io.Copy(dst, src)
+		done <- err
+	}
+	go pipe(conn, in)
+	go pipe(out, conn)
 	select {
-	case err = <-ended:
+	case err = <-done:
 	case <-ctx.Done():
 	}
 	return errors.Join(err, conn.Close())
 }
 
-// serve answers Clients until the pod ends, and then gives etcd the time to stop.
+// serve handles Client requests until ctx is done, and then shuts etcd down gracefully.
 func serve(ctx context.Context) error {
 	listener, err := new(net.ListenConfig).Listen(ctx, "unix", socket)
 	if err != nil {
@@ -111,32 +122,33 @@ func serve(ctx context.Context) error {
 		return err
 	}
 	s := server{disk: folder.At(DiskDir)}
-	server := http.Server{Handler: s.handler(), ReadHeaderTimeout: time.Minute}
-	failed := make(chan error, 1)
-	go func() { failed <- server.Serve(listener) }()
+	httpServer := http.Server{Handler: s.handler(), ReadHeaderTimeout: time.Minute}
+	serveErr := make(chan error, 1)
+	go func() { serveErr <- httpServer.Serve(listener) }()
 	select {
-	case err = <-failed:
+	case err = <-serveErr:
 	case <-ctx.Done():
-		err = s.etcd.end(context.WithoutCancel(ctx))
+		err = s.etcd.stop(context.WithoutCancel(ctx))
 	}
-	return errors.Join(err, server.Close())
+	return errors.Join(err, httpServer.Close())
 }
 
+// server implements the agent's HTTP API.
 type server struct {
 	disk *folder.Disk
 	etcd etcd
 }
 
-// call answers a request; an error that wraps fs.ErrNotExist is 404, any other one 500.
-type call func(w http.ResponseWriter, r *http.Request) error
+// handlerFunc is an HTTP handler that returns an error. An error wrapping fs.ErrNotExist results in status 404, and any other in 500.
+type handlerFunc func(w http.ResponseWriter, r *http.Request) error
 
-func (c call) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	wrote := &writer{ResponseWriter: w}
-	err := c(wrote, r)
+func (f handlerFunc) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	tracker := &trackingWriter{ResponseWriter: w}
+	err := f(tracker, r)
 	switch {
 	case err == nil:
-	case wrote.begun:
-		panic(http.ErrAbortHandler) // so that what was sent is not taken for all
+	case tracker.written:
+		panic(http.ErrAbortHandler) // abort, so that the partial response does not look complete
 	case errors.Is(err, fs.ErrNotExist):
 		http.Error(w, err.Error(), http.StatusNotFound)
 	default:
@@ -144,34 +156,34 @@ func (c call) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// writer knows whether something was written.
-type writer struct {
+// trackingWriter records whether any part of the response has been written.
+type trackingWriter struct {
 	http.ResponseWriter
-	begun bool
+	written bool
 }
 
-func (w *writer) Write(p []byte) (int, error) {
-	w.begun = true
+func (w *trackingWriter) Write(p []byte) (int, error) {
+	w.written = true
 	return w.ResponseWriter.Write(p)
 }
 
 func (s *server) handler() http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("GET /list", call(s.list))
-	mux.Handle("GET /file", call(s.fetch))
-	mux.Handle("PUT /file", call(s.put))
-	mux.Handle("PUT /input", call(s.input))
-	mux.Handle("PUT /program", call(s.program))
-	mux.Handle("DELETE /data", call(s.unlink))
-	mux.Handle("POST /run", call(s.run))
-	mux.Handle("POST /start", call(s.start))
-	mux.Handle("POST /signal", call(s.signal))
-	mux.Handle("GET /exit", call(s.exit))
-	mux.Handle("POST /packets", call(s.packets))
+	mux.Handle("GET /list", handlerFunc(s.list))
+	mux.Handle("GET /file", handlerFunc(s.fetch))
+	mux.Handle("PUT /file", handlerFunc(s.put))
+	mux.Handle("PUT /input", handlerFunc(s.input))
+	mux.Handle("PUT /program", handlerFunc(s.program))
+	mux.Handle("DELETE /data", handlerFunc(s.unlink))
+	mux.Handle("POST /run", handlerFunc(s.run))
+	mux.Handle("POST /start", handlerFunc(s.start))
+	mux.Handle("POST /signal", handlerFunc(s.signal))
+	mux.Handle("GET /exit", handlerFunc(s.exit))
+	mux.Handle("POST /packets", handlerFunc(s.packets))
 	return mux
 }
 
-// list answers with the names of all files in the data directory.
+// list responds with the names of all files in the data directory.
 func (s *server) list(w http.ResponseWriter, r *http.Request) error {
 	names := []string{}
 	err := folder.Walk(r.Context(), s.disk.Data(), func(name string, info fs.FileInfo) error {
@@ -202,7 +214,7 @@ func (s *server) program(_ http.ResponseWriter, r *http.Request) error {
 	return save(filepath.Join(binDir, filepath.Base(r.URL.Query().Get("name"))), 0o755, r.Body)
 }
 
-// save writes a file, and makes its folder.
+// save writes a file, creating its directory if necessary.
 func save(path string, mode fs.FileMode, content io.Reader) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -215,7 +227,7 @@ func save(path string, mode fs.FileMode, content io.Reader) error {
 	return errors.Join(err, file.Close())
 }
 
-// InputPath is where a program finds the input of this name.
+// InputPath returns the path at which a command finds the named input file.
 func InputPath(name string) string { return filepath.Join(inputDir, filepath.Base(name)) }
 
 func (s *server) unlink(_ http.ResponseWriter, r *http.Request) error {
@@ -230,19 +242,19 @@ func (s *server) packets(w http.ResponseWriter, r *http.Request) error {
 	return packets.Serve(r.Context(), string(request), w)
 }
 
-// start places the files, and starts etcd.
+// start writes the node's files and starts etcd.
 func (s *server) start(_ http.ResponseWriter, r *http.Request) error {
-	var start startRequest
-	if err := json.NewDecoder(r.Body).Decode(&start); err != nil {
+	var request startRequest
+	if err := json.NewDecoder(r.Body).Decode(&request); err != nil {
 		return err
 	}
 	if err := os.RemoveAll(FilesDir); err != nil {
 		return err
 	}
-	for name, content := range start.Files {
+	for name, content := range request.Files {
 		if err := save(filepath.Join(FilesDir, filepath.Base(name)), 0o600, bytes.NewReader(content)); err != nil {
-			return fmt.Errorf("place file: %w", err)
+			return fmt.Errorf("write node file: %w", err)
 		}
 	}
-	return s.etcd.start(start.Args)
+	return s.etcd.start(request.Args)
 }
