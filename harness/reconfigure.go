@@ -208,6 +208,7 @@ func (c *Cluster) Remove(ctx context.Context, via, name string, timeout time.Dur
 	return remaining, nil
 }
 
+// dial returns a client for the named member. Dial errors other than a failed login wrap ErrRuntime.
 func (c *Cluster) dial(ctx context.Context, name string) (*clientv3.Client, error) {
 	m, err := c.Member(name)
 	if err != nil {
