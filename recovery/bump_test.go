@@ -6,17 +6,19 @@ import (
 	"testing"
 )
 
-func TestABumpIsBounded(t *testing.T) {
+func TestBumpLimits(t *testing.T) {
 	plain := goodSource(SavedSnapshot, "/s") // restore point 7
 	high := Source{Kind: DBCopy, Path: "/d", SHA256: "00ff", RestorePoint: MaxRevision, LastRecord: MaxRevision}
-	nanoseconds, last := high, high
-	nanoseconds.LastRecord, last.LastRecord = 1_800_000_000_000_000_000, 1<<62
+	nanoseconds := high
+	last := high
+	nanoseconds.LastRecord = 1_800_000_000_000_000_000
+	last.LastRecord = 1 << 62
 	compacted := Source{Kind: DBCopy, Path: "/d", SHA256: "00ff", RestorePoint: 12, LastRecord: 7, Compacted: 12}
 	cases := []struct {
 		name  string
 		src   Source
 		opts  []PlanOption
-		start int64 // the revision that is predicted; 0 for ErrBadBump
+		start int64 // the expected revision; 0 for ErrBadBump
 	}{
 		{"none", plain, nil, 7},
 		{"1", plain, []PlanOption{WithBump(1)}, 8},
@@ -52,14 +54,14 @@ func TestABumpIsBounded(t *testing.T) {
 	}
 }
 
-// What no source can make possible is refused before there is one.
-func TestABumpIsCheckedWithoutASource(t *testing.T) {
+// A bump that is too large for any backup is rejected before a backup exists.
+func TestCheckBump(t *testing.T) {
 	for revisions, possible := range map[uint64]bool{
 		0: true, 1: true, 1e9: true, uint64(MaxRevision): true,
 		uint64(MaxRevision) + 1: false, math.MaxInt64: false, math.MaxUint64: false,
 	} {
 		if err := CheckBump(revisions); (err == nil) != possible || err != nil && !errors.Is(err, ErrBadBump) {
-			t.Errorf("%d: got %v", revisions, err)
+			t.Errorf("%d: got %v, want valid = %t", revisions, err, possible)
 		}
 	}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// Commands returns what a person would type to do the same by hand, quoted for a POSIX shell: for a RouteRestore one line for
-// each member, with the flags that etcdutl has had since 3.5, those of a bump since 3.5.10; otherwise one line for each step,
-// with the host behind it.
+// Commands returns the POSIX shell commands that perform the plan manually. For RouteRestore, there is one command per member, with flags
+// that etcdutl has supported since 3.5 (3.5.10 for a bump). For other recovery methods, there is one command per step, followed by a
+// comment with the host to run it on.
 func (p Plan) Commands() []string {
 	if len(p.Steps) == 0 {
 		return p.restoreCommands()
@@ -23,14 +23,16 @@ func (p Plan) Commands() []string {
 	return lines
 }
 
-// restoreCommands restores every member of the layout from the source.
+// restoreCommands returns the restore command for each member of the plan.
 func (p Plan) restoreCommands() []string {
 	lines := make([]string, 0, len(p.Members))
 	for _, member := range p.Members {
 		words := append([]string{p.Tool()}, p.restoreArgs(member, p.Source.Path)...)
 		for i, word := range words {
-			if words[i] = Quote(word); word == p.Source.Path {
+			if word == p.Source.Path {
 				words[i] = QuotePath(word)
+			} else {
+				words[i] = Quote(word)
 			}
 		}
 		lines = append(lines, strings.Join(words, " "))
@@ -46,10 +48,10 @@ func (p Plan) Tool() string {
 	return "etcdutl"
 }
 
-// restoreArgs are the arguments that restore this member from the source at this path.
-func (p Plan) restoreArgs(member MemberPlan, source string) []string {
+// restoreArgs returns the arguments that restore a member from the backup at backupPath.
+func (p Plan) restoreArgs(member MemberPlan, backupPath string) []string {
 	args := []string{
-		"snapshot", "restore", source,
+		"snapshot", "restore", backupPath,
 		"--name", member.Name,
 		"--initial-cluster", member.InitialCluster,
 		"--initial-cluster-token", string(p.Layout.Token),
@@ -75,5 +77,5 @@ func Quote(word string) string { return shell.Quote(word) }
 // QuotePath is like Quote, but also keeps commands from mistaking the path for a flag.
 func QuotePath(path string) string { return shell.Path(path) }
 
-// IsPrintable reports whether a terminal displays text as it is, on one line.
+// IsPrintable reports whether a terminal displays text unchanged and on one line.
 func IsPrintable(text string) bool { return shell.IsPrintable(text) }

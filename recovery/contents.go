@@ -1,19 +1,19 @@
 package recovery
 
-// Contents tells what offline.Extract found.
+// Contents summarizes the data that offline.Extract read from a backup.
 type Contents struct {
-	// HashKV is the hash at the restore point as a server started on the source computes it; with a bump the hash at
-	// offline.Extraction.BumpedTo, of what was live at the restore point and the placeholder of the bump. CompactRevision is the compaction
-	// point that it was computed with, -1 for none; hashes can be compared only if that is the same.
+	// HashKV is the hash that a server started on the backup computes at the restore point. With a bump, it is the hash at
+	// offline.Extraction.BumpedTo, which covers the keys that were live at the restore point and the bump's placeholder record.
 	//
-	// A server that itself compacted up to exactly the revision that it is asked for answers with the hash that it stored at
-	// the compaction, over the span before it (server/storage/mvcc/hash.go, HashByRev). Asked for revision 0, the latest, it
-	// computes.
-	HashKV          uint32 `json:"hashKV"`
-	CompactRevision int64  `json:"compactRevision"`
-	Records         int64  `json:"records"` // lines in History
-	Keys            int64  `json:"keys"`    // lines in Keyspace
-	Leases          int64  `json:"leases"`  // lines in Leases
-	// Kubernetes is nil unless an API server wrote what the source holds.
+	// If a server has itself compacted to exactly the requested revision, it returns the hash that it stored during that compaction, which
+	// covers the preceding range (server/storage/mvcc/hash.go, HashByRev). A request for revision 0, the latest, always computes a new hash.
+	HashKV uint32 `json:"hashKV"`
+	// CompactRevision is the compaction point that HashKV was computed with, or -1 if there is none. Two hashes are comparable only if their
+	// compaction points are equal.
+	CompactRevision int64 `json:"compactRevision"`
+	Records         int64 `json:"records"` // number of lines in the History file
+	Keys            int64 `json:"keys"`    // number of lines in the Keyspace file
+	Leases          int64 `json:"leases"`  // number of lines in the Leases file
+	// Kubernetes is nil unless the backup contains objects of a Kubernetes API server.
 	Kubernetes *Kubernetes `json:"kubernetes,omitempty"`
 }

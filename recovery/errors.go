@@ -9,58 +9,58 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// What offline.Check finds wrong with a source. All but ErrUnreadable prove that the source is bad, see ProvedBad.
+// Faults that offline.Check detects in a backup. All except ErrUnreadable prove that the backup is bad; see ProvedBad.
 var (
-	// ErrUnreadable means that the file could not be opened or read; nothing is proved about its content.
-	ErrUnreadable = errors.New("source is unreadable")
-	// ErrEmpty means that the file holds no bytes.
-	ErrEmpty = errors.New("source is empty")
-	// ErrNoHash means that a SavedSnapshot has no integrity hash: its size modulo 512 is not 32. That is how etcd itself
-	// tells (hasChecksum in etcdutl/snapshot/v3_snapshot.go).
-	ErrNoHash = errors.New("snapshot carries no integrity hash")
-	// ErrBadHash means that the integrity hash of a SavedSnapshot is not that of its content.
-	ErrBadHash = errors.New("integrity hash does not match")
-	// ErrNotBolt means that neither of the two meta pages of a bbolt file is valid.
+	// ErrUnreadable means that the file could not be opened or read. Its content may still be valid.
+	ErrUnreadable = errors.New("backup is unreadable")
+	// ErrEmpty means that the file contains no data.
+	ErrEmpty = errors.New("backup is empty")
+	// ErrNoHash means that a SavedSnapshot has no checksum: its size modulo 512 is not 32. etcd uses the same test (hasChecksum in
+	// etcdutl/snapshot/v3_snapshot.go).
+	ErrNoHash = errors.New("snapshot has no checksum")
+	// ErrBadHash means that the checksum of a SavedSnapshot does not match its content.
+	ErrBadHash = errors.New("checksum mismatch")
+	// ErrNotBolt means that neither of the file's two bbolt meta pages is valid.
 	ErrNotBolt = errors.New("not a bbolt database")
-	// ErrMisaligned means that the size is not a whole number of pages.
-	ErrMisaligned = errors.New("source has the wrong size")
-	// ErrTruncated means that the file ends before the last page that its meta page knows of.
-	ErrTruncated = errors.New("source is truncated")
-	// ErrBadStructure means that the pages, buckets or records do not make sense, up to ending the process that read them.
-	ErrBadStructure = errors.New("source is structurally damaged")
+	// ErrMisaligned means that the file size is not a multiple of the page size.
+	ErrMisaligned = errors.New("backup has the wrong size")
+	// ErrTruncated means that the file is shorter than its meta page specifies.
+	ErrTruncated = errors.New("backup is truncated")
+	// ErrBadStructure means that pages, buckets or records are invalid. This includes files that crash the process that reads them.
+	ErrBadStructure = errors.New("backup is corrupt")
 )
 
-// ErrNoSpace means that a file system is too small for what is to be made on it.
-var ErrNoSpace = errors.New("too little free space")
+// ErrNoSpace means that a file system does not have enough free space.
+var ErrNoSpace = errors.New("not enough free space")
 
-// ErrSourceChanged means that the file is no longer the one that was checked.
-var ErrSourceChanged = errors.New("source changed after it was checked")
+// ErrSourceChanged means that the backup file was modified or replaced after it was checked.
+var ErrSourceChanged = errors.New("backup changed after it was checked")
 
-// SourceError tells what is wrong with one source.
+// SourceError describes a problem with a backup.
 type SourceError struct {
 	Path  string
-	Fault error  // one of the sentinels of this package
-	Why   string // the observation behind it
-	Cause error  // nil, or what lies below: an error of the operating system, a *WorkerError
+	Fault error  // one of this package's sentinel errors
+	Why   string // the observation that shows the fault; may be empty
+	Cause error  // the underlying error, such as an operating system error or a *WorkerError; may be nil
 }
 
-// Error says what was tried, why it failed, and what to do next.
+// Error returns the path, the problem and the remedy, with unprintable characters escaped.
 func (e *SourceError) Error() string { return shell.Escape(e.text()) }
 
 func (e *SourceError) text() string {
-	if e.Fault == ErrNotBackup { //nolint:errorlint // a fault is one of the sentinels, never wrapped
-		if e.Why == "" { // a folder
+	if e.Fault == ErrNotBackup { //nolint:errorlint // Fault is never wrapped
+		if e.Why == "" { // the path is a directory
 			return strings.TrimSuffix("no etcd backup in "+e.Path+": "+e.Reason(), ": ")
 		}
 		return e.Path + " is " + e.Problem()
 	}
-	return "check source " + e.Path + ": " + e.Problem()
+	return "check backup " + e.Path + ": " + e.Problem()
 }
 
-// Problem is the error without the path.
+// Problem returns the error message without the path.
 func (e *SourceError) Problem() string {
-	if e.Fault == ErrNotBackup { //nolint:errorlint // see Error
-		return cmp.Or(e.Reason(), "without an etcd backup")
+	if e.Fault == ErrNotBackup { //nolint:errorlint // Fault is never wrapped
+		return cmp.Or(e.Reason(), "no etcd backup found")
 	}
 	text := e.Fault.Error()
 	if reason := e.Reason(); reason != "" {
@@ -72,49 +72,50 @@ func (e *SourceError) Problem() string {
 // Unwrap returns the fault and the cause.
 func (e *SourceError) Unwrap() []error { return []error{e.Fault, e.Cause} }
 
-// Reason says why, without the path, the fault and what to do; empty if there is nothing to say beyond the fault.
+// Reason returns the details of the fault, based on Why and Cause. It is empty if there are none.
 func (e *SourceError) Reason() string {
 	if e.Cause == nil {
 		return e.Why
 	}
-	cause := strings.TrimPrefix(e.Cause.Error(), e.Fault.Error()+": ") // which it may wrap
+	cause := strings.TrimPrefix(e.Cause.Error(), e.Fault.Error()+": ") // Cause may wrap Fault
 	if e.Why == "" {
 		return cause
 	}
 	return e.Why + ": " + cause
 }
 
-// Next says what to do about it.
+// Next returns the remedy.
 func (e *SourceError) Next() string {
-	//nolint:errorlint // a fault is one of the sentinels, never wrapped
+	//nolint:errorlint // Fault is never wrapped
 	switch e.Fault {
 	case ErrUnreadable:
 		if errors.Is(e.Cause, fs.ErrPermission) {
-			return "run etcd-drill as the owner of the file, or with sudo"
+			return "run etcd-drill as the file's owner or with sudo"
 		}
-		return "check that the file exists, is a regular file and can be read"
+		return "check that the file exists, is a regular file and is readable"
 	case ErrNoHash:
-		return "save again, or treat the file as a db copy if it is one"
+		return "save a new snapshot or, if the file is a copy of member/snap/db, check it as a database copy"
 	case ErrMisaligned:
 		return "copy it again, or use another backup"
 	case ErrSourceChanged:
-		return "check it again and make a new plan"
+		return "check the backup again and create a new plan"
 	case ErrEndedEarly:
-		return "check whether the program before the pipe failed (set -o pipefail), and try again"
+		return "check whether the command that writes to the pipe failed (set -o pipefail), then try again"
 	case ErrInUse:
-		return "wait until it is complete; to back up a running member, save a snapshot"
+		return "wait until the file is complete or, to back up a running member, save a snapshot"
 	case ErrTooLarge:
-		return "allow more with --max-unpacked if you trust it"
+		return "if you trust the file, raise the limit with --max-unpacked"
 	case ErrBadHash:
-		return otherBackup + "; if there is none, try etcdutl snapshot restore --skip-hash-check: nothing then proves the values"
+		return otherBackup + ". As a last resort, try `etcdutl snapshot restore --skip-hash-check`, which may restore corrupt values"
 	default:
 		return otherBackup
 	}
 }
 
-const otherBackup = "use another backup, which etcd-drill inspect finds, or the db file of another member"
+// otherBackup is the remedy for a corrupt backup. The inspect command matches its first three words to remove it from messages.
+const otherBackup = "use another backup (run `etcd-drill inspect DIR` to find one) or another member's db file"
 
-// ProvedBad reports whether the error proves that a source is damaged, as opposed to one that could not be examined.
+// ProvedBad reports whether err proves that a backup is corrupt, rather than that it could not be checked.
 func ProvedBad(err error) bool {
 	for _, fault := range []error{
 		ErrEmpty, ErrNoHash, ErrBadHash, ErrNotBolt, ErrMisaligned, ErrTruncated, ErrBadStructure, ErrBadArchive,
@@ -126,16 +127,23 @@ func ProvedBad(err error) bool {
 	return false
 }
 
-// FaultNames are the words for the faults of sources, by which workers name them.
+// FaultNames returns the faults that a worker process can report, keyed by the names that identify them in its response.
 func FaultNames() map[string]error {
 	return map[string]error{
-		"unreadable": ErrUnreadable, "empty": ErrEmpty, "no-hash": ErrNoHash, "bad-hash": ErrBadHash, "not-bolt": ErrNotBolt,
-		"misaligned": ErrMisaligned, "truncated": ErrTruncated, "bad-structure": ErrBadStructure,
-		"source-changed": ErrSourceChanged, "not-backup": ErrNotBackup,
+		"unreadable":     ErrUnreadable,
+		"empty":          ErrEmpty,
+		"no-hash":        ErrNoHash,
+		"bad-hash":       ErrBadHash,
+		"not-bolt":       ErrNotBolt,
+		"misaligned":     ErrMisaligned,
+		"truncated":      ErrTruncated,
+		"bad-structure":  ErrBadStructure,
+		"source-changed": ErrSourceChanged,
+		"not-backup":     ErrNotBackup,
 	}
 }
 
-// FaultName is the word for a fault; empty for what is none.
+// FaultName returns the key of a fault in FaultNames, or "" for any other error.
 func FaultName(fault error) string {
 	for name, known := range FaultNames() {
 		if errors.Is(fault, known) {
@@ -145,23 +153,22 @@ func FaultName(fault error) string {
 	return ""
 }
 
-// Why a backup is not taken as it was handed over. Only ErrBadArchive proves that it is bad.
+// Faults that are detected while a backup is located and extracted. Only ErrBadArchive proves that the backup is bad.
 var (
-	// ErrNotBackup means that no etcd database was recognised. SourceError.Why completes the sentence "FILE is ...", with what to do; it is
-	// empty for a folder without a backup.
-	// It proves nothing: the file may be encrypted, for example.
+	// ErrNotBackup means that no etcd database was recognized. The file may still contain one, for example if it is encrypted. SourceError.Why
+	// completes the sentence "FILE is ..." and includes the remedy. It is empty for a directory without a backup.
 	ErrNotBackup = errors.New("not an etcd backup")
-	// ErrBadArchive means that an etcd database is packed in a file that is damaged or too short.
-	ErrBadArchive = errors.New("archive is damaged")
-	// ErrCopiedAsText is returned by nothing any more.
+	// ErrBadArchive means that the archive or compressed file that contains the database is corrupt or truncated.
+	ErrBadArchive = errors.New("archive is corrupt")
+	// ErrCopiedAsText is never returned.
 	//
-	// Deprecated: a copy that was changed has a wrong hash, ErrBadHash.
-	ErrCopiedAsText = errors.New("damaged because it was copied as text")
-	// ErrTooLarge means that a backup unpacks to more than was allowed.
-	ErrTooLarge = errors.New("backup is larger than allowed")
-	// ErrEndedEarly means that a stream ended before the backup in it did. This proves nothing against the backup: the program before the
-	// pipe may have failed.
+	// Deprecated: a modified copy is reported as ErrBadHash.
+	ErrCopiedAsText = errors.New("backup is corrupt because it was copied as text")
+	// ErrTooLarge means that the extracted backup exceeds the size limit.
+	ErrTooLarge = errors.New("backup is too large")
+	// ErrEndedEarly means that a stream ended in the middle of the backup. The backup itself may be valid, because the command that writes to
+	// the pipe may have failed.
 	ErrEndedEarly = errors.New("input ended early")
 	// ErrInUse means that a backup is still being written, or is the database of a running member.
-	ErrInUse = errors.New("source is being written to")
+	ErrInUse = errors.New("backup is being written to")
 )

@@ -7,25 +7,26 @@ import (
 )
 
 type (
-	// Kubernetes counts the objects of API servers in a source.
+	// Kubernetes counts the Kubernetes objects in a backup.
 	Kubernetes = ledger.Kubernetes
-	// KubernetesCluster is what one API server keeps below its --etcd-prefix.
+	// KubernetesCluster counts the objects that one API server stores under its --etcd-prefix.
 	KubernetesCluster = ledger.KubernetesCluster
 	// Resource counts the objects of one kind.
 	Resource = ledger.Resource
 )
 
-// DefaultPrefixes are those below which API servers keep their objects unless --etcd-prefix names another: of Kubernetes, and of OpenShift.
+// DefaultPrefixes returns the default --etcd-prefix values of the Kubernetes and OpenShift API servers.
 func DefaultPrefixes() []string { return []string{"/registry", "/kubernetes.io", "/openshift.io"} }
 
-// ResourceOf returns the resource of a key without its prefix, which is not always the API server's own word for it (its
-// pkg/registry/core/rest/storage_core.go and pkg/kubeapiserver/default_storage_factory_builder.go).
+// ResourceOf returns the Kubernetes resource name for an etcd key whose prefix has been removed. Some resources are stored under a
+// different name, such as "minions" for nodes (see pkg/registry/core/rest/storage_core.go and
+// pkg/kubeapiserver/default_storage_factory_builder.go in Kubernetes).
 func ResourceOf(key string) string {
 	parts := strings.Split(key, "/")
 	switch {
 	case parts[0] == "services" && len(parts) > 1 && parts[1] == "endpoints":
 		return "endpoints"
-	case strings.Contains(parts[0], ".") && len(parts) > 2: // a group, and then the resource
+	case strings.Contains(parts[0], ".") && len(parts) > 2: // GROUP/RESOURCE/...
 		return parts[1] + "." + parts[0]
 	case parts[0] == "minions":
 		return "nodes"

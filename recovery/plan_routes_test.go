@@ -31,16 +31,16 @@ func routePlans(t *testing.T) map[Route]Plan {
 	return plans
 }
 
-func TestRoutesAreWhatAPersonWouldType(t *testing.T) {
+func TestRouteCommands(t *testing.T) {
 	for route, plan := range routePlans(t) {
 		t.Run(string(route), func(t *testing.T) {
 			about := "# " + route.Text() + "\n# loses " + route.Loses() + "\n"
-			areGolden(t, string(route), about+strings.Join(plan.Commands(), "\n")+"\n")
+			checkGolden(t, string(route), about+strings.Join(plan.Commands(), "\n")+"\n")
 		})
 	}
 }
 
-func TestRoutesSayWhichClusterTheyLeadTo(t *testing.T) {
+func TestRoutesPredictClusterID(t *testing.T) {
 	old := oldLayout()
 	for route, plan := range routePlans(t) {
 		if plan.Route != route || !route.Known() {
@@ -57,67 +57,69 @@ func TestRoutesSayWhichClusterTheyLeadTo(t *testing.T) {
 	seed := routePlans(t)[RouteSeed]
 	alone := harness.Layout{Token: "drill-0123456789abcdef", Seats: old.Seats[:1]}
 	if seed.ClusterID != alone.ClusterID() || seed.ClusterID == (harness.Layout{Token: alone.Token, Seats: old.Seats}).ClusterID() {
-		t.Errorf("the seed is a cluster of its own, %s", seed.ClusterID)
+		t.Errorf("got cluster ID %s, want the single-member cluster's ID %s", seed.ClusterID, alone.ClusterID())
 	}
 }
 
-func TestRoutesThatAreClosed(t *testing.T) {
+func TestImpossibleRoutes(t *testing.T) {
 	old := oldLayout()
 	for name, c := range map[string]struct {
-		plan func() (Plan, error)
-		want error
-		says string
+		plan    func() (Plan, error)
+		want    error
+		message string
 	}{
-		"force a stranger": {func() (Plan, error) { return NewForcePlan(old, "m9") }, ErrNoSurvivor, "m9"},
+		"force an unknown member": {func() (Plan, error) { return NewForcePlan(old, "m9") }, ErrNoSurvivor, "m9"},
 		"replace a majority": {
 			func() (Plan, error) { return NewReplacePlan(old, []string{"m1", "m3"}) }, ErrNoQuorum, "use restore or force-new-cluster",
 		},
-		"replace a stranger": {func() (Plan, error) { return NewReplacePlan(old, []string{"m9"}) }, ErrBadLayout, "m9"},
-		"restart a minority": {func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, nil) }, ErrNoQuorum, "1 of 3"},
+		"replace an unknown member": {func() (Plan, error) { return NewReplacePlan(old, []string{"m9"}) }, ErrBadLayout, "m9"},
+		"restart a minority":        {func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, nil) }, ErrNoQuorum, "1 of 3"},
 		"restart one twice": {
-			func() (Plan, error) { return NewRestartPlan(old, []string{"m2", "m2"}, nil) }, ErrBadLayout, `"m2" is named twice`,
+			func() (Plan, error) { return NewRestartPlan(old, []string{"m2", "m2"}, nil) }, ErrBadLayout, `"m2" is listed twice`,
 		},
-		"restart who runs": {
-			func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, []string{"m2"}) }, ErrBadLayout, `"m2" is named twice`,
+		"restart a running member": {
+			func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, []string{"m2"}) }, ErrBadLayout, `"m2" is listed twice`,
 		},
-		"restart beside a stranger": {
-			func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, []string{"m9"}) }, ErrBadLayout, `no member "m9"`,
+		"restart with an unknown running member": {
+			func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, []string{"m9"}) }, ErrBadLayout, `unknown member "m9"`,
 		},
 		"replace one twice": {
-			func() (Plan, error) { return NewReplacePlan(old, []string{"m2", "m2"}) }, ErrBadLayout, `"m2" is named twice`,
+			func() (Plan, error) { return NewReplacePlan(old, []string{"m2", "m2"}) }, ErrBadLayout, `"m2" is listed twice`,
 		},
 		"seed the old token": {
 			func() (Plan, error) { return NewSeedPlan(goodSource(DBCopy, "/x"), old, old.Token) }, ErrTokenReused, "etcd-cluster",
 		},
 		"seed without source": {func() (Plan, error) { return NewSeedPlan(Source{}, old, "t") }, ErrNoSource, "Check"},
-		"seed nobody":         {func() (Plan, error) { return NewSeedPlan(goodSource(DBCopy, "/x"), old, "t", WithSeats()) }, ErrBadLayout, ""},
+		"seed without members": {
+			func() (Plan, error) { return NewSeedPlan(goodSource(DBCopy, "/x"), old, "t", WithSeats()) }, ErrBadLayout, "",
+		},
 		"seed with a later name twice": {
 			func() (Plan, error) {
 				return NewSeedPlan(goodSource(DBCopy, "/x"), old, "t", WithSeats(old.Seats[0], old.Seats[1], old.Seats[1]))
-			}, ErrBadLayout, "twice",
+			}, ErrBadLayout, "same name",
 		},
 	} {
-		if plan, err := c.plan(); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: got %+v, %v", name, plan, err)
+		if plan, err := c.plan(); !errors.Is(err, c.want) || !strings.Contains(err.Error(), c.message) {
+			t.Errorf("%s: got %+v, %v; want %v with %q", name, plan, err, c.want, c.message)
 		}
 	}
 }
 
-func TestEveryRouteSaysWhatItDoesAndCosts(t *testing.T) {
+func TestRouteTraits(t *testing.T) {
 	seen := map[string]Route{}
 	for _, route := range Routes() {
 		if route.Text() == "" || route.Loses() == "" {
-			t.Errorf("%s says nothing", route)
+			t.Errorf("%s has an empty description", route)
 		}
 		if other, taken := seen[route.Text()]; taken {
-			t.Errorf("%s and %s say the same", route, other)
+			t.Errorf("%s and %s have the same description", route, other)
 		}
 		seen[route.Text()] = route
 	}
 	if Route("tape").Known() || !slices.Contains(Routes(), RouteForce) {
-		t.Error("known routes are not those that are listed")
+		t.Error("Known and Routes disagree")
 	}
 	if RouteForce.NeedsSource() || !RouteSeed.NeedsSource() || !RouteReplace.LosesNothing() || RouteForce.LosesNothing() {
-		t.Error("the rules of the routes are mixed up")
+		t.Error("NeedsSource or LosesNothing is wrong for a recovery method")
 	}
 }

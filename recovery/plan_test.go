@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-var update = flag.Bool("update", false, "renew the golden files")
+var update = flag.Bool("update", false, "update the golden files")
 
 func goodSource(kind Kind, path string) Source {
 	return Source{Kind: kind, Path: path, SHA256: "00ff", RestorePoint: 7, LastRecord: 7}
@@ -28,8 +28,8 @@ func oldLayout() harness.Layout {
 	}}
 }
 
-func TestCommandsAreWhatAPersonWouldType(t *testing.T) {
-	for name, asked := range map[string]struct {
+func TestRestoreCommands(t *testing.T) {
+	for name, c := range map[string]struct {
 		source Source
 		opts   []PlanOption
 	}{
@@ -38,17 +38,17 @@ func TestCommandsAreWhatAPersonWouldType(t *testing.T) {
 		"bump":     {goodSource(SavedSnapshot, "/backup/etcd.db"), []PlanOption{WithBump(1_000_000_000)}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			plan, err := NewPlan(asked.source, oldLayout(), "drill-0123456789abcdef", asked.opts...)
+			plan, err := NewPlan(c.source, oldLayout(), "drill-0123456789abcdef", c.opts...)
 			if err != nil {
 				t.Fatal(err)
 			}
-			areGolden(t, name, strings.Join(plan.Commands(), "\n")+"\n")
+			checkGolden(t, name, strings.Join(plan.Commands(), "\n")+"\n")
 		})
 	}
 }
 
-// areGolden compares commands with the golden file of this name.
-func areGolden(t *testing.T, name, got string) {
+// checkGolden compares commands with the named golden file.
+func checkGolden(t *testing.T, name, got string) {
 	t.Helper()
 	golden := filepath.Join("testdata", "commands-"+name+".golden")
 	if *update {
@@ -70,7 +70,7 @@ func TestQuoteSurvivesAShell(t *testing.T) {
 	}
 }
 
-func TestTheNameOfAFileSurvivesAShell(t *testing.T) {
+func TestQuotePathSurvivesAShell(t *testing.T) {
 	for _, path := range []string{"-last.db", "my\nbackup", "a'\\\tb\x1b[31m", "caf\xe9.db", "копия.db"} {
 		quoted := QuotePath(path)
 		out, err := exec.Command("bash", "-c", "printf %s "+quoted).Output()
@@ -80,7 +80,7 @@ func TestTheNameOfAFileSurvivesAShell(t *testing.T) {
 	}
 }
 
-func TestAPlanPredictsWhatTheLayoutSays(t *testing.T) {
+func TestNewPlanPredictsIDs(t *testing.T) {
 	old := oldLayout()
 	plan, err := NewPlan(goodSource(DBCopy, "/db"), old, "fresh", WithDataDir(func(m string) string { return "/var/" + m }))
 	if err != nil {
@@ -88,7 +88,7 @@ func TestAPlanPredictsWhatTheLayoutSays(t *testing.T) {
 	}
 	want := harness.Layout{Token: "fresh", Seats: old.Seats}
 	if !reflect.DeepEqual(plan.Layout, want) || plan.ClusterID != want.ClusterID() || !plan.SkipHashCheck {
-		t.Errorf("got %+v", plan)
+		t.Errorf("got %+v, want layout %+v and SkipHashCheck", plan, want)
 	}
 	for i, member := range plan.Members {
 		seat := old.Seats[i]
@@ -104,12 +104,13 @@ func TestAPlanPredictsWhatTheLayoutSays(t *testing.T) {
 	unhashed.HashSkipped = true
 	smaller, err := NewPlan(unhashed, old, "fresh", WithSeats(old.Seats[0]))
 	if err != nil || len(smaller.Members) != 1 || !smaller.SkipHashCheck {
-		t.Errorf("got %+v, %v", smaller, err)
+		t.Errorf("got %+v, %v; want one member and SkipHashCheck", smaller, err)
 	}
 }
 
-func TestAPlanRefuses(t *testing.T) {
-	old, good := oldLayout(), goodSource(SavedSnapshot, "/s")
+func TestNewPlanErrors(t *testing.T) {
+	old := oldLayout()
+	good := goodSource(SavedSnapshot, "/s")
 	known := good
 	known.Members = []ledger.MemberSeat{{ID: harness.Layout{Token: "other"}.MemberID(old.Seats[1])}}
 	seats := func(s ...harness.Seat) PlanOption { return WithSeats(s...) }
@@ -133,9 +134,9 @@ func TestAPlanRefuses(t *testing.T) {
 		{"URL twice", good, "t", seats(old.Seats[0], harness.Seat{Name: "m9", PeerURL: old.Seats[0].PeerURL}), ErrBadLayout},
 		{"URL is no URL", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "m1:2380"}), ErrBadLayout},
 		{"two URLs", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "http://m1:2380,http://m1:2381"}), ErrBadLayout},
-		{"name is longer than that of a file", good, "t",
+		{"name too long for a directory", good, "t",
 			seats(harness.Seat{Name: strings.Repeat("m", 300), PeerURL: "http://m1:2380"}), ErrBadLayout},
-		{"name leaves the folder", good, "t", seats(harness.Seat{Name: "../m1", PeerURL: "http://m1:2380"}), ErrBadLayout},
+		{"name escapes the directory", good, "t", seats(harness.Seat{Name: "../m1", PeerURL: "http://m1:2380"}), ErrBadLayout},
 		{"URL without port", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "http://m1"}), ErrBadLayout},
 		{"URL read differently", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "HTTP://m1:2380"}), ErrBadLayout},
 	}
@@ -160,7 +161,7 @@ func manySeats(n int) []harness.Seat {
 	return seats
 }
 
-func TestCommandsNameASeparateLog(t *testing.T) {
+func TestCommandsWithSeparateWAL(t *testing.T) {
 	plan, err := NewPlan(goodSource(SavedSnapshot, "/backup/etcd.db"), oldLayout(), "fresh",
 		WithSeparateWAL(func(member string) string { return "/wal/" + member }))
 	if err != nil {

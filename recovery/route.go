@@ -1,78 +1,89 @@
 package recovery
 
-// Route names a way back from a disaster.
+// Route is a recovery method.
 type Route string
 
-// The routes.
+// The recovery methods.
 const (
-	// RouteRestore restores every member from one source and starts a new logical cluster on them.
+	// RouteRestore restores every member from the same backup and starts them as a new cluster.
 	RouteRestore Route = "restore"
-	// RouteSeed restores one member from a source, as a new cluster of one, and adds the others to it.
+	// RouteSeed restores one member from a backup as a new single-member cluster, then adds the other members.
 	RouteSeed Route = "seed"
-	// RouteForce starts one member that kept its data with --force-new-cluster, and adds the others anew.
+	// RouteForce starts one member on its existing data with --force-new-cluster, then re-adds the other members.
 	RouteForce Route = "force-new-cluster"
-	// RouteReplace removes members that are lost while the quorum lives, and adds others in their place.
+	// RouteReplace replaces lost members while the cluster still has quorum.
 	RouteReplace Route = "replace"
-	// RouteRestart starts the members again on the data that they have.
+	// RouteRestart restarts the members on their existing data.
 	RouteRestart Route = "restart"
 )
 
-// Routes lists all routes.
+// Routes returns all recovery methods.
 func Routes() []Route {
 	return []Route{RouteRestore, RouteSeed, RouteForce, RouteReplace, RouteRestart}
 }
 
-// Known tells whether this is a route.
-func (r Route) Known() bool { return r.rules().text != "" }
+// Known reports whether r is one of Routes.
+func (r Route) Known() bool { return r.traits().text != "" }
 
-// Text says in a sentence what is done.
-func (r Route) Text() string { return r.rules().text }
+// Text returns a one-line description of the recovery method.
+func (r Route) Text() string { return r.traits().text }
 
-// KeepsCluster tells whether the cluster ID must stay what it was. Where it does, nothing in the ID tells an old member from a
-// new one: the removed ones are told by their peers (HTTP 410), and only as long as a peer is there that knows.
-func (r Route) KeepsCluster() bool { return r.rules().keeps }
+// KeepsCluster reports whether the recovery method preserves the cluster ID. If it does, the ID cannot distinguish old members from new
+// ones. A removed member is then rejected (with HTTP 410) only by peers that know about its removal.
+func (r Route) KeepsCluster() bool { return r.traits().keepsCluster }
 
-// NeedsSource tells whether the route starts from a backup.
-func (r Route) NeedsSource() bool { return r.rules().source }
+// NeedsSource reports whether the recovery method restores a backup.
+func (r Route) NeedsSource() bool { return r.traits().needsBackup }
 
-// Loses says in a sentence which acknowledged writes the route costs.
-func (r Route) Loses() string { return r.rules().loses }
+// Loses describes the acknowledged writes that the recovery method loses.
+func (r Route) Loses() string { return r.traits().loses }
 
-// LosesNothing tells whether a single acknowledged write that is missing is damage.
-func (r Route) LosesNothing() bool { return r.rules().lossless }
+// LosesNothing reports whether the recovery method must preserve every acknowledged write.
+func (r Route) LosesNothing() bool { return r.traits().lossless }
 
-type routeRules struct {
-	text, loses             string
-	keeps, source, lossless bool
+// routeTraits contains the properties of a recovery method.
+type routeTraits struct {
+	text         string
+	loses        string
+	keepsCluster bool
+	needsBackup  bool
+	lossless     bool
 }
 
-func (r Route) rules() routeRules {
+func (r Route) traits() routeTraits {
 	switch r {
 	case RouteRestore:
-		return routeRules{
-			text: "restore every member from the backup", source: true,
-			loses: "every write after the restore point",
+		return routeTraits{
+			text:        "restore every member from the backup",
+			needsBackup: true,
+			loses:       "every write after the restore point",
 		}
 	case RouteSeed:
-		return routeRules{
-			text: "restore one member from the backup, then add the others", source: true,
-			loses: "every write after the restore point",
+		return routeTraits{
+			text:        "restore one member from the backup, then add the others",
+			needsBackup: true,
+			loses:       "every write after the restore point",
 		}
 	case RouteForce:
-		return routeRules{
-			text: "start one surviving member with --force-new-cluster, then add the other members", keeps: true,
-			loses: "the writes that the surviving member did not know to be committed",
+		return routeTraits{
+			text:         "start one surviving member with --force-new-cluster, then add the other members",
+			keepsCluster: true,
+			loses:        "the writes that the surviving member did not know to be committed",
 		}
 	case RouteReplace:
-		return routeRules{
-			text: "remove the lost members and add new ones", keeps: true, lossless: true,
-			loses: "nothing, because the quorum is alive",
+		return routeTraits{
+			text:         "remove the lost members and add new ones",
+			keepsCluster: true,
+			lossless:     true,
+			loses:        "nothing, because the cluster still has quorum",
 		}
 	case RouteRestart:
-		return routeRules{
-			text: "restart the members on their data", keeps: true, lossless: true,
-			loses: "nothing, because the write-ahead logs of a quorum contain every acknowledged write",
+		return routeTraits{
+			text:         "restart the members on their data",
+			keepsCluster: true,
+			lossless:     true,
+			loses:        "nothing, because the write-ahead logs of a quorum contain every acknowledged write",
 		}
 	}
-	return routeRules{}
+	return routeTraits{}
 }

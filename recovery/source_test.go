@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestSourcesAreSortedByRevisionAndThenByHash(t *testing.T) {
+func TestBetter(t *testing.T) {
 	sources := []Source{
 		{Path: "monday", Kind: SavedSnapshot, RestorePoint: 5}, {Path: "copy", Kind: DBCopy, RestorePoint: 9},
 		{Path: "unverified", Kind: SavedSnapshot, HashSkipped: true, RestorePoint: 9},
@@ -22,9 +22,9 @@ func TestSourcesAreSortedByRevisionAndThenByHash(t *testing.T) {
 	}
 }
 
-func TestWhatNoRestoreBringsBackIsAWarning(t *testing.T) {
+func TestOtherWarningsIncludeV2Keys(t *testing.T) {
 	source := Source{V2Keys: 15, Warnings: []string{NoChecksum}}
-	if got := source.OtherWarnings(); len(got) != 1 || !strings.Contains(got[0], "about 15 keys of the v2 API would be lost") {
-		t.Errorf("got %q", got)
+	if got := source.OtherWarnings(); len(got) != 1 || !strings.Contains(got[0], "15 v2 API keys") {
+		t.Errorf("got %q, want one warning about 15 v2 API keys", got)
 	}
 }

@@ -6,35 +6,36 @@ import (
 	"strings"
 )
 
-// ErrWorkerDied means that a worker ended without an answer.
+// ErrWorkerDied means that a worker process exited without sending a response.
 var ErrWorkerDied = errors.New("worker died")
 
-// DeathKind names how a worker died.
+// DeathKind classifies how a worker process died.
 type DeathKind string
 
-// The ways to die. The first three are caused by the file that was read; the others prove nothing about it.
+// The kinds of worker death. The first three are caused by the file that the worker read. The others prove nothing about the file.
 const (
 	DeathPanic    DeathKind = "panic"
-	DeathFault    DeathKind = "memory-fault"   // SIGBUS or SIGSEGV: the file ends before a page that is mapped
-	DeathStack    DeathKind = "stack-overflow" // the tree of pages has a loop
-	DeathExit     DeathKind = "exit"           // for example after a Fatal of etcd's logger
-	DeathKilled   DeathKind = "killed"         // by a signal; the kernel sends SIGKILL when memory runs out
-	DeathNoMemory DeathKind = "out-of-memory"  // the kernel refused memory
-	DeathHang     DeathKind = "hang"           // there was no answer in time, so the worker was killed
+	DeathFault    DeathKind = "memory-fault"   // SIGBUS or SIGSEGV: a mapped page is beyond the end of the file
+	DeathStack    DeathKind = "stack-overflow" // the page tree contains a cycle
+	DeathExit     DeathKind = "exit"           // for example, after etcd logged a fatal error
+	DeathKilled   DeathKind = "killed"         // killed by a signal; the kernel sends SIGKILL when memory runs out
+	DeathNoMemory DeathKind = "out-of-memory"  // a memory allocation failed
+	DeathHang     DeathKind = "hang"           // the worker timed out and was killed
 )
 
-// WorkerError tells how a worker died.
+// WorkerError describes how a worker process died.
 type WorkerError struct {
-	Verb string // the task
+	Verb string // the worker's task, such as "check backup.db"
 	Kind DeathKind
-	How  string // how the process ended, for example "exit code 2"
-	// Last holds the last lines that it printed; a line in which Go's runtime gives the reason comes first.
+	How  string // the exit status, such as "exit status 2"
+	// Last contains the last lines of the worker's output. If the Go runtime printed a reason for the crash, that line comes first.
 	Last []string
-	// Cause is what ended the wait for a worker that hung: context.DeadlineExceeded, if that was the caller's.
+	// Cause is the reason why a hung worker was killed. It wraps context.DeadlineExceeded if the caller's deadline expired.
 	Cause error
 }
 
-// Error names the kind of death, how the process ended, and the reason that Go's runtime gave, or else all last lines.
+// Error returns the task, the kind of death, the exit status and the last output. If the file caused the crash, only the first line of Last
+// is included.
 func (e *WorkerError) Error() string {
 	text := fmt.Sprintf("%s: %v: %s (%s)", e.Verb, ErrWorkerDied, e.Kind, e.How)
 	lines := e.Last
@@ -42,7 +43,7 @@ func (e *WorkerError) Error() string {
 		lines = lines[:1]
 	}
 	if len(lines) > 0 {
-		text += "; it printed last: " + strings.Join(lines, " | ")
+		text += "; last output: " + strings.Join(lines, " | ")
 	}
 	return text
 }

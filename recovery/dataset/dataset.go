@@ -1,6 +1,6 @@
-// Package dataset makes the backups that benchmarks restore.
+// Package dataset generates the snapshots that benchmarks restore.
 //
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// Its released API remains compatible, but it is not intended for use outside this module.
 package dataset
 
 import (
@@ -20,8 +20,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Snapshot returns the path of a snapshot of about this size, as `etcdctl snapshot save` writes it, in this folder. It is made if it is
-// not there yet, which takes room for it twice. Keys and values are the same every time.
+// Snapshot returns the path of a snapshot in dir of about sizeBytes, in the format of `etcdctl snapshot save`. If the file does not exist,
+// Snapshot generates it, which temporarily requires twice that much space. Keys and values are deterministic.
 func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) (path string, err error) {
 	path = filepath.Join(dir, fmt.Sprintf("%d-value%d.db", sizeBytes, valueBytes))
 	if _, err := os.Stat(path); err == nil {
@@ -34,36 +34,38 @@ func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) 
 	if err := unix.Statfs(dir, &stat); err != nil {
 		return "", fmt.Errorf("measure free space of %s: %w", dir, err)
 	}
-	if free := int64(stat.Bavail) * int64(stat.Bsize); free < 2*sizeBytes { //nolint:unconvert // other types on other systems
-		return "", fmt.Errorf("make backup of %d bytes: %s has %d bytes free, twice the size is needed", sizeBytes, dir, free)
+	if free := int64(stat.Bavail) * int64(stat.Bsize); free < 2*sizeBytes { //nolint:unconvert // the field types vary by platform
+		return "", fmt.Errorf("generate snapshot: %s has %d bytes free, but %d are needed", dir, free, 2*sizeBytes)
 	}
-	making, err := os.MkdirTemp(dir, ".making-*")
+	tempDir, err := os.MkdirTemp(dir, ".making-*")
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(making)) }()
-	made := filepath.Join(making, "snapshot")
-	if err := save(ctx, filepath.Join(making, "db"), made, sizeBytes, valueBytes); err != nil {
-		return "", fmt.Errorf("make backup of %d bytes: %w", sizeBytes, err)
+	defer func() { err = errors.Join(err, os.RemoveAll(tempDir)) }()
+	tempFile := filepath.Join(tempDir, "snapshot")
+	if err := save(ctx, filepath.Join(tempDir, "db"), tempFile, sizeBytes, valueBytes); err != nil {
+		return "", fmt.Errorf("generate snapshot of %d bytes: %w", sizeBytes, err)
 	}
-	return path, os.Rename(made, path)
+	return path, os.Rename(tempFile, path)
 }
 
-// putsAtOnce is how many writes go into one transaction.
-const putsAtOnce = 1000
+// putsPerCommit is the number of writes per backend transaction.
+const putsPerCommit = 1000
 
-// save has etcd's own store write the keys to a database, and then the database and its hash to the file.
+// save fills a new database through etcd's MVCC store, then writes a snapshot of it, including the checksum, to path.
 func save(ctx context.Context, database, path string, sizeBytes int64, valueBytes int) (err error) {
 	lg := zap.NewNop()
 	config := backend.DefaultBackendConfig(lg)
-	config.Path, config.UnsafeNoFsync = database, true
+	config.Path = database
+	config.UnsafeNoFsync = true
 	be := backend.New(config)
 	defer func() { err = errors.Join(err, be.Close()) }()
 	store := mvcc.NewStore(lg, be, &lease.FakeLessor{}, mvcc.StoreConfig{})
 	defer func() { err = errors.Join(err, store.Close()) }()
-	values, value := rand.NewChaCha8([32]byte{}), make([]byte, valueBytes)
+	values := rand.NewChaCha8([32]byte{})
+	value := make([]byte, valueBytes)
 	for n := 0; be.SizeInUse() < sizeBytes; be.ForceCommit() {
-		for range putsAtOnce {
+		for range putsPerCommit {
 			values.Read(value) //nolint:errcheck // it never fails
 			store.Put(fmt.Appendf(nil, "/benchmark/%010d", n), value, lease.NoLease)
 			n++

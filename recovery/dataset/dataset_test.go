@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestASnapshotIsMadeOnceAndEndsWithItsHash(t *testing.T) {
+func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
 	const size = 4 << 20
 	dir := t.TempDir()
 	path, err := Snapshot(t.Context(), dir, size, 1024)
@@ -18,7 +18,8 @@ func TestASnapshotIsMadeOnceAndEndsWithItsHash(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	image, hash := content[:len(content)-sha256.Size], content[len(content)-sha256.Size:]
+	image := content[:len(content)-sha256.Size]
+	hash := content[len(content)-sha256.Size:]
 	if sum := sha256.Sum256(image); !bytes.Equal(hash, sum[:]) || len(image) < size || len(image) > 2*size {
 		t.Errorf("%d bytes, hash %x, want %x", len(image), hash, sum)
 	}
@@ -26,10 +27,10 @@ func TestASnapshotIsMadeOnceAndEndsWithItsHash(t *testing.T) {
 		t.Fatal(err)
 	}
 	again, err := Snapshot(t.Context(), dir, size, 1024)
-	if info, failed := os.Stat(path); err != nil || failed != nil || again != path || info.Size() != 0 {
-		t.Errorf("%s was made again as %s: %v, %v", path, again, err, failed)
+	if info, statErr := os.Stat(path); err != nil || statErr != nil || again != path || info.Size() != 0 {
+		t.Errorf("%s was regenerated as %s (errors: %v, %v), want it reused", path, again, err, statErr)
 	}
 	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 1 {
-		t.Errorf("%v, %v", entries, err)
+		t.Errorf("got %v, %v; want one file", entries, err)
 	}
 }

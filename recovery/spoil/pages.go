@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
-// inKeys changes the pages of the bucket "key", which must be several.
+// inKeys returns a function that modifies the pages of the "key" bucket. The bucket must span several pages.
 func inKeys(change func(boltpage.Keys)) func([]byte) ([]byte, error) {
-	return func(d []byte) ([]byte, error) {
-		keys, err := boltpage.Find(d)
+	return func(data []byte) ([]byte, error) {
+		keys, err := boltpage.Find(data)
 		if err != nil {
 			return nil, err
 		}
@@ -18,34 +18,34 @@ func inKeys(change func(boltpage.Keys)) func([]byte) ([]byte, error) {
 			return nil, boltpage.ErrTooSmall
 		}
 		change(keys)
-		return d, nil
+		return data, nil
 	}
 }
 
-// zeroInnerPage clears the header of a branch page.
-func zeroInnerPage(keys boltpage.Keys) { clear(keys.Root[:boltpage.HeaderBytes]) }
+// zeroBranchPage clears the header of a branch page.
+func zeroBranchPage(keys boltpage.Keys) { clear(keys.Root[:boltpage.HeaderBytes]) }
 
-// misleadInnerPage makes a branch page point behind the end of the database.
-func misleadInnerPage(keys boltpage.Keys) {
+// corruptBranchPointer makes a branch page point beyond the end of the database.
+func corruptBranchPointer(keys boltpage.Keys) {
 	binary.LittleEndian.PutUint64(keys.Root[boltpage.HeaderBytes+8:], 1<<30)
 }
 
-// misleadLeaf moves the first key of a leaf far outside of the file: a reader touches memory that is not there.
-func misleadLeaf(keys boltpage.Keys) {
+// corruptLeafOffset points the first key of a leaf far outside the file, so that a reader accesses unmapped memory.
+func corruptLeafOffset(keys boltpage.Keys) {
 	binary.LittleEndian.PutUint32(keys.Leaves[0][boltpage.HeaderBytes+4:], 0x7ffffff0)
 }
 
-// misplaceKey makes the second key of a leaf the lowest of all: its revision is then 0.
+// misplaceKey sets the revision of a leaf's second key to 0, which breaks the key order.
 func misplaceKey(keys boltpage.Keys) {
 	second, _, _ := keys.Leaves[0].Element(1)
 	clear(keys.Leaves[0][second : second+boltpage.RevisionBytes])
 }
 
-// flipValue changes one byte of a value, which no check of the structure can see.
-func flipValue(d []byte) ([]byte, error) {
-	keys, err := boltpage.Find(d)
+// flipValue changes one byte of a value, which structural checks cannot detect.
+func flipValue(data []byte) ([]byte, error) {
+	keys, err := boltpage.Find(data)
 	if err == nil && !slices.ContainsFunc(keys.Leaves, boltpage.Page.ChangeValue) {
 		err = boltpage.ErrTooSmall
 	}
-	return d, err
+	return data, err
 }

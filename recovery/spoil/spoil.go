@@ -1,9 +1,7 @@
-// Package spoil damages sources of a recovery, in the ways in which files are damaged in life: cut off, gone on, flipped,
-// overwritten. Only tests import it.
+// Package spoil corrupts etcd backups in realistic ways: truncation, appended data, flipped bits and overwritten pages. It operates on the
+// bytes of a real snapshot or database copy. Only tests import it.
 //
-// It works on the bytes of a saved snapshot or a db copy of a real etcd and knows nothing of what anybody makes of the result.
-//
-// What is released here stays, but nothing new is promised: programs of others use the public packages.
+// Its released API remains compatible, but it is not intended for use outside this module.
 package spoil
 
 import (
@@ -12,15 +10,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
-// Variant is one way to damage a source.
+// Variant is one way to corrupt a backup.
 type Variant struct {
 	Name string
-	// Spoil returns the damaged bytes. It may change those that it is given. The error says that the source holds nothing to do
-	// this to: the recipes want a few hundred keys.
+	// Spoil returns the corrupted bytes and may modify data in place. It returns an error if the backup is too small. Some variants need a few
+	// hundred keys.
 	Spoil func(data []byte) ([]byte, error)
 }
 
-// The names of the variants, for tables of what must come of them.
+// The variant names, for use in test tables.
 const (
 	Intact        = "intact"
 	Empty         = "empty"
@@ -44,33 +42,33 @@ const (
 	KeyOutOfOrder = "leaf key out of order"
 )
 
-// Variants returns all of them, the intact one first.
+// Variants returns all variants, starting with Intact.
 func Variants() []Variant {
 	return []Variant{
-		{Intact, func(d []byte) ([]byte, error) { return d, nil }},
+		{Intact, func(data []byte) ([]byte, error) { return data, nil }},
 		{Empty, func([]byte) ([]byte, error) { return nil, nil }},
-		{Bytes20, cut(func(int) int { return 20 })},
-		{Bytes100, cut(func(int) int { return 100 })},
-		{Half, cut(half)},
-		{HalfHashed, cut(func(n int) int { return half(n) + hashBytes })},
-		{NoTrailer, cut(func(n int) int { return n - hashBytes })},
+		{Bytes20, truncate(func(int) int { return 20 })},
+		{Bytes100, truncate(func(int) int { return 100 })},
+		{Half, truncate(half)},
+		{HalfHashed, truncate(func(n int) int { return half(n) + hashBytes })},
+		{NoTrailer, truncate(func(n int) int { return n - hashBytes })},
 		{LastPageGone, dropLastPage},
-		{OneByteMore, add(1)},
-		{Bytes512More, add(512)},
-		{Zeros, func(d []byte) ([]byte, error) { return make([]byte, len(d)), nil }},
-		{Random, func(d []byte) ([]byte, error) { _, err := rand.Read(d); return d, err }},
-		{TrailerBit, flip(func(n int) int { return n - 1 })},
+		{OneByteMore, appendZeros(1)},
+		{Bytes512More, appendZeros(512)},
+		{Zeros, func(data []byte) ([]byte, error) { return make([]byte, len(data)), nil }},
+		{Random, randomize},
+		{TrailerBit, flipBit(func(n int) int { return n - 1 })},
 		{ValueByte, flipValue},
-		{OneMeta, flip(func(int) int { return metaByte })},
+		{OneMeta, flipBit(func(int) int { return metaByte })},
 		{BothMetas, spoilBothMetas},
-		{PageZeroed, inKeys(zeroInnerPage)},
-		{PageMisleads, inKeys(misleadInnerPage)},
-		{KeyOffTheFile, inKeys(misleadLeaf)},
+		{PageZeroed, inKeys(zeroBranchPage)},
+		{PageMisleads, inKeys(corruptBranchPointer)},
+		{KeyOffTheFile, inKeys(corruptLeafOffset)},
 		{KeyOutOfOrder, inKeys(misplaceKey)},
 	}
 }
 
-// Of returns the variant of this name, and panics if there is none: the names are constants.
+// Of returns the named variant. It panics if name is not one of the constants.
 func Of(name string) Variant {
 	for _, v := range Variants() {
 		if v.Name == name {
@@ -82,51 +80,57 @@ func Of(name string) Variant {
 
 const (
 	pageBytes = 4096
-	hashBytes = 32 // behind a saved snapshot
-	metaByte  = 20 // within the fields of a meta page that its sum covers
+	hashBytes = 32 // size of a snapshot's trailing checksum
+	metaByte  = 20 // offset of a byte that a meta page's checksum covers
 )
 
+// half returns half of n, rounded down to a multiple of 512.
 func half(n int) int { return n / 1024 * 512 }
 
-func cut(to func(n int) int) func([]byte) ([]byte, error) {
-	return func(d []byte) ([]byte, error) {
-		if n := to(len(d)); n >= 0 && n < len(d) {
-			return d[:n], nil
+func randomize(data []byte) ([]byte, error) {
+	_, err := rand.Read(data)
+	return data, err
+}
+
+func truncate(newSize func(n int) int) func([]byte) ([]byte, error) {
+	return func(data []byte) ([]byte, error) {
+		if n := newSize(len(data)); n >= 0 && n < len(data) {
+			return data[:n], nil
 		}
 		return nil, boltpage.ErrTooSmall
 	}
 }
 
-func add(n int) func([]byte) ([]byte, error) {
-	return func(d []byte) ([]byte, error) { return append(d, make([]byte, n)...), nil }
+func appendZeros(n int) func([]byte) ([]byte, error) {
+	return func(data []byte) ([]byte, error) { return append(data, make([]byte, n)...), nil }
 }
 
-func flip(at func(n int) int) func([]byte) ([]byte, error) {
-	return func(d []byte) ([]byte, error) {
-		i := at(len(d))
-		if i < 0 || i >= len(d) {
+func flipBit(offset func(n int) int) func([]byte) ([]byte, error) {
+	return func(data []byte) ([]byte, error) {
+		i := offset(len(data))
+		if i < 0 || i >= len(data) {
 			return nil, boltpage.ErrTooSmall
 		}
-		d[i] ^= 1
-		return d, nil
+		data[i] ^= 1
+		return data, nil
 	}
 }
 
-// dropLastPage takes the last page out and leaves what follows it, so that the size still looks like that of a snapshot.
-func dropLastPage(d []byte) ([]byte, error) {
-	tail := len(d) % pageBytes
-	end := len(d) - tail
+// dropLastPage removes the last page but keeps the checksum after it, so that the size still looks like a snapshot's.
+func dropLastPage(data []byte) ([]byte, error) {
+	trailer := len(data) % pageBytes
+	end := len(data) - trailer
 	if end < pageBytes {
 		return nil, boltpage.ErrTooSmall
 	}
-	return append(d[:end-pageBytes], d[end:]...), nil
+	return append(data[:end-pageBytes], data[end:]...), nil
 }
 
-func spoilBothMetas(d []byte) ([]byte, error) {
-	if len(d) < 2*pageBytes {
+func spoilBothMetas(data []byte) ([]byte, error) {
+	if len(data) < 2*pageBytes {
 		return nil, boltpage.ErrTooSmall
 	}
-	d[metaByte] ^= 1
-	d[pageBytes+metaByte] ^= 1
-	return d, nil
+	data[metaByte] ^= 1
+	data[pageBytes+metaByte] ^= 1
+	return data, nil
 }
