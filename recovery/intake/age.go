@@ -44,43 +44,43 @@ type BackupTime struct {
 
 // Time returns the time from which the backup's age is measured. source is the result of Check.
 func (r Received) Time(source recovery.Source) BackupTime {
-	return backupTime(source, r.stamps).BackupTime
+	return backupTime(source, r.timestamps).BackupTime
 }
 
-// stamp is one piece of evidence for when a backup was taken.
-type stamp struct {
+// timestamp is one piece of evidence for when a backup was taken.
+type timestamp struct {
 	BackupTime
 	// zoneless is set for a local time in an unknown zone. At reads it as UTC, so the result does not depend on this machine's zone.
 	zoneless bool
 }
 
-func exactStamp(at time.Time, source TimeSource) stamp {
-	return stamp{BackupTime: BackupTime{At: at, Source: source}}
+func exactTimestamp(at time.Time, source TimeSource) timestamp {
+	return timestamp{BackupTime: BackupTime{At: at, Source: source}}
 }
 
-// latest returns the latest instant that the stamp can stand for.
-func (s stamp) latest() time.Time {
+// latest returns the latest instant that the timestamp can represent.
+func (s timestamp) latest() time.Time {
 	if s.zoneless {
 		return s.At.Add(maxZoneOffset)
 	}
 	return s.At
 }
 
-// backupTime is the only implementation of the age rule, which docs/own-backup.md describes.
+// backupTime determines when a backup was taken. It is the only implementation of the age rule in docs/own-backup.md.
 //
-// Evidence inside the database comes first. Otherwise the oldest stamp counts, because copying, renaming and archiving a backup can only
-// add later times. A stamp without a zone counts only if it is the oldest in every possible zone.
-func backupTime(source recovery.Source, stamps []stamp) stamp {
+// Evidence inside the database takes precedence. Otherwise the oldest timestamp is used, because copying, renaming and archiving a backup
+// can only add later times. A timestamp without a zone is used only if it is the oldest in every possible zone.
+func backupTime(source recovery.Source, timestamps []timestamp) timestamp {
 	switch {
 	case source.Canary != "" && source.Heartbeat.IsZero():
-		return stamp{} // the user asked for the canary key, so weaker evidence must not stand in for it
+		return timestamp{} // the user asked for the canary key, so weaker evidence must not replace it
 	case source.Canary != "":
-		return exactStamp(source.Heartbeat, FromCanary)
+		return exactTimestamp(source.Heartbeat, FromCanary)
 	case !source.Heartbeat.IsZero():
-		return exactStamp(source.Heartbeat, FromHeartbeat)
+		return exactTimestamp(source.Heartbeat, FromHeartbeat)
 	}
-	var oldest stamp
-	for _, s := range stamps {
+	var oldest timestamp
+	for _, s := range timestamps {
 		if s.At.UTC().Year() < firstYear {
 			continue
 		}

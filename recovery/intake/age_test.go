@@ -128,7 +128,7 @@ func TestStreamHasOnlyTheTimesInsideIt(t *testing.T) {
 }
 
 func TestEvidenceInsideTheBackupComesFirst(t *testing.T) {
-	received := Received{stamps: []stamp{exactStamp(december(1, 3), FromName)}}
+	received := Received{timestamps: []timestamp{exactTimestamp(december(1, 3), FromName)}}
 	at := december(20, 3)
 	for want, source := range map[BackupTime]recovery.Source{
 		{at, FromHeartbeat}: {Heartbeat: at},
@@ -155,7 +155,7 @@ func TestNamesAreEscapedInErrors(t *testing.T) {
 		dir := t.TempDir()
 		putFiles(t, dir, files)
 		if err := receiveAndCheck(t, Offer{Path: dir, Dir: t.TempDir()}); err == nil || strings.ContainsAny(err.Error(), "\n\x1b") {
-			t.Errorf("%s: %q", kind, err)
+			t.Errorf("%s: got %q, want the name escaped", kind, err)
 		}
 	}
 }

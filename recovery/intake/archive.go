@@ -10,21 +10,21 @@ import (
 	"time"
 )
 
-// archive has the details that a printed command needs to extract one file.
+// archive contains the details that a printed command needs to extract one file.
 type archive struct {
-	inside string            // its path in the given directory; empty if the archive itself was given
+	inside string            // the archive's path relative to the given directory; empty if the archive itself was given
 	names  map[string]string // entry names, by extracted path
 }
 
-// archived is a regular file in an archive.
-type archived struct {
-	listed   string // its name in the archive
-	modified stamp
+// archiveEntry is a regular file in an archive.
+type archiveEntry struct {
+	listed   string // the name as stored in the archive
+	modified timestamp
 	open     func() (io.ReadCloser, error)
 }
 
-// path returns a relative path that cannot escape the extraction directory. Some programs on Windows write backslashes into zip archives.
-func (a archived) path() string {
+// path returns a relative path that cannot escape the extraction directory. Some Windows tools write backslashes into zip archives.
+func (a archiveEntry) path() string {
 	name := a.listed
 	if !strings.Contains(name, "/") {
 		name = strings.ReplaceAll(name, `\`, "/")
@@ -32,8 +32,8 @@ func (a archived) path() string {
 	return strings.TrimPrefix(path.Clean("/"+name), "/")
 }
 
-// untar reads an archive to its end.
-func untar(from io.Reader, each func(archived) error) error {
+// untar calls visit for each regular file in a tar archive.
+func untar(from io.Reader, visit func(archiveEntry) error) error {
 	for in := tar.NewReader(from); ; {
 		header, err := in.Next()
 		if errors.Is(err, io.EOF) {
@@ -42,20 +42,21 @@ func untar(from io.Reader, each func(archived) error) error {
 		if err != nil {
 			return err
 		}
-		isFolder := strings.HasSuffix(header.Name, "/") // an incremental archive has them as files
-		if header.FileInfo().Mode().IsRegular() && header.Linkname == "" && !isFolder {
+		isDir := strings.HasSuffix(header.Name, "/") // incremental archives store directories as files
+		if header.FileInfo().Mode().IsRegular() && header.Linkname == "" && !isDir {
 			open := func() (io.ReadCloser, error) { return io.NopCloser(in), nil }
-			if err := each(archived{header.Name, exactStamp(header.ModTime, FromArchive), open}); err != nil {
+			if err := visit(archiveEntry{header.Name, exactTimestamp(header.ModTime, FromArchive), open}); err != nil {
 				return err
 			}
 		}
 	}
 }
 
-// errSealed marks a password-protected entry.
-var errSealed = errors.New("the archive is encrypted")
+// errEncrypted is returned for a password-protected archive entry.
+var errEncrypted = errors.New("the archive is encrypted")
 
-func unzip(from io.ReaderAt, size int64, each func(archived) error) error {
+// unzip calls visit for each regular file in a zip archive.
+func unzip(from io.ReaderAt, size int64, visit func(archiveEntry) error) error {
 	in, err := zip.NewReader(from, size)
 	if err != nil {
 		return err
@@ -76,11 +77,11 @@ func unzip(from io.ReaderAt, size int64, each func(archived) error) error {
 			continue
 		}
 		if file.Flags&1 != 0 {
-			return errSealed
+			return errEncrypted
 		}
-		modified := exactStamp(file.Modified, FromArchive)
+		modified := exactTimestamp(file.Modified, FromArchive)
 		modified.zoneless = file.Modified.Location() == time.UTC // archive/zip uses UTC only if there is no extended timestamp
-		if err := each(archived{file.Name, modified, open}); err != nil {
+		if err := visit(archiveEntry{file.Name, modified, open}); err != nil {
 			return err
 		}
 	}

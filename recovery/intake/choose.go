@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// setWithin is the period within which backups form one set, such as the backups of all members.
-	setWithin = 30 * time.Minute
-	// nearWithin is the period within which backups of different clusters make the choice ambiguous.
-	nearWithin = 24 * time.Hour
+	// setWindow is the period within which backups form one set, such as the backups of all members.
+	setWindow = 30 * time.Minute
+	// ambiguityWindow is the period within which backups of different clusters make the choice ambiguous.
+	ambiguityWindow = 24 * time.Hour
 	// maxCompared limits how many backups have their records compared with the newest one. Each comparison starts a process.
 	maxCompared = 20
 	// maxUnreadableWarnings limits how many unreadable paths get a warning of their own.
@@ -27,47 +27,48 @@ const (
 type Choice struct {
 	// Newest is the backup to test or to restore. It cannot be restored if it has a Problem.
 	Newest *Backup
-	// Doubt explains which other backup could be the newest, and why. It is empty if the choice is certain.
+	// Doubt explains which other backup could be the newest, and why. It is empty if the choice is unambiguous.
 	Doubt    string
 	Warnings []string
 
-	rival *Backup // the subject of Doubt
+	rival *Backup // the other backup that Doubt mentions
 }
 
-// Choose finds the newest of one or more backups. The last backup of each job counts, even if it is corrupt. Those taken within 30
-// minutes of the newest form a set, from which the highest revision is chosen. differ reports whether two backups have different data at
-// the same revision.
-func Choose(all []*Backup, differ func(a, b *Backup) (bool, error)) (Choice, error) {
-	all = slices.Clone(all)
-	Sort(all)
-	isMeant := meantAmong(all)
-	candidates := slices.DeleteFunc(slices.Clone(all), func(b *Backup) bool { return b.readErr != nil && !isMeant(b) })
+// Choose returns the newest of one or more backups. It considers the last backup of each job (a series of names that differ only in their
+// time), even if that backup is corrupt. Those taken within 30 minutes of the newest form a set, from which the one with the highest
+// revision is chosen. differ reports whether two backups have different data at the same revision.
+func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice, error) {
+	backups = slices.Clone(backups)
+	Sort(backups)
+	isIntended := intendedBackupFilter(backups)
+	candidates := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.readErr != nil && !isIntended(b) })
 	if len(candidates) == 0 {
-		dir := slices.IndexFunc(all, func(b *Backup) bool { return b.isDir }) // more likely to hold a backup than a stray file
-		return Choice{Newest: all[max(dir, 0)]}, nil
+		dir := slices.IndexFunc(backups, func(b *Backup) bool { return b.isDir }) // more likely to contain a backup than a stray file
+		return Choice{Newest: backups[max(dir, 0)]}, nil
 	}
 	c, err := chooseAmong(eligible(candidates), differ)
 	if err == nil {
-		c.reportUnreadable(all, isMeant)
+		c.reportUnreadable(backups, isIntended)
 	}
 	return c, err
 }
 
-func chooseAmong(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choice, err error) {
-	jobs := jobsOf(all)
+// chooseAmong implements Choose for sorted, eligible backups.
+func chooseAmong(backups []*Backup, differ func(a, b *Backup) (bool, error)) (c Choice, err error) {
+	jobs := jobsOf(backups)
 	best := slices.MaxFunc(jobs, func(a, b *job) int {
 		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.last.Source.RaftIndex, b.last.Source.RaftIndex))
 	})
 	c.Newest = best.last
 	if !isUsable(c.Newest) {
-		if at := slices.IndexFunc(all, isUsable); at >= 0 && best.usable == nil {
-			c.doubt(all[at], c.Newest.unidentified())
+		if at := slices.IndexFunc(backups, isUsable); at >= 0 && best.usable == nil {
+			c.doubt(backups[at], c.Newest.unidentified())
 		}
 		return c, nil
 	}
 	for i, other := range jobs {
 		switch {
-		case other == best || !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > nearWithin:
+		case other == best || !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > ambiguityWindow:
 			continue
 		case other.usable == nil && other.inNewestSet:
 			c.doubt(other.last, other.last.unidentified())
@@ -83,7 +84,7 @@ func chooseAmong(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choi
 			if differs, err := differ(c.Newest, other.usable); err != nil {
 				return c, err
 			} else if differs {
-				conflict = DisplayName(other.usable.Name) + " has other data at the same revision"
+				conflict = DisplayName(other.usable.Name) + " has different data at the same revision"
 			}
 		}
 		if conflict != "" && !c.Newest.supersedes(other.usable) {
@@ -94,7 +95,7 @@ func chooseAmong(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choi
 			c.Warnings = append(c.Warnings, conflict)
 		}
 	}
-	for _, older := range all {
+	for _, older := range backups {
 		if conflict := c.Newest.conflict(older); conflict != "" {
 			if !slices.Contains(c.Warnings, conflict) {
 				c.Warnings = append(c.Warnings, conflict)
@@ -105,25 +106,27 @@ func chooseAmong(all []*Backup, differ func(a, b *Backup) (bool, error)) (c Choi
 	return c, nil
 }
 
+// doubt records that rival, rather than c.Newest, could be the newest backup.
 func (c *Choice) doubt(rival *Backup, reason string) {
 	c.rival = rival
-	c.Doubt = fmt.Sprintf("%s or %s can be the newest backup: %s", DisplayName(c.Newest.Name), DisplayName(rival.Name), reason)
+	c.Doubt = fmt.Sprintf("either %s or %s could be the newest backup (%s)", DisplayName(c.Newest.Name), DisplayName(rival.Name), reason)
 }
 
-// reportUnreadable accounts for every path that could not be read. One that may hide a newer backup puts the choice in doubt, and the
-// others become warnings.
-func (c *Choice) reportUnreadable(all []*Backup, isMeant func(*Backup) bool) {
+// reportUnreadable reports every path that could not be read. A path that may hide a newer backup makes the choice ambiguous. The others
+// become warnings.
+func (c *Choice) reportUnreadable(backups []*Backup, isIntended func(*Backup) bool) {
 	count := 0
-	for _, one := range all {
-		if one.readErr == nil || one == c.Newest || one == c.rival {
+	for _, backup := range backups {
+		if backup.readErr == nil || backup == c.Newest || backup == c.rival {
 			continue
 		}
-		problem := fmt.Sprintf("%s cannot be read (%s)", DisplayName(one.Name), one.Problem)
-		if c.Doubt == "" && c.Newest.readErr == nil && one.mayHideNewer(c.Newest, isMeant(one)) {
-			c.doubt(one, problem)
+		problem := fmt.Sprintf("%s cannot be read (%s)", DisplayName(backup.Name), backup.Problem)
+		if c.Doubt == "" && c.Newest.readErr == nil && backup.mayHideNewer(c.Newest, isIntended(backup)) {
+			c.doubt(backup, problem)
 			continue
 		}
-		if count++; count <= maxUnreadableWarnings {
+		count++
+		if count <= maxUnreadableWarnings {
 			c.Warnings = append(c.Warnings, problem)
 		}
 	}
@@ -134,9 +137,9 @@ func (c *Choice) reportUnreadable(all []*Backup, isMeant func(*Backup) bool) {
 
 // mayHideNewer reports whether an unreadable path could be, or contain, a backup that is newer than the chosen one. An unreadable backup
 // file with a known time has already taken part in the choice.
-func (b *Backup) mayHideNewer(chosen *Backup, isMeant bool) bool {
+func (b *Backup) mayHideNewer(chosen *Backup, isIntended bool) bool {
 	if !b.isDir {
-		return isMeant && b.Saved.IsZero() && !errors.Is(b.readErr, fs.ErrNotExist)
+		return isIntended && b.Saved.IsZero() && !errors.Is(b.readErr, fs.ErrNotExist)
 	}
 	base := filepath.Base(b.Name)
 	isOlder := !b.Saved.IsZero() && b.Saved.Before(chosen.Saved) && b.Saved.Before(chosen.listed.At)
@@ -144,14 +147,14 @@ func (b *Backup) mayHideNewer(chosen *Backup, isMeant bool) bool {
 }
 
 // eligible drops data directories that are in use, and those that were moved aside unless nothing else is usable.
-func eligible(all []*Backup) []*Backup {
-	for _, least := range []kind{kindAside, kindInUse} {
-		left := slices.DeleteFunc(slices.Clone(all), func(b *Backup) bool { return b.kind >= least })
-		if slices.ContainsFunc(left, isUsable) || least == kindInUse && len(left) > 0 {
-			return left
+func eligible(backups []*Backup) []*Backup {
+	for _, excluded := range []kind{kindAside, kindInUse} {
+		remaining := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.kind >= excluded })
+		if slices.ContainsFunc(remaining, isUsable) || excluded == kindInUse && len(remaining) > 0 {
+			return remaining
 		}
 	}
-	return all
+	return backups
 }
 
 func isUsable(b *Backup) bool { return b.Problem == "" }
@@ -182,24 +185,28 @@ func (b *Backup) conflict(other *Backup) string {
 	case !isUsable(other) || otherRevision <= 1:
 		return ""
 	case !b.SharesMember(other):
-		return DisplayName(other.Name) + " lists other members than " + DisplayName(b.Name)
+		return DisplayName(other.Name) + " has different members than " + DisplayName(b.Name)
 	case otherRevision > revision:
-		return fmt.Sprintf("%s has the higher revision %d, and %s has %d", DisplayName(other.Name), otherRevision, DisplayName(b.Name), revision)
+		return fmt.Sprintf("%s has a higher revision (%d) than %s (%d)", DisplayName(other.Name), otherRevision, DisplayName(b.Name), revision)
 	}
 	return ""
 }
 
 // SharesMember reports whether two backups have a member ID in common. A backup without a member list can belong to any cluster.
 func (b *Backup) SharesMember(other *Backup) bool {
-	mine := b.Source.Members
-	theirs := other.Source.Members
-	return len(mine) == 0 || len(theirs) == 0 || slices.ContainsFunc(mine, func(m ledger.MemberSeat) bool {
-		return slices.ContainsFunc(theirs, func(n ledger.MemberSeat) bool { return m.ID == n.ID })
-	})
+	if len(b.Source.Members) == 0 || len(other.Source.Members) == 0 {
+		return true
+	}
+	otherIDs := other.Source.MemberIDs()
+	return slices.ContainsFunc(b.Source.Members, func(m ledger.MemberSeat) bool { return slices.Contains(otherIDs, m.ID) })
 }
 
+// unusable returns a message that explains why the backup cannot be restored.
 func (b *Backup) unusable() string {
 	return fmt.Sprintf("%s cannot be restored (%s)", DisplayName(b.Name), b.Problem)
 }
 
-func (b *Backup) unidentified() string { return b.unusable() + ", and no other file shows its cluster" }
+// unidentified returns a message for an unusable backup whose cluster is unknown.
+func (b *Backup) unidentified() string {
+	return b.unusable() + ", and no other file identifies its cluster"
+}

@@ -24,12 +24,12 @@ type Backup struct {
 	// unknown. They are updated as more of the backup is read.
 	Saved       time.Time
 	SavedSource TimeSource
-	// Source is what was read from the database. Its restore point is 0 if nothing was read.
+	// Source is the information read from the database. Its restore point is 0 if the database was not read.
 	Source recovery.Source
-	// Problem says why the backup cannot be restored. It is empty for a usable backup.
+	// Problem explains why the backup cannot be restored. It is empty for a usable backup.
 	Problem string
 
-	path     string // of the file
+	path     string // path of the file
 	db       string // path of the database; empty until a compressed backup is extracted
 	kind     kind
 	info     fs.FileInfo
@@ -38,20 +38,20 @@ type Backup struct {
 	split    *splitFile // set if the backup consists of several parts
 	warnings []string
 
-	stamps []stamp   // all evidence for its time, except for the database's content
-	listed stamp     // its time before anything was extracted or read
-	named  time.Time // the time in its name; zero for none
-	inName nameTime  // the time in Name, which orders the backups of a job
-	job    string    // see parsedName
+	timestamps []timestamp // all evidence for its time, except for the database's content
+	listed     timestamp   // its time before anything was extracted or read
+	named      time.Time   // the time in its name; zero for none
+	inName     nameTime    // the time in Name, which orders the backups of a job
+	job        string      // see parsedName
 
-	opened *unpacking    // the state after it was extracted for comparison
-	err    error         // of that extraction
-	took   time.Duration // by that extraction
+	opened      *unpacker     // the unpacker's state after a trial extraction
+	err         error         // the error of the trial extraction
+	extractTime time.Duration // the duration of the trial extraction
 }
 
 // updateTime applies the age rule to the evidence collected so far.
 func (b *Backup) updateTime() {
-	if found := backupTime(b.Source, b.stamps); !found.At.IsZero() {
+	if found := backupTime(b.Source, b.timestamps); !found.At.IsZero() {
 		b.Saved = found.At
 		b.SavedSource = found.Source
 	}
@@ -59,34 +59,34 @@ func (b *Backup) updateTime() {
 
 // list returns the files below a directory, unsorted. A data directory is represented by its database, and a subdirectory that cannot be
 // listed by an entry with a readErr. It skips unfinished files and hidden directories, where file servers keep old versions.
-func (u *unpacking) list(dir string) (files []*Backup, err error) {
+func (u *unpacker) list(dir string) (files []*Backup, err error) {
 	prefixes := []string{""} // the name of an extracted archive is already recorded
 	if u.entries == nil {
 		prefixes = datedNames(dir)
 	}
 	root := dir + string(filepath.Separator) + "." // follows dir if it is a symbolic link
-	err = filepath.WalkDir(root, func(full string, found fs.DirEntry, err error) error {
-		name, relErr := filepath.Rel(dir, full)
+	err = filepath.WalkDir(root, func(fullPath string, entry fs.DirEntry, err error) error {
+		name, relErr := filepath.Rel(dir, fullPath)
 		name = filepath.ToSlash(name)
 		switch {
 		case u.ctx.Err() != nil:
 			return context.Cause(u.ctx)
-		case relErr != nil || err != nil && full == root:
+		case relErr != nil || err != nil && fullPath == root:
 			return u.fault(recovery.ErrUnreadable, "", errors.Join(relErr, err))
 		case len(files) >= maxFiles:
 			return u.refuse("a directory with more than %d files; specify a subdirectory or the backup file", maxFiles)
 		case err != nil:
-			files = append(files, u.newBackup(name, full, prefixes).unlistable(err))
-		case found.IsDir() && full != root && strings.HasPrefix(found.Name(), "."):
+			files = append(files, u.newBackup(name, fullPath, prefixes).unlistable(err))
+		case entry.IsDir() && fullPath != root && strings.HasPrefix(entry.Name(), "."):
 			return fs.SkipDir
-		case found.IsDir() && holdsMember(full):
-			if one := u.file(path.Join(name, "db"), filepath.Join(full, "db"), prefixes); one != nil {
-				files = append(files, one)
+		case entry.IsDir() && isSnapDir(fullPath):
+			if backup := u.file(path.Join(name, "db"), filepath.Join(fullPath, "db"), prefixes); backup != nil {
+				files = append(files, backup)
 			}
 			return fs.SkipDir
-		case !found.IsDir() && !hasUnfinishedName(full):
-			if one := u.file(name, full, prefixes); one != nil {
-				files = append(files, one)
+		case !entry.IsDir() && !hasUnfinishedName(fullPath):
+			if backup := u.file(name, fullPath, prefixes); backup != nil {
+				files = append(files, backup)
 			}
 		}
 		return nil
@@ -94,27 +94,27 @@ func (u *unpacking) list(dir string) (files []*Backup, err error) {
 	return files, err
 }
 
-// newBackup returns a backup with the evidence that its names give. prefixes are the datedNames of the directory that name is relative to.
-func (u *unpacking) newBackup(name, full string, prefixes []string) *Backup {
+// newBackup returns a backup with the times found in its names. prefixes are the datedNames of the directory that name is relative to.
+func (u *unpacker) newBackup(name, fullPath string, prefixes []string) *Backup {
 	parsed := parseName(filepath.ToSlash(name))
-	one := &Backup{
-		Name:   name,
-		path:   full,
-		stamps: slices.Clone(u.found.stamps),
-		inName: parsed.last,
-		job:    parsed.job,
+	backup := &Backup{
+		Name:       name,
+		path:       fullPath,
+		timestamps: slices.Clone(u.found.timestamps),
+		inName:     parsed.last,
+		job:        parsed.job,
 	}
 	var names []string
 	for _, prefix := range prefixes {
 		names = append(names, path.Join(prefix, name))
 	}
-	if info, err := os.Lstat(full); prefixes == nil || err == nil && info.Mode()&fs.ModeSymlink != 0 {
-		names = append(names, datedNames(full)...)
+	if info, err := os.Lstat(fullPath); prefixes == nil || err == nil && info.Mode()&fs.ModeSymlink != 0 {
+		names = append(names, datedNames(fullPath)...)
 	}
-	one.addNames(names)
-	one.updateTime()
-	one.listed = backupTime(recovery.Source{}, one.stamps)
-	return one
+	backup.addNames(names)
+	backup.updateTime()
+	backup.listed = backupTime(recovery.Source{}, backup.timestamps)
+	return backup
 }
 
 // unreadable records that the file could not be read, and returns b.
@@ -132,37 +132,37 @@ func (b *Backup) unlistable(err error) *Backup {
 
 // file describes a regular file. It returns nil for anything else, such as a socket or a symbolic link to a directory. prefixes is nil
 // for a file that the user specified directly.
-func (u *unpacking) file(name, full string, prefixes []string) *Backup {
-	one := u.newBackup(name, full, prefixes)
+func (u *unpacker) file(name, fullPath string, prefixes []string) *Backup {
+	backup := u.newBackup(name, fullPath, prefixes)
 	var err error
-	if one.info, err = os.Stat(full); err != nil {
-		return one.unreadable(err)
+	if backup.info, err = os.Stat(fullPath); err != nil {
+		return backup.unreadable(err)
 	}
-	if !one.info.Mode().IsRegular() {
+	if !backup.info.Mode().IsRegular() {
 		return nil
 	}
-	if one.kind, err = kindOf(full); errors.As(err, new(*fs.PathError)) {
-		one.unreadable(err)
+	if backup.kind, err = kindOf(fullPath); errors.As(err, new(*fs.PathError)) {
+		backup.unreadable(err)
 	} else if err != nil {
-		one.Problem = shell.Escape(err.Error())
+		backup.Problem = shell.Escape(err.Error())
 	}
-	if one.kind == kindDatabase {
-		one.db = full
+	if backup.kind == kindDatabase {
+		backup.db = fullPath
 	}
-	modified := u.modified(full, one.info)
-	if filepath.Base(full) == "db" && holdsMember(filepath.Dir(full)) {
-		one.markDataDirectory()
-		if modified, err = u.newestFile(full); err != nil {
-			one.warnings = append(one.warnings, "part of the data directory cannot be read: "+shell.Escape(err.Error()))
+	modified := u.modified(fullPath, backup.info)
+	if filepath.Base(fullPath) == "db" && isSnapDir(filepath.Dir(fullPath)) {
+		backup.markDataDirectory()
+		if modified, err = u.newestFile(fullPath); err != nil {
+			backup.warnings = append(backup.warnings, "part of the data directory cannot be read: "+shell.Escape(err.Error()))
 		}
 		if modified.At.IsZero() {
-			modified = u.modified(full, one.info)
+			modified = u.modified(fullPath, backup.info)
 		}
 	}
-	one.stamps = append(one.stamps, modified)
-	one.updateTime()
-	one.listed = backupTime(recovery.Source{}, one.stamps)
-	return one
+	backup.timestamps = append(backup.timestamps, modified)
+	backup.updateTime()
+	backup.listed = backupTime(recovery.Source{}, backup.timestamps)
+	return backup
 }
 
 // markDataDirectory classifies the database of a data directory, even if it is corrupt.
@@ -174,22 +174,22 @@ func (b *Backup) markDataDirectory() {
 	}
 	if blob.HeldOpen(b.path) {
 		b.kind = kindInUse
-		b.Problem = "a running etcd uses it"
+		b.Problem = "it is in use by a running etcd"
 	}
 }
 
-// holdsMember reports whether dir is the "snap" directory of a data directory, whatever its parent is called.
-func holdsMember(dir string) bool {
+// isSnapDir reports whether dir is the "snap" directory of a data directory, regardless of its parent's name.
+func isSnapDir(dir string) bool {
 	if !isFile(filepath.Join(dir, "db")) {
 		return false
 	}
 	snapshots, _ := filepath.Glob(filepath.Join(globQuoted(dir), "*.snap")) // the pattern is valid
 	return len(snapshots) > 0 || strings.HasSuffix(filepath.ToSlash(dir), path.Dir(blob.DBFile)) ||
-		isLog(filepath.Join(filepath.Dir(dir), "wal"))
+		isWALDir(filepath.Join(filepath.Dir(dir), "wal"))
 }
 
-// isLog reports whether a directory contains WAL files.
-func isLog(dir string) bool {
+// isWALDir reports whether a directory contains WAL files.
+func isWALDir(dir string) bool {
 	logs, _ := filepath.Glob(filepath.Join(globQuoted(dir), "*.wal")) // the pattern is valid
 	return len(logs) > 0
 }

@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,120 +10,49 @@ import (
 	"testing"
 	"time"
 
-	"go.etcd.io/etcd/etcdutl/v3/snapshot"
-	"go.uber.org/zap"
 	"golang.org/x/sys/unix"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/offlinetest"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// saved writes so many keys to a server and returns a snapshot of it.
-func saved(t *testing.T, ctx context.Context, server *recoverytest.Server, writes int, value string) []byte {
-	t.Helper()
-	for i := range writes {
-		if _, err := server.Client.Put(ctx, fmt.Sprintf("key/%d", i), value); err != nil {
-			t.Fatal(err)
-		}
-	}
-	path := filepath.Join(t.TempDir(), "saved")
-	recoverytest.SaveSnapshot(t, ctx, server.Client, path)
-	return recoverytest.ReadAll(t, path)
-}
-
-// restored starts a cluster of one member on a snapshot.
-func restored(t *testing.T, ctx context.Context, data []byte, layout harness.Layout) *recoverytest.Server {
-	t.Helper()
-	path, dir, seat := filepath.Join(t.TempDir(), "snapshot"), filepath.Join(t.TempDir(), "data"), layout.Seats[0]
-	err := os.WriteFile(path, data, 0o600)
-	if err == nil {
-		err = snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
-			SnapshotPath: path, Name: seat.Name, OutputDataDir: dir, PeerURLs: []string{seat.PeerURL},
-			InitialCluster: layout.InitialCluster(), InitialClusterToken: string(layout.Token),
-		})
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	server := recoverytest.Start(t, dir, seat, layout.InitialCluster())
-	server.AwaitReady(t, ctx)
-	return server
-}
-
-// history has the backups of several clusters.
-type history struct {
-	day               [5][]byte // of one cluster, with more revisions each day; the last one only with a change of users
-	again, anew, more []byte    // of a cluster that was restored from the first day, with its old token and with a new one
-	wiped             []byte    // of one that was started without data, with the names, addresses and token of the first
-	strange           []byte    // of another cluster
-	twin              []byte    // the same, with the names, addresses and token of the first
-}
-
-func historyOf(t *testing.T, ctx context.Context) (h history) {
-	t.Helper()
-	server, layout := recoverytest.StartSingle(t, ctx)
-	for i := range 4 {
-		h.day[i] = saved(t, ctx, server, 5*(i+1), fmt.Sprint("day ", i))
-	}
-	if _, err := server.Client.UserAdd(ctx, "leaver", "password"); err != nil {
-		t.Fatal(err)
-	}
-	h.day[4] = saved(t, ctx, server, 0, "")
-	server.Stop()
-	wiped := recoverytest.Start(t, t.TempDir(), layout.Seats[0], layout.InitialCluster())
-	wiped.AwaitReady(t, ctx)
-	h.wiped, h.twin = saved(t, ctx, wiped, 0, ""), saved(t, ctx, wiped, 30, "twin")
-	wiped.Stop()
-	again := restored(t, ctx, h.day[0], layout)
-	h.again = saved(t, ctx, again, 3, "again")
-	again.Stop()
-	layout.Token = "another"
-	anew := restored(t, ctx, h.day[0], layout)
-	h.anew, h.more = saved(t, ctx, anew, 3, "anew"), saved(t, ctx, anew, 90, "anew")
-	anew.Stop()
-	stranger, _ := recoverytest.StartSingle(t, ctx)
-	h.strange = saved(t, ctx, stranger, 2, "strange")
-	stranger.Stop()
-	return h
-}
-
-// TestTheNewestBackupInAFolder has the wanted answer for each folder.
-//
-//nolint:funlen // one table
-func TestTheNewestBackupInAFolder(t *testing.T) {
+//nolint:funlen // a single table
+func TestNewestBackupInDirectory(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	h := historyOf(t, ctx)
-	one, two, three, four := h.day[0], h.day[1], h.day[2], h.day[3]
-	db := func(snapshot []byte) []byte { return snapshot[:len(snapshot)-32] } // as a member has it
+	one := h.day[0]
+	two := h.day[1]
+	three := h.day[2]
+	four := h.day[3]
+	db := func(snapshot []byte) []byte { return snapshot[:len(snapshot)-32] } // removes the checksum
 	at := func(name string, data []byte, days int) packedFile {
 		return packedFile{name, data, "", monday().AddDate(0, 0, days)}
 	}
-	const copied = 8 // when all files of a folder were copied, in days
+	const copied = 8 // the day on which all files in a directory were copied
 	const resources = "static_kuberesources_2026-12-%d_030012.tar.gz"
 	page := []byte(`<?xml version="1.0"?><Error><Code>AccessDenied</Code></Error>`)
-	sealed := []byte("age-encryption.org/v1\n")
+	encryptedFile := []byte("age-encryption.org/v1\n")
 	log := other("member.bak/wal/0.wal")
-	nameOne := " can be the newest backup: "
+	const ambiguous = " could be the newest backup ("
 	yesterday := at("etcd-2026-12-19.db", three, 5)
 	for name, c := range map[string]struct {
 		files []packedFile
-		want  string // the file that is tested, or a part of the error
-		warns string // a part of the only warning; empty for none
+		want  string // the chosen file, or a substring of the error
+		warns string // a substring of the only warning; empty for none
 	}{
 		// One job.
 		"k3s, installed anew": {[]packedFile{
 			at("etcd-snapshot-a-1797476400", one, copied), at("etcd-snapshot-a-1797562800", two, copied),
-			at("etcd-snapshot-a-1797649200", h.strange, copied),
-		}, "etcd-snapshot-a-1797649200", "etcd-snapshot-a-1797562800 lists other members"},
+			at("etcd-snapshot-a-1797649200", h.unrelated, copied),
+		}, "etcd-snapshot-a-1797649200", "etcd-snapshot-a-1797562800 has different members"},
 		"etcd began empty, and has keys again": {[]packedFile{
 			at("etcd-2026-12-18.db", three, copied), at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.again, copied),
-		}, "etcd-2026-12-20.db", "etcd-2026-12-19.db has the higher revision"},
+		}, "etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
 		"etcd began empty": {[]packedFile{at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.wiped, copied)},
-			"etcd-2026-12-20.db", "etcd-2026-12-19.db has the higher revision"},
+			"etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
 		"restored with a new token": {[]packedFile{at("etcd-2026-12-19.db.gz", gzipped(t, two), copied),
-			at("etcd-2026-12-20.db.gz", gzipped(t, h.anew), copied)}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz lists other members"},
+			at("etcd-2026-12-20.db.gz", gzipped(t, h.anew), copied)}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz has different members"},
 		"bitnami, with an old hard link": {[]packedFile{
 			at("db-2026-12-18_03-00", one, copied), at("db-2026-12-19_03-00", two, copied), at("db-2026-12-20_03-00", three, copied),
 			{name: "db", link: "hard:db-2026-12-18_03-00"},
@@ -137,45 +65,45 @@ func TestTheNewestBackupInAFolder(t *testing.T) {
 			"2026-12-19/etcd.db", ""},
 		"users changed, and no key": {[]packedFile{at("a.db", h.day[4], 0), at("b.db", four, 0)}, "a.db", ""},
 
-		// The last file of a job is damaged.
-		"empty": {[]packedFile{yesterday, at("etcd-2026-12-20.db", nil, 6)}, "etcd-2026-12-20.db: source is empty", ""},
-		"zeros": {[]packedFile{yesterday, at("etcd-2026-12-20.db", make([]byte, 9000), 6)}, "etcd-2026-12-20.db: source is empty", ""},
-		"cut":   {[]packedFile{yesterday, at("etcd-2026-12-20.db", four[:9000], 6)}, "etcd-2026-12-20.db: source is truncated", ""},
+		// The last file of a job is corrupt.
+		"empty": {[]packedFile{yesterday, at("etcd-2026-12-20.db", nil, 6)}, "etcd-2026-12-20.db: backup is empty", ""},
+		"zeros": {[]packedFile{yesterday, at("etcd-2026-12-20.db", make([]byte, 9000), 6)}, "etcd-2026-12-20.db: backup is empty", ""},
+		"cut":   {[]packedFile{yesterday, at("etcd-2026-12-20.db", four[:9000], 6)}, "etcd-2026-12-20.db: backup is truncated", ""},
 		"a flipped bit": {[]packedFile{yesterday, at("etcd-2026-12-20.db", flipped(four, 9000), 6)},
-			"etcd-2026-12-20.db: integrity hash does not match", ""},
-		"cut in gzip":     {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", cut(gzipped(t, four)), 6)}, "archive is damaged", ""},
-		"gzip of nothing": {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", gzipped(t, nil), 6)}, "20.db.gz: source is empty", ""},
+			"etcd-2026-12-20.db: checksum mismatch", ""},
+		"cut in gzip":     {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", cut(gzipped(t, four)), 6)}, "archive is corrupt", ""},
+		"gzip of nothing": {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", gzipped(t, nil), 6)}, "20.db.gz: backup is empty", ""},
 		"an error page":   {[]packedFile{yesterday, at("etcd-2026-12-20.db", page, 6)}, "etcd-2026-12-20.db is not an etcd backup", ""},
-		"encrypted":       {[]packedFile{yesterday, at("etcd-2026-12-20.db.age", sealed, 6)}, "db.age is encrypted with age", ""},
+		"encrypted":       {[]packedFile{yesterday, at("etcd-2026-12-20.db.age", encryptedFile, 6)}, "db.age is encrypted with age", ""},
 		"a link to a volume that is not mounted": {[]packedFile{yesterday, {name: "etcd-2026-12-20.db", link: "/gone/etcd-2026-12-20.db"}},
-			"it is a link to /gone/etcd-2026-12-20.db, and nothing is there", ""},
+			"symbolic link to /gone/etcd-2026-12-20.db", ""},
 		"an archive without a database": {[]packedFile{
 			at("backup-2026-12-19.tar.gz", gzipped(t, tarred(t, at("a.db", one, 0))), 5),
 			at("backup-2026-12-20.tar.gz", gzipped(t, tarred(t, other("ca.crt"))), 6),
 		}, "backup-2026-12-20.tar.gz/ca.crt is not an etcd backup", ""},
 		"an older one": {[]packedFile{yesterday, at("etcd-2026-12-18.db", nil, 4)}, yesterday.name, ""},
-		"every one":    {[]packedFile{at("mon.db", nil, 0), at("tue.db", nil, 1)}, "tue.db: source is empty", ""},
+		"every one":    {[]packedFile{at("mon.db", nil, 0), at("tue.db", nil, 1)}, "tue.db: backup is empty", ""},
 
-		// Several members save, and one of them failed.
+		// Several members take backups, and one of them failed.
 		"nodes": {[]packedFile{
 			at("cp1/etcd-2026-12-20.db", two, copied), at("cp2/etcd-2026-12-20.db", two, copied), at("cp3/etcd-2026-12-20.db", nil, copied),
 			at("cp1/etcd-2026-12-19.db", one, copied), at("cp2/etcd-2026-12-19.db", one, copied), at("cp3/etcd-2026-12-19.db", one, copied),
-		}, "cp1/etcd-2026-12-20.db", "cp3/etcd-2026-12-20.db cannot be restored (source is empty)"},
+		}, "cp1/etcd-2026-12-20.db", "cp3/etcd-2026-12-20.db cannot be restored (backup is empty)"},
 		"nodes, one with a flipped bit": {[]packedFile{
 			at("cp1/etcd-2026-12-20.db", two, copied), at("cp2/etcd-2026-12-20.db", flipped(three, 9000), copied),
 			at("cp2/etcd-2026-12-19.db", one, copied),
-		}, "cp1/etcd-2026-12-20.db", "cp2/etcd-2026-12-20.db cannot be restored (integrity hash does not match)"},
-		"nodes, and nobody knows the cluster of the third": {[]packedFile{
+		}, "cp1/etcd-2026-12-20.db", "cp2/etcd-2026-12-20.db cannot be restored (checksum mismatch)"},
+		"nodes, the third one's cluster is unknown": {[]packedFile{
 			at("etcd-cp1-20261220-030001.db", two, copied), at("etcd-cp2-20261220-030002.db", two, copied),
 			at("etcd-cp3-20261220-030003.db", nil, copied),
-		}, nameOne + "etcd-cp3-20261220-030003.db cannot be restored (source is empty), and no other file shows its cluster", ""},
+		}, ambiguous + "etcd-cp3-20261220-030003.db cannot be restored (backup is empty), and no other file identifies its cluster", ""},
 		"nodes that save one after another": {[]packedFile{
 			at("a/etcd-2026-12-20_03-00.db", three, copied), at("b/etcd-2026-12-20_03-05.db", two, copied),
 			at("c/etcd-2026-12-20_03-10.db", two, copied),
 		}, "a/etcd-2026-12-20_03-00.db", ""},
-		"no whole file in the newest round": {[]packedFile{
+		"no intact file in the newest set": {[]packedFile{
 			at("a/etcd-2026-12-20.db", nil, copied), at("b/etcd-2026-12-20.db", nil, copied), at("a/etcd-2026-12-19.db", one, copied),
-		}, "a/etcd-2026-12-20.db: source is empty", ""},
+		}, "a/etcd-2026-12-20.db: backup is empty", ""},
 		"openshift": {[]packedFile{
 			at("m0/backup-2026-12-20_030012/snapshot_2026-12-20_030012.db", two, copied),
 			at("m1/backup-2026-12-20_030012/snapshot_2026-12-20_030012.db", two, copied),
@@ -212,51 +140,53 @@ func TestTheNewestBackupInAFolder(t *testing.T) {
 		"copied at once, packed":  {[]packedFile{at("a.gz", gzipped(t, three), 0), at("b.gz", gzipped(t, one), 0)}, "a.gz", ""},
 		"an old copy, made later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), at("copy.db", one, 6)}, "etcd-2026-12-20.db", ""},
 		"an old copy, made hours later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), {"copy.db", one, "", monday().Add(150 * time.Hour)}},
-			nameOne + "etcd-2026-12-20.db has the higher revision", ""},
+			ambiguous + "etcd-2026-12-20.db has a higher revision", ""},
 		"restored with the default token": {[]packedFile{at("tue.db", two, 1), {"wed.db", h.again, "", monday().Add(30 * time.Hour)}},
-			nameOne + "tue.db has the higher revision", ""},
+			ambiguous + "tue.db has a higher revision", ""},
 		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.again, 3)},
-			"thu.db", "tue.db has the higher revision"},
+			"thu.db", "tue.db has a higher revision"},
 		"the last one is damaged": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
-			"tue.db or mon.db" + nameOne + "tue.db cannot be restored (source is empty), and no other file shows its cluster", ""},
+			"tue.db or mon.db" + ambiguous + "tue.db cannot be restored (backup is empty), and no other file identifies its cluster", ""},
 		"an error message, rotated": {[]packedFile{at("etcd.db.1", one, 5), at("etcd.db", []byte("Error: deadline exceeded\n"), 6)},
-			nameOne + "etcd.db cannot be restored (not an etcd backup", ""},
+			ambiguous + "etcd.db cannot be restored (not an etcd backup", ""},
 		"split": {[]packedFile{yesterday, at("etcd.db.gz.aa", gzipped(t, four)[:1000], 6), at("etcd.db.gz.ab", gzipped(t, four)[1000:], 6)},
 			"etcd.db.gz.aa is part of a split file", ""},
 
 		// Two clusters.
-		"of two jobs": {[]packedFile{at("main/a.db", two, 1), at("events/a.db", h.strange, 1)}, nameOne + "events/a.db lists other members", ""},
+		"of two jobs": {[]packedFile{at("main/a.db", two, 1), at("events/a.db", h.unrelated, 1)},
+			ambiguous + "events/a.db has different members", ""},
 		"of two jobs, packed": {[]packedFile{
-			at("etcd1-2026-12-14.db.gz", gzipped(t, two), copied), at("etcd2-2026-12-14.db.gz", gzipped(t, h.strange), copied),
-		}, nameOne + "etcd2-2026-12-14.db.gz lists other members", ""},
+			at("etcd1-2026-12-14.db.gz", gzipped(t, two), copied), at("etcd2-2026-12-14.db.gz", gzipped(t, h.unrelated), copied),
+		}, ambiguous + "etcd2-2026-12-14.db.gz has different members", ""},
 		"of two jobs, with equal names, addresses and tokens": {[]packedFile{at("prod.db", two, 1), at("staging.db", h.twin, 1)},
-			nameOne + "prod.db has other data at the same revision", ""},
-		"a restored copy that lives beside the first": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.more, 4)},
-			nameOne + "main/fri.db lists other members than test/fri.db", ""},
-		"another one, long ago": {[]packedFile{at("old.db", h.strange, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
-			"old.db lists other members"},
+			ambiguous + "prod.db has different data at the same revision", ""},
+		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.more, 4)},
+			ambiguous + "main/fri.db has different members than test/fri.db", ""},
+		"another one, long ago": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
+			"old.db has different members"},
 
-		// What lies beside a backup.
+		// Other files next to a backup.
 		"an empty log":      {[]packedFile{yesterday, at("etcd-backup.log", nil, 6)}, yesterday.name, ""},
 		"a mark of success": {[]packedFile{yesterday, at("last-backup", nil, 6)}, yesterday.name, ""},
 		"a checksum and a key": {[]packedFile{yesterday, at(yesterday.name+".sha256", page, 6), at("etcd-ca.key", page, 6)},
 			yesterday.name, ""},
-		"an encrypted key":              {[]packedFile{yesterday, at("etcd-ca.key.age", sealed, 6)}, yesterday.name, ""},
+		"an encrypted key":              {[]packedFile{yesterday, at("etcd-ca.key.age", encryptedFile, 6)}, yesterday.name, ""},
 		"a link to the newest":          {[]packedFile{yesterday, {name: "latest", link: yesterday.name}}, yesterday.name, ""},
 		"a link to nothing":             {[]packedFile{yesterday, {name: "latest", link: "gone"}}, yesterday.name, "latest cannot be read"},
 		"old versions of a file server": {[]packedFile{yesterday, at(".snapshot/etcd-2026-12-20.db", four[:9000], 6)}, yesterday.name, ""},
 		"a save in progress":            {[]packedFile{yesterday, at("etcd-2026-12-20.db.part", four[:9000], 6)}, yesterday.name, ""},
 		"a copy in progress":            {[]packedFile{yesterday, at(".etcd-2026-12-20.db.Xa81Zq", four[:9000], 6)}, yesterday.name, ""},
 		"a download in progress": {[]packedFile{yesterday, at("etcd-2026-12-20.db.6eF3a1B2", four[:9000], 6)},
-			nameOne + "etcd-2026-12-20.db.6eF3a1B2 cannot be restored", ""},
+			ambiguous + "etcd-2026-12-20.db.6eF3a1B2 cannot be restored", ""},
 		"thumbnails of Windows": {[]packedFile{yesterday, at("Thumbs.db", []byte("\xd0\xcf\x11\xe0"), 6)}, yesterday.name, ""},
 		"the database of k3s":   {[]packedFile{yesterday, at("state.db", []byte("SQLite format 3\x00\x10"), 6)}, yesterday.name, ""},
 		"no backup":             {[]packedFile{other("a"), other("b")}, "no etcd backup in /", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			folder, worker := t.TempDir(), offlinetest.Worker(t)
-			putFiles(t, folder, c.files)
-			received, err := Receive(ctx, Offer{Path: folder, Dir: t.TempDir(), Worker: worker})
+			dir := t.TempDir()
+			worker := offlinetest.Worker(t)
+			putFiles(t, dir, c.files)
+			received, err := Receive(ctx, Offer{Path: dir, Dir: t.TempDir(), Worker: worker})
 			if err == nil {
 				_, err = received.Check(ctx, worker)
 			}
@@ -272,13 +202,13 @@ func TestTheNewestBackupInAFolder(t *testing.T) {
 }
 
 // putFiles writes files with their times.
-func putFiles(t *testing.T, folder string, files []packedFile) {
+func putFiles(t *testing.T, dir string, files []packedFile) {
 	t.Helper()
 	for _, f := range files {
-		path := filepath.Join(folder, f.name)
+		path := filepath.Join(dir, f.name)
 		err := os.MkdirAll(filepath.Dir(path), 0o700)
 		if to, isHard := strings.CutPrefix(f.link, "hard:"); err == nil && isHard {
-			err = os.Link(filepath.Join(folder, to), path)
+			err = os.Link(filepath.Join(dir, to), path)
 		} else if err == nil && f.link != "" {
 			err = os.Symlink(f.link, path)
 		} else if err == nil {
@@ -292,49 +222,51 @@ func putFiles(t *testing.T, folder string, files []packedFile) {
 	}
 }
 
-func TestAnUnfinishedCopyIsToBeCopiedAgain(t *testing.T) {
-	good, folder := recoverytest.ReadAll(t, recoverytest.Kubernetes), t.TempDir()
-	cutShort, whole := good[:400_000], "a whole file"
+func TestIncompleteCopy(t *testing.T) {
+	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	dir := t.TempDir()
+	cutShort := good[:400_000]
+	whole := "a whole file"
 	for name, c := range map[string]struct {
 		data []byte
 		want string
 	}{
 		".x.db.6eF3a1":  {cutShort, unfinishedCopy},
 		"x.db.part":     {cutShort, unfinishedCopy},
-		"x.db.20261220": {cutShort, "source is truncated"},
-		"x.db.snapshot": {cutShort, "source is truncated"},
+		"x.db.20261220": {cutShort, "backup is truncated"},
+		"x.db.snapshot": {cutShort, "backup is truncated"},
 	} {
 		file := packedFile{name: name, data: c.data, time: monday()}
-		putFiles(t, folder, []packedFile{file})
-		err := receiveAndCheck(t, Offer{Path: filepath.Join(folder, name), Dir: t.TempDir()})
+		putFiles(t, dir, []packedFile{file})
+		err := receiveAndCheck(t, Offer{Path: filepath.Join(dir, name), Dir: t.TempDir()})
 		if c.want == whole && err != nil || c.want != whole && (err == nil || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s: got %v, want %s", name, err, c.want)
 		}
 	}
 }
 
-func TestWhatCannotBeReadDoesNotEndTheCheck(t *testing.T) {
-	folder := t.TempDir()
-	putFiles(t, folder, []packedFile{
+func TestUnreadablePathDoesNotFailReceive(t *testing.T) {
+	dir := t.TempDir()
+	putFiles(t, dir, []packedFile{
 		{"a.db", recoverytest.ReadAll(t, recoverytest.Kubernetes), "", monday()}, {name: "round", link: "round"},
 	})
-	if err := os.Mkdir(filepath.Join(folder, "lost+found"), 0); err != nil {
+	if err := os.Mkdir(filepath.Join(dir, "lost+found"), 0); err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	for _, path := range []string{filepath.Dir(folder), folder, dir, filepath.Join(folder, "a.db")} {
-		if err := os.Chmod(path, 0o755); err != nil { //nolint:gosec // the user nobody must be able to read it
+	scratch := t.TempDir()
+	for _, path := range []string{filepath.Dir(dir), dir, scratch, filepath.Join(dir, "a.db")} {
+		if err := os.Chmod(path, 0o755); err != nil { //nolint:gosec // the user "nobody" must be able to read it
 			t.Fatal(err)
 		}
 	}
 	asNobody(t)
-	received, err := Receive(t.Context(), Offer{Path: folder, Dir: dir})
+	received, err := Receive(t.Context(), Offer{Path: dir, Dir: scratch})
 	if err != nil || received.Inside != "a.db" {
-		t.Errorf("got %+v, %v", received, err)
+		t.Errorf("got %+v, %v; want a.db", received, err)
 	}
 }
 
-// asNobody has this test read files without the rights of root, whom nothing forbids.
+// asNobody makes the test access files as the user "nobody" if it runs as root, which bypasses permission checks.
 func asNobody(t *testing.T) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -342,44 +274,46 @@ func asNobody(t *testing.T) {
 	}
 	runtime.LockOSThread() // only this thread changes its user
 	const nobody = 65534
-	setUser := func(id uintptr) { _, _, _ = unix.RawSyscall(unix.SYS_SETFSUID, id, 0, 0) } // it returns the user before, and no error
+	setUser := func(id uintptr) { _, _, _ = unix.RawSyscall(unix.SYS_SETFSUID, id, 0, 0) } // returns the previous user ID, never an error
 	setUser(nobody)
 	t.Cleanup(func() { setUser(0) })
 }
 
-func TestTheDataDirectoryOfARunningMemberDoesNotCount(t *testing.T) {
-	good, folder := recoverytest.ReadAll(t, recoverytest.Kubernetes), t.TempDir()
-	putFiles(t, folder, []packedFile{{"etcd.db", good, "", monday()}, {"member/snap/db", good, "", monday().AddDate(0, 0, 1)}})
-	used, err := os.Open(filepath.Join(folder, "member/snap/db"))
+func TestRunningMemberIsSkipped(t *testing.T) {
+	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	dir := t.TempDir()
+	putFiles(t, dir, []packedFile{{"etcd.db", good, "", monday()}, {"member/snap/db", good, "", monday().AddDate(0, 0, 1)}})
+	used, err := os.Open(filepath.Join(dir, "member/snap/db"))
 	if err == nil {
-		defer func() { _ = used.Close() }()            // read only
+		defer func() { _ = used.Close() }()            // read-only file
 		err = unix.Flock(int(used.Fd()), unix.LOCK_EX) // as bbolt does
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	received, err := Receive(t.Context(), Offer{Path: folder, Dir: t.TempDir(), Worker: offlinetest.Worker(t)})
+	received, err := Receive(t.Context(), Offer{Path: dir, Dir: t.TempDir(), Worker: offlinetest.Worker(t)})
 	if err != nil || received.Inside != "etcd.db" {
-		t.Errorf("got %q, %v", received.Inside, err)
+		t.Errorf("got %q, %v; want etcd.db", received.Inside, err)
 	}
-	if err := os.Remove(filepath.Join(folder, "etcd.db")); err != nil {
+	if err := os.Remove(filepath.Join(dir, "etcd.db")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Receive(t.Context(), Offer{Path: folder, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) {
-		t.Errorf("without another backup: %v", err)
+	if _, err := Receive(t.Context(), Offer{Path: dir, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) {
+		t.Errorf("without another backup: got %v, want ErrInUse", err)
 	}
 }
 
 func TestBackupsAreListed(t *testing.T) {
-	good, folder := recoverytest.ReadAll(t, recoverytest.Kubernetes), t.TempDir()
+	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	dir := t.TempDir()
 	file := func(name string, data []byte, days int) packedFile {
 		return packedFile{name, data, "", monday().AddDate(0, 0, days)}
 	}
-	putFiles(t, folder, []packedFile{
+	putFiles(t, dir, []packedFile{
 		file("a.db", good, 1), file("b.tar.gz", gzipped(t, tarred(t, file("etcd.db", good, 0))), 3), file("c.db", nil, 2),
 		file("d.db.part", good[:9000], 4), file("README", []byte("text"), 5), file("m1/member/snap/db", good, 0),
 	})
-	t.Chdir(folder)
+	t.Chdir(dir)
 	for _, paths := range [][]string{{"."}, {"a.db", "b.tar.gz", "c.db", "m1"}} {
 		found := Backups(t.Context(), paths...)
 		var names []string
@@ -387,7 +321,7 @@ func TestBackupsAreListed(t *testing.T) {
 			names = append(names, strings.TrimSuffix(one.Name, "/member"))
 		}
 		if got := strings.Join(names, " "); got != "b.tar.gz c.db a.db m1" {
-			t.Errorf("got %s", got)
+			t.Errorf("got %s, want b.tar.gz c.db a.db m1", got)
 		}
 	}
 }

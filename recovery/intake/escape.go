@@ -30,12 +30,12 @@ func escapeError(err error) error {
 	if err == nil || recovery.IsPrintable(err.Error()) {
 		return err
 	}
-	var bad *recovery.SourceError
-	if errors.As(err, &bad) {
-		bad.Path = DisplayName(bad.Path)
-		bad.Why = shell.Escape(bad.Why)
-		if bad.Cause != nil {
-			bad.Cause = escapedError{bad.Cause}
+	var sourceErr *recovery.SourceError
+	if errors.As(err, &sourceErr) {
+		sourceErr.Path = DisplayName(sourceErr.Path)
+		sourceErr.Why = shell.Escape(sourceErr.Why)
+		if sourceErr.Cause != nil {
+			sourceErr.Cause = escapedError{sourceErr.Cause}
 		}
 	}
 	return escapedError{err}

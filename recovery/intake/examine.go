@@ -16,76 +16,78 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// lookBytes is roughly how much data is extracted to compare a job's earlier backups. The last backup of each job is always extracted.
-const lookBytes = int64(256) << 20
+// maxTrialBytes is the approximate limit on the data extracted to compare a job's earlier backups. The last backup of each job is always
+// extracted.
+const maxTrialBytes = int64(256) << 20
 
-// look returns the backups among the sorted files, with the revisions, members and times that Choose needs.
-func (u *unpacking) look(files []*Backup) ([]*Backup, error) {
-	left := lookBytes
+// examine returns the backups among the sorted files, with the revisions, members and times that Choose needs.
+func (u *unpacker) examine(files []*Backup) ([]*Backup, error) {
+	budget := maxTrialBytes
 	seen := map[string]bool{}
-	for _, one := range files {
-		if one.kind == kindPacked && one.split == nil && (left > 0 || !seen[one.job]) {
-			left -= u.open(one) + 1<<20 // many small files take time, too
-			seen[one.job] = true
+	for _, backup := range files {
+		if backup.kind == kindPacked && backup.split == nil && (budget > 0 || !seen[backup.job]) {
+			budget -= u.open(backup) + 1<<20 // charge 1 MiB per file, because small files take time too
+			seen[backup.job] = true
 		}
 	}
-	all := withoutLinks(Meant(files))
+	backups := withoutLinks(Meant(files))
 	var databases []*Backup
 	var paths []string
-	for _, one := range all {
-		if one.kind < kindPacked && one.Problem == "" {
-			u.open(one) // to learn the reason
-			one.Problem = cmp.Or(one.Problem, recovery.ErrEmpty.Error())
+	for _, backup := range backups {
+		if backup.kind < kindPacked && backup.Problem == "" {
+			u.open(backup) // sets Problem
+			backup.Problem = cmp.Or(backup.Problem, recovery.ErrEmpty.Error())
 		}
-		if one.Problem == "" && blob.IsCut(one.db) {
-			one.Problem = "it ends too early"
+		if backup.Problem == "" && blob.IsTruncated(backup.db) {
+			backup.Problem = "it is truncated"
 		}
-		if one.db != "" {
-			databases = append(databases, one)
-			paths = append(paths, one.db)
-		}
-	}
-	if len(all) < 2 || u.in.Worker.Path == "" {
-		return all, nil
-	}
-	read, err := offline.Peek(u.ctx, u.in.Worker, paths)
-	for i, source := range read {
-		one := databases[i]
-		if source.RestorePoint == 0 && one.Problem == "" {
-			one.Problem = "it cannot be read"
-		}
-		if one.Problem == "" {
-			one.Found(source, nil)
+		if backup.db != "" {
+			databases = append(databases, backup)
+			paths = append(paths, backup.db)
 		}
 	}
-	Sort(all)
-	return all, err
+	if len(backups) < 2 || u.offer.Worker.Path == "" {
+		return backups, nil
+	}
+	peeked, err := offline.Peek(u.ctx, u.offer.Worker, paths)
+	for i, source := range peeked {
+		backup := databases[i]
+		if source.RestorePoint == 0 && backup.Problem == "" {
+			backup.Problem = "it cannot be read"
+		}
+		if backup.Problem == "" {
+			backup.Found(source, nil)
+		}
+	}
+	Sort(backups)
+	return backups, err
 }
 
-// open extracts a backup and returns the number of bytes written.
-func (u *unpacking) open(one *Backup) int64 {
+// open extracts a backup on trial, with a copy of the unpacker, and returns the number of bytes written.
+func (u *unpacker) open(backup *Backup) int64 {
 	trial := *u
 	trial.written = 0
 	trial.found.notes = nil
 	trial.found.Packing = slices.Clone(u.found.Packing)
 	trial.found.read = maps.Clone(u.found.read)
-	began := time.Now()
-	if trial.in.Dir, one.err = os.MkdirTemp(u.in.Dir, "look-"); one.err == nil {
-		one.err = trial.takeBackup(one)
+	start := time.Now()
+	trial.offer.Dir, backup.err = os.MkdirTemp(u.offer.Dir, "look-")
+	if backup.err == nil {
+		backup.err = trial.takeBackup(backup)
 	}
-	if one.err == nil {
-		one.Extracted(trial.found)
+	if backup.err == nil {
+		backup.Extracted(trial.found)
 	}
-	one.Found(recovery.Source{}, one.err)
-	one.opened = &trial
-	one.db = trial.found.Path
-	one.took = time.Since(began)
+	backup.Found(recovery.Source{}, backup.err)
+	backup.opened = &trial
+	backup.db = trial.found.Path
+	backup.extractTime = time.Since(start)
 	return trial.written
 }
 
 // Extracted records the times that Receive found inside the backup's archives.
 func (b *Backup) Extracted(r Received) {
-	b.stamps = slices.Concat(b.stamps, r.stamps)
+	b.timestamps = slices.Concat(b.timestamps, r.timestamps)
 	b.updateTime()
 }
 
@@ -97,12 +99,12 @@ func (b *Backup) Found(source recovery.Source, err error) {
 		return
 	}
 	b.Problem = err.Error()
-	var bad *recovery.SourceError
-	if errors.As(err, &bad) {
-		b.Problem, _, _ = strings.Cut(bad.Problem(), "; ")
+	var sourceErr *recovery.SourceError
+	if errors.As(err, &sourceErr) {
+		b.Problem, _, _ = strings.Cut(sourceErr.Problem(), "; ") // drop the remedy
 	}
 	b.Problem = shell.Escape(b.Problem)
-	if b.kind == kindPacked && errors.As(err, new(noneError)) {
+	if b.kind == kindPacked && errors.As(err, new(noBackupError)) {
 		b.kind = kindForeign
 	}
 }
@@ -110,32 +112,32 @@ func (b *Backup) Found(source recovery.Source, err error) {
 // Meant drops files that are merely stored next to backups, such as logs and checksums. Paths that could not be read are kept, so that
 // Choose reports them.
 func Meant(files []*Backup) []*Backup {
-	isMeant := meantAmong(files)
-	return slices.DeleteFunc(slices.Clone(files), func(one *Backup) bool { return one.readErr == nil && !isMeant(one) })
+	isIntended := intendedBackupFilter(files)
+	return slices.DeleteFunc(slices.Clone(files), func(backup *Backup) bool { return backup.readErr == nil && !isIntended(backup) })
 }
 
-// meantAmong returns a function that reports whether one of the files was meant to be a backup. A file without a database qualifies if
-// another file of its job contains one, or if it is named like a backup.
-func meantAmong(files []*Backup) func(*Backup) bool {
+// intendedBackupFilter returns a function that reports whether one of the files was intended as a backup. A file without a database
+// qualifies if another file of its job contains one, or if it is named like a backup.
+func intendedBackupFilter(files []*Backup) func(*Backup) bool {
 	jobs := map[string]bool{}
-	for _, one := range files {
-		jobs[one.job] = jobs[one.job] || one.kind >= kindPacked
+	for _, backup := range files {
+		jobs[backup.job] = jobs[backup.job] || backup.kind >= kindPacked
 	}
-	return func(one *Backup) bool {
-		return !one.isDir && (jobs[one.job] || one.kind != kindForeign && one.looksLikeBackup())
+	return func(backup *Backup) bool {
+		return !backup.isDir && (jobs[backup.job] || backup.kind != kindForeign && backup.looksLikeBackup())
 	}
 }
 
 // withoutLinks returns each file once, sorted. Of several links to a file, it prefers one with a time in its name.
-func withoutLinks(all []*Backup) (files []*Backup) {
+func withoutLinks(backups []*Backup) (files []*Backup) {
 	seen := map[any]int{}
-	for _, one := range all {
-		id := one.identity()
+	for _, backup := range backups {
+		id := backup.identity()
 		if at, ok := seen[id]; !ok {
 			seen[id] = len(files)
-			files = append(files, one)
+			files = append(files, backup)
 		} else if files[at].inName.length == 0 {
-			files[at] = one
+			files[at] = backup
 		}
 	}
 	Sort(files)

@@ -18,10 +18,11 @@ var (
 	datedDirectory = regexp.MustCompile(`(?i)^(?:[-_. ]|etcd|kubeadm|backups?|snapshots?|#)+$`)
 )
 
-// datedNames returns the parts of a path in which a time counts: one for the path as given and one for the target of its symbolic links.
+// datedNames returns the parts of a path that may contain the backup's time: one for the path as given and one for the target of its
+// symbolic links.
 func datedNames(given string) []string {
 	var names []string
-	if absolute, err := filepath.Abs(given); err == nil { // reading the file reports the error
+	if absolute, err := filepath.Abs(given); err == nil { // an error is reported when the file is read
 		given = absolute
 	}
 	names = append(names, datedName(given))
@@ -31,8 +32,8 @@ func datedNames(given string) []string {
 	return slices.Compact(names)
 }
 
-// datedName returns the last element of an absolute path, preceded by its directory if that is named after nothing but a date. Other
-// directories, such as /srv/cluster-2024-01-05, say nothing about the files in them.
+// datedName returns the last element of an absolute path, preceded by its directory if the directory's name is essentially a date. Other
+// directories, such as /srv/cluster-2024-01-05, do not date the files in them.
 func datedName(file string) string {
 	file = filepath.ToSlash(file)
 	if days := dayDirectories.FindString(file); days != "" {
@@ -50,7 +51,7 @@ func (b *Backup) addNames(names []string) {
 	now := time.Now()
 	for _, name := range slices.Compact(names) {
 		if found := parseName(name).time; !found.at.IsZero() {
-			b.stamps = append(b.stamps, found.stamp(now))
+			b.timestamps = append(b.timestamps, found.timestamp(now))
 			if b.named.IsZero() {
 				b.named = found.at
 			}
@@ -59,16 +60,16 @@ func (b *Backup) addNames(names []string) {
 }
 
 // modified returns a file's modification time or, inside an archive, the time of its entry.
-func (u *unpacking) modified(file string, info fs.FileInfo) stamp {
+func (u *unpacker) modified(file string, info fs.FileInfo) timestamp {
 	if u.entries != nil {
 		return u.entries[file]
 	}
-	return exactStamp(info.ModTime(), FromModified)
+	return exactTimestamp(info.ModTime(), FromModified)
 }
 
 // newestFile returns the time of the newest file in the data directory that contains the database db. etcd writes its WAL before the
 // database, and an idle member may not write the database for days.
-func (u *unpacking) newestFile(db string) (newest stamp, err error) {
+func (u *unpacker) newestFile(db string) (newest timestamp, err error) {
 	snap := filepath.Dir(db)
 	for _, dir := range []string{snap, filepath.Join(snap, "..", "wal")} {
 		entries, listErr := os.ReadDir(dir)

@@ -11,29 +11,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// TestNothingIsSaidOfWhatThisUserMayNotRead is about a data directory of root.
-func TestNothingIsSaidOfWhatThisUserMayNotRead(t *testing.T) {
-	folder, dir := t.TempDir(), t.TempDir()
-	putFiles(t, folder, []packedFile{
+// A data directory that belongs to root must not be reported as corrupt.
+func TestPermissionErrorProvesNothing(t *testing.T) {
+	dir := t.TempDir()
+	scratch := t.TempDir()
+	putFiles(t, dir, []packedFile{
 		{"member/snap/db", recoverytest.ReadAll(t, recoverytest.Kubernetes), "", monday()}, {"member/wal/0.wal", nil, "", monday()},
 		{"member_id", nil, "", monday()},
 	})
-	for _, path := range []string{filepath.Dir(folder), folder, dir, folder + "/member", folder + "/member/snap"} {
-		if err := os.Chmod(path, 0o755); err != nil { //nolint:gosec // the user nobody must be able to read it
+	for _, path := range []string{filepath.Dir(dir), dir, scratch, dir + "/member", dir + "/member/snap"} {
+		if err := os.Chmod(path, 0o755); err != nil { //nolint:gosec // the user "nobody" must be able to read it
 			t.Fatal(err)
 		}
 	}
 	asNobody(t)
-	for _, name := range []string{"member/snap/db", "member/snap", "member", "."} { // the outer ones hide the inner ones
+	for _, name := range []string{"member/snap/db", "member/snap", "member", "."} { // innermost first
 		changed := make(chan error)
-		go func() { changed <- os.Chmod(filepath.Join(folder, name), 0) }() // its thread still has the rights of root
+		go func() { changed <- os.Chmod(filepath.Join(dir, name), 0) }() // this thread still has root's permissions
 		if err := <-changed; err != nil {
 			t.Fatal(err)
 		}
-		_, err := Receive(t.Context(), Offer{Path: folder, Dir: dir})
-		if !errors.Is(err, recovery.ErrUnreadable) || !strings.HasPrefix(err.Error(), "check source "+filepath.Join(folder, name)+": ") ||
-			!strings.HasSuffix(err.Error(), "permission denied; run etcd-drill as the owner of the file, or with sudo") {
-			t.Errorf("%s: %v", name, err)
+		_, err := Receive(t.Context(), Offer{Path: dir, Dir: scratch})
+		if !errors.Is(err, recovery.ErrUnreadable) || !strings.HasPrefix(err.Error(), "check backup "+filepath.Join(dir, name)+": ") ||
+			!strings.HasSuffix(err.Error(), "permission denied; run etcd-drill as the file's owner or with sudo") {
+			t.Errorf("%s: got %v, want a permission error for that path", name, err)
 		}
 	}
 }

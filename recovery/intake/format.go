@@ -16,9 +16,9 @@ import (
 type kind int
 
 const (
-	kindOther    kind = iota // text, certificates, checksums; also what cannot be read
-	kindForeign              // belongs to a different program
-	kindSealed               // encrypted
+	kindOther    kind = iota // text, certificates, checksums and unreadable files
+	kindForeign              // a known format that belongs to a different application
+	kindOpaque               // encrypted, or archived in an unsupported format
 	kindPacked               // compressed or archived; may contain a database
 	kindDatabase             // possibly corrupt
 	kindMember               // the database of a data directory
@@ -32,8 +32,8 @@ func kindOf(name string) (kind, error) {
 	if err != nil {
 		return kindOther, err
 	}
-	defer func() { _ = file.Close() }() // read only
-	reader := &watchedReader{from: file}
+	defer func() { _ = file.Close() }() // read-only file
+	reader := &errorRecorder{from: file}
 	content, err := peel(reader)
 	if reader.err != nil {
 		return kindOther, reader.err
@@ -44,46 +44,54 @@ func kindOf(name string) (kind, error) {
 		return kindDatabase, nil
 	case isDatabase(content.head), content.archive != "":
 		return kindPacked, nil
-	case known != nil && known.sealed:
-		return kindSealed, nil
+	case known != nil && known.mayContainBackup:
+		return kindOpaque, nil
 	case known != nil:
 		return kindForeign, nil
 	}
 	return kindOther, err
 }
 
-// watchedReader remembers a read error, which peel does not return while it only looks ahead.
-type watchedReader struct {
+// errorRecorder records read errors, which peel ignores while it looks ahead.
+type errorRecorder struct {
 	from io.Reader
 	err  error
 }
 
 // Read implements io.Reader.
-func (w *watchedReader) Read(data []byte) (int, error) {
-	n, err := w.from.Read(data)
+func (r *errorRecorder) Read(data []byte) (int, error) {
+	n, err := r.from.Read(data)
 	if err != nil && !errors.Is(err, io.EOF) {
-		w.err = err
+		r.err = err
 	}
 	return n, err
 }
 
 // format is a file format that etcd-drill recognizes but cannot open.
 type format struct {
-	is      string // completes the sentence "FILE is ..."
-	next    string // the remedy
-	command string // writes the content of FILE to standard output; empty if there is no usual command
-	sealed  bool   // the file may contain a backup
-	begins  []string
+	description      string   // completes the sentence "FILE is ..."
+	remedy           string   // tells the user what to do
+	command          string   // writes the content of FILE to standard output; empty if there is no common command
+	mayContainBackup bool     // false for formats that never hold etcd data
+	magics           []string // the possible first bytes
 }
 
-func encrypted(tool, command string, begins ...string) format {
-	return format{is: "encrypted with " + tool, next: "decrypt it first", command: command, sealed: true, begins: begins}
+// encrypted returns the format of files that the given tool encrypts.
+func encrypted(tool, command string, magics ...string) format {
+	return format{
+		description:      "encrypted with " + tool,
+		remedy:           "decrypt it first",
+		command:          command,
+		mayContainBackup: true,
+		magics:           magics,
+	}
 }
 
+// formats returns all formats that are recognized but cannot be opened.
 func formats() []format {
-	openssl := func(flags, begins string) format {
-		f := encrypted("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", begins)
-		f.next += ", with the options that encrypted it"
+	openssl := func(flags, magic string) format {
+		f := encrypted("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", magic)
+		f.remedy += ", with the options that were used to encrypt it"
 		return f
 	}
 	return []format{
@@ -91,19 +99,19 @@ func formats() []format {
 		encrypted("gpg", "gpg -d FILE",
 			"-----BEGIN PGP MESSAGE-----", "\x85\x01\x0c\x03", "\x85\x01\x8c\x03", "\x85\x02\x0c\x03", "\x84\x5e\x03", "\x8c\x0d\x04"),
 		openssl("", "Salted__"),
-		openssl("-a ", "U2FsdGVkX1"), // the same in base64
+		openssl("-a ", "U2FsdGVkX1"), // "Salted__" in base64
 		encrypted("ansible-vault", "ansible-vault decrypt --output - FILE", "$ANSIBLE_VAULT;"),
 		encrypted("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
 		{
-			is:     "packed in a format that etcd-drill does not know",
-			next:   "unpack it first",
-			sealed: true,
-			begins: []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"},
+			description:      "compressed in an unsupported format",
+			remedy:           "extract it first",
+			mayContainBackup: true,
+			magics:           []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"},
 		},
 		{
-			is:     "an SQLite database",
-			next:   "a k3s server without --cluster-init uses it instead of etcd, so there is no etcd to restore",
-			begins: []string{"SQLite format 3\x00"},
+			description: "an SQLite database",
+			remedy:      "a k3s server without --cluster-init uses it instead of etcd, so there is no etcd to restore",
+			magics:      []string{"SQLite format 3\x00"},
 		},
 	}
 }
@@ -111,46 +119,46 @@ func formats() []format {
 // formatOf returns the format that starts with these bytes, or nil.
 func formatOf(head []byte) *format {
 	for _, f := range formats() {
-		if slices.ContainsFunc(f.begins, func(begin string) bool { return bytes.HasPrefix(head, []byte(begin)) }) {
+		if slices.ContainsFunc(f.magics, func(magic string) bool { return bytes.HasPrefix(head, []byte(magic)) }) {
 			return &f
 		}
 	}
 	return nil
 }
 
-// noneError marks a file that contains no backup, not even an encrypted one.
-type noneError struct{ error }
+// noBackupError wraps the error for a file that contains no backup, not even an encrypted one.
+type noBackupError struct{ error }
 
 // Unwrap returns the original error.
-func (e noneError) Unwrap() error { return e.error }
+func (e noBackupError) Unwrap() error { return e.error }
 
-// refuseForeign returns the error for a file that is not an etcd database. head is its first bytes.
-func (u *unpacking) refuseForeign(name string, head []byte) error {
+// foreignFileError returns the error for a file that is not an etcd database. head contains the file's first bytes.
+func (u *unpacker) foreignFileError(name string, head []byte) error {
 	f := formatOf(head)
 	switch {
-	case f != nil && f.sealed:
-		return u.refuse("%s; %s", f.is, u.remedy(f))
+	case f != nil && f.mayContainBackup:
+		return u.refuse("%s; %s", f.description, u.remedy(f))
 	case f != nil:
-		return noneError{u.refuse("%s; %s", f.is, f.next)}
+		return noBackupError{u.refuse("%s; %s", f.description, f.remedy)}
 	case onlyZeros(name):
 		return u.fault(recovery.ErrEmpty, "it contains only zeros", nil)
 	}
 	content := http.DetectContentType(head)
 	if content == "application/octet-stream" {
-		content += "; if it is encrypted or packed, decrypt or unpack it first"
+		content += "; if it is encrypted or compressed, decrypt or extract it first"
 	}
-	return noneError{u.refuse("not an etcd backup: its content looks like %s", content)}
+	return noBackupError{u.refuse("not an etcd backup: its content looks like %s", content)}
 }
 
-// remedy says how to open the file that is being read. A file inside an archive has no path that a command could use.
-func (u *unpacking) remedy(f *format) string {
+// remedy returns instructions for opening the current file. They include no command for a file inside an archive, which has no path.
+func (u *unpacker) remedy(f *format) string {
 	switch {
 	case len(u.found.Packing) > 0:
-		return "extract it, and " + f.next
+		return "extract it, and " + f.remedy
 	case f.command == "":
-		return f.next
+		return f.remedy
 	}
-	return f.next + ": " + u.feed(strings.Replace(f.command, "FILE", u.operand(), 1))
+	return f.remedy + ": " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
 }
 
 // onlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.
@@ -159,11 +167,12 @@ func onlyZeros(name string) bool {
 	if err != nil {
 		return false
 	}
-	defer func() { _ = file.Close() }() // read only
-	part, zeros := make([]byte, 1<<20), make([]byte, 1<<20)
+	defer func() { _ = file.Close() }() // read-only file
+	chunk := make([]byte, 1<<20)
+	zeros := make([]byte, 1<<20)
 	for {
-		n, err := file.Read(part)
-		if !bytes.Equal(part[:n], zeros[:n]) {
+		n, err := file.Read(chunk)
+		if !bytes.Equal(chunk[:n], zeros[:n]) {
 			return false
 		}
 		if err != nil {

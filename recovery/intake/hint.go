@@ -8,19 +8,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// maxListedParts is how many parts a command lists by name if a pattern can replace them.
+// maxListedParts is the number of parts above which a command uses a glob pattern, if possible, instead of listing them.
 const maxListedParts = 4
 
-// feed returns a shell command that passes the output of producer to the command that the user ran. It never writes to an existing file.
-func (u *unpacking) feed(producer string) string {
-	if u.in.Command == "" || u.in.Command == "check" {
+// pipeCommand returns a shell command that passes the output of producer to the command that the user ran. It never writes to an existing
+// file.
+func (u *unpacker) pipeCommand(producer string) string {
+	if u.offer.Command == "" || u.offer.Command == "check" {
 		return producer + " | etcd-drill check -"
 	}
-	return `backup=$(mktemp) && ` + producer + ` > "$backup" && etcd-drill ` + u.in.Command + ` "$backup"`
+	return `backup=$(mktemp) && ` + producer + ` > "$backup" && etcd-drill ` + u.offer.Command + ` "$backup"`
 }
 
-// operand returns the file that is being read as a shell word.
-func (u *unpacking) operand() string {
+// operand returns the current file as a shell word.
+func (u *unpacker) operand() string {
 	if u.found.streamed {
 		return "-"
 	}
@@ -28,14 +29,14 @@ func (u *unpacking) operand() string {
 }
 
 // splitProblem completes the sentence "FILE is ..." for a part of a split file.
-func (u *unpacking) splitProblem(s *splitFile) string {
+func (u *unpacker) splitProblem(s *splitFile) string {
 	switch {
 	case u.entries != nil:
 		return "part of a split file. Extract the archive, then join the parts"
 	case s.incomplete:
 		return "either truncated or part of a split file with missing parts. Put all parts in one directory, then run the command again"
 	}
-	return "part of a split file. Join the parts first: " + u.feed("cat "+s.operands())
+	return "part of a split file. Join the parts first: " + u.pipeCommand("cat "+s.operands())
 }
 
 // operands returns the parts as shell words, in order.

@@ -13,17 +13,17 @@ type job struct {
 }
 
 // jobsOf groups sorted backups into jobs, newest first.
-func jobsOf(all []*Backup) (jobs []*job) {
+func jobsOf(backups []*Backup) (jobs []*job) {
 	known := map[string]*job{}
-	for _, one := range all {
-		j := known[one.job]
+	for _, backup := range backups {
+		j := known[backup.job]
 		if j == nil {
-			j = &job{last: one}
-			known[one.job] = j
+			j = &job{last: backup}
+			known[backup.job] = j
 			jobs = append(jobs, j)
 		}
-		if j.usable == nil && isUsable(one) {
-			j.usable = one
+		if j.usable == nil && isUsable(backup) {
+			j.usable = backup
 		}
 	}
 	slices.SortFunc(jobs, func(a, b *job) int { return newestFirst(a.last, b.last) })
@@ -52,10 +52,10 @@ func markNewestSet(jobs []*job, now time.Time) {
 // takenWith reports whether b belongs to the same set as the newest backup. If only one of the two has a time from its content, the other
 // one's time may be that of a copy, so their listed times are compared as well.
 func (b *Backup) takenWith(newest *Backup) bool {
-	if newest.Saved.Sub(b.Saved) <= setWithin {
+	if newest.Saved.Sub(b.Saved) <= setWindow {
 		return true
 	}
-	return b.hasInnerTime() != newest.hasInnerTime() && newest.listed.At.Sub(b.listed.At).Abs() <= setWithin
+	return b.hasInnerTime() != newest.hasInnerTime() && newest.listed.At.Sub(b.listed.At).Abs() <= setWindow
 }
 
 // hasInnerTime reports whether the backup's time comes from its content: a heartbeat, an archive entry or a gzip header.

@@ -11,7 +11,7 @@ const (
 	fractionPattern = `(?:[.,]\d{1,9}|[-_]?\d{3})?`
 )
 
-// In each pattern, the last group is the character after the match, which stands in for a lookahead.
+// In each pattern, the last group matches the character after the time, because Go's regular expressions have no lookahead.
 var (
 	colonClock = regexp.MustCompile(hourPattern + `:([0-5]\d)(?::([0-5]\d)` + fractionPattern + `)?(\D|$)`)
 	otherClock = regexp.MustCompile(hourPattern + `(?:[-._h]?([0-5]\d)(?:[-._m]?([0-5]\d)s?` + fractionPattern + `)?)?(\D|$)`)
@@ -25,7 +25,7 @@ var (
 type clock struct {
 	sinceMidnight time.Duration // in UTC unless zoneless is set; it can be negative or exceed a day
 	zoneless      bool
-	length        int // of the text
+	length        int // length of the matched text
 }
 
 // parseClock parses the time of day that follows a date, such as T16:00:00Z, -1600, _04-00-PM or T18:00:00+02:00.

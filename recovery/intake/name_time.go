@@ -13,8 +13,8 @@ const (
 	octetPattern = `(?:25[0-5]|2[0-4]\d|1\d\d|[1-9]?\d)`
 )
 
-// All patterns are anchored: parseName tries them at the start of each number and word. Two-digit years are never recognized, because
-// they cannot be told from days, times of day and versions.
+// All patterns are anchored, because parseName tries them at the start of each number and word. Two-digit years are not recognized, because
+// they are indistinguishable from days, times of day and versions.
 var (
 	yearFirst        = regexp.MustCompile(`^(20\d\d)([-_./]?)(\d\d)([-_./]?)(\d\d)`)
 	yearFirstShort   = regexp.MustCompile(`^(20\d\d)([-_./])(\d\d?)([-_./])(\d\d?)`)
@@ -41,18 +41,18 @@ type nameTime struct {
 	zoneless bool
 	dateOnly bool
 	isEpoch  bool
-	// dayFirst and monthFirst are the valid readings of a numeric date that ends in the year.
+	// dayFirst and monthFirst are the valid interpretations of a numeric date that ends with the year.
 	dayFirst, monthFirst time.Time
-	length               int // of the text
+	length               int // length of the matched text
 }
 
-// parsedName is what a path says about a backup.
+// parsedName is the information that a backup's path contains.
 type parsedName struct {
 	// time is the last unambiguous time in the path, so a file's own name takes precedence over its directory's name.
 	time nameTime
 	// last is the last time in the path, even if it is ambiguous.
 	last nameTime
-	// job is what the paths written by one backup job have in common: everything except times and compression extensions.
+	// job identifies the backup job that wrote the file. It is the path without times and compression extensions.
 	job string
 }
 
@@ -83,7 +83,7 @@ func parseName(name string) parsedName {
 	}
 	parsed.job = name
 	if parsed.last.length > 0 {
-		parsed.job = wrapped.ReplaceAllString(job.String(), "")
+		parsed.job = wrapperExtensions.ReplaceAllString(job.String(), "")
 	}
 	return parsed
 }
@@ -211,9 +211,9 @@ func dateAndClock(year, month, day int, text string, end int) (nameTime, bool) {
 	return nameTime{at: date, zoneless: true, dateOnly: true, length: end}, true
 }
 
-// stamp returns the evidence that the time gives. A date alone means the end of that day, or now if the day has not ended yet.
-func (t nameTime) stamp(now time.Time) stamp {
-	s := exactStamp(t.at, FromName)
+// timestamp converts the time to a timestamp. A date without a time of day means the end of that day, or now if the day has not ended yet.
+func (t nameTime) timestamp(now time.Time) timestamp {
+	s := exactTimestamp(t.at, FromName)
 	s.zoneless = t.zoneless
 	if !t.dateOnly || t.at.IsZero() || t.at.After(now) {
 		return s

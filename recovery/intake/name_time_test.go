@@ -40,7 +40,7 @@ func TestTimesInNames(t *testing.T) {
 		},
 	} {
 		for _, name := range names {
-			s := parseName(name).time.stamp(time.Now())
+			s := parseName(name).time.timestamp(time.Now())
 			got := s.At.Format(time.RFC3339)
 			if s.At.IsZero() {
 				got = ""

@@ -12,18 +12,18 @@ const clockJitter = time.Minute
 
 // Sort sorts backups by time, newest first.
 //
-// Among the backups of one job, the times in their names give the order: a copy changes modification times, and a name without a zone
-// is still comparable with the job's other names. A backup moves down only if other evidence proves that it is older than its name says.
-func Sort(all []*Backup) {
-	slices.SortFunc(all, newestFirst)
+// Within one job, the times in the names determine the order, because copying changes modification times and because the job's names are
+// comparable even without a zone. A backup moves down only if other evidence proves that it is older than its name indicates.
+func Sort(backups []*Backup) {
+	slices.SortFunc(backups, newestFirst)
 	positions := map[string][]int{}
-	for i, one := range all {
-		positions[one.job] = append(positions[one.job], i)
+	for i, backup := range backups {
+		positions[backup.job] = append(positions[backup.job], i)
 	}
 	for _, at := range positions {
 		var job []*Backup
 		for _, i := range at {
-			job = append(job, all[i])
+			job = append(job, backups[i])
 		}
 		slices.SortStableFunc(job, func(a, b *Backup) int { return b.inName.at.Compare(a.inName.at) })
 		for start := len(job) - 2; start >= 0; start-- {
@@ -32,7 +32,7 @@ func Sort(all []*Backup) {
 			}
 		}
 		for n, i := range at {
-			all[i] = job[n]
+			backups[i] = job[n]
 		}
 	}
 }
@@ -44,14 +44,14 @@ func newestFirst(a, b *Backup) int {
 // predates reports whether b is certainly older than other. Evidence from inside a backup counts only if both were read, so that an
 // intact backup cannot overtake a later one that is corrupt.
 func (b *Backup) predates(other *Backup) bool {
-	mine := b.listed
-	theirs := other.listed
+	ownTime := b.listed
+	otherTime := other.listed
 	if b.Source.RestorePoint > 0 && other.Source.RestorePoint > 0 {
-		mine = backupTime(b.Source, b.stamps)
-		theirs = backupTime(other.Source, other.stamps)
+		ownTime = backupTime(b.Source, b.timestamps)
+		otherTime = backupTime(other.Source, other.timestamps)
 	}
-	earliest := theirs.At
-	if theirs.Source != FromHeartbeat { // any other time may be that of a copy
+	earliest := otherTime.At
+	if otherTime.Source != FromHeartbeat { // any other time may be the time of a copy
 		named := other.inName.at
 		if other.inName.zoneless {
 			named = named.Add(-maxZoneOffset)
@@ -60,30 +60,30 @@ func (b *Backup) predates(other *Backup) bool {
 			earliest = named
 		}
 	}
-	return !mine.At.IsZero() && mine.latest().Add(clockJitter).Before(earliest)
+	return !ownTime.At.IsZero() && ownTime.latest().Add(clockJitter).Before(earliest)
 }
 
-// orderAmbiguous gives a position in their job to backups with a date such as 05-12-2026. If the job's other names are all day-first or
-// all month-first, the same reading applies. Otherwise the backup becomes a job of its own, like one without a date. Either way, the date
-// is not used for the backup's age.
+// orderAmbiguous orders backups with an ambiguous date, such as 05-12-2026, within their job. If the job's other names are all day-first or
+// all month-first, the same interpretation applies. Otherwise the backup becomes a job of its own, like one without a date. In neither case
+// is the date used for the backup's age.
 func orderAmbiguous(files []*Backup) {
 	dayFirst := map[string]bool{}
 	monthFirst := map[string]bool{}
-	for _, one := range files {
-		if t := one.inName; !t.at.IsZero() && t.dayFirst.IsZero() != t.monthFirst.IsZero() {
-			dayFirst[one.job] = dayFirst[one.job] || t.monthFirst.IsZero()
-			monthFirst[one.job] = monthFirst[one.job] || t.dayFirst.IsZero()
+	for _, backup := range files {
+		if t := backup.inName; !t.at.IsZero() && t.dayFirst.IsZero() != t.monthFirst.IsZero() {
+			dayFirst[backup.job] = dayFirst[backup.job] || t.monthFirst.IsZero()
+			monthFirst[backup.job] = monthFirst[backup.job] || t.dayFirst.IsZero()
 		}
 	}
-	for _, one := range files {
-		switch t := &one.inName; {
+	for _, backup := range files {
+		switch t := &backup.inName; {
 		case t.length == 0 || !t.at.IsZero():
-		case dayFirst[one.job] && !monthFirst[one.job] && !t.dayFirst.IsZero():
+		case dayFirst[backup.job] && !monthFirst[backup.job] && !t.dayFirst.IsZero():
 			t.at = t.dayFirst
-		case monthFirst[one.job] && !dayFirst[one.job] && !t.monthFirst.IsZero():
+		case monthFirst[backup.job] && !dayFirst[backup.job] && !t.monthFirst.IsZero():
 			t.at = t.monthFirst
 		default:
-			one.job = one.path
+			backup.job = backup.path
 		}
 	}
 }

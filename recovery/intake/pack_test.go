@@ -22,7 +22,7 @@ import (
 type packedFile struct {
 	name string
 	data []byte
-	link string // of a link
+	link string // the target, if the file is a link
 	time time.Time
 }
 
@@ -73,7 +73,7 @@ func lzwed(t *testing.T, data []byte) []byte {
 	return out.Bytes()
 }
 
-// base64d is what the program base64 writes, with short lines.
+// base64d encodes data as the base64 command does, with line breaks.
 func base64d(data []byte) []byte {
 	text := []byte(base64.StdEncoding.EncodeToString(data))
 	var out bytes.Buffer
@@ -84,7 +84,7 @@ func base64d(data []byte) []byte {
 	return append(append(out.Bytes(), text...), '\n')
 }
 
-// chunked is an upload to S3 with its chunk headers.
+// chunked encodes data as an S3 upload with chunk headers.
 func chunked(data []byte, extension string) []byte {
 	var out bytes.Buffer
 	for len(data) > 0 {
@@ -122,7 +122,8 @@ func tarred(t *testing.T, files ...packedFile) []byte {
 	for _, f := range files {
 		header := &tar.Header{Name: f.name, Mode: 0o600, Size: int64(len(f.data)), Typeflag: tar.TypeReg, ModTime: f.time}
 		if f.link != "" {
-			header.Typeflag, header.Linkname = tar.TypeSymlink, f.link
+			header.Typeflag = tar.TypeSymlink
+			header.Linkname = f.link
 		}
 		err := w.WriteHeader(header)
 		if err == nil {
@@ -138,18 +139,18 @@ func tarred(t *testing.T, files ...packedFile) []byte {
 	return out.Bytes()
 }
 
-// sparseTar is an archive of one file as GNU tar -S writes it: a kilobyte of it, then a hole up to its end.
+// sparseTar returns an archive with one sparse file, as GNU tar -S writes it: one kilobyte of data followed by a hole.
 func sparseTar(t *testing.T, name string, kilobyte []byte, sizeBytes int) []byte {
 	t.Helper()
-	block := tarred(t, packedFile{name: name, data: kilobyte}) // the header of a file, whose type and map are not written yet
+	block := tarred(t, packedFile{name: name, data: kilobyte}) // a regular header; the type and sparse map are set below
 	header := block[:512]
 	octal := func(at, n int) { copy(header[at:], fmt.Sprintf("%011o ", n)) }
-	copy(header[257:], "ustar  \x00") // the magic of GNU
+	copy(header[257:], "ustar  \x00") // GNU magic
 	clear(header[345:512])
 	header[156] = tar.TypeGNUSparse
 	octal(386, 0)
 	octal(398, len(kilobyte))
-	octal(410, sizeBytes) // the hole: nothing at the end
+	octal(410, sizeBytes) // the hole extends to the end of the file
 	octal(422, 0)
 	octal(483, sizeBytes)
 	return resummed(block)
@@ -166,8 +167,8 @@ func resummed(archive []byte) []byte {
 	return archive
 }
 
-// sealedZip is an archive whose files are marked as encrypted.
-func sealedZip(t *testing.T, file packedFile) []byte {
+// encryptedZip returns an archive whose files are marked as encrypted.
+func encryptedZip(t *testing.T, file packedFile) []byte {
 	t.Helper()
 	archive := zipped(t, file)
 	for _, header := range []struct {
@@ -179,8 +180,8 @@ func sealedZip(t *testing.T, file packedFile) []byte {
 	return archive
 }
 
-// packedOften is a file in so many layers of gzip.
-func packedOften(t *testing.T, data []byte, times int) []byte {
+// gzippedRepeatedly compresses data with gzip the given number of times.
+func gzippedRepeatedly(t *testing.T, data []byte, times int) []byte {
 	t.Helper()
 	for range times {
 		data = gzipped(t, data)

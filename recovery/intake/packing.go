@@ -22,9 +22,9 @@ import (
 )
 
 const (
-	// headBytes is how much of a file shows whether it is a database: with pages of 64 KiB, the second meta page is there.
+	// headBytes is the number of leading bytes needed to recognize a database. It covers the second meta page for pages of up to 64 KiB.
 	headBytes = 66 << 10
-	// maxPackings limits how often a backup may be packed.
+	// maxPackings limits the nesting depth of archives and compression formats.
 	maxPackings = 8
 	// zstdWindow limits the memory for a file compressed with "zstd --long".
 	zstdWindow = 128 << 20
@@ -32,7 +32,7 @@ const (
 	zipMagic = "PK\x03\x04"
 )
 
-// packing is a format around a backup: an archive, or a stream to decode.
+// packing is a format that wraps a backup: an archive, or a compressed or encoded stream.
 type packing struct {
 	name  string                             // the usual extension
 	magic string                             // the first bytes
@@ -43,6 +43,7 @@ func unzstd(r io.Reader) (io.Reader, error) {
 	return zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(zstdWindow))
 }
 
+// packings returns the supported formats that start with a magic number.
 func packings() []packing {
 	return []packing{
 		{"gz", "\x1f\x8b", func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
@@ -55,38 +56,39 @@ func packings() []packing {
 	}
 }
 
-// unsigned are formats without reliable first bytes. They are recognised by what they decode to.
-func unsigned() []packing {
+// packingsWithoutMagic returns the formats that have no reliable magic number. They are recognized by their decoded content.
+func packingsWithoutMagic() []packing {
 	return []packing{
 		{"zlib", "", func(r io.Reader) (io.Reader, error) { return zlib.NewReader(r) }}, // Gardener uses zlib and lzw
 		{"lzw", "", func(r io.Reader) (io.Reader, error) { return lzw.NewReader(r, lzw.LSB, 8), nil }},
 		{"base64", "", func(r io.Reader) (io.Reader, error) { return base64.NewDecoder(base64.StdEncoding, r), nil }},
 		// Some object stores keep the chunk headers of an upload in the file.
 		{"aws-chunked", "", func(r io.Reader) (io.Reader, error) { return httputil.NewChunkedReader(r), nil }},
-		{"zst", "", unzstd}, // pzstd writes another frame first
+		{"zst", "", unzstd}, // pzstd starts with a skippable frame
 	}
 }
 
-// packingOf returns the outermost format of a file with this beginning; nil if there is none.
+// packingOf returns the outermost format of a file that starts with head, or nil if it has none.
 func packingOf(head []byte) *packing {
-	if p := signedPackingOf(head); p != nil || isDatabase(head) {
+	if p := packingByMagic(head); p != nil || isDatabase(head) {
 		return p
 	}
-	for _, p := range unsigned() {
+	for _, p := range packingsWithoutMagic() {
 		decoded, err := p.open(bytes.NewReader(head))
 		if err != nil {
 			continue
 		}
-		first, _ := io.ReadAll(io.LimitReader(decoded, 4<<10)) // the head ends early
-		if isDatabase(first) || signedPackingOf(first) != nil {
+		first, _ := io.ReadAll(io.LimitReader(decoded, 4<<10)) // head is truncated, so an error is expected
+		if isDatabase(first) || packingByMagic(first) != nil {
 			return &p
 		}
 	}
 	return nil
 }
 
-func signedPackingOf(head []byte) *packing {
-	if hasMagic(head, 0) { // its first bytes could be those of any format
+// packingByMagic returns the format whose magic number or tar header is at the start of head, or nil.
+func packingByMagic(head []byte) *packing {
+	if hasMagic(head, 0) { // a database's first bytes could match any format
 		return nil
 	}
 	for _, p := range packings() {
@@ -100,7 +102,7 @@ func signedPackingOf(head []byte) *packing {
 	return nil
 }
 
-// lz4Frames reads all frames of a file. Package lz4 reads the first one only.
+// lz4Frames reads all frames of an LZ4 stream. The lz4 package reads only the first.
 type lz4Frames struct {
 	in    *bufio.Reader
 	frame io.Reader
@@ -118,35 +120,38 @@ func (l *lz4Frames) Read(data []byte) (n int, err error) {
 		if n, err = l.frame.Read(data); !errors.Is(err, io.EOF) {
 			return n, err
 		}
-		if l.frame = nil; n > 0 {
+		l.frame = nil
+		if n > 0 {
 			return n, nil
 		}
 	}
 }
 
-// isDatabase reports whether bbolt's magic is where a meta page must have it.
+// isDatabase reports whether bbolt's magic number is at the position of either meta page.
 func isDatabase(head []byte) bool {
-	return hasMagic(head, 0) || hasMagic(head, 4<<10) || hasMagic(head, 16<<10) || hasMagic(head, 64<<10) // page sizes of Linux
+	return hasMagic(head, 0) || hasMagic(head, 4<<10) || hasMagic(head, 16<<10) || hasMagic(head, 64<<10) // page sizes that Linux uses
 }
 
+// hasMagic reports whether the page at the given byte offset has bbolt's magic number.
 func hasMagic(head []byte, page int) bool {
 	at := page + blob.BoltHeaderBytes
 	return len(head) >= at+4 && binary.LittleEndian.Uint32(head[at:]) == blob.BoltMagic
 }
 
-// peeled is a stream without its compression and encodings.
+// peeled is a stream with its compression and encoding layers removed.
 type peeled struct {
 	*bufio.Reader
-	head    []byte
-	packing []string
-	stamps  []stamp // the times in gzip headers
-	archive string  // the format; empty if it is no archive
+	head       []byte
+	packing    []string    // the removed formats, outermost first
+	timestamps []timestamp // the times in gzip headers
+	archive    string      // the archive format; empty if the content is not an archive
 }
 
+// peel removes compression and encoding layers until it reaches an archive or unrecognized content.
 func peel(from io.Reader) (p peeled, err error) {
 	for len(p.packing) <= maxPackings {
 		p.Reader = bufio.NewReaderSize(struct{ io.Reader }{from}, headBytes) // lz4 fails if its WriteTo follows a Read
-		p.head, _ = p.Peek(headBytes)                                        // reading on repeats the error
+		p.head, _ = p.Peek(headBytes)                                        // the next read returns the same error
 		next := packingOf(p.head)
 		if next == nil {
 			return p, nil
@@ -160,8 +165,8 @@ func peel(from io.Reader) (p peeled, err error) {
 			return p, err
 		}
 		if compressed, ok := from.(*gzip.Reader); ok {
-			p.stamps = append(p.stamps, exactStamp(compressed.ModTime, FromArchive))
+			p.timestamps = append(p.timestamps, exactTimestamp(compressed.ModTime, FromArchive))
 		}
 	}
-	return p, nil // whoever unpacks it counts again
+	return p, nil // the caller enforces maxPackings
 }

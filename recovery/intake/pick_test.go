@@ -12,15 +12,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// found is what must be found among these files.
-type found struct {
+// receiveCase is a set of files and the expected result of Receive.
+type receiveCase struct {
 	files  []packedFile
 	inside string
 	form   Form
 	err    string
 }
 
-// monday is the time of the oldest file.
+// monday returns the time of the oldest file.
 func monday() time.Time { return time.Date(2026, 12, 14, 3, 0, 0, 0, time.UTC) }
 
 func db(t *testing.T, name string, days int) packedFile {
@@ -32,7 +32,7 @@ func other(name string) packedFile { return packedFile{name, []byte("some text\n
 
 func TestTheBackupOfEveryToolIsFound(t *testing.T) {
 	resources := gzipped(t, tarred(t, other("encryption-config")))
-	areFound(t, map[string]found{
+	checkReceived(t, map[string]receiveCase{
 		"RKE": {
 			files:  []packedFile{db(t, "backup/2026-12-17T16:00:00Z_etcd", 0), other("etc/kubernetes/2026-12-17T16:00:00Z_etcd.rkestate")},
 			inside: "backup/2026-12-17T16:00:00Z_etcd", form: FormSnapshot,
@@ -64,7 +64,7 @@ func TestTheBackupOfEveryToolIsFound(t *testing.T) {
 }
 
 func TestTheBackupIsFoundAmongOtherFiles(t *testing.T) {
-	areFound(t, map[string]found{
+	checkReceived(t, map[string]receiveCase{
 		"names without a time": {
 			files: []packedFile{
 				db(t, "monday.db", 0), {"wednesday.db.gz", gzipped(t, db(t, "", 0).data), "", monday().AddDate(0, 0, 2)}, db(t, "tuesday.db", 1),
@@ -96,13 +96,14 @@ func TestTheBackupIsFoundAmongOtherFiles(t *testing.T) {
 	})
 }
 
-// areFound gives the same files in a folder and in an archive.
-func areFound(t *testing.T, cases map[string]found) {
+// checkReceived runs each case with the files in a directory and in an archive.
+func checkReceived(t *testing.T, cases map[string]receiveCase) {
 	t.Helper()
 	for name, c := range cases {
-		folder, file := t.TempDir(), filepath.Join(t.TempDir(), "backup")
+		dir := t.TempDir()
+		file := filepath.Join(t.TempDir(), "backup")
 		for _, f := range c.files {
-			path := filepath.Join(folder, f.name)
+			path := filepath.Join(dir, f.name)
 			recoverytest.PutFile(t, recoverytest.Kubernetes, path)
 			if err := os.WriteFile(path, f.data, 0o600); err != nil {
 				t.Fatal(err)
@@ -114,27 +115,28 @@ func areFound(t *testing.T, cases map[string]found) {
 		if err := os.WriteFile(file, zipped(t, c.files...), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		for _, given := range []string{folder, file} {
+		for _, given := range []string{dir, file} {
 			t.Run(name+" in "+filepath.Base(given), func(t *testing.T) {
 				received, err := Receive(t.Context(), Offer{Path: given, Dir: t.TempDir(), Worker: offlinetest.Worker(t)})
 				if c.err != "" {
 					if err == nil || !strings.Contains(err.Error(), c.err) || recovery.ProvedBad(err) {
-						t.Errorf("got %v", err)
+						t.Errorf("got %v, want an error with %q that proves no corruption", err, c.err)
 					}
 					return
 				}
 				if err != nil || received.Inside != c.inside || len(received.notes) > 0 || received.Form != c.form {
-					t.Errorf("got %+v, %v", received, err)
+					t.Errorf("got %+v, %v; want %s as %s", received, err, c.inside, c.form)
 				}
 			})
 		}
 	}
 }
 
-func TestAnIncrementalTarIsUnpacked(t *testing.T) {
+func TestIncrementalTar(t *testing.T) {
 	file := packedFile{name: "etcd/a.db", data: recoverytest.ReadAll(t, recoverytest.Kubernetes)}
-	names := tarred(t, packedFile{name: "etcd_", data: []byte("Ya.db\x00\x00")}) // GNU tar lists the files of the folder "etcd/"
-	names[4], names[156] = '/', 'D'
+	names := tarred(t, packedFile{name: "etcd_", data: []byte("Ya.db\x00\x00")}) // GNU tar lists the files in the directory "etcd/"
+	names[4] = '/'
+	names[156] = 'D'
 	given := filepath.Join(t.TempDir(), "backup.tar")
 	if err := os.WriteFile(given, append(resummed(names)[:1024], tarred(t, file)...), 0o600); err != nil {
 		t.Fatal(err)
@@ -145,7 +147,7 @@ func TestAnIncrementalTarIsUnpacked(t *testing.T) {
 	}
 }
 
-func TestAFileWithHolesInATarIsTakenWhole(t *testing.T) {
+func TestSparseTarEntry(t *testing.T) {
 	const size = 1 << 20
 	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
 	kilobyte := data[:1024]
@@ -158,6 +160,6 @@ func TestAFileWithHolesInATarIsTakenWhole(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := recoverytest.ReadAll(t, received.Path); string(got) != string(kilobyte)+strings.Repeat("\x00", size-1024) {
-		t.Errorf("it has another content of %d bytes", len(got))
+		t.Errorf("the extracted file (%d bytes) differs from the original", len(got))
 	}
 }

@@ -20,7 +20,7 @@ import (
 
 const kubernetesSHA256 = "9b0ba313f8118a9b16e366a321f09ab86c685abf3b7198ac61d887b0ca440c83"
 
-func TestAPackedBackupIsUnpacked(t *testing.T) {
+func TestCompressedBackupIsExtracted(t *testing.T) {
 	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
 	file := packedFile{name: "backups/etcd-snapshot-1784", data: data}
 	archive := tarred(t, file)
@@ -62,7 +62,8 @@ func TestAPackedBackupIsUnpacked(t *testing.T) {
 				t.Fatal(err)
 			}
 			if streamed {
-				label, in.Stream = name+" in a stream", bytes.NewReader(c.data)
+				label = name + " in a stream"
+				in.Stream = bytes.NewReader(c.data)
 			}
 			t.Run(label, func(t *testing.T) {
 				received, err := Receive(t.Context(), in)
@@ -73,18 +74,18 @@ func TestAPackedBackupIsUnpacked(t *testing.T) {
 					t.Errorf("got %+v", received)
 				}
 				if recoverytest.DigestOf(t, received.Path) != kubernetesSHA256 {
-					t.Error("the database is not the one that was packed")
+					t.Error("the extracted database differs from the original")
 				}
 				if !bytes.Equal(recoverytest.ReadAll(t, in.Path), c.data) {
 					t.Error("the given file was changed")
 				}
-				isPrivate(t, received.Path, in)
+				checkPrivate(t, received.Path, in)
 			})
 		}
 	}
 }
 
-func TestABackupThatXzOrBzip2HasPackedIsUnpacked(t *testing.T) {
+func TestXzAndBzip2(t *testing.T) {
 	want := recoverytest.DigestOf(t, "../testdata/k3s-snapshot")
 	for _, packing := range []string{"xz", "bz2"} {
 		received, err := Receive(t.Context(), Offer{Path: "testdata/k3s-snapshot." + packing, Dir: t.TempDir()})
@@ -106,8 +107,8 @@ func TestADataDirectoryThatWasZippedOnWindowsIsFound(t *testing.T) {
 	}
 }
 
-// isPrivate demands that an unpacked file is in the folder for it, and that only its owner can read it.
-func isPrivate(t *testing.T, path string, in Offer) {
+// checkPrivate checks that an extracted file is in the offer's directory and that only its owner can read it.
+func checkPrivate(t *testing.T, path string, in Offer) {
 	t.Helper()
 	if path == in.Path {
 		return
@@ -123,47 +124,47 @@ func isPrivate(t *testing.T, path string, in Offer) {
 	}
 }
 
-// refusal is the error for something that is handed over as a backup.
+// refusal is an invalid backup and the errors that it must cause.
 type refusal struct {
 	data     []byte
-	file     string // the error for a file
-	streamed string // for a stream; the same if empty
-	bad      bool   // the error for a file proves that the backup is damaged
+	file     string // a substring of the error for a file
+	streamed string // a substring of the error for a stream; defaults to file
+	bad      bool   // whether the error for a file proves corruption
 }
 
 const early = "input ended early"
 
 func cut(b []byte) []byte { return b[:len(b)*2/3] }
 
-// flipped has one other bit, so many bytes before its end.
+// flipped returns a copy of b with one bit flipped, at the given distance from the end.
 func flipped(b []byte, at int) []byte {
 	b = slices.Clone(b)
 	b[len(b)-at] ^= 0x40
 	return b
 }
 
-func TestADamagedBackupIsProvedBad(t *testing.T) {
+func TestCorruptBackupIsProvedBad(t *testing.T) {
 	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...) // as tar writes for tapes
-	areRefused(t, map[string]refusal{
-		"nothing":                {nil, "source is empty", early, true},
-		"zeros":                  {make([]byte, 1<<20), "source is empty: it contains only zeros", "", true},
-		"an empty tar":           {tarred(t), "source is empty", "", true},
-		"a snapshot cut":         {data[:400_000], "source is truncated", early, true},
-		"a cut snapshot in gzip": {gzipped(t, data[:400_000]), "source is truncated", "", true},
-		"base64 cut":             {base64d(data)[:77*4000], "source is truncated", early, true},
-		"gzip cut":               {cut(gzipped(t, data)), "archive is damaged", early, true},
-		"zstd cut":               {cut(zstded(t, data)), "archive is damaged", early, true},
-		"xz cut":                 {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.xz")), "archive is damaged", early, true},
-		"bzip2 cut":              {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.bz2")), "cannot be unpacked", "", false},
-		"lz4 cut":                {cut(lz4ed(t, data)), "cannot be unpacked", early, false},
-		"tar cut":                {cut(tarred(t, one)), "archive is damaged", early, true},
-		"gzip with a bad sum":    {flipped(gzipped(t, data), 8), "archive is damaged", "", true},
-		"zstd with a bad sum":    {flipped(zstded(t, data), 2), "archive is damaged", "", true},
-		"zip with a bad bit":     {flipped(zipped(t, one), 40_000), "archive is damaged", "", true},
-		"tar.gz with a bad sum":  {flipped(gzipped(t, tarred(t, one)), 8), "archive is damaged", "", true},
-		"tar.zst, a bad sum":     {flipped(zstded(t, padded), 2), "archive is damaged", "", true},
+	checkRejected(t, map[string]refusal{
+		"nothing":                {nil, "backup is empty", early, true},
+		"zeros":                  {make([]byte, 1<<20), "backup is empty: it contains only zeros", "", true},
+		"an empty tar":           {tarred(t), "backup is empty", "", true},
+		"a snapshot cut":         {data[:400_000], "backup is truncated", early, true},
+		"a cut snapshot in gzip": {gzipped(t, data[:400_000]), "backup is truncated", "", true},
+		"base64 cut":             {base64d(data)[:77*4000], "backup is truncated", early, true},
+		"gzip cut":               {cut(gzipped(t, data)), "archive is corrupt", early, true},
+		"zstd cut":               {cut(zstded(t, data)), "archive is corrupt", early, true},
+		"xz cut":                 {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.xz")), "archive is corrupt", early, true},
+		"bzip2 cut":              {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.bz2")), "extraction failed", "", false},
+		"lz4 cut":                {cut(lz4ed(t, data)), "extraction failed", early, false},
+		"tar cut":                {cut(tarred(t, one)), "archive is corrupt", early, true},
+		"gzip with a bad sum":    {flipped(gzipped(t, data), 8), "archive is corrupt", "", true},
+		"zstd with a bad sum":    {flipped(zstded(t, data), 2), "archive is corrupt", "", true},
+		"zip with a bad bit":     {flipped(zipped(t, one), 40_000), "archive is corrupt", "", true},
+		"tar.gz with a bad sum":  {flipped(gzipped(t, tarred(t, one)), 8), "archive is corrupt", "", true},
+		"tar.zst, a bad sum":     {flipped(zstded(t, padded), 2), "archive is corrupt", "", true},
 	})
 }
 
@@ -172,39 +173,39 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...)
 	text := bytes.Repeat([]byte("not a backup\n"), 1000)
-	areRefused(t, map[string]refusal{
+	checkRejected(t, map[string]refusal{
 		"text":                 {text, "is not an etcd backup: its content looks like text/plain", "", false},
 		"text in gzip":         {gzipped(t, text), "is not an etcd backup", "", false},
-		"text in gzip, cut":    {cut(gzipped(t, text)), "cannot be unpacked", early, false},
+		"text in gzip, cut":    {cut(gzipped(t, text)), "extraction failed", early, false},
 		"text in tar":          {tarred(t, packedFile{name: "notes", data: text}), "notes is not an etcd backup", "", false},
 		"a hole, then text":    {append(make([]byte, 1<<20), text...), "is not an etcd backup", "", false},
-		"zip cut":              {cut(zipped(t, one)), "cannot be unpacked", "", false},
+		"zip cut":              {cut(zipped(t, one)), "extraction failed", "", false},
 		"a link in tar":        {tarred(t, packedFile{name: "one.db", link: "/etc/shadow"}), "no etcd backup in /", "", false},
 		"a link in a zip":      {zipped(t), "is not an etcd backup", "", false},
-		"more than is allowed": {gzipped(t, make([]byte, 3<<20)), "allow more with --max-unpacked", "", false},
-		"tar.gz without end":   {gzipped(t, append(padded, make([]byte, 2<<20)...)), "allow more with --max-unpacked", "", false},
-		"large window":         {zstded(t, data, zstd.WithWindowSize(zstd.MaxWindowSize)), "unpack it: zstd -dc --long=31", "", false},
-		"packed 9 times":       {packedOften(t, data, 9), "more than 8 archives", "", false},
+		"more than is allowed": {gzipped(t, make([]byte, 3<<20)), "--max-unpacked", "", false},
+		"tar.gz without end":   {gzipped(t, append(padded, make([]byte, 2<<20)...)), "--max-unpacked", "", false},
+		"large window":         {zstded(t, data, zstd.WithWindowSize(zstd.MaxWindowSize)), "zstd -dc --long=31", "", false},
+		"packed 9 times":       {gzippedRepeatedly(t, data, 9), "more than 8 archives", "", false},
 	})
 }
 
-func TestAFormatThatOnlyTheUserCanOpenIsNamed(t *testing.T) {
+func TestUnsupportedFormatIsIdentified(t *testing.T) {
 	one := packedFile{name: "one.db", data: recoverytest.ReadAll(t, recoverytest.Kubernetes)}
-	areRefused(t, map[string]refusal{
+	checkRejected(t, map[string]refusal{
 		"age":           {[]byte("age-encryption.org/v1\n"), "is encrypted with age; decrypt it first: age -d -i KEY FILE | ", "", false},
 		"gpg":           {[]byte("\x85\x02\x0c\x03\x01"), "is encrypted with gpg; decrypt it first: gpg -d FILE | ", "", false},
 		"gpg, password": {[]byte("\x8c\x0d\x04\x09\x03"), "is encrypted with gpg", "", false},
 		"openssl":       {[]byte("Salted__12345678"), "is encrypted with openssl; ", "", false},
 		"openssl -a":    {[]byte("U2FsdGVkX1+abcdefg=\n"), "openssl enc -d -a ", "", false},
-		"encrypted zip": {sealedZip(t, one), "is an encrypted zip archive", "", false},
+		"encrypted zip": {encryptedZip(t, one), "is an encrypted zip archive", "", false},
 		"ansible-vault": {[]byte("$ANSIBLE_VAULT;1.1;AES256\n6130"), "is encrypted with ansible-vault; ", "", false},
-		"7-Zip":         {[]byte("7z\xbc\xaf'\x1c\x00\x04"), "is packed in a format that etcd-drill does not know; unpack it first", "", false},
+		"7-Zip":         {[]byte("7z\xbc\xaf'\x1c\x00\x04"), "is compressed in an unsupported format", "", false},
 		"sops":          {[]byte("{\n\t\"data\": \"ENC[AES256_GCM,data:aa"), "is encrypted with sops; ", "", false},
 		"SQLite":        {[]byte("SQLite format 3\x00\x10"), "is an SQLite database; ", "", false},
 	})
 }
 
-func areRefused(t *testing.T, refusals map[string]refusal) {
+func checkRejected(t *testing.T, refusals map[string]refusal) {
 	t.Helper()
 	for name, c := range refusals {
 		for _, streamed := range []bool{false, true} {
@@ -212,11 +213,16 @@ func areRefused(t *testing.T, refusals map[string]refusal) {
 			if err := os.WriteFile(in.Path, c.data, 0o400); err != nil {
 				t.Fatal(err)
 			}
-			label, want, bad := name+" in a file", strings.ReplaceAll(c.file, "FILE", in.Path), c.bad
+			label := name + " in a file"
+			want := strings.ReplaceAll(c.file, "FILE", in.Path)
+			bad := c.bad
 			if streamed {
-				label, want, in.Stream = name+" in a stream", strings.ReplaceAll(c.file, "FILE", "-"), bytes.NewReader(c.data)
+				label = name + " in a stream"
+				want = strings.ReplaceAll(c.file, "FILE", "-")
+				in.Stream = bytes.NewReader(c.data)
 				if c.streamed != "" {
-					want, bad = c.streamed, false
+					want = c.streamed
+					bad = false
 				}
 			}
 			t.Run(label, func(t *testing.T) {
@@ -241,7 +247,7 @@ func receiveAndCheck(t *testing.T, in Offer) error {
 	return err
 }
 
-func TestAFileThatIsWrittenToWhileItIsReadIsRefused(t *testing.T) {
+func TestConcurrentWriteIsDetected(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
 	for name, c := range map[string]struct {
@@ -286,43 +292,43 @@ func TestAFileThatIsWrittenToWhileItIsReadIsRefused(t *testing.T) {
 				}
 			}
 			received, err := Receive(ctx, Offer{Path: path, Dir: t.TempDir(), Progress: func(int64) { write() }})
-			if err == nil { // a plain file stays where it is, so that it is the check that reads it
+			if err == nil { // an uncompressed file is used in place, so only Check reads it
 				write()
 				_, err = received.Check(ctx, worker)
 			}
 			if !errors.Is(err, recovery.ErrInUse) || recovery.ProvedBad(err) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want ErrInUse", err)
 			}
 		})
 	}
 }
 
-func TestABackupThatIsStillBeingCopiedIsNotDamaged(t *testing.T) {
+func TestCopyInProgressIsNotCorrupt(t *testing.T) {
 	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
 	for name, c := range map[string]struct {
 		copied []byte
-		fault  error // as soon as the copy has ended
+		fault  error // the expected error once the copy has stopped
 	}{
 		"etcd-2026-12-21.db":    {good[:400_000], recovery.ErrTruncated},
 		"etcd-2026-12-21.db.gz": {cut(gzipped(t, good)), recovery.ErrBadArchive},
 	} {
-		folder := t.TempDir()
-		putFiles(t, folder, []packedFile{{name: "etcd-2026-12-20.db", data: good, time: monday()}})
-		file, err := os.Create(filepath.Join(folder, name))
+		dir := t.TempDir()
+		putFiles(t, dir, []packedFile{{name: "etcd-2026-12-20.db", data: good, time: monday()}})
+		file, err := os.Create(filepath.Join(dir, name))
 		if err == nil {
 			_, err = file.Write(c.copied)
 		}
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := receiveAndCheck(t, Offer{Path: folder, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) || recovery.ProvedBad(err) {
-			t.Errorf("%s is being copied: got %v", name, err)
+		if err := receiveAndCheck(t, Offer{Path: dir, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) || recovery.ProvedBad(err) {
+			t.Errorf("%s is being copied: got %v, want ErrInUse", name, err)
 		}
 		if err := file.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if err := receiveAndCheck(t, Offer{Path: folder, Dir: t.TempDir()}); !errors.Is(err, c.fault) {
-			t.Errorf("%s was copied: got %v", name, err)
+		if err := receiveAndCheck(t, Offer{Path: dir, Dir: t.TempDir()}); !errors.Is(err, c.fault) {
+			t.Errorf("%s was copied: got %v, want %v", name, err, c.fault)
 		}
 	}
 }
@@ -336,13 +342,13 @@ func appendTo(path, text string) error {
 	return errors.Join(err, file.Close())
 }
 
-func TestADataDirectoryIsTakenWhole(t *testing.T) {
+func TestReceiveDataDirectory(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 50)
 	worker := offlinetest.Worker(t)
 	if _, err := Receive(ctx, Offer{Path: server.Dir, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) {
-		t.Errorf("of a member that runs: %v", err)
+		t.Errorf("running member: got %v, want ErrInUse", err)
 	}
 	revision := recoverytest.LookAt(t, ctx, server.Client).Revision
 	server.Stop()

@@ -36,7 +36,7 @@ var (
 // splitFile is a backup that was split into several files.
 type splitFile struct {
 	prefix     string   // of the paths of all parts
-	parts      []string // in order
+	parts      []string // common prefix of the parts' paths
 	incomplete bool     // at least one part is missing
 }
 
@@ -48,10 +48,12 @@ type part struct {
 
 // partSeries identifies the files whose names differ only in the counter.
 type partSeries struct {
-	prefix, extension string
-	lettered          bool
+	prefix    string
+	extension string
+	lettered  bool
 }
 
+// parsePart splits a path into its series and counter. It returns false if the name does not end in a counter.
 func parsePart(file string) (partSeries, part, bool) {
 	dir, name := filepath.Split(file)
 	if m := numberedPart.FindStringSubmatch(name); m != nil {
@@ -63,9 +65,9 @@ func parsePart(file string) (partSeries, part, bool) {
 	return partSeries{}, part{}, false
 }
 
-// findSplit returns the split files among these paths. Names select the candidates, and content decides: the first part starts a backup
-// that it does not finish, and the other parts do not start one.
-func (u *unpacking) findSplit(paths []string) (found []*splitFile) {
+// findSplit returns the split files among the paths. Candidates are selected by name and confirmed by content: the first part must start a
+// backup without completing it, and the other parts must not start one.
+func (u *unpacker) findSplit(paths []string) (found []*splitFile) {
 	series := map[partSeries][]part{}
 	for _, file := range paths {
 		if key, p, ok := parsePart(file); ok {
@@ -91,7 +93,7 @@ func (u *unpacking) findSplit(paths []string) (found []*splitFile) {
 }
 
 // splitOf returns the split file that a sorted series starts with, or nil.
-func (u *unpacking) splitOf(key partSeries, series []part) *splitFile {
+func (u *unpacker) splitOf(key partSeries, series []part) *splitFile {
 	first := series[0]
 	isCertain := certainPart.MatchString(filepath.Base(first.path))
 	if first.counter > 1 && !isCertain {
@@ -120,13 +122,13 @@ func (u *unpacking) splitOf(key partSeries, series []part) *splitFile {
 		return nil
 	case first.counter > 1:
 		return nil
-	case !isAlone && key.lettered && startsBackup(headOf(first.path)), u.endsEarly(first.path):
+	case !isAlone && key.lettered && startsBackup(headOf(first.path)), u.isIncomplete(first.path):
 		return split
 	}
 	return nil
 }
 
-// headOf returns the first bytes of a file. It returns nil after an error, which the code that reads the backup reports.
+// headOf returns the first bytes of a file, or nil if it cannot be read. The error is reported later, when the backup is read.
 func headOf(name string) []byte {
 	if !isFile(name) {
 		return nil
@@ -135,7 +137,7 @@ func headOf(name string) []byte {
 	if err != nil {
 		return nil
 	}
-	defer func() { _ = file.Close() }() // read only
+	defer func() { _ = file.Close() }() // read-only file
 	head, err := io.ReadAll(io.LimitReader(file, headBytes))
 	if err != nil {
 		return nil
@@ -143,8 +145,8 @@ func headOf(name string) []byte {
 	return head
 }
 
-// startsBackup reports whether these bytes start a database or another known format. The first byte of a bbolt page is its number, which
-// tells the start of a database from its second meta page.
+// startsBackup reports whether head is the start of a database or another known format. The first byte of a bbolt page is its ID, which
+// distinguishes the start of a database from its second meta page.
 func startsBackup(head []byte) bool {
 	return hasMagic(head, 0) && head[0] == 0 || packingOf(head) != nil || formatOf(head) != nil
 }
@@ -155,8 +157,8 @@ func isContinuation(name string) bool {
 	return len(head) > 0 && !startsBackup(head)
 }
 
-// endsEarly reports whether a file starts a backup without finishing it. That is assumed for formats that cannot be opened.
-func (u *unpacking) endsEarly(name string) bool {
+// isIncomplete reports whether a file starts a backup without completing it. It assumes so for formats that cannot be opened.
+func (u *unpacker) isIncomplete(name string) bool {
 	head := headOf(name)
 	if formatOf(head) != nil {
 		return true
@@ -168,28 +170,28 @@ func (u *unpacking) endsEarly(name string) bool {
 		archive, err := zip.OpenReader(name)
 		return err != nil || archive.Close() != nil
 	}
-	return u.decodingEndsEarly(name)
+	return u.isStreamIncomplete(name)
 }
 
-// decodingEndsEarly reports whether a database, a tar archive or a compressed stream is incomplete.
-func (u *unpacking) decodingEndsEarly(name string) bool {
+// isStreamIncomplete reports whether a database, a tar archive or a compressed stream is incomplete.
+func (u *unpacker) isStreamIncomplete(name string) bool {
 	trial := *u
 	trial.written = 0
-	trial.in.Progress = nil
+	trial.offer.Progress = nil
 	file, err := os.Open(name)
 	if err != nil {
-		return false // the code that reads the backup reports it
+		return false // the error is reported when the backup is read
 	}
-	defer func() { _ = file.Close() }() // read only
+	defer func() { _ = file.Close() }() // read-only file
 	content, err := peel(file)
 	if err == nil && content.archive == "tar" {
-		err = untar(io.TeeReader(content, limited{&trial, io.Discard}), func(archived) error { return nil })
+		err = untar(io.TeeReader(content, limitedWriter{&trial, io.Discard}), func(archiveEntry) error { return nil })
 	}
 	if err == nil && len(content.packing) > 0 {
 		err = trial.copy(io.Discard, content)
 	}
 	if err != nil {
-		return trial.written <= trial.in.MaxBytes && !errors.As(err, new(*fs.PathError))
+		return trial.written <= trial.offer.MaxBytes && !errors.As(err, new(*fs.PathError))
 	}
 	if content.archive != "" {
 		return false
@@ -202,21 +204,21 @@ func (u *unpacking) decodingEndsEarly(name string) bool {
 		return false
 	}
 	isAligned := info.Size()%512 == 0 || blob.KindOf(info.Size()) == recovery.SavedSnapshot
-	return !isAligned || blob.IsCut(name) || info.Size() < minDatabaseBytes
+	return !isAligned || blob.IsTruncated(name) || info.Size() < minDatabaseBytes
 }
 
 // mergeParts replaces the parts of each split file with one backup, which cannot be restored as it is.
-func (u *unpacking) mergeParts(files []*Backup) []*Backup {
+func (u *unpacker) mergeParts(files []*Backup) []*Backup {
 	byPath := map[string]*Backup{}
-	for _, one := range files {
-		if one.readErr == nil && one.kind < kindMember {
-			byPath[one.path] = one
+	for _, backup := range files {
+		if backup.readErr == nil && backup.kind < kindMember {
+			byPath[backup.path] = backup
 		}
 	}
 	merged := map[*Backup]bool{}
 	for _, split := range u.findSplit(slices.Collect(maps.Keys(byPath))) {
 		first := byPath[split.parts[0]]
-		if base := filepath.Base(first.path); first.kind < kindSealed && !mayBeSplitBackup(base) {
+		if base := filepath.Base(first.path); first.kind < kindOpaque && !mayBeSplitBackup(base) {
 			continue
 		}
 		if split.joinedAmong(byPath) {
@@ -235,7 +237,7 @@ func (u *unpacking) mergeParts(files []*Backup) []*Backup {
 			merged[byPath[later]] = true
 		}
 	}
-	return slices.DeleteFunc(files, func(one *Backup) bool { return merged[one] })
+	return slices.DeleteFunc(files, func(backup *Backup) bool { return merged[backup] })
 }
 
 // mayBeSplitBackup reports whether a part in which no backup is recognizable has a name that suggests one.
@@ -259,7 +261,7 @@ func (s *splitFile) joinedAmong(files map[string]*Backup) bool {
 }
 
 // splitAround returns the split file that a file is a part of, or nil.
-func (u *unpacking) splitAround(file string) (*splitFile, error) {
+func (u *unpacker) splitAround(file string) (*splitFile, error) {
 	key, p, ok := parsePart(file)
 	stem, isZip := strings.CutSuffix(file, ".zip")
 	switch {

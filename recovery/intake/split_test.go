@@ -91,7 +91,7 @@ func TestSplitZipArchiveCanBeJoined(t *testing.T) {
 	}
 }
 
-func TestSplitBackupIsToldFromATruncatedOne(t *testing.T) {
+func TestSplitVersusTruncatedBackup(t *testing.T) {
 	data := recoverytest.ReadAll(t, "../testdata/k3s-snapshot")
 	whole := gzipped(t, data)
 	parts := splitInto(whole, "etcd.gz.aa", "etcd.gz.ab", "etcd.gz.ac")

@@ -5,26 +5,26 @@ import (
 	"io"
 )
 
-// pipeBytes is how much of a stream is read at once.
+// pipeBytes is the buffer size for reading a stream.
 const pipeBytes = 256 << 10
 
-// interruptible reads a stream until the context ends, even while open or a read blocks. A named pipe blocks until somebody writes to it.
-// The blocked call is abandoned. The caller must call end.
-func interruptible(ctx context.Context, open func() (io.Reader, error)) (body io.Reader, end func()) {
-	out, in := io.Pipe()
-	stop := context.AfterFunc(ctx, func() { _ = in.CloseWithError(context.Cause(ctx)) }) // never fails
+// interruptible returns a reader for a stream that fails once the context is done, even if open or a read is blocked, as with a named pipe
+// that has no writer. The blocked call is abandoned. The caller must call cleanup.
+func interruptible(ctx context.Context, open func() (io.Reader, error)) (body io.Reader, cleanup func()) {
+	reader, writer := io.Pipe()
+	stop := context.AfterFunc(ctx, func() { _ = writer.CloseWithError(context.Cause(ctx)) }) // never fails
 	go func() {
 		stream, err := open()
 		if err == nil {
-			_, err = io.CopyBuffer(in, struct{ io.Reader }{stream}, make([]byte, pipeBytes))
+			_, err = io.CopyBuffer(writer, struct{ io.Reader }{stream}, make([]byte, pipeBytes))
 		}
 		if closer, ok := stream.(io.Closer); ok {
-			_ = closer.Close() // read only
+			_ = closer.Close() // read-only file
 		}
-		_ = in.CloseWithError(err) // never fails; without an error the stream has ended
+		_ = writer.CloseWithError(err) // never fails; a nil error signals EOF
 	}()
-	return out, func() {
+	return reader, func() {
 		stop()
-		_ = out.Close() // never fails
+		_ = reader.Close() // never fails
 	}
 }

@@ -14,33 +14,34 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/worker"
 )
 
-// Digested is a checked source and the file that WithDigests wrote of it.
+// Digested is a checked backup together with the path of the digest file that WithDigests wrote for it.
 type Digested struct {
 	Source  recovery.Source
 	Digests string
 }
 
-// Common is the result of comparing the records of two sources.
+// Common describes the history that two backups share.
 type Common struct {
-	// Until is the last revision at which both have the same record; 0 if they have none in common.
+	// Until is the last revision at which both backups have the same record, or 0 if they have no record in common.
 	Until int64 `json:"until"`
-	// Differs is the first revision at which their records differ; 0 if there is none.
+	// Differs is the first revision at which their records differ, or 0 if they never differ.
 	Differs int64 `json:"differs,omitempty"`
-	// Records is how many records both have, up to that difference.
+	// Records is the number of identical records before the first difference.
 	Records int64 `json:"records,omitempty"`
 }
 
-// OneHistory tells whether all common records are the same. Without a common record nothing is known.
+// OneHistory reports whether the backups have at least one record in common and no records that differ.
 func (c Common) OneHistory() bool { return c.Until > 0 && c.Differs == 0 }
 
-// SameOrigin tells whether one cluster made both sources. records is the number of records in the older source. A few common records are no
-// proof, because two clusters may begin with the same writes.
+// SameOrigin reports whether both backups come from the same cluster. records is the number of records in the older backup. A few common
+// records are not enough, because two clusters may start with the same writes.
 func (c Common) SameOrigin(records int64) bool {
 	return c.Records >= worker.SameOrigin || c.Records > 0 && 2*c.Records >= records
 }
 
-// Compare compares all records that both sources must have: those up to the lower restore point. Only a compaction explains a record
-// that one of them lacks, and not at a revision that a bump has skipped.
+// Compare compares the records of two backups up to the lower restore point, and stops at the first difference. A record that is missing
+// from one backup counts as a difference unless a compaction could have removed it. A compaction does not account for revisions that a bump
+// skipped.
 func Compare(a, b Digested) (common Common, err error) {
 	err = compareRecords(a, b, func(revision int64, same bool) bool {
 		if !same {
@@ -57,10 +58,10 @@ func Compare(a, b Digested) (common Common, err error) {
 	return common, nil
 }
 
-// Difference counts the records that are not the same in two sources.
+// Difference counts the records that differ between two backups.
 type Difference = worker.Difference
 
-// Difference compares the same records as Compare, also those after the first difference.
+// Difference compares the same records as Compare, but continues after the first difference.
 func (d Digested) Difference(other Digested) (found Difference, err error) {
 	err = compareRecords(d, other, func(revision int64, same bool) bool {
 		found.Count(revision, same)
@@ -69,21 +70,22 @@ func (d Digested) Difference(other Digested) (found Difference, err error) {
 	return found, err
 }
 
-// compareRecords visits each record that both sources must have, until visit returns false.
-func compareRecords(a, b Digested, visit func(revision int64, same bool) (goOn bool)) error {
-	var sides [2]digestReader
-	for i, one := range []Digested{a, b} {
-		file, err := os.Open(one.Digests)
+// compareRecords calls visit for each record that both backups must contain, until visit returns false.
+func compareRecords(a, b Digested, visit func(revision int64, same bool) (more bool)) error {
+	var readers [2]digestReader
+	for i, backup := range []Digested{a, b} {
+		file, err := os.Open(backup.Digests)
 		if err != nil {
 			return fmt.Errorf("compare backups: %w", err)
 		}
-		defer file.Close() //nolint:errcheck // only read
-		sides[i] = digestReader{in: bufio.NewReader(file), source: one.Source}
-		if err := sides[i].next(); err != nil {
+		defer file.Close() //nolint:errcheck // read-only file
+		readers[i] = digestReader{in: bufio.NewReader(file), source: backup.Source}
+		if err := readers[i].next(); err != nil {
 			return err
 		}
 	}
-	x, y := &sides[0], &sides[1]
+	x := &readers[0]
+	y := &readers[1]
 	for end := min(a.Source.RestorePoint, b.Source.RestorePoint); min(x.revision(), y.revision()) <= end; {
 		order := bytes.Compare(x.record[:worker.RevisionBytes], y.record[:worker.RevisionBytes])
 		explained := order < 0 && y.mayLack(x.revision()) || order > 0 && x.mayLack(y.revision())
@@ -104,7 +106,7 @@ func compareRecords(a, b Digested, visit func(revision int64, same bool) (goOn b
 	return nil
 }
 
-// RevisionsBetween counts the revisions of newer that older lacks, without those that a bump has skipped.
+// RevisionsBetween returns the number of revisions by which newer is ahead of older, excluding revisions that a bump skipped.
 func RevisionsBetween(older, newer recovery.Source) int64 {
 	between := newer.RestorePoint - older.RestorePoint
 	if older.RestorePoint < newer.BumpedTo {
@@ -113,14 +115,14 @@ func RevisionsBetween(older, newer recovery.Source) int64 {
 	return between
 }
 
-// digestReader reads the digests of a source one by one.
+// digestReader reads a backup's record digests in revision order.
 type digestReader struct {
 	in     io.Reader
 	source recovery.Source
 	record worker.RecordDigest
 }
 
-// mayLack tells whether the source can have had a record that it lacks.
+// mayLack reports whether a compaction could have removed the record at the given revision from the backup.
 func (d *digestReader) mayLack(revision int64) bool {
 	s := d.source
 	skipped := revision < s.BumpedTo && revision > worker.LastBeforeBump(s.BumpedFrom, s.BumpedTo)
@@ -129,7 +131,7 @@ func (d *digestReader) mayLack(revision int64) bool {
 
 func (d *digestReader) revision() int64 { return int64(binary.BigEndian.Uint64(d.record[:])) }
 
-// next reads the next digest. After the last one the revision is the highest possible.
+// next reads the next digest. At the end of the file, it sets the revision to math.MaxInt64.
 func (d *digestReader) next() error {
 	_, err := io.ReadFull(d.in, d.record[:])
 	if errors.Is(err, io.EOF) {

@@ -15,7 +15,8 @@ import (
 func digested(t *testing.T, client *clientv3.Client) Digested {
 	t.Helper()
 	dir := t.TempDir()
-	path, digests := filepath.Join(dir, "snapshot.db"), filepath.Join(dir, "digests")
+	path := filepath.Join(dir, "snapshot.db")
+	digests := filepath.Join(dir, "digests")
 	recoverytest.SaveSnapshot(t, t.Context(), client, path)
 	source, err := Check(t.Context(), testWorker(t, "serve"), recovery.SavedSnapshot, path, WithDigests(digests))
 	if err != nil {
@@ -34,7 +35,7 @@ func put(t *testing.T, client *clientv3.Client, key, value string) int64 {
 	return done.Header.Revision
 }
 
-func TestSnapshotsOfOneClusterHaveOneHistoryAlsoAfterACompaction(t *testing.T) {
+func TestCompareSameClusterAcrossCompaction(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 50)
@@ -46,27 +47,29 @@ func TestSnapshotsOfOneClusterHaveOneHistoryAlsoAfterACompaction(t *testing.T) {
 	}
 	third := digested(t, server.Client)
 
-	whole := Common{Until: first.Source.RestorePoint, Records: first.Source.Records}
-	if got, err := Compare(first, second); err != nil || got != whole || !got.SameOrigin(first.Source.Records) {
-		t.Errorf("before the compaction: %+v, %v, want %+v", got, err, whole)
+	want := Common{Until: first.Source.RestorePoint, Records: first.Source.Records}
+	if got, err := Compare(first, second); err != nil || got != want || !got.SameOrigin(first.Source.Records) {
+		t.Errorf("before the compaction: %+v, %v, want %+v", got, err, want)
 	}
-	if got := formerly(t, first, second); got != (answers{continues: true, sameOrigin: true}) {
-		t.Errorf("the functions of an earlier release say %+v", got)
+	if got := callDeprecated(t, first, second); got != (deprecatedResults{continues: true, sameOrigin: true}) {
+		t.Errorf("the deprecated functions returned %+v, want continues and sameOrigin", got)
 	}
 	if got, err := Compare(third, first); err != nil || got.Differs > 0 || got.Until == 0 {
-		t.Errorf("after the compaction: %+v, %v", got, err)
+		t.Errorf("after the compaction: got %+v, %v; want common records and no difference", got, err)
 	}
 }
 
-// answers are those of functions for which there are others today.
-type answers struct {
-	continues, sameOrigin bool
-	difference            Difference
+// deprecatedResults contains the results of the deprecated comparison functions.
+type deprecatedResults struct {
+	continues  bool
+	sameOrigin bool
+	difference Difference
 }
 
-func formerly(t *testing.T, older, newer Digested) (a answers) {
+func callDeprecated(t *testing.T, older, newer Digested) (a deprecatedResults) {
 	t.Helper()
-	worker, paths := testWorker(t, "serve"), []string{older.Source.Path, newer.Source.Path}
+	worker := testWorker(t, "serve")
+	paths := []string{older.Source.Path, newer.Source.Path}
 	var errs [3]error
 	a.continues, errs[0] = Continues(t.Context(), worker, paths[0], paths[1])
 	a.sameOrigin, errs[1] = SameOrigin(t.Context(), worker, paths[0], paths[1])
@@ -96,10 +99,10 @@ func TestSnapshotsOfARebuiltClusterHaveTwoHistories(t *testing.T) {
 	}
 	if got, err := Compare(saved[0], saved[1]); err != nil || got != (Common{Until: 2, Differs: 3, Records: 1}) ||
 		got.SameOrigin(saved[0].Source.Records) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("got %+v, %v; want a difference at revision 3 and different origins", got, err)
 	}
-	if got := formerly(t, saved[0], saved[1]); got != (answers{difference: Difference{From: 3, Records: 1, Same: 1}}) {
-		t.Errorf("the functions of an earlier release say %+v", got)
+	if got := callDeprecated(t, saved[0], saved[1]); got != (deprecatedResults{difference: Difference{From: 3, Records: 1, Same: 1}}) {
+		t.Errorf("the deprecated functions returned %+v, want only a difference at revision 3", got)
 	}
 }
 

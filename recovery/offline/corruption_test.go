@@ -16,15 +16,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/spoil"
 )
 
-// damage is a variant and what Check must say of it, nil for nothing: of a snapshot, of one whose hash is not looked at, and of
-// a db copy.
-type damage struct {
-	variant                     string
-	snapshot, skipped, database error
+// corruption is a spoil variant and the error that Check must return for it: for a snapshot, for a snapshot with SkipHash, and for a
+// database copy.
+type corruption struct {
+	variant  string
+	snapshot error
+	skipped  error
+	database error
 }
 
-func damages() []damage {
-	return []damage{
+func corruptions() []corruption {
+	return []corruption{
 		{spoil.Intact, nil, nil, nil},
 		{spoil.Empty, recovery.ErrEmpty, recovery.ErrEmpty, recovery.ErrEmpty},
 		{spoil.Bytes20, recovery.ErrNoHash, recovery.ErrNotBolt, recovery.ErrNotBolt},
@@ -50,7 +52,7 @@ func damages() []damage {
 
 func TestEveryVariantIsInTheTable(t *testing.T) {
 	var listed, known []string
-	for _, d := range damages() {
+	for _, d := range corruptions() {
 		listed = append(listed, d.variant)
 	}
 	for _, v := range spoil.Variants() {
@@ -63,44 +65,45 @@ func TestEveryVariantIsInTheTable(t *testing.T) {
 	}
 }
 
-func TestCheckNamesEveryDamage(t *testing.T) {
+func TestCheckClassifiesCorruption(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 300)
-	for _, way := range []struct {
+	for _, mode := range []struct {
 		name string
 		kind recovery.Kind
 		good string
 		opts []CheckOption
-		want func(damage) error
+		want func(corruption) error
 	}{
-		{"snapshot", recovery.SavedSnapshot, b.Snapshot, nil, func(d damage) error { return d.snapshot }},
-		{"snapshot, hash skipped", recovery.SavedSnapshot, b.Snapshot, []CheckOption{SkipHash()}, func(d damage) error { return d.skipped }},
-		{"db", recovery.DBCopy, b.DB, nil, func(d damage) error { return d.database }},
+		{"snapshot", recovery.SavedSnapshot, b.Snapshot, nil, func(d corruption) error { return d.snapshot }},
+		{"snapshot, hash skipped", recovery.SavedSnapshot, b.Snapshot, []CheckOption{SkipHash()}, func(d corruption) error { return d.skipped }},
+		{"db", recovery.DBCopy, b.DB, nil, func(d corruption) error { return d.database }},
 	} {
-		for _, damage := range damages() {
-			t.Run(way.name+"/"+damage.variant, func(t *testing.T) {
+		for _, corruption := range corruptions() {
+			t.Run(mode.name+"/"+corruption.variant, func(t *testing.T) {
 				worker := testWorker(t, "serve")
-				path := spoiledCopy(t, way.good, spoil.Of(damage.variant))
-				before, want := recoverytest.DigestOf(t, path), way.want(damage)
-				source, err := Check(ctx, worker, way.kind, path, way.opts...)
+				path := spoiledCopy(t, mode.good, spoil.Of(corruption.variant))
+				before := recoverytest.DigestOf(t, path)
+				want := mode.want(corruption)
+				source, err := Check(ctx, worker, mode.kind, path, mode.opts...)
 				if want == nil && err != nil || !errors.Is(err, want) || recovery.ProvedBad(err) != (want != nil) {
 					t.Errorf("got %v (proved bad: %t), want %v", err, recovery.ProvedBad(err), want)
 				}
 				if err == nil && source.RestorePoint != b.Live.Revision {
 					t.Errorf("restore point %d, want %d", source.RestorePoint, b.Live.Revision)
 				}
-				if blind := way.name != "snapshot"; err == nil && slices.Contains(source.Warnings, recovery.NoChecksum) != blind {
-					t.Errorf("warnings are %q", source.Warnings)
+				if unverified := mode.name != "snapshot"; err == nil && slices.Contains(source.Warnings, recovery.NoChecksum) != unverified {
+					t.Errorf("got warnings %q, want NoChecksum = %t", source.Warnings, unverified)
 				}
-				var bad *recovery.SourceError
-				if want != nil && (!errors.As(err, &bad) || bad.Path != path) {
+				var sourceErr *recovery.SourceError
+				if want != nil && (!errors.As(err, &sourceErr) || sourceErr.Path != path) {
 					t.Errorf("%v does not name the file", err)
 				}
 				if err != nil {
 					t.Log(err)
 				}
 				if after := recoverytest.DigestOf(t, path); after != before {
-					t.Error("the source was changed")
+					t.Error("Check modified the backup")
 				}
 				recoverytest.AssertEmpty(t, worker.Scratch)
 			})
@@ -108,17 +111,17 @@ func TestCheckNamesEveryDamage(t *testing.T) {
 	}
 }
 
-func TestCheckWarnsOfADamagedMetaPage(t *testing.T) {
+func TestCheckWarnsAboutCorruptMetaPage(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 20)
 	touchByte(t, b.DB, 20)
 	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
 	if err != nil || len(source.Warnings) != 2 || !strings.Contains(source.Warnings[0], "meta page 0") {
-		t.Errorf("got %v and warnings %q, want that of the page and that of the missing hash", err, source.Warnings)
+		t.Errorf("got %v and warnings %q, want one about the meta page and NoChecksum", err, source.Warnings)
 	}
 }
 
-func TestCheckCannotReadWhatIsNotThere(t *testing.T) {
+func TestCheckUnreadablePath(t *testing.T) {
 	worker := testWorker(t, "serve")
 	for _, path := range []string{filepath.Join(t.TempDir(), "missing"), t.TempDir()} {
 		_, err := Check(recoverytest.Context(t), worker, recovery.DBCopy, path)
@@ -132,7 +135,7 @@ func TestCheckCannotReadWhatIsNotThere(t *testing.T) {
 	recoverytest.AssertEmpty(t, worker.Scratch)
 }
 
-func TestCheckWantsABackendOfEtcd(t *testing.T) {
+func TestCheckRejectsOtherBoltDatabase(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "other.db")
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -143,12 +146,12 @@ func TestCheckWantsABackendOfEtcd(t *testing.T) {
 	}
 	_, err = Check(recoverytest.Context(t), testWorker(t, "serve"), recovery.DBCopy, path)
 	if !errors.Is(err, recovery.ErrNotBackup) || recovery.ProvedBad(err) {
-		t.Errorf("got %v for another program's database", err)
+		t.Errorf("got %v for another application's database, want ErrNotBackup", err)
 	}
 }
 
-// A copy of a database in use can lack the bucket that every etcd has, and still hold its pages.
-func TestATornCopyIsNotTheDatabaseOfAnotherProgram(t *testing.T) {
+// A torn copy of a database in use can lack etcd's meta bucket but still contain its pages.
+func TestCheckReportsTornCopyAsCorrupt(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "torn.db")
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -166,24 +169,24 @@ func TestATornCopyIsNotTheDatabaseOfAnotherProgram(t *testing.T) {
 	}
 	_, err = Check(recoverytest.Context(t), testWorker(t, "serve"), recovery.DBCopy, path)
 	if !errors.Is(err, recovery.ErrBadStructure) || !recovery.ProvedBad(err) {
-		t.Errorf("got %v", err)
+		t.Errorf("got %v, want ErrBadStructure", err)
 	}
 }
 
-func TestAWorkerThatDiesOfTheFileBlamesTheFile(t *testing.T) {
+func TestWorkerPanicProvesCorruption(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 300)
 	worker := testWorker(t, "panic")
 	_, err := Check(ctx, worker, recovery.DBCopy, b.DB)
-	var death *recovery.WorkerError
-	if !errors.Is(err, recovery.ErrBadStructure) || !errors.As(err, &death) || len(death.Last) == 0 {
+	var workerErr *recovery.WorkerError
+	if !errors.Is(err, recovery.ErrBadStructure) || !errors.As(err, &workerErr) || len(workerErr.Last) == 0 {
 		t.Errorf("got %v, want a dead worker and ErrBadStructure", err)
 	}
 	t.Log(err)
 	recoverytest.AssertEmpty(t, worker.Scratch)
 }
 
-// An unfinished compaction: the point that a server shows is the scheduled one, and it also lifts the revision.
+// After an unfinished compaction, a server reports the scheduled compaction point, which can also raise its revision.
 func TestCheckCountsAScheduledCompaction(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 60)
@@ -199,7 +202,7 @@ func TestCheckCountsAScheduledCompaction(t *testing.T) {
 	}
 }
 
-// A copy that was made while etcd wrote can be torn so that all its pages make sense.
+// A copy taken while etcd was writing can be torn even though all its pages are valid.
 func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 60)
@@ -209,9 +212,9 @@ func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slices.ContainsFunc(source.Warnings, func(w string) bool { return strings.Contains(w, "above the compaction point, is missing") })
+		return slices.ContainsFunc(source.Warnings, func(w string) bool { return strings.Contains(w, "is missing") })
 	}
-	drop := func(offset int) { // the record of the nth revision from the end
+	drop := func(offset int) { // deletes the record that is offset revisions before the last
 		db, err := bolt.Open(b.DB, 0o600, nil)
 		if err != nil {
 			t.Fatal(err)
@@ -227,14 +230,15 @@ func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 		}
 	}
 	if warned() {
-		t.Error("an untouched copy has a revision without a record")
+		t.Error("got a warning for an intact copy, want none")
 	}
-	if drop(1); !warned() { // the put before the last delete
-		t.Error("a revision is gone, and nothing is said of it")
+	drop(1) // the put before the last delete
+	if !warned() {
+		t.Error("got no warning for a missing revision, want one")
 	}
 	editMeta(t, b.DB, schema.FinishedCompactKeyName, b.Live.Revision-1)
 	if warned() {
-		t.Error("a compaction takes records away, which is no gap")
+		t.Error("got a warning for a compacted revision, want none")
 	}
 }
 
@@ -255,7 +259,7 @@ func TestCheckWarnsOfALearner(t *testing.T) {
 	}
 	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
 	if want := "m4 was a learner, and a restore makes it a voting member"; err != nil || !slices.Contains(source.Warnings, want) {
-		t.Errorf("got %q, %v", source.Warnings, err)
+		t.Errorf("got %q, %v; want %q", source.Warnings, err, want)
 	}
 }
 

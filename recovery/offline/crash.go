@@ -12,20 +12,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// deathOf tells how a process died that did this.
-func deathOf(verb string, state *os.ProcessState, printed *tail) *recovery.WorkerError {
-	how := state.String()
+// newWorkerError describes a worker that died during the given task.
+func newWorkerError(task string, state *os.ProcessState, output *tail) *recovery.WorkerError {
+	exitStatus := state.String()
 	if status, _ := state.Sys().(syscall.WaitStatus); status.Signaled() && status.Signal() == syscall.SIGKILL {
-		how += ", which the kernel sends when memory runs out"
+		exitStatus += ", which the kernel sends when memory runs out"
 	}
-	return &recovery.WorkerError{Verb: verb, Kind: kindOfDeath(state, printed.reason), How: how, Last: printed.lines()}
+	return &recovery.WorkerError{Verb: task, Kind: kindOfDeath(state, output.reason), How: exitStatus, Last: output.lines()}
 }
 
-// kindOfDeath goes by the signal, or by the line that Go's runtime prints before it exits with code 2 (runtime/panic.go,
-// signal_unix.go, stack.go, mem_linux.go).
+// kindOfDeath classifies a worker's death by its signal or by reason, the line that the Go runtime prints before it exits with code 2
+// (runtime/panic.go, signal_unix.go, stack.go and mem_linux.go).
 func kindOfDeath(state *os.ProcessState, reason string) recovery.DeathKind {
-	says := func(openings ...string) bool {
-		return slices.ContainsFunc(openings, func(opening string) bool { return strings.HasPrefix(reason, opening) })
+	hasPrefix := func(prefixes ...string) bool {
+		return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(reason, prefix) })
 	}
 	status, _ := state.Sys().(syscall.WaitStatus)
 	switch {
@@ -35,21 +35,20 @@ func kindOfDeath(state *os.ProcessState, reason string) recovery.DeathKind {
 		return recovery.DeathKilled
 	case state.ExitCode() != 2:
 		return recovery.DeathExit
-	case says("panic: "):
+	case hasPrefix("panic: "):
 		return recovery.DeathPanic
-	case says("unexpected fault address", "fatal error: fault"):
+	case hasPrefix("unexpected fault address", "fatal error: fault"):
 		return recovery.DeathFault
-	case says("runtime: goroutine stack exceeds", "fatal error: stack overflow"):
+	case hasPrefix("runtime: goroutine stack exceeds", "fatal error: stack overflow"):
 		return recovery.DeathStack
-	case says("runtime: out of memory", "fatal error: out of memory", "fatal error: runtime: out of memory",
+	case hasPrefix("runtime: out of memory", "fatal error: out of memory", "fatal error: runtime: out of memory",
 		"fatal error: runtime: cannot allocate memory"):
 		return recovery.DeathNoMemory
 	}
 	return recovery.DeathExit
 }
 
-// tail passes the lines that a worker prints to the log, and keeps the last ones and the one in which Go's runtime gives the reason of its
-// end.
+// tail is an io.Writer that logs a worker's output. It retains the last lines and the Go runtime's reason for a crash.
 type tail struct {
 	log     *slog.Logger
 	partial []byte
@@ -57,7 +56,7 @@ type tail struct {
 	reason  string
 }
 
-// lines returns the reason, if there is one, and the last lines.
+// lines returns the reason for the crash, if any, followed by the last lines.
 func (t *tail) lines() []string {
 	if t.reason == "" {
 		return t.last
@@ -85,15 +84,16 @@ func (t *tail) Write(data []byte) (int, error) {
 
 func (t *tail) keep(line string) {
 	t.log.LogAttrs(context.Background(), slog.LevelDebug, line)
-	for _, opening := range []string{"panic: ", "fatal error: ", "unexpected fault address", "runtime: "} {
-		if t.reason == "" && strings.HasPrefix(line, opening) {
+	for _, prefix := range []string{"panic: ", "fatal error: ", "unexpected fault address", "runtime: "} {
+		if t.reason == "" && strings.HasPrefix(line, prefix) {
 			t.reason = line
 		}
 	}
 	if t.reason != "" || strings.TrimSpace(line) == "" {
-		return // stack traces follow; the log has them
+		return // the stack traces after the reason go only to the log
 	}
-	if t.last = append(t.last, line); len(t.last) > tailLines {
+	t.last = append(t.last, line)
+	if len(t.last) > tailLines {
 		t.last = t.last[1:]
 	}
 }

@@ -19,19 +19,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// die ends this process, a worker, in one of the ways in which damaged files and full machines end it.
-func die(how string) {
-	fmt.Fprintln(os.Stderr, "about to die of", how)
-	switch how {
+// die crashes or hangs the worker process in one of the ways that a corrupt file or an exhausted machine can.
+func die(mode string) {
+	fmt.Fprintln(os.Stderr, "about to die of", mode)
+	switch mode {
 	case "panic":
 		go func() { panic("in a goroutine that nobody can recover") }()
 	case "fault":
-		go touchWhatIsGone()
+		go readTruncatedMapping()
 	case "fatal":
 		zap.Must(zap.NewProduction()).Fatal("failed to do what a library must")
 	case "overflow":
 		debug.SetMaxStack(1 << 20)
-		fmt.Fprintln(os.Stderr, deeper(0))
+		fmt.Fprintln(os.Stderr, recurse(0))
 	case "starve":
 		_ = unix.Setrlimit(unix.RLIMIT_AS, &unix.Rlimit{Cur: 4 << 30, Max: 4 << 30})
 		debug.SetGCPercent(-1)
@@ -48,11 +48,11 @@ func die(how string) {
 	select {}
 }
 
-//nolint:staticcheck // it never ends, that is the point
-func deeper(n int) int { return deeper(n+1) + n }
+//nolint:staticcheck // the infinite recursion is intended
+func recurse(n int) int { return recurse(n+1) + n }
 
-// touchWhatIsGone reads a page of a mapped file that has since been cut off, as bbolt does with a file that is too short.
-func touchWhatIsGone() {
+// readTruncatedMapping reads a mapped page beyond the end of a file, as bbolt does with a truncated database.
+func readTruncatedMapping() {
 	file, err := os.CreateTemp("", "etcd-drill-fault-*")
 	if err != nil {
 		return
@@ -64,16 +64,16 @@ func touchWhatIsGone() {
 	fmt.Fprintln(os.Stderr, err, page[1<<15])
 }
 
-func TestEveryDeathOfAWorkerHasAName(t *testing.T) {
+func TestWorkerDeathKinds(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	source := filepath.Join(t.TempDir(), "source")
 	if err := os.WriteFile(source, []byte("whatever"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for how, want := range map[string]struct {
-		kind  recovery.DeathKind
-		bad   bool // the file is to blame
-		words string
+	for mode, want := range map[string]struct {
+		kind   recovery.DeathKind
+		bad    bool // the death proves that the file is corrupt
+		output string
 	}{
 		"panic":    {recovery.DeathPanic, true, "in a goroutine that nobody can recover"},
 		"fault":    {recovery.DeathFault, true, "unexpected fault address"},
@@ -85,29 +85,29 @@ func TestEveryDeathOfAWorkerHasAName(t *testing.T) {
 		"stop":     {recovery.DeathHang, false, ""},
 		"spin":     {recovery.DeathHang, false, ""},
 	} {
-		t.Run(how, func(t *testing.T) {
-			worker := testWorker(t, how)
+		t.Run(mode, func(t *testing.T) {
+			worker := testWorker(t, mode)
 			if want.kind == recovery.DeathHang {
 				worker.Within = 300 * time.Millisecond
 			}
 			_, err := Check(ctx, worker, recovery.DBCopy, source)
-			var death *recovery.WorkerError
-			if !errors.Is(err, recovery.ErrWorkerDied) || !errors.As(err, &death) {
-				t.Fatalf("got %v", err)
+			var workerErr *recovery.WorkerError
+			if !errors.Is(err, recovery.ErrWorkerDied) || !errors.As(err, &workerErr) {
+				t.Fatalf("got %v, want a WorkerError", err)
 			}
-			if death.Kind != want.kind || recovery.ProvedBad(err) != want.bad || errors.Is(err, recovery.ErrBadStructure) != want.bad {
-				t.Errorf("got %s (proved bad: %t): %v", death.Kind, recovery.ProvedBad(err), err)
+			if workerErr.Kind != want.kind || recovery.ProvedBad(err) != want.bad || errors.Is(err, recovery.ErrBadStructure) != want.bad {
+				t.Errorf("got %s (proved bad: %t), want %s (%t): %v", workerErr.Kind, recovery.ProvedBad(err), want.kind, want.bad, err)
 			}
-			if text := err.Error(); !strings.Contains(text, want.words) || !strings.Contains(text, string(want.kind)) {
-				t.Errorf("%q does not say %q", text, want.words)
+			if text := err.Error(); !strings.Contains(text, want.output) || !strings.Contains(text, string(want.kind)) {
+				t.Errorf("%q does not contain %q", text, want.output)
 			}
 			recoverytest.AssertEmpty(t, worker.Scratch)
 		})
 	}
 }
 
-// A caller's own deadline stays what it is, and says what was waited for.
-func TestADeadlineOfTheCallerIsAHang(t *testing.T) {
+// The error wraps both the caller's deadline and its cause.
+func TestCallerDeadlineIsReportedAsHang(t *testing.T) {
 	source := filepath.Join(t.TempDir(), "source")
 	if err := os.WriteFile(source, []byte("whatever"), 0o600); err != nil {
 		t.Fatal(err)
@@ -116,9 +116,9 @@ func TestADeadlineOfTheCallerIsAHang(t *testing.T) {
 	ctx, cancel := context.WithTimeoutCause(t.Context(), 300*time.Millisecond, reason)
 	defer cancel()
 	_, err := Check(ctx, testWorker(t, "stop"), recovery.DBCopy, source)
-	var death *recovery.WorkerError
-	if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, reason) || !errors.As(err, &death) ||
-		death.Kind != recovery.DeathHang {
-		t.Errorf("got %v", err)
+	var workerErr *recovery.WorkerError
+	if !errors.Is(err, context.DeadlineExceeded) || !errors.Is(err, reason) || !errors.As(err, &workerErr) ||
+		workerErr.Kind != recovery.DeathHang {
+		t.Errorf("got %v, want a hang that wraps the deadline and its cause", err)
 	}
 }

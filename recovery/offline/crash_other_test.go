@@ -2,5 +2,5 @@
 
 package offline
 
-// die is only tried on Linux.
+// die is used only on Linux.
 func die(string) {}

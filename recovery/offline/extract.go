@@ -12,28 +12,33 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/worker"
 )
 
-// Extraction says where the contents of a source go.
+// Extraction specifies the output of Extract.
 type Extraction struct {
-	// DigestKey keys the digests of values, so that small secrets cannot be guessed from them: a digest is the first 16 bytes
-	// of HMAC-SHA256(DigestKey, value) in hexadecimal. It must not be empty.
+	// DigestKey is the key for value digests, which prevents short secrets from being guessed. A digest is the first 16 bytes of
+	// HMAC-SHA256(DigestKey, value) in hexadecimal. The key must not be empty.
 	DigestKey []byte
-	// History becomes a stream of ledger.Record, Keyspace one of ledger.KeyValue, Leases one of ledger.Lease, to be read with
-	// ledger.ReadRecords, ledger.ReadPairs and ledger.ReadLeases; State becomes one ledger.State in JSON. None of the files may
-	// exist. Leases and State may both be empty, and nothing beside keys is then read.
-	History, Keyspace, Leases, State string
-	// BumpedTo is the revision to which a plan bumps the source, see recovery.Plan.Revision; 0 for none. It matters for the HashKV alone.
+	// History is the path of a new file for the ledger.Record stream. Read it with ledger.ReadRecords.
+	History string
+	// Keyspace is the path of a new file for the ledger.KeyValue stream. Read it with ledger.ReadPairs.
+	Keyspace string
+	// Leases is the path of a new file for the ledger.Lease stream. Read it with ledger.ReadLeases.
+	Leases string
+	// State is the path of a new file for the ledger.State, in JSON. If both Leases and State are empty, only keys are extracted.
+	State string
+	// BumpedTo is the bumped revision (see recovery.Plan.Revision), or 0 if there is no bump. It affects only the HashKV.
 	BumpedTo int64
 }
 
-// Extract writes out what a checked source holds: every record above the compaction point, tombstones included, sorted by
-// revision; every key at the restore point, sorted bytewise; and what there is beside keys. It works in a worker, like Check, but
-// makes no copy: the source is read in its place, neither locked nor mapped, and its digest compared when all has been read.
-// Memory does not grow with the source; what must come in another order is sorted in files, in Worker.Scratch.
+// Extract writes the contents of a checked backup to files: every record above the compaction point, including tombstones, sorted by
+// revision; every key at the restore point, sorted bytewise; and the leases and other cluster state.
 //
-// A source that changed since Check is an error wrapping recovery.ErrSourceChanged. After an error none of the files exists.
+// Like Check, it uses a worker process, but it reads the backup in place and verifies its digest afterward. Records are sorted in files
+// under Worker.Scratch, so memory use does not grow with the size of the backup.
+//
+// If the backup has changed since Check, the error wraps recovery.ErrSourceChanged. After an error, no output files are left behind.
 func Extract(ctx context.Context, w Worker, src recovery.Source, x Extraction) (recovery.Contents, error) {
 	if len(x.DigestKey) == 0 {
-		return recovery.Contents{}, fmt.Errorf("extract %s: no digest key was given", src.Path)
+		return recovery.Contents{}, fmt.Errorf("extract %s: Extraction.DigestKey is empty", src.Path)
 	}
 	outputs := []*string{&x.History, &x.Keyspace}
 	if x.Leases != "" || x.State != "" {
@@ -59,13 +64,13 @@ func Extract(ctx context.Context, w Worker, src recovery.Source, x Extraction) (
 		err = resp.Failure.Err()
 	}
 	if err == nil && resp.Contents == nil {
-		err = errors.New("the worker answered without contents")
+		err = errors.New("the worker's response has no contents")
 	}
 	if err != nil {
 		for _, path := range outputs {
 			err = errors.Join(err, os.RemoveAll(*path))
 		}
-		// A worker's death is not blamed on the source here: it passed Check, and this worker also writes.
+		// A worker crash is not attributed to the backup here, because the backup passed Check and this worker also writes files.
 		return recovery.Contents{}, fmt.Errorf("extract %s: %w", src.Path, err)
 	}
 	return *resp.Contents, nil

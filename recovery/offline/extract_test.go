@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
+func TestExtractMatchesServer(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 400)
 	for kind, path := range map[recovery.Kind]string{recovery.SavedSnapshot: b.Snapshot, recovery.DBCopy: b.DB} {
@@ -51,7 +51,7 @@ func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
 			sameLines(t, collect(t, ledger.ReadRecords(openerOf(x.History))), b.Live.History)
 			sameLines(t, collect(t, ledger.ReadPairs(openerOf(x.Keyspace))), b.Live.Keyspace)
 			if contents.Records != int64(len(b.Live.History)) || contents.Keys != int64(len(b.Live.Keyspace)) {
-				t.Errorf("counted %+v", contents)
+				t.Errorf("got %+v, want %d records and %d keys", contents, len(b.Live.History), len(b.Live.Keyspace))
 			}
 			if after := recoverytest.DigestOf(t, path); after != before || after != source.SHA256 {
 				t.Errorf("digest was %s, is %s, manifest says %s", before, after, source.SHA256)
@@ -61,7 +61,7 @@ func TestABackupHoldsWhatTheServerShowed(t *testing.T) {
 	}
 }
 
-func TestExtractRefusesAChangedSourceAndLeavesNothing(t *testing.T) {
+func TestExtractRejectsChangedBackup(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 20)
 	worker := testWorker(t, "serve")
@@ -82,15 +82,17 @@ func TestExtractRefusesAChangedSourceAndLeavesNothing(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := Extract(ctx, worker, source, x); !errors.Is(err, fs.ErrExist) {
-		t.Errorf("got %v for an output that exists", err)
+		t.Errorf("got %v for an existing output file, want fs.ErrExist", err)
 	}
 	if mine, err := os.ReadFile(x.Keyspace); err != nil || string(mine) != "mine" {
-		t.Errorf("the file that was there now holds %q, %v", mine, err)
+		t.Errorf("the existing file contains %q (%v), want it unchanged", mine, err)
 	}
 }
 
-func TestASnapshotOfARealAPIServerIsRecognised(t *testing.T) {
-	ctx, worker, dir := recoverytest.Context(t), testWorker(t, "serve"), t.TempDir()
+func TestKubernetesSnapshotIsRecognized(t *testing.T) {
+	ctx := recoverytest.Context(t)
+	worker := testWorker(t, "serve")
+	dir := t.TempDir()
 	source, err := Check(ctx, worker, recovery.SavedSnapshot, recoverytest.Kubernetes)
 	if want := time.Date(2026, 11, 22, 10, 1, 13, 0, time.UTC); !source.Heartbeat.Equal(want) {
 		t.Errorf("newest heartbeat %s, want %s", source.Heartbeat, want)
@@ -104,7 +106,8 @@ func TestASnapshotOfARealAPIServerIsRecognised(t *testing.T) {
 	if err != nil || contents.Kubernetes == nil {
 		t.Fatal(contents, err)
 	}
-	counts, sum := map[string]int64{}, int64(0)
+	counts := map[string]int64{}
+	sum := int64(0)
 	for _, r := range contents.Kubernetes.Resources {
 		counts[r.Name] = r.Objects
 		sum += r.Objects
@@ -115,8 +118,9 @@ func TestASnapshotOfARealAPIServerIsRecognised(t *testing.T) {
 	}
 }
 
-func TestBackupsOfDistributionsAreRecognised(t *testing.T) {
-	ctx, worker := recoverytest.Context(t), testWorker(t, "serve")
+func TestDistributionBackupsAreRecognized(t *testing.T) {
+	ctx := recoverytest.Context(t)
+	worker := testWorker(t, "serve")
 	for file, want := range map[string]struct {
 		serverToken bool
 		clusters    int
@@ -124,7 +128,7 @@ func TestBackupsOfDistributionsAreRecognised(t *testing.T) {
 	}{"k3s-snapshot": {true, 0, 30}, "kamaji.db": {false, 2, 60}} {
 		source, err := Check(ctx, worker, recovery.SavedSnapshot, filepath.Join(filepath.Dir(recoverytest.Kubernetes), file))
 		if err != nil || !source.Kubernetes || source.ServerToken != want.serverToken {
-			t.Errorf("%s: %+v, %v", file, source, err)
+			t.Errorf("%s: got %+v, %v; want Kubernetes with ServerToken = %t", file, source, err, want.serverToken)
 		}
 		dir := t.TempDir()
 		contents, err := Extract(ctx, worker, source, Extraction{
@@ -132,7 +136,7 @@ func TestBackupsOfDistributionsAreRecognised(t *testing.T) {
 		})
 		k := contents.Kubernetes
 		if err != nil || k == nil || k.Objects != want.objects || len(k.Clusters) != want.clusters {
-			t.Errorf("%s: %+v, %v", file, k, err)
+			t.Errorf("%s: got %+v, %v; want %+v", file, k, err, want)
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/worker"
 )
 
-// workerEnv makes this test binary a worker: the value says which kind.
+// workerEnv makes the test binary run as a worker. Its value selects the worker's behavior.
 const workerEnv = "ETCD_DRILL_TEST_WORKER"
 
 func TestMain(m *testing.M) {
@@ -30,10 +30,10 @@ func TestMain(m *testing.M) {
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
 		select {}
 	case "hang":
-		go worker.EndWith(os.Stdin)
+		go worker.ExitOnEOF(os.Stdin)
 		fmt.Fprintln(os.Stderr, "hanging as", os.Getpid())
 		select {}
-	case "parent": // of a worker that hangs; its log is this one's output
+	case "parent": // starts a hanging worker and logs its output to stdout
 		w := Worker{Path: os.Args[0], Env: []string{workerEnv + "=hang"}, Scratch: os.Args[1]}
 		w.Log = slog.New(slog.NewTextHandler(os.Stdout, &slog.HandlerOptions{Level: slog.LevelDebug}))
 		_, _ = Check(context.Background(), w, recovery.DBCopy, os.Args[0])
@@ -49,10 +49,10 @@ func TestMain(m *testing.M) {
 
 func testWorker(t *testing.T, kind string) Worker {
 	t.Helper()
-	program, err := os.Executable()
+	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
-	return Worker{Path: program, Env: []string{workerEnv + "=" + kind}, Log: log, Scratch: t.TempDir()}
+	return Worker{Path: binary, Env: []string{workerEnv + "=" + kind}, Log: log, Scratch: t.TempDir()}
 }

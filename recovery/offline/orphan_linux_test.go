@@ -18,11 +18,11 @@ import (
 
 func TestAWorkerDiesWithItsParent(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	program, err := os.Executable()
+	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
-	parent := exec.CommandContext(ctx, program, t.TempDir())
+	parent := exec.CommandContext(ctx, binary, t.TempDir())
 	parent.Env = append(parent.Environ(), workerEnv+"=parent")
 	out, err := parent.StdoutPipe()
 	if err != nil {
@@ -33,16 +33,16 @@ func TestAWorkerDiesWithItsParent(t *testing.T) {
 	}
 	defer func() { _ = parent.Wait() }() // it was killed
 	worker := 0
-	said := regexp.MustCompile(`hanging as (\d+)`)
+	pidPattern := regexp.MustCompile(`hanging as (\d+)`)
 	for lines := bufio.NewScanner(out); worker == 0 && lines.Scan(); {
-		if match := said.FindStringSubmatch(lines.Text()); match != nil {
+		if match := pidPattern.FindStringSubmatch(lines.Text()); match != nil {
 			worker, err = strconv.Atoi(match[1])
 		}
 	}
 	if err := errors.Join(err, parent.Process.Kill()); err != nil || worker == 0 {
 		t.Fatalf("worker %d: %v", worker, err)
 	}
-	err = await.Until(ctx, await.Condition{Name: "end of the worker"}, func(context.Context) error {
+	err = await.Until(ctx, await.Condition{Name: "the worker to exit"}, func(context.Context) error {
 		return isGone(worker)
 	})
 	if err != nil {
@@ -50,11 +50,11 @@ func TestAWorkerDiesWithItsParent(t *testing.T) {
 	}
 }
 
-// isGone returns an error as long as the process is there. A dead one that nobody has reaped yet still is, as a zombie.
+// isGone returns an error while the process is running. A zombie counts as gone.
 func isGone(pid int) error {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err == nil && !regexp.MustCompile(`\) [ZX] `).Match(stat) {
-		return fmt.Errorf("process %d runs on: %s", pid, stat)
+		return fmt.Errorf("process %d is still running: %s", pid, stat)
 	}
 	return nil
 }

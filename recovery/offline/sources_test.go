@@ -13,14 +13,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/spoil"
 )
 
-// bothKinds are one history as both kinds of source, and what the server showed of it.
+// bothKinds contains a snapshot and a database copy of the same history, and the server's view of that history.
 type bothKinds struct {
-	Snapshot, DB string
-	Member       identity.MemberID
-	Live         recoverytest.View
+	Snapshot string
+	DB       string
+	Member   identity.MemberID
+	Live     recoverytest.View
 }
 
-// makeBackups fills a cluster of one with this many keys, and more, and takes both kinds of source from it as other tools would.
+// makeBackups fills a single-member cluster with about the given number of keys and takes both kinds of backup.
 func makeBackups(t *testing.T, ctx context.Context, keys int) bothKinds {
 	t.Helper()
 	server, layout := recoverytest.StartSingle(t, ctx)
@@ -48,11 +49,11 @@ func collect[T any](t *testing.T, stream ledger.Stream[T]) []T {
 	return values
 }
 
-// sameLines wants the same values, and more than none.
+// sameLines checks that got equals want and is not empty.
 func sameLines[T comparable](t *testing.T, got, want []T) {
 	t.Helper()
 	if len(got) != len(want) || len(want) == 0 {
-		t.Errorf("%d lines, want %d and more than none", len(got), len(want))
+		t.Errorf("%d lines, want %d and at least one", len(got), len(want))
 	}
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {
@@ -61,7 +62,7 @@ func sameLines[T comparable](t *testing.T, got, want []T) {
 	}
 }
 
-// spoiledCopy writes a damaged copy of a source, which nobody may write to, and returns its path.
+// spoiledCopy writes a read-only, corrupted copy of a backup and returns its path.
 func spoiledCopy(t *testing.T, good string, variant spoil.Variant) string {
 	t.Helper()
 	data, err := variant.Spoil(recoverytest.ReadAll(t, good))
@@ -71,15 +72,15 @@ func spoiledCopy(t *testing.T, good string, variant spoil.Variant) string {
 	return path
 }
 
-// touchByte changes a byte of a file; a negative place counts from the end.
-func touchByte(t *testing.T, path string, at int) {
+// touchByte flips a bit of the byte at the given offset. A negative offset counts from the end.
+func touchByte(t *testing.T, path string, offset int) {
 	t.Helper()
 	data := recoverytest.ReadAll(t, path)
-	data[(at+len(data))%len(data)] ^= 1
+	data[(offset+len(data))%len(data)] ^= 1
 	recoverytest.Check(t, os.WriteFile(path, data, 0o600))
 }
 
-// openerOf opens a file, as readers of streams want it.
+// openerOf returns a function that opens the file, for the ledger's stream readers.
 func openerOf(path string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return os.Open(path) }
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// dress gives a server leases, users, roles and an alarm.
-func dress(t *testing.T, ctx context.Context, c *clientv3.Client) {
+// addClusterState creates leases, users, roles and an alarm.
+func addClusterState(t *testing.T, ctx context.Context, c *clientv3.Client) {
 	t.Helper()
 	must := func(_ any, err error) {
 		t.Helper()
@@ -50,10 +50,11 @@ func dress(t *testing.T, ctx context.Context, c *clientv3.Client) {
 	}))
 }
 
-func TestExtractTellsWhatThereIsBesideKeys(t *testing.T) {
-	ctx, worker := recoverytest.Context(t), testWorker(t, "serve")
+func TestExtractClusterState(t *testing.T) {
+	ctx := recoverytest.Context(t)
+	worker := testWorker(t, "serve")
 	server, layout := recoverytest.StartSingle(t, ctx)
-	dress(t, ctx, server.Client)
+	addClusterState(t, ctx, server.Client)
 	path := filepath.Join(t.TempDir(), "snapshot")
 	recoverytest.SaveSnapshot(t, ctx, server.Client, path)
 	source, err := Check(ctx, worker, recovery.SavedSnapshot, path)
@@ -75,7 +76,7 @@ func TestExtractTellsWhatThereIsBesideKeys(t *testing.T) {
 	}
 	leases := collect(t, ledger.ReadLeases(openerOf(x.Leases)))
 	if !reflect.DeepEqual(leases, wantLeases) || contents.Leases != 3 {
-		t.Errorf("leases: %+v, counted %d", leases, contents.Leases)
+		t.Errorf("got leases %+v (count %d), want %+v", leases, contents.Leases, wantLeases)
 	}
 	var state ledger.State
 	text, err := os.ReadFile(x.State)

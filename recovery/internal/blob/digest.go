@@ -12,13 +12,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// TrailingHash hashes everything but the last 32 bytes written to it, which it keeps: the form of a recovery.SavedSnapshot.
+// TrailingHash verifies the checksum at the end of a recovery.SavedSnapshot. It hashes everything written to it except the last 32 bytes,
+// which it retains.
 type TrailingHash struct {
 	hash    hash.Hash
 	trailer []byte
 }
 
-// NewTrailingHash has seen nothing yet.
+// NewTrailingHash returns an empty TrailingHash.
 func NewTrailingHash() *TrailingHash { return &TrailingHash{hash: sha256.New()} }
 
 // Write implements io.Writer and never fails.
@@ -37,33 +38,31 @@ func (t *TrailingHash) Write(data []byte) (int, error) {
 	return len(data), nil
 }
 
-// Whole returns the digest of every byte that was written, in hexadecimal. It does not read the data again.
-func (t *TrailingHash) Whole() string {
-	all, err := t.hash.(hash.Cloner).Clone()
-	if err != nil { // a hash of the standard library can be cloned
+// Digest returns the hexadecimal SHA-256 of all bytes written, including the trailer.
+func (t *TrailingHash) Digest() string {
+	clone, err := t.hash.(hash.Cloner).Clone()
+	if err != nil { // crypto/sha256 always supports cloning
 		panic(err)
 	}
-	all.Write(t.trailer)
-	return hex.EncodeToString(all.Sum(nil))
+	clone.Write(t.trailer)
+	return hex.EncodeToString(clone.Sum(nil))
 }
 
-// Fault tells what is wrong with a recovery.SavedSnapshot of this size, as far as its hash goes; nil for nothing.
-func (t *TrailingHash) Fault(size int64) (fault error, why string) { //nolint:staticcheck // a classification, not a failure
+// Fault verifies the checksum of a snapshot of the given size. It returns a sentinel error and the reason, or nil if the checksum is valid.
+func (t *TrailingHash) Fault(size int64) (fault error, reason string) { //nolint:staticcheck // a classification, not a failure
 	if size == 0 {
 		return recovery.ErrEmpty, ""
 	}
 	if size%512 != sha256.Size {
-		return recovery.ErrNoHash, fmt.Sprintf("%d bytes are not a number of pages and %d bytes of hash", size, sha256.Size)
+		return recovery.ErrNoHash, fmt.Sprintf("its size of %d bytes is not a whole number of pages plus a %d-byte checksum", size, sha256.Size)
 	}
 	if sum := t.hash.Sum(nil); string(sum) != string(t.trailer) {
-		return recovery.ErrBadHash, fmt.Sprintf("the last %d bytes are not the hash of the rest; "+
-			"it was damaged, or changed after it was saved, as etcdutl hashkv does", sha256.Size)
+		return recovery.ErrBadHash, "the snapshot is corrupt or was modified after it was saved, for example by etcdutl hashkv"
 	}
 	return nil, ""
 }
 
-// KindOf tells a hashed snapshot from a bare database by nothing but its size, as etcdutl does (hasChecksum in
-// etcdutl/snapshot/v3_snapshot.go).
+// KindOf distinguishes a snapshot from a database copy by its size, as etcdutl does (hasChecksum in etcdutl/snapshot/v3_snapshot.go).
 func KindOf(size int64) recovery.Kind {
 	if size%512 == sha256.Size {
 		return recovery.SavedSnapshot
@@ -71,13 +70,13 @@ func KindOf(size int64) recovery.Kind {
 	return recovery.DBCopy
 }
 
-// HasBadHash reports whether a recovery.SavedSnapshot has the hash of something else.
+// HasBadHash reports whether the file is a snapshot whose checksum does not match its content.
 func HasBadHash(path string) bool {
 	file, err := os.Open(path)
 	if err != nil {
-		return false // whoever reads it learns why
+		return false // the error is reported when the backup is read
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only file
 	sum := NewTrailingHash()
 	size, err := io.Copy(sum, file)
 	fault, _ := sum.Fault(size)

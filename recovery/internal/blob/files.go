@@ -1,5 +1,5 @@
-// Package blob knows sources as files, without opening them as databases: how they are copied and hashed, and how far their pages
-// reach.
+// Package blob examines backups as plain files, without opening them as databases. It verifies checksums and sizes, and detects files that
+// are in use.
 package blob
 
 import (
@@ -13,29 +13,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// DBFile is where a member keeps its backend, relative to its data directory.
+// DBFile is the path of a member's database, relative to its data directory.
 const DBFile = "member/snap/db"
 
-// HeldOpen tells whether a process has the database open for writing. bbolt locks the whole file as long as it does (flock in
-// its bolt_unix.go). The question takes a shared lock for a moment, for which a server that starts just then waits.
+// HeldOpen reports whether a process has the database open for writing, in which case bbolt holds an exclusive lock on the file (flock in
+// bbolt's bolt_unix.go). The test briefly takes a shared lock, which delays a server that starts at the same moment.
 func HeldOpen(path string) bool {
 	file, err := os.Open(path)
 	if err != nil {
-		return false // whoever reads it learns why
+		return false // the error is reported when the backup is read
 	}
-	defer file.Close() //nolint:errcheck // only read; this releases the lock
+	defer file.Close() //nolint:errcheck // read-only file; closing it releases the lock
 	return errors.Is(unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
-// OpenForWriting tells whether a process has the file open for writing. It sees those of this machine that the user may inspect, on Linux.
+// OpenForWriting reports whether a process has the file open for writing. It works only on Linux, and only for local processes that the
+// user may inspect.
 func OpenForWriting(path string) bool {
 	file, err := os.Stat(path)
 	if err != nil {
-		return false // whoever reads it learns why
+		return false // the error is reported when the backup is read
 	}
-	descriptors, _ := filepath.Glob("/proc/[0-9]*/fd/*") // the pattern is a good one
+	descriptors, _ := filepath.Glob("/proc/[0-9]*/fd/*") // the pattern is valid
 	return slices.ContainsFunc(descriptors, func(descriptor string) bool {
-		link, err := os.Lstat(descriptor) // its permissions are those of the descriptor
+		link, err := os.Lstat(descriptor) // the link's permissions reflect the descriptor's access mode
 		if err != nil || link.Mode()&0o200 == 0 {
 			return false
 		}
@@ -44,15 +45,15 @@ func OpenForWriting(path string) bool {
 	})
 }
 
-// OpenSource opens a source for reading, if it is a file.
+// OpenSource opens a backup for reading. It returns a *recovery.SourceError if that fails or if the path is not a regular file.
 func OpenSource(path string) (*os.File, error) {
 	in, err := os.Open(path)
 	if err != nil {
 		return nil, &recovery.SourceError{Path: path, Fault: recovery.ErrUnreadable, Cause: err}
 	}
 	if info, err := in.Stat(); err != nil || !info.Mode().IsRegular() {
-		return nil, errors.Join(&recovery.SourceError{Path: path, Fault: recovery.ErrUnreadable, Why: "it is not a regular file",
-			Cause: err}, in.Close())
+		sourceErr := &recovery.SourceError{Path: path, Fault: recovery.ErrUnreadable, Why: "it is not a regular file", Cause: err}
+		return nil, errors.Join(sourceErr, in.Close())
 	}
 	return in, nil
 }

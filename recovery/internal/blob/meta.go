@@ -13,26 +13,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// boltMeta is what matters here of a bbolt meta page (internal/common/meta.go of go.etcd.io/bbolt).
+// boltMeta contains the relevant fields of a bbolt meta page (internal/common/meta.go in go.etcd.io/bbolt).
 type boltMeta struct {
 	pageSize  int64
-	highWater int64 // pages at or behind it do not belong to the database
+	highWater int64 // ID of the first page beyond the database
 	txid      uint64
 }
 
-// The layout of a meta page: a page header, then little-endian fields (bbolt writes the host's order; etcd supports
-// little-endian hosts), then an FNV-1a sum of them.
+// A meta page consists of a page header, the fields, and an FNV-1a checksum of the fields. bbolt writes the fields in host byte order,
+// which is little-endian on the hosts that etcd supports.
 const (
-	BoltHeaderBytes = 16
-	BoltMagic       = 0xED0CDAED
-	boltVersion     = 2
-	boltSumAt       = BoltHeaderBytes + 56
-	boltMetaBytes   = boltSumAt + 8
-	// bbolt tries second meta pages at 1 KiB to 16 MiB (db.go, getPageSizeFromSecondMeta).
-	BoltMinPage, boltMaxPage = 1 << 10, 1 << 24
+	BoltHeaderBytes    = 16
+	BoltMagic          = 0xED0CDAED
+	boltVersion        = 2
+	boltChecksumOffset = BoltHeaderBytes + 56
+	boltMetaBytes      = boltChecksumOffset + 8
+	// bbolt searches for the second meta page at offsets from 1 KiB to 16 MiB (db.go, getPageSizeFromSecondMeta).
+	BoltMinPage = 1 << 10
+	boltMaxPage = 1 << 24
 )
 
-// errNoMeta means that there is no valid meta page at a place.
+// errNoMeta means that there is no valid meta page at an offset.
 var errNoMeta = errors.New("no valid meta page")
 
 func readMetaAt(file io.ReaderAt, offset int64) (boltMeta, error) {
@@ -44,10 +45,10 @@ func readMetaAt(file io.ReaderAt, offset int64) (boltMeta, error) {
 		return boltMeta{}, err
 	}
 	sum := fnv.New64a()
-	sum.Write(page[BoltHeaderBytes:boltSumAt])
+	sum.Write(page[BoltHeaderBytes:boltChecksumOffset])
 	field := page[BoltHeaderBytes:]
 	if binary.LittleEndian.Uint32(field) != BoltMagic || binary.LittleEndian.Uint32(field[4:]) != boltVersion ||
-		binary.LittleEndian.Uint64(page[boltSumAt:]) != sum.Sum64() {
+		binary.LittleEndian.Uint64(page[boltChecksumOffset:]) != sum.Sum64() {
 		return boltMeta{}, errNoMeta
 	}
 	meta := boltMeta{
@@ -62,43 +63,44 @@ func readMetaAt(file io.ReaderAt, offset int64) (boltMeta, error) {
 	return meta, nil
 }
 
-// CheckExtent refuses a source that is not a whole number of pages, or does not reach as far as its meta pages say. The file has the same
-// content. bbolt itself does not look: it maps the file and is killed by SIGBUS when it touches what is missing.
+// CheckExtent returns an error if the backup's size is not a multiple of the page size or is smaller than its meta page specifies. It adds
+// a warning to source if one meta page is invalid. file contains the backup's data. bbolt does not check the size: it maps the file and
+// gets SIGBUS when it accesses a missing page.
 func CheckExtent(file io.ReaderAt, source *recovery.Source) error {
-	refuse := func(fault error, format string, args ...any) error {
+	fail := func(fault error, format string, args ...any) error {
 		return &recovery.SourceError{Path: source.Path, Fault: fault, Why: fmt.Sprintf(format, args...)}
 	}
 	size := source.SizeBytes
 	if size == 0 {
-		return refuse(recovery.ErrEmpty, "")
+		return fail(recovery.ErrEmpty, "")
 	}
 	if source.Kind == recovery.SavedSnapshot && KindOf(size) == recovery.SavedSnapshot {
 		size -= sha256.Size
 	}
-	meta, missing, err := readMeta(file, size)
+	meta, invalid, err := readMeta(file, size)
 	switch {
 	case errors.Is(err, errNoMeta):
-		return refuse(recovery.ErrNotBolt, "neither meta page is valid")
+		return fail(recovery.ErrNotBolt, "neither meta page is valid")
 	case err != nil:
 		return err
 	case meta.imageBytes() > size:
-		return refuse(recovery.ErrTruncated, "its pages reach to byte %d, the file has %d", meta.imageBytes(), size)
+		return fail(recovery.ErrTruncated, "the database needs %d bytes, but the file has only %d", meta.imageBytes(), size)
 	case size%meta.pageSize != 0:
-		return refuse(recovery.ErrMisaligned, "%d bytes, pages of %d", size, meta.pageSize)
-	case missing >= 0:
+		return fail(recovery.ErrMisaligned, "%d bytes is not a multiple of the page size, %d", size, meta.pageSize)
+	case invalid >= 0:
 		source.Warnings = append(source.Warnings, fmt.Sprintf(
-			"meta page %d is invalid; the file is read through the other one, which may be one commit older", missing))
+			"meta page %d is invalid, so the other meta page is used, which may be one transaction older", invalid))
 	}
 	return nil
 }
 
-// ImageBytes tells how far the pages of a database reach; 0 if that cannot be told.
+// ImageBytes returns the size of a database according to its meta page, or 0 if that cannot be read. size is the file's size.
 func ImageBytes(path string, size int64) int64 {
 	file, err := os.Open(path)
 	if err != nil {
 		return 0
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only file
 	meta, _, err := readMeta(file, size)
 	if err != nil {
 		return 0
@@ -106,38 +108,39 @@ func ImageBytes(path string, size int64) int64 {
 	return meta.imageBytes()
 }
 
-// IsCut reports whether a database ends before its last page.
-func IsCut(path string) bool {
+// IsTruncated reports whether a database file ends before its last page.
+func IsTruncated(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.Size() < ImageBytes(path, info.Size())
 }
 
 func (m boltMeta) imageBytes() int64 { return m.highWater * m.pageSize }
 
-// readMeta returns the valid meta page of the newer commit, and which of the two is invalid, -1 for none. Where both are, the
-// error is errNoMeta.
-func readMeta(file io.ReaderAt, size int64) (meta boltMeta, missing int, err error) {
+// readMeta returns the valid meta page with the higher transaction ID, and the index of the invalid meta page, or -1 if both are valid. If
+// neither is valid, it returns errNoMeta.
+func readMeta(file io.ReaderAt, size int64) (meta boltMeta, invalid int, err error) {
 	meta, err = readMetaAt(file, 0)
 	if err != nil && !errors.Is(err, errNoMeta) {
 		return boltMeta{}, 0, err
 	}
-	missing = -1
+	invalid = -1
 	if err != nil {
-		missing = 0
+		invalid = 0
 	}
 	second, err := readSecondMeta(file, size, meta)
 	switch {
-	case err == nil && (missing == 0 || second.txid > meta.txid):
-		return second, missing, nil
+	case err == nil && (invalid == 0 || second.txid > meta.txid):
+		return second, invalid, nil
 	case err == nil:
-		return meta, missing, nil
-	case !errors.Is(err, errNoMeta) || missing == 0:
+		return meta, invalid, nil
+	case !errors.Is(err, errNoMeta) || invalid == 0:
 		return boltMeta{}, 0, err
 	default:
 		return meta, 1, nil
 	}
 }
 
+// readSecondMeta reads the second meta page. If the first one is invalid, it tries every possible page size.
 func readSecondMeta(file io.ReaderAt, size int64, first boltMeta) (boltMeta, error) {
 	if first.pageSize > 0 {
 		return readMetaAt(file, first.pageSize)

@@ -1,4 +1,4 @@
-// Package offlinetest makes a worker of the test binary, for tests of the rooms that need one. Only tests import it.
+// Package offlinetest lets a test binary act as its own offline.Worker. Only tests import it.
 package offlinetest
 
 import (
@@ -11,10 +11,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// workerEnv makes a test binary a worker.
+// workerEnv is the environment variable that makes a test binary run as a worker.
 const workerEnv = "ETCD_DRILL_TEST_WORKER"
 
-// Main is the TestMain of a package whose tests start workers: a test binary that was started as one serves, and runs no test.
+// Main implements TestMain for a package whose tests start workers. If the binary was started as a worker, it serves one request instead of
+// running the tests.
 func Main(m *testing.M) {
 	if os.Getenv(workerEnv) == "" {
 		os.Exit(m.Run())
@@ -26,11 +27,11 @@ func Main(m *testing.M) {
 	os.Exit(0)
 }
 
-// Worker is this test binary, see Main.
+// Worker returns a worker that runs the current test binary. The package's TestMain must call Main.
 func Worker(t *testing.T) offline.Worker {
 	t.Helper()
-	program, err := os.Executable()
+	binary, err := os.Executable()
 	recoverytest.Check(t, err)
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
-	return offline.Worker{Path: program, Env: []string{workerEnv + "=serve"}, Log: log, Scratch: t.TempDir()}
+	return offline.Worker{Path: binary, Env: []string{workerEnv + "=serve"}, Log: log, Scratch: t.TempDir()}
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Fill makes a history with everything in it: puts, overwrites, deletes, transactions, leases, odd keys, a compaction.
+// Fill writes a varied history: puts, overwrites, deletes, transactions, leases, unusual keys and a compaction.
 func Fill(t *testing.T, ctx context.Context, client *clientv3.Client, keys int) {
 	t.Helper()
 	lease, err := client.Grant(ctx, 3600)
@@ -46,11 +46,11 @@ func Fill(t *testing.T, ctx context.Context, client *clientv3.Client, keys int) 
 	}
 	_, err = client.Put(ctx, "key/00000", "again")
 	Check(t, err)
-	_, err = client.Delete(ctx, "key/00001") // the greatest record is a tombstone
+	_, err = client.Delete(ctx, "key/00001") // make the last record a tombstone
 	Check(t, err)
 }
 
-// View is what a server shows of its keyspace.
+// View is a server's keyspace and history, as read through its API.
 type View struct {
 	Revision  int64
 	Compacted int64
@@ -59,21 +59,21 @@ type View struct {
 	Keyspace  []ledger.KeyValue
 }
 
-// DigestKey keys the digests of values.
+// DigestKey returns the key for value digests in tests.
 func DigestKey() []byte { return []byte("a key of the test") }
 
-// SaveSnapshot writes what the Snapshot RPC streams.
+// SaveSnapshot saves a snapshot of the server to path.
 func SaveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, path string) {
 	t.Helper()
 	response, err := client.SnapshotWithVersion(ctx)
 	Check(t, err)
-	defer func() { _ = response.Snapshot.Close() }() // a read end of a pipe: closing cannot lose anything
+	defer func() { _ = response.Snapshot.Close() }() // closing a reader cannot lose data
 	data, err := io.ReadAll(response.Snapshot)
 	Check(t, err)
 	Check(t, os.WriteFile(path, data, 0o600))
 }
 
-// LookAt reads everything through the API: a watch over the whole history, a range, the hash.
+// LookAt reads a server's keys, hash and uncompacted history through its API.
 func LookAt(t *testing.T, ctx context.Context, client *clientv3.Client) View {
 	t.Helper()
 	got, err := client.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithSerializable())
@@ -84,8 +84,12 @@ func LookAt(t *testing.T, ctx context.Context, client *clientv3.Client) View {
 	digest := ledger.Digester(DigestKey())
 	for _, kv := range got.Kvs {
 		view.Keyspace = append(view.Keyspace, ledger.KeyValue{
-			Key: ledger.Key(kv.Key), Digest: digest(kv.Value), Create: kv.CreateRevision,
-			Mod: kv.ModRevision, Version: kv.Version, Lease: kv.Lease,
+			Key:     ledger.Key(kv.Key),
+			Digest:  digest(kv.Value),
+			Create:  kv.CreateRevision,
+			Mod:     kv.ModRevision,
+			Version: kv.Version,
+			Lease:   kv.Lease,
 		})
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -98,16 +102,21 @@ func LookAt(t *testing.T, ctx context.Context, client *clientv3.Client) View {
 			if record.Rev == last.Rev {
 				record.Sub = last.Sub + 1
 			}
-			if record.Delete = event.Type == clientv3.EventTypeDelete; !record.Delete {
-				record.Digest, record.Create, record.Mod = digest(event.Kv.Value), event.Kv.CreateRevision, event.Kv.ModRevision
-				record.Version, record.Lease = event.Kv.Version, event.Kv.Lease
+			record.Delete = event.Type == clientv3.EventTypeDelete
+			if !record.Delete {
+				record.Digest = digest(event.Kv.Value)
+				record.Create = event.Kv.CreateRevision
+				record.Mod = event.Kv.ModRevision
+				record.Version = event.Kv.Version
+				record.Lease = event.Kv.Lease
 			}
-			view.History, last = append(view.History, record), record
+			view.History = append(view.History, record)
+			last = record
 		}
 		if last.Rev >= view.Revision {
 			return view
 		}
 	}
-	t.Fatal("the watch shows no end: ", ctx.Err())
+	t.Fatal("the watch ended before the last revision: ", ctx.Err())
 	return view
 }

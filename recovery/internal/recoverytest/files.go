@@ -8,10 +8,10 @@ import (
 	"testing"
 )
 
-// Kubernetes is a snapshot that was saved from under a real API server; the path leads there from every room of recovery.
+// Kubernetes is the path of a snapshot of a real Kubernetes cluster, relative to any direct subpackage of recovery.
 const Kubernetes = "../testdata/kubernetes-1.36-etcd-3.6.16.db"
 
-// Check ends the test at an error.
+// Check fails the test immediately if err is not nil.
 func Check(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
@@ -19,7 +19,7 @@ func Check(t *testing.T, err error) {
 	}
 }
 
-// AssertEmpty names what lies in a directory that should hold nothing.
+// AssertEmpty reports a test error for each entry in dir.
 func AssertEmpty(t *testing.T, dir string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
@@ -29,21 +29,21 @@ func AssertEmpty(t *testing.T, dir string) {
 	}
 }
 
-// PutFile copies a file, and makes its folder if it is missing.
+// PutFile copies a file, creating the destination directory if necessary.
 func PutFile(t *testing.T, from, to string) {
 	t.Helper()
 	Check(t, os.MkdirAll(filepath.Dir(to), 0o700))
 	Check(t, os.WriteFile(to, ReadAll(t, from), 0o600))
 }
 
-// DigestOf is the SHA-256 of a file, in hexadecimal.
+// DigestOf returns the hexadecimal SHA-256 of a file.
 func DigestOf(t *testing.T, path string) string {
 	t.Helper()
 	sum := sha256.Sum256(ReadAll(t, path))
 	return hex.EncodeToString(sum[:])
 }
 
-// ReadAll is the content of a file.
+// ReadAll returns the content of a file.
 func ReadAll(t *testing.T, path string) []byte {
 	t.Helper()
 	data, err := os.ReadFile(path)

@@ -1,4 +1,4 @@
-// Package recoverytest has a real etcd in this process, backups of it, and what there is to compare them with. Only tests import it.
+// Package recoverytest provides an in-process etcd server and helpers to create and compare its backups. Only tests import it.
 package recoverytest
 
 import (
@@ -21,7 +21,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-// Context ends with the test, and after two minutes at the latest.
+// Context returns a context that is canceled when the test ends or after two minutes.
 func Context(t *testing.T) context.Context {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
@@ -29,31 +29,36 @@ func Context(t *testing.T) context.Context {
 	return ctx
 }
 
-// Server is one etcd of this process.
+// Server is an in-process etcd server.
 type Server struct {
 	Dir    string
 	Client *clientv3.Client
-	Stop   func() // may be called again
+	Stop   func() // safe to call more than once
 	etcd   *embed.Etcd
 }
 
-// Start starts an etcd, with changed settings if there are any. A name and a peer URL of a restored layout may be given; then initial is
-// its cluster.
-func Start(t *testing.T, dir string, seat harness.Seat, initial string, changes ...func(*embed.Config)) *Server {
+// Start starts an etcd server on dir with the seat's name and peer URL. initialCluster is its --initial-cluster value, and options can
+// modify its configuration.
+func Start(t *testing.T, dir string, seat harness.Seat, initialCluster string, options ...func(*embed.Config)) *Server {
 	t.Helper()
 	config := embed.NewConfig()
-	config.Dir, config.Name, config.LogLevel, config.UnsafeNoFsync = dir, seat.Name, "fatal", true
+	config.Dir = dir
+	config.Name = seat.Name
+	config.LogLevel = "fatal"
+	config.UnsafeNoFsync = true
 	peer := testURL(t, seat.PeerURL)
-	config.ListenPeerUrls, config.AdvertisePeerUrls = []url.URL{peer}, []url.URL{peer}
+	config.ListenPeerUrls = []url.URL{peer}
+	config.AdvertisePeerUrls = []url.URL{peer}
 	client := testURL(t, "http://"+FreeAddress(t))
-	config.ListenClientUrls, config.AdvertiseClientUrls = []url.URL{client}, []url.URL{client}
-	config.InitialCluster = initial
-	apart := filepath.Join(dir, harness.WALName)
-	if _, err := os.Stat(apart); err == nil {
-		config.WalDir = apart
+	config.ListenClientUrls = []url.URL{client}
+	config.AdvertiseClientUrls = []url.URL{client}
+	config.InitialCluster = initialCluster
+	walDir := filepath.Join(dir, harness.WALName)
+	if _, err := os.Stat(walDir); err == nil {
+		config.WalDir = walDir
 	}
-	for _, change := range changes {
-		change(config)
+	for _, option := range options {
+		option(config)
 	}
 	etcd, err := embed.StartEtcd(config)
 	Check(t, err)
@@ -67,7 +72,7 @@ func Start(t *testing.T, dir string, seat harness.Seat, initial string, changes 
 	return &Server{Dir: dir, Client: connection, Stop: stop, etcd: etcd}
 }
 
-// AwaitReady waits until it serves.
+// AwaitReady waits until the server is ready to serve requests.
 func (s *Server) AwaitReady(t *testing.T, ctx context.Context) {
 	t.Helper()
 	select {
@@ -77,7 +82,7 @@ func (s *Server) AwaitReady(t *testing.T, ctx context.Context) {
 	}
 }
 
-// StartSingle starts a cluster of one and returns it with its layout.
+// StartSingle starts a single-member cluster and returns it with its layout.
 func StartSingle(t *testing.T, ctx context.Context) (*Server, harness.Layout) {
 	t.Helper()
 	layout := Layout(t, 1)
@@ -92,7 +97,7 @@ func StartSingle(t *testing.T, ctx context.Context) (*Server, harness.Layout) {
 	return server, layout
 }
 
-// Layout has this many members, on addresses that are free.
+// Layout returns a layout of the given size with free loopback addresses.
 func Layout(t *testing.T, size int) harness.Layout {
 	t.Helper()
 	layout := harness.Layout{Token: "etcd-cluster"}
@@ -103,7 +108,7 @@ func Layout(t *testing.T, size int) harness.Layout {
 	return layout
 }
 
-// FreeAddress is one of this machine that nobody listens on.
+// FreeAddress returns an unused loopback address.
 func FreeAddress(t *testing.T) string {
 	t.Helper()
 	address, err := loopback.FreeAddress(t.Context())

@@ -8,9 +8,9 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/schema"
 )
 
-// LastBeforeBump returns the last revision of the backup that was restored with --bump-revision. The bump led to the revision to, and from
-// is the last record before it. A compaction can have removed later ones, from which the bump was counted. Somebody typed the bump, so it
-// is taken for a number like 1000000000: one digit and zeros.
+// LastBeforeBump estimates the last revision of a backup that was restored with --bump-revision. to is the bumped revision, and from is the
+// revision of the preceding record. The bump may have been added to a later record that a compaction has since removed, so the bump is
+// assumed to be a round number: one digit followed by zeros, such as 1000000000.
 func LastBeforeBump(from, to int64) int64 {
 	unit := int64(1)
 	for (to-from)/unit >= 10 {
@@ -19,13 +19,13 @@ func LastBeforeBump(from, to int64) int64 {
 	return to - (to-from)/unit*unit
 }
 
-// isSkipped tells whether the newer database has skipped the last revision of the older one by a bump: its cluster was restored from an
-// earlier backup.
-func isSkipped(older, newer *bolt.Tx) bool {
+// skippedByBump reports whether a bump in the newer database skipped the older database's last revision. That means that the newer cluster
+// was restored from an earlier backup.
+func skippedByBump(older, newer *bolt.Tx) bool {
 	records := newer.Bucket(schema.Key.Name()).Cursor()
 	last, _ := older.Bucket(schema.Key.Name()).Cursor().Last()
 	next, value := records.Seek(last)
-	if last == nil || next == nil || len(value) > 0 || bytes.Equal(next, last) { // the placeholder of a bump has no value
+	if last == nil || next == nil || len(value) > 0 || bytes.Equal(next, last) { // a bump's placeholder record has no value
 		return false
 	}
 	from := int64(0)
@@ -35,15 +35,15 @@ func isSkipped(older, newer *bolt.Tx) bool {
 	return mvcc.BytesToRev(last).Main > LastBeforeBump(from, mvcc.BytesToRev(next).Main)
 }
 
-// missingKeys counts the live keys of the older database that the newer one has not.
+// missingKeys returns the number of live keys in the older database that are missing from the newer one.
 func missingKeys(older, newer *bolt.Tx) (n int64, err error) {
-	had, err := liveKeys(older)
+	olderKeys, err := liveKeys(older)
 	if err != nil {
 		return 0, err
 	}
-	has, err := liveKeys(newer)
-	for key := range had {
-		if !has[key] {
+	newerKeys, err := liveKeys(newer)
+	for key := range olderKeys {
+		if !newerKeys[key] {
 			n++
 		}
 	}

@@ -11,29 +11,33 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// readCanary makes the time that the last record of this key holds the heartbeat of the source.
+// readCanary sets source.Heartbeat to the time in the key's last record. It adds a warning if that is not a valid time in the past.
 func readCanary(tx *bolt.Tx, key string, source *recovery.Source) error {
-	source.Canary, source.Heartbeat = key, time.Time{}
+	source.Canary = key
+	source.Heartbeat = time.Time{}
 	err := forEachRecord(tx, func(r rawRecord) error {
 		if string(r.kv.Key) == key {
-			source.Heartbeat = timeOf(r.kv.Value) // a tombstone has no value
+			source.Heartbeat = parseCanaryTime(r.kv.Value) // a tombstone has no value
 		}
 		return nil
 	})
 	if source.Heartbeat.IsZero() || source.Heartbeat.After(time.Now()) {
 		source.Heartbeat = time.Time{}
-		source.Warnings = append(source.Warnings, fmt.Sprintf("the key %q does not show the age of the backup: it has no time in the past "+
-			"with a clear time zone; write the output of date -u +%%FT%%TZ or date +%%s", key))
+		source.Warnings = append(source.Warnings, fmt.Sprintf("the backup's age is unknown, because the key %q does not contain a past time "+
+			"with an unambiguous time zone; write the output of `date -u +%%FT%%TZ` or `date +%%s` to the key", key))
 	}
 	return err
 }
 
-// Seconds since 1970 that can be meant: from 2001 on, and fewer than if they were milliseconds.
-const earliestCanary, latestCanary = 1e9, 1e10
+// The range of plausible Unix times in seconds. It starts in 2001, and larger numbers are taken to be in a smaller unit.
+const (
+	earliestCanary = 1e9
+	latestCanary   = 1e10
+)
 
-// timeOf reads a time as date(1) writes it: in RFC 3339 and ISO 8601, in words, or since 1970. It is zero for anything else, and without a
-// clear time zone: CST is one of America and one of China.
-func timeOf(value []byte) time.Time {
+// parseCanaryTime parses the usual output formats of date(1): RFC 3339, ISO 8601, the default format and Unix time. It returns the zero
+// time for anything else, including ambiguous time zones such as CST, which exists in both America and China.
+func parseCanaryTime(value []byte) time.Time {
 	words := strings.Fields(string(value[:min(len(value), 64)]))
 	text := strings.ReplaceAll(strings.Join(words, " "), "GMT", "UTC")
 	for _, layout := range canaryLayouts() {
@@ -41,27 +45,27 @@ func timeOf(value []byte) time.Time {
 			return at.UTC()
 		}
 	}
-	whole, _, _ := strings.Cut(text, ".") // as date +%s.%N writes it
-	since, err := strconv.ParseInt(whole, 10, 64)
-	for since >= latestCanary { // milliseconds and smaller units
-		since /= 1000
+	integer, _, _ := strings.Cut(text, ".") // date +%s.%N adds a fraction
+	seconds, err := strconv.ParseInt(integer, 10, 64)
+	for seconds >= latestCanary { // milliseconds and smaller units
+		seconds /= 1000
 	}
-	if err != nil || since < earliestCanary {
+	if err != nil || seconds < earliestCanary {
 		return time.Time{}
 	}
-	return time.Unix(since, 0).UTC()
+	return time.Unix(seconds, 0).UTC()
 }
 
-// canaryLayouts are the forms of a time with a zone. Seconds may have a fraction.
+// canaryLayouts returns the accepted time layouts, all of which include a zone. time.Parse also accepts fractional seconds.
 func canaryLayouts() []string {
 	layouts := []string{
 		"20060102T150405Z0700",
 		"Mon Jan 2 15:04:05 UTC 2006", "Mon Jan 2 03:04:05 PM UTC 2006", "Mon 2 Jan 15:04:05 UTC 2006",
 		"Mon 2 Jan 2006 15:04:05 UTC", "Mon 2 Jan 2006 03:04:05 PM UTC", "Mon, 2 Jan 2006 15:04:05 -0700",
 	}
-	for _, at := range []string{"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04"} {
+	for _, layout := range []string{"2006-01-02T15:04:05", "2006-01-02 15:04:05", "2006-01-02T15:04", "2006-01-02 15:04"} {
 		for _, zone := range []string{"Z07:00", "Z0700", "Z07", " -07:00", " -0700", " UTC"} {
-			layouts = append(layouts, at+zone)
+			layouts = append(layouts, layout+zone)
 		}
 	}
 	return layouts

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestACanaryIsATimeAndNothingElse(t *testing.T) {
+func TestParseCanaryTime(t *testing.T) {
 	want := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
 	for value, ok := range map[string]bool{
 		"2026-03-01T12:00:00Z": true, "2026-03-01T13:00:00+01:00\n": true, "1772366400": true,
@@ -27,13 +27,13 @@ func TestACanaryIsATimeAndNothingElse(t *testing.T) {
 		"": false, "yesterday": false, "12": false, "20260301120000": false, "2026-03-01": false, "2026-03-01T12:00:00": false,
 		"Sun Mar  1 12:00:00 CET 2026": false, "Sun Mar  1 12:00:00 2026": false, "Sun Mar  1 12:00:00 AM CST 2026": false,
 	} {
-		if got := timeOf([]byte(value)); got.Equal(want) != ok || !ok && !got.IsZero() {
-			t.Errorf("%q: %s", value, got)
+		if got := parseCanaryTime([]byte(value)); got.Equal(want) != ok || !ok && !got.IsZero() {
+			t.Errorf("%q: got %s, want valid = %t", value, got, ok)
 		}
 	}
 }
 
-func TestOnlyTheLastWriteOfACanaryCounts(t *testing.T) {
+func TestReadCanaryUsesLastWrite(t *testing.T) {
 	const old, last, deleted = "2026-03-01T12:00:00Z", "2026-03-02T12:00:00Z", ""
 	for name, c := range map[string]struct {
 		values []string
@@ -51,14 +51,15 @@ func TestOnlyTheLastWriteOfACanaryCounts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer db.Close() //nolint:errcheck // nobody reads it again
+			defer db.Close() //nolint:errcheck // the database is not read again
 			err = db.Update(func(tx *bolt.Tx) error {
 				bucket, err := tx.CreateBucket(schema.Key.Name())
 				for i, value := range c.values {
 					at := mvcc.RevToBytes(mvcc.Revision{Main: int64(i + 2)}, mvcc.NewRevBytes())
 					kv := &mvccpb.KeyValue{Key: []byte("canary"), Value: []byte(value), ModRevision: int64(i + 2)}
 					if value == deleted {
-						at, kv = append(at, 't'), &mvccpb.KeyValue{Key: kv.Key}
+						at = append(at, 't')
+						kv = &mvccpb.KeyValue{Key: kv.Key}
 					}
 					record, marshalErr := proto.Marshal(kv)
 					err = errors.Join(err, marshalErr, bucket.Put(at, record))
@@ -73,7 +74,7 @@ func TestOnlyTheLastWriteOfACanaryCounts(t *testing.T) {
 				err := readCanary(tx, "canary", &source)
 				known := source.Heartbeat.Equal(time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC))
 				if known != c.known || source.Heartbeat.IsZero() == known || len(source.Warnings) == 0 != known {
-					t.Errorf("%s, %q", source.Heartbeat, source.Warnings)
+					t.Errorf("got %s with warnings %q, want known = %t", source.Heartbeat, source.Warnings, c.known)
 				}
 				return err
 			})

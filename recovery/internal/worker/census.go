@@ -10,68 +10,67 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// maxResources and maxResourceBytes bound how many resources are told apart, and how long their names are: Kubernetes' own rules allow 63
-// bytes of a resource, a dot, and 253 of a group. Any key may look like one of an API server; the objects of further resources, and of
-// longer ones, are counted under otherResources.
+// Any key can look like an API server's key, so the number of resources and the length of their names are limited. Objects beyond either
+// limit are counted under otherResources. Kubernetes allows 63 bytes for a resource, a dot, and 253 bytes for a group.
 const (
 	maxResources     = 2000
 	maxResourceBytes = 63 + 1 + 253
 	otherResources   = "(others)"
 )
 
-// encryptedMark opens a value that the API server encrypted: k8s:enc:PROVIDER:VERSION:KEYNAME: (its package
-// k8s.io/apiserver/pkg/server/options/encryptionconfig). protobufMark opens one in its own wire format
-// (k8s.io/apimachinery/pkg/runtime/serializer/protobuf).
+// The prefixes of values that an API server writes. An encrypted value starts with k8s:enc:PROVIDER:VERSION:KEYNAME:
+// (k8s.io/apiserver/pkg/server/options/encryptionconfig). The protobuf prefix is defined in
+// k8s.io/apimachinery/pkg/runtime/serializer/protobuf.
 const (
-	encryptedMark = "k8s:enc:"
-	protobufMark  = "k8s\x00"
+	encryptedPrefix = "k8s:enc:"
+	protobufPrefix  = "k8s\x00"
 )
 
-// objectCensus counts the objects of API servers. Their values tell the prefixes below which they lie, so all records are learned before
-// the first key is counted.
+// objectCensus counts Kubernetes objects. The API servers' key prefixes are detected from the values, so learn must be called for every
+// record before the first call to count.
 type objectCensus struct {
-	prefixes   map[string]int64 // learned ones, with their objects
+	prefixes   map[string]int64 // object counts, by detected prefix
 	resources  map[string]*recovery.Resource
 	objects    int64
-	recognised bool // a value is one that only an API server writes
+	recognized bool // at least one value was written by an API server
 }
 
-// learn notes the prefix of a record that an API server wrote. It keeps nothing of the value.
+// learn records the key prefix of a record that an API server wrote. It does not retain the value.
 func (c *objectCensus) learn(key string, value []byte) {
 	if !fromAPIServer(value) {
 		return
 	}
 	prefix := prefixOf(key)
 	if _, known := c.prefixes[prefix]; prefix != "" && !known && len(c.prefixes) < maxResources &&
-		bytes.HasPrefix(value, []byte(protobufMark)) {
+		bytes.HasPrefix(value, []byte(protobufPrefix)) {
 		if c.prefixes == nil {
 			c.prefixes = map[string]int64{}
 		}
 		c.prefixes[prefix] = 0
 	}
-	if !c.recognised {
-		_, resource := c.place(key)
-		c.recognised = resource != ""
+	if !c.recognized {
+		_, resource := c.splitKey(key)
+		c.recognized = resource != ""
 	}
 }
 
 func fromAPIServer(value []byte) bool {
-	return bytes.HasPrefix(value, []byte(protobufMark)) || bytes.HasPrefix(value, []byte(encryptedMark))
+	return bytes.HasPrefix(value, []byte(protobufPrefix)) || bytes.HasPrefix(value, []byte(encryptedPrefix))
 }
 
-// prefixOf returns the prefix of a key of a common kind, PREFIX/pods/NAMESPACE/NAME; empty for other keys.
+// prefixOf returns PREFIX for a key of the form PREFIX/RESOURCE/NAMESPACE/NAME with one of a few common resources, and "" otherwise.
 func prefixOf(key string) string {
 	parts := strings.Split(key, "/")
-	at := len(parts) - 3
-	if at < 1 || !slices.Contains([]string{"pods", "configmaps", "secrets", "serviceaccounts"}, parts[at]) {
+	i := len(parts) - 3
+	if i < 1 || !slices.Contains([]string{"pods", "configmaps", "secrets", "serviceaccounts"}, parts[i]) {
 		return ""
 	}
-	return strings.Join(parts[:at], "/")
+	return strings.Join(parts[:i], "/")
 }
 
-// count counts one object that is there, and how it is encrypted; nothing for a key of somebody else.
+// count counts a live object and its encryption provider, if any. It ignores keys that do not belong to an API server.
 func (c *objectCensus) count(key, provider string) {
-	prefix, resource := c.place(key)
+	prefix, resource := c.splitKey(key)
 	if resource == "" {
 		return
 	}
@@ -100,9 +99,9 @@ func (c *objectCensus) count(key, provider string) {
 	}
 }
 
-// result returns nil if nothing shows that an API server wrote any of it.
+// result returns the counts, or nil if no value was written by an API server.
 func (c *objectCensus) result() *recovery.Kubernetes {
-	if !c.recognised {
+	if !c.recognized {
 		return nil
 	}
 	k := &recovery.Kubernetes{Objects: c.objects}
@@ -121,25 +120,25 @@ func (c *objectCensus) result() *recovery.Kubernetes {
 	return k
 }
 
-// place returns the prefix of an object's key and the object's resource; two empty strings for a key of somebody else.
-func (c *objectCensus) place(key string) (prefix, resource string) {
-	for at := range len(key) {
-		if key[at] != '/' {
+// splitKey returns the prefix and the resource of an object's key. Both are empty if the key does not belong to an API server.
+func (c *objectCensus) splitKey(key string) (prefix, resource string) {
+	for i := range len(key) {
+		if key[i] != '/' {
 			continue
 		}
-		prefix := key[:at]
+		prefix := key[:i]
 		_, learned := c.prefixes[prefix]
 		if learned || slices.Contains(recovery.DefaultPrefixes(), prefix) {
-			return prefix, recovery.ResourceOf(key[at+1:])
+			return prefix, recovery.ResourceOf(key[i+1:])
 		}
 	}
 	return "", ""
 }
 
-// providerOf names how a value is encrypted; empty for one that is not. Only known names are returned: what follows the mark may be
-// anybody's data.
+// providerOf returns the encryption provider of a value, or "" if it is not encrypted. It returns "unknown" for unrecognized providers,
+// because the bytes after the prefix could be user data.
 func providerOf(value []byte) string {
-	rest, encrypted := bytes.CutPrefix(value, []byte(encryptedMark))
+	rest, encrypted := bytes.CutPrefix(value, []byte(encryptedPrefix))
 	if !encrypted {
 		return ""
 	}

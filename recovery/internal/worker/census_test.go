@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestKeysOfAnAPIServerTellTheirResource(t *testing.T) {
+func TestCensusSplitKey(t *testing.T) {
 	for key, want := range map[string]string{
 		"/registry/pods/default/web-0":                                     "pods",
 		"/registry/minions/node-1":                                         "nodes",
@@ -30,13 +30,13 @@ func TestKeysOfAnAPIServerTellTheirResource(t *testing.T) {
 		"/registry/events/default/a/b/c/d/e/f/g/h/i/j/k/l/m/n/o/p/q/r/s/t": "events",
 	} {
 		var c objectCensus
-		if _, got := c.place(key); got != want {
-			t.Errorf("%s: %q", key, got)
+		if _, got := c.splitKey(key); got != want {
+			t.Errorf("%s: got %q, want %q", key, got, want)
 		}
 	}
 }
 
-func TestObjectsAreCountedAndNothingOfThemIsKept(t *testing.T) {
+func TestCensusCountsObjectsWithoutValues(t *testing.T) {
 	got := censusOf(
 		"/registry/secrets/default/a", "k8s:enc:aescbc:v1:key-of-march:\x00\x01secret",
 		"/registry/secrets/default/b", "k8s:enc:kms:v2:key-of-march:\x00\x01secret",
@@ -50,15 +50,15 @@ func TestObjectsAreCountedAndNothingOfThemIsKept(t *testing.T) {
 		{Name: "widgets.example.com", Objects: 1},
 	}}
 	if !reflect.DeepEqual(got, want) || got.Encrypted() != 3 {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 	text, err := json.Marshal(got)
 	if err != nil || strings.Contains(string(text), "march") || strings.Contains(string(text), "a-secret") {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("got %s, %v; want JSON without key names or values", text, err)
 	}
 }
 
-func TestClustersAreToldApartByTheirPrefix(t *testing.T) {
+func TestCensusSeparatesClustersByPrefix(t *testing.T) {
 	got := censusOf(
 		"/a/configmaps/default/x", "k8s\x00",
 		"/a/example.com/widgets/default/x", `{"kind":"Widget"}`,
@@ -75,38 +75,40 @@ func TestClustersAreToldApartByTheirPrefix(t *testing.T) {
 		},
 	}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
-func TestWhatOnlyLooksLikeAnAPIServersIsNot(t *testing.T) {
+func TestCensusIgnoresLookalikeKeys(t *testing.T) {
 	if got := censusOf("/registry/pods/default/a", "mine", "/mine", "k8s\x00"); got != nil || got.Encrypted() != 0 {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want nil", got)
 	}
 }
 
-func TestResourcesAndClustersWithoutEndAreBounded(t *testing.T) {
+func TestCensusLimitsResourcesAndClusters(t *testing.T) {
 	var records []string
 	for i := range maxResources + 500 {
 		records = append(records, fmt.Sprintf("/registry/kind-%d", i), "k8s\x00", fmt.Sprintf("/cluster-%d/pods/default/a", i), "k8s\x00")
 	}
 	got := censusOf(records...)
 	if len(got.Resources) > maxResources+1 || len(got.Clusters) > maxResources || got.Objects != maxResources+500+maxResources {
-		t.Errorf("%d resources and %d clusters of %d objects", len(got.Resources), len(got.Clusters), got.Objects)
+		t.Errorf("got %d resources, %d clusters and %d objects; want the limit of %d to apply",
+			len(got.Resources), len(got.Clusters), got.Objects, maxResources)
 	}
 }
 
-func TestANameThatNoResourceCanHaveIsNotKept(t *testing.T) {
-	resource, group := strings.Repeat("r", 63), "g."+strings.Repeat("g", 251)
+func TestCensusLimitsResourceNameLength(t *testing.T) {
+	resource := strings.Repeat("r", 63)
+	group := "g." + strings.Repeat("g", 251)
 	longest := resource + "." + group
 	got := censusOf("/registry/"+group+"/"+resource+"/default/a", "k8s\x00", "/registry/"+group+"/"+resource+"x/default/a", "k8s\x00")
 	want := &recovery.Kubernetes{Objects: 2, Resources: []recovery.Resource{{Name: otherResources, Objects: 1}, {Name: longest, Objects: 1}}}
 	if !reflect.DeepEqual(got, want) {
-		t.Errorf("got %+v", got)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }
 
-// censusOf counts objects that are given as keys, each before its value.
+// censusOf counts objects that are given as alternating keys and values.
 func censusOf(records ...string) *recovery.Kubernetes {
 	var c objectCensus
 	for i := 0; i < len(records); i += 2 {

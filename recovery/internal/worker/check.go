@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// check is the worker's part of offline.Check.
+// check implements offline.Check in the worker process.
 func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 	source, err := copySource(task.Source, task.Copy)
 	if err != nil {
@@ -40,14 +40,14 @@ func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 				return err
 			}
 		}
-		readLog(tx, source, lg)
+		readWAL(tx, source, lg)
 		if task.Digests == "" {
 			return nil
 		}
 		return writeDigests(tx, task.Digests)
 	})
 	if err != nil {
-		return nil, blame(source.Path, err)
+		return nil, asSourceError(source.Path, err)
 	}
 	if source.StorageVersion == "" { // etcd 3.6 has no v2 API
 		source.V2Keys = v2Keys(source.Path)
@@ -55,7 +55,7 @@ func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 	return source, nil
 }
 
-// checkPages has bbolt check every page. The first inconsistency is the error.
+// checkPages runs bbolt's consistency check and returns the first error.
 func checkPages(tx *bolt.Tx) (first error) {
 	for err := range tx.Check() {
 		if first == nil {
@@ -65,16 +65,16 @@ func checkPages(tx *bolt.Tx) (first error) {
 	return first
 }
 
-// lockWithin is how long another process may hold the lock of a database that is to be read. blob.HeldOpen takes it for a moment.
-const lockWithin = time.Second
+// lockTimeout is how long to wait for a database's file lock. blob.HeldOpen holds the lock briefly.
+const lockTimeout = time.Second
 
-// viewDatabase opens a database read-only. One that a process holds open for writing is an error. Nothing is written, so a panic is the
-// fault of the content.
+// viewDatabase opens a database read-only and calls view. It fails if another process has the database open for writing. Because nothing is
+// written, a panic is attributed to the file's content and returned as recovery.ErrBadStructure.
 func viewDatabase(path string, view func(*bolt.Tx) error) error {
-	err := survive(func() error {
-		db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true, Timeout: lockWithin})
+	err := catchPanic(func() error {
+		db, err := bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true, Timeout: lockTimeout})
 		if errors.Is(err, bolterrors.ErrTimeout) {
-			return fmt.Errorf("open %s: a process holds it open: %w", path, err)
+			return fmt.Errorf("open %s: another process has the database locked: %w", path, err)
 		}
 		if exitcause.Exhausted(err) {
 			return fmt.Errorf("open %s: %w", path, err)
@@ -90,10 +90,11 @@ func viewDatabase(path string, view func(*bolt.Tx) error) error {
 	return err
 }
 
-// blame makes a recovery.SourceError of what was found inside a source; other errors, such as a full disk, stay what they are.
-func blame(path string, err error) error {
+// asSourceError converts an error about a backup's content to a *recovery.SourceError. Other errors, such as a full disk, are returned
+// unchanged.
+func asSourceError(path string, err error) error {
 	if errors.Is(err, recovery.ErrNotBackup) {
-		return &recovery.SourceError{Path: path, Fault: recovery.ErrNotBackup, Why: "a bbolt database without the buckets of etcd"}
+		return &recovery.SourceError{Path: path, Fault: recovery.ErrNotBackup, Why: "a bbolt database without etcd's buckets"}
 	}
 	if !errors.Is(err, recovery.ErrBadStructure) {
 		return err
@@ -101,7 +102,7 @@ func blame(path string, err error) error {
 	return &recovery.SourceError{Path: path, Fault: recovery.ErrBadStructure, Cause: err}
 }
 
-// describe fills in what the content of the database says.
+// describe fills in the manifest fields that come from the database's content.
 func describe(tx *bolt.Tx, source *recovery.Source) error {
 	finished, scheduled, err := compactions(tx)
 	if err != nil {
@@ -112,63 +113,71 @@ func describe(tx *bolt.Tx, source *recovery.Source) error {
 		return err
 	}
 	source.Compacted = max(finished, scheduled)
-	source.RaftIndex = number(tx.Bucket(schema.Meta.Name()).Get(schema.MetaConsistentIndexKeyName))
-	source.StorageVersion, source.ClusterVersion = state.StorageVersion, state.ClusterVersion
-	source.AuthEnabled, source.Alarms, source.Members = state.Auth.Enabled, state.Alarms, state.Members
+	source.RaftIndex = decodeUint64(tx.Bucket(schema.Meta.Name()).Get(schema.MetaConsistentIndexKeyName))
+	source.StorageVersion = state.StorageVersion
+	source.ClusterVersion = state.ClusterVersion
+	source.AuthEnabled = state.Auth.Enabled
+	source.Alarms = state.Alarms
+	source.Members = state.Members
 	source.DowngradeTo = state.DowngradeTo
-	found := survey{Source: source, finished: finished, signs: distributionSigns(state.Members), now: time.Now()}
-	if err := forEachRecord(tx, found.take); err != nil {
+	scanner := recordScanner{Source: source, finished: finished, markers: distributionMarkers(state.Members), now: time.Now()}
+	if err := forEachRecord(tx, scanner.add); err != nil {
 		return err
 	}
 	source.RestorePoint = max(source.LastRecord, source.Compacted, 1)
-	source.Keys = max(found.live, 0)
-	if finished != scheduled { // a compaction that was cut short may have taken any part of what it was to take
+	source.Keys = max(scanner.live, 0)
+	if finished != scheduled { // an interrupted compaction may have removed any subset of its records
 		live, err := liveKeys(tx)
 		if err != nil {
 			return err
 		}
 		source.Keys = int64(len(live))
 	}
-	if source.ServerToken = source.ServerToken && source.Kubernetes; source.ServerToken {
+	source.ServerToken = source.ServerToken && source.Kubernetes
+	if source.ServerToken {
 		source.Distribution = "k3s"
 	}
-	if source.Heartbeat = found.heartbeats.agreed(); found.heartbeats.stopped() {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes uses this etcd no more: %d writes followed its last heartbeat, of %s",
-			found.heartbeats.since, source.Heartbeat.Format("2 January 2006 15:04 MST")))
-		source.Heartbeat = time.Time{} // it does not tell the age
+	source.Heartbeat = scanner.heartbeats.consensus()
+	if scanner.heartbeats.stopped() {
+		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: %d writes followed its last heartbeat on %s",
+			scanner.heartbeats.since, source.Heartbeat.Format("2 January 2006 15:04 MST")))
+		source.Heartbeat = time.Time{} // a stale heartbeat says nothing about the backup's age
 	}
 	for _, member := range state.Members {
-		if member.Learner && member.Name != "" { // one without a name never started
+		if member.Learner && member.Name != "" { // a member without a name never started
 			source.Warnings = append(source.Warnings, member.Name+" was a learner, and a restore makes it a voting member")
 		}
 	}
-	if found.gap > 0 {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("revision %d, above the compaction point, is missing: "+
-			"the file was copied while etcd wrote to it, or was not written by etcd", found.gap))
+	if scanner.gap > 0 {
+		source.Warnings = append(source.Warnings, fmt.Sprintf("revision %d is missing although it is above the compaction point: "+
+			"the file was copied while etcd was writing to it, or was not written by etcd", scanner.gap))
 	}
 	return nil
 }
 
-// survey fills in what the records of a source say. ServerToken then tells whether there is a key at which k3s and RKE2 keep their CA keys.
-type survey struct {
+// recordScanner fills in the manifest fields that come from a backup's records. It sets ServerToken for any key under /bootstrap/, where
+// k3s and RKE2 store their CA keys.
+type recordScanner struct {
 	*recovery.Source
-	finished int64 // compaction
-	signs    map[string]string
+	finished int64 // revision of the finished compaction
+	markers  map[string]string
 	now      time.Time
 
-	live       int64 // keys
-	gap        int64 // the first revision above the compaction point that has no record, although a later one has; 0 if none
+	live       int64 // number of live keys
+	gap        int64 // first missing revision between the compaction point and the last record; 0 if there is none
 	heartbeats heartbeats
 }
 
-func (s *survey) take(r rawRecord) error {
+// add processes the next record. Records must be passed in revision order.
+func (s *recordScanner) add(r rawRecord) error {
 	main := r.rev.Main
-	if due := max(s.LastRecord, s.Compacted, 1) + 1; s.gap == 0 && main > due { // no record has revision 1, with which a store begins
-		s.gap = due
+	if expected := max(s.LastRecord, s.Compacted, 1) + 1; s.gap == 0 && main > expected { // a store starts at revision 1, which has no record
+		s.gap = expected
 	}
-	switch { // the keys at the compaction point are the puts that it has left
-	case len(r.kv.Key) == 0: // the placeholder of a bumped revision
-		s.BumpedFrom, s.BumpedTo = s.LastRecord, main
+	switch { // the puts that survived the compaction are the keys that were live at that point
+	case len(r.kv.Key) == 0: // a bump's placeholder record
+		s.BumpedFrom = s.LastRecord
+		s.BumpedTo = main
 	case main > s.finished && r.tombstone:
 		s.live--
 	case main <= s.finished && !r.tombstone, main > s.finished && r.kv.Version == 1:
@@ -177,20 +186,20 @@ func (s *survey) take(r rawRecord) error {
 	s.Records++
 	s.LastRecord = max(s.LastRecord, main)
 	s.Kubernetes = s.Kubernetes || fromAPIServer(r.kv.Value)
-	s.Encrypted = s.Encrypted || bytes.HasPrefix(r.kv.Value, []byte(encryptedMark))
+	s.Encrypted = s.Encrypted || bytes.HasPrefix(r.kv.Value, []byte(encryptedPrefix))
 	s.ServerToken = s.ServerToken || bytes.HasPrefix(r.kv.Key, []byte("/bootstrap/"))
-	s.Distribution = cmp.Or(s.signs[string(r.kv.Key)], s.Distribution)
-	s.heartbeats.take(r.kv.Key, r.kv.Value, s.now)
+	s.Distribution = cmp.Or(s.markers[string(r.kv.Key)], s.Distribution)
+	s.heartbeats.add(r.kv.Key, r.kv.Value, s.now)
 	return nil
 }
 
-// liveKeys returns the keys that are there. It holds all of them in memory.
+// liveKeys returns the set of live keys. It holds all of them in memory.
 func liveKeys(tx *bolt.Tx) (map[string]bool, error) {
 	live := map[string]bool{}
 	err := forEachRecord(tx, func(r rawRecord) error {
 		if r.tombstone {
 			delete(live, string(r.kv.Key))
-		} else if len(r.kv.Key) > 0 { // a record without a key is the placeholder of a bumped revision
+		} else if len(r.kv.Key) > 0 { // a record without a key is a bump's placeholder
 			live[string(r.kv.Key)] = true
 		}
 		return nil
@@ -198,35 +207,36 @@ func liveKeys(tx *bolt.Tx) (map[string]bool, error) {
 	return live, err
 }
 
-// compactions returns the revisions of the finished and of the scheduled compaction; 0 where there was none.
+// compactions returns the revisions of the finished and the scheduled compaction. Each is 0 if there was none.
 func compactions(tx *bolt.Tx) (finished, scheduled int64, err error) {
 	meta := tx.Bucket(schema.Meta.Name())
 	if meta == nil {
 		return 0, 0, missingMeta(tx.DB().Path())
 	}
-	at := func(name []byte) int64 {
+	revisionAt := func(name []byte) int64 {
 		stored := meta.Get(name)
 		if stored == nil {
 			return 0
 		}
-		return mvcc.BytesToRev(stored).Main // panics on nonsense, see survive
+		return mvcc.BytesToRev(stored).Main // panics on invalid data; see catchPanic
 	}
-	return at(schema.FinishedCompactKeyName), at(schema.ScheduledCompactKeyName), nil
+	return revisionAt(schema.FinishedCompactKeyName), revisionAt(schema.ScheduledCompactKeyName), nil
 }
 
-// missingMeta tells the database of another program from a torn copy of etcd's: that one still has the pages of the missing bucket.
+// missingMeta returns the error for a database without a "meta" bucket. A torn copy of an etcd database still contains that bucket's pages,
+// which distinguishes it from another application's database.
 func missingMeta(path string) error {
 	file, err := os.Open(path)
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // read only
-	mark := schema.MetaConsistentIndexKeyName
-	part := make([]byte, 1<<20)
-	for at := int64(0); ; at += int64(len(part) - len(mark)) { // parts overlap, so that none cuts the mark
-		n, err := file.ReadAt(part, at)
-		if bytes.Contains(part[:n], mark) {
-			return fmt.Errorf("%w: no bucket %q", recovery.ErrBadStructure, schema.Meta.Name())
+	defer file.Close() //nolint:errcheck // read-only file
+	marker := schema.MetaConsistentIndexKeyName
+	chunk := make([]byte, 1<<20)
+	for offset := int64(0); ; offset += int64(len(chunk) - len(marker)) { // chunks overlap so that the marker is never split
+		n, err := file.ReadAt(chunk, offset)
+		if bytes.Contains(chunk[:n], marker) {
+			return fmt.Errorf("%w: the %q bucket is missing", recovery.ErrBadStructure, schema.Meta.Name())
 		}
 		if errors.Is(err, io.EOF) {
 			return recovery.ErrNotBackup
@@ -237,7 +247,7 @@ func missingMeta(path string) error {
 	}
 }
 
-// compactionPoint returns the higher of the two, see recovery.Source.Compacted.
+// compactionPoint returns the higher of the finished and the scheduled compaction revisions. See recovery.Source.Compacted.
 func compactionPoint(tx *bolt.Tx) (int64, error) {
 	finished, scheduled, err := compactions(tx)
 	return max(finished, scheduled), err

@@ -18,14 +18,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// stateOf reads what a database holds beside keys and leases, but for the names of users and roles.
+// stateOf reads the cluster state from a database: versions, authentication status, members and alarms. It does not read users or roles.
 func stateOf(tx *bolt.Tx) (state ledger.State, err error) {
 	if version := schema.ReadStorageVersionFromSnapshot(tx); version != nil {
 		state.StorageVersion = version.String()
 	}
 	if auth := tx.Bucket(schema.Auth.Name()); auth != nil {
 		state.Auth.Enabled = bytes.Equal(auth.Get(schema.AuthEnabledKeyName), []byte{1})
-		state.Auth.Revision = number(auth.Get(schema.AuthRevisionKeyName))
+		state.Auth.Revision = decodeUint64(auth.Get(schema.AuthRevisionKeyName))
 	}
 	if cluster := tx.Bucket(schema.Cluster.Name()); cluster != nil {
 		state.ClusterVersion = string(cluster.Get(schema.ClusterClusterVersionKeyName))
@@ -36,7 +36,7 @@ func stateOf(tx *bolt.Tx) (state ledger.State, err error) {
 	if state.Members, err = membersOf(tx); err != nil {
 		return state, err
 	}
-	// The keys of the bucket hold all there is of an alarm (server/storage/schema/alarm.go).
+	// An alarm is stored entirely in the bucket's key (server/storage/schema/alarm.go).
 	err = forEachIn(tx, schema.Alarm.Name(), func(key, _ []byte) error {
 		var alarm etcdserverpb.AlarmMember
 		err := proto.Unmarshal(key, &alarm)
@@ -47,7 +47,7 @@ func stateOf(tx *bolt.Tx) (state ledger.State, err error) {
 	return state, err
 }
 
-// downgradeOf is the target of a downgrade that is enabled; empty for none.
+// downgradeOf returns the target version of an enabled downgrade, or "" if there is none.
 func downgradeOf(cluster *bolt.Bucket) (string, error) {
 	stored := cluster.Get(schema.ClusterDowngradeKeyName)
 	if stored == nil {
@@ -58,7 +58,7 @@ func downgradeOf(cluster *bolt.Bucket) (string, error) {
 		Enabled bool   `json:"enabled"`
 	}
 	if err := json.Unmarshal(stored, &downgrade); err != nil {
-		return "", undecodable(schema.Cluster.Name(), err)
+		return "", bucketError(schema.Cluster.Name(), err)
 	}
 	if !downgrade.Enabled {
 		return "", nil
@@ -66,7 +66,7 @@ func downgradeOf(cluster *bolt.Bucket) (string, error) {
 	return downgrade.Target, nil
 }
 
-// membersOf lists the members by ID.
+// membersOf returns the members, sorted by ID.
 func membersOf(tx *bolt.Tx) ([]ledger.MemberSeat, error) {
 	members := []ledger.MemberSeat{}
 	err := forEachIn(tx, schema.Members.Name(), func(key, value []byte) error {
@@ -77,7 +77,9 @@ func membersOf(tx *bolt.Tx) ([]ledger.MemberSeat, error) {
 		}
 		m := ledger.MemberSeat{}
 		err := errors.Join(json.Unmarshal(value, &stored), m.ID.UnmarshalText(key))
-		m.Name, m.PeerURLs, m.Learner = stored.Name, stored.PeerURLs, stored.Learner
+		m.Name = stored.Name
+		m.PeerURLs = stored.PeerURLs
+		m.Learner = stored.Learner
 		members = append(members, m)
 		return err
 	})
@@ -85,7 +87,7 @@ func membersOf(tx *bolt.Tx) ([]ledger.MemberSeat, error) {
 	return members, err
 }
 
-// forEachIn visits every entry of a bucket that may be absent.
+// forEachIn calls visit for every entry of a bucket, if the bucket exists. An error from visit is reported as recovery.ErrBadStructure.
 func forEachIn(tx *bolt.Tx, name []byte, visit func(key, value []byte) error) error {
 	bucket := tx.Bucket(name)
 	if bucket == nil {
@@ -93,12 +95,12 @@ func forEachIn(tx *bolt.Tx, name []byte, visit func(key, value []byte) error) er
 	}
 	return bucket.ForEach(func(key, value []byte) error {
 		if err := visit(key, value); err != nil {
-			return undecodable(name, err)
+			return bucketError(name, err)
 		}
 		return nil
 	})
 }
 
-func undecodable(bucket []byte, err error) error {
+func bucketError(bucket []byte, err error) error {
 	return fmt.Errorf("%w: bucket %q: %w", recovery.ErrBadStructure, bucket, err)
 }

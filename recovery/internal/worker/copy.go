@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
 )
 
-// copySource copies a source, and refuses what cannot be a database.
+// copySource copies a backup to path. It fails if the file's checksum, size or meta pages are invalid.
 func copySource(source recovery.Source, path string) (_ *recovery.Source, err error) {
 	out, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -24,30 +24,34 @@ func copySource(source recovery.Source, path string) (_ *recovery.Source, err er
 	return &source, blob.CheckExtent(out, &source)
 }
 
-// readSource reads a source once, copies it to out, and fills in its size and digest. It refuses another file than the one whose digest was
-// known, and one with a wrong hash.
+// readSource copies a backup to out and fills in its size and digest. It fails if the digest differs from a previously known one, or if the
+// snapshot's checksum is wrong.
 func readSource(source *recovery.Source, out io.Writer) error {
 	in, err := blob.OpenSource(source.Path)
 	if err != nil {
 		return err
 	}
-	defer in.Close() //nolint:errcheck // only read
-	body, known := blob.NewTrailingHash(), source.SHA256
-	source.SizeBytes, err = io.Copy(io.MultiWriter(out, body), in)
-	var failed *fs.PathError
-	if errors.As(err, &failed) && failed.Op == "read" { // and not the writing of the copy
+	defer in.Close() //nolint:errcheck // read-only file
+	hasher := blob.NewTrailingHash()
+	wantDigest := source.SHA256
+	source.SizeBytes, err = io.Copy(io.MultiWriter(out, hasher), in)
+	var pathErr *fs.PathError
+	if errors.As(err, &pathErr) && pathErr.Op == "read" { // as opposed to an error writing the copy
 		return &recovery.SourceError{Path: source.Path, Fault: recovery.ErrUnreadable, Cause: err}
 	}
 	if err != nil {
 		return err
 	}
-	if source.SHA256 = body.Whole(); known != "" && known != source.SHA256 {
+	source.SHA256 = hasher.Digest()
+	if wantDigest != "" && wantDigest != source.SHA256 {
 		return &recovery.SourceError{
-			Path: source.Path, Fault: recovery.ErrSourceChanged, Why: fmt.Sprintf("its SHA-256 was %s and is %s", known, source.SHA256),
+			Path:  source.Path,
+			Fault: recovery.ErrSourceChanged,
+			Why:   fmt.Sprintf("its SHA-256 changed from %s to %s", wantDigest, source.SHA256),
 		}
 	}
-	if fault, why := body.Fault(source.SizeBytes); source.Hashed() && fault != nil {
-		return &recovery.SourceError{Path: source.Path, Fault: fault, Why: why}
+	if fault, reason := hasher.Fault(source.SizeBytes); source.Hashed() && fault != nil {
+		return &recovery.SourceError{Path: source.Path, Fault: fault, Why: reason}
 	}
 	return nil
 }

@@ -1,17 +1,18 @@
 package worker
 
-// Difference counts the records that are not the same in two databases, of those that both must have.
+// Difference counts the records that differ between two databases, among those that both must contain.
 type Difference struct {
-	From    int64 `json:"from,omitempty"`    // the revision of the first one; 0 for none
-	Records int64 `json:"records,omitempty"` // how many there are
-	Same    int64 `json:"same,omitempty"`    // how many records after the first one are the same
+	From    int64 `json:"from,omitempty"`    // revision of the first differing record; 0 if there is none
+	Records int64 `json:"records,omitempty"` // number of differing records
+	Same    int64 `json:"same,omitempty"`    // number of identical records after the first difference
 }
 
-// Count counts one record.
+// Count adds the result of comparing one record. Records must be counted in revision order.
 func (d *Difference) Count(revision int64, same bool) {
 	switch {
 	case !same && d.From == 0:
-		d.From, d.Records = revision, 1
+		d.From = revision
+		d.Records = 1
 	case !same:
 		d.Records++
 	case d.From > 0:

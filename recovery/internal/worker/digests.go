@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// writeDigests writes a RecordDigest for every record, in the order of revisions.
+// writeDigests writes a RecordDigest for every record to a new file, in revision order.
 func writeDigests(tx *bolt.Tx, path string) error {
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
@@ -19,10 +19,10 @@ func writeDigests(tx *bolt.Tx, path string) error {
 	sum := sha256.New()
 	err = forEachRecord(tx, func(r rawRecord) error {
 		sum.Reset()
-		sum.Write(r.at)
-		sum.Write(r.bytes)
+		sum.Write(r.bucketKey)
+		sum.Write(r.bucketValue)
 		var digest RecordDigest
-		copy(digest[:RevisionBytes], r.at)
+		copy(digest[:RevisionBytes], r.bucketKey)
 		sum.Sum(digest[:RevisionBytes]) // appends in place
 		_, err := out.Write(digest[:])
 		return err

@@ -12,53 +12,54 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// extract is the worker's part of offline.Extract. The source is opened read-only in its place. Its digest is compared afterwards, so that
-// a source which changed meanwhile is noticed.
+// extract implements offline.Extract in the worker process. It opens the backup in place, read-only, and verifies its digest afterward to
+// detect concurrent changes.
 func extract(task ExtractTask) (_ *recovery.Contents, err error) {
-	x := newExtraction(task)
+	x := newExtractor(task)
 	defer func() { err = errors.Join(err, x.scratch.Close()) }()
-	failed := viewDatabase(task.Source.Path, x.all)
+	viewErr := viewDatabase(task.Source.Path, x.run)
 	if err := readSource(&task.Source, io.Discard); err != nil {
 		return nil, err
 	}
-	if failed != nil {
-		return nil, blame(task.Source.Path, failed)
+	if viewErr != nil {
+		return nil, asSourceError(task.Source.Path, viewErr)
 	}
 	return &x.contents, nil
 }
 
-// extraction reads a database in one walk over its records, and sorts outside of memory what must come in another order: its own
-// memory does not grow with the database.
-type extraction struct {
+// extractor reads a database's records in one pass. It uses an external sort, so its memory use does not grow with the database.
+type extractor struct {
 	task     ExtractTask
 	contents recovery.Contents
 	digest   func([]byte) string
 	scratch  ledgerfile.Spill
-	editions *ledger.Sorter[edition] // of every key
+	versions *ledger.Sorter[keyVersion] // all records, sorted by key and revision
 	census   objectCensus
-	attached map[int64][]ledger.Key // the live keys that carry a lease
+	attached map[int64][]ledger.Key // live keys, by lease ID
 	hash     *kvHash
 }
 
-// edition is one record on its way through a Sorter.
-type edition struct {
+// keyVersion is a record as it is stored in the external sort.
+type keyVersion struct {
 	ledger.Record
-	Provider string // of the encryption by an API server; empty for none
+	Provider string // the API server's encryption provider; empty if the value is not encrypted
 }
 
-func newExtraction(task ExtractTask) *extraction {
-	x := &extraction{
-		task: task, digest: ledger.Digester(task.DigestKey), attached: map[int64][]ledger.Key{},
-		scratch: ledgerfile.Spill{Dir: task.Scratch},
+func newExtractor(task ExtractTask) *extractor {
+	x := &extractor{
+		task:     task,
+		digest:   ledger.Digester(task.DigestKey),
+		attached: map[int64][]ledger.Key{},
+		scratch:  ledgerfile.Spill{Dir: task.Scratch},
 	}
-	x.editions = ledger.NewSorter(func(a, b edition) int {
+	x.versions = ledger.NewSorter(func(a, b keyVersion) int {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Rev, b.Rev), cmp.Compare(a.Sub, b.Sub))
 	}, x.scratch.File)
 	x.hash = newKVHash(task, x.scratch.File)
 	return x
 }
 
-func (x *extraction) all(tx *bolt.Tx) error {
+func (x *extractor) run(tx *bolt.Tx) error {
 	if err := x.readHistory(tx); err != nil {
 		return err
 	}
@@ -73,13 +74,13 @@ func (x *extraction) all(tx *bolt.Tx) error {
 	return x.hash.finish(tx, &x.contents)
 }
 
-// readHistory walks over all records and writes those above the compaction point.
-func (x *extraction) readHistory(tx *bolt.Tx) error {
+// readHistory scans all records and writes those above the compaction point to the history file.
+func (x *extractor) readHistory(tx *bolt.Tx) error {
 	return ledgerfile.Write(x.task.History, func(write func(ledger.Record) error) error {
 		return forEachRecord(tx, func(r rawRecord) error {
-			x.hash.take(r)
-			v := x.editionOf(r)
-			x.editions.Add(v)
+			x.hash.scan(r)
+			v := x.versionOf(r)
+			x.versions.Add(v)
 			if v.Rev <= x.task.Source.Compacted {
 				return nil
 			}
@@ -89,45 +90,49 @@ func (x *extraction) readHistory(tx *bolt.Tx) error {
 	})
 }
 
-// editionOf takes of a record what is needed when its value is out of reach.
-func (x *extraction) editionOf(r rawRecord) edition {
-	v := edition{Record: ledger.Record{Rev: r.rev.Main, Sub: r.rev.Sub, Key: ledger.Key(r.kv.Key), Delete: r.tombstone}}
+// versionOf converts a record, replacing its value with a digest. It also passes the record to the census.
+func (x *extractor) versionOf(r rawRecord) keyVersion {
+	v := keyVersion{Record: ledger.Record{Rev: r.rev.Main, Sub: r.rev.Sub, Key: ledger.Key(r.kv.Key), Delete: r.tombstone}}
 	if r.tombstone {
 		return v
 	}
-	v.Digest, v.Create, v.Mod, v.Version, v.Lease = x.digest(r.kv.Value), r.kv.CreateRevision, r.kv.ModRevision, r.kv.Version, r.kv.Lease
+	v.Digest = x.digest(r.kv.Value)
+	v.Create = r.kv.CreateRevision
+	v.Mod = r.kv.ModRevision
+	v.Version = r.kv.Version
+	v.Lease = r.kv.Lease
 	v.Provider = providerOf(r.kv.Value)
 	x.census.learn(string(v.Key), r.kv.Value)
 	return v
 }
 
-// writeKeyspace writes the keys whose last record is no tombstone. No record lies above the restore point.
-func (x *extraction) writeKeyspace() error {
-	all := ledger.NewCursor(x.editions.Sorted())
-	defer all.Stop()
+// writeKeyspace writes every key whose last record is not a tombstone. All records are at or below the restore point.
+func (x *extractor) writeKeyspace() error {
+	cursor := ledger.NewCursor(x.versions.Sorted())
+	defer cursor.Stop()
 	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.KeyValue) error) error {
-		for all.OK {
-			v := all.Take()
-			if all.OK && all.Head.Key == v.Key {
+		for cursor.OK {
+			v := cursor.Take()
+			if cursor.OK && cursor.Head.Key == v.Key {
 				continue
 			}
 			if err := x.writeLive(v, write); err != nil {
 				return err
 			}
 		}
-		return all.Err
+		return cursor.Err
 	})
 	x.contents.Kubernetes = x.census.result()
 	return err
 }
 
-// writeLive writes the last record of a key if the key is there.
-func (x *extraction) writeLive(v edition, write func(ledger.KeyValue) error) error {
+// writeLive writes a key's last record, unless the key was deleted.
+func (x *extractor) writeLive(v keyVersion, write func(ledger.KeyValue) error) error {
 	if v.Delete {
 		return nil
 	}
 	x.hash.keep(v.Record)
-	if v.Key == "" { // the placeholder of a bumped revision, which a later one replaces
+	if v.Key == "" { // a bump's placeholder, which a later bump replaces
 		return nil
 	}
 	if v.Lease != 0 {

@@ -13,91 +13,96 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// kvHash computes HashKV from the records of a database as etcd does (server/storage/mvcc/hash.go): the CRC-32C over all of them up
-// to a revision, of those at or below the compaction point only the ones that are the last of a living key. etcd asks its index
-// for these, which holds all keys in memory; here they are sorted.
+// kvHash computes HashKV from a database's records as etcd does (server/storage/mvcc/hash.go). The hash is the CRC-32C of all records up to
+// a revision. At or below the compaction point, it includes only the latest record of each live key. etcd finds those records in its
+// in-memory index, whereas kvHash uses an external sort.
 type kvHash struct {
-	sum       hash.Hash32
-	revision  int64                         // up to which
-	compacted int64                         // 0 for never
-	bumped    bool                          // revision is that of a placeholder which is not in the database
-	kept      *ledger.Sorter[mvcc.Revision] // the last ones of living keys
-	any       bool                          // some key lives, else nothing that was compacted is left out
+	sum        hash.Hash32
+	revision   int64                         // the last revision to hash
+	compacted  int64                         // the compaction point; 0 if there is none
+	bumped     bool                          // revision belongs to a bump's placeholder, which is not in the database
+	kept       *ledger.Sorter[mvcc.Revision] // the latest revisions of live keys, up to the compaction point
+	hasLiveKey bool                          // without a live key, etcd skips no compacted records
 }
 
 func newKVHash(task ExtractTask, scratch ledger.Scratch) *kvHash {
 	h := &kvHash{
-		sum: crc32.New(crc32.MakeTable(crc32.Castagnoli)), revision: task.Source.RestorePoint, compacted: max(task.Source.Compacted, 0),
+		sum:       crc32.New(crc32.MakeTable(crc32.Castagnoli)),
+		revision:  task.Source.RestorePoint,
+		compacted: max(task.Source.Compacted, 0),
 		kept: ledger.NewSorter(func(a, b mvcc.Revision) int {
 			return cmp.Or(cmp.Compare(a.Main, b.Main), cmp.Compare(a.Sub, b.Sub))
 		}, scratch),
 	}
-	if task.BumpedTo > 0 { // a compaction up to there is scheduled with a bump
-		h.bumped, h.revision, h.compacted = true, task.BumpedTo, task.BumpedTo
+	if task.BumpedTo > 0 { // a bump schedules a compaction at the bumped revision
+		h.bumped = true
+		h.revision = task.BumpedTo
+		h.compacted = task.BumpedTo
 	}
-	h.sum.Write(schema.Key.Name()) // never fails, see hash.Hash
+	h.sum.Write(schema.Key.Name()) // hash.Hash never returns an error
 	return h
 }
 
-// take adds a record where it can be told already that it counts: where nothing was ever compacted.
-func (h *kvHash) take(r rawRecord) {
+// scan hashes a record immediately if the database was never compacted. Otherwise, finish hashes the records in a second pass.
+func (h *kvHash) scan(r rawRecord) {
 	if h.compacted == 0 && r.rev.Main <= h.revision {
-		h.add(r.at, r.bytes)
+		h.write(r.bucketKey, r.bucketValue)
 	}
 }
 
-func (h *kvHash) add(at, value []byte) {
-	h.sum.Write(at)
+func (h *kvHash) write(key, value []byte) {
+	h.sum.Write(key)
 	h.sum.Write(value)
 }
 
-// keep notes the last record of a living key, which can be the placeholder of an earlier bump. The one of this bump comes after it.
+// keep registers the latest record of a live key. An earlier bump's placeholder counts as a key unless a new bump supersedes it.
 func (h *kvHash) keep(r ledger.Record) {
 	if r.Key == "" && h.bumped {
 		return
 	}
-	h.any = true
+	h.hasLiveKey = true
 	if r.Rev > h.compacted {
 		return
 	}
 	h.kept.Add(mvcc.Revision{Main: r.Rev, Sub: r.Sub})
 }
 
-// finish walks over the records again where some were compacted, and writes the hash down.
-func (h *kvHash) finish(tx *bolt.Tx, into *recovery.Contents) error {
-	into.CompactRevision = -1 // as etcd says that there was none
+// finish completes the hash and stores it in contents. If the database was compacted, it scans the records again.
+func (h *kvHash) finish(tx *bolt.Tx, contents *recovery.Contents) error {
+	contents.CompactRevision = -1 // etcd's value for "never compacted"
 	if h.compacted > 0 {
-		into.CompactRevision = h.compacted
+		contents.CompactRevision = h.compacted
 		if err := h.addKept(tx); err != nil {
 			return err
 		}
 	}
-	if h.bumped { // what etcdutl puts there (etcdutl/snapshot/v3_snapshot.go, modifyLatestRevision)
-		h.add(mvcc.RevToBytes(mvcc.Revision{Main: h.revision}, mvcc.NewRevBytes()), nil)
+	if h.bumped { // the placeholder that etcdutl adds (etcdutl/snapshot/v3_snapshot.go, modifyLatestRevision)
+		h.write(mvcc.RevToBytes(mvcc.Revision{Main: h.revision}, mvcc.NewRevBytes()), nil)
 	}
-	into.HashKV = h.sum.Sum32()
+	contents.HashKV = h.sum.Sum32()
 	return nil
 }
 
+// addKept hashes the records of a compacted database.
 func (h *kvHash) addKept(tx *bolt.Tx) error {
 	kept := ledger.NewCursor(h.kept.Sorted())
 	defer kept.Stop()
-	leaveOut := h.any || h.bumped
+	skipSuperseded := h.hasLiveKey || h.bumped
 	err := forEachRecord(tx, func(r rawRecord) error {
 		switch {
 		case r.rev.Main > h.revision:
 			return nil
 		case r.rev.Main <= h.compacted:
-			lives := kept.OK && kept.Head == r.rev
-			if lives {
+			isLive := kept.OK && kept.Head == r.rev
+			if isLive {
 				kept.Advance()
 			}
-			// The tombstone of a key at the compaction point is left there by new versions of etcd and not by old ones.
-			if leaveOut && !lives || r.tombstone && r.rev.Main == h.compacted {
+			// New etcd versions keep a tombstone at exactly the compaction point and old ones do not, so it is never hashed.
+			if skipSuperseded && !isLive || r.tombstone && r.rev.Main == h.compacted {
 				return nil
 			}
 		}
-		h.add(r.at, r.bytes)
+		h.write(r.bucketKey, r.bucketValue)
 		return nil
 	})
 	return cmp.Or(err, kept.Err)

@@ -11,19 +11,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
-// heartbeatOf returns when a Lease of Kubernetes was renewed; zero for any other key and for a Lease that never was.
+// heartbeatOf returns the renewal time of a Kubernetes Lease. It returns the zero time for other keys and for a Lease that was never
+// renewed.
 func heartbeatOf(key, value []byte) time.Time {
 	if !bytes.Contains(key, []byte("/leases/")) {
 		return time.Time{}
 	}
-	object, binary := bytes.CutPrefix(value, []byte(protobufMark))
-	if !binary {
+	object, isProtobuf := bytes.CutPrefix(value, []byte(protobufPrefix))
+	if !isProtobuf {
 		var lease struct {
 			Spec struct {
 				RenewTime time.Time `json:"renewTime"`
 			} `json:"spec"`
 		}
-		_ = json.Unmarshal(value, &lease) // whatever else the key holds has no such time
+		_ = json.Unmarshal(value, &lease) // other values leave RenewTime zero
 		return lease.Spec.RenewTime
 	}
 	// runtime.Unknown.raw, Lease.spec, LeaseSpec.renewTime (generated.proto of k8s.io/apimachinery and k8s.io/api/coordination/v1)
@@ -36,39 +37,41 @@ func heartbeatOf(key, value []byte) time.Time {
 	return time.Time{}
 }
 
-// heartbeats tells when a Kubernetes cluster was last alive. Each node writes by its own clock, and one clock can be hours ahead.
+// heartbeats determines when a Kubernetes cluster was last running, based on Lease renewals. Each node uses its own clock, which can be
+// hours ahead.
 type heartbeats struct {
 	newest time.Time
-	nodes  map[string]*node // by key
-	rounds int              // the most renewals of one node
-	since  int              // records after the last renewal
-	usual  int              // the most records between two renewals within a minute
+	nodes  map[string]*node // by Lease key
+	rounds int              // highest number of renewals by any node
+	since  int              // number of records since the last renewal
+	usual  int              // highest number of records between two renewals that were less than a minute apart
 }
 
-// node is a machine of Kubernetes. Its Lease stays when the machine has left for good.
+// node tracks the renewals of one Kubernetes node. A node's Lease remains after the machine is gone.
 type node struct {
 	newest   time.Time
 	renewals int
-	round    int // of the last one
+	round    int // value of heartbeats.rounds at the node's last renewal
 }
 
-// missedRounds is how many renewals of another node a living one can be behind. All renew as often.
+// missedRounds is the number of renewals by which a running node may lag behind the others. All nodes renew at the same interval.
 const missedRounds = 3
 
 const nodeLeases = "/leases/kube-node-lease/"
 
-func (h *heartbeats) take(key, value []byte, now time.Time) {
-	at := heartbeatOf(key, value)
-	if at.IsZero() || at.After(now) {
+// add processes one record. Renewal times after now are ignored.
+func (h *heartbeats) add(key, value []byte, now time.Time) {
+	renewed := heartbeatOf(key, value)
+	if renewed.IsZero() || renewed.After(now) {
 		h.since++
 		return
 	}
-	if !h.newest.IsZero() && at.Sub(h.newest).Abs() < time.Minute {
+	if !h.newest.IsZero() && renewed.Sub(h.newest).Abs() < time.Minute {
 		h.usual = max(h.usual, h.since)
 	}
 	h.since = 0
-	if at.After(h.newest) {
-		h.newest = at
+	if renewed.After(h.newest) {
+		h.newest = renewed
 	}
 	if !bytes.Contains(key, []byte(nodeLeases)) {
 		return
@@ -84,17 +87,18 @@ func (h *heartbeats) take(key, value []byte, now time.Time) {
 	n.renewals++
 	h.rounds = max(h.rounds, n.renewals)
 	n.round = h.rounds
-	if at.After(n.newest) {
-		n.newest = at
+	if renewed.After(n.newest) {
+		n.newest = renewed
 	}
 }
 
-// stopped reports whether so much was written after the last renewal that Kubernetes must have left this etcd to others. It needs the
-// records in their order.
+// stopped reports whether so many records follow the last renewal that Kubernetes must have stopped using this etcd. The records must have
+// been added in revision order.
 func (h *heartbeats) stopped() bool { return !h.newest.IsZero() && h.since > 1000+10*h.usual }
 
-// agreed returns the newest time that half of the living nodes had reached. With fewer than three of them no clock is outvoted.
-func (h *heartbeats) agreed() time.Time {
+// consensus returns the latest time that at least half of the running nodes had reached. With fewer than three nodes, a wrong clock cannot
+// be outvoted, so it returns the latest renewal.
+func (h *heartbeats) consensus() time.Time {
 	var times []time.Time
 	for _, n := range h.nodes {
 		if h.rounds-n.round <= missedRounds {

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 )
 
-func TestALeaseOfKubernetesTellsWhenItWasRenewed(t *testing.T) {
+func TestHeartbeatOf(t *testing.T) {
 	renewed := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	field := func(number protowire.Number, text []byte) []byte {
 		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), text)
@@ -25,7 +25,7 @@ func TestALeaseOfKubernetesTellsWhenItWasRenewed(t *testing.T) {
 		"JSON":                   {"/registry/leases/kube-node-lease/a", text, renewed},
 		"under another prefix":   {"/tenant/leases/kube-node-lease/a", object, renewed},
 		"never renewed":          {"/registry/leases/kube-node-lease/a", append([]byte("k8s\x00"), field(2, field(2, nil))...), time.Time{}},
-		"cut off":                {"/registry/leases/kube-node-lease/a", object[:len(object)-3], time.Time{}},
+		"truncated":              {"/registry/leases/kube-node-lease/a", object[:len(object)-3], time.Time{}},
 		"text":                   {"/registry/leases/kube-node-lease/a", []byte("k8s"), time.Time{}},
 		"another kind of object": {"/registry/pods/default/a", object, time.Time{}},
 	} {
@@ -35,7 +35,7 @@ func TestALeaseOfKubernetesTellsWhenItWasRenewed(t *testing.T) {
 	}
 }
 
-func TestOneClockThatIsAheadMakesNoBackupYoung(t *testing.T) {
+func TestHeartbeatsIgnoreOneFastClock(t *testing.T) {
 	now := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	lease := func(ago time.Duration) []byte {
 		return []byte(`{"spec":{"renewTime":"` + now.Add(-ago).Format(time.RFC3339) + `"}}`)
@@ -56,48 +56,50 @@ func TestOneClockThatIsAheadMakesNoBackupYoung(t *testing.T) {
 			map[string]time.Duration{"kube-node-lease/a": time.Hour, "kube-node-lease/b": time.Hour,
 				"kube-node-lease/c": 900 * time.Hour}, time.Hour,
 		},
-		"a time to come": {map[string]time.Duration{"kube-node-lease/a": time.Hour, "kube-node-lease/b": -time.Hour}, time.Hour},
+		"a future time": {map[string]time.Duration{"kube-node-lease/a": time.Hour, "kube-node-lease/b": -time.Hour}, time.Hour},
 	} {
 		var found heartbeats
 		for key, ago := range c.ago {
-			found.take([]byte("/registry/leases/"+key), lease(ago), now)
+			found.add([]byte("/registry/leases/"+key), lease(ago), now)
 		}
-		if got := now.Sub(found.agreed()); got != c.want {
+		if got := now.Sub(found.consensus()); got != c.want {
 			t.Errorf("%s: %s ago, want %s", name, got, c.want)
 		}
 	}
 }
 
-func TestKubernetesThatHasLeftAnEtcdTellsNoAge(t *testing.T) {
+func TestHeartbeatsStopped(t *testing.T) {
 	now := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
-		between, after int
-		want           bool
+		between int
+		after   int
+		want    bool
 	}{
-		"moved away": {20, 5000, true}, "alive": {20, 20, false}, "alive, beside a busy program": {5000, 5000, false},
+		"moved away": {20, 5000, true}, "running": {20, 20, false}, "running, with a busy client": {5000, 5000, false},
 	} {
 		var found heartbeats
 		write := func(n int) {
 			for range n {
-				found.take([]byte("/orders/1"), []byte("x"), now)
+				found.add([]byte("/orders/1"), []byte("x"), now)
 			}
 		}
 		for i := range 3 {
 			write(c.between)
 			renewed := now.Add(time.Duration(10*i-900) * time.Second).Format(time.RFC3339)
-			found.take([]byte("/registry/leases/kube-node-lease/a"), []byte(`{"spec":{"renewTime":"`+renewed+`"}}`), now)
+			found.add([]byte("/registry/leases/kube-node-lease/a"), []byte(`{"spec":{"renewTime":"`+renewed+`"}}`), now)
 		}
-		if write(c.after); found.stopped() != c.want {
-			t.Errorf("%s: stopped %t", name, found.stopped())
+		write(c.after)
+		if got := found.stopped(); got != c.want {
+			t.Errorf("%s: got stopped = %t, want %t", name, got, c.want)
 		}
 	}
 }
 
-func TestNodesThatAreGoneDoNotAgeABackup(t *testing.T) {
+func TestHeartbeatsIgnoreRemovedNodes(t *testing.T) {
 	now := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	var found heartbeats
 	renew := func(node string, at time.Time) {
-		found.take([]byte("/registry/leases/kube-node-lease/"+node), []byte(`{"spec":{"renewTime":"`+at.Format(time.RFC3339)+`"}}`), now)
+		found.add([]byte("/registry/leases/kube-node-lease/"+node), []byte(`{"spec":{"renewTime":"`+at.Format(time.RFC3339)+`"}}`), now)
 	}
 	for _, gone := range []string{"b", "c", "d"} {
 		renew(gone, now.Add(-720*time.Hour))
@@ -105,7 +107,7 @@ func TestNodesThatAreGoneDoNotAgeABackup(t *testing.T) {
 	for i := range 5 {
 		renew("a", now.Add(time.Duration(10*(i-5))*time.Second))
 	}
-	if got := now.Sub(found.agreed()); got != 10*time.Second {
-		t.Errorf("%s ago", got)
+	if got := now.Sub(found.consensus()); got != 10*time.Second {
+		t.Errorf("got %s ago, want 10s", got)
 	}
 }

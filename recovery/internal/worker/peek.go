@@ -12,32 +12,35 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The last records of a database that a peek reads: the members of Kubernetes renew a Lease every ten seconds, so that some of these are
-// heartbeats, and of so many records some are in a later backup, too, although it was compacted.
 const (
+	// recentRecords is how many of a database's last records a peek reads. Kubernetes components renew their Leases every ten seconds, so some
+	// of these records are heartbeats.
 	recentRecords = 500
+	// sharedRecords is the maximum number of records that isForked compares. It is large enough that some of them survive compaction in a
+	// later backup.
 	sharedRecords = 20_000
 )
 
-// SameOrigin is how many equal records only one cluster can have made: two clusters may begin with the same few writes.
+// SameOrigin is the number of identical records that proves that two databases come from the same cluster. Different clusters may start
+// with the same few writes.
 const SameOrigin = 10
 
-// PeekTask asks for the little that tells which of many databases is the newest. They are read in place, a few pages of each.
+// PeekTask requests just enough information to determine which database is the newest. A few pages of each are read in place.
 type PeekTask struct {
 	Paths []string `json:"paths,omitempty"`
-	// Older and Newer, if set, are compared, see offline.Forked.
+	// Older and Newer are the paths of two databases to compare, if set. See offline.Forked.
 	Older string `json:"older,omitempty"`
 	Newer string `json:"newer,omitempty"`
-	// Keys asks only how many keys of the older one the newer one lacks, and for the number of keys in each of Paths.
+	// Keys requests key counts instead: the number of keys in each of Paths, and the number of keys in Older that Newer lacks.
 	Keys bool `json:"keys,omitempty"`
 }
 
-// peek returns a source for each path, with restore point 0 if the database is unreadable. It fails only if the machine runs out of a
-// resource, because the caller would otherwise pass over a valid backup.
+// peek returns a partial manifest for each path, with restore point 0 if the database is unreadable. It fails only if the machine runs out
+// of a resource, because the caller would otherwise skip a valid backup.
 func peek(task PeekTask) (resp Response, err error) {
 	for _, path := range task.Paths {
 		source := recovery.Source{Path: path}
-		read := peekAt
+		read := peekDatabase
 		if task.Keys {
 			read = describe
 		}
@@ -68,7 +71,8 @@ func peek(task PeekTask) (resp Response, err error) {
 	return resp, nil // an unreadable database proves nothing
 }
 
-func peekAt(tx *bolt.Tx, source *recovery.Source) error {
+// peekDatabase fills in the manifest fields that a database's metadata and last records provide.
+func peekDatabase(tx *bolt.Tx, source *recovery.Source) error {
 	compacted, err := compactionPoint(tx)
 	if err != nil {
 		return err
@@ -77,10 +81,12 @@ func peekAt(tx *bolt.Tx, source *recovery.Source) error {
 	if err != nil {
 		return err
 	}
-	source.Members, source.RestorePoint = state.Members, max(compacted, 1)
-	source.RaftIndex = number(tx.Bucket(schema.Meta.Name()).Get(schema.MetaConsistentIndexKeyName))
-	records := tx.Bucket(schema.Key.Name()).Cursor() // panics without this bucket, see survive
-	now, found := time.Now(), heartbeats{}
+	source.Members = state.Members
+	source.RestorePoint = max(compacted, 1)
+	source.RaftIndex = decodeUint64(tx.Bucket(schema.Meta.Name()).Get(schema.MetaConsistentIndexKeyName))
+	records := tx.Bucket(schema.Key.Name()).Cursor() // panics if the bucket is missing; see catchPanic
+	now := time.Now()
+	renewals := heartbeats{}
 	for key, value := records.Last(); key != nil && source.Records < recentRecords; key, value = records.Prev() {
 		record, err := decodeRecord(key, value)
 		if err != nil {
@@ -91,26 +97,28 @@ func peekAt(tx *bolt.Tx, source *recovery.Source) error {
 			source.BumpedTo = max(source.BumpedTo, record.rev.Main)
 		}
 		source.RestorePoint = max(source.RestorePoint, record.rev.Main)
-		found.take(record.kv.Key, record.kv.Value, now)
+		renewals.add(record.kv.Key, record.kv.Value, now)
 	}
-	source.Heartbeat = found.agreed()
+	source.Heartbeat = renewals.consensus()
 	return nil
 }
 
-// isForked tells whether one of the last records of the older database is another one in the newer one. A compaction removes records, so
-// that the last ones may be missing. Two clusters may have written the same last record by chance.
+// isForked reports whether any of the older database's last records differs in the newer database. It compares many records, because a
+// compaction may have removed the last ones, and because two clusters may write the same last record by chance.
 func isForked(older, newer *bolt.Tx) bool {
-	if isSkipped(older, newer) {
+	if skippedByBump(older, newer) {
 		return true
 	}
-	records, others := older.Bucket(schema.Key.Name()).Cursor(), newer.Bucket(schema.Key.Name())
+	records := older.Bucket(schema.Key.Name()).Cursor()
+	newerRecords := newer.Bucket(schema.Key.Name())
 	compacted, err := compactionPoint(newer)
 	if err != nil {
 		return false
 	}
 	key, value := records.Last()
-	for seen, same := 0, 0; key != nil && seen < sharedRecords && same < recentRecords; seen++ {
-		other := others.Get(key)
+	same := 0
+	for seen := 0; key != nil && seen < sharedRecords && same < recentRecords; seen++ {
+		other := newerRecords.Get(key)
 		switch {
 		case other != nil && bytes.Equal(value, other):
 			same++

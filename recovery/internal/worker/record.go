@@ -11,26 +11,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// rawRecord is one record of the "key" bucket. What it points to is valid during the visit only.
+// rawRecord is one record of the "key" bucket. Its byte slices are valid only during the visit.
 type rawRecord struct {
-	rev       mvcc.Revision
-	tombstone bool
-	kv        rawKV
-	at, bytes []byte // the key and the value of the bucket, as they are stored
+	rev         mvcc.Revision
+	tombstone   bool
+	kv          rawKV
+	bucketKey   []byte // as stored
+	bucketValue []byte // as stored
 }
 
-// rawKV are the fields of an mvccpb.KeyValue, without a copy of the value, which can be a megabyte.
+// rawKV contains the fields of an mvccpb.KeyValue. It does not copy the value, which can be a megabyte in size.
 type rawKV struct {
-	Key, Value                  []byte
-	CreateRevision, ModRevision int64
-	Version, Lease              int64
+	Key            []byte
+	Value          []byte
+	CreateRevision int64
+	ModRevision    int64
+	Version        int64
+	Lease          int64
 }
 
-// forEachRecord visits every record of the "key" bucket in the order of revisions, which is the order of its keys.
+// forEachRecord calls visit for every record of the "key" bucket, in revision order.
 func forEachRecord(tx *bolt.Tx, visit func(rawRecord) error) error {
 	bucket := tx.Bucket(schema.Key.Name())
 	if bucket == nil {
-		return fmt.Errorf("%w: no bucket %q, so this is no backend of etcd", recovery.ErrBadStructure, schema.Key.Name())
+		return fmt.Errorf("%w: etcd's %q bucket is missing", recovery.ErrBadStructure, schema.Key.Name())
 	}
 	return bucket.ForEach(func(key, value []byte) error {
 		record, err := decodeRecord(key, value)
@@ -41,24 +45,29 @@ func forEachRecord(tx *bolt.Tx, visit func(rawRecord) error) error {
 	})
 }
 
-// decodeRecord reads a record, whose revision stands in its key and, of a put, in its value once more (put in etcd's
+// decodeRecord decodes a record. For a put, it verifies that the revision in the key matches the one in the value (see put in etcd's
 // server/storage/mvcc/kvstore_txn.go).
 func decodeRecord(key, value []byte) (rawRecord, error) {
-	record := rawRecord{rev: mvcc.BytesToRev(key), tombstone: mvcc.IsTombstone(key), at: key, bytes: value} // panics on nonsense, see survive
+	record := rawRecord{
+		rev:         mvcc.BytesToRev(key), // panics on invalid data; see catchPanic
+		tombstone:   mvcc.IsTombstone(key),
+		bucketKey:   key,
+		bucketValue: value,
+	}
 	var err error
 	if record.kv, err = decodeKV(value); err != nil {
 		return rawRecord{}, fmt.Errorf("%w: record at revision %d/%d cannot be decoded: %w",
 			recovery.ErrBadStructure, record.rev.Main, record.rev.Sub, err)
 	}
-	// A tombstone names a key alone, and the placeholder of a bumped revision is empty (unsafeBumpBucketsRevision in etcdutl).
+	// A tombstone contains only a key, and a bump's placeholder is empty (unsafeBumpBucketsRevision in etcdutl).
 	if !record.tombstone && len(value) > 0 && record.kv.ModRevision != record.rev.Main {
-		return rawRecord{}, fmt.Errorf("%w: record at revision %d/%d says that it is of revision %d",
+		return rawRecord{}, fmt.Errorf("%w: record at revision %d/%d has the mismatched mod revision %d",
 			recovery.ErrBadStructure, record.rev.Main, record.rev.Sub, record.kv.ModRevision)
 	}
 	return record, nil
 }
 
-// decodeKV reads a mvccpb.KeyValue (api/mvccpb/kv.proto).
+// decodeKV decodes an mvccpb.KeyValue (api/mvccpb/kv.proto).
 func decodeKV(message []byte) (kv rawKV, err error) {
 	for f, err := range protofield.All(message) {
 		if err != nil {

@@ -11,25 +11,26 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestAPutIsOfTheRevisionUnderWhichItIsStored(t *testing.T) {
+func TestDecodeRecordVerifiesRevision(t *testing.T) {
 	at := func(main int64) []byte { return mvcc.RevToBytes(mvcc.Revision{Main: main, Sub: 3}, mvcc.NewRevBytes()) }
-	packed := func(kv *mvccpb.KeyValue) []byte {
+	marshal := func(kv *mvccpb.KeyValue) []byte {
 		value, err := proto.Marshal(kv)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return value
 	}
-	put := packed(&mvccpb.KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 7, Version: 3})
+	put := marshal(&mvccpb.KeyValue{Key: []byte("k"), CreateRevision: 2, ModRevision: 7, Version: 3})
 	for name, c := range map[string]struct {
-		key, value []byte
-		want       error
+		key   []byte
+		value []byte
+		want  error
 	}{
-		"its own":                   {at(7), put, nil},
-		"another one":               {at(7 | 1<<39), put, recovery.ErrBadStructure},
-		"a tombstone":               {append(at(7), 't'), packed(&mvccpb.KeyValue{Key: []byte("k")}), nil},
+		"matching revision":         {at(7), put, nil},
+		"different revision":        {at(7 | 1<<39), put, recovery.ErrBadStructure},
+		"a tombstone":               {append(at(7), 't'), marshal(&mvccpb.KeyValue{Key: []byte("k")}), nil},
 		"a placeholder":             {at(1000), nil, nil},
-		"no key and no placeholder": {at(1000), packed(&mvccpb.KeyValue{Version: 1}), recovery.ErrBadStructure},
+		"no key and no placeholder": {at(1000), marshal(&mvccpb.KeyValue{Version: 1}), recovery.ErrBadStructure},
 	} {
 		if _, err := decodeRecord(c.key, c.value); !errors.Is(err, c.want) {
 			t.Errorf("%s: got %v, want %v", name, err, c.want)

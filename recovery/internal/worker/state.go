@@ -17,14 +17,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// writeState writes what a database holds beside its keys: State as one JSON value, and a stream of leases. attached holds the
-// live keys that carry a lease.
+// writeState writes the cluster state as one JSON value and the leases as a stream. attached lists the live keys by lease ID.
 func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, contents *recovery.Contents) error {
 	state, err := stateOf(tx)
 	if err != nil {
 		return err
 	}
-	if err := readNames(tx, &state.Auth); err != nil {
+	if err := readUsersAndRoles(tx, &state.Auth); err != nil {
 		return err
 	}
 	leases, err := leasesOf(tx, attached)
@@ -52,7 +51,7 @@ func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, 
 	})
 }
 
-// leasesOf returns all leases by ID, without their keys. One that keys are attached to and that is not there has no TTL.
+// leasesOf returns all leases, sorted by ID and without their keys. A lease that keys refer to but that does not exist has a TTL of 0.
 func leasesOf(tx *bolt.Tx, attached map[int64][]ledger.Key) ([]ledger.Lease, error) {
 	var leases []ledger.Lease
 	known := map[int64]bool{}
@@ -74,8 +73,8 @@ func leasesOf(tx *bolt.Tx, attached map[int64][]ledger.Key) ([]ledger.Lease, err
 	return leases, err
 }
 
-// readNames reads as many users and roles as a State lists, in the order of their names.
-func readNames(tx *bolt.Tx, auth *ledger.Auth) error {
+// readUsersAndRoles reads up to ledger.MaxNames users and as many roles, sorted by name.
+func readUsersAndRoles(tx *bolt.Tx, auth *ledger.Auth) error {
 	err := forEachIn(tx, schema.AuthUsers.Name(), func(_, value []byte) error {
 		var stored authpb.User
 		if err := proto.Unmarshal(value, &stored); err != nil {
@@ -113,7 +112,9 @@ func roleOf(stored *authpb.Role) ledger.Role {
 	}
 	for _, p := range stored.GetKeyPermission() {
 		role.Permissions = append(role.Permissions, ledger.Permission{
-			Type: p.GetPermType().String(), Key: ledger.Key(p.GetKey()), End: ledger.Key(p.GetRangeEnd()),
+			Type: p.GetPermType().String(),
+			Key:  ledger.Key(p.GetKey()),
+			End:  ledger.Key(p.GetRangeEnd()),
 		})
 	}
 	slices.SortFunc(role.Permissions, ledger.Permission.Compare)

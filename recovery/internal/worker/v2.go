@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
-// v2Root is where the v2 store keeps the keys of users (server/etcdserver/server.go of etcd 3.5, StoreKeysPrefix).
+// v2Root is the prefix of user keys in the v2 store (StoreKeysPrefix in etcd 3.5's server/etcdserver/server.go).
 const v2Root = "/1/"
 
-// v2Keys counts the keys of the v2 API in the data directory to which a database belongs; 0 for a database that lies elsewhere. They are in
-// memory, in the newest snapshot file of the member and in its log. The number is not exact: keys can have expired.
+// v2Keys returns the number of v2 API keys in the database's data directory, or 0 if the database is not in one. etcd keeps these keys in
+// memory and persists them in the newest snapshot file and the WAL. The number is approximate, because keys may have expired.
 func v2Keys(database string) int64 {
 	if !strings.HasSuffix(filepath.ToSlash(database), "/snap/db") {
 		return 0
@@ -22,7 +22,7 @@ func v2Keys(database string) int64 {
 	snap := filepath.Dir(database)
 	keys := map[string]bool{}
 	if files, _ := filepath.Glob(filepath.Join(snap, "*.snap")); len(files) > 0 {
-		addStored(keys, files[len(files)-1]) // their names begin with term and index
+		addSnapshotKeys(keys, files[len(files)-1]) // the names start with the term and index, so the last is the newest
 	}
 	logs, _ := filepath.Glob(filepath.Join(filepath.Dir(snap), "wal", "*.wal"))
 	for _, log := range logs {
@@ -39,8 +39,8 @@ type v2Node struct {
 	Children map[string]v2Node // nil for a key
 }
 
-// addStored adds the keys of a snapshot file. One that cannot be read adds none.
-func addStored(keys map[string]bool, file string) {
+// addSnapshotKeys adds the keys in a snapshot file to keys. An unreadable file is ignored.
+func addSnapshotKeys(keys map[string]bool, file string) {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return
@@ -63,16 +63,19 @@ func addStored(keys map[string]bool, file string) {
 	add(stored.Root)
 }
 
-// applyV2Log applies the requests of the v2 API in a log. They are found by their path, which follows the method
-// (etcdserverpb.Request of etcd 3.5).
+// applyV2Log applies the v2 API requests in a WAL file to keys. It finds a request by searching for its path, which directly follows the
+// method (etcdserverpb.Request in etcd 3.5).
 func applyV2Log(keys map[string]bool, log []byte) {
-	const methodTag, longestHead = 0x12, 11 // tag, length and name of DELETE, and those of the path
+	const (
+		methodTag      = 0x12
+		maxHeaderBytes = 11 // the method's tag and length, "DELETE", and the path's tag and length
+	)
 	for {
-		at := bytes.Index(log, []byte(v2Root))
-		if at < 0 {
+		pathStart := bytes.Index(log, []byte(v2Root))
+		if pathStart < 0 {
 			return
 		}
-		for start := max(at-longestHead, 0); start < at; start++ {
+		for start := max(pathStart-maxHeaderBytes, 0); start < pathStart; start++ {
 			if log[start] != methodTag {
 				continue
 			}
@@ -92,6 +95,6 @@ func applyV2Log(keys map[string]bool, log []byte) {
 				}
 			}
 		}
-		log = log[at+len(v2Root):]
+		log = log[pathStart+len(v2Root):]
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
 	bolt "go.etcd.io/bbolt"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/server/v3/storage/schema"
@@ -22,28 +23,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// readLog reads the write-ahead log beside a database, if that is in a data directory. It finds nothing in a log that cannot be read.
-func readLog(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
-	member, inMember := strings.CutSuffix(filepath.ToSlash(source.Path), "/snap/db")
-	if !inMember {
+// readWAL inspects the WAL if the database is in a data directory. It sets source.LoggedVersion and warns about writes that are only in the
+// WAL. An unreadable WAL is ignored.
+func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
+	memberDir, inDataDir := strings.CutSuffix(filepath.ToSlash(source.Path), "/snap/db")
+	if !inDataDir {
 		return
 	}
-	dir, writes := filepath.Join(member, "wal"), 0
+	dir := filepath.Join(memberDir, "wal")
+	writes := 0
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		source.Warnings = append(source.Warnings, "this data directory has no write-ahead log (etcd's --wal-dir); if the member "+
-			"crashed, a restore loses the writes that are only in the log")
+		source.Warnings = append(source.Warnings, "the data directory has no WAL (see etcd's --wal-dir); if the member crashed, "+
+			"a restore loses the writes that are only in the WAL")
 		return
 	}
-	_ = survive(func() error { // the log is not needed for a restore
+	_ = catchPanic(func() error { // a restore does not need the WAL
 		meta := tx.Bucket(schema.Meta.Name())
 		log, err := wal.OpenForRead(lg, dir, &walpb.Snapshot{
-			Index: proto.Uint64(source.RaftIndex), Term: proto.Uint64(number(meta.Get(schema.MetaTermKeyName))),
+			Index: proto.Uint64(source.RaftIndex),
+			Term:  proto.Uint64(decodeUint64(meta.Get(schema.MetaTermKeyName))),
 		})
 		if err != nil {
 			return err
 		}
 		_, _, entries, err := log.ReadAll()
-		if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) { // the log has a snapshot record only for some entries
+		if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) { // most indexes have no snapshot record in the WAL
 			return errors.Join(err, log.Close())
 		}
 		for _, entry := range entries {
@@ -51,19 +55,19 @@ func readLog(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 			if proto.Unmarshal(entry.GetData(), &request) == nil && (request.Put != nil || request.DeleteRange != nil || request.Txn != nil) {
 				writes++
 			}
-			source.LoggedVersion = cmp.Or(versionSet(entry.GetData()), source.LoggedVersion)
+			source.LoggedVersion = cmp.Or(clusterVersionOf(entry.GetData()), source.LoggedVersion)
 		}
 		return log.Close()
 	})
 	if writes > 0 {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %d writes that are only in the write-ahead log; "+
-			"if most members still have their original data directories, start etcd on those instead", writes))
+		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %s that only the WAL contains; "+
+			"if most members still have their original data directories, start etcd on those instead", english.Plural(writes, "write", "")))
 	}
 }
 
-// versionSet returns the cluster version that an entry of the log sets; empty for any other entry. etcd 3.5 and older set it as a key of
-// the v2 API, in an etcdserverpb.Request that is the entry or its field 2.
-func versionSet(entry []byte) string {
+// clusterVersionOf returns the cluster version that a WAL entry sets, or "" for any other entry. etcd 3.5 and older set the version as a v2
+// key, with an etcdserverpb.Request that is either the entry itself or its field 2.
+func clusterVersionOf(entry []byte) string {
 	var request etcdserverpb.InternalRaftRequest
 	if proto.Unmarshal(entry, &request) == nil && request.GetClusterVersionSet() != nil {
 		return request.GetClusterVersionSet().GetVer()
@@ -76,8 +80,8 @@ func versionSet(entry []byte) string {
 	return ""
 }
 
-// number decodes a stored number; 0 if it is missing.
-func number(stored []byte) uint64 {
+// decodeUint64 decodes a big-endian integer from a bucket. It returns 0 if the value is missing or has the wrong length.
+func decodeUint64(stored []byte) uint64 {
 	if len(stored) != 8 {
 		return 0
 	}

@@ -19,14 +19,14 @@ type Request struct {
 	Peek    *PeekTask
 }
 
-// CheckTask asks for the manifest of a source, of which Kind, Path and HashSkipped are set.
+// CheckTask requests the manifest of a backup. Only Kind, Path and HashSkipped are set in Source.
 type CheckTask struct {
 	Source recovery.Source
-	// Copy is a new file for the private copy of the worker, in a folder that the parent removes whatever becomes of the worker.
+	// Copy is the path for the worker's private copy. The parent removes its directory, even if the worker crashes.
 	Copy string
-	// Digests is a new file for the RecordDigest of every record; empty for none.
+	// Digests is the path of a new file for the RecordDigest of every record. It may be empty.
 	Digests string
-	// Canary is a key whose value is the time; empty for none.
+	// Canary is a key whose value is a timestamp. It may be empty.
 	Canary string
 }
 
@@ -37,18 +37,21 @@ const RevisionBytes = 8 + 1 + 8
 // RecordDigest is the revision of a record and the SHA-256 of the whole record.
 type RecordDigest [RevisionBytes + sha256.Size]byte
 
-// ExtractTask asks for what a source holds. No copy is made.
+// ExtractTask requests the contents of a backup, which is read in place.
 type ExtractTask struct {
 	Source  recovery.Source
-	Scratch string // a folder that the parent removes
+	Scratch string // a directory that the parent removes
 	Extraction
 }
 
 // Extraction has the fields of offline.Extraction.
 type Extraction struct {
-	DigestKey                        []byte
-	History, Keyspace, Leases, State string
-	BumpedTo                         int64
+	DigestKey []byte
+	History   string
+	Keyspace  string
+	Leases    string
+	State     string
+	BumpedTo  int64
 }
 
 // Response is the message that a worker writes to its standard output before it exits. A worker that crashes writes none.
@@ -56,17 +59,17 @@ type Response struct {
 	Source   *recovery.Source
 	Contents *recovery.Contents
 	Peeked   []recovery.Source
-	// Forked answers for the two databases of a PeekTask.
+	// Forked is the result of comparing the Older and Newer databases of a PeekTask.
 	Forked bool
-	// MissingKeys answers for them if the task asks for Keys.
+	// MissingKeys is the result of that comparison if PeekTask.Keys is set.
 	MissingKeys int64
 	Failure     *Failure
 }
 
-// Failure is an error on its way from the worker to the parent.
+// Failure is the serialized form of a task's error.
 type Failure struct {
 	Path  string
-	Fault string // a name of recovery.FaultNames; empty for every other error
+	Fault string // a key of recovery.FaultNames; empty for any other error
 	Why   string
 	// NoSpace is set if a file system was full.
 	NoSpace bool
@@ -76,14 +79,14 @@ func failureOf(err error) *Failure {
 	if err == nil {
 		return nil
 	}
-	var bad *recovery.SourceError
-	if errors.As(err, &bad) {
-		return &Failure{Path: bad.Path, Fault: recovery.FaultName(bad.Fault), Why: bad.Reason()}
+	var sourceErr *recovery.SourceError
+	if errors.As(err, &sourceErr) {
+		return &Failure{Path: sourceErr.Path, Fault: recovery.FaultName(sourceErr.Fault), Why: sourceErr.Reason()}
 	}
 	return &Failure{Why: err.Error(), NoSpace: errors.Is(err, syscall.ENOSPC)}
 }
 
-// Err returns the error in the parent.
+// Err converts the failure back into an error. It returns nil if f is nil.
 func (f *Failure) Err() error {
 	if f == nil {
 		return nil
@@ -92,16 +95,16 @@ func (f *Failure) Err() error {
 		return &recovery.SourceError{Path: f.Path, Fault: fault, Why: f.Why}
 	}
 	if f.NoSpace {
-		return fmt.Errorf("%w: %s; free some, and try again", recovery.ErrNoSpace, f.Why)
+		return fmt.Errorf("%w: %s; free up space and try again", recovery.ErrNoSpace, f.Why)
 	}
 	return exitcause.ExplainLimit(errors.New(f.Why))
 }
 
-// ErrTooLong means that a message is longer than any should be.
+// ErrTooLong means that a message exceeds the size limit.
 var ErrTooLong = errors.New("message is too long")
 
-// maxMessageBytes bounds both messages. A request holds a handful of paths; an answer may name 2000 resources, and all members that a
-// cluster ever had.
+// maxMessageBytes limits the size of requests and responses. A request contains a few paths. A response may list 2000 resources and every
+// member that a cluster ever had.
 const maxMessageBytes = 16 << 20
 
 // Encode writes a Request or a Response. The format is gob, because JSON would replace the bytes of a path that are not valid UTF-8.
@@ -112,7 +115,7 @@ func Decode(in io.Reader, message any) error {
 	limited := &io.LimitedReader{R: in, N: maxMessageBytes}
 	err := gob.NewDecoder(limited).Decode(message)
 	if err != nil && limited.N == 0 {
-		return fmt.Errorf("%w: it has more than %d MiB", ErrTooLong, maxMessageBytes>>20)
+		return fmt.Errorf("%w: the limit is %d MiB", ErrTooLong, maxMessageBytes>>20)
 	}
 	return err
 }

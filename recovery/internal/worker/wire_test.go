@@ -12,27 +12,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A cluster whose machines are replaced and never repaired comes to know tens of thousands of members.
-func TestAnAnswerMayNameManyMembers(t *testing.T) {
-	said := Response{Source: &recovery.Source{Path: "backup.db"}}
+// A cluster whose machines are replaced rather than repaired can accumulate tens of thousands of members.
+func TestResponseWithManyMembers(t *testing.T) {
+	sent := Response{Source: &recovery.Source{Path: "backup.db"}}
 	for id := range identity.MemberID(100_000) {
-		said.Source.Members = append(said.Source.Members, ledger.MemberSeat{ID: 1<<63 + id})
+		sent.Source.Members = append(sent.Source.Members, ledger.MemberSeat{ID: 1<<63 + id})
 	}
-	var heard Response
-	if err := Decode(encoded(t, said), &heard); err != nil || !reflect.DeepEqual(heard, said) {
-		t.Errorf("got %v", err)
+	var received Response
+	if err := Decode(encoded(t, sent), &received); err != nil || !reflect.DeepEqual(received, sent) {
+		t.Errorf("got error %v or a different response, want an identical response", err)
 	}
 }
 
-func TestAMessageThatIsCutIsNotCalledTooLong(t *testing.T) {
-	var heard Response
+func TestDecodeDistinguishesTruncatedFromTooLong(t *testing.T) {
+	var received Response
 	truncated := encoded(t, Response{Forked: true})
 	truncated.Truncate(truncated.Len() - 1)
-	if err := Decode(truncated, &heard); err == nil || errors.Is(err, ErrTooLong) {
-		t.Errorf("got %v", err)
+	if err := Decode(truncated, &received); err == nil || errors.Is(err, ErrTooLong) {
+		t.Errorf("got %v, want an error other than ErrTooLong", err)
 	}
 	long := Response{Failure: &Failure{Why: strings.Repeat(" ", maxMessageBytes)}}
-	if err := Decode(encoded(t, long), &heard); !errors.Is(err, ErrTooLong) {
+	if err := Decode(encoded(t, long), &received); !errors.Is(err, ErrTooLong) {
 		t.Errorf("got %v, want ErrTooLong", err)
 	}
 }

@@ -1,5 +1,5 @@
-// Package worker is the side of the worker process: it opens databases and logs, on copies that are its own. With recovery/dataset it
-// is the only importer of etcd's server module and of bbolt. Request and Response are the messages between worker and parent.
+// Package worker implements the worker process, which opens untrusted databases and WALs so that a crash does not affect the parent
+// process. The parent sends one Request and receives one Response.
 package worker
 
 import (
@@ -11,14 +11,14 @@ import (
 	"go.uber.org/zap/zapcore"
 )
 
-// Answer does what offline.Serve promises.
-func Answer(stdin io.Reader, stdout, stderr io.Writer) error {
+// Serve implements offline.Serve.
+func Serve(stdin io.Reader, stdout, stderr io.Writer) error {
 	var req Request
 	if err := Decode(stdin, &req); err != nil {
 		return fmt.Errorf("read request: %w", err)
 	}
-	go EndWith(stdin)
-	resp, err := do(req, newLogger(stderr))
+	go ExitOnEOF(stdin)
+	resp, err := handle(req, newLogger(stderr))
 	resp.Failure = failureOf(err)
 	if err := Encode(stdout, resp); err != nil {
 		return fmt.Errorf("write response: %w", err)
@@ -26,14 +26,14 @@ func Answer(stdin io.Reader, stdout, stderr io.Writer) error {
 	return nil
 }
 
-// EndWith ends this process when the parent has ended, which closes the standard input.
-func EndWith(stdin io.Reader) {
+// ExitOnEOF exits the process when stdin is closed, which happens when the parent exits.
+func ExitOnEOF(stdin io.Reader) {
 	_, _ = io.Copy(io.Discard, stdin)
 	os.Exit(1)
 }
 
-// newLogger makes the logger that etcd's libraries get; without one they exit on Fatal without a word. Fatal panics
-// instead of exiting, so that the reason reaches the response where it can.
+// newLogger returns the logger for etcd's libraries, which would otherwise exit silently on a fatal error. Fatal panics instead of exiting,
+// so that the reason can be included in the response.
 func newLogger(w io.Writer) *zap.Logger {
 	config := zap.NewProductionEncoderConfig()
 	config.TimeKey = zapcore.OmitKey
@@ -41,8 +41,8 @@ func newLogger(w io.Writer) *zap.Logger {
 	return zap.New(core, zap.WithFatalHook(zapcore.WriteThenPanic))
 }
 
-// do does one request.
-func do(req Request, lg *zap.Logger) (Response, error) {
+// handle performs the task in a request.
+func handle(req Request, lg *zap.Logger) (Response, error) {
 	switch {
 	case req.Check != nil:
 		source, err := check(*req.Check, lg)
@@ -53,6 +53,6 @@ func do(req Request, lg *zap.Logger) (Response, error) {
 	case req.Peek != nil:
 		return peek(*req.Peek)
 	default:
-		return Response{}, fmt.Errorf("serve: the request holds no task")
+		return Response{}, fmt.Errorf("serve: the request contains no task")
 	}
 }

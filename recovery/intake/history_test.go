@@ -1,0 +1,88 @@
+package intake
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"go.etcd.io/etcd/etcdutl/v3/snapshot"
+	"go.uber.org/zap"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
+)
+
+// saved performs the given number of writes and returns a snapshot.
+func saved(t *testing.T, ctx context.Context, server *recoverytest.Server, writes int, value string) []byte {
+	t.Helper()
+	for i := range writes {
+		if _, err := server.Client.Put(ctx, fmt.Sprintf("key/%d", i), value); err != nil {
+			t.Fatal(err)
+		}
+	}
+	path := filepath.Join(t.TempDir(), "saved")
+	recoverytest.SaveSnapshot(t, ctx, server.Client, path)
+	return recoverytest.ReadAll(t, path)
+}
+
+// restored starts a single-member cluster from a snapshot.
+func restored(t *testing.T, ctx context.Context, data []byte, layout harness.Layout) *recoverytest.Server {
+	t.Helper()
+	path := filepath.Join(t.TempDir(), "snapshot")
+	dir := filepath.Join(t.TempDir(), "data")
+	seat := layout.Seats[0]
+	err := os.WriteFile(path, data, 0o600)
+	if err == nil {
+		err = snapshot.NewV3(zap.NewNop()).Restore(snapshot.RestoreConfig{
+			SnapshotPath: path, Name: seat.Name, OutputDataDir: dir, PeerURLs: []string{seat.PeerURL},
+			InitialCluster: layout.InitialCluster(), InitialClusterToken: string(layout.Token),
+		})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := recoverytest.Start(t, dir, seat, layout.InitialCluster())
+	server.AwaitReady(t, ctx)
+	return server
+}
+
+// history contains the backups of several clusters.
+type history struct {
+	day               [5][]byte // one cluster, with more revisions each day; the last day only changes users
+	again, anew, more []byte    // a cluster restored from the first day, with the old token and with a new one
+	wiped             []byte    // a cluster started without data, with the first one's names, addresses and token
+	unrelated         []byte    // an unrelated cluster
+	twin              []byte    // an unrelated cluster with the first one's names, addresses and token
+}
+
+func historyOf(t *testing.T, ctx context.Context) (h history) {
+	t.Helper()
+	server, layout := recoverytest.StartSingle(t, ctx)
+	for i := range 4 {
+		h.day[i] = saved(t, ctx, server, 5*(i+1), fmt.Sprint("day ", i))
+	}
+	if _, err := server.Client.UserAdd(ctx, "leaver", "password"); err != nil {
+		t.Fatal(err)
+	}
+	h.day[4] = saved(t, ctx, server, 0, "")
+	server.Stop()
+	wiped := recoverytest.Start(t, t.TempDir(), layout.Seats[0], layout.InitialCluster())
+	wiped.AwaitReady(t, ctx)
+	h.wiped = saved(t, ctx, wiped, 0, "")
+	h.twin = saved(t, ctx, wiped, 30, "twin")
+	wiped.Stop()
+	again := restored(t, ctx, h.day[0], layout)
+	h.again = saved(t, ctx, again, 3, "again")
+	again.Stop()
+	layout.Token = "another"
+	anew := restored(t, ctx, h.day[0], layout)
+	h.anew = saved(t, ctx, anew, 3, "anew")
+	h.more = saved(t, ctx, anew, 90, "anew")
+	anew.Stop()
+	stranger, _ := recoverytest.StartSingle(t, ctx)
+	h.unrelated = saved(t, ctx, stranger, 2, "strange")
+	stranger.Stop()
+	return h
+}
