@@ -7,20 +7,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestASmallBumpOfKubernetesIsNamed(t *testing.T) {
+func TestKubernetesAdviceWarnsAboutSmallBump(t *testing.T) {
 	for _, done := range []bool{false, true} {
 		if got := KubernetesAdvice(100, done, 0); len(got) != 1 || !strings.Contains(got[0], "if more than 100 revisions") {
-			t.Errorf("restored %t: %q", done, got)
+			t.Errorf("done = %t: got %q, want one warning about 100 revisions", done, got)
 		}
 		if got := KubernetesAdvice(recovery.UsualBump, done, 11); len(got) != 0 {
-			t.Errorf("restored %t with the usual bump: %q", done, got)
+			t.Errorf("done = %t: got %q, want no advice for the usual bump", done, got)
 		}
 	}
 }
 
-// TestABumpExceedsAnEarlierOne is about a running cluster that was itself restored with a bump.
-func TestABumpExceedsAnEarlierOne(t *testing.T) {
+// The running cluster may itself have been restored with a bump.
+func TestKubernetesAdviceExceedsEarlierBump(t *testing.T) {
 	if got := KubernetesAdvice(0, false, recovery.UsualBump+11); len(got) != 1 || !strings.Contains(got[0], "--bump-revision 2000000000") {
-		t.Errorf("%q", got)
+		t.Errorf("got %q, want a bump of 2000000000", got)
 	}
 }

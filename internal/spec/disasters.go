@@ -8,12 +8,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// Disaster is one row of the list of disasters, which rehearsals and scenarios share.
+// Disaster is a predefined failure scenario, shared by rehearsals and the scenario tests.
 type Disaster struct {
-	Name string // of --disaster
-	Text string // says what happens
-	// Members is the size of the cluster, 3 if 0. Fault, Lose, During and RestoreMembers are those of a Spec.
-	Members        int
+	Name string // the value of --disaster
+	Text string // a one-line description
+	// Members is the cluster size. The default is 3.
+	Members int
+	// Fault, Lose, During and RestoreMembers set the Spec fields with the same names.
 	Fault          string
 	Lose           faults.Target
 	During         Moment
@@ -21,53 +22,62 @@ type Disaster struct {
 	Variation      Variation
 }
 
-// Variation is what makes the recovery harder than the fault alone. Most of them need a backup command.
+// Variation is a complication that a disaster adds to its fault.
 type Variation string
 
 // The variations.
 const (
 	NoVariation   Variation = ""
-	CutBackup     Variation = "cut"     // two backups are whole, and a third could not be written to its end
-	DamagedBackup Variation = "damaged" // a later backup has other bytes than were written
-	RestoredTwice Variation = "again"   // the restored cluster loses all keys and its members, and is restored once more
-	OldReturns    Variation = "returns" // a member that died starts again before the restore
+	CutBackup     Variation = "cut"     // two backups are complete, and a third is truncated
+	DamagedBackup Variation = "damaged" // the newest backup is corrupt
+	RestoredTwice Variation = "again"   // the restored cluster loses all keys and its members, and is restored again
+	OldReturns    Variation = "returns" // a dead member restarts before the restore
 )
 
-// needsBackups tells whether the variation changes the backups of the user's program.
+// needsBackups reports whether the variation modifies backups taken by the user's backup command.
 func (v Variation) needsBackups() bool { return v == CutBackup || v == DamagedBackup }
 
-// Disasters returns the list.
+// Disasters returns all predefined disasters.
 func Disasters() []Disaster {
 	return []Disaster{
 		{Name: "quorum-killed", Text: "2 of 3 members are killed", Fault: "kill", Lose: faults.Quorum},
 		{Name: "all-killed", Text: "all members are killed", Fault: "kill", Lose: faults.All},
-		{Name: "all-stopped", Text: "all members are stopped in order", Fault: "stop", Lose: faults.All},
-		{Name: "rolling-kill", Text: "members are killed one after the other", Fault: "roll", Lose: faults.Quorum},
+		{Name: "all-stopped", Text: "all members are shut down gracefully", Fault: "stop", Lose: faults.All},
+		{Name: "rolling-kill", Text: "members are killed one at a time", Fault: "roll", Lose: faults.Quorum},
 		{Name: "quorum-wiped", Text: "2 of 3 machines are lost with their data", Fault: "wipe", Lose: faults.Quorum},
 		{Name: "all-wiped", Text: "all machines are lost with their data", Fault: "wipe", Lose: faults.All},
 		{Name: "power-lost", Text: "all machines lose power", Fault: "lose-power", Lose: faults.All},
-		{Name: "quorum-frozen", Text: "2 of 3 members hang, and can wake up", Fault: "pause", Lose: faults.Quorum},
+		{Name: "quorum-frozen", Text: "2 of 3 members hang and may resume", Fault: "pause", Lose: faults.Quorum},
 		{Name: "defragmenting", Text: "members are killed during a defragmentation", Fault: "kill", Lose: faults.All, During: Defragmentation},
 		{Name: "one-member", Text: "the only member is lost with its data", Members: 1, Fault: "wipe", Lose: faults.All},
 		{Name: "five-members", Text: "3 of 5 members are killed", Members: 5, Fault: "kill", Lose: faults.Quorum},
 		{Name: "other-size", Text: "a cluster of 3 is restored with 5 members", Fault: "kill", Lose: faults.Quorum, RestoreMembers: 5},
-		{Name: "old-returns", Text: "a dead member starts again before the restore", Fault: "kill", Lose: faults.All, Variation: OldReturns},
+		{Name: "old-returns", Text: "a dead member restarts before the restore", Fault: "kill", Lose: faults.All, Variation: OldReturns},
 		{
-			Name: "second-restore", Text: "the restored cluster loses all keys and is restored again",
-			Fault: "kill", Lose: faults.Quorum, Variation: RestoredTwice,
+			Name:      "second-restore",
+			Text:      "the restored cluster loses all keys and is restored again",
+			Fault:     "kill",
+			Lose:      faults.Quorum,
+			Variation: RestoredTwice,
 		},
 		{
-			Name: "cut-backup", Text: "the third backup breaks off half-way, those before it are whole",
-			Fault: "kill", Lose: faults.Quorum, Variation: CutBackup,
+			Name:      "cut-backup",
+			Text:      "the third backup is truncated, but the first two are intact",
+			Fault:     "kill",
+			Lose:      faults.Quorum,
+			Variation: CutBackup,
 		},
 		{
-			Name: "damaged-backup", Text: "the newest backup is damaged, the one before it is whole",
-			Fault: "kill", Lose: faults.Quorum, Variation: DamagedBackup,
+			Name:      "damaged-backup",
+			Text:      "the newest backup is corrupt, but the previous one is intact",
+			Fault:     "kill",
+			Lose:      faults.Quorum,
+			Variation: DamagedBackup,
 		},
 	}
 }
 
-// FindDisaster returns the disaster of this name.
+// FindDisaster returns the disaster with the given name, or an error wrapping ErrUsage.
 func FindDisaster(name string) (Disaster, error) {
 	var names []string
 	for _, d := range Disasters() {
@@ -76,23 +86,27 @@ func FindDisaster(name string) (Disaster, error) {
 		}
 		names = append(names, d.Name)
 	}
-	return Disaster{}, fmt.Errorf("%w: unknown disaster %q: choose one of %s", ErrUsage, name, strings.Join(names, ", "))
+	return Disaster{}, fmt.Errorf("%w: unknown disaster %q; choose one of %s", ErrUsage, name, strings.Join(names, ", "))
 }
 
-// In returns the spec with this disaster in place of its own.
+// In returns a copy of s with the disaster applied.
 func (d Disaster) In(s Spec) Spec {
-	s.Disaster, s.Members = d.Name, cmp.Or(d.Members, 3)
-	s.Fault, s.Lose, s.During, s.RestoreMembers = d.Fault, d.Lose, d.During, d.RestoreMembers
+	s.Disaster = d.Name
+	s.Members = cmp.Or(d.Members, 3)
+	s.Fault = d.Fault
+	s.Lose = d.Lose
+	s.During = d.During
+	s.RestoreMembers = d.RestoreMembers
 	return s
 }
 
-// Variation returns that of the disaster; NoVariation if the spec names none.
+// Variation returns the variation of the spec's disaster, or NoVariation if the spec has no disaster.
 func (s Spec) Variation() Variation {
-	d, _ := FindDisaster(s.Disaster) // an unknown one is empty
+	d, _ := FindDisaster(s.Disaster) // an unknown name yields the zero Disaster
 	return d.Variation
 }
 
-// Skip returns why the disaster is not possible with the programs of the user; empty if it is.
+// Skip returns the reason why the disaster cannot be tested with the spec's commands, or "" if it can.
 func (d Disaster) Skip(s Spec) string {
 	if d.Variation.needsBackups() && s.BackupCommand == "" {
 		return "needs --backup-command"

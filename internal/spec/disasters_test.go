@@ -13,7 +13,9 @@ func TestEveryDisasterIsPossibleAndDocumented(t *testing.T) {
 	}
 	for _, d := range Disasters() {
 		s := DefaultSpec()
-		s.Runbook, s.BackupCommand, s.Backup = "restore.sh", "save.sh", Before
+		s.Runbook = "restore.sh"
+		s.BackupCommand = "save.sh"
+		s.Backup = Before
 		if err := d.In(s).Check(); err != nil {
 			t.Errorf("%s: %v", d.Name, err)
 		}
@@ -22,10 +24,10 @@ func TestEveryDisasterIsPossibleAndDocumented(t *testing.T) {
 		}
 		s.BackupCommand = ""
 		if needs := d.Skip(s) != ""; needs != (d.Variation == CutBackup || d.Variation == DamagedBackup) {
-			t.Errorf("%s is skipped without a backup command: %t", d.Name, needs)
+			t.Errorf("%s without a backup command: got skipped = %t, want %t", d.Name, needs, !needs)
 		}
 	}
 	if _, err := FindDisaster("flood"); err == nil || !strings.Contains(err.Error(), "quorum-killed") {
-		t.Errorf("an unknown disaster: %v", err)
+		t.Errorf("got %v, want an error that lists the disasters", err)
 	}
 }

@@ -30,7 +30,8 @@ type distribution struct {
 //     cluster state".
 //   - Talos: the disaster recovery guide, and siderolabs/talos#13655 for the ETCD partition.
 func distributions() []distribution {
-	const kubernetes, k3s = "/etc/kubernetes/pki/etcd/", "/var/lib/rancher/k3s/server/tls/etcd/"
+	const kubernetes = "/etc/kubernetes/pki/etcd/"
+	const k3s = "/var/lib/rancher/k3s/server/tls/etcd/"
 	return []distribution{
 		{Name: "plain", Ctl: "etcdctl"},
 		{
@@ -57,8 +58,8 @@ func distributions() []distribution {
 
 // Distributions returns the values of --for.
 func Distributions() (names []string) {
-	for _, one := range distributions() {
-		names = append(names, one.Name)
+	for _, d := range distributions() {
+		names = append(names, d.Name)
 	}
 	return names
 }
@@ -70,7 +71,7 @@ func distributionOf(source recovery.Source) distribution {
 
 // step is one step of a runbook.
 type step struct {
-	// Command has the title, and self-contained commands for programs that read the steps as JSON.
+	// Command contains the title, and self-contained commands for tools that read the steps as JSON.
 	Command
 	// script is the bash code that performs the step on one host. A step without any is left to the user.
 	script []string
@@ -90,8 +91,8 @@ func templateLines(name string) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 }
 
-// loadSteps reads the steps in the template NAME.txt and fills in the placeholders in braces. Empty lines separate the steps. A line is part
-// of the title unless it has one of these prefixes:
+// loadSteps reads the steps in the template NAME.txt and fills in the placeholders in braces. Empty lines separate the steps. A line is
+// part of the title unless it has one of these prefixes:
 //
 //	"$ "  a command
 //	"| "  a line of the script

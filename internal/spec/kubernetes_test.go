@@ -6,10 +6,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestThePrefixIsReadAsKubernetesReadsIt(t *testing.T) {
+func TestPrefixInNormalizesPrefix(t *testing.T) {
 	for given, want := range map[string]string{"kubernetes.io": "/kubernetes.io", "/registry/": "/registry", "/a": "/a"} {
 		if got, err := (Kubernetes{Prefix: given}).PrefixIn(&recovery.Kubernetes{}); got != want || err != nil {
-			t.Errorf("%s: got %q, %v", given, got, err)
+			t.Errorf("%s: got %q, %v; want %q", given, got, err, want)
 		}
 	}
 }

@@ -10,36 +10,36 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// StepsByHand lists the steps that a restore of the source takes beside the restore commands and a plain start of etcd. A drill sets the
-// quota and disarms alarms itself, so its result holds only for a restore that does the same.
+// StepsByHand returns the manual steps that restoring the backup requires in addition to the restore commands and starting etcd. A drill
+// sets the quota and disarms alarms itself, so its result applies only to a restore that does the same.
 func StepsByHand(source recovery.Source) []report.ExtraStep {
 	var steps []report.ExtraStep
 	switch {
-	case source.ServerToken: // the keys that it encrypts include those of the EncryptionConfiguration
+	case source.ServerToken: // the token also protects the EncryptionConfiguration's keys
 		steps = append(steps, report.ExtraStep{
 			Have: "the server token",
 			Why: "k3s and RKE2 encrypt their CA keys in etcd with it. " +
-				"It is the file server/token below /var/lib/rancher/k3s or /var/lib/rancher/rke2 on a server.",
+				"It is in the file server/token under /var/lib/rancher/k3s or /var/lib/rancher/rke2 on a server.",
 		})
 	case source.Encrypted:
 		steps = append(steps, report.ExtraStep{
-			Have: "the EncryptionConfiguration of the API server",
+			Have: "the API server's EncryptionConfiguration",
 			Why:  "The backup contains encrypted objects, and the API server cannot read them without its key, which may be in a KMS.",
 		})
 	}
 	if source.AuthEnabled {
 		steps = append(steps, report.ExtraStep{
 			Have: rootLogin,
-			Why:  "Authentication is enabled, and a restore brings back the passwords of the time of the backup. They were not tested.",
+			Why:  "Authentication is enabled, and a restore reverts passwords to those in the backup. The passwords were not tested.",
 		})
 	}
 	if flag := QuotaFlag(source); flag != "" {
 		steps = append(steps, report.ExtraStep{
 			Flag: flag,
-			Why:  fmt.Sprintf("The backup has %d MiB, and etcd refuses writes at 2048 MiB by default.", source.SizeBytes>>20),
+			Why:  fmt.Sprintf("The backup is %d MiB, and by default etcd rejects writes once its database reaches 2048 MiB.", source.SizeBytes>>20),
 		})
 	}
-	raised := func(alarm string) bool {
+	hasAlarm := func(alarm string) bool {
 		return slices.ContainsFunc(source.Alarms, func(a ledger.Alarm) bool { return a.Type == alarm })
 	}
 	if len(source.Alarms) == 0 {
@@ -47,19 +47,19 @@ func StepsByHand(source recovery.Source) []report.ExtraStep {
 	}
 	disarm := report.ExtraStep{
 		Run: ctl(source, disarmAlarms),
-		Why: "The backup contains an alarm, and the restored cluster refuses writes until it is disarmed.",
+		Why: "The backup contains an alarm, and the restored cluster rejects writes until it is disarmed.",
 	}
-	if raised("NOSPACE") {
-		disarm.Why += fmt.Sprintf(" NOSPACE returns if --quota-backend-bytes is not above %d.", source.SizeBytes)
+	if hasAlarm("NOSPACE") {
+		disarm.Why += fmt.Sprintf(" NOSPACE is raised again unless --quota-backend-bytes exceeds %d.", source.SizeBytes)
 	}
-	if raised("CORRUPT") {
-		disarm.Why += " CORRUPT means that members of the old cluster held different data: compare backups of several members."
+	if hasAlarm("CORRUPT") {
+		disarm.Why += " CORRUPT means that members of the old cluster had different data. Compare backups from several members."
 	}
 	return append(steps, disarm)
 }
 
-// StepsLeft lists the extra steps that are left when a cluster with the users of the source was read, which took a login. alarmed tells
-// whether it has an alarm.
+// StepsLeft returns the steps of StepsByHand that still apply to a restored cluster that was read successfully. Reading it has already
+// proved that the login works. alarmed reports whether the cluster has an active alarm.
 func StepsLeft(source recovery.Source, alarmed bool) []report.ExtraStep {
 	return slices.DeleteFunc(StepsByHand(source), func(step report.ExtraStep) bool {
 		return step.Have == rootLogin || !alarmed && step.Run == ctl(source, disarmAlarms)
@@ -67,27 +67,27 @@ func StepsLeft(source recovery.Source, alarmed bool) []report.ExtraStep {
 }
 
 const (
-	rootLogin    = "the password or a client certificate of the user root"
+	rootLogin    = "the root user's password or client certificate"
 	disarmAlarms = "alarm disarm"
 )
 
-// ctl returns an etcdctl command for a cluster that was restored from the source.
+// ctl returns an etcdctl command for a cluster restored from the backup.
 func ctl(source recovery.Source, command string) string {
-	program := distributionOf(source).Ctl
-	https := func(m ledger.MemberSeat) bool { return strings.HasPrefix(strings.Join(m.PeerURLs, ""), "https:") }
-	if program == "etcdctl" && slices.ContainsFunc(source.Members, https) {
-		program += " --cacert CA --cert CERT --key KEY"
+	prefix := distributionOf(source).Ctl
+	usesTLS := func(m ledger.MemberSeat) bool { return strings.HasPrefix(strings.Join(m.PeerURLs, ""), "https:") }
+	if prefix == "etcdctl" && slices.ContainsFunc(source.Members, usesTLS) {
+		prefix += " --cacert CA --cert CERT --key KEY"
 	}
 	if source.AuthEnabled {
-		program += " --user root"
+		prefix += " --user root"
 	}
-	return program + " " + command
+	return prefix + " " + command
 }
 
-// defaultQuota is etcd's own (server/storage/quota.go, DefaultQuotaBytes).
+// defaultQuota is etcd's default backend quota (server/storage/quota.go, DefaultQuotaBytes).
 const defaultQuota = 2 << 30
 
-// QuotaFlag returns a quota of twice the size of the source if etcd's default is too small or nearly so; else it is empty.
+// QuotaFlag returns a flag that sets the quota to twice the backup's size, or "" if the backup is below 90% of the default quota.
 func QuotaFlag(source recovery.Source) string {
 	if source.SizeBytes < defaultQuota/10*9 {
 		return ""

@@ -10,10 +10,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// RestoreOptions returns the options of a plan with a source.
+// RestoreOptions returns the plan options for restoring a backup as the spec describes.
 func RestoreOptions(spec Spec, places harness.Placer, version string) ([]recovery.PlanOption, error) {
 	opts := []recovery.PlanOption{
-		recovery.WithDataDir(RestoredDir), recovery.WithPlaces(places), recovery.WithVersion(version),
+		recovery.WithDataDir(RestoredDir),
+		recovery.WithPlaces(places),
+		recovery.WithVersion(version),
 		recovery.WithBump(spec.BumpRevision),
 	}
 	if spec.SeparateWAL {
@@ -59,14 +61,14 @@ func commandsAfterStart(source recovery.Source) []string {
 	return lines
 }
 
-// RestoredDir is a new data directory beside the old one, because etcdutl refuses a directory with files, and the old one is still
-// evidence.
+// RestoredDir returns the data directory for a restored member. It differs from the old one, because etcdutl rejects a non-empty directory
+// and the old data is still needed as evidence.
 func RestoredDir(member string) string { return member + "-restored.etcd" }
 
-// restoredWAL is the folder for the write-ahead log of a restored member, if it is separate.
+// restoredWAL returns the separate WAL directory of a restored member.
 func restoredWAL(member string) string { return harness.Place{DataDir: RestoredDir(member)}.WALDir() }
 
-// StorageOf returns the storage version of this release; empty before 3.6.
+// StorageOf returns the storage version of an etcd release, or "" for releases before 3.6.
 func StorageOf(version string) string {
 	minor := semver.MajorMinor("v" + version)
 	if minor == "" || semver.Compare(minor, "v3.6") < 0 {

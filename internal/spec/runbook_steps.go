@@ -133,7 +133,7 @@ func (p procedure) steps() []step {
 	return append(steps, loadSteps("compare", placeholders)...)
 }
 
-// commands returns the procedure for programs.
+// commands returns the procedure as a list of steps for JSON output and other tools.
 func (p procedure) commands() []Command {
 	var commands []Command
 	for _, note := range p.notes() {
@@ -159,7 +159,8 @@ func (p procedure) commands() []Command {
 // restores returns a command for each member that restores the backup and then swaps it in. Running it again fails without changing
 // anything, because etcdutl refuses a staging directory that is not empty.
 func (p procedure) restores() []string {
-	swap := fmt.Sprintf(" && touch %[1]s/ready && if [ -e %[2]s/member ]; then mv -T %[2]s/member %[3]s; fi && mv -T %[1]s/member %[2]s/member",
+	swap := fmt.Sprintf(" && touch %[1]s/ready && if [ -e %[2]s/member ]; then mv -T %[2]s/member %[3]s; fi"+
+		" && mv -T %[1]s/member %[2]s/member",
 		shell.Path(p.stagingDir()), shell.Path(p.DataDir), shell.Path(p.oldDataDir()))
 	commands := p.plan.Commands()
 	for i, member := range p.plan.Members {

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 )
 
-// TestMembersWithoutNamesOfTheirOwnCanBeNamed is about etcd's --name, which nothing forces to be unique.
-func TestMembersWithoutNamesOfTheirOwnCanBeNamed(t *testing.T) {
+// etcd does not require --name to be unique.
+func TestRunbookRejectsInvalidMemberNames(t *testing.T) {
 	source := recovery.Source{Kind: recovery.SavedSnapshot, Path: "backup.db", SHA256: "00", SizeBytes: 1, RestorePoint: 2, Keys: 1}
 	for _, names := range [][]string{{"default", "default"}, {"node 1", "node 2"}} {
 		seats := []harness.Seat{{Name: names[0], PeerURL: "http://a:2380"}, {Name: names[1], PeerURL: "http://b:2380"}}

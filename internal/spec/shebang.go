@@ -62,7 +62,7 @@ func checkEnv(args []string, samePath bool) error {
 		switch {
 		case strings.HasPrefix(arg, "-"), strings.HasPrefix(arg, "PATH="), strings.ContainsAny(arg, `"'$\#`):
 			return nil
-		case arg == "", variable.MatchString(arg):
+		case arg == "", assignmentPattern.MatchString(arg):
 			continue
 		}
 		if _, err := exec.LookPath(arg); samePath && err != nil && !errors.Is(err, exec.ErrDot) {

@@ -15,11 +15,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// RunbookProgram is ProgramOf for --runbook.
+// RunbookProgram calls ProgramOf for the --runbook flag.
 func RunbookProgram(runbook string) ([]string, error) { return ProgramOf("--runbook", runbook) }
 
 // ProgramOf returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
-// arguments. If it cannot run, the error gives the reason and the remedy.
+// arguments. If it cannot be run, the error states the problem and the remedy.
 func ProgramOf(flag, command string) ([]string, error) {
 	words, err := resolveCommand(command)
 	if err != nil {
@@ -50,14 +50,14 @@ func resolveCommand(command string) ([]string, error) {
 	return commandLine(nil, command)
 }
 
-func notExecutable(program string) error {
-	return fmt.Errorf("%[1]s is not executable; run chmod +x %[1]s", recovery.QuotePath(program))
+func notExecutable(executable string) error {
+	return fmt.Errorf("%[1]s is not executable; run chmod +x %[1]s", recovery.QuotePath(executable))
 }
 
-// commandLine returns the words that run a program with these variable assignments and arguments. A script without a #! line runs in
-// /bin/sh, because the kernel would not run it.
-func commandLine(assignments []string, program string, args ...string) ([]string, error) {
-	path, err := filepath.Abs(program)
+// commandLine returns the words that run an executable with the given variable assignments and arguments. A script without a #! line runs
+// in /bin/sh, because the kernel would not run it.
+func commandLine(assignments []string, executable string, args ...string) ([]string, error) {
+	path, err := filepath.Abs(executable)
 	if err != nil {
 		return nil, err
 	}
@@ -69,8 +69,8 @@ func commandLine(assignments []string, program string, args ...string) ([]string
 	first, _, _ := strings.Cut(head, "\n")
 	if isBinary := strings.Contains(first, "\x00") && !isUTF16(head); !isBinary {
 		setsPath := slices.ContainsFunc(assignments, func(a string) bool { return strings.HasPrefix(a, "PATH=") })
-		if err := checkScript(program, head, !setsPath); err != nil {
-			return nil, fmt.Errorf("%s: %w", recovery.QuotePath(program), err)
+		if err := checkScript(executable, head, !setsPath); err != nil {
+			return nil, fmt.Errorf("%s: %w", recovery.QuotePath(executable), err)
 		}
 		if !strings.HasPrefix(head, "#!") {
 			words = append([]string{"/bin/sh"}, words...)
@@ -88,13 +88,13 @@ func readHead(path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer file.Close() //nolint:errcheck // only read
+	defer file.Close() //nolint:errcheck // read-only file
 	head, err := io.ReadAll(io.LimitReader(file, 4096))
 	return string(head), err
 }
 
-// variable matches a shell's variable assignment.
-var variable = regexp.MustCompile(`^[A-Za-z_]\w*=`)
+// assignmentPattern matches a shell variable assignment.
+var assignmentPattern = regexp.MustCompile(`^[A-Za-z_]\w*=`)
 
 // splitCommand resolves a command that is not the name of a file.
 func splitCommand(command string) ([]string, error) {
@@ -103,14 +103,14 @@ func splitCommand(command string) ([]string, error) {
 		return nil, errors.New("only plain arguments are supported; put quotes, variables and pipes into a script")
 	}
 	var assignments []string
-	for len(words) > 0 && variable.MatchString(words[0]) {
+	for len(words) > 0 && assignmentPattern.MatchString(words[0]) {
 		assignments = append(assignments, words[0])
 		words = words[1:]
 	}
 	if len(words) == 0 {
 		return nil, errors.New("no command is specified")
 	}
-	program, err := exec.LookPath(words[0])
+	executable, err := exec.LookPath(words[0])
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return nil, notExecutable(words[0])
@@ -119,5 +119,5 @@ func splitCommand(command string) ([]string, error) {
 	case err != nil:
 		return nil, fmt.Errorf("no such file, and no such command in $PATH: %s", recovery.Quote(words[0]))
 	}
-	return commandLine(assignments, program, words[1:]...)
+	return commandLine(assignments, executable, words[1:]...)
 }

@@ -8,12 +8,12 @@ import (
 	"testing"
 )
 
-func TestARunbookThatCannotRunIsRefused(t *testing.T) {
+func TestRunbookProgram(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	write := func(name, text string) string {
 		path := filepath.Join(dir, name)
-		if err := os.WriteFile(path, []byte(text), 0o700); err != nil { //nolint:gosec // it is a program
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil { //nolint:gosec // the script must be executable
 			t.Fatal(err)
 		}
 		return path
@@ -27,7 +27,7 @@ func TestARunbookThatCannotRunIsRefused(t *testing.T) {
 	write("restore.yml", "- hosts: all\n")
 	for name, c := range map[string]struct {
 		runbook string
-		args    []string // after the program
+		args    []string // expected arguments after the executable
 		refused string
 	}{
 		"script":             {runbook: "good.sh", args: []string{}},
@@ -37,7 +37,7 @@ func TestARunbookThatCannotRunIsRefused(t *testing.T) {
 		"a shell's variable": {runbook: "BACKUP=a ./good.sh restore.yml", args: []string{"BACKUP=a", good, "restore.yml"}},
 		"variable, missing":  {runbook: "BACKUP=a ./missing.sh", refused: "no such file: ./missing.sh"},
 		"variable alone":     {runbook: "BACKUP=a", refused: "no command"},
-		"folder":             {runbook: dir, refused: "is a directory"},
+		"directory":          {runbook: dir, refused: "is a directory"},
 		"not executable":     {runbook: "./plain.sh --fast", refused: "chmod +x ./plain.sh"},
 		"Windows, arguments": {runbook: "./crlf.sh --fast", refused: "CRLF"},
 		"Windows":            {runbook: write("crlf.sh", strings.ReplaceAll(script, "\n", "\r\n")), refused: "CRLF"},
@@ -50,18 +50,18 @@ func TestARunbookThatCannotRunIsRefused(t *testing.T) {
 		switch {
 		case c.refused != "":
 			if err == nil || !strings.Contains(err.Error(), c.refused) {
-				t.Errorf("%s: %q, %v", name, got, err)
+				t.Errorf("%s: got %q, %v; want an error with %q", name, got, err, c.refused)
 			}
 		case err != nil || !slices.Equal(got[1:], c.args) || !filepath.IsAbs(got[0]):
-			t.Errorf("%s: %q, %v", name, got, err)
+			t.Errorf("%s: got %q, %v; want an absolute path and %q", name, got, err, c.args)
 		}
 	}
 	if got, err := RunbookProgram("good.sh"); err != nil || got[0] != good {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("got %q, %v; want %s", got, err, good)
 	}
 }
 
-func TestACommandWithArgumentsRunsWhereItWasTyped(t *testing.T) {
+func TestWorkingDir(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
 	if err := os.WriteFile("my restore.sh", nil, 0o600); err != nil {
@@ -71,7 +71,7 @@ func TestACommandWithArgumentsRunsWhereItWasTyped(t *testing.T) {
 		"make -f ops.mk restore": dir, "BACKUP=a ./restore.sh": dir, "./restore.sh": "/work", "my restore.sh": "/work", "restore": "/work",
 	} {
 		if got, err := WorkingDir(command, "/work"); got != want || err != nil {
-			t.Errorf("%s: %s, %v", command, got, err)
+			t.Errorf("%s: got %s, %v; want %s", command, got, err, want)
 		}
 	}
 }

@@ -2,7 +2,7 @@ package spec
 
 import "github.com/etcd-drill/etcd-drill/recovery"
 
-// Way is one recovery that a comparison tries. Its name is that in --recovery, except for snapshot-after, which is snapshot there.
+// Way is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to "snapshot".
 type Way struct {
 	Name   string
 	Route  recovery.Route
@@ -11,22 +11,24 @@ type Way struct {
 	Text   string
 }
 
-// Ways returns the recoveries that a comparison tries.
+// Ways returns the recovery methods that a comparison tries.
 func Ways() []Way {
 	return []Way{
 		{"restart", recovery.RouteRestart, recovery.SavedSnapshot, Before, recovery.RouteRestart.Text()},
-		{"snapshot-after", recovery.RouteRestore, recovery.SavedSnapshot, After, "restore all from a snapshot saved from the survivor"},
-		{"db", recovery.RouteRestore, recovery.DBCopy, After, "restore all from a copy of a database, hash check skipped"},
+		{"snapshot-after", recovery.RouteRestore, recovery.SavedSnapshot, After, "restore all members from a survivor's snapshot"},
+		{"db", recovery.RouteRestore, recovery.DBCopy, After, "restore all members from a database copy, without a checksum"},
 		{"seed", recovery.RouteSeed, recovery.SavedSnapshot, After, recovery.RouteSeed.Text()},
 		{"force-new-cluster", recovery.RouteForce, recovery.SavedSnapshot, Before, recovery.RouteForce.Text()},
 		{"replace", recovery.RouteReplace, recovery.SavedSnapshot, Before, recovery.RouteReplace.Text()},
-		{"snapshot-before", recovery.RouteRestore, recovery.SavedSnapshot, Before, "restore all from a snapshot saved before"},
+		{"snapshot-before", recovery.RouteRestore, recovery.SavedSnapshot, Before, "restore all members from an earlier snapshot"},
 	}
 }
 
-// In returns the spec of a drill that recovers in this way.
+// In returns a copy of spec that uses this recovery method.
 func (w Way) In(spec Spec) Spec {
-	spec.Route, spec.Source, spec.Backup = w.Route, w.Source, w.Backup
+	spec.Route = w.Route
+	spec.Source = w.Source
+	spec.Backup = w.Backup
 	if w.Route == recovery.RouteSeed && spec.Check() != nil { // there is no survivor to save a snapshot from
 		spec.Backup = Before
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestAComparisonTriesWhatTheDisasterLeavesPossible(t *testing.T) {
+func TestPossibleRecoveryMethods(t *testing.T) {
 	for name, c := range map[string]struct {
 		fault string
 		lose  faults.Target
@@ -21,7 +21,8 @@ func TestAComparisonTriesWhatTheDisasterLeavesPossible(t *testing.T) {
 		"minority wiped":  {"wipe", faults.Minority, "replace"},
 	} {
 		spec := DefaultSpec()
-		spec.Fault, spec.Lose = c.fault, c.lose
+		spec.Fault = c.fault
+		spec.Lose = c.lose
 		var possible []string
 		for _, w := range Ways() {
 			reason := w.In(spec).Impossible()
@@ -29,19 +30,21 @@ func TestAComparisonTriesWhatTheDisasterLeavesPossible(t *testing.T) {
 				possible = append(possible, w.Name)
 			}
 			if strings.Contains(reason, "usage") {
-				t.Errorf("%s, %s: the reason is no reason: %s", name, w.Name, reason)
+				t.Errorf("%s, %s: got %q, want a reason without the ErrUsage prefix", name, w.Name, reason)
 			}
 		}
 		if got := strings.Join(possible, " "); got != c.want {
-			t.Errorf("%s: %s can be tried, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
 
 func TestAClusterOfTwoHasNoMinorityToReplace(t *testing.T) {
 	spec := DefaultSpec()
-	spec.Members, spec.Lose, spec.Route = 2, "1", recovery.RouteReplace
+	spec.Members = 2
+	spec.Lose = "1"
+	spec.Route = recovery.RouteReplace
 	if got := spec.Impossible(); !strings.HasSuffix(got, "use --members 3, or --recovery snapshot") {
-		t.Error(got)
+		t.Errorf("got %q, want the advice to use three members", got)
 	}
 }
