@@ -1,4 +1,5 @@
-// Package kubediff compares the keys of an etcd with the objects that a Kubernetes API server, or a client of it, holds.
+// Package kubediff compares the keys in etcd with the objects that a Kubernetes API server or one of its clients reports. It also decodes
+// stored objects and finds those that can block a restored cluster.
 //
 // It does no I/O. An object's resourceVersion is the revision at which its key was last written, so the comparison is exact and needs no
 // list of resources.
@@ -11,64 +12,65 @@ import (
 	"strings"
 )
 
-// Key is one key of an API server.
+// Key is an etcd key written by an API server.
 type Key struct {
-	Path     string // below the prefix, for example "pods/shop/web-1"
-	Revision int64  // at which it was last written
+	Path     string // relative to the API server's prefix, such as "pods/shop/web-1"
+	Revision int64  // the revision of the last write
 	Meta
-	Foreign bool // its value is in no encoding of Kubernetes
+	Foreign bool // the value is not in a Kubernetes encoding
 }
 
-// Reading holds all keys at one revision.
+// Reading contains all keys at one revision.
 type Reading struct {
 	Revision int64
 	Keys     []Key
 }
 
-// Object is what an API server or a client holds about one object.
+// Object identifies one version of an object, as reported by an API server or a client.
 type Object struct {
-	Resource             string // for example "configmaps" or "widgets.shop.example"
-	Namespace, Name, UID string
-	Revision             int64 // its resourceVersion
+	Resource  string // for example "configmaps" or "widgets.shop.example"
+	Namespace string
+	Name      string
+	UID       string
+	Revision  int64 // the object's resourceVersion
 }
 
-// String names the object as kubectl does.
+// String returns the resource and name of the object, as in "pods shop/web-1".
 func (o Object) String() string {
 	return o.Resource + " " + path.Join(o.Namespace, o.Name)
 }
 
-// Comparison is the result of Compare, sorted by name.
+// Comparison is the result of Compare. Its lists are sorted by name.
 type Comparison struct {
-	Same int // keys of the first reading whose object is listed with the same revision and UID
-	// Lost are objects that are listed and not in etcd, Changed are listed in another state than in etcd, Missing are in etcd and not listed.
-	Lost    []Object
-	Changed []Object
-	Missing []Key
+	Same    int      // number of keys in the first reading whose object is listed with the same revision and UID
+	Lost    []Object // listed, but not in etcd
+	Changed []Object // listed with a different state than in etcd
+	Missing []Key    // in etcd, but not listed
 }
 
 // Equal reports whether no difference was found.
 func (c Comparison) Equal() bool { return len(c.Lost)+len(c.Changed)+len(c.Missing) == 0 }
 
-// withoutObject are the resources whose keys no API request shows.
-func withoutObject() []string { return []string{"ranges", "masterleases", "peerserverleases"} }
+// internalResources returns the resources that an API server stores in etcd but does not expose through its API.
+func internalResources() []string { return []string{"ranges", "masterleases", "peerserverleases"} }
 
-// Shown reports whether the key belongs to an object of the API.
+// Shown reports whether the key belongs to an object that the API exposes.
 func (k Key) Shown() bool {
 	resource, _, _ := strings.Cut(k.Path, "/")
-	return !slices.Contains(withoutObject(), resource)
+	return !slices.Contains(internalResources(), resource)
 }
 
-// Resource returns the resource that the path names, for example "secrets" or "widgets.shop.example".
+// Resource returns the resource in the key's path, such as "secrets" or "widgets.shop.example".
 func (k Key) Resource() string {
 	parts := strings.Split(k.Path, "/")
-	if len(parts) > 2 && strings.Contains(parts[0], ".") { // a group, and then the resource
+	if len(parts) > 2 && strings.Contains(parts[0], ".") { // GROUP/RESOURCE/...
 		return parts[1] + "." + parts[0]
 	}
 	return parts[0]
 }
 
-// Place returns the namespace and the name of the object: those in the value, or else the last elements of the path. The namespace
-// of an object that has none is then not empty.
+// Place returns the object's namespace and name. If the value could not be decoded, it returns the last two elements of the path, so the
+// namespace is not empty even for a cluster-scoped object.
 func (k Key) Place() (namespace, name string) {
 	if k.Name != "" {
 		return k.Namespace, k.Name
@@ -80,12 +82,14 @@ func (k Key) Place() (namespace, name string) {
 	return parts[len(parts)-2], parts[len(parts)-1]
 }
 
-// Compare compares what was listed between two readings of etcd. Only keys with the same revision in both readings count, so a difference
-// is a fact also while objects are written.
+// Compare compares the objects that were listed between two readings of etcd with those readings. It considers only keys that have the same
+// revision in both readings, so concurrent writes do not cause false differences.
 func Compare(before, after Reading, listed []Object) (c Comparison) {
-	first, stable := map[string]int64{}, map[string]bool{} // by path
-	written, known := map[int64]Key{}, map[string]Key{}    // by revision, and by UID or else by place
-	seen := map[string]bool{}                              // paths and UIDs
+	first := map[string]int64{} // revisions in the first reading, by path
+	stable := map[string]bool{} // paths with the same revision in both readings
+	byRevision := map[int64]Key{}
+	byIdentity := map[string]Key{} // by UID or, without one, by ungrouped path
+	seen := map[string]bool{}      // paths and UIDs of listed objects
 	for _, key := range before.Keys {
 		first[key.Path] = key.Revision
 	}
@@ -93,26 +97,27 @@ func Compare(before, after Reading, listed []Object) (c Comparison) {
 		stable[key.Path] = first[key.Path] == key.Revision
 	}
 	for _, key := range slices.Concat(before.Keys, after.Keys) {
-		written[key.Revision], known[cmp.Or(key.UID, placeOf(key.Path))] = key, key
+		byRevision[key.Revision] = key
+		byIdentity[cmp.Or(key.UID, ungroupedPath(key.Path))] = key
 	}
 	for _, object := range listed {
-		key, found := written[object.Revision]
-		if object.Revision == 0 || found && object.is(key) { // component statuses are stored nowhere
+		key, found := byRevision[object.Revision]
+		if object.Revision == 0 || found && object.storedAt(key) { // component statuses are not stored and have no revision
 			if first[key.Path] != 0 && !seen[key.Path] {
 				c.Same++
 			}
 			seen[key.Path] = true
 			continue
 		}
-		if key, found = known[object.UID]; !found {
-			key, found = known[object.place()]
+		if key, found = byIdentity[object.UID]; !found {
+			key, found = byIdentity[object.ungroupedPath()]
 		}
 		switch {
-		case seen[object.UID]: // events are in two groups
+		case seen[object.UID]: // events are listed in two API groups
 		case found && stable[key.Path]:
 			seen[key.Path] = true
 			c.Changed = append(c.Changed, object)
-		case found, object.Revision > before.Revision && object.Revision <= after.Revision: // it was written or deleted meanwhile
+		case found, object.Revision > before.Revision && object.Revision <= after.Revision: // written or deleted between the readings
 		default:
 			c.Lost = append(c.Lost, object)
 		}
@@ -130,24 +135,24 @@ func Compare(before, after Reading, listed []Object) (c Comparison) {
 	return c
 }
 
-// placeOf returns the resource, the namespace and the name of a key without its group.
-func placeOf(path string) string {
+// ungroupedPath returns a key's path without the API group: RESOURCE/NAMESPACE/NAME.
+func ungroupedPath(path string) string {
 	parts := strings.Split(path, "/")
-	if len(parts) > 2 && strings.Contains(parts[0], ".") { // a group, and then the resource
+	if len(parts) > 2 && strings.Contains(parts[0], ".") { // GROUP/RESOURCE/...
 		parts = parts[1:]
 	}
 	return strings.Join(parts, "/")
 }
 
-func (o Object) place() string {
+func (o Object) ungroupedPath() string {
 	resource, _, _ := strings.Cut(o.Resource, ".")
 	return path.Join(resource, o.Namespace, o.Name)
 }
 
-// is reports whether the key holds this object, in any state.
-func (o Object) is(key Key) bool {
+// storedAt reports whether the key contains any version of the object.
+func (o Object) storedAt(key Key) bool {
 	if key.Sealed {
-		return strings.HasSuffix(placeOf(key.Path), "/"+o.Name)
+		return strings.HasSuffix(ungroupedPath(key.Path), "/"+o.Name)
 	}
 	return key.UID == o.UID
 }

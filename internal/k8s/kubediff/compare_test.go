@@ -19,7 +19,7 @@ func reading(revision int64, keys ...kubediff.Key) kubediff.Reading {
 	return kubediff.Reading{Revision: revision, Keys: keys}
 }
 
-// The kinds of results of a comparison.
+// The possible results for one object.
 const (
 	same    = "same"
 	lost    = "lost"
@@ -34,16 +34,18 @@ func kindsOf(c kubediff.Comparison) []string {
 	return append(kinds, slices.Repeat([]string{missing}, len(c.Missing))...)
 }
 
-func TestOnlyKeysThatStayedTheSameCount(t *testing.T) {
-	a5, a7 := key("configmaps/shop/a", 5, "ua"), key("configmaps/shop/a", 7, "ua")
+func TestCompare(t *testing.T) {
+	a5 := key("configmaps/shop/a", 5, "ua")
+	a7 := key("configmaps/shop/a", 7, "ua")
 	sealed := key("secrets/shop/s", 6, "")
 	secret := kubediff.Object{Resource: "secrets", Namespace: "shop", Name: "s", UID: "us", Revision: 6}
 	older := secret
 	older.Revision = 4
 	for name, c := range map[string]struct {
-		before, after kubediff.Reading
-		listed        []kubediff.Object
-		want          []string
+		before kubediff.Reading
+		after  kubediff.Reading
+		listed []kubediff.Object
+		want   []string
 	}{
 		"listed as it is":              {reading(9, a5), reading(9, a5), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
 		"not listed":                   {reading(9, a5), reading(9, a5), nil, []string{missing}},

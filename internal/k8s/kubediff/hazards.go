@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// Settings are the objects of a backup that can stop a restored cluster.
+// Settings contains the objects in a backup that can block a restored cluster.
 type Settings struct {
 	Webhooks   []Webhooks
 	Services   []APIService
@@ -16,19 +16,20 @@ type Settings struct {
 	Namespaces []Namespace
 }
 
-// Named is the metadata that Settings need.
+// Named is the subset of an object's metadata that Settings uses.
 type Named struct {
-	Name, Namespace   string
+	Name              string
+	Namespace         string
 	Labels            map[string]string
 	DeletionTimestamp string
 }
 
-// Service names a Service of the cluster.
+// Service is a reference to a Kubernetes Service.
 type Service struct{ Namespace, Name string }
 
 // Webhooks is a ValidatingWebhookConfiguration or a MutatingWebhookConfiguration.
 type Webhooks struct {
-	Resource string `json:"-"` // for kubectl
+	Resource string `json:"-"` // the resource name for kubectl
 	Metadata Named
 	Webhooks []struct {
 		FailurePolicy string
@@ -37,7 +38,7 @@ type Webhooks struct {
 	}
 }
 
-// APIService is a group that another API server serves.
+// APIService registers an API group that an aggregated API server serves.
 type APIService struct {
 	Metadata Named
 	Spec     struct{ Service *Service }
@@ -52,39 +53,41 @@ type EndpointSlice struct {
 	}
 }
 
-// Namespace may be in deletion.
+// Namespace is a Kubernetes Namespace, which may be terminating.
 type Namespace struct{ Metadata Named }
 
-// Hazards returns a sentence for everything that will hurt after a restore, with the command that helps.
-func (s Settings) Hazards() (all []string) {
+// Hazards describes each problem that the objects will cause after a restore, with a command that resolves it if there is one.
+func (s Settings) Hazards() (hazards []string) {
 	for _, w := range s.Webhooks {
-		if text := s.webhook(w); text != "" {
-			all = append(all, text)
+		if text := s.webhookHazard(w); text != "" {
+			hazards = append(hazards, text)
 		}
 	}
 	for _, a := range s.Services {
-		if at := a.Spec.Service; at != nil && !s.serves(*at) {
-			all = append(all, fmt.Sprintf("API group %s does not answer until %s/%s runs. It has no ready endpoint in the backup.",
-				a.Metadata.Name, at.Namespace, at.Name))
+		if service := a.Spec.Service; service != nil && !s.hasReadyEndpoint(*service) {
+			hazards = append(hazards, fmt.Sprintf("API group %s is unavailable until %s/%s is running. "+
+				"That service has no ready endpoint in the backup.",
+				a.Metadata.Name, service.Namespace, service.Name))
 		}
 	}
-	var leaving []string
+	var terminating []string
 	for _, n := range s.Namespaces {
 		if n.Metadata.DeletionTimestamp != "" {
-			leaving = append(leaving, n.Metadata.Name)
+			terminating = append(terminating, n.Metadata.Name)
 		}
 	}
-	if len(leaving) > 0 {
-		all = append(all, "Controllers go on deleting these namespaces, or wait for their finalizers: "+strings.Join(leaving, ", ")+".")
+	if len(terminating) > 0 {
+		hazards = append(hazards, "Controllers will continue to delete these namespaces, or wait for their finalizers: "+
+			strings.Join(terminating, ", ")+".")
 	}
-	return all
+	return hazards
 }
 
-// webhook returns a sentence if a webhook refuses writes because nothing answers for it.
-func (s Settings) webhook(w Webhooks) string {
+// webhookHazard describes the first webhook in w that rejects writes because its service is unavailable. It returns "" if there is none.
+func (s Settings) webhookHazard(w Webhooks) string {
 	for _, hook := range w.Webhooks {
-		at := hook.ClientConfig.Service
-		if hook.FailurePolicy == "Ignore" || at == nil || s.serves(*at) {
+		service := hook.ClientConfig.Service
+		if hook.FailurePolicy == "Ignore" || service == nil || s.hasReadyEndpoint(*service) {
 			continue
 		}
 		blocked := []string{}
@@ -98,16 +101,17 @@ func (s Settings) webhook(w Webhooks) string {
 			}
 			blocked = append(blocked, "writes to "+strings.Join(rule.Resources, ", "))
 		}
-		return fmt.Sprintf("Webhook %s blocks %s until %s/%s runs. It has no ready endpoint in the backup. If its pods do not start: "+
-			"kubectl delete %s", w.Metadata.Name, strings.Join(blocked, " and "), at.Namespace, at.Name, shell.Join(w.Resource, w.Metadata.Name))
+		return fmt.Sprintf("Webhook %s blocks %s until %s/%s is running. That service has no ready endpoint in the backup. "+
+			"If its pods do not start, run: kubectl delete %s",
+			w.Metadata.Name, strings.Join(blocked, " and "), service.Namespace, service.Name, shell.Join(w.Resource, w.Metadata.Name))
 	}
 	return ""
 }
 
-// serves reports whether the Service has a ready endpoint.
-func (s Settings) serves(at Service) bool {
+// hasReadyEndpoint reports whether the service has a ready endpoint.
+func (s Settings) hasReadyEndpoint(service Service) bool {
 	return slices.ContainsFunc(s.Slices, func(e EndpointSlice) bool {
-		if e.Metadata.Namespace != at.Namespace || e.Metadata.Labels["kubernetes.io/service-name"] != at.Name {
+		if e.Metadata.Namespace != service.Namespace || e.Metadata.Labels["kubernetes.io/service-name"] != service.Name {
 			return false
 		}
 		for _, endpoint := range e.Endpoints {

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// read reads an object as the API returns it.
+// read decodes an object in the API's JSON format.
 func read[T any](t *testing.T, text string) (object T) {
 	t.Helper()
 	if err := json.Unmarshal([]byte(text), &object); err != nil {
@@ -17,7 +17,7 @@ func read[T any](t *testing.T, text string) (object T) {
 	return object
 }
 
-func TestOnlyWhatHasNoBackendIsAHazard(t *testing.T) {
+func TestHazards(t *testing.T) {
 	webhook := func(policy, client string) kubediff.Webhooks {
 		hooks := read[kubediff.Webhooks](t, `{"metadata":{"name":"guard"},"webhooks":[{"failurePolicy":"`+policy+`","clientConfig":`+client+`,
 			"rules":[{"apiGroups":["apps"],"resources":["deployments"]}]}]}`)
@@ -34,21 +34,21 @@ func TestOnlyWhatHasNoBackendIsAHazard(t *testing.T) {
 		want     string // empty for no hazard
 	}{
 		"no endpoint": {
-			kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}}, "blocks writes to deployments until shop/guard runs",
+			kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}}, "blocks writes to deployments until shop/guard",
 		},
 		"no ready endpoint": {
 			kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}, Slices: slice("false")}, "blocks writes",
 		},
-		"a ready endpoint":    {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}, Slices: slice("true")}, ""},
-		"failures are let by": {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Ignore", service)}}, ""},
-		"outside the cluster": {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", `{"url":"https://a.example"}`)}}, ""},
+		"a ready endpoint":     {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}, Slices: slice("true")}, ""},
+		"failures are ignored": {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Ignore", service)}}, ""},
+		"outside the cluster":  {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", `{"url":"https://a.example"}`)}}, ""},
 		"another API server": {kubediff.Settings{Services: []kubediff.APIService{read[kubediff.APIService](t,
 			`{"metadata":{"name":"v1.metrics"},"spec":{"service":{"namespace":"shop","name":"gone"}}}`)}},
-			"v1.metrics does not answer until shop/gone runs"},
-		"our own group": {
+			"v1.metrics is unavailable until shop/gone"},
+		"a built-in group": {
 			kubediff.Settings{Services: []kubediff.APIService{read[kubediff.APIService](t, `{"metadata":{"name":"v1.apps"}}`)}}, "",
 		},
-		"a namespace in deletion": {kubediff.Settings{Namespaces: []kubediff.Namespace{read[kubediff.Namespace](t,
+		"a terminating namespace": {kubediff.Settings{Namespaces: []kubediff.Namespace{read[kubediff.Namespace](t,
 			`{"metadata":{"name":"leaving","deletionTimestamp":"2026-12-21T10:00:00Z"}}`)}}, "leaving"},
 		"a namespace": {kubediff.Settings{Namespaces: []kubediff.Namespace{read[kubediff.Namespace](t, `{"metadata":{"name":"shop"}}`)}}, ""},
 	} {

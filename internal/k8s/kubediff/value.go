@@ -11,40 +11,44 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
-// Meta is what a stored value tells about its object, whatever the type of the object is.
+// Meta is the metadata that stored objects of all types have in common.
 type Meta struct {
-	APIVersion, Kind, Namespace, Name, UID string
-	// Sealed is set for a value that is encrypted at rest, or of an encoding that this package cannot read. The other fields are then empty.
+	APIVersion string
+	Kind       string
+	Namespace  string
+	Name       string
+	UID        string
+	// Sealed is set if the value is encrypted at rest or uses an encoding that this package cannot decode. The fields above are then empty.
 	Sealed bool
 	// Encrypted is set for a value that is encrypted at rest.
 	Encrypted bool
 }
 
-// The marks that begin a stored value: k8s.io/apimachinery/pkg/runtime/serializer/protobuf,
-// k8s.io/apiserver/pkg/server/options/encryptionconfig,
-// and k8s.io/apimachinery/pkg/runtime/serializer/cbor.
+// The prefixes of stored values, as defined in k8s.io/apimachinery/pkg/runtime/serializer/protobuf,
+// k8s.io/apiserver/pkg/server/options/encryptionconfig and k8s.io/apimachinery/pkg/runtime/serializer/cbor.
 const (
-	protobufMark  = "k8s\x00"
-	encryptedMark = "k8s:enc:"
-	cborMark      = "\xd9\xd9\xf7"
+	protobufPrefix  = "k8s\x00"
+	encryptedPrefix = "k8s:enc:"
+	cborPrefix      = "\xd9\xd9\xf7"
 )
 
-// ErrForeign marks a value that no API server has written.
-var ErrForeign = errors.New("the value is in no encoding of Kubernetes")
+// ErrForeign is returned for a value that was not written by an API server.
+var ErrForeign = errors.New("value is not in a Kubernetes encoding")
 
 // ReadMeta reads the metadata of a stored value.
 func ReadMeta(value []byte) (Meta, error) {
 	switch {
-	case bytes.HasPrefix(value, []byte(encryptedMark)):
+	case bytes.HasPrefix(value, []byte(encryptedPrefix)):
 		return Meta{Sealed: true, Encrypted: true}, nil
-	case bytes.HasPrefix(value, []byte(cborMark)):
+	case bytes.HasPrefix(value, []byte(cborPrefix)):
 		return Meta{Sealed: true}, nil
-	case bytes.HasPrefix(value, []byte(protobufMark)):
-		return readProtobuf(value[len(protobufMark):])
+	case bytes.HasPrefix(value, []byte(protobufPrefix)):
+		return readProtobuf(value[len(protobufPrefix):])
 	case bytes.HasPrefix(value, []byte("{")):
 		var object struct {
-			APIVersion, Kind string
-			Metadata         struct{ Namespace, Name, UID string }
+			APIVersion string
+			Kind       string
+			Metadata   struct{ Namespace, Name, UID string }
 		}
 		if err := json.Unmarshal(value, &object); err != nil {
 			return Meta{}, errors.Join(ErrForeign, err)
@@ -55,8 +59,8 @@ func ReadMeta(value []byte) (Meta, error) {
 	return Meta{}, ErrForeign
 }
 
-// readProtobuf reads the envelope, runtime.Unknown: field 1 has apiVersion and kind, field 2 the object. All types of Kubernetes have their
-// ObjectMeta in field 1, with name, namespace and UID in fields 1, 3 and 5.
+// readProtobuf decodes the metadata from a runtime.Unknown envelope, which has apiVersion and kind in field 1 and the object in field 2.
+// Every Kubernetes type has its ObjectMeta in field 1, with the name, namespace and UID in fields 1, 3 and 5.
 func readProtobuf(envelope []byte) (Meta, error) {
 	outer, err := Fields(envelope)
 	if err != nil {
@@ -72,15 +76,18 @@ func readProtobuf(envelope []byte) (Meta, error) {
 	}
 	meta, err := Fields(object.First(1))
 	return Meta{
-		APIVersion: string(kind.First(1)), Kind: string(kind.First(2)),
-		Name: string(meta.First(1)), Namespace: string(meta.First(3)), UID: string(meta.First(5)),
+		APIVersion: string(kind.First(1)),
+		Kind:       string(kind.First(2)),
+		Name:       string(meta.First(1)),
+		Namespace:  string(meta.First(3)),
+		UID:        string(meta.First(5)),
 	}, err
 }
 
-// Message holds the texts, bytes and messages in a protobuf message, by field number.
+// Message contains the length-delimited fields of a protobuf message (strings, bytes and nested messages), by field number.
 type Message map[protowire.Number][][]byte
 
-// First returns the first value of a field; nil for none.
+// First returns the first value of a field, or nil if the field is absent.
 func (m Message) First(field protowire.Number) []byte {
 	if len(m[field]) == 0 {
 		return nil
@@ -88,7 +95,7 @@ func (m Message) First(field protowire.Number) []byte {
 	return m[field][0]
 }
 
-// At follows a path of fields through nested messages; nil if one is missing.
+// At returns the value at a path of field numbers through nested messages, or nil if a field is absent.
 func (m Message) At(path ...protowire.Number) []byte {
 	value := m.First(path[0])
 	if len(path) == 1 || value == nil {
@@ -101,7 +108,7 @@ func (m Message) At(path ...protowire.Number) []byte {
 	return inner.At(path[1:]...)
 }
 
-// Fields splits a protobuf message. Numbers are left out.
+// Fields decodes the length-delimited fields of a protobuf message and skips numeric fields. Errors wrap ErrForeign.
 func Fields(message []byte) (Message, error) {
 	fields := Message{}
 	for field, err := range protofield.All(message) {
@@ -115,9 +122,9 @@ func Fields(message []byte) (Message, error) {
 	return fields, nil
 }
 
-// Stored returns the object in a protobuf value, without its envelope.
+// Stored decodes the object in a stored protobuf value, without its envelope.
 func Stored(value []byte) (Message, error) {
-	envelope, found := bytes.CutPrefix(value, []byte(protobufMark))
+	envelope, found := bytes.CutPrefix(value, []byte(protobufPrefix))
 	if !found {
 		return nil, ErrForeign
 	}
@@ -128,7 +135,7 @@ func Stored(value []byte) (Message, error) {
 	return Fields(outer.First(2))
 }
 
-// Group returns the API group of the object; empty for the core group, and for a sealed value.
+// Group returns the object's API group. It is empty for the core group and for a sealed value.
 func (m Meta) Group() string {
 	name, _, found := strings.Cut(m.APIVersion, "/")
 	if !found {

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// message builds a protobuf message of texts and messages.
+// message builds a protobuf message with length-delimited fields.
 func message(fields map[protowire.Number]string) string {
 	var out []byte
 	for number, value := range fields {
@@ -19,7 +19,7 @@ func message(fields map[protowire.Number]string) string {
 	return string(out)
 }
 
-func TestMetadataIsReadWithoutTheType(t *testing.T) {
+func TestReadMeta(t *testing.T) {
 	pod := message(map[protowire.Number]string{1: message(map[protowire.Number]string{1: "web-1", 3: "shop", 5: "u1"}), 2: "spec"})
 	proto := "k8s\x00" + message(map[protowire.Number]string{1: message(map[protowire.Number]string{1: "v1", 2: "Pod"}), 2: pod})
 	for value, want := range map[string]kubediff.Meta{
