@@ -58,7 +58,7 @@ func StepsByHand(source recovery.Source) []report.ExtraStep {
 	return append(steps, disarm)
 }
 
-// StepsLeft returns the steps of StepsByHand that still apply to a restored cluster that was read successfully. Reading it has already
+// StepsLeft returns the manual steps that still apply to a restored cluster that was read successfully. Reading it has already
 // proved that the login works. alarmed reports whether the cluster has an active alarm.
 func StepsLeft(source recovery.Source, alarmed bool) []report.ExtraStep {
 	return slices.DeleteFunc(StepsByHand(source), func(step report.ExtraStep) bool {

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// RunbookProgram calls ProgramOf for the --runbook flag.
+// RunbookProgram returns the executable and the arguments that the --runbook flag specifies.
 func RunbookProgram(runbook string) ([]string, error) { return ProgramOf("--runbook", runbook) }
 
 // ProgramOf returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
