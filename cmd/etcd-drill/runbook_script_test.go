@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -23,7 +24,10 @@ func TestRunbookRestoresOnlyTheLocalMemberOnce(t *testing.T) {
 	if err := h.expectNoChange(script, "already restored"); err != nil {
 		t.Errorf("the second run failed: %v", err)
 	}
+	h.expectRefusal("ETCD_DRILL_MEMBER=a "+script, "restored member b here, not a")
 	h.mustRun("rm -r data/member")
+	h.expectRefusal(script, "must not be used again")
+	h.mustRun("mv data/member.old-* data/member") // the user has rolled the restore back
 	h.expectRefusal(script, "must not be used again")
 }
 
@@ -57,6 +61,8 @@ func TestRunbookStopsAtTheFirstError(t *testing.T) {
 	h := newTestHost(t)
 	script := h.runbook("backup.db")
 	h.expectRefusal(script[:strings.Index(script, "cat <<")], "unexpected end of file")
+
+	h.expectRefusal("ETCD_DRILL_WAIT=5m "+script, "number of seconds")
 
 	h.mustRun("mv backup.db moved.db")
 	h.expectRefusal(script, "Cannot read backup.db")
@@ -127,6 +133,7 @@ func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 		"tar with a colon":     {"tar -cf ./at-01:00.tar plain", "at-01:00.tar"},
 		"directory in tar.gz":  {"mkdir -p 't/a b' && cp plain 't/a b/a.db' && tar -C t -czf packed .", "packed"},
 		"zip":                  {"mkdir t && cp plain 't/[a] b.db' && zip -qr packed.zip t", "packed.zip"},
+		"zip in gzip":          {"zip -q a.zip plain && gzip -c <a.zip >packed", "packed"},
 		"gzip in tar":          {"gzip -c <plain >a.db.gz && tar -cf packed a.db.gz", "packed"},
 		"tar.gz in directory":  {"mkdir t && tar -czf t/a.tar.gz plain && echo a >t/README", "t"},
 		"data directory":       {"mkdir -p t/member/snap && head -c -32 plain >t/member/snap/db", "t"},
@@ -136,7 +143,7 @@ func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			if _, err := exec.LookPath("zip"); name == "zip" && err != nil {
+			if _, err := exec.LookPath("zip"); strings.HasPrefix(name, "zip") && err != nil {
 				t.Skip("zip is not installed")
 			}
 			h := newTestHost(t)
@@ -158,6 +165,18 @@ func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRunbookAsksForAnExtractionThatItCannotDo(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	h.mustRun("tar -cf inner.tar backup.db && tar -cf outer.tar inner.tar")
+	script := h.runbook("outer.tar")
+	header, _, _ := strings.Cut(script, "\n{\n")
+	expectInOrder(t, header, "cannot extract")
+	h.expectRefusal(script, "yourself")
+	h.mustRun("cp backup.db " + regexp.MustCompile(`backup-[0-9a-f]{8}\.db`).FindString(header) + "\n" + script)
+	h.expectRestored(script, h.peerURL)
 }
 
 // Programs take each member's command from the JSON output and run it on its own.

@@ -76,6 +76,10 @@ func (p procedure) notes() []string {
 		notes = append(notes, fmt.Sprintf("These are the steps for %s. If you run etcd differently, use --for with one of: %s.",
 			p.source.Distribution, strings.Join(Distributions(), ", ")))
 	}
+	if p.needsCopy() && p.copyCommand() == "" {
+		notes = append(notes, "Warning: this runbook cannot extract the backup. Extract the database yourself, and put it in the working "+
+			"directory as "+p.source.Path+".")
+	}
 	notes = append(notes, p.bumpNotes()...)
 	for _, extra := range StepsByHand(p.source) {
 		if extra.Run == "" {

@@ -40,14 +40,19 @@ func (r Received) extractCommand(at int, entry string) string {
 	}
 	file := shell.Path(filepath.Join(r.Given, r.archive.inside))
 	untar := `tar -xf - -C "$dir" -- ` + shell.Quote(entry) // tar -f would take a file name with a colon for a remote host
+	unzipEntry := " " + shell.Quote(globQuoted(entry)) + ` -d "$dir"`
 	decode := decodeCommand(r.Packing[:at], file)
 	switch {
 	case r.Packing[at] == "tar" && at == 0:
 		return untar + " < " + file
 	case r.Packing[at] == "tar" && decode != "":
 		return decode + " | " + untar
-	case at == 0 && entry[0] != '-' && shell.IsPrintable(entry):
-		return "unzip -qo " + file + " " + shell.Quote(globQuoted(entry)) + ` -d "$dir"`
+	case r.Packing[at] == "tar" || entry[0] == '-' || !shell.IsPrintable(entry):
+		return ""
+	case at == 0:
+		return "unzip -qo " + file + unzipEntry
+	case decode != "": // unzip cannot read a pipe
+		return decode + ` > "$dir"/.outer.zip && unzip -qo "$dir"/.outer.zip` + unzipEntry
 	}
 	return ""
 }

@@ -14,7 +14,8 @@ finish() {
 trap finish EXIT
 
 verify_backup() {
-  [[ -r $backup ]] || fail "Cannot read $backup. Copy the backup to this host."
+  [[ -r $backup ]] ||
+    fail "Cannot read $backup from $PWD. Copy the backup to that path."
   [[ $(sha256sum <"$backup") == "$checksum "* ]] ||
     fail "$backup differs from the backup that this script was made for." \
       'Every host needs the same file.'

@@ -1,4 +1,6 @@
 timeout=${ETCD_DRILL_WAIT:-300}
+[[ $timeout =~ ^(0|[1-9][0-9]*)$ ]] ||
+  fail 'ETCD_DRILL_WAIT must be a number of seconds.'
 wait_for() { # SECONDS DESCRIPTION COMMAND
   local deadline=$((SECONDS + $1))
   "$3" && return
