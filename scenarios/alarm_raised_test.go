@@ -18,61 +18,77 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// An alarm stops all writes before the quorum is killed. It is part of the snapshot, under the ID of a member that no longer
-// exists, so the new cluster begins with it whatever became of its cause.
+// An alarm blocks all writes before the quorum is killed. The snapshot stores the alarm under the ID of an old member, so the restored
+// cluster starts with the alarm even if its cause has been fixed.
 var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-killed-alarmed", "size:3"), func() {
 	type alarm struct {
 		oldArgs, newArgs []string
 		raise            func(ctx context.Context, cluster *harness.Cluster) error
 		refusal          error
 	}
-	DescribeTable("the new cluster answers reads, refuses writes until the alarm is disarmed, and then takes them",
+	DescribeTable("the restored cluster serves reads, and rejects writes until the alarm is disarmed",
 		func(ctx SpecContext, a alarm) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After,
 			}, a.oldArgs...)
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			Expect(a.raise(ctx, old)).To(Succeed())
 			Expect(awaitAlarm(ctx, old.Members()[0])).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("saving a snapshot from a survivor")
 			snapshot := must(d.BackupFromSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan, drill.WithNewArgs(a.newArgs...),
 				drill.BeforeFirstWrite(func(ctx context.Context, newCluster *drill.RestoredCluster) error {
 					for _, m := range newCluster.Members() {
-						Expect(put(ctx, m, "refused", 1)).To(MatchError(a.refusal), "%s, although its cause is gone", m.Name())
-						Expect(count(ctx, m, "refused")).To(BeZero())
+						Expect(put(ctx, m, "refused", 1)).To(MatchError(a.refusal), "%s should reject writes although the cause of the alarm is gone",
+							m.Name())
+						Expect(countKeys(ctx, m, "refused")).To(BeZero())
 					}
 					return d.Disarm(ctx, newCluster)
 				})))
-			Expect(newCluster.Disarmed).To(HaveEach(HaveField("Member", BeElementOf(memberIDs(old)))), "kept under the ID of an old member")
+			Expect(newCluster.Disarmed).To(HaveEach(HaveField("Member", BeElementOf(memberIDs(old)))),
+				"the alarm should have the ID of an old member")
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("refuses writes until the alarm is disarmed"))))
 		},
-		Entry("no space, and more of it after the restore",
-			Label("B1", "via:larger-quota", "issue:etcd#9992", "issue:etcd#17318"), alarm{
-				oldArgs: []string{"--quota-backend-bytes=2097152"}, newArgs: []string{"--quota-backend-bytes=67108864"},
-				raise:   func(context.Context, *harness.Cluster) error { return nil }, // the load does
+		Entry("NOSPACE, restored with a larger quota",
+			Label("via:larger-quota", "issue:etcd#9992", "issue:etcd#17318"), alarm{
+				oldArgs: []string{"--quota-backend-bytes=2097152"},
+				newArgs: []string{"--quota-backend-bytes=67108864"},
+				raise:   func(context.Context, *harness.Cluster) error { return nil }, // the workload exceeds the quota
 				refusal: rpctypes.ErrNoSpace,
 			}),
-		Entry("corruption", Label("B2", "via:snapshot"), alarm{
+		Entry("CORRUPT", Label("via:snapshot"), alarm{
 			raise: raiseCorrupt, refusal: rpctypes.ErrCorrupt,
 		}),
 	)
 })
 
-// awaitAlarm returns when the member knows of an alarm.
+// awaitAlarm waits until the member reports an alarm.
 func awaitAlarm(ctx context.Context, m *harness.Member) error {
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -82,13 +98,13 @@ func awaitAlarm(ctx context.Context, m *harness.Member) error {
 	return await.Until(ctx, await.Condition{Name: "an alarm"}, func(ctx context.Context) error {
 		raised, err := probe.Client().AlarmList(ctx)
 		if err == nil && len(raised.Alarms) == 0 {
-			err = errors.New("none is raised")
+			err = errors.New("no alarm is raised")
 		}
 		return err
 	})
 }
 
-// raiseCorrupt has a member say that its data is corrupt: etcd takes anybody's word for it (api/v3rpc/maintenance.go, Alarm).
+// raiseCorrupt raises a CORRUPT alarm for the first member. etcd accepts this request from any client (api/v3rpc/maintenance.go, Alarm).
 func raiseCorrupt(ctx context.Context, cluster *harness.Cluster) error {
 	m := cluster.Members()[0]
 	probe, err := m.Probe(ctx)

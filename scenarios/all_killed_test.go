@@ -10,35 +10,47 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Every member dies at once, as in a power cut. The disks stay, but nobody is left to save a snapshot from.
+// All members are killed at the same time. Their disks survive, but no member is left to save a snapshot from.
 var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
-	DescribeTable("a snapshot saved before restores every write up to its restore point, and costs those after it",
+	DescribeTable("an earlier snapshot restores every write up to its restore point, and loses later writes",
 		Label("via:snapshot"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("all-killed", drill.Spec{
+			d := openDrill(ctx, withDisaster("all-killed", drill.Spec{
 				Members: size, Source: recovery.SavedSnapshot, Backup: drill.Before,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("all-killed")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("all-killed")))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "an early snapshot costs what was written after it")
+			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
 		Entry("1 member", Label("size:1"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
@@ -46,36 +58,48 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 		Entry("7 members", Label("size:7", "full"), 7),
 	)
 
-	DescribeTable("the database of a dead member restores every write up to its restore point, and costs what was not flushed",
-		Label("A3", "issue:etcd#10119", "via:db"),
+	DescribeTable("a killed member's database restores every write up to its restore point, and loses unflushed writes",
+		Label("issue:etcd#10119", "via:db"),
 		func(ctx SpecContext, size int) {
-			// etcd flushes every 100 ms. A kill that falls right behind a flush costs nothing and would show nothing, so this
-			// cluster flushes only when it is asked to, and then goes on writing.
-			d := rehearse(ctx, listed("all-killed", drill.Spec{
+			// etcd flushes every 100 ms. A kill right after a flush would lose nothing, so this cluster flushes only on request and then
+			// continues to accept writes.
+			d := openDrill(ctx, withDisaster("all-killed", drill.Spec{
 				Members: size, Source: recovery.DBCopy, Backup: drill.After,
 			}), "--backend-batch-interval=1h", "--backend-batch-limit=1000000")
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			Expect(flush(ctx, old)).To(Succeed())
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("all-killed")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("all-killed")))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("copying a member's database")
 			database := must(d.CopyDB(ctx, down, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(database, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: database, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Loss.Writes).To(BeNumerically(">", 0), "a killed member has not flushed everything")
+			Expect(verdict.Loss.Writes).To(BeNumerically(">", 0), "the unflushed writes should be lost")
 		},
 		Entry("1 member", Label("size:1"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
@@ -85,22 +109,30 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5", "full"), 3),
 	)
 
-	It("a restart on the write-ahead logs that are left loses nothing", Label("via:restart", "size:3"), func(ctx SpecContext) {
-		d := rehearse(ctx, listed("all-killed", drill.Spec{Members: 3, Route: recovery.RouteRestart}))
+	It("a restart from the write-ahead logs loses nothing", Label("via:restart", "size:3"), func(ctx SpecContext) {
+		d := openDrill(ctx, withDisaster("all-killed", drill.Spec{Members: 3, Route: recovery.RouteRestart}))
 
+		By("starting the cluster")
 		old := must(d.Start(ctx))
+
+		By("starting the workload")
 		load := must(d.StartLoad(ctx, old, drill.Mixed))
 		Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-		outage := must(d.Inject(ctx, old, strike("all-killed")))
+		By("injecting the fault")
+		outage := must(d.Inject(ctx, old, faultOf("all-killed")))
 		Expect(outage).To(HaveLostQuorum())
 		written := must(load.Stop(ctx))
 
+		By("planning the recovery")
 		plan := must(d.PlanRestart(outage))
-		again := must(d.Follow(ctx, plan, old))
-		Expect(clusterIDs(ctx, again.Cluster)).To(HaveEach(old.ID()))
 
-		proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: again}
+		By("running the recovery plan")
+		restarted := must(d.Follow(ctx, plan, old))
+		Expect(clusterIDs(ctx, restarted.Cluster)).To(HaveEach(old.ID()))
+
+		By("verifying the data")
+		proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: restarted}
 		verdict := must(d.VerifyHealed(ctx, proof.Healed()))
 		Expect(verdict).To(BeIntact())
 		Expect(verdict.Loss.Writes).To(BeZero())

@@ -10,20 +10,29 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// All members have the same trouble, as on one storage system or one network. Clients write before, meanwhile and afterwards.
-var _ = Describe("all in trouble", Label("etcd", "disaster:all-troubled", "size:3"), func() {
-	DescribeTable("the same cluster comes back with every acknowledged write",
+// All members have the same fault, as when they share a storage system or a network. Clients write before, during and after the fault.
+var _ = Describe("all members degraded", Label("etcd", "disaster:all-troubled", "size:3"), func() {
+	DescribeTable("the same cluster recovers with every acknowledged write",
 		func(ctx SpecContext, fault faults.Fault) {
-			skipUnlessAble(ctx, fault)
-			d := rehearse(ctx, drill.Spec{Members: 3, Fault: fault.Name(), Lose: fault.Target(), Route: recovery.RouteRestart})
+			skipUnlessSupported(ctx, fault)
+			d := openDrill(ctx, drill.Spec{Members: 3, Fault: fault.Name(), Lose: fault.Target(), Route: recovery.RouteRestart})
+
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
+
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must go on writing")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must continue to accept writes")
 			written := must(load.Stop(ctx))
+
+			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
 		Entry("their disks are full", faults.FullDisk(faults.All)),

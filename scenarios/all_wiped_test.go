@@ -11,36 +11,48 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Every member and every disk is gone: nothing is left but a snapshot that somebody saved in time.
+// All members and their disks are lost. Only an earlier snapshot remains.
 var _ = Describe("all wiped", Label("etcd", "disaster:all-wiped"), func() {
-	DescribeTable("a snapshot saved before restores every write up to its restore point, and costs those after it",
-		Label("A2", "issue:kubernetes#131115", "via:snapshot"),
+	DescribeTable("an earlier snapshot restores every write up to its restore point, and loses later writes",
+		Label("issue:kubernetes#131115", "via:snapshot"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("all-wiped", drill.Spec{
+			d := openDrill(ctx, withDisaster("all-wiped", drill.Spec{
 				Members: size, Source: recovery.SavedSnapshot, Backup: drill.Before,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("all-wiped")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("all-wiped")))
 			Expect(outage).To(HaveLostQuorum())
-			Expect(outage.Heal(ctx)).To(MatchError(faults.ErrIrreversible), "the victims have kept their disks")
+			Expect(outage.Heal(ctx)).To(MatchError(faults.ErrIrreversible), "a wipe should be irreversible")
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "an early snapshot costs what was written after it")
+			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
 		Entry("1 member", Label("size:1"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
@@ -48,30 +60,42 @@ var _ = Describe("all wiped", Label("etcd", "disaster:all-wiped"), func() {
 
 	It("one member is restored, the others are added to it, and all of them hold every write up to the restore point",
 		Label("issue:etcd#6361", "via:seed", "size:3"), func(ctx SpecContext) {
-			d := rehearse(ctx, listed("all-wiped", drill.Spec{
+			d := openDrill(ctx, withDisaster("all-wiped", drill.Spec{
 				Members: 3, Source: recovery.SavedSnapshot, Backup: drill.Before, Route: recovery.RouteSeed,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("all-wiped")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("all-wiped")))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.PlanSeed(snapshot, down, identity.FreshToken()))
+
+			By("running the recovery plan")
 			newCluster := must(d.Follow(ctx, plan, old))
 			Expect(newCluster.Size()).To(Equal(3))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "an early snapshot costs what was written after it")
+			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		})
 })

@@ -17,107 +17,120 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Authentication is on and the quorum is gone: etcd checks a password through raft, so that nobody can log in to save what is
-// left.
-var _ = Describe("quorum killed, authentication on", Label("etcd", "B3", "disaster:quorum-killed-auth"), func() {
-	DescribeTable("a password saves nothing, what needs no login does, and users, roles and the switch are those of before",
+// The quorum is lost while authentication is enabled. etcd checks passwords through Raft, so no user can log in to save a snapshot.
+var _ = Describe("quorum killed, authentication on", Label("etcd", "disaster:quorum-killed-auth"), func() {
+	DescribeTable("password login fails, a backup without a login works, and users, roles and the authentication setting are restored",
 		Label("issue:etcd#9554", "issue:etcd#7165"),
 		func(ctx SpecContext, source recovery.Kind) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: source, Backup: drill.After, Auth: true,
 			})
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
-			makeReader(ctx, old)
+			createReader(ctx, old)
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
 			Expect(outage).To(HaveLostQuorum())
 			survivor := must(old.Member(outage.Survivors[0]))
-			Expect(as(ctx, d, survivor, d.Root())).Error().To(MatchError(harness.ErrNoLogin))
+			Expect(dialAs(ctx, d, survivor, d.Root())).Error().To(MatchError(harness.ErrNoLogin))
 
-			proof := salvage(source)(ctx, d, load, outage)
+			proof := salvage(ctx, d, load, outage, source)
+
+			By("planning the recovery")
 			proof.Plan = must(d.Plan(proof.Source, proof.Down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			proof.Restored = must(d.Restore(ctx, proof.Plan))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, proof))).To(BeIntact())
 			expectReader(ctx, d, proof.Restored.Members()[0])
 		},
-		Entry("by the certificate of root", Label("via:snapshot", "size:3"), recovery.SavedSnapshot),
-		Entry("by the certificate of root, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5"),
+		Entry("with root's certificate", Label("via:snapshot", "size:3"), recovery.SavedSnapshot),
+		Entry("with root's certificate, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5"),
 			recovery.SavedSnapshot),
-		Entry("by a copy of the database", Label("via:db", "size:3"), recovery.DBCopy),
+		Entry("with a copy of the database", Label("via:db", "size:3"), recovery.DBCopy),
 	)
 })
 
-// salvage takes what the outage has left: a snapshot of a survivor, or its file when it has stopped.
-func salvage(source recovery.Kind) func(context.Context, *drill.Drill, *drill.Load, *drill.Outage) drill.Recovery {
-	return func(ctx context.Context, d *drill.Drill, load *drill.Load, outage *drill.Outage) drill.Recovery {
-		GinkgoHelper()
-		proof := drill.Recovery{Outage: outage}
-		if source == recovery.SavedSnapshot {
-			proof.Source = must(d.BackupFromSurvivor(ctx, outage))
-		}
-		proof.Ledger = must(load.Stop(ctx))
-		proof.Down = must(d.StopAll(ctx, outage))
-		if source == recovery.DBCopy {
-			proof.Source = must(d.CopyDB(ctx, proof.Down, outage))
-		}
-		return proof
+// salvage takes a backup after the outage: a survivor's snapshot, or a copy of its database. It stops the workload and all members.
+func salvage(ctx context.Context, d *drill.Drill, load *drill.Load, outage *drill.Outage, source recovery.Kind) drill.Recovery {
+	GinkgoHelper()
+	proof := drill.Recovery{Outage: outage}
+	if source == recovery.SavedSnapshot {
+		By("saving a snapshot from a survivor")
+		proof.Source = must(d.BackupFromSurvivor(ctx, outage))
 	}
+
+	By("stopping the workload and the remaining members")
+	proof.Ledger = must(load.Stop(ctx))
+	proof.Down = must(d.StopAll(ctx, outage))
+	if source == recovery.DBCopy {
+		By("copying a member's database")
+		proof.Source = must(d.CopyDB(ctx, proof.Down, outage))
+	}
+	return proof
 }
 
-// The user whom the scenario knows beside root, and what he may do.
+// The credentials of a read-only user, and the key prefix that this user may read.
 const (
-	reader   = "reader"
-	password = "only to read"
-	shelf    = "shelf/"
+	reader         = "reader"
+	password       = "only to read"
+	readablePrefix = "shelf/"
 )
 
-// as returns a client of the member whose certificate is nobody's; who asks, the login says.
-func as(ctx context.Context, d *drill.Drill, m *harness.Member, login harness.Login) (*clientv3.Client, error) {
+// dialAs returns a client of the member that authenticates with the login. Its certificate has no common name.
+func dialAs(ctx context.Context, d *drill.Drill, m *harness.Member, login harness.Login) (*clientv3.Client, error) {
 	endpoint, err := m.Endpoint(ctx)
 	if err != nil {
 		return nil, err
 	}
-	shown, err := d.Security().Client("")
+	tlsConfig, err := d.Security().Client("")
 	if err != nil {
 		return nil, err
 	}
-	return harness.Dial(endpoint.Client, harness.Access{Login: login, TLS: shown}.To(m.Name()))
+	return harness.Dial(endpoint.Client, harness.Access{Login: login, TLS: tlsConfig}.To(m.Name()))
 }
 
-func makeReader(ctx context.Context, cluster *harness.Cluster) {
+func createReader(ctx context.Context, cluster *harness.Cluster) {
 	GinkgoHelper()
 	root := must(cluster.Members()[0].Dial(ctx, harness.Patient))
-	defer root.Close() //nolint:errcheck // every call has been answered by then
+	defer root.Close() //nolint:errcheck // all requests have completed
 	must(root.RoleAdd(ctx, reader))
-	must(root.RoleGrantPermission(ctx, reader, shelf, clientv3.GetPrefixRangeEnd(shelf), clientv3.PermissionType(clientv3.PermRead)))
+	must(root.RoleGrantPermission(ctx, reader, readablePrefix, clientv3.GetPrefixRangeEnd(readablePrefix),
+		clientv3.PermissionType(clientv3.PermRead)))
 	must(root.UserAdd(ctx, reader, password))
 	must(root.UserGrantRole(ctx, reader, reader))
 }
 
-// expectReader asks the new member who may do what.
+// expectReader checks the users, roles and permissions on a restored member.
 func expectReader(ctx context.Context, d *drill.Drill, m *harness.Member) {
 	GinkgoHelper()
-	anybody := must(as(ctx, d, m, harness.Login{}))
-	defer anybody.Close() //nolint:errcheck // every call has been answered by then
-	_, err := anybody.Get(ctx, shelf)
+	anonymous := must(dialAs(ctx, d, m, harness.Login{}))
+	defer anonymous.Close() //nolint:errcheck // all requests have completed
+	_, err := anonymous.Get(ctx, readablePrefix)
 	Expect(err).To(MatchError(rpctypes.ErrPermissionDenied), "anonymous access")
 
-	himself := must(as(ctx, d, m, harness.Login{User: reader, Password: password}))
-	defer himself.Close() //nolint:errcheck // every call has been answered by then
-	must(himself.Get(ctx, shelf, clientv3.WithPrefix()))
-	_, err = himself.Put(ctx, shelf+"written", "")
+	readerClient := must(dialAs(ctx, d, m, harness.Login{User: reader, Password: password}))
+	defer readerClient.Close() //nolint:errcheck // all requests have completed
+	must(readerClient.Get(ctx, readablePrefix, clientv3.WithPrefix()))
+	_, err = readerClient.Put(ctx, readablePrefix+"written", "")
 	Expect(err).To(MatchError(rpctypes.ErrPermissionDenied))
-	_, err = himself.Get(ctx, "elsewhere")
+	_, err = readerClient.Get(ctx, "elsewhere")
 	Expect(err).To(MatchError(rpctypes.ErrPermissionDenied))
 
 	root := must(m.Dial(ctx, harness.Patient))
-	defer root.Close() //nolint:errcheck // every call has been answered by then
+	defer root.Close() //nolint:errcheck // all requests have completed
 	Expect(must(root.UserList(ctx)).Users).To(ConsistOf("root", reader))
 	Expect(must(root.UserGet(ctx, reader)).Roles).To(ConsistOf(reader))
 	permissions := must(root.RoleGet(ctx, reader)).Perm
 	Expect(permissions).To(HaveLen(1))
 	Expect(permissions[0].PermType).To(Equal(authpb.READ))
-	Expect(string(permissions[0].Key)).To(Equal(shelf))
+	Expect(string(permissions[0].Key)).To(Equal(readablePrefix))
 }

@@ -12,18 +12,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A restore sends revisions back: clients that have seen later ones would not notice. A bump makes the new cluster begin
-// beyond all of them, and takes what was never written for compacted.
+// A restore moves the revision backwards, which clients that have seen later revisions do not notice. With a bump, the restored cluster
+// starts above those revisions and marks the skipped range as compacted.
 var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-killed-bumped"), func() {
-	DescribeTable("the new cluster begins beyond what clients have seen, refuses what lies below, and holds the same keys",
-		Label("A12", "issue:etcd#16028", "issue:kubernetes#118501"),
+	DescribeTable("the restored cluster starts above the revisions that clients saw, rejects older revisions, and has the same keys",
+		Label("issue:etcd#16028", "issue:kubernetes#118501"),
 		func(ctx SpecContext, spec drill.Spec) {
-			spec.Fault, spec.Lose, spec.BumpRevision = "kill", faults.All, 1_000_000_000
+			spec.Fault = "kill"
+			spec.Lose = faults.All
+			spec.BumpRevision = 1_000_000_000
 			verdict, plan, newCluster := loseAndBump(ctx, spec)
 
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "without a loss nobody has seen more than the source holds")
-			Expect(newCluster.Canary.Revision).To(Equal(plan.Revision()+1), "nothing else was written")
+			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "clients should have seen revisions beyond the backup")
+			Expect(newCluster.Canary.Revision).To(Equal(plan.Revision()+1), "the canary should be the first write")
 			Expect(plan.Revision()).To(Equal(verdict.RestorePoint + 1_000_000_000))
 			Expect(verdict.Claims).To(ContainElement(And(
 				HaveField("Name", "bump"), HaveField("State", "proved"), HaveField("Text", ContainSubstring("members refuse reads")),
@@ -39,36 +41,50 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 			drill.Spec{Members: 1, Source: recovery.SavedSnapshot, Backup: drill.Before}),
 	)
 
-	It("a bump that does not get beyond what clients have seen is found", Label("A12", "via:small-bump", "size:1"),
+	It("a bump that is smaller than the revisions that clients saw is detected", Label("via:small-bump", "size:1"),
 		func(ctx SpecContext) {
 			verdict, _, _ := loseAndBump(ctx, drill.Spec{
 				Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
 				BumpRevision: 1,
 			})
 			Expect(verdict).To(BeDamaged(WithFinding(drill.Rewound, "")))
-			Expect(verdict.Findings).To(HaveLen(1), "nothing else is wrong")
+			Expect(verdict.Findings).To(HaveLen(1), "there should be no other finding")
 			Expect(verdict.Claims).To(ContainElement(gs.MatchFields(gs.IgnoreExtras, gs.Fields{
 				"Name": Equal("members"), "State": Equal("proved"),
 			})))
 		})
 })
 
-// loseAndBump loses all members, and restores them from the source with the bump that the spec asks for.
+// loseAndBump kills all members and restores them from a snapshot with the spec's revision bump.
 func loseAndBump(ctx SpecContext, spec drill.Spec) (drill.Verdict, recovery.Plan, *drill.RestoredCluster) {
 	GinkgoHelper()
-	d := rehearse(ctx, spec)
+	d := openDrill(ctx, spec)
+
+	By("starting the cluster")
 	old := must(d.Start(ctx))
+
+	By("starting the workload")
 	load := must(d.StartLoad(ctx, old, drill.Mixed))
 	Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+	By("saving a snapshot")
 	snapshot := must(d.Backup(ctx, old))
 	Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
+	By("injecting the fault")
 	outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+	By("stopping the workload and the remaining members")
 	written := must(load.Stop(ctx))
 	down := must(d.StopAll(ctx, outage))
 
+	By("planning the recovery")
 	plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+	By("restoring the cluster")
 	newCluster := must(d.Restore(ctx, plan))
+
+	By("verifying the data")
 	return must(d.Verify(ctx, drill.Recovery{
 		Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 	})), plan, newCluster

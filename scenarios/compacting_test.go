@@ -26,42 +26,58 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// A compaction was accepted and has only begun when the quorum is killed, and the newest record of all is a tombstone. The new
-// members resume the compaction, and must come to the same revision and the same hash as the old ones.
-var _ = Describe("quorum killed, compacting", Label("etcd", "B16", "disaster:quorum-killed-compacting", "size:3"), func() {
-	DescribeTable("an unfinished compaction is carried over, and what it took away is refused before and after",
+// The quorum is killed shortly after a compaction starts, and the newest record is a tombstone. The restored members resume the compaction
+// and must reach the same revision and hash as the old members.
+var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-killed-compacting", "size:3"), func() {
+	DescribeTable("an unfinished compaction is resumed, and compacted revisions are rejected before and after the restore",
 		Label("via:snapshot", "issue:etcd#17780", "issue:etcd#15919"),
 		func(ctx SpecContext, prefix string) {
-			// It sleeps after its first hundred records, here and on the new members.
-			d := rehearse(ctx, drill.Spec{
+			// The compaction pauses after 100 records, on both the old and the restored members.
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After,
 			}, "--"+prefix+"compaction-batch-limit=100", "--"+prefix+"compaction-sleep-interval=1h")
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
 			last := revokeLease(ctx, old.Members()[0], written)
 			point := last - last/4
+
+			By("compacting the history")
 			compact(ctx, old.Members()[0], point)
-			Expect(settled(ctx, old)).To(Succeed())
+			Expect(awaitApplied(ctx, old)).To(Succeed())
 			for _, m := range old.Members() {
 				expectCompacted(ctx, m, point)
 			}
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("saving a snapshot from a survivor")
 			snapshot := must(d.BackupFromSurvivor(ctx, outage))
 			Expect(snapshot.Compacted).To(Equal(point))
-			Expect(finishedCompaction(snapshot.Path)).To(BeNumerically("<", point), "it must not have come to its end")
+			Expect(finishedCompaction(snapshot.Path)).To(BeNumerically("<", point), "the compaction should be unfinished")
 			Expect(snapshot.RestorePoint).To(Equal(last))
+
+			By("stopping the remaining members")
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
-			Expect(newCluster.Canary.Revision).To(Equal(last+1), "the tombstone's revision is not given away again")
+			Expect(newCluster.Canary.Revision).To(Equal(last+1), "the tombstone's revision must not be reused")
 			for _, m := range newCluster.Members() {
 				expectCompacted(ctx, m, point)
 			}
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))).To(BeIntact())
@@ -71,43 +87,59 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "B16", "disaster:quo
 		Entry("etcd 3.5", Label("version:3.5", "full"), "experimental-"),
 	)
 
-	// Today's etcd keeps a tombstone that lies at the compaction point (server/storage/mvcc/key_index.go, compact). One that dropped
-	// it left a database in which no record has the newest revision.
-	It("a store keeps its revision where nothing but the compaction point tells of it",
+	// Current etcd releases keep a tombstone at the compaction revision (server/storage/mvcc/key_index.go, compact). Older releases dropped
+	// it, which left a database in which no record has the newest revision.
+	It("the store keeps its revision when only the compaction revision records it",
 		Label("via:compacted-to-the-end", "issue:etcd#17780"), func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.After,
 			})
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
 			last := revokeLease(ctx, old.Members()[0], written)
-			compact(ctx, old.Members()[0], last, clientv3.WithCompactPhysical())
-			Expect(settled(ctx, old)).To(Succeed())
 
+			By("compacting the history")
+			compact(ctx, old.Members()[0], last, clientv3.WithCompactPhysical())
+			Expect(awaitApplied(ctx, old)).To(Succeed())
+
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
+
+			By("stopping the remaining members")
 			down := must(d.StopAll(ctx, outage))
+
+			By("copying a member's database")
 			kept := must(d.CopyDB(ctx, down, outage))
 			dropped := filepath.Join(GinkgoT().TempDir(), "dropped.db")
 			Expect(dropRecords(kept.Path, dropped, last)).To(Succeed())
 			source := must(offline.Check(ctx, suite.worker(), recovery.DBCopy, dropped))
 			source.Member = kept.Member
-			Expect(source.LastRecord).To(BeNumerically("<", last), "a record still tells of it")
+			Expect(source.LastRecord).To(BeNumerically("<", last), "no record should have the newest revision")
 			Expect(source.RestorePoint).To(Equal(last))
 
+			By("planning the recovery")
 			plan := must(d.Plan(source, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
-			Expect(newCluster.Canary.Revision).To(Equal(last+1), "the tombstone's revision is not given away again")
+			Expect(newCluster.Canary.Revision).To(Equal(last+1), "the tombstone's revision must not be reused")
+
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: source, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeInconclusive(WithFinding(drill.NoEvidence, "")), "no history is left to compare")
-			Expect(verdict.Findings).To(HaveLen(1), "and nothing else is wrong")
+			Expect(verdict.Findings).To(HaveLen(1), "there should be no other finding")
 		})
 })
 
-// finishedCompaction reads the revision of the last compaction that came to its end; 0 for none.
+// finishedCompaction returns the revision of the last completed compaction in the database file, or 0 if there is none.
 func finishedCompaction(path string) (revision int64) {
 	GinkgoHelper()
 	db := must(bolt.Open(path, 0o400, &bolt.Options{ReadOnly: true}))
@@ -121,7 +153,7 @@ func finishedCompaction(path string) (revision int64) {
 	return revision
 }
 
-// dropRecords copies a database and takes all records of this revision out of the copy.
+// dropRecords copies a database and deletes all records of the revision from the copy.
 func dropRecords(from, to string, revision int64) error {
 	data, err := os.ReadFile(from)
 	if err != nil {
@@ -135,7 +167,8 @@ func dropRecords(from, to string, revision int64) error {
 		return err
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
-		records, first := tx.Bucket([]byte("key")), binary.BigEndian.AppendUint64(nil, uint64(revision))
+		records := tx.Bucket([]byte("key"))
+		first := binary.BigEndian.AppendUint64(nil, uint64(revision))
 		for at, _ := records.Cursor().Seek(first); bytes.HasPrefix(at, first); at, _ = records.Cursor().Seek(first) {
 			if err := records.Delete(at); err != nil {
 				return err
@@ -151,7 +184,7 @@ func dropRecords(from, to string, revision int64) error {
 func revokeLease(ctx context.Context, m *harness.Member, written drill.Ledger) int64 {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	leases := leasesWithKeys(ctx, client)
 	Expect(leases).NotTo(BeEmpty())
 	entry := ledger.Entry{
@@ -185,15 +218,15 @@ func appendToLedger(path string, entry ledger.Entry) {
 func compact(ctx context.Context, m *harness.Member, point int64, opts ...clientv3.CompactOption) {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
-	defer client.Close() //nolint:errcheck // the call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	must(client.Compact(ctx, point, opts...))
 }
 
-// expectCompacted reads at the compaction point, and below it in both ways.
+// expectCompacted checks that a read at the compaction revision succeeds, and that a read and a watch below it fail.
 func expectCompacted(ctx context.Context, m *harness.Member, point int64) {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	at := func(rev int64) error {
 		_, err := client.Get(ctx, "any", clientv3.WithSerializable(), clientv3.WithRev(rev))
 		return err

@@ -14,23 +14,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/spoil"
 )
 
-// One byte of the only snapshot has changed in storage, in the value of a key.
-var _ = Describe("all killed, and the snapshot is damaged", Label("etcd", "disaster:damaged-source"), func() {
-	It("etcdutl refuses it; with --skip-hash-check it restores, etcd serves the changed value, and the verdict names its key",
-		Label("A9", "A10", "issue:etcd#10108", "via:hash-skipped", "size:1"), func(ctx SpecContext) {
+// One byte of a value in the only snapshot was corrupted in storage.
+var _ = Describe("all killed, and the snapshot is corrupt", Label("etcd", "disaster:damaged-source"), func() {
+	It("etcdutl rejects it; with --skip-hash-check, etcd serves the changed value and the verdict reports it",
+		Label("issue:etcd#10108", "via:hash-skipped", "size:1"), func(ctx SpecContext) {
 			l := loseAll(ctx, recovery.SavedSnapshot)
+
+			By("corrupting the snapshot")
 			damaged := must(spoil.Of(spoil.ValueByte).Spoil(must(os.ReadFile(l.source.Path))))
 			Expect(os.WriteFile(l.source.Path, damaged, 0o600)).To(Succeed())
 			_, err := offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, l.source.Path)
 			Expect(err).To(MatchError(recovery.ErrBadHash))
 
 			l.source = must(offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, l.source.Path, offline.SkipHash()))
+
+			By("planning the recovery")
 			plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
 			plan.SkipHashCheck = false
+
+			By("restoring the cluster")
 			_, err = l.Restore(ctx, plan)
 			Expect(err).To(MatchError(ContainSubstring("expected sha256")))
 
 			plan.SkipHashCheck = true
+
+			By("restoring the cluster and verifying the data")
 			verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
 			Expect(verdict).To(BeDamaged(WithFinding(drill.Changed, "")))
 			Expect(verdict.Findings).To(HaveLen(1))

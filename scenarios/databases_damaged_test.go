@@ -20,61 +20,87 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// All members are down, and the disks of two have damaged their databases. Nobody knows which.
-var _ = Describe("databases damaged", Label("etcd", "disaster:databases-damaged", "via:db", "size:3"), func() {
-	It("in a page: the whole database is found and restored", Label("short"), func(ctx SpecContext) {
+// All members are down, and two of the three have corrupt files. The operator does not know which.
+var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged", "via:db", "size:3"), func() {
+	It("with a corrupt page, the intact database is found and restored", Label("short"), func(ctx SpecContext) {
 		l := loseDatabases(ctx, faults.Damage(faults.Quorum))
+
+		By("copying a member's database")
 		l.source = must(l.CopyDB(ctx, l.down, l.outage))
 		Expect(l.outage.Victims).NotTo(ContainElement(l.source.Member))
 		for _, name := range l.outage.Victims {
 			_, err := databaseOf(ctx, must(l.old.Member(name)))
 			Expect(recovery.ProvedBad(err)).To(BeTrue(), "the database of %s: %v", name, err)
 		}
+
+		By("planning the recovery")
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
+
+		By("restoring the cluster and verifying the data")
 		Expect(must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
 	})
 
-	It("in a value: none is recommended, and a restore from a damaged one fails with the name of the key", func(ctx SpecContext) {
+	It("with a corrupt value, no database is recommended, and restoring a corrupt one reports the key", func(ctx SpecContext) {
 		l := loseDatabases(ctx, faults.DamageValues(faults.Quorum))
+
+		By("copying a member's database")
 		_, err := l.CopyDB(ctx, l.down, l.outage)
 		var different *collect.DifferentError
 		Expect(errors.As(err, &different)).To(BeTrue(), "%v", err)
 		Expect(different[:]).To(ContainElement(BeElementOf(l.outage.Victims)))
 
 		l.source = must(databaseOf(ctx, must(l.old.Member(l.outage.Victims[0]))))
+
+		By("planning the recovery")
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
+
+		By("restoring the cluster and verifying the data")
 		verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
 		Expect(verdict).To(BeDamaged(WithFinding(drill.Changed, "")))
 		Expect(verdict.Findings).To(HaveLen(1))
 		Expect(verdict.Findings[0].Key).NotTo(BeEmpty())
 	})
 
-	const lives = 5 * time.Minute // ends the spec if a member starts on a damaged log
-	It("not at all, but the logs are: their members do not start, and a database is restored", SpecTimeout(lives), func(ctx SpecContext) {
+	const timeout = 5 * time.Minute // fails the spec if a member starts despite its corrupt WAL
+	It("with a corrupt WAL, the member does not start, and a database is restored", SpecTimeout(timeout), func(ctx SpecContext) {
 		l := loseDatabases(ctx, faults.DamageLog(faults.Quorum))
 		for _, name := range l.outage.Victims {
 			m := must(l.old.Member(name))
 			Expect(m.Start(ctx)).To(Succeed())
 			Expect(must(m.Wait(ctx)).Code).NotTo(BeZero())
-			Expect(m.Said(ctx, "discovery failed")).NotTo(BeEmpty()) // due to a checksum, or a record that cannot be read
+			Expect(m.Said(ctx, "discovery failed")).NotTo(BeEmpty()) // a checksum mismatch or an unreadable record
 		}
+
+		By("copying a member's database")
 		l.source = must(l.CopyDB(ctx, l.down, l.outage))
+
+		By("planning the recovery")
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
+
+		By("restoring the cluster and verifying the data")
 		Expect(must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
 	})
 })
 
-// loseDatabases injects the fault into a cluster of 3 with a load, and stops the members that it has spared.
-func loseDatabases(ctx SpecContext, fault faults.Fault) *lost {
+// loseDatabases injects the fault into a three-member cluster under load, and then stops the remaining members.
+func loseDatabases(ctx SpecContext, fault faults.Fault) *lostCluster {
 	GinkgoHelper()
-	l := &lost{Drill: rehearse(ctx, drill.Spec{
+	l := &lostCluster{Drill: openDrill(ctx, drill.Spec{
 		Members: 3, Fault: fault.Name(), Lose: fault.Target(), Source: recovery.DBCopy, Backup: drill.After,
 	})}
+
+	By("starting the cluster")
 	l.old = must(l.Start(ctx))
+
+	By("starting the workload")
 	load := must(l.StartLoad(ctx, l.old, drill.Mixed))
 	Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+	By("injecting the fault")
 	l.outage = must(l.Inject(ctx, l.old, fault))
 	Expect(l.outage).To(HaveLostQuorum())
+
+	By("stopping the workload and the remaining members")
 	l.written = must(load.Stop(ctx))
 	l.down = must(l.StopAll(ctx, l.outage))
 	return l

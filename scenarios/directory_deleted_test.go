@@ -15,35 +15,52 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Somebody deletes the data directory on the wrong machine. etcd goes on with the files that it has open, and all is well until
-// it writes its next raft snapshot or is started again: whoever notices in time can still save a snapshot.
-var _ = Describe("directory deleted", Label("etcd", "B11", "issue:bbolt#1057", "disaster:directory-deleted"), func() {
+// An operator deletes the data directory on the wrong machine. etcd keeps working with its open files until it writes the next Raft
+// snapshot or is restarted. Until then, a snapshot can still be saved.
+var _ = Describe("directory deleted", Label("etcd", "issue:bbolt#1057", "disaster:directory-deleted"), func() {
 	DescribeTable("a snapshot saved from the member that lost its directory restores every write up to its restore point",
 		Label("via:rescue"),
 		func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
-			}, "--snapshot-count=1000000") // a member without a directory ends when it writes its next raft snapshot
+			}, "--snapshot-count=1000000") // without its directory, a member exits at the next Raft snapshot
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			deletion := must(d.Inject(ctx, old, faults.Unlink(faults.All)))
 			Expect(deletion).To(HaveKeptQuorum())
 			Expect(deletion.Heal(ctx)).To(MatchError(faults.ErrIrreversible))
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "nothing shows yet")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the member should still accept writes")
+
+			By("saving a snapshot")
 			rescued := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
-			_, err := d.CopyDB(ctx, down, outage)
-			Expect(err).To(HaveOccurred(), "nothing is left to copy")
 
+			By("copying a member's database")
+			_, err := d.CopyDB(ctx, down, outage)
+			Expect(err).To(HaveOccurred(), "there should be no database to copy")
+
+			By("planning the recovery")
 			plan := must(d.Plan(rescued, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: rescued, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))).To(BeIntact())
@@ -53,23 +70,31 @@ var _ = Describe("directory deleted", Label("etcd", "B11", "issue:bbolt#1057", "
 		Entry("1 member of etcd 3.5", Label("size:1", "version:3.5", "full")),
 	)
 
-	// These releases open the database by its name again to send it, and then wait for ever (etcd-io/bbolt 1057).
-	DescribeTable("a save that hangs is given up at its deadline, leaves nothing, and the member goes on",
+	// These releases reopen the database by path to send a snapshot, and then hang (etcd-io/bbolt#1057).
+	DescribeTable("a hanging save is aborted at its deadline and leaves no file, and the member keeps running",
 		Label("issue:etcd#10298", "issue:etcd#13166", "issue:talos#14212", "via:hanging-save", "full"),
 		func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
-			}, "--snapshot-count=1000000") // a member without a directory ends when it writes its next raft snapshot
+			}, "--snapshot-count=1000000") // without its directory, a member exits at the next Raft snapshot
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("injecting the fault")
 			must(d.Inject(ctx, old, faults.Unlink(faults.All)))
 
-			asked, cancel := context.WithTimeout(ctx, 5*time.Second)
+			saveCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
 			defer cancel()
-			_, err := d.Backup(asked, old)
+
+			By("saving a snapshot")
+			_, err := d.Backup(saveCtx, old)
 			Expect(err).To(MatchError(context.DeadlineExceeded))
-			Expect(must(filepath.Glob(filepath.Join(d.Folder(), "source", "*")))).To(BeEmpty(), "half a snapshot")
+			Expect(must(filepath.Glob(filepath.Join(d.Folder(), "source", "*")))).To(BeEmpty(), "no partial snapshot should remain")
 			Expect(load.AwaitMore(ctx, 10)).To(Succeed())
 			must(load.Stop(ctx))
 		},

@@ -1,5 +1,6 @@
-// Package scenarios is the suite of disasters: it destroys real etcd clusters and demands that they come back as etcd's
-// recovery page says. One file is one disaster, written as a runbook: start, load, strike, recover, prove.
+// Package scenarios is the disaster test suite. It breaks real etcd clusters and checks that they recover as etcd's disaster recovery
+// guide describes. Each file covers one disaster and reads like a runbook: start a cluster, run a workload, inject a fault, recover,
+// verify.
 //
-// Everything else is in the tests; docs/developers/scenarios.md lists the scenarios, and docs/ci.md for how to choose.
+// The package contains only tests. docs/developers/scenarios.md lists the scenarios, and docs/ci.md explains how to select them.
 package scenarios

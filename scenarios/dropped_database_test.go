@@ -12,14 +12,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Somebody copies the database of a dead member into an empty data directory and starts etcd there, without a restore.
+// An operator copies a killed member's database into an empty data directory and starts etcd on it, without running a restore.
 var _ = Describe("all killed, and a database copied without a restore", Label("etcd", "disaster:all-killed"), func() {
-	DescribeTable("etcd starts on it, elects a leader and takes no write; restored, the same database serves",
-		Label("B13", "via:dropped-db", "issue:etcd#10119"),
+	DescribeTable("etcd starts and elects a leader but accepts no writes; after a restore, the same database works",
+		Label("via:dropped-db", "issue:etcd#10119"),
 		func(ctx SpecContext) {
 			l := loseAll(ctx, recovery.DBCopy, func(ctx context.Context, old *harness.Cluster) {
-				Expect(flush(ctx, old)).To(Succeed()) // etcd serves on an empty database
+				Expect(flush(ctx, old)).To(Succeed()) // etcd would serve normally on an empty database
 			})
+
+			By("starting etcd on the copied database")
 			copied := must(harness.Prepare(ctx, l.old.Site(), harness.ClusterSpec{
 				Layout: l.old.Layout(), Generation: 7, Etcd: l.old.Members()[0].Etcd(),
 			}))
@@ -32,7 +34,10 @@ var _ = Describe("all killed, and a database copied without a restore", Label("e
 			Expect(put(writing, m, "copied", 1)).NotTo(Succeed())
 			must(m.Kill(ctx))
 
+			By("planning the recovery")
 			plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			Expect(clusterIDs(ctx, must(l.Restore(ctx, plan)).Cluster)).To(HaveEach(plan.ClusterID))
 		},
 		Entry("1 member", Label("size:1")),

@@ -16,9 +16,9 @@ import (
 
 var _ = knownBug{
 	Short: true, Issue: "etcd#15220", Title: "a progress notification overtakes events",
-	Broken: "3.5.7", Sound: "3.5", Finding: drill.WatchOrder,
-}.provokes(func(t *trial) {
-	last := t.fill(3000) // more than etcd sends at once
+	Broken: "3.5.7", Fixed: "3.5", Finding: drill.WatchOrder,
+}.reproducedBy(func(t *trial) {
+	last := t.fill(3000) // more than etcd sends in one response
 	watch := t.watch(t.member(0), 1)
 	Expect(watch.AskProgress(t.ctx)).To(Succeed())
 	t.await(watch, last)
@@ -26,8 +26,8 @@ var _ = knownBug{
 
 var _ = knownBug{
 	Short: true, Issue: "etcd#18089", Title: "a watch from the compaction revision misses the delete there",
-	Broken: "3.5.15", Sound: "3.5", Finding: drill.WatchGap,
-}.provokes(func(t *trial) {
+	Broken: "3.5.15", Fixed: "3.5", Finding: drill.WatchGap,
+}.reproducedBy(func(t *trial) {
 	t.put("k", "v")
 	deleted := t.remove("k")
 	t.compact(deleted, clientv3.WithCompactPhysical())
@@ -35,11 +35,11 @@ var _ = knownBug{
 	t.await(watch, t.put("k", "later"))
 })
 
-// batchLimit is how many records a compaction looks at before it pauses and writes to the disk.
+// batchLimit is the number of records that a compaction processes before it commits and pauses.
 const batchLimit = 100
 
-// crashAfterCompaction has a member die when it has removed the newest record, a delete, and has not noted that the compaction is done: it
-// does that in a batch of its own if the batch before was full.
+// crashAfterCompaction kills a member after a compaction has removed the newest record, a tombstone, but before the compaction is marked
+// as finished. etcd commits that mark separately if the previous batch was full. It returns the tombstone's revision.
 func crashAfterCompaction(t *trial) (deleted int64) {
 	t.fill(batchLimit - 2)
 	t.put("k", "v")
@@ -51,58 +51,58 @@ func crashAfterCompaction(t *trial) (deleted int64) {
 }
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#17780", Title: "the revision goes back after a crash in a compaction",
-	Broken: "3.5.13", Sound: "3.5", Finding: drill.Rewound, Tries: 10,
+	Short: true, Issue: "etcd#17780", Title: "the revision decreases after a crash during a compaction",
+	Broken: "3.5.13", Fixed: "3.5", Finding: drill.Rewound, Tries: 10,
 	Args: []string{fmt.Sprintf("--compaction-batch-limit=%d", batchLimit)},
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	crashAfterCompaction(t)
 	t.read(t.member(0))
 })
 
 var _ = knownBug{
 	Short: true, Issue: "etcd#19179", Title: "a watch misses the delete at the compaction revision after a crash",
-	Broken: "3.5.17", Sound: "3.5", Finding: drill.WatchGap, Tries: 10,
+	Broken: "3.5.17", Fixed: "3.5", Finding: drill.WatchGap, Tries: 10,
 	Args: []string{fmt.Sprintf("--compaction-batch-limit=%d", batchLimit)},
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	deleted := crashAfterCompaction(t)
 	watch := t.watch(t.member(0), deleted)
 	t.await(watch, t.put("k", "later"))
 })
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#22376", Title: "a value is lost and the server ends",
+	Short: true, Issue: "etcd#22376", Title: "a value is lost and the server exits",
 	Broken: "3.7.4", Finding: drill.Ended,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	t.put("dir/a", "old")
 	written := t.write(clientv3.OpDelete("dir/", clientv3.WithFromKey()), clientv3.OpPut("dir/a", "new"))
 	t.compact(written, clientv3.WithCompactPhysical())
 	_, _ = t.client(t.member(0)).Get(t.ctx, "dir/a")
-	t.ended(t.member(0))
+	t.checkExited(t.member(0))
 })
 
 var _ = knownBug{
 	Issue: "etcd#13766", Title: "a write is skipped after a crash under heavy load",
-	Broken: "3.5.2", Sound: "3.5", Finding: drill.Missing, Tries: 30,
+	Broken: "3.5.2", Fixed: "3.5", Finding: drill.Missing, Tries: 30,
 	Keys: 20_000, ValueBytes: 64, Workers: 256,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	load := t.load()
 	t.loseAll(load)
 })
 
 var _ = knownBug{
-	Issue: "etcd#14370", Title: "an acknowledged write is lost with the power of a single member",
-	Broken: "3.5.4", Sound: "3.5", Finding: drill.Lost, Tries: 10,
+	Issue: "etcd#14370", Title: "an acknowledged write is lost when a single member loses power",
+	Broken: "3.5.4", Fixed: "3.5", Finding: drill.Lost, Tries: 10,
 	Fault: faults.LosePower(faults.All), Keys: 1000, ValueBytes: 256, Workers: 32,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	load := t.load()
 	t.loseAll(load)
 })
 
 var _ = knownBug{
-	Issue: "etcd#14685", Title: "writes are applied twice after a crash in a defragmentation",
-	Broken: "3.5.5", Sound: "3.5", Finding: drill.Phantom, Tries: 20,
+	Issue: "etcd#14685", Title: "writes are applied twice after a crash during a defragmentation",
+	Broken: "3.5.5", Fixed: "3.5", Finding: drill.Phantom, Tries: 20,
 	Keys: 30_000, ValueBytes: 1024, Workers: 256,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	load := t.load()
 	defragmentation := t.defragment(t.member(0))
 	<-time.After(50*time.Millisecond + rand.N(200*time.Millisecond))
@@ -111,16 +111,16 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Issue: "etcd#15271", Title: "a watch goes back in time when its member is sent a raft snapshot",
-	Broken: "3.5.7", Sound: "3.5", Finding: drill.WatchOrder, Tries: 30,
+	Issue: "etcd#15271", Title: "a watch goes back in time when its member receives a Raft snapshot",
+	Broken: "3.5.7", Fixed: "3.5", Finding: drill.WatchOrder, Tries: 30,
 	Members: 3, Args: []string{"--snapshot-count=100"}, Keys: 1000, ValueBytes: 64, Workers: 64,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	follower := t.follower()
 	load := t.load()
 	for range 8 {
-		t.watch(follower, t.revision(follower))
+		t.watch(follower, t.nextRevision(follower))
 	}
-	Expect(load.AwaitMore(t.ctx, 1000)).To(Succeed()) // a watch that is slow hides the bug
+	Expect(load.AwaitMore(t.ctx, 1000)).To(Succeed()) // a slow watch hides the bug
 	t.lag(follower, func() { t.writeMore(load) })
 	t.awaitSnapshot(follower)
 	Expect(load.AwaitMore(t.ctx, 100)).To(Succeed())
@@ -132,14 +132,14 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Issue: "etcd#20221", Title: "a watch for the future is told of the past when its member is sent a raft snapshot",
-	Broken: "3.5.21", Sound: "3.5", Finding: drill.WatchOrder, Tries: 10,
+	Issue: "etcd#20221", Title: "a watch on a future revision gets past events when its member receives a Raft snapshot",
+	Broken: "3.5.21", Fixed: "3.5", Finding: drill.WatchOrder, Tries: 10,
 	Members: 3, Args: []string{"--snapshot-count=100"}, Keys: 1000, ValueBytes: 64, Workers: 64,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	follower := t.follower()
 	load := t.load()
 	t.watch(follower, 10_000_000)
-	now := t.watch(follower, t.revision(follower))
+	now := t.watch(follower, t.nextRevision(follower))
 	t.lag(follower, func() { t.writeMore(load) })
 	t.awaitSnapshot(follower)
 	Expect(load.AwaitMore(t.ctx, 100)).To(Succeed())
@@ -148,14 +148,14 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Issue: "etcd#20271", Title: "a member that was defragmented while it was sent a raft snapshot does not start again",
-	Broken: "3.5.21", Sound: "3.5", Finding: drill.Ended, Tries: 20,
+	Issue: "etcd#20271", Title: "a member that was defragmented while it received a Raft snapshot cannot restart",
+	Broken: "3.5.21", Fixed: "3.5", Finding: drill.Ended, Tries: 20,
 	Members: 3, Args: []string{"--snapshot-count=100"}, Keys: 30_000, ValueBytes: 256, Workers: 128,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	follower := t.follower()
 	load := t.load()
 	t.lag(follower, func() { t.writeMore(load) })
-	for received := ""; received == ""; { // a defragmentation after that one would hide the bug
+	for received := ""; received == ""; { // a later defragmentation would hide the bug
 		<-t.defragment(follower)
 		received = must(follower.Said(t.ctx, "applying snapshot"))
 	}
@@ -164,14 +164,14 @@ var _ = knownBug{
 	t.start(follower)
 })
 
-// refused is the kind of what etcd refuses, or never does, although the recovery needs it.
+// refused is the finding kind for an operation that the recovery needs, but that etcd rejects or never completes.
 const refused drill.FindingKind = "refused"
 
 var _ = knownBug{
 	Issue: "etcd#21640", Title: "no member can be added while another one is down",
-	Broken: "3.6.10", Sound: "3.6", Finding: refused,
+	Broken: "3.6.10", Fixed: "3.6", Finding: refused,
 	Members: 5, Route: recovery.RouteReplace, Lose: faults.Minority, Keys: 1000, ValueBytes: 64, Workers: 32,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	load := t.load()
 	outage := must(t.drill.Inject(t.ctx, t.cluster, faults.Wipe(faults.Minority)))
 	plan := must(t.drill.PlanReplace(outage))
@@ -182,22 +182,22 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Issue: "etcd#20893", Title: "a learner stays in the cluster of a survivor that goes on alone",
-	Broken: "3.6.5", Sound: "3.6", Finding: drill.Stray,
+	Issue: "etcd#20893", Title: "a learner remains in the member list after --force-new-cluster",
+	Broken: "3.6.5", Fixed: "3.6", Finding: drill.Stray,
 	Members: 3, Route: recovery.RouteForce, Lose: faults.Quorum, Args: []string{"--snapshot-count=100"}, Keys: 1000, ValueBytes: 64,
 	Workers: 32,
-}.provokes(func(t *trial) {
-	survivor, members := forceBesideLearner(t.ctx, t.drill, t.cluster)
+}.reproducedBy(func(t *trial) {
+	survivor, members := forceWithLearner(t.ctx, t.drill, t.cluster)
 	if len(members) > 1 {
-		t.find(drill.Stray, survivor, "%s was to go on alone, and its cluster has the members %q", survivor, members)
+		t.find(drill.Stray, survivor, "%s should be the only member, but the member list is %q", survivor, members)
 	}
 })
 
 var _ = knownBug{
 	Issue: "bbolt#1057", Title: "no snapshot can be saved from a member whose directory was deleted",
-	Broken: "3.6.4", Sound: "3.6", Finding: refused,
+	Broken: "3.6.4", Fixed: "3.6", Finding: refused,
 	Args: []string{"--snapshot-count=1000000"}, Keys: 1000, ValueBytes: 64, Workers: 32,
-}.provokes(func(t *trial) {
+}.reproducedBy(func(t *trial) {
 	load := t.load()
 	must(t.drill.Inject(t.ctx, t.cluster, faults.Unlink(faults.All)))
 	ctx, cancel := context.WithTimeout(t.ctx, 10*time.Second)

@@ -18,21 +18,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Of two survivors one was frozen for a while, and answers again when there is nobody left to catch up with. It saves a
-// snapshot as willingly as the other.
+// One of two survivors was frozen for a while and resumes after the quorum is lost, so it cannot catch up. It still saves a snapshot
+// without an error.
 var _ = Describe("quorum killed, and a survivor that lags", Label("etcd", "disaster:quorum-killed-beside-a-laggard"), func() {
-	It("saves less than the other, which is chosen",
-		Label("B9", "via:best-snapshot", "size:5", "issue:etcd#17638"), func(ctx SpecContext) {
-			skipUnlessAble(ctx, faults.Pause(faults.Leader))
-			d := rehearse(ctx, drill.Spec{Members: 5, Fault: "kill", Lose: faults.Quorum})
-			old := must(d.Start(ctx))
-			outage := must(d.Inject(ctx, old, faults.Kill(faults.Count(1)))) // the first of three
-			followers := followersOf(ctx, survivorsOf(old, outage))
-			laggard, fresh := followers[0], followers[1]
+	It("has an older snapshot, so the other survivor is chosen",
+		Label("via:best-snapshot", "size:5", "issue:etcd#17638"), func(ctx SpecContext) {
+			skipUnlessSupported(ctx, faults.Pause(faults.Leader))
+			d := openDrill(ctx, drill.Spec{Members: 5, Fault: "kill", Lose: faults.Quorum})
 
+			By("starting the cluster")
+			old := must(d.Start(ctx))
+
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faults.Kill(faults.Count(1)))) // the first of three members to be killed
+			followers := followersOf(ctx, survivorsOf(old, outage))
+			laggard := followers[0]
+			fresh := followers[1]
+
+			By("freezing one follower and killing the other members")
 			Expect(laggard.Signal(ctx, harness.Freeze)).To(Succeed())
-			acknowledged := putLarge(ctx, fresh, 24) // more than what waits in the buffers of its connections
-			Expect(fresh.AwaitKey(ctx, "large/23", acknowledged, limit)).To(Succeed())
+			acknowledged := putLarge(ctx, fresh, 24) // more than fits in the laggard's connection buffers
+			Expect(fresh.AwaitKey(ctx, "large/23", acknowledged, timeout)).To(Succeed())
 			for _, m := range survivorsOf(old, outage) {
 				if m != laggard && m != fresh {
 					must(m.Kill(ctx))
@@ -45,13 +51,15 @@ var _ = Describe("quorum killed, and a survivor that lags", Label("etcd", "disas
 			for _, m := range []*harness.Member{laggard, fresh} {
 				found = append(found, must(offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, saveFrom(ctx, m))))
 			}
+
+			By("saving a snapshot from a survivor")
 			Expect(must(d.BackupFromSurvivor(ctx, outage))).To(And(HaveField("Member", fresh.Name()), HaveField("RestorePoint", acknowledged)))
-			Expect(found[0].RestorePoint).To(BeNumerically("<", acknowledged), "the laggard does not lag")
+			Expect(found[0].RestorePoint).To(BeNumerically("<", acknowledged), "the frozen member should lag")
 			Expect(slices.MinFunc(found, recovery.Better)).To(HaveField("RestorePoint", acknowledged))
 		})
 })
 
-// survivorsOf returns the members whom the outage has spared.
+// survivorsOf returns the members that the outage did not affect.
 func survivorsOf(cluster *harness.Cluster, outage *drill.Outage) (survivors []*harness.Member) {
 	GinkgoHelper()
 	for _, name := range outage.Survivors {
@@ -60,7 +68,7 @@ func survivorsOf(cluster *harness.Cluster, outage *drill.Outage) (survivors []*h
 	return survivors
 }
 
-// followersOf returns those of these members that do not lead.
+// followersOf returns the given members except the leader.
 func followersOf(ctx context.Context, members []*harness.Member) []*harness.Member {
 	GinkgoHelper()
 	var followers []*harness.Member
@@ -79,7 +87,7 @@ func followersOf(ctx context.Context, members []*harness.Member) []*harness.Memb
 func putLarge(ctx context.Context, m *harness.Member, n int) int64 {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	var revision int64
 	for i := range n {
 		revision = must(client.Put(ctx, fmt.Sprintf("large/%d", i), strings.Repeat("x", 1<<20))).Header.Revision

@@ -10,17 +10,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// etcd does some things only from a certain size on. A short drill never gets there.
+// Some etcd code paths, such as WAL rotation and Raft snapshots, run only with more data than a short drill writes.
 var _ = Describe("a large cluster", Label("etcd", "full", "disaster:large", "size:3"), func() {
-	DescribeTable("comes back with every acknowledged write, and works",
+	DescribeTable("recovers with every acknowledged write",
 		func(ctx SpecContext, spec drill.Spec) {
-			spec.Members, spec.Route = 3, recovery.RouteRestart
-			skipUnlessAble(ctx, must(faults.Parse(spec.Fault, spec.Lose)))
-			Expect(rehearsed(ctx, spec)).To(BeIntact())
+			spec.Members = 3
+			spec.Route = recovery.RouteRestart
+			skipUnlessSupported(ctx, must(faults.Parse(spec.Fault, spec.Lose)))
+			Expect(runDrill(ctx, spec)).To(BeIntact())
 		},
-		Entry("with a log of more than one file of 64 MB, and more than 10,000 records at each defragmentation",
+		Entry("with more than one 64 MB WAL file, and more than 10,000 records in each defragmentation",
 			drill.Spec{Fault: "kill", Lose: faults.All, Workload: drill.Heavy, Keys: 40_000, ValueBytes: 2000}),
-		Entry("when a member was away for so long that it is sent a raft snapshot",
+		Entry("when a member lags so far behind that it receives a Raft snapshot",
 			drill.Spec{Fault: "lag", Lose: faults.Minority, Auth: true}),
 	)
 })

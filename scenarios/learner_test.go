@@ -14,50 +14,70 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A member has joined and has no vote yet. All members are killed, and the only snapshot was saved from that learner.
-var _ = Describe("all killed, one a learner", Label("etcd", "B17", "disaster:all-killed-learner"), func() {
-	It("a snapshot of a learner restores every write, all members have a vote, and a new learner can join and be promoted",
+// All members are killed while one of them is a learner, and the only snapshot was saved from that learner.
+var _ = Describe("all killed, one a learner", Label("etcd", "disaster:all-killed-learner"), func() {
+	It("a learner's snapshot restores every write, all restored members vote, and a new learner can join and be promoted",
 		Label("via:snapshot", "size:3", "issue:etcd#19557", "issue:etcd#20793"), func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 2, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
 			})
+
+			By("starting the cluster")
 			voters := must(d.Start(ctx))
+
+			By("adding a learner")
 			old := must(d.AddLearner(ctx, voters, "m3"))
 			Expect(learners(ctx, old)).To(ConsistOf("m3"))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, voters, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.BackupFrom(ctx, must(old.Member("m3"))))
 			Expect(snapshot.Member).To(Equal("m3"))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
-			Expect(newCluster.Layout().Names()).To(ConsistOf("m1", "m2", "m3"), "the learner comes back, too")
-			Expect(learners(ctx, newCluster.Cluster)).To(BeEmpty(), "a restore knows voters only")
+			Expect(newCluster.Layout().Names()).To(ConsistOf("m1", "m2", "m3"), "the learner should be restored too")
+			Expect(learners(ctx, newCluster.Cluster)).To(BeEmpty(), "a restore should create only voters")
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))).To(BeIntact())
 
+			By("adding a learner")
 			grown := must(d.AddLearner(ctx, newCluster.Cluster, "m4"))
 			Expect(learners(ctx, grown)).To(ConsistOf("m4"))
+
+			By("promoting the learner")
 			Expect(d.Promote(ctx, grown, "m4")).To(Succeed())
 			Expect(learners(ctx, grown)).To(BeEmpty())
-			Expect(grown.AwaitReady(ctx, limit)).To(Succeed())
+			Expect(grown.AwaitReady(ctx, timeout)).To(Succeed())
 			Expect(put(ctx, must(grown.Member("m4")), "promoted", 1)).To(Succeed())
-			Expect(settled(ctx, grown)).To(Succeed(), "the others learn of that write a little later")
-			shown := hashes(ctx, grown, newCluster.Canary.Revision)
-			Expect(shown).To(HaveEach(shown[0]))
+			Expect(awaitApplied(ctx, grown)).To(Succeed(), "all members should apply the write")
+			memberHashes := hashes(ctx, grown, newCluster.Canary.Revision)
+			Expect(memberHashes).To(HaveEach(memberHashes[0]))
 		})
 })
 
-// learners names the members without a vote, as the first member lists them. A learner lists nobody (api/v3rpc/interceptor.go).
+// learners returns the learners' names as listed by the first member. Learners reject MemberList (api/v3rpc/interceptor.go).
 func learners(ctx context.Context, cluster *harness.Cluster) (names []string) {
 	GinkgoHelper()
 	client := must(cluster.Members()[0].Dial(ctx, harness.Patient))
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	list := must(client.MemberList(ctx))
 	Expect(list.Members).To(HaveLen(cluster.Size()))
 	for _, member := range list.Members {

@@ -18,49 +18,66 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Keys are attached to leases whose owners will not come back. A restore starts every lease again with its full TTL, so that such
-// keys stay for up to that long.
-var _ = Describe("all killed, leases running", Label("etcd", "B4", "disaster:all-killed-leased"), func() {
-	It("a lease starts again with its full TTL, can be kept alive, and takes its keys with it when it is revoked",
+// Keys are attached to leases whose owners are gone. A restore resets every lease to its full TTL, so such keys can remain for that long.
+var _ = Describe("all killed, leases running", Label("etcd", "disaster:all-killed-leased"), func() {
+	It("a lease is reset to its full TTL, can be kept alive, and deletes its keys when it is revoked",
 		Label("via:snapshot", "size:3", "issue:etcd#9395", "issue:etcd#13294", "issue:etcd#17132", "issue:kubernetes#86812"),
 		func(ctx SpecContext) {
 			const ttl = 30 * time.Minute // not the default, and longer than the spec may run
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before, LeaseTTL: ttl,
 			})
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
+
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
 
-			begun := time.Now() // no lease of the new cluster runs yet
+			start := time.Now() // before any restored lease starts to expire
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))).To(BeIntact())
 
+			By("checking the restored leases")
 			client := must(newCluster.Members()[0].Dial(ctx, harness.Patient))
-			defer client.Close() //nolint:errcheck // every call has been answered by then
+			defer client.Close() //nolint:errcheck // all requests have completed
 			leases := leasesWithKeys(ctx, client)
-			Expect(len(leases)).To(BeNumerically(">=", 2), "the source must carry leases")
+			Expect(len(leases)).To(BeNumerically(">=", 2), "the backup should contain leases")
 			for _, l := range leases {
 				Expect(l.TTL).To(Equal(int64(ttl / time.Second)))
-				Expect(time.Duration(l.Left+1)*time.Second+time.Since(begun)).To(BeNumerically(">=", ttl), "whenever it was granted")
+				Expect(time.Duration(l.Left+1)*time.Second+time.Since(start)).To(BeNumerically(">=", ttl), "the lease should have its full TTL")
 			}
-			kept, revoked := leases[0], leases[1]
+			kept := leases[0]
+			revoked := leases[1]
 			Expect(must(client.KeepAliveOnce(ctx, clientv3.LeaseID(kept.ID))).TTL).To(Equal(kept.TTL))
 			must(client.Revoke(ctx, clientv3.LeaseID(revoked.ID)))
-			Expect(attached(ctx, client, revoked)).To(BeZero())
-			Expect(attached(ctx, client, kept)).To(BeEquivalentTo(len(kept.Keys)))
+			Expect(countAttached(ctx, client, revoked)).To(BeZero())
+			Expect(countAttached(ctx, client, kept)).To(BeEquivalentTo(len(kept.Keys)))
 		})
 })
 
-// leasesWithKeys are the leases of the cluster to which keys are attached.
+// leasesWithKeys returns the leases that have keys attached.
 func leasesWithKeys(ctx context.Context, client *clientv3.Client) (leases []ledger.Lease) {
 	GinkgoHelper()
 	must(collect.ReadState(ctx, client, func(l ledger.Lease) error {
@@ -72,8 +89,8 @@ func leasesWithKeys(ctx context.Context, client *clientv3.Client) (leases []ledg
 	return leases
 }
 
-// attached counts the keys of a lease that are there.
-func attached(ctx context.Context, client *clientv3.Client, l ledger.Lease) (count int64) {
+// countAttached returns the number of the lease's keys that exist.
+func countAttached(ctx context.Context, client *clientv3.Client, l ledger.Lease) (count int64) {
 	GinkgoHelper()
 	for _, key := range l.Keys {
 		count += must(client.Get(ctx, string(key), clientv3.WithCountOnly())).Count

@@ -23,25 +23,41 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Everybody can copy a file. A database that is written to while it is copied is torn as often as not, and says nothing of it.
-var _ = Describe("a copy of a living member's database", Label("etcd", "A11", "disaster:live-copy", "size:1"), func() {
-	It("is either refused as damaged, or restores every write up to its restore point and costs those after it",
+// Copying the database file of a running member often produces a torn copy, without any error.
+var _ = Describe("a copy of a running member's database", Label("etcd", "disaster:live-copy", "size:1"), func() {
+	It("is either rejected as corrupt, or restores every write up to its restore point and loses later writes",
 		Label("issue:etcd#10119", "issue:etcd-backup-restore#519", "via:db"), func(ctx SpecContext) {
 			// The more often etcd flushes, the more pages change under the copy.
-			d := rehearse(ctx, drill.Spec{Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.DBCopy, Backup: drill.After},
+			d := openDrill(ctx, drill.Spec{Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.DBCopy, Backup: drill.After},
 				"--backend-batch-interval=1ms")
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("copying the database under load")
 			clean, torn := copyLive(ctx, d, load, old.Members()[0])
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
+
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
 			AddReportEntry("copies", fmt.Sprintf("%d clean, %d torn", len(clean), torn))
-			plan := must(d.Plan(clean[0], down, identity.FreshToken())) // the first, which lost the most
+
+			By("planning the recovery")
+			plan := must(d.Plan(clean[0], down, identity.FreshToken())) // the oldest copy loses the most
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
+
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: clean[0], Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
@@ -50,13 +66,13 @@ var _ = Describe("a copy of a living member's database", Label("etcd", "A11", "d
 		})
 })
 
-// copyLive copies the database of a member while it is written to, 20 times and until a copy is clean, and tells the copies apart by
-// Check: a torn one is called damaged, after it may have ended the process that looked, or lacks a revision, of which Check warns.
+// copyLive copies a member's database under load, at least 20 times and until one copy is clean. It returns the clean copies and the
+// number of torn ones. A copy is torn if offline.Check reports it as corrupt or warns about a missing revision.
 func copyLive(ctx context.Context, d *drill.Drill, load *drill.Load, m *harness.Member) (clean []recovery.Source, torn int) {
 	GinkgoHelper()
-	live := livingDisk{Disk: m.Disk()}
+	live := liveDisk{Disk: m.Disk()}
 	if live.files() == nil {
-		Skip("the members of this runtime keep their files where this machine cannot read them while they run")
+		Skip("this runtime does not expose the files of running members")
 	}
 	for i := 0; i < 20 || len(clean) == 0; i++ {
 		path := filepath.Join(d.Folder(), "source", fmt.Sprintf("copy-%02d.db", i))
@@ -76,11 +92,11 @@ func copyLive(ctx context.Context, d *drill.Drill, load *drill.Load, m *harness.
 	return clean, torn
 }
 
-// livingDisk reads a disk whose member runs, which a disk itself does not promise to allow.
-type livingDisk struct{ harness.Disk }
+// liveDisk reads the disk of a running member, which harness.Disk does not support in general.
+type liveDisk struct{ harness.Disk }
 
-// files is the data directory; nil where this machine does not see it.
-func (d livingDisk) files() fs.FS {
+// files returns the data directory, or nil if it is not on the local file system.
+func (d liveDisk) files() fs.FS {
 	local, ok := d.Disk.(interface{ Data() string })
 	if !ok {
 		return nil
@@ -89,7 +105,7 @@ func (d livingDisk) files() fs.FS {
 }
 
 // Fetch implements harness.Disk.
-func (d livingDisk) Fetch(_ context.Context, path string, w io.Writer) error {
+func (d liveDisk) Fetch(_ context.Context, path string, w io.Writer) error {
 	file, err := d.files().Open(path)
 	if err != nil {
 		return err

@@ -9,25 +9,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// As many members die as the quorum can spare. This is what etcd promises to survive: nobody restores anything.
+// The largest minority is killed. etcd tolerates this without a restore.
 var _ = Describe("loss of a minority", Label("etcd", "disaster:tolerable-loss"), func() {
-	DescribeTable("the quorum stays, writes go on, and nothing that was acknowledged is lost", Label("via:no-restore"),
+	DescribeTable("the quorum is kept, writes continue, and no acknowledged write is lost", Label("via:no-restore"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, drill.Spec{Members: size, Fault: "kill", Lose: faults.Minority})
+			d := openDrill(ctx, drill.Spec{Members: size, Fault: "kill", Lose: faults.Minority})
 
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, faults.Kill(faults.Minority)))
 			Expect(outage).To(HaveKeptQuorum())
-			Expect(load.AwaitMore(ctx, 200)).To(Succeed(), "the survivors must go on writing")
+			Expect(load.AwaitMore(ctx, 200)).To(Succeed(), "the survivors must continue to accept writes")
 
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must go on writing with all its members")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must continue to accept writes with all its members")
 			written := must(load.Stop(ctx))
 			Expect(clusterIDs(ctx, cluster)).To(HaveEach(cluster.ID()))
 
+			By("verifying the data")
 			verdict := must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())

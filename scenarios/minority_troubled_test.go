@@ -10,28 +10,36 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// One member of three is in trouble, and not simply dead. The others go on, and it catches up.
-var _ = Describe("a minority in trouble", Label("etcd", "disaster:minority-troubled", "size:3"), func() {
+// One of three members is degraded but not permanently down. The others continue, and the member catches up afterwards.
+var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-troubled", "size:3"), func() {
 	DescribeTable("catches up with every acknowledged write",
 		func(ctx SpecContext, fault faults.Fault) {
-			skipUnlessAble(ctx, fault)
-			d := rehearse(ctx, drill.Spec{
+			skipUnlessSupported(ctx, fault)
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: fault.Name(), Lose: fault.Target(), Route: recovery.RouteRestart,
 			}, "--snapshot-count=100")
+
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveKeptQuorum())
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the others must go on writing")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the others must continue to accept writes")
 
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
 			written := must(load.Stop(ctx))
+
+			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
 		Entry("it is killed at every start", faults.CrashLoop(faults.Minority)),
-		Entry("it was away for so long that it needs a snapshot", faults.Lag(faults.Minority)),
+		Entry("it lags so far behind that it needs a Raft snapshot", faults.Lag(faults.Minority)),
 		Entry("its disk hangs", faults.HangDisk(faults.Minority)),
 		Entry("its disk is full", faults.FullDisk(faults.Minority)),
 		Entry("its disk fails", faults.FailDisk(faults.Minority)),

@@ -10,27 +10,35 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// As many members as the quorum can spare lose their disks for good. They cannot come back as who they were: they are removed,
-// and others take their place.
+// The largest minority loses its disks permanently. These members cannot rejoin under their old IDs, so they are removed and replaced.
 var _ = Describe("loss of a minority of disks", Label("etcd", "disaster:tolerable-wiped"), func() {
-	DescribeTable("the lost members are replaced while writes go on, and nothing that was acknowledged is lost", Label("via:replace"),
+	DescribeTable("the lost members are replaced while writes continue, and no acknowledged write is lost", Label("via:replace"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, drill.Spec{Members: size, Fault: "wipe", Lose: faults.Minority, Route: recovery.RouteReplace})
+			d := openDrill(ctx, drill.Spec{Members: size, Fault: "wipe", Lose: faults.Minority, Route: recovery.RouteReplace})
 
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, faults.Wipe(faults.Minority)))
 			Expect(outage).To(HaveKeptQuorum())
-			plan := must(d.PlanReplace(outage))
-			whole := must(d.Follow(ctx, plan, cluster))
-			Expect(whole.Size()).To(Equal(size))
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must go on writing with its new members")
-			written := must(load.Stop(ctx))
-			Expect(clusterIDs(ctx, whole.Cluster)).To(HaveEach(cluster.ID()))
 
-			proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: whole}
+			By("planning the recovery")
+			plan := must(d.PlanReplace(outage))
+
+			By("running the recovery plan")
+			grown := must(d.Follow(ctx, plan, cluster))
+			Expect(grown.Size()).To(Equal(size))
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must continue to accept writes with its new members")
+			written := must(load.Stop(ctx))
+			Expect(clusterIDs(ctx, grown.Cluster)).To(HaveEach(cluster.ID()))
+
+			By("verifying the data")
+			proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: grown}
 			verdict := must(d.VerifyHealed(ctx, proof.Healed()))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())

@@ -12,16 +12,16 @@ import (
 )
 
 // Some disasters leave nothing to recover from. A spec that describes one is rejected before anything starts.
-var _ = Describe("no source", Label("disaster:no-source"), func() {
+var _ = Describe("no backup", Label("disaster:no-source"), func() {
 	DescribeTable("the spec is rejected as a usage error, and nothing is created",
 		func(ctx SpecContext, spec drill.Spec) {
-			spec = sized(spec, 1)
-			folder := filepath.Join(GinkgoT().TempDir(), "drill")
+			spec = withDefaults(spec, 1)
+			dir := filepath.Join(GinkgoT().TempDir(), "drill")
 
-			d, err := drill.Open(ctx, spec, drill.Options{Folder: folder})
+			d, err := drill.Open(ctx, spec, drill.Options{Folder: dir})
 			Expect(err).To(MatchError(drill.ErrUsage))
 			Expect(d).To(BeNil())
-			Expect(folder).NotTo(BeADirectory())
+			Expect(dir).NotTo(BeADirectory())
 			Expect(spec.Check()).To(MatchError(err.Error()), "Check and Open must report the same error")
 
 			spec.Source = recovery.SavedSnapshot

@@ -15,29 +15,33 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// One member lost its disk and somebody restores it alone, from a snapshot, into the cluster that lives.
-var _ = Describe("one member restored into the living cluster",
-	Label("etcd", "B5", "issue:etcd#9096", "issue:etcd#20269", "disaster:one-wiped"), func() {
-		It("behind a new leader the member joins without an error, and holds other data than the others",
+// One member loses its disk, and an operator restores only that member from a snapshot while the cluster keeps running.
+var _ = Describe("one member restored into a running cluster",
+	Label("etcd", "issue:etcd#9096", "issue:etcd#20269", "disaster:one-wiped"), func() {
+		It("after a leader change, the member joins without an error but has different data",
 			Label("via:forced-as-leader", "size:3"), func(ctx SpecContext) {
-				cluster, victim, snapshot := oneWiped(ctx, true)
+				cluster, victim, snapshot := wipeOneMember(ctx, true)
+
+				By("restoring a single member")
 				restoreAlone(ctx, cluster.Site(), victim, cluster.Layout(), snapshot.Path)
 				Expect(victim.Start(ctx)).To(Succeed())
-				Expect(victim.AwaitReady(ctx, cluster.ID(), limit)).To(Succeed(), "etcd sees nothing wrong with it")
-				truth := must(drill.LineageOf(ctx, others(cluster, victim)[0]))
-				Expect(truth.Continues(ctx, others(cluster, victim)[1])).To(Succeed())
-				Expect(truth.Continues(ctx, victim)).To(MatchError(drill.ErrTwoLineages))
+				Expect(victim.AwaitReady(ctx, cluster.ID(), timeout)).To(Succeed(), "etcd should report the member as healthy")
+				reference := must(drill.LineageOf(ctx, others(cluster, victim)[0]))
+				Expect(reference.Continues(ctx, others(cluster, victim)[1])).To(Succeed())
+				Expect(reference.Continues(ctx, victim)).To(MatchError(drill.ErrTwoLineages))
 			})
 
-		It("under a fresh token the member never joins, and the others stay as they are",
+		It("with a new token, the member never joins and the other members are unaffected",
 			Label("via:forced-with-a-fresh-token", "size:3"), func(ctx SpecContext) {
-				cluster, victim, snapshot := oneWiped(ctx, false)
+				cluster, victim, snapshot := wipeOneMember(ctx, false)
 				before := must(drill.LineageOf(ctx, others(cluster, victim)[0]))
 
 				fresh := harness.Layout{Token: identity.FreshToken(), Seats: cluster.Layout().Seats}
+
+				By("restoring a single member")
 				restoreAlone(ctx, cluster.Site(), victim, fresh, snapshot.Path)
 				Expect(victim.Start(ctx)).To(Succeed())
-				Expect(victim.AwaitReady(ctx, fresh.ClusterID(), 5*time.Second)).NotTo(Succeed(), "it must not serve anybody")
+				Expect(victim.AwaitReady(ctx, fresh.ClusterID(), 5*time.Second)).NotTo(Succeed(), "the member must not serve clients")
 				Eventually(ctx, func() (string, error) { return victim.Said(ctx, "cluster ID mismatch") }).ShouldNot(BeEmpty())
 				for _, m := range others(cluster, victim) {
 					Expect(before.Continues(ctx, m)).To(Succeed())
@@ -45,13 +49,20 @@ var _ = Describe("one member restored into the living cluster",
 			})
 	})
 
-// oneWiped brings a cluster of three to the point where one member, the leader or another, has nothing and the others live.
-func oneWiped(ctx SpecContext, leader bool) (*harness.Cluster, *harness.Member, recovery.Source) {
+// wipeOneMember starts a three-member cluster, saves a snapshot, and wipes the leader or a follower. It returns the cluster, the wiped
+// member and the snapshot.
+func wipeOneMember(ctx SpecContext, leader bool) (*harness.Cluster, *harness.Member, recovery.Source) {
 	GinkgoHelper()
-	d := rehearse(ctx, drill.Spec{Members: 3, Fault: "wipe", Lose: faults.Minority, Route: recovery.RouteReplace})
+	d := openDrill(ctx, drill.Spec{Members: 3, Fault: "wipe", Lose: faults.Minority, Route: recovery.RouteReplace})
+
+	By("starting the cluster")
 	cluster := must(d.Start(ctx))
+
+	By("starting the workload")
 	load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 	Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+	By("saving a snapshot")
 	snapshot := must(d.Backup(ctx, cluster))
 	Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 	must(load.Stop(ctx))
@@ -61,10 +72,12 @@ func oneWiped(ctx SpecContext, leader bool) (*harness.Cluster, *harness.Member, 
 			victim = m
 		}
 	}
+
+	By("wiping one member")
 	must(victim.Kill(ctx))
 	Expect(victim.Disk().Erase(ctx)).To(Succeed())
 	for _, m := range others(cluster, victim) {
-		Expect(m.AwaitReady(ctx, cluster.ID(), limit)).To(Succeed(), "the quorum lives")
+		Expect(m.AwaitReady(ctx, cluster.ID(), timeout)).To(Succeed(), "the quorum should be kept")
 	}
 	return cluster, victim, snapshot
 }
@@ -76,12 +89,11 @@ func leaderOf(ctx context.Context, m *harness.Member) identity.MemberID {
 	return must(probe.Health(ctx)).Leader
 }
 
-func others(cluster *harness.Cluster, than *harness.Member) []*harness.Member {
-	return slices.DeleteFunc(cluster.Members(), func(m *harness.Member) bool { return m == than })
+func others(cluster *harness.Cluster, except *harness.Member) []*harness.Member {
+	return slices.DeleteFunc(cluster.Members(), func(m *harness.Member) bool { return m == except })
 }
 
-// restoreAlone runs etcdutl on the host of one member, whose data directory is gone, as if it were a member of this layout. A plan of
-// etcd-drill never does so.
+// restoreAlone runs etcdutl snapshot restore for a single wiped member with the given layout. etcd-drill's own plans never do this.
 func restoreAlone(ctx context.Context, site harness.Site, m *harness.Member, layout harness.Layout, backup string) {
 	GinkgoHelper()
 	place := must(site.Place(m.Name()))
@@ -91,7 +103,7 @@ func restoreAlone(ctx context.Context, site harness.Site, m *harness.Member, lay
 			return []string{
 				"snapshot", "restore", input, "--data-dir", place.DataDir, "--name", m.Name(),
 				"--initial-cluster", layout.InitialCluster(), "--initial-cluster-token", string(layout.Token),
-				"--initial-advertise-peer-urls", m.Seat().PeerURL, "--skip-hash-check", // a database has no hash
+				"--initial-advertise-peer-urls", m.Seat().PeerURL, "--skip-hash-check", // a copied database has no hash
 			}
 		},
 	})).To(Succeed())

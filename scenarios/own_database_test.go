@@ -13,35 +13,44 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Every member is restored from its own database. A restore writes all of them the same log, and raft compares nothing else.
+// Each member is restored from its own database. The restore gives all members the same WAL, and Raft does not compare their data.
 var _ = Describe("all killed, and every member restored from its own database", Label("etcd", "disaster:all-killed"), func() {
-	It("etcd starts, answers on every member and raises no alarm, and each member holds other data",
-		Label("A5", "via:own-dbs", "size:3", "issue:etcd#14668"), func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.All},
-				"--backend-batch-interval=1h", "--backend-batch-limit=1000000") // a member flushes only when it is asked to
+	It("all members start and serve without an alarm, but have different data",
+		Label("via:own-dbs", "size:3", "issue:etcd#14668"), func(ctx SpecContext) {
+			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.All},
+				"--backend-batch-interval=1h", "--backend-batch-limit=1000000") // members flush only on request
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
 			for _, m := range old.Members() {
 				Expect(put(ctx, m, m.Name(), 10)).To(Succeed())
 				Expect(flushMember(ctx, m)).To(Succeed())
 			}
+
+			By("killing all members")
 			Expect(killAll(ctx, old)).To(Succeed())
 
-			layout, disks := harness.Layout{Token: identity.FreshToken(), Seats: old.Layout().Seats}, map[string]harness.Disk{}
+			layout := harness.Layout{Token: identity.FreshToken(), Seats: old.Layout().Seats}
+			disks := map[string]harness.Disk{}
 			for _, m := range old.Members() {
 				database := filepath.Join(GinkgoT().TempDir(), m.Name()+".db")
 				Expect(fetch.Copy(ctx, m.Disk(), database)).To(Succeed())
 				Expect(m.Disk().Erase(ctx)).To(Succeed())
+
+				By("restoring a single member")
 				restoreAlone(ctx, old.Site(), m, layout, database)
 				disks[m.Name()] = m.Disk()
 			}
+
+			By("starting the restored members")
 			mixed := must(harness.Prepare(ctx, old.Site(), harness.ClusterSpec{
 				Layout: layout, Disks: disks, Generation: 7, Etcd: old.Members()[0].Etcd(),
 			}))
 			Expect(mixed.Start(ctx)).To(Succeed())
-			Expect(mixed.AwaitReady(ctx, limit)).To(Succeed())
+			Expect(mixed.AwaitReady(ctx, timeout)).To(Succeed())
 			expectNoAlarm(ctx, mixed.Members()...)
 			for i, m := range mixed.Members() {
-				Expect(count(ctx, m, "m3")).To(BeEquivalentTo([]int{0, 0, 10}[i]))
+				Expect(countKeys(ctx, m, "m3")).To(BeEquivalentTo([]int{0, 0, 10}[i]))
 			}
 		})
 })

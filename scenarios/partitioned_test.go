@@ -13,24 +13,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// The network splits the cluster. Every member lives and answers its clients, and no group has a quorum.
+// A network partition splits the cluster. All members keep running and remain reachable by clients.
 var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
-	DescribeTable("without a quorum on any side is healed, and nothing that was acknowledged is lost",
+	DescribeTable("without a quorum on any side loses no acknowledged write",
 		func(ctx SpecContext, size int, groups []int, reached []string) {
 			fault := faults.Partition(groups...)
-			skipUnlessAble(ctx, fault)
-			d := rehearse(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
+			skipUnlessSupported(ctx, fault)
+			d := openDrill(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
+
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveLostQuorum())
-			Expect(whoReachesWhom(ctx, cluster, outage)).To(Equal(reached))
+			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(reached))
 
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must go on writing")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must continue to accept writes")
 			written := must(load.Stop(ctx))
+
+			By("verifying the data")
 			verdict := must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())
@@ -39,22 +47,30 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 		Entry("5 members, 2+2+1", Label("size:5"), 5, []int{2, 1}, []string{"11---", "11---", "--11-", "--11-", "----1"}),
 	)
 
-	DescribeTable("leaves the majority writing, and the minority comes back",
+	DescribeTable("leaves the majority accepting writes, and the minority catches up",
 		func(ctx SpecContext, size, minority int, reached []string) {
 			fault := faults.Partition(minority)
-			skipUnlessAble(ctx, fault)
-			d := rehearse(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
+			skipUnlessSupported(ctx, fault)
+			d := openDrill(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
+
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveKeptQuorum())
-			Expect(whoReachesWhom(ctx, cluster, outage)).To(Equal(reached))
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the majority must go on writing")
+			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(reached))
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the majority must continue to accept writes")
 
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
 			written := must(load.Stop(ctx))
+
+			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
 		Entry("3 members, 2+1", Label("size:3"), 3, 1, []string{"11-", "11-", "--1"}),
@@ -62,22 +78,22 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 	)
 })
 
-// whoReachesWhom has a line for each member, those that were spared first, and a column for each in the same order: 1 if the member of the
-// line connects to the member of the column.
-func whoReachesWhom(ctx context.Context, cluster *harness.Cluster, outage *drill.Outage) (matrix []string) {
+// connectivityMatrix returns one row and one column per member, with the survivors first. A cell is "1" if the row's member can connect to
+// the column's member, and "-" otherwise.
+func connectivityMatrix(ctx context.Context, cluster *harness.Cluster, outage *drill.Outage) (matrix []string) {
 	GinkgoHelper()
-	var spared, victims []*harness.Member
+	var survivors, victims []*harness.Member
 	for _, m := range cluster.Members() {
 		if slices.Contains(outage.Victims, m.Name()) {
 			victims = append(victims, m)
 		} else {
-			spared = append(spared, m)
+			survivors = append(survivors, m)
 		}
 	}
-	all := append(spared, victims...)
-	for _, m := range all {
+	ordered := append(survivors, victims...)
+	for _, m := range ordered {
 		line := ""
-		for _, reaches := range must(m.Reaches(ctx, all)) {
+		for _, reaches := range must(m.Reaches(ctx, ordered)) {
 			line += map[bool]string{true: "1", false: "-"}[reaches]
 		}
 		matrix = append(matrix, line)

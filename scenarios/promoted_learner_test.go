@@ -9,23 +9,34 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// A member has joined as a learner and was promoted, as kubeadm does it. Only a start shows whether the promotion is on the disks.
+// A member joined as a learner and was promoted, as kubeadm does. Only a restart shows whether the promotion was persisted.
 // The defect promotion-forgotten of e2e/testdata/defects.patch fails this scenario.
 var _ = Describe("all killed, one a promoted learner", Label("etcd", "disaster:all-killed-promoted"), func() {
-	It("every member has its vote after the start, and nothing is lost",
+	It("every member is a voter after the restart, and nothing is lost",
 		Label("via:restart", "size:3", "issue:etcd#19557"), func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{Members: 2, Fault: "kill", Lose: faults.All, Backup: drill.Before})
+			d := openDrill(ctx, drill.Spec{Members: 2, Fault: "kill", Lose: faults.All, Backup: drill.Before})
+
+			By("starting the cluster")
 			cluster := must(d.AddLearner(ctx, must(d.Start(ctx)), "m3"))
+
+			By("promoting the learner")
 			Expect(d.Promote(ctx, cluster, "m3")).To(Succeed())
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, faults.Kill(faults.All)))
+
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
 
 			Expect(learners(ctx, cluster)).To(BeEmpty())
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 			written := must(load.Stop(ctx))
+
+			By("verifying the data")
 			Expect(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster})).To(BeIntact())
 		})
 })

@@ -10,30 +10,42 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The fewest members that cost the quorum die at once; their disks stay, and the survivors can only be read.
+// The smallest majority is killed at the same time. Its disks survive, and the remaining members can only serve reads.
 var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func() {
-	// Open checks the fault of the Spec before anything starts. Inject gets the fault itself.
+	// drill.Open validates the spec's fault before anything starts. The fault itself is passed to Inject.
 	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point",
-		Label("A7", "issue:etcd#8169", "issue:etcd#11642", "issue:k3s#5693", "via:snapshot"),
+		Label("issue:etcd#8169", "issue:etcd#11642", "issue:k3s#5693", "via:snapshot"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("quorum-killed", drill.Spec{
+			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{
 				Members: size, Source: recovery.SavedSnapshot, Backup: drill.After,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("quorum-killed")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-killed")))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("saving a snapshot from a survivor")
 			snapshot := must(d.BackupFromSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
@@ -48,24 +60,36 @@ var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func(
 
 	DescribeTable("the database of a stopped survivor restores every write up to its restore point", Label("via:db"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("quorum-killed", drill.Spec{
+			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{
 				Members: size, Source: recovery.DBCopy, Backup: drill.After,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("quorum-killed")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-killed")))
 			Expect(outage).To(HaveLostQuorum())
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("copying a member's database")
 			database := must(d.CopyDB(ctx, down, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(database, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: database, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
@@ -77,27 +101,37 @@ var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func(
 	)
 
 	It("--force-new-cluster keeps the cluster ID, and removed members cannot return",
-		Label("B6", "issue:etcd#14009", "issue:k3s#11992", "via:force-new-cluster", "size:3"), func(ctx SpecContext) {
-			d := rehearse(ctx, listed("quorum-killed", drill.Spec{Members: 3, Route: recovery.RouteForce}))
+		Label("issue:etcd#14009", "issue:k3s#11992", "via:force-new-cluster", "size:3"), func(ctx SpecContext) {
+			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{Members: 3, Route: recovery.RouteForce}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("quorum-killed")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-killed")))
 			Expect(outage).To(HaveLostQuorum())
 			survivor := must(d.BestSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.PlanForce(down, survivor.Name()))
+
+			By("running the recovery plan")
 			newCluster := must(d.Follow(ctx, plan, old))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(HaveEach(old.ID()))
 			Expect(must(newCluster.Member(survivor.Name())).ID()).To(Equal(survivor.ID()))
 			for _, name := range outage.Victims {
-				Expect(must(newCluster.Member(name)).ID()).NotTo(Equal(must(old.Member(name)).ID()), "%s was added anew", name)
+				Expect(must(newCluster.Member(name)).ID()).NotTo(Equal(must(old.Member(name)).ID()), "%s should have a new ID", name)
 			}
 
+			By("verifying the data")
 			proof := drill.Recovery{Ledger: written, Outage: outage, Down: down, Plan: plan, Restored: newCluster}
 			verdict := must(d.VerifyHealed(ctx, proof.Healed()))
 			Expect(verdict).To(BeIntact())

@@ -10,29 +10,41 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The fewest members that cost the quorum die at once and take their disks with them: machines lost for good.
+// The smallest majority is lost permanently, including its disks.
 var _ = Describe("quorum wiped", Label("etcd", "disaster:quorum-wiped"), func() {
-	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point", Label("A1", "via:snapshot"),
+	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point", Label("via:snapshot"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("quorum-wiped", drill.Spec{
+			d := openDrill(ctx, withDisaster("quorum-wiped", drill.Spec{
 				Members: size, Source: recovery.SavedSnapshot, Backup: drill.After,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("quorum-wiped")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-wiped")))
 			Expect(outage).To(HaveLostQuorum())
-			Expect(outage.Traits().Destroys).To(BeTrue(), "the victims have kept their disks")
+			Expect(outage.Traits().Destroys).To(BeTrue(), "the fault should destroy the disks")
+
+			By("saving a snapshot from a survivor")
 			snapshot := must(d.BackupFromSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
@@ -45,26 +57,38 @@ var _ = Describe("quorum wiped", Label("etcd", "disaster:quorum-wiped"), func() 
 
 	DescribeTable("the database of a stopped survivor restores every write up to its restore point", Label("via:db"),
 		func(ctx SpecContext, size int) {
-			d := rehearse(ctx, listed("quorum-wiped", drill.Spec{
+			d := openDrill(ctx, withDisaster("quorum-wiped", drill.Spec{
 				Members: size, Source: recovery.DBCopy, Backup: drill.After,
 			}))
 
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			outage := must(d.Inject(ctx, old, strike("quorum-wiped")))
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-wiped")))
 			Expect(outage).To(HaveLostQuorum())
-			Expect(outage.Traits().Destroys).To(BeTrue(), "the victims have kept their disks")
+			Expect(outage.Traits().Destroys).To(BeTrue(), "the fault should destroy the disks")
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
-			database := must(d.CopyDB(ctx, down, outage))
-			Expect(outage.Survivors).To(ContainElement(database.Member), "the victims have no database any more")
 
+			By("copying a member's database")
+			database := must(d.CopyDB(ctx, down, outage))
+			Expect(outage.Survivors).To(ContainElement(database.Member), "only survivors should have a database")
+
+			By("planning the recovery")
 			plan := must(d.Plan(database, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(clusterIDs(ctx, newCluster.Cluster)).To(And(HaveEach(plan.ClusterID), Not(ContainElement(old.ID()))))
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: database, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))

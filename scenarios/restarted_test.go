@@ -14,59 +14,75 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The new cluster has hardly begun to live when all its members are killed at once. What a restore wrote and a member only
-// has in memory would be gone now.
-var _ = Describe("quorum killed, and all again", Label("etcd", "A1", "O8", "disaster:quorum-killed-then-all"), func() {
-	It("a restored cluster that is killed and started again is the same, and holds every write up to its restore point",
+// All members of a restored cluster are killed right after they start. Any restored state that exists only in memory would be lost.
+var _ = Describe("quorum killed, and all again", Label("etcd", "disaster:quorum-killed-then-all"), func() {
+	It("a restored cluster keeps its identity and every write up to its restore point when it is killed and restarted",
 		Label("via:snapshot", "size:3", "issue:etcd#7834", "issue:etcd#13766"), func(ctx SpecContext) {
-			d := rehearse(ctx, listed("quorum-killed", drill.Spec{Members: 3, Source: recovery.SavedSnapshot, Backup: drill.After}))
+			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{Members: 3, Source: recovery.SavedSnapshot, Backup: drill.After}))
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
-			outage := must(d.Inject(ctx, old, strike("quorum-killed")))
+
+			By("injecting the fault")
+			outage := must(d.Inject(ctx, old, faultOf("quorum-killed")))
+
+			By("saving a snapshot from a survivor")
 			snapshot := must(d.BackupFromSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			before := hashes(ctx, newCluster.Cluster, newCluster.Canary.Revision)
 
+			By("killing and restarting the restored members")
 			Expect(killAll(ctx, newCluster.Cluster)).To(Succeed())
 			for _, m := range newCluster.Members() {
 				Expect(m.Start(ctx)).To(Succeed())
 			}
-			Expect(newCluster.AwaitReady(ctx, limit)).To(Succeed(), "under the same IDs")
+			Expect(newCluster.AwaitReady(ctx, timeout)).To(Succeed(), "the members should keep their IDs")
 
 			Expect(hashes(ctx, newCluster.Cluster, newCluster.Canary.Revision)).To(And(Equal(before), HaveLen(3), HaveEach(before[0])))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))).To(BeIntact())
 		})
 })
 
-// hashOf is what a member says of its history: etcd's hash, up to which revision, and above which compaction.
-type hashOf struct {
+// historyHash is a member's HashKV result, with its current revision and compaction revision.
+type historyHash struct {
 	hash                uint32
 	revision, compacted int64
 }
 
-func hashes(ctx context.Context, cluster *harness.Cluster, revision int64) []hashOf {
+func hashes(ctx context.Context, cluster *harness.Cluster, revision int64) []historyHash {
 	GinkgoHelper()
-	var all []hashOf
+	var result []historyHash
 	for _, m := range cluster.Members() {
 		probe := must(m.Probe(ctx))
 		hash, compacted, err := probe.HashKV(ctx, revision)
 		Expect(err).NotTo(HaveOccurred())
-		all = append(all, hashOf{hash, must(probe.Read(ctx, harness.Serializable)).Revision, compacted})
+		result = append(result, historyHash{hash, must(probe.Read(ctx, harness.Serializable)).Revision, compacted})
 		probe.Close()
 	}
-	return all
+	return result
 }
 
-// killed is the exit code of a process that had no chance to put on disk what it held in memory.
-const killed = 128 + 9
+// exitKilled is the exit code of a process that was terminated by SIGKILL.
+const exitKilled = 128 + 9
 
-// killAll signals every member before it waits for any, and returns nil if all of them died of it.
+// killAll sends SIGKILL to all members before it waits for any of them. It fails if a member exits for a different reason.
 func killAll(ctx context.Context, cluster *harness.Cluster) error {
 	for _, m := range cluster.Members() {
 		if err := m.Signal(ctx, harness.Kill); err != nil {
@@ -75,8 +91,8 @@ func killAll(ctx context.Context, cluster *harness.Cluster) error {
 	}
 	for _, m := range cluster.Members() {
 		exit, err := m.Wait(ctx)
-		if err == nil && exit.Code != killed {
-			err = fmt.Errorf("%s ended with code %d instead of %d", m.Name(), exit.Code, killed)
+		if err == nil && exit.Code != exitKilled {
+			err = fmt.Errorf("%s exited with code %d, want %d", m.Name(), exit.Code, exitKilled)
 		}
 		if err != nil {
 			return err

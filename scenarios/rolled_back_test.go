@@ -16,51 +16,64 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Somebody goes back to a snapshot, member by member and in place, while the others still run, and corruption checks are on:
-// the new members hold less than the old ones, and both ask each other for hashes.
-var _ = Describe("rolled back in place", Label("etcd", "C7", "issue:etcd#15548", "disaster:rolled-back"), func() {
-	DescribeTable("old and new members refuse each other's hashes, raise no alarm, and none joins the other side",
+// An operator rolls back to a snapshot in place, one member at a time, with corruption checks enabled. The restored members have less data
+// than the old members that are still running, and both sides request hashes from each other.
+var _ = Describe("rolled back in place", Label("etcd", "issue:etcd#15548", "disaster:rolled-back"), func() {
+	DescribeTable("old and restored members reject each other's hash requests, raise no alarm, and stay separate",
 		Label("via:rolling-snapshot"),
 		func(ctx SpecContext) {
 			checks := corruptionChecks(ctx)
-			d := rehearse(ctx, drill.Spec{
+			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "stop", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
 			}, checks...)
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 			must(load.Stop(ctx))
 
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, &drill.Down{Cluster: old}, identity.FreshToken()))
+
+			By("restoring the cluster")
 			restored := must(d.Rebuild(ctx, plan))
 			newCluster := must(harness.Prepare(ctx, old.Site(), harness.ClusterSpec{
 				Layout: plan.Layout, Disks: restored.Disks, Generation: restored.Generation, Args: checks, Version: plan.Version,
 			}))
-			was, is := old.Members(), newCluster.Members()
-			before := must(drill.LineageOf(ctx, was[2]))
+			oldMembers := old.Members()
+			newMembers := newCluster.Members()
+			before := must(drill.LineageOf(ctx, oldMembers[2]))
 
-			rollOver(ctx, was[0], is[0]) // two old ones are left, and a leader among them
-			Eventually(ctx, refusals(was[1:]...)).Should(BeNumerically(">", 0), "the old leader checks")
-			Eventually(ctx, refusals(is[0])).Should(BeNumerically(">", 0), "the first new one checks before it serves")
+			By("replacing the first member")
+			rollOver(ctx, oldMembers[0], newMembers[0]) // two old members remain and have a leader
+			Eventually(ctx, refusals(oldMembers[1:]...)).Should(BeNumerically(">", 0), "the old leader should request hashes")
+			Eventually(ctx, refusals(newMembers[0])).Should(BeNumerically(">", 0), "the restored member should request hashes at startup")
 
-			rollOver(ctx, was[1], is[1]) // two new ones, and a leader among them
-			for _, m := range is[:2] {
-				Expect(m.AwaitReady(ctx, newCluster.ID(), limit)).To(Succeed())
+			By("replacing the second member")
+			rollOver(ctx, oldMembers[1], newMembers[1]) // two restored members elect a leader
+			for _, m := range newMembers[:2] {
+				Expect(m.AwaitReady(ctx, newCluster.ID(), timeout)).To(Succeed())
 			}
-			atBoot := must(refusals(is[:2]...)(ctx))
-			Eventually(ctx, refusals(is[:2]...)).Should(BeNumerically(">", atBoot), "the new leader checks")
-			Expect(before.Continues(ctx, was[2])).To(Succeed(), "the last old one is what it was")
-			expectNoAlarm(ctx, was[2], is[0], is[1])
+			atBoot := must(refusals(newMembers[:2]...)(ctx))
+			Eventually(ctx, refusals(newMembers[:2]...)).Should(BeNumerically(">", atBoot), "the new leader should request hashes")
+			Expect(before.Continues(ctx, oldMembers[2])).To(Succeed(), "the last old member should be unchanged")
+			expectNoAlarm(ctx, oldMembers[2], newMembers[0], newMembers[1])
 
-			rollOver(ctx, was[2], is[2])
-			Expect(newCluster.AwaitReady(ctx, limit)).To(Succeed())
-			truth := must(drill.LineageOf(ctx, is[0]))
-			Expect(truth.Revision).To(Equal(snapshot.RestorePoint))
-			Expect(truth.Continues(ctx, is[1])).To(Succeed())
-			Expect(truth.Continues(ctx, is[2])).To(Succeed())
-			expectNoAlarm(ctx, is...)
+			By("replacing the last member")
+			rollOver(ctx, oldMembers[2], newMembers[2])
+			Expect(newCluster.AwaitReady(ctx, timeout)).To(Succeed())
+			reference := must(drill.LineageOf(ctx, newMembers[0]))
+			Expect(reference.Revision).To(Equal(snapshot.RestorePoint))
+			Expect(reference.Continues(ctx, newMembers[1])).To(Succeed())
+			Expect(reference.Continues(ctx, newMembers[2])).To(Succeed())
+			expectNoAlarm(ctx, newMembers...)
 		},
 		Entry("etcd 3.7", Label("size:3")),
 		Entry("etcd 3.6", Label("size:3", "version:3.6")),
@@ -68,10 +81,10 @@ var _ = Describe("rolled back in place", Label("etcd", "C7", "issue:etcd#15548",
 	)
 })
 
-// corruptionChecks switches on every check that this version has: 3.7 ends on the names of 3.5, and 3.5 on those of 3.7.
+// corruptionChecks returns the flags that enable all corruption checks. The flag names differ between etcd 3.5 and later versions.
 func corruptionChecks(ctx context.Context) []string {
 	GinkgoHelper()
-	prepared := must(suite.runtime.Prepare(ctx, versioned(drill.Spec{}).Etcd))
+	prepared := must(suite.runtime.Prepare(ctx, withVersions(drill.Spec{}).Etcd))
 	if semver.Compare("v"+prepared.Version, "v3.6") < 0 {
 		return []string{
 			"--experimental-initial-corrupt-check=true", "--experimental-corrupt-check-time=1s",
@@ -84,13 +97,14 @@ func corruptionChecks(ctx context.Context) []string {
 }
 
 // rollOver stops the old member and starts the new one in its place.
-func rollOver(ctx context.Context, old, newCluster *harness.Member) {
+func rollOver(ctx context.Context, old, restored *harness.Member) {
 	GinkgoHelper()
-	must(old.Stop(ctx, limit))
-	Expect(newCluster.Start(ctx)).To(Succeed())
+	must(old.Stop(ctx, timeout))
+	Expect(restored.Start(ctx)).To(Succeed())
 }
 
-// refusals counts how often members were refused a hash for being of another cluster (server/etcdserver/corrupt.go, HashByRev).
+// refusals returns a function that counts the hash requests rejected for a cluster ID mismatch in the members' logs
+// (server/etcdserver/corrupt.go, HashByRev).
 func refusals(members ...*harness.Member) func(context.Context) (int, error) {
 	return func(ctx context.Context) (count int, err error) {
 		for _, m := range members {
@@ -99,7 +113,7 @@ func refusals(members ...*harness.Member) func(context.Context) (int, error) {
 				return 0, err
 			}
 			text, err := io.ReadAll(logs)
-			_ = logs.Close() // only read
+			_ = logs.Close() // read-only
 			if err != nil {
 				return 0, err
 			}
@@ -109,13 +123,13 @@ func refusals(members ...*harness.Member) func(context.Context) (int, error) {
 	}
 }
 
-// expectNoAlarm asks each member by itself: without a quorum nobody answers for all.
+// expectNoAlarm checks each member's status for a CORRUPT alarm. Listing the cluster's alarms would require a quorum.
 func expectNoAlarm(ctx context.Context, members ...*harness.Member) {
 	GinkgoHelper()
 	for _, m := range members {
 		client := must(m.Dial(ctx, harness.Patient))
 		status, err := client.Status(ctx, client.Endpoints()[0])
-		_ = client.Close() // the call has been answered
+		_ = client.Close() // the request has completed
 		for _, complaint := range must(status, err).Errors {
 			Expect(complaint).NotTo(ContainSubstring("CORRUPT"), m.Name())
 		}

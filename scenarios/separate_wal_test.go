@@ -12,51 +12,70 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Members keep their write-ahead log in a directory of its own (--wal-dir). The restore and every later start need the same flag.
-var _ = Describe("all killed, separate WAL", Label("etcd", "C5", "disaster:all-killed-separate-wal"), func() {
-	DescribeTable("a restore with --wal-dir brings back every write up to its restore point",
+// Members keep their WAL in a separate directory (--wal-dir). The restore and every later start need the same flag.
+var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-separate-wal"), func() {
+	DescribeTable("a restore with --wal-dir recovers every write up to its restore point",
 		func(ctx SpecContext, size int) {
-			d, proof := restoredApart(ctx, size)
+			d, proof := planSeparateWAL(ctx, size)
+
+			By("restoring the cluster")
 			proof.Restored = must(d.Boot(ctx, must(d.Rebuild(ctx, proof.Plan))))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, proof))).To(BeIntact())
 		},
 		Entry("3 members", Label("via:snapshot", "size:3"), 3),
 		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5"), 1),
 	)
 
-	It("a start without --wal-dir is refused: etcd would begin a new log, as a member of the lost cluster",
+	It("a start without --wal-dir is refused, because etcd would create a new WAL as a member of the lost cluster",
 		Label("issue:etcd#9109", "via:forgotten-flag", "size:1"), func(ctx SpecContext) {
-			d, proof := restoredApart(ctx, 1)
-			restored, lost := must(d.Rebuild(ctx, proof.Plan)), proof.Down.Cluster
+			d, proof := planSeparateWAL(ctx, 1)
+
+			By("restoring the cluster")
+			restored := must(d.Rebuild(ctx, proof.Plan))
+			lost := proof.Down.Cluster
 			forgotten := harness.ClusterSpec{Layout: lost.Layout(), Disks: restored.Disks, Generation: 7, Etcd: proof.Plan.Version}
 			Expect(harness.Prepare(ctx, lost.Site(), forgotten)).Error().To(And(
-				MatchError(harness.ErrNoLog), MatchError(ContainSubstring("the log is in "+harness.WALName)),
+				MatchError(harness.ErrNoLog), MatchError(ContainSubstring(harness.WALName)),
 			))
 
-			By("etcd itself starts on a copy, without a warning")
+			By("starting etcd on a copy, which it accepts without a warning")
 			forgotten.Disks = nil
 			m := must(harness.Prepare(ctx, lost.Site(), forgotten)).Members()[0]
 			Expect(restored.Disks[m.Name()].CopyTo(ctx, m.Disk())).To(Succeed())
 			Expect(m.Start(ctx)).To(Succeed())
-			Expect(m.AwaitReady(ctx, lost.ID(), limit)).To(Succeed())
-			Expect(must(drill.LineageOf(ctx, m)).Revision).To(Equal(proof.Source.RestorePoint), "its data is complete")
+			Expect(m.AwaitReady(ctx, lost.ID(), timeout)).To(Succeed())
+			Expect(must(drill.LineageOf(ctx, m)).Revision).To(Equal(proof.Source.RestorePoint), "the data should be complete")
 		})
 })
 
-// restoredApart loses a whole cluster whose members keep their logs apart, and plans its restore from a snapshot.
-func restoredApart(ctx SpecContext, size int) (*drill.Drill, drill.Recovery) {
+// planSeparateWAL kills all members of a cluster with separate WAL directories, and plans its restore from a snapshot.
+func planSeparateWAL(ctx SpecContext, size int) (*drill.Drill, drill.Recovery) {
 	GinkgoHelper()
-	d := rehearse(ctx, drill.Spec{
+	d := openDrill(ctx, drill.Spec{
 		Members: size, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before, SeparateWAL: true,
 	})
+
+	By("starting the cluster")
 	old := must(d.Start(ctx))
+
+	By("starting the workload")
 	load := must(d.StartLoad(ctx, old, drill.Mixed))
 	Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+	By("saving a snapshot")
 	proof := drill.Recovery{Source: must(d.Backup(ctx, old))}
 	Expect(load.AwaitMore(ctx, 100)).To(Succeed())
+
+	By("injecting the fault")
 	proof.Outage = must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+	By("stopping the workload and the remaining members")
 	proof.Ledger = must(load.Stop(ctx))
 	proof.Down = must(d.StopAll(ctx, proof.Outage))
+
+	By("planning the recovery")
 	proof.Plan = must(d.Plan(proof.Source, proof.Down, identity.FreshToken()))
 	return d, proof
 }

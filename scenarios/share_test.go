@@ -12,23 +12,23 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// share returns the specs that one of several processes runs. These are the pods of an Indexed Job, which know nothing of each other.
-func share(specs []string, index, shares int) (own []string) {
+// share returns the specs that process index of shares runs. The processes are the pods of an Indexed Job and do not communicate.
+func share(specs []string, index, shares int) (selected []string) {
 	for i, spec := range slices.Sorted(slices.Values(specs)) {
 		if i%shares == index {
-			own = append(own, spec)
+			selected = append(selected, spec)
 		}
 	}
-	return own
+	return selected
 }
 
-// focusOnShare has the suite run the share of this process among the chosen specs, if $SHARES says how many shares there are.
+// focusOnShare limits the suite to this process's share of the selected specs if $SHARES is set.
 func focusOnShare(config *types.SuiteConfig, preview Report) {
 	shares, err := strconv.Atoi(os.Getenv("SHARES"))
 	if err != nil {
 		return
 	}
-	index, err := strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX")) // which Kubernetes sets
+	index, err := strconv.Atoi(os.Getenv("JOB_COMPLETION_INDEX")) // set by Kubernetes
 	if err != nil {
 		panic(err)
 	}
@@ -38,7 +38,7 @@ func focusOnShare(config *types.SuiteConfig, preview Report) {
 			specs = append(specs, spec.FullText())
 		}
 	}
-	config.FocusStrings = []string{"^$"} // nothing, if there are more shares than specs
+	config.FocusStrings = []string{"^$"} // matches nothing, in case this share is empty
 	for _, spec := range share(specs, index, shares) {
 		config.FocusStrings = append(config.FocusStrings, "^"+regexp.QuoteMeta(preview.SuiteDescription+" "+spec)+"$")
 	}
@@ -47,10 +47,10 @@ func focusOnShare(config *types.SuiteConfig, preview Report) {
 func TestEverySpecIsInOneShare(t *testing.T) {
 	specs := []string{"e", "b", "a", "d", "c"}
 	for shares := 1; shares <= 7; shares++ {
-		var all []string
+		var covered []string
 		for index := range shares {
-			all = append(all, share(specs, index, shares)...)
+			covered = append(covered, share(specs, index, shares)...)
 		}
-		NewWithT(t).Expect(all).To(ConsistOf(specs))
+		NewWithT(t).Expect(covered).To(ConsistOf(specs))
 	}
 }

@@ -16,28 +16,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The disaster comes at a bad moment: while the cluster grows, or while people restore it.
-var _ = Describe("quorum killed at a bad moment", Label("etcd", "disaster:bad-moment", "via:snapshot", "size:3"), func() {
+// The disaster strikes while a member is being added, or during the restore.
+var _ = Describe("quorum killed during another operation", Label("etcd", "disaster:bad-moment", "via:snapshot", "size:3"), func() {
 	It("a new member joins: the restored cluster has the planned members only", func(ctx SpecContext) {
-		folder := rehearseDuring(ctx, drill.MemberAdd)
+		dir := runDrillDuring(ctx, drill.MemberAdd)
 		var source recovery.Source
-		Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(folder, "source", "source.json"))), &source)).To(Succeed())
-		Expect(source.Members).To(HaveLen(4), "the new member is not in the snapshot")
+		Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(dir, "source", "source.json"))), &source)).To(Succeed())
+		Expect(source.Members).To(HaveLen(4), "the snapshot should list the new member")
 	})
 
 	It("the restore is killed: it is repeated from the same snapshot", func(ctx SpecContext) {
-		folder := rehearseDuring(ctx, drill.Restoring)
-		events := string(must(os.ReadFile(filepath.Join(folder, "events.jsonl"))))
+		dir := runDrillDuring(ctx, drill.Restoring)
+		events := string(must(os.ReadFile(filepath.Join(dir, "events.jsonl"))))
 		Expect(strings.Count(events, `"event":"planned"`)).To(Equal(2))
 	})
 })
 
-// rehearseDuring runs a whole rehearsal and returns its folder.
-func rehearseDuring(ctx SpecContext, moment drill.Moment) string {
+// runDrillDuring runs a complete drill with a fault at the given moment, expects an intact verdict, and returns the run directory.
+func runDrillDuring(ctx SpecContext, moment drill.Moment) string {
 	GinkgoHelper()
 	id := harness.NewRunID()
 	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-	report := must(drill.Rehearse(ctx, versioned(sized(drill.Spec{
+
+	By("running a complete drill")
+	report := must(drill.Rehearse(ctx, withVersions(withDefaults(drill.Spec{
 		Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After, During: moment,
 	}, seed())), options(id)))
 	DeferCleanup(func() error {

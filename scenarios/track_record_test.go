@@ -27,31 +27,34 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// knownBug is a bug of etcd that users met. It is provoked on a release that has it, where it must be found under its name, and on one
-// that does not have it, where nothing may be found.
+// knownBug is a reported etcd bug. It is reproduced on an affected release, where the expected finding must appear, and the same steps run
+// on a fixed release, where there must be no findings.
 type knownBug struct {
-	Issue, Title string
-	Short        bool // it needs no luck
-	// Broken has the bug, and the newest release of the minor version Sound has it not any more. Sound is empty while the bug is open.
-	Broken, Sound string
-	Finding       drill.FindingKind
-	// Tries is how many runs the bug may take to show; 1 if it needs no luck.
+	Issue string
+	Title string
+	Short bool // the bug reproduces quickly enough for the label track-record-short
+	// Broken is a release that has the bug.
+	Broken string
+	// Fixed is a minor version whose latest release has the fix. It is empty while the bug is open.
+	Fixed   string
+	Finding drill.FindingKind
+	// Tries is the maximum number of attempts to reproduce the bug. Zero means one.
 	Tries int
 
-	Members int            // 1 if it is 0
-	Fault   faults.Fault   // with which loseAll hits; a kill of all if it is zero
-	Route   recovery.Route // RouteRestart if empty
-	Lose    faults.Target  // All if empty
+	Members int            // default: 1
+	Fault   faults.Fault   // the fault that loseAll injects; default: kill all members
+	Route   recovery.Route // default: RouteRestart
+	Lose    faults.Target  // default: All
 	Args    []string
-	// Keys, ValueBytes and Workers are those of the load, for bugs that need one.
+	// Keys, ValueBytes and Workers configure the workload, for bugs that need one.
 	Keys, ValueBytes, Workers int
 }
 
-// recordEntry is the name of what goes into the table of docs/developers/track-record.md: of the first spec of a bug all columns but the
-// last, which is that of the second.
+// recordEntry names the report entries that form the table in docs/developers/track-record.md. A bug's first spec provides all columns
+// except the last, which comes from its second spec.
 const recordEntry = "track record"
 
-// When all bugs were run and passed, the table of the page is replaced.
+// If the specs of all bugs ran and passed, update the table in the documentation.
 var _ = ReportAfterSuite("track record", func(report Report) {
 	rows := map[string][]string{}
 	for _, spec := range report.SpecReports {
@@ -100,43 +103,44 @@ func writeRecord(page string, rows map[string][]string) error {
 	return os.WriteFile(page, []byte(strings.Join(lines, "")), 0o644)
 }
 
-// soundRuns is how often a release without the bug is tried.
-const soundRuns = 5
+// fixedRuns is the number of attempts on a release without the bug.
+const fixedRuns = 5
 
-// provokes declares the two specs of a bug. With ETCD_DRILL_ETCD there is only one: that this etcd does not have it.
-func (b knownBug) provokes(provoke func(t *trial)) bool {
+// reproducedBy declares the bug's two specs. If ETCD_DRILL_ETCD is set, it declares only the spec that expects no findings on that etcd.
+func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 	labels := Label("track-record", "issue:"+b.Issue)
 	if b.Short {
 		labels = append(labels, "track-record-short")
 	}
 	return Describe(b.Issue, labels, func() {
-		own := os.Getenv("ETCD_DRILL_ETCD")
-		if own == "" {
+		customEtcd := os.Getenv("ETCD_DRILL_ETCD")
+		if customEtcd == "" {
 			It(b.Title+", and is found on etcd "+b.Broken, Label("version:"+b.Broken), func(ctx SpecContext) {
 				var found []drill.Finding
 				for run := range max(b.Tries, 1) {
-					found = b.try(ctx, provoke)
-					if slices.ContainsFunc(found, b.isNamed) {
+					found = b.try(ctx, reproduce)
+					if slices.ContainsFunc(found, b.isExpected) {
 						AddReportEntry(recordEntry, fmt.Sprintf("%s | %s | `%s` in run %d", b.Title, b.Broken, b.Finding, run+1))
 						return
 					}
 				}
-				Fail(fmt.Sprintf("%s was not found in %d runs; the last found: %v", b.Finding, max(b.Tries, 1), found))
+				Fail(fmt.Sprintf("no %s finding in %d runs; findings of the last run: %v", b.Finding, max(b.Tries, 1), found))
 			})
 		}
-		if b.Sound == "" {
+		if b.Fixed == "" {
 			return
 		}
-		newest := release.Full(b.Sound)
-		sound, labels := cmp.Or(own, newest), Label("version:"+newest)
-		if own != "" {
+		newest := release.Full(b.Fixed)
+		fixed := cmp.Or(customEtcd, newest)
+		labels := Label("version:" + newest)
+		if customEtcd != "" {
 			labels = nil
 		}
-		It("is not found on etcd "+sound, labels, func(ctx SpecContext) {
-			for range soundRuns {
-				Expect(b.try(ctx, provoke)).To(BeEmpty())
+		It("is not found on etcd "+fixed, labels, func(ctx SpecContext) {
+			for range fixedRuns {
+				Expect(b.try(ctx, reproduce)).To(BeEmpty())
 			}
-			AddReportEntry(recordEntry, fmt.Sprintf("%s, %d runs", sound, soundRuns))
+			AddReportEntry(recordEntry, fmt.Sprintf("%s, %d runs", fixed, fixedRuns))
 		})
 	})
 }
@@ -148,9 +152,9 @@ func (b knownBug) fault() faults.Fault {
 	return b.Fault
 }
 
-func (b knownBug) isNamed(f drill.Finding) bool { return f.Kind == b.Finding }
+func (b knownBug) isExpected(f drill.Finding) bool { return f.Kind == b.Finding }
 
-// argsFor returns the flags as this version of etcd calls them.
+// argsFor returns the bug's etcd flags under the names that this etcd version uses.
 func (b knownBug) argsFor(version string) (args []string) {
 	for _, arg := range b.Args {
 		if semver.Compare("v"+version, "v3.6.0-alpha") < 0 {
@@ -161,14 +165,14 @@ func (b knownBug) argsFor(version string) (args []string) {
 	return args
 }
 
-// try provokes the bug once, on a cluster of its own.
-func (b knownBug) try(ctx SpecContext, provoke func(t *trial)) []drill.Finding {
+// try makes one attempt to reproduce the bug on a new cluster, and returns the findings.
+func (b knownBug) try(ctx SpecContext, reproduce func(t *trial)) []drill.Finding {
 	GinkgoHelper()
 	id := harness.NewRunID()
 	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
 	opts := options(id)
 	opts.Keep = drill.KeepNone
-	spec := versioned(drill.Spec{
+	spec := withVersions(drill.Spec{
 		Members: max(b.Members, 1),
 		Fault:   b.fault().Name(), Lose: cmp.Or(b.Lose, faults.All), Route: cmp.Or(b.Route, recovery.RouteRestart),
 		Source: recovery.SavedSnapshot, Backup: drill.Before,
@@ -180,27 +184,27 @@ func (b knownBug) try(ctx SpecContext, provoke func(t *trial)) []drill.Finding {
 	t := &trial{ctx: ctx, drill: must(d, err), fault: b.fault()}
 	t.cluster = must(d.Start(ctx))
 	defer t.close()
-	t.told = load.NewRecorder(digestKey(), t.scratch)
+	t.recorder = load.NewRecorder(digestKey(), t.scratch)
 	t.writer = t.client(t.member(0))
-	Expect(t.told.Begin(ctx, t.writer)).To(Succeed())
-	provoke(t)
-	t.conclude()
+	Expect(t.recorder.Begin(ctx, t.writer)).To(Succeed())
+	reproduce(t)
+	t.checkResponses()
 	return t.found
 }
 
-// trial is one attempt to provoke a bug. Its methods fail the spec on errors that no bug explains.
+// trial is one attempt to reproduce a bug. Its methods fail the spec on unexpected errors.
 type trial struct {
-	ctx     context.Context //nolint:containedctx // of one attempt, so that a bug reads like the steps of a bug report
+	ctx     context.Context //nolint:containedctx // lets the steps read like a bug report
 	drill   *drill.Drill
 	fault   faults.Fault
 	cluster *harness.Cluster
 	found   []drill.Finding
 
-	told    *load.Recorder
-	watches []*load.Watcher
-	writes  []ledger.Entry
-	writer  *clientv3.Client
-	clients []*clientv3.Client
+	recorder *load.Recorder
+	watches  []*load.Watcher
+	writes   []ledger.Entry
+	writer   *clientv3.Client
+	clients  []*clientv3.Client
 }
 
 func (t *trial) member(index int) *harness.Member { return t.cluster.Members()[index] }
@@ -214,11 +218,11 @@ func (t *trial) client(m *harness.Member) *clientv3.Client {
 
 func (t *trial) close() {
 	for _, c := range t.clients {
-		_ = c.Close() // every call was answered by then
+		_ = c.Close() // all requests have completed
 	}
 }
 
-// write makes one transaction and returns its revision.
+// write commits one transaction and returns its revision.
 func (t *trial) write(ops ...clientv3.Op) int64 {
 	resp := must(t.writer.Txn(t.ctx).Then(ops...).Commit())
 	e := ledger.Entry{Outcome: ledger.Acknowledged, Op: ledger.OpTxn, Revision: resp.Header.Revision, Owns: true}
@@ -230,7 +234,7 @@ func (t *trial) write(ops ...clientv3.Op) int64 {
 		e.Changes = append(e.Changes, change)
 	}
 	t.writes = append(t.writes, e)
-	t.told.Acknowledged(e.Revision)
+	t.recorder.Acknowledged(e.Revision)
 	return e.Revision
 }
 
@@ -254,46 +258,46 @@ func (t *trial) compact(revision int64, options ...clientv3.CompactOption) {
 
 // watch watches every key through a member.
 func (t *trial) watch(m *harness.Member, from int64) *load.Watcher {
-	w := must(t.told.Watch(t.ctx, t.client(m), load.WatchSpec{Member: m.Name(), From: from}))
+	w := must(t.recorder.Watch(t.ctx, t.client(m), load.WatchSpec{Member: m.Name(), From: from}))
 	t.watches = append(t.watches, w)
 	return w
 }
 
-// await waits until the watch was told of this revision.
+// await waits until the watch has received this revision.
 func (t *trial) await(w *load.Watcher, revision int64) {
 	ctx, cancel := context.WithTimeout(t.ctx, time.Minute)
 	defer cancel()
 	Expect(w.Await(ctx, revision)).To(Succeed())
 }
 
-// crash kills a member and starts it again.
+// crash kills a member and restarts it.
 func (t *trial) crash(m *harness.Member) {
 	must(m.Kill(t.ctx))
 	t.start(m)
 }
 
-// start starts a member, and finds that it ends again.
+// start starts a member, and records a finding if it exits instead of becoming ready.
 func (t *trial) start(m *harness.Member) {
 	Expect(m.Start(t.ctx)).To(Succeed())
-	if err := m.AwaitReady(t.ctx, t.cluster.ID(), time.Minute); err != nil && !t.ended(m) {
+	if err := m.AwaitReady(t.ctx, t.cluster.ID(), time.Minute); err != nil && !t.checkExited(m) {
 		Fail(err.Error())
 	}
 }
 
 // read makes a linearizable read through a member.
 func (t *trial) read(m *harness.Member) {
-	Expect(t.told.Read(t.ctx, t.client(m), ledger.Read{Member: m.Name(), Key: ledger.SharedPrefix})).To(Succeed())
+	Expect(t.recorder.Read(t.ctx, t.client(m), ledger.Read{Member: m.Name(), Key: ledger.SharedPrefix})).To(Succeed())
 }
 
-// ended finds a member that has ended by itself.
-func (t *trial) ended(m *harness.Member) bool {
+// checkExited reports whether the member has exited, and records a finding if so.
+func (t *trial) checkExited(m *harness.Member) bool {
 	ctx, cancel := context.WithTimeout(t.ctx, 100*time.Millisecond)
 	defer cancel()
 	exit, err := m.Wait(ctx)
 	if err != nil {
 		return false
 	}
-	t.find(drill.Ended, m.Name(), "%s ended with code %d: %s", m.Name(), exit.Code, m.LastLines(t.ctx, 3))
+	t.find(drill.Ended, m.Name(), "%s exited with code %d: %s", m.Name(), exit.Code, m.LastLines(t.ctx, 3))
 	return true
 }
 
@@ -301,10 +305,10 @@ func (t *trial) find(kind drill.FindingKind, member, format string, args ...any)
 	t.found = append(t.found, drill.Finding{Kind: kind, Outcome: drill.Damaged, Member: member, Text: fmt.Sprintf(format, args...)})
 }
 
-// conclude adds what the clients have found.
-func (t *trial) conclude() {
+// checkResponses checks the recorded responses against the model and records each violation as a finding.
+func (t *trial) checkResponses() {
 	for _, w := range t.watches {
-		t.told.End(w)
+		t.recorder.End(w)
 	}
 	entries := func(yield func(ledger.Entry, error) bool) {
 		for _, e := range t.writes {
@@ -313,7 +317,7 @@ func (t *trial) conclude() {
 			}
 		}
 	}
-	result := must(model.Judge(entries, t.told.Answers(), t.scratch))
+	result := must(model.Judge(entries, t.recorder.Answers(), t.scratch))
 	for _, b := range result.Breaches {
 		t.find(b.Kind, b.Member, "%s", b.Text)
 	}
@@ -322,10 +326,10 @@ func (t *trial) conclude() {
 	}
 }
 
-// scratch makes a file for what the clients were told.
+// scratch creates a temporary file for recorded responses.
 func (t *trial) scratch() (ledger.Spill, error) { return os.CreateTemp(GinkgoT().TempDir(), "") }
 
-// load starts the load of the bug and returns when its keys are written.
+// load starts the workload and waits until it has written its initial keys.
 func (t *trial) load() *drill.Load {
 	load := must(t.drill.StartLoad(t.ctx, t.cluster, drill.Puts))
 	Expect(load.AwaitFilled(t.ctx)).To(Succeed())
@@ -334,7 +338,7 @@ func (t *trial) load() *drill.Load {
 
 func (t *trial) stop(load *drill.Load) drill.Ledger { return must(load.Stop(t.ctx)) }
 
-// loseAll hits all members under the load, starts them again, and holds their data against what was acknowledged.
+// loseAll injects the fault under load, restarts all members, and verifies their data against the acknowledged writes.
 func (t *trial) loseAll(load *drill.Load) {
 	outage := must(t.drill.Inject(t.ctx, t.cluster, t.fault))
 	written := t.stop(load)
@@ -342,42 +346,45 @@ func (t *trial) loseAll(load *drill.Load) {
 		t.start(m)
 	}
 	if len(t.found) > 0 {
-		return // a member that does not start has no data to show
+		return // a member did not start, so its data cannot be verified
 	}
 	Expect(t.drill.Heal(t.ctx, outage)).To(Succeed())
 	verdict := must(t.drill.VerifyHealed(t.ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: t.cluster}))
 	t.found = append(t.found, verdict.Findings...)
 }
 
-// follower returns one through which the trial does not write.
+// follower returns a follower other than the member through which the trial writes.
 func (t *trial) follower() *harness.Member { return followersOf(t.ctx, t.cluster.Members()[1:])[0] }
 
-// revision is the one that the next write has.
-func (t *trial) revision(m *harness.Member) int64 {
+// nextRevision returns the revision of the next write.
+func (t *trial) nextRevision(m *harness.Member) int64 {
 	return must(t.client(m).Get(t.ctx, "k")).Header.Revision + 1
 }
 
-// toSnapshot is how many writes a frozen member misses until it is sent a raft snapshot: etcd keeps 5000 entries for those that are late.
-const toSnapshot = 12_000
+// writesForSnapshot is enough missed writes for a member to need a Raft snapshot. etcd keeps 5000 entries for slow followers.
+const writesForSnapshot = 12_000
 
-// lag freezes a member while the others are written to, and thaws it. After toSnapshot writes it is sent a raft snapshot.
+// lag freezes a member, calls write, and thaws the member.
 func (t *trial) lag(m *harness.Member, write func()) {
 	Expect(m.Signal(t.ctx, harness.Freeze)).To(Succeed())
 	defer func() { Expect(m.Signal(t.ctx, harness.Thaw)).To(Succeed()) }()
 	write()
 }
 
-// writeMore returns when the load has written so much that a member which missed it needs a raft snapshot.
-func (t *trial) writeMore(load *drill.Load) { Expect(load.AwaitMore(t.ctx, toSnapshot)).To(Succeed()) }
-
-// awaitSnapshot returns when the member has applied a raft snapshot.
-func (t *trial) awaitSnapshot(m *harness.Member) {
-	Eventually(func() (string, error) { return m.Said(t.ctx, "applied snapshot") }).WithTimeout(limit).ShouldNot(BeEmpty())
+// writeMore waits until the workload has written so much that a frozen member needs a Raft snapshot.
+func (t *trial) writeMore(load *drill.Load) {
+	Expect(load.AwaitMore(t.ctx, writesForSnapshot)).To(Succeed())
 }
 
-// defragment begins to defragment a member, which may die of it. The channel is closed when that has ended.
+// awaitSnapshot waits until the member has applied a Raft snapshot.
+func (t *trial) awaitSnapshot(m *harness.Member) {
+	Eventually(func() (string, error) { return m.Said(t.ctx, "applied snapshot") }).WithTimeout(timeout).ShouldNot(BeEmpty())
+}
+
+// defragment starts to defragment a member. The returned channel is closed when the request completes or fails.
 func (t *trial) defragment(m *harness.Member) <-chan struct{} {
-	client, done := t.client(m), make(chan struct{})
+	client := t.client(m)
+	done := make(chan struct{})
 	go func() {
 		defer close(done)
 		_, _ = client.Defragment(t.ctx, client.Endpoints()[0]) // the member may be killed

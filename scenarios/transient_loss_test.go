@@ -11,36 +11,42 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// The quorum is away for a while and comes back with its disks. Whoever restores a backup now throws writes away.
+// The quorum is lost temporarily and returns with its disks. Restoring a backup in this situation would discard writes.
 var _ = Describe("transient loss", Label("etcd", "disaster:transient-loss"), func() {
-	DescribeTable("the same cluster comes back and has lost nothing",
+	DescribeTable("the same cluster recovers and loses nothing",
 		func(ctx SpecContext, fault faults.Fault) {
-			skipUnlessAble(ctx, fault)
-			d := rehearse(ctx, drill.Spec{Members: 3, Fault: fault.Name(), Lose: fault.Target()})
+			skipUnlessSupported(ctx, fault)
+			d := openDrill(ctx, drill.Spec{Members: 3, Fault: fault.Name(), Lose: fault.Target()})
 
+			By("starting the cluster")
 			cluster := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, cluster, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveLostQuorum())
 
+			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
-			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must go on writing")
+			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the cluster must continue to accept writes")
 			written := must(load.Stop(ctx))
 			Expect(clusterIDs(ctx, cluster)).To(HaveEach(cluster.ID()))
 
+			By("verifying the data")
 			verdict := must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Tally.Unknown).To(BeNumerically(">", 0), "the disaster met no call in flight")
+			Expect(verdict.Tally.Unknown).To(BeNumerically(">", 0), "the fault should interrupt in-flight requests")
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},
-		Entry("2 of 3 members stopped and started again", Label("size:3", "short", "via:restart"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart"), SpecTimeout(3*time.Minute),
 			faults.Stop(faults.Quorum)),
 		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw"), SpecTimeout(3*time.Minute),
 			faults.Pause(faults.Quorum)),
-		Entry("2 of 3 members cut off from the network and connected again", Label("size:3", "short", "via:rejoin"),
+		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin"),
 			SpecTimeout(3*time.Minute), faults.Isolate(faults.Quorum)),
-		Entry("2 of 3 members killed one by one and started again", Label("size:3", "via:restart"), faults.Roll(faults.Quorum)),
+		Entry("2 of 3 members killed one by one and restarted", Label("size:3", "via:restart"), faults.Roll(faults.Quorum)),
 	)
 })

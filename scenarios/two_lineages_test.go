@@ -14,56 +14,68 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// A survivor was forced to go on alone and is down for a moment, when the others come back: they have a quorum, and the same
-// cluster ID. Each side takes writes that the other has never seen.
+// A survivor was restarted with --force-new-cluster. While it is briefly down, the old majority returns with a quorum and the same cluster
+// ID. Each side accepts writes that the other never sees.
 var _ = Describe("two lineages", Label("etcd", "disaster:forced-then-old-majority"), func() {
-	It("are told apart by revision and hash, since the cluster ID does not, and the writes of the old one are gone",
-		Label("B7", "via:force-new-cluster", "size:3"), func(ctx SpecContext) {
-			d := rehearse(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Route: recovery.RouteForce})
+	It("differ in revision and hash but not in cluster ID, and the old majority's writes are lost",
+		Label("via:force-new-cluster", "size:3"), func(ctx SpecContext) {
+			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Route: recovery.RouteForce})
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			must(load.Stop(ctx))
-			Expect(settled(ctx, old)).To(Succeed(), "all members must hold the same writes")
+			Expect(awaitApplied(ctx, old)).To(Succeed(), "all members must hold the same writes")
+
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
 			Expect(outage).To(HaveLostQuorum())
 			survivor := must(d.BestSurvivor(ctx, outage))
+
+			By("stopping the remaining members")
 			down := must(d.StopAll(ctx, outage))
 
+			By("planning the recovery")
 			plan := must(d.PlanForce(down, survivor.Name()))
-			plan.Joining, plan.Steps = nil, firstSteps(plan.Steps, recovery.DoErase) // it stays alone
+			plan.Joining = nil // no other member is added
+			plan.Steps = stepsBefore(plan.Steps, recovery.DoErase)
+
+			By("running the recovery plan")
 			alone := must(d.Follow(ctx, plan, old))
 			forced := must(alone.Member(survivor.Name()))
 			Expect(put(ctx, forced, "forced", 100)).To(Succeed())
 			lineage := must(drill.LineageOf(ctx, forced))
-			must(forced.Stop(ctx, limit))
+			must(forced.Stop(ctx, timeout))
 
-			By("the old majority comes back while the forced member is down")
+			By("restarting the old majority while the forced member is down")
 			for _, name := range outage.Victims {
 				Expect(must(old.Member(name)).Start(ctx)).To(Succeed())
 			}
 			returned := must(old.Member(outage.Victims[0]))
-			Expect(returned.AwaitReady(ctx, old.ID(), limit)).To(Succeed(), "it is healthy, under the same ID")
+			Expect(returned.AwaitReady(ctx, old.ID(), timeout)).To(Succeed(), "the old majority should be healthy under the same ID")
 			Expect(must(drill.LineageOf(ctx, returned)).Revision).To(BeNumerically("<", lineage.Revision))
-			Expect(lineage.Continues(ctx, returned)).To(MatchError(drill.ErrTwoLineages), "by its revision, while its writes are few")
+			Expect(lineage.Continues(ctx, returned)).To(MatchError(drill.ErrTwoLineages), "the lower revision should reveal the split")
 			Expect(put(ctx, returned, "old", 200)).To(Succeed())
 			Expect(must(drill.LineageOf(ctx, returned)).Revision).To(BeNumerically(">", lineage.Revision))
-			Expect(lineage.Continues(ctx, returned)).To(MatchError(drill.ErrTwoLineages), "by its hash, however many its writes are")
+			Expect(lineage.Continues(ctx, returned)).To(MatchError(drill.ErrTwoLineages), "the hash should reveal the split")
 
-			By("the forced member returns, and the others are told that they were removed")
+			By("restarting the forced member, which tells the others that they were removed")
 			Expect(forced.Start(ctx)).To(Succeed())
 			for _, name := range outage.Victims {
 				Expect(must(old.Member(name)).Wait(ctx)).Error().NotTo(HaveOccurred())
 				Expect(must(must(old.Member(name)).Said(ctx, harness.RemovedNotice))).NotTo(BeEmpty())
 			}
-			Expect(forced.AwaitReady(ctx, old.ID(), limit)).To(Succeed())
+			Expect(forced.AwaitReady(ctx, old.ID(), timeout)).To(Succeed())
 			Expect(lineage.Continues(ctx, forced)).To(Succeed())
-			Expect(count(ctx, forced, "old")).To(BeZero(), "writes that the old majority acknowledged are gone")
+			Expect(countKeys(ctx, forced, "old")).To(BeZero(), "the old majority's writes should be lost")
 		})
 })
 
-// firstSteps are those before the first of this kind.
-func firstSteps(steps []recovery.Step, before recovery.Verb) []recovery.Step {
+// stepsBefore returns the steps that precede the first step with this verb.
+func stepsBefore(steps []recovery.Step, before recovery.Verb) []recovery.Step {
 	for i, step := range steps {
 		if step.Do == before {
 			return steps[:i]
@@ -78,7 +90,7 @@ func put(ctx context.Context, m *harness.Member, prefix string, n int) error {
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed
 	for i := range n {
 		if _, err := client.Put(ctx, prefix+"/"+string(rune('a'+i)), prefix); err != nil {
 			return err
@@ -87,8 +99,8 @@ func put(ctx context.Context, m *harness.Member, prefix string, n int) error {
 	return nil
 }
 
-// count returns how many keys below the prefix this member shows.
-func count(ctx context.Context, m *harness.Member, prefix string) int64 {
+// countKeys returns the number of keys with the prefix on this member.
+func countKeys(ctx context.Context, m *harness.Member, prefix string) int64 {
 	GinkgoHelper()
 	probe := must(m.Probe(ctx))
 	defer probe.Close()

@@ -20,23 +20,29 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The members get another version of etcd one after the other, under load, and the quorum is lost on the way. The first label is the
-// version before, the last one that of the recovery. What is wrong then shows at the next upgrade, and not in the data.
+// The quorum is lost during a rolling upgrade or downgrade under load. The first version label is the initial version, and the last is the
+// version used for the restore. Problems with such a restore appear at the next upgrade rather than in the data.
 var _ = Describe("quorum killed in the middle of an upgrade", Label(
-	"etcd", "B8", "issue:k8s-snap#2795", "disaster:mid-upgrade", "via:snapshot", "size:3", "full",
+	"etcd", "issue:k8s-snap#2795", "disaster:mid-upgrade", "via:snapshot", "size:3", "full",
 ), func() {
-	DescribeTable("the restored cluster has the data, and takes the next upgrade",
+	DescribeTable("the restored cluster has all data and can be upgraded",
 		func(ctx SpecContext, replaced int, to, next string) {
-			d := rehearse(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After})
+			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After})
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
-			down := semver.Compare("v"+to, "v"+d.Prepared().Version) < 0
-			if down {
+
+			By("replacing members with etcd " + to)
+			downgrading := semver.Compare("v"+to, "v"+d.Prepared().Version) < 0
+			if downgrading {
 				Expect(downgradeTo(ctx, old, clientv3.DowngradeEnable, to)).To(Succeed())
 			}
 			for i, name := range old.Layout().Names()[:replaced] {
-				if down { // each member changes its storage by itself
+				if downgrading { // each member downgrades its storage independently
 					member := must(old.Member(name))
 					Eventually(ctx, func(ctx context.Context) (string, error) {
 						found, err := statusOf(ctx, member)
@@ -45,43 +51,56 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 				}
 				old = must(old.Upgrade(ctx, name, to, 10+i))
 				load.Follow(old)
-				Expect(old.AwaitReady(ctx, limit)).To(Succeed())
+				Expect(old.AwaitReady(ctx, timeout)).To(Succeed())
 				Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 			}
 			if replaced == old.Size() {
 				Eventually(ctx, versionOf(old)).Should(Equal(to + ".0"))
 				Eventually(ctx, storageOf(old)).Should(Equal(to + ".0"))
 			}
+
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
+
+			By("saving a snapshot from a survivor")
 			source := must(d.BackupFromSurvivor(ctx, outage))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			stopped := must(d.StopAll(ctx, outage))
+
+			By("planning the recovery")
 			plan, err := d.Plan(source, stopped, identity.FreshToken())
 			if next == "" {
 				Expect(err).To(MatchError(recovery.ErrVersionRefused))
 				return
 			}
+
+			By("restoring the cluster")
 			restored := must(d.Restore(ctx, must(plan, err)))
+
+			By("verifying the data")
 			Expect(must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: source, Outage: outage, Down: stopped, Plan: plan, Restored: restored,
 			}))).To(BeIntact())
 
-			if down { // on the newer version nothing else ends it
+			By("upgrading the restored cluster to etcd " + next)
+			if downgrading { // on the newer version, a downgrade stays enabled until it is cancelled
 				Expect(downgradeTo(ctx, restored.Cluster, clientv3.DowngradeCancel, "")).To(Succeed())
 			}
 			upgraded := must(upgrade(ctx, restored.Cluster, next))
-			Expect(upgraded.AwaitReady(ctx, limit)).To(Succeed())
+			Expect(upgraded.AwaitReady(ctx, timeout)).To(Succeed())
 			Eventually(ctx, versionOf(upgraded)).Should(Equal(next + ".0"))
 			found := must(status(ctx, upgraded))
 			Expect(found.Leader).NotTo(BeZero())
 			Expect(found.DowngradeInfo.GetEnabled()).To(BeFalse())
 			Expect(namesOf(ctx, upgraded)).To(ConsistOf(plan.Layout.Names()))
 		},
-		Entry("1 of 3 on 3.6, back on 3.5", Label("version:3.5"), 1, "3.6", "3.6"),
-		Entry("2 of 3 on 3.6, on to 3.6", Label("version:3.5", "version:3.6"), 2, "3.6", "3.7"),
-		Entry("2 of 3 on 3.7, back on 3.6", Label("version:3.6"), 2, "3.7", "3.7"),
-		Entry("3 of 3 on 3.7, back on 3.6: refused", Label("version:3.6"), 3, "3.7", ""),
-		Entry("2 of 3 on 3.6 again, back on 3.7: the downgrade goes on until it is cancelled", Label("version:3.7"), 2, "3.6", "3.7"),
+		Entry("1 of 3 on 3.6, restored on 3.5", Label("version:3.5"), 1, "3.6", "3.6"),
+		Entry("2 of 3 on 3.6, restored on 3.6", Label("version:3.5", "version:3.6"), 2, "3.6", "3.7"),
+		Entry("2 of 3 on 3.7, restored on 3.6", Label("version:3.6"), 2, "3.7", "3.7"),
+		Entry("3 of 3 on 3.7, restore on 3.6 refused", Label("version:3.6"), 3, "3.7", ""),
+		Entry("2 of 3 downgraded to 3.6, restored on 3.7, where the downgrade must be cancelled", Label("version:3.7"), 2, "3.6", "3.7"),
 	)
 })
 
@@ -90,12 +109,12 @@ func downgradeTo(ctx context.Context, cluster *harness.Cluster, action clientv3.
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // a close error does not affect the test
 	_, err = client.Downgrade(ctx, action, version+".0")
 	return err
 }
 
-// versionOf returns what the first member says is the version of the cluster. Only its page on HTTP has that.
+// versionOf returns a function that reads the cluster version from the first member. Only the HTTP endpoint /version reports it.
 func versionOf(cluster *harness.Cluster) func(context.Context) (string, error) {
 	return func(ctx context.Context) (version string, err error) {
 		endpoint, err := cluster.Members()[0].Endpoint(ctx)
@@ -106,16 +125,16 @@ func versionOf(cluster *harness.Cluster) func(context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		answer, err := http.DefaultClient.Do(request)
+		response, err := http.DefaultClient.Do(request)
 		if err != nil {
 			return "", err
 		}
-		defer answer.Body.Close() //nolint:errcheck // only read
-		var said struct{ Etcdcluster string }
-		if err := json.NewDecoder(answer.Body).Decode(&said); err != nil {
+		defer response.Body.Close() //nolint:errcheck // read-only
+		var body struct{ Etcdcluster string }
+		if err := json.NewDecoder(response.Body).Decode(&body); err != nil {
 			return "", fmt.Errorf("read version of the cluster: %w", err)
 		}
-		return said.Etcdcluster, nil
+		return body.Etcdcluster, nil
 	}
 }
 

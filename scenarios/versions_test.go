@@ -8,8 +8,7 @@ import (
 	"github.com/onsi/ginkgo/v2/types"
 )
 
-// versionsOf returns the versions in the labels of a spec: the version that is lost and, if it is another, the one that is
-// restored on.
+// versionsOf returns the versions in a spec's labels: the version of the lost cluster and, if different, the version to restore on.
 func versionsOf(spec SpecReport) []string {
 	var versions []string
 	for _, label := range spec.Labels() {
@@ -20,7 +19,7 @@ func versionsOf(spec SpecReport) []string {
 	return versions
 }
 
-// versionsToRun returns the versions that the chosen specs of a preview name.
+// versionsToRun returns the versions that the selected specs need.
 func versionsToRun(preview Report) []string {
 	var versions []string
 	for _, spec := range preview.SpecReports {

@@ -11,47 +11,67 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Programs watch while all members are killed, and go on by themselves when a cluster is there again at the same addresses.
-// They have seen writes that the backup does not hold.
-var _ = Describe("all killed, watched", Label("etcd", "A12", "O11", "disaster:all-killed-watched", "size:3"), func() {
+// Clients are watching when all members are killed, and they reconnect when the restored cluster appears at the same addresses. They have
+// seen writes that the backup does not contain.
+var _ = Describe("all killed, watched", Label("etcd", "disaster:all-killed-watched", "size:3"), func() {
 	DescribeTable("clients that watch through the disaster",
 		func(ctx SpecContext, spec drill.Spec, expect func(drill.Verdict, *drill.Watching)) {
-			spec.Members, spec.Fault, spec.Lose, spec.Source, spec.Backup = 3, "kill", faults.All, recovery.SavedSnapshot, drill.Before
-			d := rehearse(ctx, spec)
+			spec.Members = 3
+			spec.Fault = "kill"
+			spec.Lose = faults.All
+			spec.Source = recovery.SavedSnapshot
+			spec.Backup = drill.Before
+			d := openDrill(ctx, spec)
+
+			By("starting the cluster")
 			old := must(d.Start(ctx))
+
+			By("starting the workload")
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
+
+			By("starting the watchers")
 			watching := must(d.Watch(ctx, old))
+
+			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
+			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
+
+			By("stopping the workload and the remaining members")
 			written := must(load.Stop(ctx))
 			down := must(d.StopAll(ctx, outage))
+
+			By("planning the recovery")
 			plan := must(d.Plan(snapshot, down, identity.FreshToken()))
+
+			By("restoring the cluster")
 			newCluster := must(d.Restore(ctx, plan))
 			Expect(watching.Prove(ctx, newCluster)).To(Succeed())
 
+			By("verifying the data")
 			verdict := must(d.Verify(ctx, drill.Recovery{
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster, Watching: watching,
 			}))
 			expect(verdict, watching)
 		},
-		Entry("are deaf without a bump: no error, and no change until the new cluster has passed what they had seen",
+		Entry("miss events without a bump, with no error, until the restored cluster passes their last revision",
 			Label("via:snapshot", "short", "issue:etcd#16028", "issue:etcd#14303", "issue:kubernetes#107457"),
-			drill.Spec{}, expectDeaf),
-		Entry("are deaf without a bump, on etcd 3.6", Label("via:snapshot", "version:3.6", "full"),
-			drill.Spec{}, expectDeaf),
-		Entry("are deaf without a bump, on etcd 3.5", Label("via:snapshot", "version:3.5", "full"),
-			drill.Spec{}, expectDeaf),
-		Entry("are cancelled with a bump, and an informer that lists again keeps what the store holds",
+			drill.Spec{}, expectMissedEvents),
+		Entry("miss events without a bump, on etcd 3.6", Label("via:snapshot", "version:3.6", "full"),
+			drill.Spec{}, expectMissedEvents),
+		Entry("miss events without a bump, on etcd 3.5", Label("via:snapshot", "version:3.5", "full"),
+			drill.Spec{}, expectMissedEvents),
+		Entry("are cancelled with a bump, and an informer that relists matches the store",
 			Label("via:bumped-snapshot", "issue:etcd#16028", "issue:kubernetes#107457", "issue:kubernetes#118501"),
 			drill.Spec{BumpRevision: million}, expectCancelled),
 		Entry("are cancelled with a bump, on etcd 3.6", Label("via:bumped-snapshot", "version:3.6", "full"),
 			drill.Spec{BumpRevision: million}, expectCancelled),
 		Entry("are cancelled with a bump, on etcd 3.5", Label("via:bumped-snapshot", "version:3.5", "full"),
 			drill.Spec{BumpRevision: million}, expectCancelled),
-		Entry("are not cancelled by a bump that does not get beyond what they had seen, and that is found",
+		Entry("are not cancelled by a bump that is too small, and the verdict reports it",
 			Label("via:small-bump"), drill.Spec{BumpRevision: 1},
 			func(verdict drill.Verdict, _ *drill.Watching) {
 				Expect(verdict).To(BeDamaged(WithFinding(drill.Deaf, ""), WithFinding(drill.Rewound, "")))
@@ -59,19 +79,19 @@ var _ = Describe("all killed, watched", Label("etcd", "A12", "O11", "disaster:al
 	)
 })
 
-// million is more than a drill writes.
+// million is a revision bump that exceeds the number of writes in a drill.
 const million = 1_000_000
 
-func expectDeaf(verdict drill.Verdict, watching *drill.Watching) {
+func expectMissedEvents(verdict drill.Verdict, watching *drill.Watching) {
 	GinkgoHelper()
-	Expect(verdict).To(BeIntact(), "no data is wrong; only nobody is told")
+	Expect(verdict).To(BeIntact(), "the data should be intact although the watchers miss events")
 	Expect(verdict.Hazards).To(HaveLen(4), "3 watchers and an informer")
 	for _, seen := range watching.Seen {
 		Expect(seen.Cancelled).To(BeZero(), seen.Name)
 		Expect(seen.Last).To(BeNumerically(">", verdict.RestorePoint), seen.Name)
 		Expect(seen.FirstHeard).To(Equal(seen.Last+1), seen.Name)
-		Expect(seen.Made-seen.Heard).To(Equal(seen.Last-verdict.RestorePoint), "all up to what it had seen: %s", seen.Name)
-		Expect(seen.Clusters).To(HaveLen(2), "it took the answers of another cluster without a word: %s", seen.Name)
+		Expect(seen.Made-seen.Heard).To(Equal(seen.Last-verdict.RestorePoint), "%s should miss all events up to its last revision", seen.Name)
+		Expect(seen.Clusters).To(HaveLen(2), "%s should accept responses from both cluster IDs", seen.Name)
 	}
 	Expect(watching.Seen).To(ContainElement(And(HaveField("Caches", true), HaveField("Differences", BeNumerically(">", 0)))))
 }

@@ -26,29 +26,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// must returns the value of a phase and fails the spec on its error.
+// must returns value, or fails the spec if err is not nil.
 func must[T any](value T, err error) T {
 	GinkgoHelper()
 	if err != nil {
-		Fail(err.Error()) // in words: the errors say what was tried, and their insides help nobody
+		Fail(err.Error()) // Gomega would also dump the error's fields, which adds only noise
 	}
 	return value
 }
 
-// rehearse opens a drill, of whose spec size and seed of the load are filled in, and the versions that its labels name, and
-// closes it after the spec.
-func rehearse(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drill.Drill {
+// openDrill opens a drill and closes it when the spec ends. It fills in the workload size, the seed, and the etcd versions from the spec's
+// labels.
+func openDrill(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drill.Drill {
 	GinkgoHelper()
 	id := harness.NewRunID()
 	phase := &phase{}
 	DeferCleanup(AttachProgressReporter(phase.report))
-	spec = versioned(sized(spec, seed()))
+	spec = withVersions(withDefaults(spec, seed()))
 	GinkgoWriter.Printf("run %s, seed %d\n", id, spec.Seed)
 	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
 
 	opts := options(id)
-	opts.EtcdArgs, opts.Notify = etcdArgs, phase.enter
-	d, failure := drill.Open(ctx, spec, opts)
+	opts.EtcdArgs = etcdArgs
+	opts.Notify = phase.enter
+	d, openErr := drill.Open(ctx, spec, opts)
 	DeferCleanup(func(ctx SpecContext) error {
 		err := d.Close(ctx)
 		if err == nil && !CurrentSpecReport().Failed() {
@@ -56,10 +57,10 @@ func rehearse(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drill.Drill
 		}
 		return errors.Join(err, attachEvidence(suite.drill(id)))
 	})
-	return must(d, failure)
+	return must(d, openErr)
 }
 
-// options are those of a run with this ID.
+// options returns the drill options for the run with this ID.
 func options(id string) drill.Options {
 	return drill.Options{
 		Runtime: suite.runtime, Worker: suite.worker(),
@@ -67,19 +68,22 @@ func options(id string) drill.Options {
 	}
 }
 
-// sized fills in what is the same in all scenarios: a load that is large enough to be hit and small enough to be quick. A
-// drill without a restore needs no source; its spec gets one all the same.
-func sized(spec drill.Spec, seed uint64) drill.Spec {
-	spec.Keys, spec.ValueBytes = cmp.Or(spec.Keys, 1000), cmp.Or(spec.ValueBytes, 256)
-	spec.Workers, spec.Seed = 32, seed
+// withDefaults fills in the settings that all scenarios share: a workload that is large enough for a fault to interrupt it but still
+// quick, and a backup method, which a valid spec needs even if the drill restores nothing.
+func withDefaults(spec drill.Spec, seed uint64) drill.Spec {
+	spec.Keys = cmp.Or(spec.Keys, 1000)
+	spec.ValueBytes = cmp.Or(spec.ValueBytes, 256)
+	spec.Workers = 32
+	spec.Seed = seed
 	if spec.Source == "" {
-		spec.Source, spec.Backup = recovery.SavedSnapshot, drill.Before
+		spec.Source = recovery.SavedSnapshot
+		spec.Backup = drill.Before
 	}
 	return spec
 }
 
-// versioned fills in the versions that the labels of the running spec name, or the etcds that the suite was given.
-func versioned(spec drill.Spec) drill.Spec {
+// withVersions fills in the etcd versions from the running spec's labels or, without such labels, from the suite's configuration.
+func withVersions(spec drill.Spec) drill.Spec {
 	versions := versionsOf(CurrentSpecReport())
 	if len(versions) > 0 {
 		spec.Etcd = versions[0]
@@ -90,15 +94,15 @@ func versioned(spec drill.Spec) drill.Spec {
 	return spec
 }
 
-// seed gives every spec a seed of its own, which follows from the suite's: `--seed` repeats a failure.
+// seed derives a seed for the running spec from the suite's seed, so that --seed reproduces a failure.
 func seed() uint64 {
 	hash := fnv.New64a()
 	hash.Write(fmt.Appendf(nil, "%d %s", GinkgoRandomSeed(), CurrentSpecReport().FullText()))
 	return hash.Sum64()
 }
 
-// skipUnlessAble skips the spec, with the reason, where the engine cannot do to a member what the fault needs.
-func skipUnlessAble(ctx context.Context, fault faults.Fault) {
+// skipUnlessSupported skips the spec if the runtime cannot inject the fault.
+func skipUnlessSupported(ctx context.Context, fault faults.Fault) {
 	GinkgoHelper()
 	abilities := must(suite.runtime.Abilities(ctx))
 	if reason := fault.Traits().Unable(abilities); reason != nil {
@@ -106,7 +110,7 @@ func skipUnlessAble(ctx context.Context, fault faults.Fault) {
 	}
 }
 
-// phase is where a drill is, for the report on a spec that takes long.
+// phase holds a drill's latest event for Ginkgo's progress reports.
 type phase struct{ last atomic.Pointer[drill.Event] }
 
 func (p *phase) enter(e drill.Event) {
@@ -117,23 +121,23 @@ func (p *phase) enter(e drill.Event) {
 func (p *phase) report() string {
 	e := p.last.Load()
 	if e == nil {
-		return "the drill has not begun"
+		return "the drill has not started"
 	}
 	return fmt.Sprintf("the drill is at %q (%s) for %s", e.Name, e.Text, time.Since(e.At).Round(time.Millisecond))
 }
 
-// logTail is how much of every etcd's log goes into the report of a failure.
+// logTail is the number of bytes from the end of each etcd log that a failure report includes.
 const logTail = 4 << 10
 
-// attachEvidence adds to the report of a failed spec where its drill lies, what was judged, and what every etcd said last.
-func attachEvidence(folder string) error {
-	AddReportEntry("drill folder", folder, ReportEntryVisibilityFailureOrVerbose)
-	verdict, err := storedVerdict(folder)
+// attachEvidence adds the run directory, the verdict and the end of each etcd log to the report of a failed spec.
+func attachEvidence(dir string) error {
+	AddReportEntry("run directory", dir, ReportEntryVisibilityFailureOrVerbose)
+	verdict, err := storedVerdict(dir)
 	if err != nil {
 		return err
 	}
 	AddReportEntry("verdict", verdict, ReportEntryVisibilityFailureOrVerbose)
-	logs, err := filepath.Glob(filepath.Join(folder, "members", "*", "etcd.log"))
+	logs, err := filepath.Glob(filepath.Join(dir, "members", "*", "etcd.log"))
 	if err != nil {
 		return err
 	}
@@ -148,22 +152,22 @@ func attachEvidence(folder string) error {
 	return nil
 }
 
-func storedVerdict(folder string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(folder, "verdict.json"))
+func storedVerdict(dir string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(dir, "verdict.json"))
 	if errors.Is(err, fs.ErrNotExist) {
-		return "the drill ended before it was judged", nil
+		return "the drill ended without a verdict", nil
 	}
 	if err != nil {
 		return "", err
 	}
 	var verdict drill.Verdict
 	if err := json.Unmarshal(text, &verdict); err != nil {
-		return "", fmt.Errorf("read verdict of %s: %w", folder, err)
+		return "", fmt.Errorf("read verdict of %s: %w", dir, err)
 	}
 	return strings.TrimSpace(matchers.Explain(verdict)), nil
 }
 
-// clusterIDs returns under which cluster ID each member answers.
+// clusterIDs returns the cluster ID that each member reports.
 func clusterIDs(ctx context.Context, cluster *harness.Cluster) []identity.ClusterID {
 	GinkgoHelper()
 	ids := make([]identity.ClusterID, 0, cluster.Size())
@@ -176,12 +180,12 @@ func clusterIDs(ctx context.Context, cluster *harness.Cluster) []identity.Cluste
 	return ids
 }
 
-// settled returns when every member has applied what the cluster has acknowledged.
-func settled(ctx context.Context, cluster *harness.Cluster) error {
-	return cluster.AwaitReady(ctx, limit)
+// awaitApplied waits until every member has applied all acknowledged writes.
+func awaitApplied(ctx context.Context, cluster *harness.Cluster) error {
+	return cluster.AwaitReady(ctx, timeout)
 }
 
-// flush has every member write to its database what it has applied: etcd does so before it sends a snapshot.
+// flush makes every member commit its applied writes to the database, by requesting a snapshot.
 func flush(ctx context.Context, cluster *harness.Cluster) error {
 	for _, m := range cluster.Members() {
 		if err := flushMember(ctx, m); err != nil {
@@ -196,8 +200,8 @@ func flushMember(ctx context.Context, m *harness.Member) error {
 	if err != nil {
 		return err
 	}
-	defer client.Close()                            //nolint:errcheck // nothing is lost by closing
-	if _, err := client.Get(ctx, "x"); err != nil { // linearizable: the member has applied by now what was acknowledged before
+	defer client.Close()                            //nolint:errcheck // a close error does not affect the test
+	if _, err := client.Get(ctx, "x"); err != nil { // a linearizable read waits until acknowledged writes are applied
 		return err
 	}
 	snapshot, err := client.Snapshot(ctx)

@@ -1,0 +1,65 @@
+package scenarios_test
+
+import (
+	"os"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// withDisaster returns s with the fault settings of a disaster that rehearse --disaster accepts.
+func withDisaster(disaster string, s drill.Spec) drill.Spec {
+	GinkgoHelper()
+	found := must(spec.FindDisaster(disaster))
+	s.Fault = found.Fault
+	s.Lose = found.Lose
+	s.During = found.During
+	return s
+}
+
+// faultOf returns the fault of the named disaster.
+func faultOf(disaster string) faults.Fault {
+	GinkgoHelper()
+	found := must(spec.FindDisaster(disaster))
+	return must(faults.Parse(found.Fault, found.Lose))
+}
+
+// runDrill runs a complete drill and returns its verdict. The run directory is kept unless the verdict is intact.
+func runDrill(ctx SpecContext, s drill.Spec) drill.Verdict {
+	GinkgoHelper()
+	id := harness.NewRunID()
+	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
+
+	By("running a complete drill")
+	report, err := drill.Rehearse(ctx, withVersions(withDefaults(s, seed())), options(id))
+	Expect(err).NotTo(HaveOccurred())
+	if report.Verdict.Outcome == drill.Intact {
+		Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
+	}
+	return report.Verdict
+}
+
+// The example scripts from docs/authors.md back up and restore the cluster in each built-in disaster.
+var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full", "via:runbook"), func() {
+	for _, found := range spec.Disasters() {
+		It("survive: "+found.Text, Label("disaster:listed-"+found.Name), func(ctx SpecContext) {
+			if suite.runtime.Name() != string(host.Process) {
+				Skip("user-supplied scripts require the process runtime")
+			}
+			skipUnlessSupported(ctx, faultOf(found.Name))
+			s := drill.DefaultSpec()
+			s.Backup = drill.Before
+			s.BackupCommand = must(filepath.Abs("../docs/examples/runbooks/save.sh"))
+			s.Runbook = must(filepath.Abs("../docs/examples/runbooks/restore-newest.sh"))
+			Expect(runDrill(ctx, found.In(s))).To(BeIntact())
+		})
+	}
+})
