@@ -18,7 +18,7 @@ var _ = Describe("backup age", Label("cli", "etcd"), func() {
 		file := u.put(taken.UTC().Format("etcd-20060102T150405Z.db"), must(os.ReadFile("../recovery/testdata/k3s-snapshot")))
 
 		p := u.call("check", file, "--members", "1", "--rpo", "2h", "-w", "json")
-		p.ends(ctx, 1)
+		p.expectExit(ctx, 1)
 		var summary report.Summary
 		Expect(json.Unmarshal(p.Out.Contents(), &summary)).To(Succeed())
 		result := summary.Drills[0]

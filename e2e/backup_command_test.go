@@ -9,47 +9,47 @@ import (
 	"github.com/onsi/gomega/gexec"
 )
 
-// restoring runs a rehearsal in which save.sh saves and testdata/restore.sh restores, with this mistake.
-func restoring(mistake string, args ...string) *program {
+// rehearseWithMistake runs a rehearsal that backs up with save.sh and restores with testdata/restore.sh, which makes the given mistake.
+func rehearseWithMistake(mistake string, args ...string) *invocation {
 	GinkgoHelper()
-	return ownPrograms(absolute(filepath.Join(runbooks, "save.sh")), absolute("testdata/restore.sh")+" "+mistake, args...)
+	return rehearseWithScripts(absolute(filepath.Join(runbooks, "save.sh")), absolute("testdata/restore.sh")+" "+mistake, args...)
 }
 
-func ownPrograms(save, restore string, args ...string) *program {
+func rehearseWithScripts(save, restore string, args ...string) *invocation {
 	GinkgoHelper()
-	return onProcesses().run("rehearse", append([]string{"--keys", "300", "--backup-command", save, "--runbook", restore}, args...)...)
+	return processUser().run("rehearse", append([]string{"--keys", "300", "--backup-command", save, "--runbook", restore}, args...)...)
 }
 
-var _ = Describe("a backup and a restore of the user", Label("cli", "etcd"), func() {
-	DescribeTable("pass if they are right",
+var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"), func() {
+	DescribeTable("pass if they are correct",
 		func(ctx SpecContext, mistake string, args ...string) {
-			p := restoring(mistake, args...)
-			p.ends(ctx, 0)
+			p := rehearseWithMistake(mistake, args...)
+			p.expectExit(ctx, 0)
 			Expect(p.report().Verdict.Loss.Writes).To(BeNumerically(">=", 100), "writes after the backup")
 			p.expectNothingLeft(ctx)
 		},
 		Entry("after a lost quorum", "none"),
-		Entry("with a higher revision", Label("full"), "bumped"),
+		Entry("with a bumped revision", Label("full"), "bumped"),
 		Entry("with authentication", Label("full"), "none", "--auth"),
 		Entry("at the second restore", Label("full"), "none", "--disaster", "second-restore"),
-		Entry("beside a damaged backup", Label("full"), "none", "--disaster", "damaged-backup"),
+		Entry("when one backup is corrupt", Label("full"), "none", "--disaster", "damaged-backup"),
 	)
 
-	// What programs in the field have done.
-	DescribeTable("fail, and the mistake is named",
-		func(ctx SpecContext, mistake, named string, args ...string) {
-			p := restoring(mistake, args...)
-			p.ends(ctx, 1)
-			Expect(p.report().Mistake()).To(ContainSubstring(named))
+	// These mistakes were made by real backup tools.
+	DescribeTable("fail, and the report identifies the mistake",
+		func(ctx SpecContext, mistake, wantMistake string, args ...string) {
+			p := rehearseWithMistake(mistake, args...)
+			p.expectExit(ctx, 1)
+			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			p.expectNothingLeft(ctx)
 		},
 		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "clusters of their own"),
 		Entry("one token for every restore", Label("full"), "same-token", "same cluster ID as before", "--disaster", "second-restore"),
 		Entry("no restore where a directory exists", Label("full"), "keep-directory", "nothing restored", "--disaster", "second-restore"),
-		Entry("a checksum that is not looked at", Label("full"), "no-checksum", "damaged backup accepted", "--disaster", "damaged-backup"),
+		Entry("an ignored checksum", Label("full"), "no-checksum", "damaged backup accepted", "--disaster", "damaged-backup"),
 		Entry("the oldest backup", Label("full"), "oldest", "writes before the backup are missing", "--disaster", "cut-backup"),
 		Entry("no restore at all", "nothing", "nothing restored"),
-		Entry("old members that run on", Label("full"), "old-runs", "another cluster ID", "--disaster", "old-returns"),
+		Entry("old members that keep running", Label("full"), "old-runs", "another cluster ID", "--disaster", "old-returns"),
 	)
 
 	Describe("with increments", Label("full"), func() {
@@ -59,45 +59,46 @@ var _ = Describe("a backup and a restore of the user", Label("cli", "etcd"), fun
 		})
 		DescribeTable("pass",
 			func(ctx SpecContext, disaster string) {
-				p := ownPrograms(increments+" save", increments+" restore", "--disaster", disaster)
-				p.ends(ctx, 0)
+				p := rehearseWithScripts(increments+" save", increments+" restore", "--disaster", disaster)
+				p.expectExit(ctx, 0)
 				p.expectNothingLeft(ctx)
 			},
 			Entry("after a lost quorum", "quorum-killed"),
 			Entry("at the second restore", "second-restore"),
-			Entry("beside a backup that broke off", "cut-backup"),
-			Entry("beside a damaged backup", "damaged-backup"),
+			Entry("when one backup is truncated", "cut-backup"),
+			Entry("when one backup is corrupt", "damaged-backup"),
 		)
-		DescribeTable("fail, and the mistake is named",
-			func(ctx SpecContext, mistake, disaster, named string) {
-				p := ownPrograms(increments+" save", increments+" restore "+mistake, "--disaster", disaster)
-				p.ends(ctx, 1)
-				Expect(p.report().Mistake()).To(MatchRegexp(named))
+		DescribeTable("fail, and the report identifies the mistake",
+			func(ctx SpecContext, mistake, disaster, wantMistake string) {
+				p := rehearseWithScripts(increments+" save", increments+" restore "+mistake, "--disaster", disaster)
+				p.expectExit(ctx, 1)
+				Expect(p.report().Mistake()).To(MatchRegexp(wantMistake))
 			},
 			Entry("increments that overlap", "overlap", "quorum-killed", `^\d+ writes applied twice$`),
-			Entry("checksums that are not looked at", "unchecked", "damaged-backup", "^damaged backup accepted$"),
+			Entry("ignored checksums", "unchecked", "damaged-backup", "^damaged backup accepted$"),
 		)
 	})
 
-	It("fail if the backup is of another cluster", Label("full"), func(ctx SpecContext) {
-		u := onProcesses()
-		save := u.put("save.sh", []byte("#!/bin/sh\ncp "+absolute(kubernetesBackup)+" store/other.db\n")) // it runs beside the store
+	It("fail if the backup is from a different cluster", Label("full"), func(ctx SpecContext) {
+		u := processUser()
+		// the store is in the script's working directory
+		save := u.put("save.sh", []byte("#!/bin/sh\ncp "+absolute(kubernetesBackup)+" store/other.db\n"))
 		Expect(os.Chmod(save, 0o700)).To(Succeed())
 		p := u.run("rehearse", "--keys", "300", "--backup-command", save, "--runbook", absolute("testdata/restore.sh"))
-		p.ends(ctx, 1)
+		p.expectExit(ctx, 1)
 		Expect(p.report().Mistake()).To(Equal("backup of another cluster"))
 		p.expectNothingLeft(ctx)
 	})
 
-	DescribeTable("end before anything is broken if there is no backup",
-		func(ctx SpecContext, lines, named string, args ...string) {
-			u := onProcesses()
+	DescribeTable("fail before the fault is injected if there is no backup",
+		func(ctx SpecContext, lines, wantMistake string, args ...string) {
+			u := processUser()
 			save := u.put("save.sh", []byte("#!/bin/sh\n"+lines+"\n"))
 			Expect(os.Chmod(save, 0o700)).To(Succeed())
 			restore := absolute("testdata/restore.sh")
 			p := u.run("rehearse", append([]string{"--keys", "300", "--backup-command", save, "--runbook", restore}, args...)...)
-			p.ends(ctx, 1)
-			Expect(p.report().Mistake()).To(ContainSubstring(named))
+			p.expectExit(ctx, 1)
+			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			p.expectNothingLeft(ctx)
 		},
 		Entry("because it failed", "setsid sleep 1000 & exit 3", "save.sh ended with code 3"),
@@ -105,12 +106,12 @@ var _ = Describe("a backup and a restore of the user", Label("cli", "etcd"), fun
 		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "save.sh did not end within", "--timeout", "60s"),
 	)
 
-	It("print no password to the logs of the run", Label("full"), func(ctx SpecContext) {
-		u := onProcesses()
+	It("do not leak passwords or keys into the run's logs", Label("full"), func(ctx SpecContext) {
+		u := processUser()
 		save := u.put("save.sh", []byte("#!/bin/sh\necho password: $DRILL_PASSWORD.; cat $DRILL_KEY; exit 1\n"))
 		Expect(os.Chmod(save, 0o700)).To(Succeed())
 		p := u.run("rehearse", "--keys", "300", "--auth", "--backup-command", save, "--runbook", absolute("testdata/restore.sh"))
-		p.ends(ctx, 1)
+		p.expectExit(ctx, 1)
 		log := string(must(os.ReadFile(filepath.Join(p.out, "backup.log"))))
 		Expect(log).To(MatchRegexp(`(?s)^password: \[secret\]\.\n-----BEGIN PRIVATE KEY-----\n(\[secret\]\n)+-----END`))
 	})

@@ -10,11 +10,11 @@ import (
 )
 
 var _ = Describe("a benchmark", Label("bench", "etcd", "full"), func() {
-	It("prints every restore with its phases, draws a picture, and leaves nothing else", func(ctx SpecContext) {
+	It("prints every restore with its phases, draws a chart, and leaves nothing else", func(ctx SpecContext) {
 		u := newUser()
-		picture := filepath.Join(u.home, "time.svg")
-		p := u.call("bench", "--sizes", "1MiB,2MiB", "--members", "1", "--count", "2", "--plot", picture)
-		p.ends(ctx, 0)
+		chart := filepath.Join(u.home, "time.svg")
+		p := u.call("bench", "--sizes", "1MiB,2MiB", "--members", "1", "--count", "2", "--plot", chart)
+		p.expectExit(ctx, 0)
 		lines := strings.Split(strings.TrimSpace(string(p.Out.Contents())), "\n")
 		Expect(lines).To(HaveLen(3 + 4))
 		Expect(lines[0]).To(HavePrefix("goos: "))
@@ -22,7 +22,7 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "full"), func() {
 			Expect(lines[3+i]).To(MatchRegexp(
 				`^BenchmarkRestore/size=%s/members=1 1 \d+ ns/op .*\d+ check-ns \d+ restore-ns .*\d+ elect-ns .*\d+ first-write-ns`, size))
 		}
-		Expect(string(must(os.ReadFile(picture)))).To(ContainSubstring("<svg"))
+		Expect(string(must(os.ReadFile(chart)))).To(ContainSubstring("<svg"))
 		Expect(os.ReadDir(filepath.Join(u.home, ".drill"))).To(BeEmpty())
 	})
 })

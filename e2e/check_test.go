@@ -10,6 +10,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -22,7 +23,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// kubernetesBackup was saved from under a real API server of Kubernetes 1.36. Its cluster had one member.
+// kubernetesBackup is a snapshot of the one-member etcd cluster of a real Kubernetes 1.36 API server.
 const kubernetesBackup = "../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db"
 
 var _ = Describe("check", Label("cli", "etcd"), func() {
@@ -33,9 +34,9 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 	It("restores a file on three members, answers the three questions, and leaves the file as it was", func(ctx SpecContext) {
 		file := u.put("backup.db", good)
 		before := digest(file)
-		u.env = []string{envEtcd + "="}                                                // whatever etcd the suite tests
+		u.env = []string{envEtcd + "="}                                                // ignore the suite's etcd setting
 		p := u.run("check", file, "--members", "3", "--rto", "1h", "--rpo", "876000h") // a hundred years
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(digest(file)).To(Equal(before))
 		p.expectNothingLeft(ctx)
 		expectNoCopies(p.out)
@@ -48,17 +49,17 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 			MatchRegexp(`(?m)^How much is lost\? +[0-9]+ days +since .*, 22 November 2026 10:01:13 UTC$`),
 			ContainSubstring("\nReport: "+filepath.Join(p.out, "report.html")+"\n"),
 		))
-		ran := p.report()
-		Expect(ran.Runtime.EtcdVersion).To(Or(HavePrefix("3.6."), Equal(release.Default)))
-		if ran.Runtime.EtcdVersion == release.Default { // 3.6, which wrote the backup, is not on this machine
+		stored := p.report()
+		Expect(stored.Runtime.EtcdVersion).To(Or(HavePrefix("3.6."), Equal(release.Default)))
+		if stored.Runtime.EtcdVersion == release.Default { // etcd 3.6, which wrote the backup, is not installed
 			Expect(string(p.Out.Contents())).To(ContainSubstring("--etcd 3.6 tests it there"))
 		}
 	})
 
-	It("restores a packed backup from standard input with TLS, a bumped revision and as many members as it had", func(ctx SpecContext) {
+	It("restores a compressed backup from standard input with TLS, a bumped revision and its original member count", func(ctx SpecContext) {
 		u.stdin = bytes.NewReader(gzipped(good))
 		p := u.run("check", "-", "--tls", "--bump-revision", "1000000000", "-w", "json")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(document(p.Out.Contents())).To(HaveKeyWithValue("drills", ConsistOf(
 			HaveKeyWithValue("spec", HaveKeyWithValue("members", BeEquivalentTo(1))))))
 		Expect(p.report().Verdict.Compared.Keys).To(BeEquivalentTo(547))
@@ -67,7 +68,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 
 	It("restores users, leases and an alarm, and prints no value", func(ctx SpecContext) {
 		const secret = "planted-value"
-		cluster := live(ctx, drill.Spec{Members: 1, Auth: true})
+		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		client := cluster.client(ctx)
 		lease := must(client.Grant(ctx, 3600))
 		must(client.Put(ctx, "/leased", secret, clientv3.WithLease(lease.ID)))
@@ -80,7 +81,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 		u.env = []string{"GITHUB_ACTIONS=true", "GITHUB_STEP_SUMMARY=" + summary}
 		snapshot := cluster.snapshot(ctx)
 		p := u.run("check", snapshot, "--members", "3")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		const disarm = "etcdctl --cacert CA --cert CERT --key KEY --user root alarm disarm"
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`Would it come back\? +YES +after 1 more step: ` + disarm))
 		Expect(string(must(os.ReadFile(filepath.Join(p.out, "plan.txt"))))).To(ContainSubstring("\n" + disarm))
@@ -88,41 +89,41 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 		Expect(p.report().Backup.ExtraSteps).To(ContainElement(HaveField("Run", disarm)))
 		Expect(p.report().Verdict.Compared.Leases).To(BeEquivalentTo(1))
 		runbook := u.call("runbook", snapshot)
-		runbook.ends(ctx, 0)
+		runbook.expectExit(ctx, 0)
 		Expect(string(runbook.Out.Contents())).To(ContainSubstring("\n" + disarm + "\n"))
-		p.expectSecret(secret)
+		p.expectNoLeak(secret)
 		Expect(string(must(os.ReadFile(summary)))).To(And(ContainSubstring("etcd-drill"), Not(ContainSubstring(secret))))
 	})
 
 	It("restores a data directory", Label("full"), func(ctx SpecContext) {
-		u = onProcesses() // whose data directories are folders
+		u = processUser() // its data directories are on the local file system
 		first := u.run("check", u.put("backup.db", good), "--keep", "all")
-		first.ends(ctx, 0)
+		first.expectExit(ctx, 0)
 		database := databaseIn(first.out)
 		before := digest(database)
 		p := u.run("check", strings.TrimSuffix(database, "/member/snap/db"))
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(digest(database)).To(Equal(before))
 		Expect(p.report().Backup.Form).To(Equal("directory"))
 	})
 
-	It("refuses an empty database, and the database of a member that runs", func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 1})
-		u.run("check", cluster.endpoints(ctx)[0]).refuses(ctx, 2, "there is no key to compare")
+	It("rejects an empty database, and the database of a running member", func(ctx SpecContext) {
+		cluster := startCluster(ctx, drill.Spec{Members: 1})
+		u.run("check", cluster.endpoints(ctx)[0]).expectRejected(ctx, 2, "there is no key to compare")
 		runbook := u.call("runbook", cluster.snapshot(ctx))
-		runbook.ends(ctx, 2)
+		runbook.expectExit(ctx, 2)
 		Expect(string(runbook.Err.Contents())).To(ContainSubstring("the backup holds no key"))
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		u.run("check", databaseIn(cluster.drill.Folder())).refuses(ctx, 2, "source is being written to")
+		u.run("check", databaseIn(cluster.drill.Folder())).expectRejected(ctx, 2, "source is being written to")
 	})
 
 	DescribeTable(
-		"refuses what is no backup, says why once, and leaves nothing",
-		func(ctx SpecContext, code int, reason string, spoil func() []byte) {
-			file := u.put("backup", spoil())
+		"rejects an invalid backup, prints the reason once, and leaves nothing",
+		func(ctx SpecContext, code int, reason string, corrupt func() []byte) {
+			file := u.put("backup", corrupt())
 			before := digest(file)
 			p := u.run("check", file, "--max-unpacked", "1M")
-			p.refuses(ctx, code, reason)
+			p.expectRejected(ctx, code, reason)
 			Expect(digest(file)).To(Equal(before))
 			Expect(filepath.Join(p.out, "members")).NotTo(BeADirectory(), "a member was started")
 		},
@@ -131,50 +132,51 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 			return good
 		}),
 		Entry("half of it is missing", 1, "source is truncated", func() []byte { return good[:len(good)/2] }),
-		Entry("it unpacks to more than is allowed", 2, "allow more with --max-unpacked", func() []byte {
+		Entry("it exceeds the extraction limit", 2, "allow more with --max-unpacked", func() []byte {
 			return gzipped(make([]byte, 8<<20))
 		}),
 		Entry("it is encrypted", 2, "is encrypted with age; decrypt it first: age -d -i KEY ", func() []byte {
 			return append([]byte("age-encryption.org/v1\n"), good...)
 		}),
-		Entry("it is another file", 2, "is not an etcd backup: its content looks like text/plain", func() []byte {
+		Entry("it is a text file", 2, "is not an etcd backup: its content looks like text/plain", func() []byte {
 			return []byte("root:x:0:0:root:/root:/bin/sh\n")
 		}),
-		Entry("a terminal copied it", 1, "source has the wrong size", func() []byte {
+		Entry("its line endings were converted", 1, "source has the wrong size", func() []byte {
 			return bytes.ReplaceAll(good, []byte("\n"), []byte("\r\n"))
 		}),
 	)
 
-	It("does not call a backup bad that was cut off in a pipe", func(ctx SpecContext) {
+	It("gives no verdict on a backup that was truncated in a pipe", func(ctx SpecContext) {
 		u.stdin = bytes.NewReader(good[:100_000])
-		u.run("check", "-").refuses(ctx, 2, "standard input: input ended early")
+		u.run("check", "-").expectRejected(ctx, 2, "standard input: input ended early")
 	})
 })
 
-// refuses demands the exit code, one line with the reason, nothing left behind, and that report says the same.
-func (p *program) refuses(ctx context.Context, code int, reason string) {
+// expectRejected checks the exit code, that the output has exactly one match for the reason (a regular expression), that nothing is left
+// behind, and that the report command prints the same result.
+func (p *invocation) expectRejected(ctx context.Context, code int, reason string) {
 	GinkgoHelper()
-	p.ends(ctx, code)
-	said := string(p.Out.Contents())
-	Expect(strings.Count(said, reason)).To(Equal(1), "%q in %s", reason, said)
-	Expect(said).To(ContainSubstring(map[int]string{1: "\nFAILED\n", 2: "\nNO VERDICT\n"}[code]))
+	p.expectExit(ctx, code)
+	stdout := string(p.Out.Contents())
+	Expect(regexp.MustCompile(reason).FindAllString(stdout, -1)).To(HaveLen(1), "matches for %q in %s", reason, stdout)
+	Expect(stdout).To(ContainSubstring(map[int]string{1: "\nFAILED\n", 2: "\nNO VERDICT\n"}[code]))
 	Expect(string(p.Err.Contents())).NotTo(ContainSubstring("goroutine "))
 	p.expectNothingLeft(ctx)
 	expectNoCopies(p.out)
 	again := p.user.call("report", p.out)
-	again.ends(ctx, code)
-	Expect(string(again.Out.Contents())).To(Equal(said))
+	again.expectExit(ctx, code)
+	Expect(string(again.Out.Contents())).To(Equal(stdout))
 }
 
-// databaseIn is a database of etcd somewhere below the folder.
-func databaseIn(folder string) (path string) {
+// databaseIn returns the path of an etcd database below the directory.
+func databaseIn(dir string) (path string) {
 	GinkgoHelper()
-	everyFile(folder, func(name string, _ fs.FileInfo) {
+	everyFile(dir, func(name string, _ fs.FileInfo) {
 		if strings.HasSuffix(name, "/member/snap/db") {
 			path = name
 		}
 	})
-	Expect(path).NotTo(BeEmpty(), fmt.Sprintf("no database in %s", folder))
+	Expect(path).NotTo(BeEmpty(), fmt.Sprintf("no database in %s", dir))
 	return path
 }
 

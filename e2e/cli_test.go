@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// Every script in testdata is a session at a shell. Beside testscript's own commands there are
+// Each txtar script in testdata is a shell session. In addition to testscript's built-ins, the scripts can use:
 //
 //	drill CODE ARGS...   runs etcd-drill, which must exit with this code
 //	json                 standard output holds one JSON document and nothing else
@@ -30,11 +30,11 @@ var _ = Describe("the command line", Label("cli"), func() {
 	It("has scripts", func() { Expect(len(scripts)).To(BeNumerically(">=", 6)) })
 
 	for _, script := range scripts {
-		It("does what is written in "+filepath.Base(script), func(SpecContext) { play(script) })
+		It("passes "+filepath.Base(script), func(SpecContext) { runScript(script) })
 	}
 })
 
-func play(script string) {
+func runScript(script string) {
 	params := testscript.Params{Files: []string{script}, Setup: func(env *testscript.Env) error {
 		env.Setenv("PATH", filepath.Dir(suite.program))
 		env.Setenv("HOME", env.WorkDir)
@@ -78,10 +78,10 @@ func play(script string) {
 // scriptT lets testscript report to Ginkgo.
 type scriptT struct{}
 
-func (scriptT) Skip(args ...any)                          { Skip(strings.TrimSpace(fmt.Sprint(args...))) }
-func (scriptT) Fatal(args ...any)                         { Fail(fmt.Sprint(args...), 1) }
-func (scriptT) FailNow()                                  { Fail("the script failed; its log is above", 1) }
-func (scriptT) Log(args ...any)                           { GinkgoWriter.Println(args...) }
-func (scriptT) Parallel()                                 {}
-func (scriptT) Verbose() bool                             { return true }
-func (t scriptT) Run(_ string, play func(t testscript.T)) { play(t) }
+func (scriptT) Skip(args ...any)                               { Skip(strings.TrimSpace(fmt.Sprint(args...))) }
+func (scriptT) Fatal(args ...any)                              { Fail(fmt.Sprint(args...), 1) }
+func (scriptT) FailNow()                                       { Fail("the script failed; its log is above", 1) }
+func (scriptT) Log(args ...any)                                { GinkgoWriter.Println(args...) }
+func (scriptT) Parallel()                                      {}
+func (scriptT) Verbose() bool                                  { return true }
+func (t scriptT) Run(_ string, runScript func(t testscript.T)) { runScript(t) }

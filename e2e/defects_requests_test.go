@@ -7,25 +7,28 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// requestDefects are found by the answers to single requests.
+// requestDefects returns the defects that show in the response to a single request.
 func requestDefects() []TableEntry {
-	more := Label("full")
+	full := Label("full")
 	return []TableEntry{
-		Entry("reads with an order and a limit", more, survivor, map[string]found{"limit-before-order": {verify.WrongRead, ""}}),
-		Entry("reads in a transaction", more, survivor, map[string]found{
+		Entry("reads with an order and a limit", full, survivorSnapshot, map[string]wantFinding{"limit-before-order": {verify.WrongRead, ""}}),
+		Entry("reads in a transaction", full, survivorSnapshot, map[string]wantFinding{
 			"txn-reads-before-puts": {verify.WrongRead, "in a transaction"},
 		}),
-		Entry("answers that say whether there is more", more, survivor, map[string]found{"more-forgotten": {verify.WrongRead, "more keys"}}),
-		Entry("previous values", more, survivor, map[string]found{"previous-is-new": {verify.WrongRead, "previous value"}}),
-		Entry("comparisons, kept leases and transactions of reads", more, usualLoad, map[string]found{
+		Entry("the More flag of range responses", full, survivorSnapshot, map[string]wantFinding{
+			"more-forgotten": {verify.WrongRead, "more keys"},
+		}),
+		Entry("previous values", full, survivorSnapshot, map[string]wantFinding{"previous-is-new": {verify.WrongRead, "previous value"}}),
+		Entry("comparisons, kept leases and transactions of reads", full, defaultWorkload, map[string]wantFinding{
 			"compare-first-key": {verify.WrongBranch, "all keys"}, "kept-lease-lost": {verify.WatchWrong, "lease"},
 			"txn-reads-locally": {verify.Rewound, "linearizable"},
 		}),
 	}
 }
 
-// usualLoad is that of a rehearsal without flags. A read that asks no other member is old only while its member is behind, and in a short
-// load it may never be.
-func usualLoad(s *drill.Spec) {
-	s.Keys, s.Workers = drill.DefaultSpec().Keys, drill.DefaultSpec().Workers
+// defaultWorkload selects the default workload size of a rehearsal. A local read is stale only while its member lags, which may never
+// happen during a short workload.
+func defaultWorkload(s *drill.Spec) {
+	s.Keys = drill.DefaultSpec().Keys
+	s.Workers = drill.DefaultSpec().Workers
 }

@@ -6,14 +6,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// toldDefects are found by rules on what clients are told.
-func toldDefects() []TableEntry {
-	more := Label("full")
+// responseDefects returns the defects that violate consistency rules for responses and watch events.
+func responseDefects() []TableEntry {
+	full := Label("full")
 	return []TableEntry{
-		Entry("changes that are told twice at once", more, survivor, map[string]found{"watch-tells-twice": {verify.WatchOrder, ""}}),
-		Entry("answers with a revision that does not exist", more, survivor, map[string]found{
+		Entry("events that are delivered twice in one response", full, survivorSnapshot, map[string]wantFinding{
+			"watch-tells-twice": {verify.WatchOrder, ""},
+		}),
+		Entry("responses with a revision that does not exist yet", full, survivorSnapshot, map[string]wantFinding{
 			"answer-revision-ahead": {verify.Rewound, "before the write"},
 		}),
-		Entry("local reads without a quorum", more, survivor, map[string]found{"local-read-asks-others": {verify.Helpless, "serializable"}}),
+		Entry("local reads without a quorum", full, survivorSnapshot, map[string]wantFinding{
+			"local-read-asks-others": {verify.Helpless, "serializable"},
+		}),
 	}
 }

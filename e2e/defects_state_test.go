@@ -7,23 +7,25 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// stateDefects are found by what was made before a disaster and is used after it.
+// stateDefects returns the defects that affect state created before a disaster and used after it.
 func stateDefects() []TableEntry {
-	more := Label("full")
+	full := Label("full")
 	return []TableEntry{
-		Entry("leases that are older than the leader", more, survivor, map[string]found{
+		Entry("leases that are older than the leader", full, survivorSnapshot, map[string]wantFinding{
 			"lease-forgotten-by-leader": {verify.LeaseLate, "still has /use/held/"},
 		}),
-		Entry("permissions after a start", more, withUsers, map[string]found{"roles-not-loaded": {verify.Denied, "its roles allow it"}}),
-		Entry("a defragmentation of many records", more, large, map[string]found{"defrag-loses-records": {verify.Missing, ""}}),
-		Entry("an alarm that was disarmed", more, survivor, map[string]found{"disarmed-alarm-returns": {verify.Dead, "alarm"}}),
-		Entry("a password that was changed", more, withUsers, map[string]found{
+		Entry("permissions after a restart", full, withUsers, map[string]wantFinding{"roles-not-loaded": {verify.Denied, "its roles allow it"}}),
+		Entry("a defragmentation of many records", full, largeWorkload, map[string]wantFinding{"defrag-loses-records": {verify.Missing, ""}}),
+		Entry("an alarm that was disarmed", full, survivorSnapshot, map[string]wantFinding{"disarmed-alarm-returns": {verify.Dead, "alarm"}}),
+		Entry("a password that was changed", full, withUsers, map[string]wantFinding{
 			"password-not-changed": {verify.Unprotected, "the password before"},
 		}),
 	}
 }
 
-// large has etcd defragment more than 10,000 records, which it does in several steps. See scenarios/large_test.go.
-func large(s *drill.Spec) {
-	s.Workload, s.Keys, s.Workers = drill.Heavy, 30_000, 64
+// largeWorkload makes etcd defragment more than 10,000 records, which takes several batches. See scenarios/large_test.go.
+func largeWorkload(s *drill.Spec) {
+	s.Workload = drill.Heavy
+	s.Keys = 30_000
+	s.Workers = 64
 }

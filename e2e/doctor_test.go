@@ -13,9 +13,9 @@ import (
 )
 
 var _ = Describe("doctor", Label("cli"), func() {
-	It("finds that a drill can run, on what the suite runs, and leaves nothing", func(ctx SpecContext) {
+	It("reports that a drill can run on the suite's runtime, and leaves nothing", func(ctx SpecContext) {
 		u := newUser()
-		found := u.examined(ctx, 0)
+		found := u.runDoctor(ctx, 0)
 		Expect(found.CanRun).To(BeTrue())
 		Expect(found.Runtime).To(Equal(suite.runtime.Name()))
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", "container engine"),
@@ -24,41 +24,42 @@ var _ = Describe("doctor", Label("cli"), func() {
 			Expect([]string{f.What, f.Seen, f.Means}).To(HaveEach(Not(BeEmpty())))
 			Expect(f.Fatal).To(BeFalse(), f.What)
 		}
-		for _, left := range must(os.ReadDir(u.home)) {
-			Expect(left.Name()).To(Equal(filepath.Base(u.state)), "it may have made the state folder, which holds no record")
+		for _, entry := range must(os.ReadDir(u.home)) {
+			Expect(entry.Name()).To(Equal(filepath.Base(u.state)), "only the state directory may be created")
 		}
 		Expect(filepath.Glob(filepath.Join(u.state, "*.jsonl"))).To(BeEmpty())
 	})
 
-	It("finds processes where no engine answers, and says what to do about it", func(ctx SpecContext) {
+	It("falls back to local processes if no container engine responds, and suggests a remedy", func(ctx SpecContext) {
 		u := newUser()
-		u.choice, u.env = host.Auto, []string{"DOCKER_HOST=unix:///nobody.sock"}
-		found := u.examined(ctx, 0)
+		u.choice = host.Auto
+		u.env = []string{"DOCKER_HOST=unix:///nobody.sock"}
+		found := u.runDoctor(ctx, 0)
 		Expect(found.Runtime).To(Equal("process"))
 		Expect(found.Findings).To(ContainElement(And(
 			HaveField("What", "container engine"), HaveField("State", doctor.No), HaveField("Fatal", false),
 			HaveField("Seen", "no container engine answers at unix:///nobody.sock"), HaveField("Do", ContainSubstring("start the engine")))))
 
 		u.choice = host.Docker
-		found = u.examined(ctx, 2)
+		found = u.runDoctor(ctx, 2)
 		Expect(found.CanRun).To(BeFalse())
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", "container engine"), HaveField("Fatal", true))))
 	})
 
-	It("finds that there is neither another etcd nor a way to build one", func(ctx SpecContext) {
-		u := onProcesses()
+	It("fails if the requested etcd is neither installed nor buildable", func(ctx SpecContext) {
+		u := processUser()
 		u.env = []string{"PATH=/nowhere", "ETCD_DRILL_CACHE_DIR=" + filepath.Join(u.home, "cache"), envEtcd + "=3.6"}
-		found := u.examined(ctx, 2)
+		found := u.runDoctor(ctx, 2)
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", HavePrefix("etcd ")), HaveField("State", doctor.No),
 			HaveField("Fatal", true), HaveField("Do", ContainSubstring("install Go 1.26")))))
 	})
 })
 
-// examined calls doctor, which must end with this code, and returns what it found.
-func (u user) examined(ctx SpecContext, code int) doctor.Diagnosis {
+// runDoctor runs the doctor command, checks its exit code, and returns its diagnosis.
+func (u user) runDoctor(ctx SpecContext, code int) doctor.Diagnosis {
 	GinkgoHelper()
 	p := u.call("doctor", "-w", "json")
-	p.ends(ctx, code)
+	p.expectExit(ctx, code)
 	var found doctor.Diagnosis
 	Expect(json.Unmarshal(p.Out.Contents(), &found)).To(Succeed())
 	Expect(p.processes()).To(BeEmpty())

@@ -8,20 +8,20 @@ import (
 	"github.com/onsi/gomega/gbytes"
 )
 
-var _ = Describe("the shell of a player", Label("cli", "etcd"), func() {
-	It("ends with the game day, and leaves no stopped job in the terminal", Label("full"), func(ctx SpecContext) {
-		u := onProcesses()
+var _ = Describe("a player's shell", Label("cli", "etcd"), func() {
+	It("exits when the game day ends, and leaves no stopped job in the terminal", Label("full"), func(ctx SpecContext) {
+		u := processUser()
 		game := u.run("gameday", "--within", "1s")
 		Eventually(ctx, game.Err).Should(gbytes.Say("Something is wrong"))
 		go func() {
 			defer GinkgoRecover()
-			Eventually(ctx, filepath.Join(game.out, "work", "commands.log")).Should(BeARegularFile(), "it shows a prompt")
+			Eventually(ctx, filepath.Join(game.out, "work", "commands.log")).Should(BeARegularFile(), "the shell should show a prompt")
 			game.Interrupt()
 		}()
 		join := u
 		join.program = "bash"
 		text := onTerminal(ctx, join, 80, "--norc", "-ic", suite.program+" gameday join; jobs; echo ended")
 		Expect(text).To(And(ContainSubstring("The game day is over."), ContainSubstring("ended"), Not(ContainSubstring("Stopped"))))
-		game.ends(ctx, 130)
+		game.expectExit(ctx, 130)
 	})
 })

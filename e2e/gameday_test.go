@@ -19,48 +19,47 @@ import (
 )
 
 var _ = Describe("gameday", Label("cli", "etcd"), func() {
-	DescribeTable("measures how long people take, and records what they type", func(
-		ctx SpecContext, typed func(ctx context.Context, u user) string, says types.GomegaMatcher, lost int64,
+	DescribeTable("measures the players' recovery time and records their commands", func(
+		ctx SpecContext, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, lost int64,
 	) {
-		u := onProcesses()
-		answers, enter := io.Pipe()
-		u.stdin = answers
+		u := processUser()
+		stdin, enter := io.Pipe()
+		u.stdin = stdin
 		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", "kill")
-		DeferCleanup(enter.Close) // its session ends with its input
+		DeferCleanup(enter.Close) // the game day ends when its input is closed
 		Eventually(ctx, game.Err).Should(gbytes.Say("Something is wrong"))
-		Expect(
-			string(game.Err.Contents()),
-		).NotTo(Or(ContainSubstring("taking down"), ContainSubstring("quorum")), "players must find out themselves")
+		briefing := string(game.Err.Contents())
+		Expect(briefing).NotTo(MatchRegexp(`taking down|quorum`), "the briefing must not reveal the fault")
 
 		u.stdin = nil
 		commands := typed(ctx, u)
 		u.stdin = strings.NewReader(commands)
 		shell := u.call("gameday", "join")
-		shell.ends(ctx, 0)
+		shell.expectExit(ctx, 0)
 		Expect(string(shell.Err.Contents())).NotTo(ContainSubstring(`"level":"fatal"`))
 		Eventually(ctx, game.Err).Should(gbytes.Say("Clients can write again"))
 		must(enter.Write([]byte("\n")))
 		Expect(enter.Close()).To(Succeed())
-		game.ends(ctx, 0)
+		game.expectExit(ctx, 0)
 		Expect(string(game.Out.Contents())).To(ContainSubstring("PASSED"))
-		Expect(string(must(os.ReadFile(filepath.Join(game.out, "commands.log"))))).To(says)
+		Expect(string(must(os.ReadFile(filepath.Join(game.out, "commands.log"))))).To(wantLog)
 		Expect(game.report().Verdict.Loss.Writes).To(BeNumerically("<=", lost))
 		Expect(filepath.Join(game.out, "commands.log")).To(BeARegularFile())
 		game.expectNothingLeft(ctx)
 
-		By("there is nothing to join any more")
+		By("joining after the game day has ended")
 		late := u.call("gameday", "join")
-		late.ends(ctx, 2)
+		late.expectExit(ctx, 2)
 		Expect(string(late.Err.Contents())).To(ContainSubstring("start with etcd-drill gameday"))
 	},
 		Entry("a script", func(context.Context, user) string {
 			return absolute(filepath.Join(runbooks, "restore.sh")) + "\n"
 		}, ContainSubstring("restore.sh"), int64(math.MaxInt64)),
-		Entry("the hints, which lose at most what the survivor had not heard of", Label("full"), func(ctx context.Context, u user) string {
+		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), func(ctx context.Context, u user) string {
 			var hints []string
 			for range 4 {
 				hint := u.call("gameday", "hint")
-				hint.ends(ctx, 0)
+				hint.expectExit(ctx, 0)
 				hints = append(hints, string(hint.Out.Contents()))
 			}
 			_, look, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
@@ -71,8 +70,8 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 })
 
 var _ = Describe("check --restored", Label("cli", "etcd"), func() {
-	It("compares a cluster that somebody else has restored, and does not change it", func(ctx SpecContext) {
-		old := live(ctx, drill.Spec{Members: 3})
+	It("compares an externally restored cluster without changing it", func(ctx SpecContext) {
+		old := startCluster(ctx, drill.Spec{Members: 3})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		first := old.snapshot(ctx)
 		old.put(ctx, map[string]string{"/c": "3"})
@@ -81,51 +80,53 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		restored := old.restoredFrom(ctx, first, first, first)
 		urls := strings.Join(restored.endpoints(ctx), ",")
 		before := must(restored.client(ctx).Get(ctx, "/a")).Header.Revision
-		p := onProcesses().run("check", first, "--restored", urls)
-		p.ends(ctx, 0)
+		p := processUser().run("check", first, "--restored", urls)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("PASSED"), ContainSubstring("2 keys on 3 of 3 members")))
 		Expect(must(restored.client(ctx).Get(ctx, "/a")).Header.Revision).To(Equal(before))
 
-		By("another backup than the one that was restored")
-		p = onProcesses().run("check", second, "--restored", urls)
-		p.ends(ctx, 1)
+		By("comparing with a different backup")
+		p = processUser().run("check", second, "--restored", urls)
+		p.expectExit(ctx, 1)
 	})
 
 	It("finds members that were restored from a newer backup than the first", func(ctx SpecContext) {
-		old := live(ctx, drill.Spec{Members: 3})
+		old := startCluster(ctx, drill.Spec{Members: 3})
 		old.put(ctx, map[string]string{"/a": "1"})
 		first := old.snapshot(ctx)
 		old.put(ctx, map[string]string{"/b": "2"})
 		second := old.snapshot(ctx)
 		restored := old.restoredFrom(ctx, first, second, second)
-		p := onProcesses().run("check", first, "--restored", strings.Join(restored.endpoints(ctx), ","))
-		p.ends(ctx, 1)
+		p := processUser().run("check", first, "--restored", strings.Join(restored.endpoints(ctx), ","))
+		p.expectExit(ctx, 1)
 		Expect(p.report().Runbook.Ahead).To(ConsistOf("m2", "m3"))
 	})
 
-	DescribeTable("compares a cluster that was restored from another backup", func(ctx SpecContext, bump uint64, restoreNewer bool, code int) {
-		old := live(ctx, drill.Spec{Members: 1})
-		old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
-		older := old.snapshot(ctx)
-		for i := range 30 { // more than the raft entries of a start
-			old.put(ctx, map[string]string{"/d": strconv.Itoa(i)})
-		}
-		newer := old.snapshot(ctx)
-		if old.bump = bump; restoreNewer {
-			older, newer = newer, older
-		}
-		restored := old.restoredFrom(ctx, older)
-		p := onProcesses().run("check", newer, "--restored", restored.endpoints(ctx)[0])
-		p.ends(ctx, code)
-	},
-		Entry("older: it has less", uint64(0), false, 1),
+	DescribeTable("compares a cluster that was restored from a different backup",
+		func(ctx SpecContext, bump uint64, restoreNewer bool, code int) {
+			old := startCluster(ctx, drill.Spec{Members: 1})
+			old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
+			older := old.snapshot(ctx)
+			for i := range 30 { // more than the Raft entries that a startup adds
+				old.put(ctx, map[string]string{"/d": strconv.Itoa(i)})
+			}
+			newer := old.snapshot(ctx)
+			old.bump = bump
+			if restoreNewer {
+				older, newer = newer, older
+			}
+			restored := old.restoredFrom(ctx, older)
+			p := processUser().run("check", newer, "--restored", restored.endpoints(ctx)[0])
+			p.expectExit(ctx, code)
+		},
+		Entry("older: data is missing", uint64(0), false, 1),
 		Entry("older, with a bumped revision", Label("full"), uint64(1_000_000), false, 1),
-		Entry("newer: it has all data of this one", Label("full"), uint64(0), true, 0),
+		Entry("newer: it contains all data of the given backup", Label("full"), uint64(0), true, 0),
 		Entry("newer, with a bumped revision", Label("full"), uint64(1_000_000), true, 1),
 	)
 
 	It("counts the unchanged keys of a cluster that was compacted since the restore", Label("full"), func(ctx SpecContext) {
-		old := live(ctx, drill.Spec{Members: 1})
+		old := startCluster(ctx, drill.Spec{Members: 1})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		backup := old.snapshot(ctx)
 		old.bump = 1_000_000
@@ -133,38 +134,38 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		client := restored.client(ctx)
 		must(client.Delete(ctx, "/a"))
 		must(client.Compact(ctx, must(client.Put(ctx, "/d", "later")).Header.Revision))
-		p := onProcesses().run("check", backup, "--restored", restored.endpoints(ctx)[0])
-		p.ends(ctx, 2)
+		p := processUser().run("check", backup, "--restored", restored.endpoints(ctx)[0])
+		p.expectExit(ctx, 2)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("2 of the 3 keys of the backup are unchanged in it; changed: 0; missing: 1"))
 	})
 
 	It("passes a cluster that was compacted at the restored revision", Label("full"), func(ctx SpecContext) {
-		old := live(ctx, drill.Spec{Members: 1})
+		old := startCluster(ctx, drill.Spec{Members: 1})
 		old.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		old.put(ctx, map[string]string{"/a": "3"})
 		backup := old.snapshot(ctx)
 		restored := old.restoredFrom(ctx, backup)
 		client := restored.client(ctx)
 		must(client.Compact(ctx, must(client.Get(ctx, "/a")).Header.Revision, clientv3.WithCompactPhysical()))
-		p := onProcesses().run("check", backup, "--restored", restored.endpoints(ctx)[0])
-		p.ends(ctx, 0)
+		p := processUser().run("check", backup, "--restored", restored.endpoints(ctx)[0])
+		p.expectExit(ctx, 0)
 
-		By("clients have written since")
+		By("checking again after a client has written")
 		restored.put(ctx, map[string]string{"/c": "4"})
-		p = onProcesses().run("check", backup, "--restored", restored.endpoints(ctx)[0])
-		p.ends(ctx, 0)
+		p = processUser().run("check", backup, "--restored", restored.endpoints(ctx)[0])
+		p.expectExit(ctx, 0)
 	})
 
 	It("has no verdict on the cluster that the backup was saved from", Label("full"), func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 1})
+		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2"})
 		url := cluster.endpoints(ctx)[0]
-		p := onProcesses().run("check", cluster.snapshot(ctx), "--restored", url)
-		p.ends(ctx, 2)
+		p := processUser().run("check", cluster.snapshot(ctx), "--restored", url)
+		p.expectExit(ctx, 2)
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("it had the same data: 2 keys on 1 of 1 members"),
 			ContainSubstring("Name the backup from which the cluster was restored")))
-		p = onProcesses().run("check", url, "--restored", url)
-		p.ends(ctx, 2)
+		p = processUser().run("check", url, "--restored", url)
+		p.expectExit(ctx, 2)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("saved from this very cluster"))
 	})
 })

@@ -12,8 +12,9 @@ import (
 )
 
 var _ = Describe("the test in docs/go.md", Label("etcd", "full"), func() {
-	It("passes as it stands in a module of its own", func(ctx SpecContext) {
-		root, dir := must(filepath.Abs("..")), newFolder("go-page")
+	It("passes unchanged in a separate module", func(ctx SpecContext) {
+		root := must(filepath.Abs(".."))
+		dir := tempPath("go-page")
 		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
 		code := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/go.md")))
 		Expect(code).NotTo(BeNil())
@@ -24,7 +25,8 @@ var _ = Describe("the test in docs/go.md", Label("etcd", "full"), func() {
 			Expect(os.WriteFile(filepath.Join(dir, name), text, 0o600)).To(Succeed())
 		}
 		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-count=1", ".")
-		command.Dir, command.Env = dir, append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+		command.Dir = dir
+		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		Eventually(ctx, must(gexec.Start(command, GinkgoWriter, GinkgoWriter))).Should(gexec.Exit(0))
 	})
 })

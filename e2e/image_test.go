@@ -21,18 +21,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-var _ = Describe("the image of the program", Label("cli", "etcd", "full"), func() {
-	It("holds nothing else, and checks a backup as it was saved, as its owner", func(ctx SpecContext) {
-		onEngine()
-		socket, group := engineSocket() // skips where the engine is elsewhere, and sees no folder of this machine
+var _ = Describe("the container image", Label("cli", "etcd", "full"), func() {
+	It("contains only the binary, and checks a backup as the file's owner", func(ctx SpecContext) {
+		requireEngine()
+		socket, group := engineSocket() // skips if the engine is remote and cannot mount local directories
 		image := newImage()
 		command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
 
 		Expect(command(ctx, "docker", "image", "inspect", "--format", "{{.Config.User}} {{len .RootFS.Layers}}", image)).To(
-			Equal("65532:65532 1\n"), "its user, and a layer for the program")
+			Equal("65532:65532 1\n"), "want a non-root user and a single layer")
 		Expect(command(ctx, "docker", "run", "--rm", "--network", "none", image, "version")).To(HavePrefix("etcd-drill "))
 
-		backups, owner := newFolder("backups"), os.Getuid()
+		backups := tempPath("backups")
+		owner := os.Getuid()
 		Expect(os.Mkdir(backups, 0o755)).To(Succeed())
 		backup := filepath.Join(backups, "backup.db")
 		Expect(os.WriteFile(backup, must(os.ReadFile(kubernetesBackup)), 0o600)).To(Succeed())
@@ -49,12 +50,14 @@ var _ = Describe("the image of the program", Label("cli", "etcd", "full"), func(
 	})
 })
 
-var _ = Describe("the archive of a release", Label("cli", "etcd", "full"), func() {
-	It("is enough to rehearse and to check: without Go, an engine or a network", func(ctx SpecContext) {
-		onEngine()
-		image, folder, name := newImage(), newFolder("release"), "etcd-drill-linux-"+runtime.GOARCH
-		command(ctx, "make", "-C", "..", "release", "PLATFORMS=linux/"+runtime.GOARCH, "RELEASE="+folder)
-		archive := filepath.Join(folder, name+".tar.gz")
+var _ = Describe("the release archive", Label("cli", "etcd", "full"), func() {
+	It("can rehearse and check without Go, a container engine or a network", func(ctx SpecContext) {
+		requireEngine()
+		image := newImage()
+		dir := tempPath("release")
+		name := "etcd-drill-linux-" + runtime.GOARCH
+		command(ctx, "make", "-C", "..", "release", "PLATFORMS=linux/"+runtime.GOARCH, "RELEASE="+dir)
+		archive := filepath.Join(dir, name+".tar.gz")
 		command(ctx, "docker", "import", archive, image)
 
 		docker := func(input *os.File, args ...string) string {
@@ -62,12 +65,13 @@ var _ = Describe("the archive of a release", Label("cli", "etcd", "full"), func(
 			cmd := exec.CommandContext(ctx, "docker", append([]string{
 				"run", "--rm", "--interactive", "--network", "none", image, "/" + name + "/etcd-drill",
 			}, args...)...)
-			cmd.Stdin, cmd.Stderr = input, GinkgoWriter
+			cmd.Stdin = input
+			cmd.Stderr = GinkgoWriter
 			return string(must(cmd.Output()))
 		}
 		Expect(docker(nil, "rehearse", "--lose", "all", "--keys", "300")).To(ContainSubstring("\nPASSED\n"))
 		backup := must(os.Open(kubernetesBackup))
-		defer backup.Close() //nolint:errcheck // only read
+		defer backup.Close() //nolint:errcheck // read-only
 		Expect(docker(backup, "check", "-")).To(And(ContainSubstring("\nPASSED\n"),
 			ContainSubstring("tested on etcd "+release.Default+"; etcd 3.6 wrote the backup: --etcd 3.6 tests it there")))
 
@@ -76,18 +80,18 @@ var _ = Describe("the archive of a release", Label("cli", "etcd", "full"), func(
 		links := regexp.MustCompile("`([a-z]+/[^`]*)`").FindAllStringSubmatch(readme, -1)
 		Expect(links).NotTo(BeEmpty())
 		for _, link := range links {
-			Expect(files).To(ContainElement(name+"/"+link[1]), "the README names it")
+			Expect(files).To(ContainElement(name+"/"+link[1]), "the README refers to this file")
 		}
 	})
 })
 
-var _ = Describe("a program that needs the libraries of this machine, as go install makes it", Label("cli", "etcd", "full"), func() {
-	It("runs the etcd that it contains in containers, without Go", func() {
-		onEngine()
+var _ = Describe("a dynamically linked binary, as built by go install", Label("cli", "etcd", "full"), func() {
+	It("runs its embedded etcd in containers, without Go", func() {
+		requireEngine()
 		u := newUser()
 		u.program = must(gexec.BuildWithEnvironment("github.com/etcd-drill/etcd-drill/cmd/etcd-drill", []string{"CGO_ENABLED=1"}))
 		program := must(elf.Open(u.program))
-		defer program.Close() //nolint:errcheck // only read
+		defer program.Close() //nolint:errcheck // read-only
 		Expect(must(program.ImportedLibraries())).NotTo(BeEmpty(), "this test needs a C compiler")
 		u.env = []string{"PATH=/nowhere", envEtcd + "="}
 		call := u.run("check", absolute(kubernetesBackup), "--etcd", release.Default)
@@ -100,14 +104,14 @@ var _ = Describe("a program that needs the libraries of this machine, as go inst
 func newImage() string {
 	GinkgoHelper()
 	if _, err := exec.LookPath("docker"); err != nil {
-		Skip("images are made with the docker command")
+		Skip("requires the docker command")
 	}
 	image := "etcd-drill-e2e:" + harness.NewRunID()
 	DeferCleanup(func(ctx SpecContext) { command(ctx, "docker", "image", "rm", "--force", image) })
 	return image
 }
 
-// command calls another program, which must succeed, and returns what it prints.
+// command runs an external command, which must succeed, and returns its standard output.
 func command(ctx context.Context, name string, args ...string) string {
 	GinkgoHelper()
 	GinkgoWriter.Println(name, args)

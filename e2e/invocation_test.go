@@ -29,56 +29,56 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// envMark marks every process that a call starts, however deep, so that none of them can stay behind unseen.
-const envMark = "DRILL_E2E_MARK" // no variable of etcd's, which members are not given
+// envMark is inherited by all descendants of a command, which lets the tests find leaked processes.
+const envMark = "DRILL_E2E_MARK" // not ETCD_*, because members do not inherit those variables
 
-// user is somebody with a state folder of their own, on whose behalf the program is called.
+// user is the environment in which etcd-drill runs, with its own home and state directories.
 type user struct {
-	home    string // an existing folder that is theirs
+	home    string // existing working directory
 	state   string
-	choice  host.Choice // where their members run
+	choice  host.Choice // runtime for the members
 	program string
 	env     []string
-	stdin   io.Reader           // of the next call; none if nil
-	as      *syscall.Credential // nil for whoever runs the suite
+	stdin   io.Reader           // standard input for the next command; may be nil
+	as      *syscall.Credential // nil for the user who runs the suite
 }
 
 func newUser() user {
 	GinkgoHelper()
-	state := newFolder("state")
+	state := tempPath("state")
 	return user{home: filepath.Dir(state), state: state, program: suite.program, choice: host.Choice(suite.runtime.Name())}
 }
 
-// runtime opens the one that the user's runs are on.
+// runtime opens the user's runtime.
 func (u user) runtime(ctx context.Context) host.Chosen {
 	GinkgoHelper()
 	return must(openRuntime(ctx, u.choice))
 }
 
-// left names what is still there of a run of this user.
-func (u user) left(ctx context.Context, id string) ([]string, error) {
+// leftovers lists the remaining resources of one of the user's runs.
+func (u user) leftovers(ctx context.Context, id string) ([]string, error) {
 	GinkgoHelper()
 	runtime := u.runtime(ctx)
-	defer runtime.Close() //nolint:errcheck // nothing is lost by closing
+	defer runtime.Close() //nolint:errcheck // a close error does not affect the test
 	return runtime.Left(ctx, id)
 }
 
-// program is one call of the program.
-type program struct {
+// invocation is one execution of etcd-drill.
+type invocation struct {
 	*gexec.Session
 	user user
-	out  string // the folder that --out names; empty if the call has none
+	out  string // the --out directory; empty if the flag is not set
 	mark string
 }
 
-// call starts the program. Whatever becomes of the spec, the process and all that its runs made is gone after it.
-func (u user) call(args ...string) *program {
+// call starts etcd-drill. When the spec ends, the process is killed and the resources of its runs are removed.
+func (u user) call(args ...string) *invocation {
 	GinkgoHelper()
-	p := &program{user: u, mark: harness.NewRunID()}
+	p := &invocation{user: u, mark: harness.NewRunID()}
 	cmd := exec.Command(u.program, args...)
 	cmd.Env = append(append(os.Environ(), "ETCD_DRILL_STATE_DIR="+u.state,
 		"ETCD_DRILL_RUNTIME="+string(u.choice), envEtcd+"="+etcdOn(u.choice), envMark+"="+p.mark,
-		"GITHUB_ACTIONS=", "GITHUB_STEP_SUMMARY=", "GITHUB_OUTPUT="), u.env...) // the suite's own job has others to tell
+		"GITHUB_ACTIONS=", "GITHUB_STEP_SUMMARY=", "GITHUB_OUTPUT="), u.env...) // keep results out of the suite's own CI job
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: u.as}
 	cmd.Dir = u.home
 	cmd.Stdin = u.stdin
@@ -91,10 +91,10 @@ func (u user) call(args ...string) *program {
 		Eventually(ctx, session).Should(gexec.Exit())
 		runs := p.runs()
 		if len(runs) == 0 {
-			return // and the call may have asked for a runtime that is not here
+			return // the requested runtime may be unavailable
 		}
 		runtime := u.runtime(ctx)
-		defer runtime.Close() //nolint:errcheck // nothing is lost by closing
+		defer runtime.Close() //nolint:errcheck // a close error does not affect the test
 		for _, id := range runs {
 			must(runtime.Sweep(ctx, id))
 		}
@@ -102,8 +102,8 @@ func (u user) call(args ...string) *program {
 	return p
 }
 
-// run calls check or rehearse with a new folder for the evidence.
-func (u user) run(command string, args ...string) *program {
+// run calls a command with a new --out directory.
+func (u user) run(command string, args ...string) *invocation {
 	GinkgoHelper()
 	out := filepath.Join(u.home, "out-"+harness.NewRunID())
 	p := u.call(append([]string{command, "--out", out}, args...)...)
@@ -111,13 +111,13 @@ func (u user) run(command string, args ...string) *program {
 	return p
 }
 
-// rehearse runs a rehearsal that is over soon and still passes through all phases.
-func (u user) rehearse(args ...string) *program {
+// rehearse runs a short rehearsal that still covers all phases.
+func (u user) rehearse(args ...string) *invocation {
 	GinkgoHelper()
 	return u.run("rehearse", append([]string{"--lose", "all", "--keys", "300"}, args...)...)
 }
 
-// put makes a file of the user, who alone may read it.
+// put writes a private file to the user's home directory and returns its path.
 func (u user) put(name string, data []byte) string {
 	GinkgoHelper()
 	path := filepath.Join(u.home, name)
@@ -130,13 +130,13 @@ func digest(path string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(path))))
 }
 
-// report is the one that the run stored.
-func (p *program) report() report.Report {
+// report returns the run's stored report.
+func (p *invocation) report() report.Report {
 	GinkgoHelper()
 	return must(report.Read(bytes.NewReader(must(os.ReadFile(filepath.Join(p.out, "report.json"))))))
 }
 
-// expectNoCopies demands that no database is left in the folder, under whatever name, and that only its owner can read what is there.
+// expectNoCopies checks that the directory contains only text files, and thus no database, and that only the owner can access them.
 func expectNoCopies(folder string) {
 	GinkgoHelper()
 	everyFile(folder, func(path string, info fs.FileInfo) {
@@ -145,12 +145,12 @@ func expectNoCopies(folder string) {
 			return
 		}
 		Expect(info.Mode().Perm()).To(Equal(os.FileMode(0o600)), path)
-		Expect(utf8.Valid(must(os.ReadFile(path)))).To(BeTrue(), "%s is no text", path)
+		Expect(utf8.Valid(must(os.ReadFile(path)))).To(BeTrue(), "%s should be a text file", path)
 	})
 }
 
-// expectSecret demands that neither the output nor the folder of the run contains this.
-func (p *program) expectSecret(secret string) {
+// expectNoLeak checks that neither the output nor the run directory contains the secret.
+func (p *invocation) expectNoLeak(secret string) {
 	GinkgoHelper()
 	Expect(secret).NotTo(BeEmpty())
 	Expect(string(p.Out.Contents()) + string(p.Err.Contents())).NotTo(ContainSubstring(secret))
@@ -161,27 +161,27 @@ func (p *program) expectSecret(secret string) {
 	})
 }
 
-// ends waits for the exit code.
-func (p *program) ends(ctx context.Context, code int) {
+// expectExit waits for the command to exit and checks its exit code.
+func (p *invocation) expectExit(ctx context.Context, code int) {
 	GinkgoHelper()
 	Eventually(ctx, p.Session).WithPolling(20*time.Millisecond).Should(gexec.Exit(code),
 		func() string { return string(p.Out.Contents()) + string(p.Err.Contents()) })
 }
 
-// drills are the folders of its drills: the one that --out names, or those in it.
-func (p *program) drills() (folders []string) {
+// drills returns the directories of the command's drills: the --out directory or its subdirectories.
+func (p *invocation) drills() (dirs []string) {
 	for _, below := range []string{"", "*", "*/*"} {
 		logs, err := filepath.Glob(filepath.Join(p.out, below, "events.jsonl"))
 		Expect(err).NotTo(HaveOccurred())
 		for _, log := range logs {
-			folders = append(folders, filepath.Dir(log))
+			dirs = append(dirs, filepath.Dir(log))
 		}
 	}
-	return folders
+	return dirs
 }
 
-// runs are the IDs of its drills, as far as they have begun.
-func (p *program) runs() []string {
+// runs returns the IDs of the drills that have started.
+func (p *invocation) runs() []string {
 	var ids []string
 	for _, dir := range p.drills() {
 		for _, e := range eventsIn(dir) {
@@ -194,7 +194,7 @@ func (p *program) runs() []string {
 	return ids
 }
 
-// eventsIn reads an event log as far as it was written.
+// eventsIn returns the complete events in a run directory's event log, which may still be growing.
 func eventsIn(dir string) []drill.Event {
 	text, err := os.ReadFile(filepath.Join(dir, "events.jsonl"))
 	if err != nil {
@@ -210,18 +210,18 @@ func eventsIn(dir string) []drill.Event {
 	return events
 }
 
-// reaches waits until the drill has logged this moment.
-func (p *program) reaches(ctx context.Context, moment drill.EventName) {
+// awaitEvent waits until the drill has logged this event.
+func (p *invocation) awaitEvent(ctx context.Context, event drill.EventName) {
 	GinkgoHelper()
 	Eventually(ctx, func() ([]drill.EventName, error) {
 		if code := p.ExitCode(); code >= 0 {
-			return nil, StopTrying(fmt.Sprintf("it ended with code %d: %s%s", code, p.Out.Contents(), p.Err.Contents()))
+			return nil, StopTrying(fmt.Sprintf("the command exited with code %d: %s%s", code, p.Out.Contents(), p.Err.Contents()))
 		}
-		return p.moments(), nil
-	}).WithPolling(3 * time.Millisecond).Should(ContainElement(moment))
+		return p.eventNames(), nil
+	}).WithPolling(3 * time.Millisecond).Should(ContainElement(event))
 }
 
-func (p *program) moments() []drill.EventName {
+func (p *invocation) eventNames() []drill.EventName {
 	var names []drill.EventName
 	for _, dir := range p.drills() {
 		for _, e := range eventsIn(dir) {
@@ -231,22 +231,22 @@ func (p *program) moments() []drill.EventName {
 	return names
 }
 
-// expectNothingLeft asks the runtime, the state folder and the kernel. The data in the drill folder is another matter.
-func (p *program) expectNothingLeft(ctx context.Context) {
+// expectNothingLeft checks for leftover runtime resources, run records and processes. It does not check the run directory.
+func (p *invocation) expectNothingLeft(ctx context.Context) {
 	GinkgoHelper()
 	runs := p.runs()
 	Expect(runs).NotTo(BeEmpty())
 	for _, id := range runs {
-		Expect(p.user.left(ctx, id)).To(BeEmpty(), "of run %s", id)
+		Expect(p.user.leftovers(ctx, id)).To(BeEmpty(), "leftovers of run %s", id)
 		Expect(filepath.Join(p.user.state, id+".jsonl")).NotTo(BeAnExistingFile())
 	}
-	Eventually(ctx, p.processes).Should(BeEmpty(), "processes that it started")
+	Eventually(ctx, p.processes).Should(BeEmpty(), "leftover processes")
 }
 
-// processes are the living ones that carry the call's mark.
-func (p *program) processes() []string {
+// processes lists the running processes that carry the invocation's mark.
+func (p *invocation) processes() []string {
 	if runtime.GOOS != "linux" {
-		return nil // nobody else tells another process's environment
+		return nil // only Linux exposes the environment of other processes
 	}
 	environs, err := filepath.Glob("/proc/[0-9]*/environ")
 	Expect(err).NotTo(HaveOccurred())
@@ -261,7 +261,7 @@ func (p *program) processes() []string {
 	return found
 }
 
-// document decodes what must be exactly one JSON document.
+// document decodes text, which must contain exactly one JSON document.
 func document(text []byte) map[string]any {
 	GinkgoHelper()
 	decoder := json.NewDecoder(bytes.NewReader(text))
@@ -272,8 +272,8 @@ func document(text []byte) map[string]any {
 	return doc
 }
 
-// everyFile calls look with every file and folder below dir.
-func everyFile(dir string, look func(path string, info fs.FileInfo)) {
+// everyFile calls visit for dir and for every file and directory below it.
+func everyFile(dir string, visit func(path string, info fs.FileInfo)) {
 	GinkgoHelper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil {
@@ -281,7 +281,7 @@ func everyFile(dir string, look func(path string, info fs.FileInfo)) {
 		}
 		info, err := entry.Info()
 		if err == nil {
-			look(path, info)
+			visit(path, info)
 		}
 		return err
 	})

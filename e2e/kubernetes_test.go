@@ -26,22 +26,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
-// envAPIServer names the kube-apiserver of these specs.
+// envAPIServer is the environment variable with the path of the kube-apiserver binary.
 const envAPIServer = "ETCD_DRILL_KUBE_APISERVER"
 
 // kubernetesCluster is an etcd with a kube-apiserver that a spec can write to.
 type kubernetesCluster struct {
-	living
+	liveCluster
 	*apiserver.Client
 	etcd *clientv3.Client
 }
 
-// startKubernetes starts a cluster that goes with the spec.
+// startKubernetes starts a cluster that is stopped when the spec ends.
 func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	GinkgoHelper()
-	k := kubernetesCluster{living: live(ctx, drill.Spec{Members: 1})}
+	k := kubernetesCluster{liveCluster: startCluster(ctx, drill.Spec{Members: 1})}
 	k.etcd = k.client(ctx)
-	dir := newFolder("apiserver")
+	dir := tempPath("apiserver")
 	server := must(apiserver.Start(ctx, apiserver.Config{
 		Program: os.Getenv(envAPIServer), RunID: harness.NewRunID(), Dir: dir, Log: dir + ".log", Encryption: encryption, Writable: true,
 		Etcd: apiserver.Etcd{URLs: k.endpoints(ctx), Prefix: apiserver.DefaultPrefix},
@@ -53,17 +53,17 @@ func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	return k
 }
 
-// create creates an object that is written in YAML.
+// create creates an object from its YAML manifest.
 func (k kubernetesCluster) create(ctx context.Context, path, object string) {
 	GinkgoHelper()
-	Eventually(ctx, func() error { // a new resource is served a moment after its definition
+	Eventually(ctx, func() error { // a custom resource is served shortly after its definition is created
 		_, err := k.Send(ctx, http.MethodPost, path, "application/json", must(yaml.YAMLToJSON([]byte(object))))
 		return err
 	}).Should(Succeed(), object)
 }
 
-// listener counts connections to a port of this machine. The spec is skipped if somebody else listens there.
-func listener(ctx context.Context, at string) (address string, heard *atomic.Int32) {
+// countConnections listens on a local address and counts the connections to it. It skips the spec if the address is in use.
+func countConnections(ctx context.Context, at string) (address string, connections *atomic.Int32) {
 	GinkgoHelper()
 	var config net.ListenConfig
 	listening, err := config.Listen(ctx, "tcp", at)
@@ -72,18 +72,18 @@ func listener(ctx context.Context, at string) (address string, heard *atomic.Int
 	}
 	Expect(err).NotTo(HaveOccurred())
 	DeferCleanup(listening.Close)
-	heard = &atomic.Int32{}
+	connections = &atomic.Int32{}
 	go func() {
 		for {
 			connection, err := listening.Accept()
 			if err != nil {
 				return
 			}
-			heard.Add(1)
-			_ = connection.Close() // it was heard
+			connections.Add(1)
+			_ = connection.Close() // only the count matters
 		}
 	}()
-	return listening.Addr().String(), heard
+	return listening.Addr().String(), connections
 }
 
 const (
@@ -110,22 +110,22 @@ webhooks:
 var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 	BeforeEach(func() {
 		if os.Getenv(envAPIServer) == "" {
-			Skip(envAPIServer + " names no kube-apiserver")
+			Skip(envAPIServer + " is not set")
 		}
 	})
-	said := func(p *program) string { return string(p.Out.Contents()) }
+	stdoutOf := func(p *invocation) string { return string(p.Out.Contents()) }
 
 	It("reads every object of a backup", func(ctx SpecContext) {
-		p := onProcesses().run("check", absolute(kubernetesBackup), "--kubernetes")
-		p.ends(ctx, 0)
-		// A kube-apiserver deletes the expired lease of the one before it, at some time after its start.
-		Expect(said(p)).To(MatchRegexp(`(?m)^Kubernetes\? +YES +54[34] objects can be read$`))
+		p := processUser().run("check", absolute(kubernetesBackup), "--kubernetes")
+		p.expectExit(ctx, 0)
+		// Some time after it starts, kube-apiserver deletes its predecessor's expired lease.
+		Expect(stdoutOf(p)).To(MatchRegexp(`(?m)^Kubernetes\? +YES +54[34] objects can be read$`))
 		p.expectNothingLeft(ctx)
 	})
 
-	It("warns of objects without a definition and of a webhook without a backend, and calls nobody", func(ctx SpecContext) {
-		address, heard := listener(ctx, "127.0.0.1:0")
-		_, managers := listener(ctx, "127.0.0.1:10257") // where a controller manager of this machine would listen
+	It("warns about objects without a definition and a webhook without a backend, and makes no outgoing connections", func(ctx SpecContext) {
+		address, connections := countConnections(ctx, "127.0.0.1:0")
+		_, managers := countConnections(ctx, "127.0.0.1:10257") // the default port of a local controller manager
 		k := startKubernetes(ctx, "")
 		k.create(ctx, definitions, relics)
 		k.create(ctx, "/apis/shop.example/v1/relics", "{apiVersion: shop.example/v1, kind: Relic, metadata: {name: r1}}")
@@ -133,81 +133,82 @@ var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 		k.create(ctx, webhooks, strings.Replace(fmt.Sprintf(guard, `{url: "https://`+address+`/"}`), "{name: guard}", "{name: calls}", 1))
 		must(k.etcd.Delete(ctx, "/registry/apiextensions.k8s.io/customresourcedefinitions/relics.shop.example"))
 
-		p := onProcesses().run("check", k.snapshot(ctx), "--kubernetes")
-		p.ends(ctx, 0)
-		Expect(said(p)).To(And(
+		p := processUser().run("check", k.snapshot(ctx), "--kubernetes")
+		p.expectExit(ctx, 0)
+		Expect(stdoutOf(p)).To(And(
 			MatchRegexp(`Kubernetes\? +YES`), MatchRegexp(`Warning: .*relics\.shop\.example`),
 			MatchRegexp(`Warning: Webhook guard blocks every write until shop/guard runs`),
 		))
-		Expect(heard.Load() + managers.Load()).To(BeZero())
+		Expect(connections.Load() + managers.Load()).To(BeZero())
 	})
 
-	It("names an object that nobody can decode", func(ctx SpecContext) {
+	It("reports an object that cannot be decoded", func(ctx SpecContext) {
 		k := startKubernetes(ctx, "")
 		must(k.etcd.Put(ctx, "/registry/configmaps/default/broken", "k8s\x00\x0a\x0f\x0a\x02v1\x12\x09ConfigMap\x12\x03\x0a\x7f\x01"))
-		p := onProcesses().run("check", k.snapshot(ctx), "--kubernetes")
-		p.ends(ctx, 1)
-		Expect(said(p)).To(MatchRegexp(`Kubernetes\? +PARTLY +\d+ of \d+ objects can be read; configmaps/default/broken: `))
+		p := processUser().run("check", k.snapshot(ctx), "--kubernetes")
+		p.expectExit(ctx, 1)
+		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +PARTLY +\d+ of \d+ objects can be read; configmaps/default/broken: `))
 		p.expectNothingLeft(ctx)
 	})
 
 	It("asks for the key of encrypted objects, and reads them with it", func(ctx SpecContext) {
 		key := func(fill byte) string {
 			secret := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{fill}, 32))
-			path := filepath.Join(filepath.Dir(newFolder("x")), "encryption.yaml")
+			path := filepath.Join(filepath.Dir(tempPath("x")), "encryption.yaml")
 			Expect(os.WriteFile(path, fmt.Appendf(nil, `apiVersion: apiserver.config.k8s.io/v1
 kind: EncryptionConfiguration
 resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret: %s}]}}, {identity: {}}]}]`, secret), 0o600)).To(Succeed())
 			return path
 		}
-		right, wrong := key('a'), key('b')
+		right := key('a')
+		wrong := key('b')
 		k := startKubernetes(ctx, right)
 		k.create(ctx, "/api/v1/namespaces/default/secrets", "{metadata: {name: password}, stringData: {password: correct-horse}}")
 		backup := k.snapshot(ctx)
 
-		p := onProcesses().run("check", backup, "--kubernetes")
-		p.ends(ctx, 2)
-		Expect(said(p)).To(ContainSubstring("1 secrets (aescbc); give the file"))
-		p = onProcesses().run("check", backup, "--kubernetes", "--encryption-provider-config", right)
-		p.ends(ctx, 0)
-		p.expectSecret("correct-horse")
-		p = onProcesses().run("check", backup, "--kubernetes", "--encryption-provider-config", wrong)
-		p.ends(ctx, 1)
-		Expect(said(p)).To(ContainSubstring("secrets/default/password"))
+		p := processUser().run("check", backup, "--kubernetes")
+		p.expectExit(ctx, 2)
+		Expect(stdoutOf(p)).To(ContainSubstring("1 secrets (aescbc); give the file"))
+		p = processUser().run("check", backup, "--kubernetes", "--encryption-provider-config", right)
+		p.expectExit(ctx, 0)
+		p.expectNoLeak("correct-horse")
+		p = processUser().run("check", backup, "--kubernetes", "--encryption-provider-config", wrong)
+		p.expectExit(ctx, 1)
+		Expect(stdoutOf(p)).To(ContainSubstring("secrets/default/password"))
 		p.expectNothingLeft(ctx)
 	})
 
-	It("opens a backup for reading, and reaches no node", func(ctx SpecContext) {
-		address, heard := listener(ctx, "127.0.0.1:0")
+	It("opens a backup read-only, and does not connect to nodes", func(ctx SpecContext) {
+		address, connections := countConnections(ctx, "127.0.0.1:0")
 		_, port, _ := net.SplitHostPort(address)
 		k := startKubernetes(ctx, "")
 		k.create(ctx, "/api/v1/nodes", "{metadata: {name: n1}}")
 		must(k.Send(ctx, http.MethodPatch, "/api/v1/nodes/n1/status", "application/merge-patch+json", fmt.Appendf(nil,
 			`{"status":{"addresses":[{"type":"InternalIP","address":"127.0.0.1"}],"daemonEndpoints":{"kubeletEndpoint":{"Port":%s}}}}`, port)))
 
-		u := onProcesses()
+		u := processUser()
 		p := u.call("open", k.snapshot(ctx))
-		shown := regexp.MustCompile(`--kubeconfig (\S+)`)
-		Eventually(ctx, func() string { return said(p) }).Should(MatchRegexp(shown.String()))
-		reader := must(kubeclient.Load(filepath.Join(u.home, shown.FindStringSubmatch(said(p))[1]), ""))
+		kubeconfigFlag := regexp.MustCompile(`--kubeconfig (\S+)`)
+		Eventually(ctx, func() string { return stdoutOf(p) }).Should(MatchRegexp(kubeconfigFlag.String()))
+		reader := must(kubeclient.Load(filepath.Join(u.home, kubeconfigFlag.FindStringSubmatch(stdoutOf(p))[1]), ""))
 		var node struct{ Metadata struct{ Name string } }
 		Expect(reader.Get(ctx, "/api/v1/nodes/n1", &node)).To(Succeed())
 		Expect(node.Metadata.Name).To(Equal("n1"))
 		_, err := reader.Send(ctx, http.MethodDelete, "/api/v1/nodes/n1", "", nil)
 		Expect(err).To(MatchError(ContainSubstring("403")))
 		Expect(reader.Get(ctx, "/api/v1/nodes/n1/proxy/pods", &node)).NotTo(Succeed())
-		Expect(reader.Get(ctx, "/api/v1/componentstatuses", &node)).To(MatchError(ContainSubstring("404"))) // it would call this machine
-		Expect(heard.Load()).To(BeZero())
+		Expect(reader.Get(ctx, "/api/v1/componentstatuses", &node)).To(MatchError(ContainSubstring("404"))) // would connect to localhost
+		Expect(connections.Load()).To(BeZero())
 
 		p.Signal(syscall.SIGINT)
-		p.ends(ctx, 130)
+		p.expectExit(ctx, 130)
 		Expect(p.processes()).To(BeEmpty())
-		Expect(filepath.Dir(filepath.Join(u.home, shown.FindStringSubmatch(said(p))[1]))).NotTo(BeADirectory())
+		Expect(filepath.Dir(filepath.Join(u.home, kubeconfigFlag.FindStringSubmatch(stdoutOf(p))[1]))).NotTo(BeADirectory())
 	})
 
-	It("finds what kube-apiserver shows wrongly after a plain restore", func(ctx SpecContext) {
-		p := onProcesses().run("rehearse", "--kubernetes")
-		p.ends(ctx, 1)
+	It("detects stale kube-apiserver responses after a restore without a bump", func(ctx SpecContext) {
+		p := processUser().run("rehearse", "--kubernetes")
+		p.expectExit(ctx, 1)
 		after := p.report().APIServer.After
 		Expect(after.Lost).To(ConsistOf(tenOf("created")))
 		Expect(after.Hidden).To(ConsistOf(tenOf("deleted")))
@@ -217,14 +218,14 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 	})
 
 	It("finds no difference after a restore with a bumped revision", func(ctx SpecContext) {
-		p := onProcesses().run("rehearse", "--kubernetes", "--bump-revision", "1000000000")
-		p.ends(ctx, 0)
-		Expect(said(p)).To(MatchRegexp(`Kubernetes\? +YES .*nothing was restarted`))
+		p := processUser().run("rehearse", "--kubernetes", "--bump-revision", "1000000000")
+		p.expectExit(ctx, 0)
+		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +YES .*nothing was restarted`))
 		p.expectNothingLeft(ctx)
 	})
 })
 
-// tenOf names the ConfigMaps that a rehearsal has made.
+// tenOf returns the names of the ten ConfigMaps of this kind that a rehearsal creates.
 func tenOf(kind string) (names []string) {
 	for i := range 10 {
 		names = append(names, fmt.Sprintf("configmaps default/%s-%d", kind, i+1))

@@ -27,39 +27,42 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// living is a cluster that stands for a user's own. It runs as plain processes, whose addresses are in their certificates.
-type living struct {
+// liveCluster represents a user's running cluster. Its members are local processes, whose addresses are in their certificates.
+type liveCluster struct {
 	*harness.Cluster
 	drill *drill.Drill
-	bump  uint64 // of the next restore
+	bump  uint64 // revision bump for the next restore
 }
 
-// live starts a cluster that goes with the spec.
-func live(ctx context.Context, spec drill.Spec) living {
+// startCluster starts a cluster of local processes that is stopped when the spec ends.
+func startCluster(ctx context.Context, spec drill.Spec) liveCluster {
 	GinkgoHelper()
-	return onProcesses().live(ctx, spec)
+	return processUser().startCluster(ctx, spec)
 }
 
-// live starts a cluster among the runs of this user.
-func (u user) live(ctx context.Context, spec drill.Spec) living {
+// startCluster starts a cluster and records it in this user's state directory.
+func (u user) startCluster(ctx context.Context, spec drill.Spec) liveCluster {
 	GinkgoHelper()
 	runtime := u.runtime(ctx)
 	DeferCleanup(runtime.Close)
-	whole := drill.DefaultSpec()
-	whole.Members, whole.TLS, whole.Auth, whole.Etcd = spec.Members, spec.TLS, spec.Auth, spec.Etcd
+	fullSpec := drill.DefaultSpec()
+	fullSpec.Members = spec.Members
+	fullSpec.TLS = spec.TLS
+	fullSpec.Auth = spec.Auth
+	fullSpec.Etcd = spec.Etcd
 	if spec.Members == 1 {
-		whole.Backup = drill.Before
+		fullSpec.Backup = drill.Before
 	}
-	d, err := drill.Open(ctx, whole, drill.Options{
-		Runtime: runtime, Worker: worker(), Folder: newFolder("living"), StateDir: u.state, Keep: drill.KeepNone,
+	d, err := drill.Open(ctx, fullSpec, drill.Options{
+		Runtime: runtime, Worker: worker(), Folder: tempPath("living"), StateDir: u.state, Keep: drill.KeepNone,
 	})
 	DeferCleanup(d.Close)
 	Expect(err).NotTo(HaveOccurred())
-	return living{Cluster: must(d.Start(ctx)), drill: d}
+	return liveCluster{Cluster: must(d.Start(ctx)), drill: d}
 }
 
-// client is one of the first member, with every right.
-func (l living) client(ctx context.Context) *clientv3.Client {
+// client returns a client of the first member with full permissions.
+func (l liveCluster) client(ctx context.Context) *clientv3.Client {
 	GinkgoHelper()
 	client := must(l.Members()[0].Dial(ctx, harness.Patient))
 	DeferCleanup(client.Close)
@@ -67,7 +70,7 @@ func (l living) client(ctx context.Context) *clientv3.Client {
 }
 
 // put writes keys.
-func (l living) put(ctx context.Context, pairs map[string]string) {
+func (l liveCluster) put(ctx context.Context, pairs map[string]string) {
 	GinkgoHelper()
 	client := l.client(ctx)
 	for _, key := range slices.Sorted(maps.Keys(pairs)) {
@@ -75,26 +78,26 @@ func (l living) put(ctx context.Context, pairs map[string]string) {
 	}
 }
 
-// endpoints are the client URLs, as a user would name them.
-func (l living) endpoints(ctx context.Context) []string {
+// endpoints returns the members' client URLs.
+func (l liveCluster) endpoints(ctx context.Context) []string {
 	GinkgoHelper()
-	var all []string
+	var urls []string
 	for _, m := range l.Members() {
-		all = append(all, must(m.Endpoint(ctx)).Client)
+		urls = append(urls, must(m.Endpoint(ctx)).Client)
 	}
-	return all
+	return urls
 }
 
-// snapshot is a backup of the cluster.
-func (l living) snapshot(ctx context.Context) string {
+// snapshot saves a snapshot of the cluster and returns its path.
+func (l liveCluster) snapshot(ctx context.Context) string {
 	GinkgoHelper()
-	path := filepath.Join(filepath.Dir(newFolder("x")), "saved.db")
+	path := filepath.Join(filepath.Dir(tempPath("x")), "saved.db")
 	Expect(fetch.Save(ctx, l.client(ctx), path)).To(Succeed())
 	return path
 }
 
-// restoredFrom restores each member from a backup of its own, and starts the cluster again.
-func (l living) restoredFrom(ctx context.Context, backups ...string) living {
+// restoredFrom restores member i from backups[i], and starts the restored cluster.
+func (l liveCluster) restoredFrom(ctx context.Context, backups ...string) liveCluster {
 	GinkgoHelper()
 	spec := harness.ClusterSpec{Disks: map[string]harness.Disk{}, Generation: 2}
 	token := identity.FreshToken()
@@ -103,25 +106,27 @@ func (l living) restoredFrom(ctx context.Context, backups ...string) living {
 		source := must(offline.Check(ctx, worker(), recovery.SavedSnapshot, backups[i]))
 		plan := must(recovery.NewPlan(source, l.Layout(), token, recovery.WithBump(l.bump)))
 		restored := must(recovery.Restore(ctx, plan, recovery.Target{Site: l.Site(), Generation: 2 + i, Etcd: m.Etcd()}))
-		spec.Layout, spec.Etcd, spec.Disks[m.Name()] = plan.Layout, m.Etcd(), restored.Disks[m.Name()]
+		spec.Layout = plan.Layout
+		spec.Etcd = m.Etcd()
+		spec.Disks[m.Name()] = restored.Disks[m.Name()]
 	}
 	cluster := must(harness.Prepare(ctx, l.Site(), spec))
 	Expect(cluster.Start(ctx)).To(Succeed())
-	Expect(cluster.AwaitReady(ctx, limit)).To(Succeed())
-	return living{Cluster: cluster, drill: l.drill}
+	Expect(cluster.AwaitReady(ctx, specTimeout)).To(Succeed())
+	return liveCluster{Cluster: cluster, drill: l.drill}
 }
 
-// balancer is the URL of a load balancer that leads every client to the next of these members.
+// balancer starts a round-robin TCP load balancer for these members and returns its URL.
 func balancer(ctx context.Context, members []string) string {
 	GinkgoHelper()
 	listener := must((&net.ListenConfig{}).Listen(ctx, "tcp", "127.0.0.1:0"))
 	DeferCleanup(listener.Close)
 	var clients atomic.Int64
-	lead := func(client net.Conn) {
-		defer client.Close() //nolint:errcheck // nothing is lost by closing
+	forward := func(client net.Conn) {
+		defer client.Close() //nolint:errcheck // a close error does not affect the test
 		var first [1]byte
 		if _, err := client.Read(first[:]); err != nil {
-			return // it only looked whether somebody listens
+			return // the client only probed the port
 		}
 		to := members[int(clients.Add(1))%len(members)]
 		member, err := net.Dial("tcp", strings.TrimPrefix(to, "http://"))
@@ -140,14 +145,14 @@ func balancer(ctx context.Context, members []string) string {
 			if err != nil {
 				return
 			}
-			go lead(client)
+			go forward(client)
 		}
 	}()
 	return "http://" + listener.Addr().String()
 }
 
-// certificate writes the files of a client with this common name, and returns the flags that name them.
-func (l living) certificate(u user, commonName string) []string {
+// certificate writes a client certificate with this common name, and returns the flags that use it.
+func (l liveCluster) certificate(u user, commonName string) []string {
 	GinkgoHelper()
 	authority, certificate, key, err := l.drill.Security().ClientFiles(commonName)
 	Expect(err).NotTo(HaveOccurred())
@@ -157,11 +162,11 @@ func (l living) certificate(u user, commonName string) []string {
 	}
 }
 
-// requests are what all members have been asked so far, by method, from their own metrics.
-func (l living) requests(ctx context.Context) map[string]int {
+// requests returns the number of gRPC requests that the members have received, by method, based on their metrics.
+func (l liveCluster) requests(ctx context.Context) map[string]int {
 	GinkgoHelper()
 	config := must(l.drill.Security().Client("metrics"))
-	config.InsecureSkipVerify = true //nolint:gosec // members are known by their names, not by addresses
+	config.InsecureSkipVerify = true //nolint:gosec // the certificates list member names, not addresses
 	client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, DisableKeepAlives: true}}
 	count := regexp.MustCompile(`(?m)^grpc_server_started_total\{grpc_method="(\w+)",grpc_service="etcdserverpb\.(\w+)",.*\} (\d+)`)
 	total := map[string]int{}
@@ -178,35 +183,36 @@ func (l living) requests(ctx context.Context) map[string]int {
 	return total
 }
 
-// askedSince is what the members have been asked since they had been asked that.
-func (l living) askedSince(ctx context.Context, before map[string]int) map[string]int {
+// requestsSince returns the number of requests, by method, since an earlier call to requests.
+func (l liveCluster) requestsSince(ctx context.Context, before map[string]int) map[string]int {
 	GinkgoHelper()
-	asked := map[string]int{}
+	delta := map[string]int{}
 	for method, n := range l.requests(ctx) {
 		if n != before[method] {
-			asked[method] = n - before[method]
+			delta[method] = n - before[method]
 		}
 	}
-	return asked
+	return delta
 }
 
 var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 	It("over TLS with authentication only reads it, and works after it has lost its quorum", Label("full"), func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 3, Auth: true})
+		cluster := startCluster(ctx, drill.Spec{Members: 3, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		revision := must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision
 		before := cluster.requests(ctx)
 		u := newUser()
 		args := append([]string{strings.Join(cluster.endpoints(ctx), ","), "--rate", "8M"}, cluster.certificate(u, "root")...)
 		p := u.run("check", args...)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)
 		expectNoCopies(p.out)
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("3 keys on 3 of 3 members"), Not(ContainSubstring("the user root"))),
-			"the login was used, and the snapshot contains it")
-		Expect(cluster.askedSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("Maintenance/Snapshot", 1),
-			HaveKey("Maintenance/Status"), HaveKey("Maintenance/HashKV"), HaveKey("Cluster/MemberList")), "it was asked for something else")
-		Expect(must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision).To(Equal(revision), "it was written to")
+			"there should be no warning about a missing root login")
+		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("Maintenance/Snapshot", 1),
+			HaveKey("Maintenance/Status"), HaveKey("Maintenance/HashKV"), HaveKey("Cluster/MemberList")),
+			"only these read-only requests are allowed")
+		Expect(must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision).To(Equal(revision), "the cluster must not be written to")
 
 		for _, lost := range cluster.Members()[1:] {
 			must(lost.Kill(ctx))
@@ -214,15 +220,15 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		client := cluster.client(ctx)
 		Eventually(ctx, func() uint64 { return must(client.Status(ctx, client.Endpoints()[0])).Leader }).Should(BeZero())
 		p = u.run("check", args...)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(p.report().Backup.Taken.Member).To(Equal("m1"))
 		Expect(string(p.Out.Contents())).To(ContainSubstring("Your running cluster takes no writes: it has no leader"))
 	})
 
-	It("reports members that hold different data, and refuses an address that leads to several members", func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 3})
+	It("reports members with different data, and rejects a load balancer address", func(ctx SpecContext) {
+		cluster := startCluster(ctx, drill.Spec{Members: 3})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		newUser().run("check", balancer(ctx, cluster.endpoints(ctx))).refuses(ctx, 2,
+		newUser().run("check", balancer(ctx, cluster.endpoints(ctx))).expectRejected(ctx, 2,
 			"this address leads to several members; name them one by one")
 
 		older := cluster.snapshot(ctx)
@@ -230,75 +236,81 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		cluster = cluster.restoredFrom(ctx, cluster.snapshot(ctx), cluster.snapshot(ctx), older)
 
 		p := newUser().run("check", strings.Join(cluster.endpoints(ctx), ","))
-		p.ends(ctx, 1)
+		p.expectExit(ctx, 1)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`\nFAILED\n` +
 			`Your running cluster is inconsistent: member m3 differs from m1 and m2\. Act on this first: save a snapshot of every member, .*\n` +
 			`Would it come back\? +YES +2 keys on 3 of 3 members`))
 	})
 
 	It("counts what it would lose if a backup was restored", func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 1, Auth: true})
+		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2", "/registry/pods/default/web": "3"})
 		backup := cluster.snapshot(ctx)
 		cluster.put(ctx, map[string]string{"/a": "secret-value", "/c": "5", "/registry/pods/default/api": "6"})
 		must(cluster.client(ctx).Delete(ctx, "/b"))
-		before, u := cluster.requests(ctx), newUser()
+		before := cluster.requests(ctx)
+		u := newUser()
 		p := u.run("check", append([]string{backup, "--against", cluster.endpoints(ctx)[0]}, cluster.certificate(u, "root")...)...)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`How much is lost\? +4 keys +2 new, 1 changed, 1 missing in the running cluster ` +
 			`since the backup \(4 revisions\): "/a", "/b", "/c", "/registry/pods/default/api"\n`))
 		Expect(string(p.Out.Contents())).To(ContainSubstring("restore brings back the passwords of the time of the backup"))
 		Expect(p.report().Backup.Against.Resources).To(HaveKeyWithValue("pods", HaveField("New", BeEquivalentTo(1))))
-		Expect(cluster.askedSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("KV/Range", 1),
-			HaveKey("Maintenance/HashKV"), HaveKey("Maintenance/Status"), HaveKey("Cluster/MemberList")), "it was asked for something else")
-		p.expectSecret("secret-value")
+		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("KV/Range", 1),
+			HaveKey("Maintenance/HashKV"), HaveKey("Maintenance/Status"), HaveKey("Cluster/MemberList")),
+			"only these read-only requests are allowed")
+		p.expectNoLeak("secret-value")
 
 		args := append([]string{backup, "--restored", cluster.endpoints(ctx)[0]}, cluster.certificate(u, "nobody")...)
-		u.run("check", args...).refuses(ctx, 2, "log in as root")
+		u.run("check", args...).expectRejected(ctx, 2, "log in as root")
 	})
 
-	It("names each of several clusters, restored or not", Label("full"), func(ctx SpecContext) {
-		one, other := live(ctx, drill.Spec{Members: 1}), live(ctx, drill.Spec{Members: 1})
-		one.put(ctx, map[string]string{"/a": "1"})
-		backup, urls := one.snapshot(ctx), one.endpoints(ctx)[0]+","+other.endpoints(ctx)[0]
+	It("lists each cluster if the URLs belong to several, with or without --restored", Label("full"), func(ctx SpecContext) {
+		first := startCluster(ctx, drill.Spec{Members: 1})
+		second := startCluster(ctx, drill.Spec{Members: 1})
+		first.put(ctx, map[string]string{"/a": "1"})
+		backup := first.snapshot(ctx)
+		urls := first.endpoints(ctx)[0] + "," + second.endpoints(ctx)[0]
 		for _, args := range [][]string{{urls}, {backup, "--restored", urls}} {
 			p := newUser().run("check", args...)
-			p.ends(ctx, 1)
+			p.expectExit(ctx, 1)
 			Expect(string(p.Out.Contents())).To(And(ContainSubstring("FAILED\nThe members are 2 separate clusters: m1 ("),
-				ContainSubstring(one.ID().String()), ContainSubstring(other.ID().String())))
+				ContainSubstring(first.ID().String()), ContainSubstring(second.ID().String())))
 		}
 	})
 
 	It("says that the running cluster has lost its quorum, so that more may be lost", Label("full"), func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 3})
+		cluster := startCluster(ctx, drill.Spec{Members: 3})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		backup, url := cluster.snapshot(ctx), cluster.endpoints(ctx)[0]
+		backup := cluster.snapshot(ctx)
+		url := cluster.endpoints(ctx)[0]
 		for _, lost := range cluster.Members()[1:] {
 			must(lost.Kill(ctx))
 		}
 		client := cluster.client(ctx)
 		Eventually(ctx, func() uint64 { return must(client.Status(ctx, url)).Leader }).Should(BeZero())
 		p := newUser().run("check", backup, "--against", url)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("Warning: Your running cluster takes no writes: it has no leader"))
 	})
 
-	DescribeTable("finds out that a cluster with the same revisions has other values", func(ctx SpecContext, compacted bool) {
-		like := func(value string) living {
-			cluster := live(ctx, drill.Spec{Members: 1})
+	DescribeTable("detects a cluster with the same revisions but different values", func(ctx SpecContext, compacted bool) {
+		withValue := func(value string) liveCluster {
+			cluster := startCluster(ctx, drill.Spec{Members: 1})
 			cluster.put(ctx, map[string]string{"/a": value})
 			for i := range 100 {
 				cluster.put(ctx, map[string]string{fmt.Sprintf("/b%02d", i): "same"})
 			}
 			return cluster
 		}
-		backup, other := like("ours").snapshot(ctx), like("theirs")
-		if compacted { // there is no checksum for the revision of the backup then
-			client := other.client(ctx)
+		backup := withValue("ours").snapshot(ctx)
+		second := withValue("theirs")
+		if compacted { // HashKV is then unavailable for the backup's revision
+			client := second.client(ctx)
 			must(client.Compact(ctx, must(client.Put(ctx, "/d", "later")).Header.Revision))
 		}
-		p := newUser().run("check", backup, "--against", other.endpoints(ctx)[0])
-		p.ends(ctx, 2)
+		p := newUser().run("check", backup, "--against", second.endpoints(ctx)[0])
+		p.expectExit(ctx, 2)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("the backup is of another cluster"))
 	},
 		Entry("by their checksum", Label("full"), false),
@@ -306,18 +318,19 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 	)
 
 	It("takes a password and does not print it", Label("full"), func(ctx SpecContext) {
-		cluster := live(ctx, drill.Spec{Members: 1, Auth: true})
+		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		u, password := newUser(), cluster.drill.Root().Password
+		u := newUser()
+		password := cluster.drill.Root().Password
 		args := append([]string{cluster.endpoints(ctx)[0], "--user", "root"}, cluster.certificate(u, "nobody")...)
 		u.env = []string{"ETCD_DRILL_PASSWORD=" + password}
 		p := u.run("check", args...)
-		p.ends(ctx, 0)
-		p.expectSecret(password)
+		p.expectExit(ctx, 0)
+		p.expectNoLeak(password)
 
 		u.env = []string{"ETCD_DRILL_PASSWORD=not-the-password"}
 		p = u.run("check", args...)
-		p.refuses(ctx, 2, "wrong name or password")
-		p.expectSecret("not-the-password")
+		p.expectRejected(ctx, 2, "wrong name or password")
+		p.expectNoLeak("not-the-password")
 	})
 })

@@ -12,22 +12,23 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
-var _ = Describe("a test every night", Label("cli", "etcd"), func() {
-	It("passes, notices a missing and a damaged backup, and remembers each night", func(ctx SpecContext) {
+var _ = Describe("a nightly check", Label("cli", "etcd"), func() {
+	It("passes, detects an outdated and a corrupt backup, and keeps a history", func(ctx SpecContext) {
 		u := newUser()
-		cluster := live(ctx, drill.Spec{Members: 1})
+		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		for _, name := range []string{"a", "b", "c"} {
 			cluster.put(ctx, map[string]string{"/registry/namespaces/" + name: "k8s\x00a", "/registry/secrets/" + name + "/token": "k8s\x00a"})
 		}
-		folder := filepath.Join(u.home, "backups")
-		Expect(os.Mkdir(folder, 0o700)).To(Succeed())
+		dir := filepath.Join(u.home, "backups")
+		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
 		save := func(age time.Duration, damage bool) string {
 			GinkgoHelper()
-			saved, at := must(os.ReadFile(cluster.snapshot(ctx))), time.Now().Add(-age)
+			saved := must(os.ReadFile(cluster.snapshot(ctx)))
+			at := time.Now().Add(-age)
 			if damage {
 				saved[len(saved)/2] ^= 1
 			}
-			path := filepath.Join(folder, at.Format("etcd-20060102-150405.db"))
+			path := filepath.Join(dir, at.Format("etcd-20060102-150405.db"))
 			Expect(os.WriteFile(path, saved, 0o600)).To(Succeed())
 			Expect(os.Chtimes(path, at, at)).To(Succeed())
 			return path
@@ -37,8 +38,8 @@ var _ = Describe("a test every night", Label("cli", "etcd"), func() {
 			GinkgoHelper()
 			check := u.put("check.sh", []byte("#!/bin/sh\netcdctl get /registry/ --prefix --keys-only | grep namespaces/a\n"))
 			Expect(os.Chmod(check, 0o700)).To(Succeed())
-			p := u.call("check", folder, "--rpo", "25h", "--rto", "5m", "--metrics", metrics, "--verify", check)
-			p.ends(ctx, code)
+			p := u.call("check", dir, "--rpo", "25h", "--rto", "5m", "--metrics", metrics, "--verify", check)
+			p.expectExit(ctx, code)
 			for _, line := range want {
 				Expect(string(must(os.ReadFile(metrics)))).To(ContainSubstring(line))
 			}
@@ -64,7 +65,7 @@ var _ = Describe("a test every night", Label("cli", "etcd"), func() {
 		night(0)
 
 		p := u.call("report", ".drill")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(And(MatchRegexp(`(?s)FAILED.*PASSED.*FAILED.*PASSED.*namespaces: 3 → 2, secrets: 3 → 2`),
 			ContainSubstring("4 runs in .drill")))
 		Expect(filepath.Join(u.home, ".drill", "history.html")).To(BeARegularFile())

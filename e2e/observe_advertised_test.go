@@ -19,12 +19,12 @@ echo $! >a.pid
 `
 
 // withNeighbor replaces the cluster of three with the misadvertised member a and an unrelated cluster x, which is at revision 2.
-func withNeighbor(f *foreign) {
+func withNeighbor(f *externalCluster) {
 	f.setup = "members=x; start x\n" + startMisadvertised + "put x /theirs; put a /mine"
 }
 
 // scan returns the revision of a member and the number of its keys that etcd-drill wrote.
-func (f *foreign) scan(ctx context.Context, member string) (revision, keys int64) {
+func (f *externalCluster) scan(ctx context.Context, member string) (revision, keys int64) {
 	GinkgoHelper()
 	client := must(harness.DialContext(ctx, f.url(member), f.access))
 	defer client.Close() //nolint:errcheck // the client only reads
@@ -34,42 +34,42 @@ func (f *foreign) scan(ctx context.Context, member string) (revision, keys int64
 
 var _ = Describe("observe with one URL", Label("cli", "etcd", "process"), func() {
 	It("does not write to a different cluster at the advertised URL", func(ctx SpecContext) {
-		f := newForeign(ctx, withNeighbor)
+		f := newExternalCluster(ctx, withNeighbor)
 		before, _ := f.scan(ctx, "x")
 		p := f.observe(ctx, newUser(), f.url("a"))
 		_, keys := f.scan(ctx, "a")
 		Expect(keys).To(BeNumerically(">", 0))
-		p.Interrupt().Wait(limit)
+		p.Interrupt().Wait(specTimeout)
 		after, _ := f.scan(ctx, "x")
 		Expect(after).To(Equal(before))
 	})
 
 	It("verifies the given cluster, not the one at the advertised URL", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx, withNeighbor)
+		f := newExternalCluster(ctx, withNeighbor)
 		before, _ := f.scan(ctx, "x")
 		p := f.observe(ctx, newUser(), f.url("a"))
 		f.sh(ctx, "on a snapshot save snapshot.db; stop a; members=a token=new; restore snapshot.db a\n"+startMisadvertised)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		after, _ := f.scan(ctx, "x")
 		Expect(after).To(Equal(before))
 	})
 
 	It("reads all members at their advertised URLs with a login", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+		f := newExternalCluster(ctx)
 		f.sh(ctx, "on a user add root:secret-word; on a auth enable")
 		f.env = append(f.env, "ETCDCTL_USER=root:secret-word")
 		p := f.observe(ctx, newUser(), f.url("a"), "--user", "root:secret-word")
-		f.sh(ctx, soundly)
-		p.ends(ctx, 0)
+		f.sh(ctx, correctRestore)
+		p.expectExit(ctx, 0)
 		Expect(p.report().Identity.NewMembers).To(HaveLen(3))
 	})
 
 	It("fails if every member was restored as a separate cluster", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.url("a"), "--complete-within", "10s")
 		f.sh(ctx, `on a snapshot save snapshot.db; stop a b c; token=new
 			for members in c b a; do restore snapshot.db "$members"; start "$members"; done`)
-		p.ends(ctx, 1)
+		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict.Outcome).To(Equal(verify.Damaged))
 	})
 })

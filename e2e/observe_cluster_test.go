@@ -19,24 +19,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-// foreign is a cluster that knows nothing of etcd-drill: the processes of shell scripts, see docs/examples/observe/cluster.sh.
-type foreign struct {
-	dir       string            // with the data directories
-	env       []string          // of the scripts
-	addresses map[string]string // by member: host and port for clients
+// externalCluster is a cluster that etcd-drill does not manage. Shell scripts run its members; see docs/examples/observe/cluster.sh.
+type externalCluster struct {
+	dir       string            // parent of the data directories
+	env       []string          // environment for the scripts
+	addresses map[string]string // client host and port, by member name
 	scheme    string
-	flags     []string // of observe, for TLS
+	flags     []string // TLS and login flags for observe
 	access    harness.Access
 	setup     string // script that starts the cluster
 }
 
-// newForeign starts a cluster of the members a, b and c. Those named d, x and y have addresses, too.
-func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
+// newExternalCluster starts a cluster with the members a, b and c. It also reserves addresses for members d, x and y.
+func newExternalCluster(ctx context.Context, change ...func(*externalCluster)) *externalCluster {
 	GinkgoHelper()
-	f := &foreign{
-		dir: newFolder("foreign"), scheme: "http", addresses: map[string]string{}, setup: "start a b c; put a /mine",
+	f := &externalCluster{
+		dir: tempPath("foreign"), scheme: "http", addresses: map[string]string{}, setup: "start a b c; put a /mine",
 		env: []string{
-			"PATH=" + linkedFolder() + ":" + os.Getenv("PATH"), "ETCD_UNSAFE_NO_FSYNC=true",
+			"PATH=" + installEmbeddedEtcd() + ":" + os.Getenv("PATH"), "ETCD_UNSAFE_NO_FSYNC=true",
 			"ETCDCTL_DIAL_TIMEOUT=1m", "ETCDCTL_COMMAND_TIMEOUT=1m", // a login takes seconds on a busy machine
 		},
 	}
@@ -44,8 +44,8 @@ func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
 	for _, name := range []string{"a", "b", "c", "d", "x", "y"} {
 		f.addresses[name] = must(loopback.FreeAddress(ctx))
 	}
-	for _, one := range change {
-		one(f)
+	for _, apply := range change {
+		apply(f)
 	}
 	var lines strings.Builder
 	for name := range f.addresses {
@@ -56,21 +56,21 @@ func newForeign(ctx context.Context, change ...func(*foreign)) *foreign {
 	return f
 }
 
-func (f *foreign) url(member string) string { return f.scheme + "://" + f.addresses[member] }
+func (f *externalCluster) url(member string) string { return f.scheme + "://" + f.addresses[member] }
 
-// urls are the client URLs of the members a, b and c.
-func (f *foreign) urls() string {
+// urls returns the comma-separated client URLs of members a, b and c.
+func (f *externalCluster) urls() string {
 	return strings.Join([]string{f.url("a"), f.url("b"), f.url("c")}, ",")
 }
 
-// script returns the shell script as it runs in the folder of the cluster.
-func (f *foreign) script(text string) string {
+// script prefixes text with commands that enter the cluster's directory and load cluster.sh.
+func (f *externalCluster) script(text string) string {
 	GinkgoHelper()
 	return "cd " + f.dir + "\n. " + must(filepath.Abs("../docs/examples/observe/cluster.sh")) + "\n" + text
 }
 
-// sh runs a script to its end. The members that it starts end with the spec.
-func (f *foreign) sh(ctx context.Context, text string) {
+// sh runs a script and waits for it. Members that the script starts are stopped when the spec ends.
+func (f *externalCluster) sh(ctx context.Context, text string) {
 	GinkgoHelper()
 	run := func(ctx context.Context, text string) {
 		cmd := exec.CommandContext(ctx, "sh", "-c", f.script(text))
@@ -82,7 +82,7 @@ func (f *foreign) sh(ctx context.Context, text string) {
 }
 
 // dial returns a client of all members.
-func (f *foreign) dial(ctx context.Context) *clientv3.Client {
+func (f *externalCluster) dial(ctx context.Context) *clientv3.Client {
 	GinkgoHelper()
 	client := must(clientv3.New(clientv3.Config{
 		Context: ctx, Endpoints: strings.Split(f.urls(), ","), TLS: f.access.TLS,
@@ -92,28 +92,28 @@ func (f *foreign) dial(ctx context.Context) *clientv3.Client {
 	return client
 }
 
-// writeAll writes until the spec ends, as other clients do.
-func (f *foreign) writeAll(ctx context.Context) {
+// writeInBackground simulates another client that writes until the spec ends.
+func (f *externalCluster) writeInBackground(ctx context.Context) {
 	GinkgoHelper()
 	client := f.dial(ctx)
-	writing, end := context.WithCancel(ctx)
-	ended := make(chan struct{})
+	writing, cancel := context.WithCancel(ctx)
+	done := make(chan struct{})
 	go func() {
-		defer close(ended)
+		defer close(done)
 		for i := 0; writing.Err() == nil; i++ {
-			_, _ = client.Put(writing, fmt.Sprintf("/other/%d", i%50), fmt.Sprint(i)) // the cluster is away at times
+			_, _ = client.Put(writing, fmt.Sprintf("/other/%d", i%50), fmt.Sprint(i)) // fails during outages
 		}
 	}()
-	DeferCleanup(func() { end(); <-ended })
+	DeferCleanup(func() { cancel(); <-done })
 }
 
-// observe starts an observation, and returns when the cluster may be broken.
-func (f *foreign) observe(ctx context.Context, u user, urls string, args ...string) *program {
+// observe starts etcd-drill observe and waits until it is ready for the fault.
+func (f *externalCluster) observe(ctx context.Context, u user, urls string, args ...string) *invocation {
 	GinkgoHelper()
 	p := u.run("observe", append(append([]string{urls, "--write-to-it"}, f.flags...), args...)...)
 	Eventually(ctx, func() error {
 		if code := p.ExitCode(); code >= 0 {
-			return StopTrying(fmt.Sprintf("it ended with code %d: %s%s", code, p.Out.Contents(), p.Err.Contents()))
+			return StopTrying(fmt.Sprintf("the command exited with code %d: %s%s", code, p.Out.Contents(), p.Err.Contents()))
 		}
 		_, err := os.Stat(filepath.Join(p.out, "ready"))
 		return err
@@ -121,16 +121,16 @@ func (f *foreign) observe(ctx context.Context, u user, urls string, args ...stri
 	return p
 }
 
-// expectClean demands that the observer has left no key and no lease, and that the leases of others are there.
-func (f *foreign) expectClean(ctx context.Context, others ...clientv3.LeaseStatus) {
+// expectClean checks that observe left no keys or leases, and that the given leases of other clients still exist.
+func (f *externalCluster) expectClean(ctx context.Context, others ...clientv3.LeaseStatus) {
 	GinkgoHelper()
 	client := f.dial(ctx)
 	Expect(must(client.Get(ctx, "etcd-drill", clientv3.WithPrefix(), clientv3.WithKeysOnly())).Kvs).To(BeEmpty())
 	Expect(must(client.Leases(ctx)).Leases).To(ConsistOf(others))
 }
 
-// withTLS has clients speak TLS.
-func withTLS(f *foreign) {
+// withTLS enables TLS for client connections.
+func withTLS(f *externalCluster) {
 	GinkgoHelper()
 	authority := must(pki.NewAuthority("others"))
 	put := func(name string, data []byte) string {
@@ -142,8 +142,11 @@ func withTLS(f *foreign) {
 	for _, address := range f.addresses {
 		hosts = append(hosts, netip.MustParseAddrPort(address).Addr().String())
 	}
-	server, client := must(authority.Member("member", hosts...)), must(authority.Client("observer"))
-	ca, certificate, key := put("ca.pem", authority.Certificate()), put("client.pem", client.Certificate), put("client-key.pem", client.Key)
+	server := must(authority.Member("member", hosts...))
+	client := must(authority.Client("observer"))
+	ca := put("ca.pem", authority.Certificate())
+	certificate := put("client.pem", client.Certificate)
+	key := put("client-key.pem", client.Key)
 	f.scheme = "https"
 	f.access.TLS = must(authority.ClientConfig(client))
 	f.flags = []string{"--cacert", ca, "--cert", certificate, "--key", key}

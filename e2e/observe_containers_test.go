@@ -12,28 +12,29 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var _ = Describe("observe of a cluster in containers of another tool", Label("cli", "etcd", "full"), func() {
-	It("verifies what a script restores that knows nothing of the test", func(ctx SpecContext) {
-		onEngine()
+var _ = Describe("observe of a cluster in externally managed containers", Label("cli", "etcd", "full"), func() {
+	It("verifies a restore by an independent script", func(ctx SpecContext) {
+		requireEngine()
 		image := newImage()
 		command(ctx, "make", "-C", "..", "image", "IMAGE="+image)
 		var addresses []string
 		for range 3 {
 			addresses = append(addresses, must(loopback.FreeAddress(ctx)))
 		}
-		script := func(ctx context.Context, what string) {
+		script := func(ctx context.Context, action string) {
 			GinkgoHelper()
-			cmd := exec.CommandContext(ctx, "testdata/containers.sh", what)
+			cmd := exec.CommandContext(ctx, "testdata/containers.sh", action)
 			cmd.Env = append(os.Environ(), "IMAGE="+image, "NAME="+strings.ReplaceAll(image, ":", "-"), "ADDRESSES="+strings.Join(addresses, " "))
-			cmd.Stdout, cmd.Stderr = GinkgoWriter, GinkgoWriter
+			cmd.Stdout = GinkgoWriter
+			cmd.Stderr = GinkgoWriter
 			Expect(cmd.Run()).To(Succeed())
 		}
 		DeferCleanup(func(ctx SpecContext) { script(ctx, "down") })
 		script(ctx, "up")
 
-		p := (&foreign{}).observe(ctx, newUser(), "http://"+strings.Join(addresses, ",http://"))
+		p := (&externalCluster{}).observe(ctx, newUser(), "http://"+strings.Join(addresses, ",http://"))
 		script(ctx, "lose-and-restore")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 3 of 3 members, checksums match"))
 	})
 })

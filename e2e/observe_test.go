@@ -16,53 +16,54 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
-// soundly saves a snapshot, and restores all members from it.
-const soundly = "on b snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b c; start a b c"
+// correctRestore is a script that saves a snapshot and restores all members from it with a new token.
+const correctRestore = "on b snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b c; start a b c"
 
 var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
-	It("verifies what others restore while clients write, and leaves nothing", func(ctx SpecContext) {
-		f := newForeign(ctx)
-		f.writeAll(ctx)
+	It("verifies an external restore while other clients write, and leaves nothing", func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
+		f.writeInBackground(ctx)
 		u := newUser()
 		p := f.observe(ctx, u, f.urls())
-		f.sh(ctx, soundly)
-		p.ends(ctx, 0)
+		f.sh(ctx, correctRestore)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`\nPASSED\nWould it come back\? +YES +\d+ keys on 3 of 3 members, checksums match\n`))
 		f.expectClean(ctx)
 		again := u.call("report", p.out)
-		again.ends(ctx, 0)
+		again.expectExit(ctx, 0)
 		Expect(string(again.Err.Contents())).To(ContainSubstring("verdict on the data: intact, as stored"))
 	})
 
-	It("removes its keys after Ctrl-C, and those of an observer that was killed", func(ctx SpecContext) {
-		f, u := newForeign(ctx), newUser()
+	It("removes its own keys after Ctrl-C, as well as the keys of a killed observer", func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
+		u := newUser()
 		f.observe(ctx, u, f.urls()).Kill().Wait()
 		client := f.dial(ctx)
 		Expect(must(client.Get(ctx, "etcd-drill/observe/", clientv3.WithPrefix(), clientv3.WithCountOnly())).Count).To(BeNumerically(">", 50))
-		mine := must(client.Grant(ctx, 3600))
-		f.observe(ctx, u, f.urls()).Interrupt().Wait(limit)
-		f.expectClean(ctx, clientv3.LeaseStatus{ID: mine.ID})
-		Expect(must(client.Get(ctx, "/mine")).Kvs).To(HaveLen(1), "a key of others")
+		otherLease := must(client.Grant(ctx, 3600))
+		f.observe(ctx, u, f.urls()).Interrupt().Wait(specTimeout)
+		f.expectClean(ctx, clientv3.LeaseStatus{ID: otherLease.ID})
+		Expect(must(client.Get(ctx, "/mine")).Kvs).To(HaveLen(1), "other clients' keys should be kept")
 	})
 
-	It("finds the cluster at new addresses, with another size", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+	It("finds the cluster at new addresses and with a different size", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls(), "--after", f.url("d"))
 		f.sh(ctx, "on a snapshot save snapshot.db; stop a b c; members=d token=new; restore snapshot.db d; start d")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 1 of 1 members"))
 	})
 
 	It("finds the members behind the address of a Service", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), balancer(ctx, []string{f.url("a"), f.url("b"), f.url("c")}))
 		f.sh(ctx, "stop a b c; start a b c")
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 3 of 3 members"))
 	})
 
 	DescribeTable("works over TLS with a login", Label("full"), func(ctx SpecContext, script string, after ...string) {
-		f := newForeign(ctx, withTLS)
+		f := newExternalCluster(ctx, withTLS)
 		f.sh(ctx, "on a user add root:secret-word; on a auth enable")
 		f.access.Login = harness.Login{User: "root", Password: "secret-word"}
 		f.env = append(f.env, "ETCDCTL_USER=root:secret-word")
@@ -72,69 +73,70 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		}
 		p := f.observe(ctx, newUser(), f.urls())
 		f.sh(ctx, script)
-		p.ends(ctx, 0)
-		p.expectSecret("secret-word")
+		p.expectExit(ctx, 0)
+		p.expectNoLeak("secret-word")
 		f.expectClean(ctx)
 	},
-		Entry("if all members come back", soundly),
-		Entry("if a login waits for a member that stays away",
+		Entry("if all members recover", correctRestore),
+		Entry("if a login waits for a member that stays down",
 			"on a snapshot save snapshot.db; stop a b c; members=c token=new; restore snapshot.db c; start c", "c"),
 	)
 
-	It("writes no key of its load to a cluster that is back at once under its old ID", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+	It("writes no workload key to a cluster that is restored immediately under its old ID", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
 		f.sh(ctx, "stop a b c; rm -r *.etcd; members=a; start a; put a /mine")
 		p := f.observe(ctx, newUser(), f.url("a"))
 		f.sh(ctx, `members=a; on a snapshot save snapshot.db; mkdir new; cp addresses new; (cd new; restore ../snapshot.db a)
 			stop a; rm -r a.etcd; mv new/a.etcd .; export ETCD_HEARTBEAT_INTERVAL=5 ETCD_ELECTION_TIMEOUT=25; start a`)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		first := <-f.dial(ctx).Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(p.report().Verdict.RestorePoint+1))
 		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(readiness.Key(p.report().RunID)))
 	})
 
-	It("goes on after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+	It("keeps waiting after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls())
 		f.sh(ctx, `kill -STOP $(cat a.pid b.pid)`)
 		Eventually(ctx, p.Err).Should(gbytes.Say("no client can write"))
 		f.sh(ctx, `kill -CONT $(cat a.pid b.pid)`)
 		Eventually(ctx, p.Err).Should(gbytes.Say("the same cluster went on; still waiting"))
-		f.sh(ctx, soundly)
-		p.ends(ctx, 0)
+		f.sh(ctx, correctRestore)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)acknowledged in the last.*Warning: no client could write for \d+s at`))
 	})
 
-	It("is not misled when it was cut off itself", Label("full"), func(ctx SpecContext) {
-		f, all := newForeign(ctx), []string{"a", "b", "c"}
-		var between []*tcpproxy.Relay
+	It("does not mistake its own network outage for a cluster outage", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
+		members := []string{"a", "b", "c"}
+		var proxies []*tcpproxy.Relay
 		var urls []string
-		for _, member := range all {
+		for _, member := range members {
 			listener := must(net.Listen("tcp", must(loopback.FreeAddress(ctx))))
-			between = append(between, tcpproxy.Start(listener, f.addresses[member]))
+			proxies = append(proxies, tcpproxy.Start(listener, f.addresses[member]))
 			urls = append(urls, "http://"+listener.Addr().String())
 		}
-		cut := func(meanwhile func()) {
-			for _, r := range between {
+		disconnect := func(during func()) {
+			for _, r := range proxies {
 				Expect(r.Close()).To(Succeed())
 			}
-			away := time.After(10 * time.Second)
-			meanwhile()
-			<-away
-			for i, member := range all {
-				between[i] = tcpproxy.Start(must(net.Listen("tcp", strings.TrimPrefix(urls[i], "http://"))), f.addresses[member])
+			outage := time.After(10 * time.Second)
+			during()
+			<-outage
+			for i, member := range members {
+				proxies[i] = tcpproxy.Start(must(net.Listen("tcp", strings.TrimPrefix(urls[i], "http://"))), f.addresses[member])
 			}
 		}
 		DeferCleanup(func() {
-			for _, r := range between {
+			for _, r := range proxies {
 				Expect(r.Close()).To(Succeed())
 			}
 		})
 		p := f.observe(ctx, newUser(), strings.Join(urls, ","))
-		cut(func() {})
-		Consistently(ctx, p.ExitCode, 5*time.Second).Should(Equal(-1), "the cluster was there all the time")
+		disconnect(func() {})
+		Consistently(ctx, p.ExitCode, 5*time.Second).Should(Equal(-1), "observe should keep waiting")
 		f.sh(ctx, "on a snapshot save snapshot.db")
-		cut(func() { f.sh(ctx, "stop a b c; token=new; restore snapshot.db a b c; start a b c") })
-		p.ends(ctx, 0)
+		disconnect(func() { f.sh(ctx, "stop a b c; token=new; restore snapshot.db a b c; start a b c") })
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 3 of 3 members, checksums match"))
 	})
 })

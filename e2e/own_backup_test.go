@@ -10,23 +10,25 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// checkLine is a line of the table in docs/own-backup.md.
+// checkLine matches a row of the table in docs/own-backup.md and captures its command.
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
 var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
-	It("has a line that checks the backup of every tool", func(ctx SpecContext) {
-		u := onProcesses()
+	It("has a working check command for each backup tool", func(ctx SpecContext) {
+		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
-		damaged, database, text := good[:len(good)/2], good[:len(good)-32], []byte("text\n")
+		damaged := good[:len(good)/2]
+		database := good[:len(good)-32]
+		text := []byte("text\n")
 		for name, data := range map[string][]byte{
 			"backup.db": good,
 			"etc/kubernetes/tmp/kubeadm-backup-etcd-2026-12-17-16-00-00/etcd/member/snap/db": database,
 			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797523200":             good,
-			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797436800":             damaged, // must not be taken
+			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797436800":             damaged, // must not be selected
 			"var/lib/rancher/rke2/server/db/snapshots/etcd-snapshot-a-1797523200.zip":        zipped("etcd-snapshot-a-1797523200", good),
 			"opt/rke/etcd-snapshots/2026-12-17T16:00:00Z_etcd.zip":                           zipped("backup/2026-12-17T16:00:00Z_etcd", good),
 			"db.snapshot":    good,
-			"talos.snap.age": good, // the program age is replaced, too
+			"talos.snap.age": good, // age is replaced by a stub
 			"home/core/assets/backup/snapshot_2026-12-17_160000.db":                 good,
 			"home/core/assets/backup/static_kuberesources_2026-12-17_160000.tar.gz": gzipped(tarred("encryption-config", text)),
 			"Full-00000000-00012345-1797523200.gz":                                  gzipped(good),
@@ -43,7 +45,8 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 		Expect(os.Symlink(u.program, filepath.Join(u.home, "bin/etcd-drill"))).To(Succeed())
 		Expect(os.WriteFile(filepath.Join(u.home, "bin/age"), []byte("#!/bin/sh\nexec cat \"$4\"\n"), 0o700)).To(Succeed())
 		shell := u
-		shell.program, shell.env = "sh", append(u.env, "PATH="+filepath.Join(u.home, "bin")+":"+os.Getenv("PATH"))
+		shell.program = "sh"
+		shell.env = append(u.env, "PATH="+filepath.Join(u.home, "bin")+":"+os.Getenv("PATH"))
 
 		lines := checkLine.FindAllStringSubmatch(string(must(os.ReadFile("../docs/own-backup.md"))), -1)
 		Expect(len(lines)).To(BeNumerically(">", 10))
@@ -51,7 +54,7 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 			command := strings.NewReplacer(`\|`, "|", " /", " "+u.home+"/").Replace(line[1])
 			By(command)
 			p := shell.call("-c", command)
-			p.ends(ctx, 0)
+			p.expectExit(ctx, 0)
 			Expect(string(p.Out.Contents())).To(ContainSubstring("547 keys on 1 of 1 members"))
 		}
 	})

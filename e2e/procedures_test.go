@@ -11,59 +11,59 @@ import (
 	"github.com/onsi/gomega/gexec"
 )
 
-// procedure is how others break a cluster and recover it, as operators and distributions do.
+// procedure is an external way to break and recover a cluster, as operators and distributions do it, with the expected result.
 type procedure struct {
-	before string // the observation
-	script string
-	args   []string // of observe
-	code   int
-	says   string
+	before     string // script that runs before observe starts
+	script     string
+	args       []string // additional arguments for observe
+	code       int
+	wantOutput string // regular expression
 }
 
-var _ = Describe("observe judges a recovery by others", Label("cli", "etcd", "process"), func() {
-	DescribeTable("that", func(ctx SpecContext, one procedure) {
-		f := newForeign(ctx)
-		f.sh(ctx, one.before)
-		p := f.observe(ctx, newUser(), f.urls(), one.args...)
-		f.sh(ctx, one.script)
-		p.ends(ctx, one.code)
-		Expect(string(p.Out.Contents())).To(MatchRegexp(one.says))
+var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", "process"), func() {
+	DescribeTable("that", func(ctx SpecContext, proc procedure) {
+		f := newExternalCluster(ctx)
+		f.sh(ctx, proc.before)
+		p := f.observe(ctx, newUser(), f.urls(), proc.args...)
+		f.sh(ctx, proc.script)
+		p.expectExit(ctx, proc.code)
+		Expect(string(p.Out.Contents())).To(MatchRegexp(proc.wantOutput))
 	},
-		Entry("restores one member, and adds the others anew", Label("full"), procedure{
-			script: "on a snapshot save snapshot.db; stop a b c; members=a token=new; restore snapshot.db a; start a; add b c",
-			says:   "PASSED(?s:.*)on 3 of 3 members",
+		Entry("restores one member and adds the others as new members", Label("full"), procedure{
+			script:     "on a snapshot save snapshot.db; stop a b c; members=a token=new; restore snapshot.db a; start a; add b c",
+			wantOutput: "PASSED(?s:.*)on 3 of 3 members",
 		}),
 		Entry("restores the snapshot of a survivor with a bump", Label("full"), procedure{
 			script: `stop a b; on c snapshot save snapshot.db; stop c; token=new flags="--bump-revision 1000000000 --mark-compacted"
 				restore snapshot.db a b c; start a b c`,
-			says: "PASSED(?s:.*)no acknowledged write",
+			wantOutput: "PASSED(?s:.*)no acknowledged write",
 		}),
-		Entry("starts the members on their data at once", Label("full"), procedure{
-			script: "kill -9 $(cat *.pid); stop a b c; start a b c",
-			says:   "PASSED(?s:.*)no acknowledged write",
+		Entry("immediately restarts the members on their data", Label("full"), procedure{
+			script:     "kill -9 $(cat *.pid); stop a b c; start a b c",
+			wantOutput: "PASSED(?s:.*)no acknowledged write",
 		}),
-		Entry("restores one member under its old ID, and adds the others anew", Label("full"), procedure{
-			before: "stop a b c; rm -r *.etcd; members=a; start a; add b c; put c /mine",
-			script: "on a snapshot save snapshot.db; stop a b c; members=a; restore snapshot.db a; start a; add b c",
-			says:   "PASSED(?s:.*)Warning: .*erase the old data of the other members",
+		Entry("restores one member under its old ID and adds the others as new members", Label("full"), procedure{
+			before:     "stop a b c; rm -r *.etcd; members=a; start a; add b c; put c /mine",
+			script:     "on a snapshot save snapshot.db; stop a b c; members=a; restore snapshot.db a; start a; add b c",
+			wantOutput: "PASSED(?s:.*)Warning: .*erase the old data of the other members",
 		}),
 		Entry("restores with the old token", procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b c; start a b c",
-			code:   1, says: "FAILED\n.*the data is right, but: .*an old member could join it",
+			code:   1, wantOutput: "FAILED\n.*the data is right, but: .*an old member could join it",
 		}),
 		Entry("restores with the old token while a host is off, which joins later", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b; start a b; put a /mine; start c",
 			args:   []string{"--complete-within", "8s"},
-			code:   1, says: "FAILED(?s:.*)an old member could join it",
+			code:   1, wantOutput: "FAILED(?s:.*)an old member could join it",
 		}),
-		Entry("comes back empty", procedure{
+		Entry("restarts the cluster without data", procedure{
 			script: "stop a b c; rm -r *.etcd; start a b c",
-			code:   1, says: `FAILED\n.*the cluster came back empty: all \d+ writes are lost`,
+			code:   1, wantOutput: `FAILED\n.*the cluster came back empty: all \d+ writes are lost`,
 		}),
 		Entry("restores one member from an older snapshot", Label("full"), procedure{
 			script: `on a snapshot save older.db; on a watch --prefix "" | head -n 60 >/dev/null; on a snapshot save snapshot.db
 				stop a b c; token=new; restore older.db a; restore snapshot.db b c; start a b c`,
-			code: 1, says: "FAILED\n.*a higher revision than the others have after the same raft entries: b, c",
+			code: 1, wantOutput: "FAILED\n.*a higher revision than the others have after the same raft entries: b, c",
 		}),
 		Entry("restores the keys without their leases", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; members=x; restore snapshot.db x; start x
@@ -72,45 +72,46 @@ var _ = Describe("observe judges a recovery by others", Label("cli", "etcd", "pr
 				count() { on "$1" get "" --from-key --keys-only | grep -c .; }
 				until [ "$(count x)" = "$(count y)" ]; do sleep 0.2; done; kill $mirror
 				on y snapshot save copy.db; stop x y; members="a b c" token=new; restore copy.db a b c; start a b c`,
-			code: 1, says: "FAILED\n.*lease",
+			code: 1, wantOutput: "FAILED\n.*lease",
 		}),
 		Entry("restores a snapshot without some keys", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; members=x; restore snapshot.db x; start x; put x /mine
 				key=$(on x get --prefix etcd-drill/observe/ --keys-only | grep -a /k0 | head -n 1); on x del --prefix "${key%/k0*}/k0"
 				on x snapshot save altered.db; stop x; members="a b c" token=new; restore altered.db a b c; start a b c`,
-			code: 1, says: "FAILED\n.*(?s:.*)missing",
+			code: 1, wantOutput: "FAILED\n.*(?s:.*)missing",
 		}),
-		Entry("restores each member as a cluster of its own", Label("full"), procedure{
+		Entry("restores each member as a separate cluster", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; token=new
 				for members in a b c; do restore snapshot.db $members; done; start a b c`,
 			args: []string{"--complete-within", "8s"},
-			code: 1, says: "FAILED\n.*another cluster ID",
+			code: 1, wantOutput: "FAILED\n.*another cluster ID",
 		}),
 		Entry("leaves a member out", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b; start a b",
 			args:   []string{"--complete-within", "8s"},
-			code:   1, says: "FAILED\n.*no answer from c",
+			code:   1, wantOutput: "FAILED\n.*no answer from c",
 		}),
 		Entry("never happens", Label("full"), procedure{
 			script: "stop a b c", args: []string{"--timeout", "30s"},
-			code: 1, says: "FAILED\n.*no client could write for",
+			code: 1, wantOutput: "FAILED\n.*no client could write for",
 		}),
-		Entry("restores a snapshot from before the load", Label("full"), procedure{
+		Entry("restores a snapshot from before the workload", Label("full"), procedure{
 			before: "on a snapshot save early.db", script: "stop a b c; token=new; restore early.db a b c; start a b c",
-			code: 2, says: "NO VERDICT\n.*save the backup when the load is ready",
+			code: 2, wantOutput: "NO VERDICT\n.*save the backup when the load is ready",
 		}),
 		Entry("has nothing to recover from", Label("full"), procedure{
-			args: []string{"--timeout", "25s"}, code: 2, says: "NO VERDICT\n.*there was no outage",
+			args: []string{"--timeout", "25s"}, code: 2, wantOutput: "NO VERDICT\n.*there was no outage",
 		}),
 	)
 
-	It("but etcd alone shows no fault of a fixed token", Label("full"), func(ctx SpecContext) {
-		f := newForeign(ctx)
+	It("with a reused token, which etcd's own health checks do not detect", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
 		f.sh(ctx, "stop a b c; rm -r *.etcd")
 		cmd := exec.CommandContext(ctx, must(filepath.Abs("../docs/examples/observe/fixed-token.sh")))
-		cmd.Dir, cmd.Env = f.dir, append(os.Environ(), f.env...)
-		shown := must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))
-		Eventually(ctx, shown).Should(gexec.Exit(0))
-		Expect(shown.Out).To(gbytes.Say(`healthy.*\na has 0 keys (?s:.*)healthy.*\nc has 10 keys `))
+		cmd.Dir = f.dir
+		cmd.Env = append(os.Environ(), f.env...)
+		session := must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))
+		Eventually(ctx, session).Should(gexec.Exit(0))
+		Expect(session.Out).To(gbytes.Say(`healthy.*\na has 0 keys (?s:.*)healthy.*\nc has 10 keys `))
 	})
 })

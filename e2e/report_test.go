@@ -14,51 +14,51 @@ var _ = Describe("report", Label("cli", "etcd"), func() {
 	It("shows the latest run without an argument, and an earlier one by its name, without an engine", func(ctx SpecContext) {
 		u := newUser()
 		u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
-		check := func(args ...string) *program {
+		check := func(args ...string) *invocation {
 			p := u.call(append([]string{"check", "backup.db"}, args...)...)
 			p.out = filepath.Join(u.home, ".drill")
 			return p
 		}
 		first := check()
-		first.ends(ctx, 0)
+		first.expectExit(ctx, 0)
 		latest := check("--rto", "1ms")
-		latest.ends(ctx, 1)
+		latest.expectExit(ctx, 1)
 		u.env = []string{"DOCKER_HOST=unix:///nobody.sock"}
 
 		shown := u.call("report")
-		shown.ends(ctx, 1)
+		shown.expectExit(ctx, 1)
 		Expect(string(shown.Out.Contents())).To(Equal(string(latest.Out.Contents())))
 
-		Expect(os.Rename(filepath.Join(u.home, pageOf(latest)), filepath.Join(u.home, "page.html"))).To(Succeed())
-		Expect(os.MkdirAll(filepath.Join(u.home, pageOf(latest), "in the way"), 0o700)).To(Succeed())
+		Expect(os.Rename(filepath.Join(u.home, reportPath(latest)), filepath.Join(u.home, "page.html"))).To(Succeed())
+		Expect(os.MkdirAll(filepath.Join(u.home, reportPath(latest), "in the way"), 0o700)).To(Succeed())
 		pageless := u.call("report")
-		pageless.ends(ctx, 1)
+		pageless.expectExit(ctx, 1)
 		Expect(string(pageless.Out.Contents())).To(Equal(string(latest.Out.Contents())))
 		Expect(string(pageless.Err.Contents())).To(ContainSubstring("write it elsewhere with -o FILE"))
 
-		id := filepath.Base(filepath.Dir(pageOf(first)))
+		id := filepath.Base(filepath.Dir(reportPath(first)))
 		page := filepath.Join(u.home, "page.html")
 		named := u.call("report", id, "-o", page)
-		named.ends(ctx, 0)
+		named.expectExit(ctx, 0)
 		Expect(string(named.Out.Contents())).To(Equal(string(first.Out.Contents())))
 		Expect(string(named.Err.Contents())).To(Equal("verdict on the data: intact, as stored\n"))
-		Expect(must(os.ReadFile(page))).To(Equal(must(os.ReadFile(filepath.Join(u.home, pageOf(first))))))
+		Expect(must(os.ReadFile(page))).To(Equal(must(os.ReadFile(filepath.Join(u.home, reportPath(first))))))
 		Expect(string(must(os.ReadFile(page)))).To(And(
 			ContainSubstring("Would it come back?"), ContainSubstring("How long?"), ContainSubstring("How much is lost?")))
 
-		stored := filepath.Join(u.home, filepath.Dir(pageOf(first)), "report.json")
+		stored := filepath.Join(u.home, filepath.Dir(reportPath(first)), "report.json")
 		altered := bytes.Replace(must(os.ReadFile(stored)), []byte(`"outcome": "intact"`), []byte(`"outcome": "damaged"`), 1)
 		Expect(os.WriteFile(stored, altered, 0o600)).To(Succeed())
 		again := filepath.Join(u.home, "again.html")
 		judged := u.call("report", id, "-o", again)
-		judged.ends(ctx, 0)
+		judged.expectExit(ctx, 0)
 		Expect(string(judged.Err.Contents())).To(Equal("verdict on the data: intact; the verdict in report.json was damaged\n"))
 		Expect(must(os.ReadFile(again))).To(Equal(must(os.ReadFile(page))))
 	})
 })
 
-// pageOf is the page that the last line of the output names.
-func pageOf(p *program) string {
+// reportPath returns the path of the HTML report from the command's output.
+func reportPath(p *invocation) string {
 	GinkgoHelper()
 	found := regexp.MustCompile(`(?m)^Report: (.*)$`).FindSubmatch(p.Out.Contents())
 	Expect(found).To(HaveLen(2))

@@ -20,61 +20,63 @@ import (
 
 var dataDir = regexp.MustCompile(`--data-dir \S+`)
 
-var _ = Describe("the commands of a restore", Label("cli", "etcd"), func() {
+var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() {
 	DescribeTable(
-		"restore in a shell the database that check verified",
-		func(ctx SpecContext, commandsOf func(u user, checked *program) string) {
-			u := onProcesses()
-			etcd := linkedFolder()
+		"restore the same database that check verified",
+		func(ctx SpecContext, commandsOf func(u user, checked *invocation) string) {
+			u := processUser()
+			etcd := installEmbeddedEtcd()
 			u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 			checked := u.run("check", "backup.db", "--bump-revision", "1000000000", "--etcd", etcd)
-			checked.ends(ctx, 0)
+			checked.expectExit(ctx, 0)
 			member := document(must(os.ReadFile(filepath.Join(checked.out, "evidence.json"))))["newCluster"].([]any)[0].(map[string]any)
 
 			commands := commandsOf(u, checked)
 			shell := u
-			shell.program, shell.env = "sh", []string{"PATH=" + etcd + ":" + os.Getenv("PATH")}
-			shell.call("-e", "-c", commands).ends(ctx, 0)
+			shell.program = "sh"
+			shell.env = []string{"PATH=" + etcd + ":" + os.Getenv("PATH")}
+			shell.call("-e", "-c", commands).expectExit(ctx, 0)
 
 			client := startOn(ctx, filepath.Join(etcd, "etcd"), filepath.Join(u.home, "restored"))
 			hash := must(client.HashKV(ctx, client.Endpoints()[0], int64(member["readAt"].(float64))))
 			Expect(hash.Hash).To(BeEquivalentTo(member["hashKV"]))
 		},
-		Entry("plan.txt", Label("full"), func(_ user, checked *program) string {
+		Entry("plan.txt", Label("full"), func(_ user, checked *invocation) string {
 			return dataDir.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
-		Entry("runbook", func(u user, _ *program) string {
+		Entry("runbook", func(u user, _ *invocation) string {
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
 			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/")
-			Expect(p.Wait(limit)).To(gexec.Exit(0))
+			Expect(p.Wait(specTimeout)).To(gexec.Exit(0))
 			return string(p.Out.Contents())
 		}),
 	)
 
-	DescribeTable("recover a cluster with TLS in the data directories that it has", func(ctx SpecContext, members, argument string) {
+	DescribeTable("recover a TLS cluster in its existing data directories", func(ctx SpecContext, members, argument string) {
 		if argument != "" && exec.CommandContext(ctx, "unshare", "--mount", "true").Run() != nil {
 			Skip("only root can mount a disk")
 		}
-		u := onProcesses()
+		u := processUser()
 		u.env = []string{"PROGRAM=" + suite.program}
 		p := u.run("rehearse", "--members", members, "--tls", "--lose", "all", "--keys", "300",
 			"--runbook", strings.TrimSpace(absolute("testdata/typed.sh")+" "+argument))
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("PASSED"))
 		p.expectNothingLeft(ctx)
 	},
 		Entry("three machines", "3", ""),
-		Entry("a node of kubeadm with a disk for etcd", Label("full"), "1", "kubeadm"),
+		Entry("a kubeadm node with a dedicated etcd disk", Label("full"), "1", "kubeadm"),
 	)
 })
 
-// startOn starts etcd on a data directory, and returns a client of it.
+// startOn starts etcd on a data directory and returns a client.
 func startOn(ctx context.Context, etcd, dataDir string) *clientv3.Client {
 	GinkgoHelper()
-	client, peer := "http://"+must(loopback.FreeAddress(ctx)), "http://"+must(loopback.FreeAddress(ctx))
+	client := "http://" + must(loopback.FreeAddress(ctx))
+	peer := "http://" + must(loopback.FreeAddress(ctx))
 	session := must(gexec.Start(exec.Command(etcd, "--data-dir", dataDir, "--listen-client-urls", client, "--advertise-client-urls", client,
 		"--listen-peer-urls", peer), GinkgoWriter, GinkgoWriter))
-	DeferCleanup(func() { session.Kill().Wait(limit) })
+	DeferCleanup(func() { session.Kill().Wait(specTimeout) })
 	Eventually(ctx, func() error {
 		connection, err := net.Dial("tcp", client[len("http://"):])
 		if err == nil {

@@ -20,59 +20,60 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// alteration is one way to tamper with a database of etcd. Key and revision of what it hits are chosen among what the drill
-// wrote; no two alterations of one drill hit the same key.
+// alteration is one way to tamper with an etcd database. Its target is chosen among the drill's writes, and no two alterations in a drill
+// affect the same key.
 type alteration struct {
 	name   string
 	kind   verify.Kind
-	choose func(m *material) (target, bool)
+	choose func(m *candidates) (target, bool)
 	apply  func(records *bolt.Bucket, t target) error
-	// The reasons that the verdict must give when the source was altered, and when one member's directory was. Without the first, such
-	// a source is refused.
-	inSource, onMember string
+	// inSource and onMember are regular expressions for the finding's text when the backup or one member's database is altered.
+	// An empty inSource means that the altered backup is rejected before the restore.
+	inSource string
+	onMember string
 }
 
-// keepsFromRestoring tells whether a source that was altered so is not restored at all.
-func keepsFromRestoring(a alteration) bool { return a.inSource == "" }
+// preventsRestore reports whether a backup with this alteration is rejected before the restore.
+func preventsRestore(a alteration) bool { return a.inSource == "" }
 
-// target is what an alteration hits.
+// target is the key and record that an alteration changes.
 type target struct {
-	key    string // that the verdict must name
+	key    string // the key that the verdict must report
 	record []byte // key of a record in the bucket "key": main revision, '_', sub revision, and 't' for a tombstone
 }
 
 func alterations() []alteration {
 	return []alteration{
 		{
-			name: "a key is dropped", kind: verify.Missing, choose: (*material).plainPut,
+			name: "a key is dropped", kind: verify.Missing, choose: (*candidates).plainPut,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
 			inSource: "has no record of its put of", onMember: "does not show the put of",
 		},
 		{
-			name: "a value is changed", kind: verify.Changed, choose: (*material).plainPut,
+			name: "a value is changed", kind: verify.Changed, choose: (*candidates).plainPut,
 			apply: rewrite(func(kv *mvccpb.KeyValue) {
 				kv.Value[len(kv.Value)-1] ^= 1
 			}),
 			inSource: "with the value digest", onMember: "value digest",
 		},
 		{
-			name: "a key is undeleted", kind: verify.Undeleted, choose: (*material).lastDelete,
+			name: "a key is undeleted", kind: verify.Undeleted, choose: (*candidates).lastDelete,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
 			inSource: "has no record of its delete of", onMember: "does not show the delete of",
 		},
 		{
 			// Back by more than one, so that a watch shows it behind later revisions.
-			name: "a mod revision is changed", kind: verify.Changed, choose: (*material).plainPut,
+			name: "a mod revision is changed", kind: verify.Changed, choose: (*candidates).plainPut,
 			apply:    rewrite(func(kv *mvccpb.KeyValue) { kv.ModRevision -= 5 }),
 			onMember: "mod revision",
 		},
 		{
-			name: "a transaction is torn", kind: verify.Torn, choose: (*material).partOfTransaction,
+			name: "a transaction is torn", kind: verify.Torn, choose: (*candidates).partOfTransaction,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
 			inSource: "is torn: of its", onMember: "without its change of",
 		},
 		{
-			name: "a key is added that nobody wrote", kind: verify.Phantom, choose: (*material).besidePlainPut, apply: addKey,
+			name: "an unexpected key is added", kind: verify.Phantom, choose: (*candidates).nextToPlainPut, apply: addKey,
 			inSource: "it asked for no such change", onMember: "shows a change of",
 		},
 	}
@@ -94,7 +95,7 @@ func rewrite(edit func(*mvccpb.KeyValue)) func(*bolt.Bucket, target) error {
 	}
 }
 
-// addKey puts a key that is perfectly in order, only that nobody wrote it.
+// addKey inserts a well-formed record for a key that no client wrote.
 func addKey(records *bolt.Bucket, t target) error {
 	revision := mainOf(t.record)
 	packed, err := proto.Marshal(&mvccpb.KeyValue{
@@ -106,36 +107,37 @@ func addKey(records *bolt.Bucket, t target) error {
 	return records.Put(t.record, packed)
 }
 
-const recordBytes = 17 // without the mark of a tombstone
+const recordBytes = 17 // excluding the tombstone marker
 
 func mainOf(record []byte) int64 { return int64(binary.BigEndian.Uint64(record)) }
 
 func isTombstone(record []byte) bool { return len(record) > recordBytes }
 
-// material is what a drill left to be altered: the acknowledged writes, by revision, and the records of each key.
-type material struct {
+// candidates holds the data that alterations choose from: the acknowledged writes in revision order, and each key's records.
+type candidates struct {
 	writes  []ledger.Entry
 	records map[string][][]byte
 	taken   map[string]bool
 }
 
-// alter applies all alterations to the database in this file and returns what each of them hit.
-func alter(path string, written string, all []alteration) map[string]target {
+// alter applies the alterations to the database file and returns their targets by alteration name.
+func alter(path string, ledgerPath string, alterations []alteration) map[string]target {
 	GinkgoHelper()
 	db := must(bolt.Open(path, 0o600, nil))
-	hit := map[string]target{}
+	targets := map[string]target{}
 	err := db.Update(func(tx *bolt.Tx) error {
 		records := tx.Bucket([]byte("key"))
-		m, err := gather(records, written)
+		m, err := gather(records, ledgerPath)
 		if err != nil {
 			return err
 		}
-		for _, a := range all {
+		for _, a := range alterations {
 			t, found := a.choose(m)
 			if !found {
-				return fmt.Errorf("%s: the drill wrote nothing to do it to", a.name)
+				return fmt.Errorf("%s: no suitable write found", a.name)
 			}
-			m.taken[t.key], hit[a.name] = true, t
+			m.taken[t.key] = true
+			targets[a.name] = t
 			if err := a.apply(records, t); err != nil {
 				return fmt.Errorf("%s: %w", a.name, err)
 			}
@@ -143,11 +145,11 @@ func alter(path string, written string, all []alteration) map[string]target {
 		return nil
 	})
 	Expect(errors.Join(err, db.Close())).To(Succeed())
-	return hit
+	return targets
 }
 
-func gather(records *bolt.Bucket, written string) (*material, error) {
-	m := &material{records: map[string][][]byte{}, taken: map[string]bool{}}
+func gather(records *bolt.Bucket, ledgerPath string) (*candidates, error) {
+	m := &candidates{records: map[string][][]byte{}, taken: map[string]bool{}}
 	err := records.ForEach(func(record, packed []byte) error {
 		kv := &mvccpb.KeyValue{}
 		err := proto.Unmarshal(packed, kv)
@@ -158,7 +160,7 @@ func gather(records *bolt.Bucket, written string) (*material, error) {
 		return nil, err
 	}
 	byRevision := map[int64]ledger.Entry{}
-	for entry, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(written) }) {
+	for entry, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(ledgerPath) }) {
 		if err != nil {
 			return nil, err
 		}
@@ -172,23 +174,23 @@ func gather(records *bolt.Bucket, written string) (*material, error) {
 	return m, nil
 }
 
-// plainPut is an acknowledged put of a key without a lease that was never written again.
-func (m *material) plainPut() (target, bool) {
+// plainPut selects an acknowledged put of a key that has no lease and was never written again.
+func (m *candidates) plainPut() (target, bool) {
 	return m.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
 		return e.Op == ledger.OpPut && c.Lease == 0 && len(records) == 1
 	})
 }
 
-// lastDelete is an acknowledged delete of a key that stayed deleted.
-func (m *material) lastDelete() (target, bool) {
+// lastDelete selects an acknowledged delete of a key that stayed deleted.
+func (m *candidates) lastDelete() (target, bool) {
 	return m.first(func(e ledger.Entry, _ ledger.Change, records [][]byte) bool {
 		return e.Op == ledger.OpDelete && len(records) > 1 && mainOf(records[len(records)-1]) == e.Revision
 	})
 }
 
-// partOfTransaction is one of several changes of an acknowledged transaction: a put of a key that was never written again,
-// and the last of them, so that the others keep their places.
-func (m *material) partOfTransaction() (target, bool) {
+// partOfTransaction selects a put from an acknowledged transaction with several changes, whose key was never written again. It takes the
+// last change, so that the other changes keep their sub revisions.
+func (m *candidates) partOfTransaction() (target, bool) {
 	return m.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
 		void := slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Void })
 		last := c.Key == e.Changes[len(e.Changes)-1].Key
@@ -196,30 +198,29 @@ func (m *material) partOfTransaction() (target, bool) {
 	})
 }
 
-// leased tells whether a key had a lease in any acknowledged write.
-func (m *material) leased(key ledger.Key) bool {
+// leased reports whether the key had a lease in any acknowledged write.
+func (m *candidates) leased(key ledger.Key) bool {
 	return slices.ContainsFunc(m.writes, func(e ledger.Entry) bool {
 		return slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Key == key && c.Lease != 0 })
 	})
 }
 
-// besidePlainPut is a place for one more record in the revision of a plain put.
-func (m *material) besidePlainPut() (target, bool) {
+// nextToPlainPut selects an unused sub revision in the revision of a plain put.
+func (m *candidates) nextToPlainPut() (target, bool) {
 	t, found := m.plainPut()
 	if !found {
 		return t, false
 	}
 	m.taken[t.key] = true
-	beside := slices.Clone(t.record)
-	beside[recordBytes-1]++
-	return target{key: "/nobody/wrote/this", record: beside}, true
+	next := slices.Clone(t.record)
+	next[recordBytes-1]++
+	return target{key: "/nobody/wrote/this", record: next}, true
 }
 
-// first returns the last record of the first key that fits and was not taken yet. It looks from the lowest revision on,
-// because a database without its last revision would only seem to be an older one. A key that ever had a lease does not fit: a
-// member passes questions about leases on to its leader (server/etcdserver/v3_server.go, LeaseTimeToLive), so if the member that
-// was altered leads, all of them tell what it holds.
-func (m *material) first(fits func(ledger.Entry, ledger.Change, [][]byte) bool) (target, bool) {
+// first returns the last record of the first unused key that fits. It starts at the lowest revision, because a database without its last
+// revision would merely look older. It skips keys that ever had a lease: members forward lease queries to the leader
+// (server/etcdserver/v3_server.go, LeaseTimeToLive), so an altered leader would affect the responses of all members.
+func (m *candidates) first(fits func(ledger.Entry, ledger.Change, [][]byte) bool) (target, bool) {
 	for _, e := range m.writes {
 		for _, c := range e.Changes {
 			records := m.records[string(c.Key)]

@@ -19,57 +19,57 @@ import (
 
 var _ = Describe("an altered database", Label("etcd", "sabotage"), func() {
 	// A db copy has no hash, so etcd restores any content, on all members alike. Only the ledger shows the alteration.
-	It("that is the source of a restore is found damaged, with each key and the reason", func(ctx SpecContext) {
-		s := strike(ctx, small(faults.Quorum, recovery.DBCopy, drill.After))
+	It("used as the backup fails the drill, with a finding for each key", func(ctx SpecContext) {
+		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.DBCopy, drill.After))
 		untouched := s.proof.Source
 		Expect(checkAltered(ctx, untouched.Path, s.proof.Ledger.Path)).To(MatchError(recovery.ErrBadStructure))
-		restorable := slices.DeleteFunc(alterations(), keepsFromRestoring)
-		hit := alter(untouched.Path, s.proof.Ledger.Path, restorable)
+		restorable := slices.DeleteFunc(alterations(), preventsRestore)
+		targets := alter(untouched.Path, s.proof.Ledger.Path, restorable)
 		s.proof.Source = must(offline.Check(ctx, worker(), recovery.DBCopy, untouched.Path))
 		s.proof.Source.Member = untouched.Member
 
 		verdict := s.finish(ctx, s.rebuild(ctx))
 		for _, a := range restorable {
-			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: a.kind, key: hit[a.name].key, reason: a.inSource}), a.name)
+			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: a.kind, key: targets[a.name].key, reason: a.inSource}), a.name)
 		}
-		expectNoOtherKey(verdict, hit)
+		expectNoOtherKey(verdict, targets)
 	})
 
-	// Neither health nor alarms nor raft show that members hold different data.
-	It("of one restored member is found damaged, with the member, each key and the reason", Label("full"), func(ctx SpecContext) {
+	// Health checks, alarms and Raft do not reveal that members have different data.
+	It("on one restored member fails the drill, with a finding for the member and each key", Label("full"), func(ctx SpecContext) {
 		const victim = "m2"
-		s := strike(ctx, small(faults.Quorum, recovery.SavedSnapshot, drill.Before))
+		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		restored := s.rebuild(ctx)
-		path := newFolder("victim.db")
+		path := tempPath("victim.db")
 		Expect(fetch.Copy(ctx, restored.Disks[victim], path)).To(Succeed())
-		hit := alter(path, s.proof.Ledger.Path, alterations())
+		targets := alter(path, s.proof.Ledger.Path, alterations())
 		Expect(restored.Disks[victim].Put(ctx, "member/snap/db", path)).To(Succeed())
 
 		verdict := s.finish(ctx, restored)
 		for _, a := range alterations() {
 			Expect(verdict).To(haveFinding(verify.Damaged,
-				finding{kind: a.kind, member: victim, key: hit[a.name].key, reason: a.onMember}), a.name)
+				finding{kind: a.kind, member: victim, key: targets[a.name].key, reason: a.onMember}), a.name)
 		}
 		Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.Diverged, member: victim, reason: "gives HashKV"}))
 		Expect(verdict.Findings).To(HaveEach(HaveField("Member", victim)))
-		expectNoOtherKey(verdict, hit)
+		expectNoOtherKey(verdict, targets)
 	})
 })
 
-// checkAltered returns what the check says of a copy of the source with the alterations for which it is refused.
-func checkAltered(ctx context.Context, source, written string) error {
+// checkAltered applies the alterations that prevent a restore to a copy of the backup, and returns the error from offline.Check.
+func checkAltered(ctx context.Context, source, ledgerPath string) error {
 	GinkgoHelper()
 	path := filepath.Join(GinkgoT().TempDir(), "altered.db")
 	Expect(os.WriteFile(path, must(os.ReadFile(source)), 0o600)).To(Succeed())
-	alter(path, written, slices.DeleteFunc(alterations(), func(a alteration) bool { return !keepsFromRestoring(a) }))
+	alter(path, ledgerPath, slices.DeleteFunc(alterations(), func(a alteration) bool { return !preventsRestore(a) }))
 	_, err := offline.Check(ctx, worker(), recovery.DBCopy, path)
 	return err
 }
 
-// expectNoOtherKey demands that no key is found damaged but those that were altered.
+// expectNoOtherKey checks that all findings concern altered keys.
 func expectNoOtherKey(verdict verify.Verdict, altered map[string]target) {
 	GinkgoHelper()
-	keys := []string{""} // of findings on a member as a whole
+	keys := []string{""} // findings about a whole member have no key
 	for _, t := range altered {
 		keys = append(keys, t.key)
 	}

@@ -18,10 +18,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Without an alteration the same drill is intact, which the other specs of sabotage rely on.
+// This spec is also the control for the other sabotage specs: without an alteration, the same drill is intact.
 var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
 	It("is judged intact again, and not once it is altered", func(ctx SpecContext) {
-		s := strike(ctx, small(faults.Quorum, recovery.SavedSnapshot, drill.Before))
+		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		verdict := s.finish(ctx, s.rebuild(ctx))
 		Expect(verdict).To(beIntact())
 		Expect(verdict.Loss.Writes).To(BeNumerically(">", 0))
@@ -29,10 +29,10 @@ var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
 
 		for name, edit := range map[string]func(*evidence) (verify.Outcome, finding){
 			"the ledger is empty":                        (*evidence).empty,
-			"the ledger is cut":                          (*evidence).cut,
+			"the ledger is truncated":                    (*evidence).cut,
 			"a write below the restore point is missing": (*evidence).removeWrite,
 			"a write above the restore point is missing": (*evidence).removeLost,
-			"a value is another one":                     (*evidence).changeDigest,
+			"a value is different":                       (*evidence).changeDigest,
 			"a member has the old cluster ID":            (*evidence).staleCluster,
 			"a member lacks a lease":                     (*evidence).dropLease,
 			"users of a member were not read":            (*evidence).unreadState,
@@ -40,44 +40,44 @@ var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
 			e := readEvidence(copyOf(s.Folder()), verdict.RestorePoint)
 			outcome, expected := edit(e)
 			e.write()
-			Expect(drill.Judge(e.folder)).To(haveFinding(outcome, expected), name)
+			Expect(drill.Judge(e.dir)).To(haveFinding(outcome, expected), name)
 		}
 	})
 })
 
-// copyOf copies the evidence, and no data directory.
-func copyOf(folder string) string {
+// copyOf copies a run's evidence without its data directories.
+func copyOf(dir string) string {
 	GinkgoHelper()
-	to := newFolder("evidence")
+	to := tempPath("evidence")
 	for _, part := range []string{"source", "members"} {
-		Expect(os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(folder, part)))).To(Succeed())
+		Expect(os.CopyFS(filepath.Join(to, part), os.DirFS(filepath.Join(dir, part)))).To(Succeed())
 	}
 	for _, name := range []string{"ledger.jsonl", "evidence.json"} {
-		Expect(os.WriteFile(filepath.Join(to, name), must(os.ReadFile(filepath.Join(folder, name))), 0o600)).To(Succeed())
+		Expect(os.WriteFile(filepath.Join(to, name), must(os.ReadFile(filepath.Join(dir, name))), 0o600)).To(Succeed())
 	}
 	return to
 }
 
-// evidence is a copy of a drill's evidence, open for edits.
+// evidence is an editable copy of a drill's evidence.
 type evidence struct {
-	folder  string
-	r       int64 // the restore point
-	entries []ledger.Entry
-	missing int // bytes at the end of the written ledger
-	plain   map[string]any
+	dir          string
+	restorePoint int64
+	entries      []ledger.Entry
+	cutBytes     int // number of bytes to cut from the end of the ledger
+	document     map[string]any
 }
 
-func readEvidence(folder string, r int64) *evidence {
+func readEvidence(dir string, restorePoint int64) *evidence {
 	GinkgoHelper()
-	e := &evidence{folder: folder, r: r}
+	e := &evidence{dir: dir, restorePoint: restorePoint}
 	for entry, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(e.path("ledger.jsonl")) }) {
 		e.entries = append(e.entries, must(entry, err))
 	}
-	e.plain = document(must(os.ReadFile(e.path("evidence.json"))))
+	e.document = document(must(os.ReadFile(e.path("evidence.json"))))
 	return e
 }
 
-func (e *evidence) path(name string) string { return filepath.Join(e.folder, name) }
+func (e *evidence) path(name string) string { return filepath.Join(e.dir, name) }
 
 func (e *evidence) write() {
 	GinkgoHelper()
@@ -87,11 +87,11 @@ func (e *evidence) write() {
 		Expect(writer.Append(entry)).To(Succeed())
 	}
 	Expect(writer.End()).To(Succeed())
-	Expect(os.WriteFile(e.path("ledger.jsonl"), text.Bytes()[:text.Len()-e.missing], 0o600)).To(Succeed())
-	Expect(os.WriteFile(e.path("evidence.json"), must(json.Marshal(e.plain)), 0o600)).To(Succeed())
+	Expect(os.WriteFile(e.path("ledger.jsonl"), text.Bytes()[:text.Len()-e.cutBytes], 0o600)).To(Succeed())
+	Expect(os.WriteFile(e.path("evidence.json"), must(json.Marshal(e.document)), 0o600)).To(Succeed())
 }
 
-// put returns an acknowledged put of a single key from the middle of those that the filter accepts.
+// put returns the index of the middle one of the acknowledged single-key puts that the filter accepts.
 func (e *evidence) put(accept func(ledger.Entry) bool) int {
 	GinkgoHelper()
 	var fit []int
@@ -104,8 +104,8 @@ func (e *evidence) put(accept func(ledger.Entry) bool) int {
 	return fit[len(fit)/2]
 }
 
-func (e *evidence) kept(entry ledger.Entry) bool { return entry.Revision <= e.r }
-func (e *evidence) lost(entry ledger.Entry) bool { return entry.Revision > e.r }
+func (e *evidence) kept(entry ledger.Entry) bool { return entry.Revision <= e.restorePoint }
+func (e *evidence) lost(entry ledger.Entry) bool { return entry.Revision > e.restorePoint }
 
 func (e *evidence) empty() (verify.Outcome, finding) {
 	e.entries = nil
@@ -113,7 +113,7 @@ func (e *evidence) empty() (verify.Outcome, finding) {
 }
 
 func (e *evidence) cut() (verify.Outcome, finding) {
-	e.missing = 150 // more than the closing line, less than two entries
+	e.cutBytes = 150 // more than the closing line, less than two entries
 	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "the ledger has no end"}
 }
 
@@ -138,7 +138,7 @@ func (e *evidence) changeDigest() (verify.Outcome, finding) {
 
 func (e *evidence) staleCluster() (verify.Outcome, finding) {
 	member := e.member(1)
-	member["clusterID"] = e.plain["identity"].(map[string]any)["oldCluster"]
+	member["clusterID"] = e.document["identity"].(map[string]any)["oldCluster"]
 	return verify.Damaged, finding{kind: verify.StaleID, member: member["name"].(string), reason: "which is the old cluster's"}
 }
 
@@ -159,5 +159,5 @@ func (e *evidence) unreadState() (verify.Outcome, finding) {
 }
 
 func (e *evidence) member(i int) map[string]any {
-	return e.plain["newCluster"].([]any)[i].(map[string]any)
+	return e.document["newCluster"].([]any)[i].(map[string]any)
 }

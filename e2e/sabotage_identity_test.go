@@ -14,15 +14,16 @@ import (
 )
 
 var _ = Describe("the token of the lost cluster", Label("etcd", "sabotage", "full"), func() {
-	It("is refused by a plan; a cluster restored under it is found to be the old one, which old members may join", func(ctx SpecContext) {
-		s := strike(ctx, small(faults.Quorum, recovery.SavedSnapshot, drill.Before))
+	It("is rejected by a plan; a cluster restored with it is reported to have the old ID and to accept old members", func(ctx SpecContext) {
+		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		old := s.proof.Down.Layout()
 		_, err := s.Plan(s.proof.Source, s.proof.Down, old.Token)
 		Expect(err).To(MatchError(recovery.ErrTokenReused))
 
 		plan := must(s.Plan(s.proof.Source, s.proof.Down, identity.FreshToken()))
 		plan.Layout.Token = old.Token
-		plan.ClusterID, plan.Members = plan.Layout.ClusterID(), slices.Clone(plan.Members)
+		plan.ClusterID = plan.Layout.ClusterID()
+		plan.Members = slices.Clone(plan.Members)
 		for i, seat := range plan.Layout.Seats {
 			plan.Members[i].MemberID = plan.Layout.MemberID(seat)
 		}
@@ -38,8 +39,8 @@ var _ = Describe("the token of the lost cluster", Label("etcd", "sabotage", "ful
 })
 
 var _ = Describe("a drill that took down too few members", Label("etcd", "sabotage", "full"), func() {
-	It("is inconclusive, and names the member that answered", func(ctx SpecContext) {
-		s := strike(ctx, small(faults.Leader, recovery.SavedSnapshot, drill.After))
+	It("is inconclusive, and reports the member that responded", func(ctx SpecContext) {
+		s := runUntilDown(ctx, smallSpec(faults.Leader, recovery.SavedSnapshot, drill.After))
 		verdict := s.finish(ctx, s.rebuild(ctx))
 		Expect(verdict).To(haveFinding(verify.Inconclusive, finding{
 			kind: verify.NoDisaster, reason: "the loss of quorum was not proved: " + s.proof.Outage.Proof.Reason,

@@ -19,39 +19,39 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// stage is a drill in which no member runs any more and nothing is restored yet. Proof lacks the rest.
+// stage is a drill whose members are all down and not yet restored. Its proof has no plan or restored cluster yet.
 type stage struct {
 	*drill.Drill
 	proof drill.Recovery
 }
 
-// small is a drill that is over soon and still has every kind of write in it.
-func small(lose faults.Target, source recovery.Kind, backup drill.Backup) drill.Spec {
+// smallSpec returns the spec of a short drill that still includes every kind of write.
+func smallSpec(lose faults.Target, source recovery.Kind, backup drill.Backup) drill.Spec {
 	return drill.Spec{
 		Members: 3, Fault: "kill", Lose: lose, Source: source, Backup: backup,
 		Keys: 800, ValueBytes: 64, Workers: 24, Seed: uint64(GinkgoRandomSeed()),
 	}
 }
 
-// openDrill opens a drill that is closed when the node's container is through. Then nothing of it may be left.
+// openDrill opens a drill. When the spec ends, it closes the drill and checks that nothing is left behind.
 func openDrill(ctx context.Context, spec drill.Spec) *drill.Drill {
 	GinkgoHelper()
 	id := harness.NewRunID()
 	d, err := drill.Open(ctx, spec, drill.Options{
-		Runtime: suite.runtime, Worker: worker(), Folder: newFolder("drill"), StateDir: newFolder("state"), RunID: id,
+		Runtime: suite.runtime, Worker: worker(), Folder: tempPath("drill"), StateDir: tempPath("state"), RunID: id,
 		Keep:   drill.KeepNone,
 		Notify: func(e drill.Event) { GinkgoWriter.Println(e.At.Format(time.TimeOnly), e.Name, e.Text) },
 	})
 	DeferCleanup(func(ctx SpecContext) {
 		Expect(d.Close(ctx)).To(Succeed())
-		Expect(suite.runtime.Left(ctx, id)).To(BeEmpty(), "left of run %s", id)
+		Expect(suite.runtime.Left(ctx, id)).To(BeEmpty(), "leftovers of run %s", id)
 	})
 	Expect(err).NotTo(HaveOccurred())
 	return d
 }
 
-// strike runs a drill until all members are down. A snapshot is saved when its spec says so.
-func strike(ctx context.Context, spec drill.Spec) *stage {
+// runUntilDown runs a drill until all members are down, and takes the backup that the spec selects.
+func runUntilDown(ctx context.Context, spec drill.Spec) *stage {
 	GinkgoHelper()
 	s := &stage{Drill: openDrill(ctx, spec)}
 	old := must(s.Start(ctx))
@@ -80,7 +80,7 @@ func (s *stage) rebuild(ctx context.Context) recovery.Restored {
 	return must(s.Rebuild(ctx, s.proof.Plan))
 }
 
-// finish boots what was restored and lets the drill judge it.
+// finish starts the restored members and returns the verdict.
 func (s *stage) finish(ctx context.Context, restored recovery.Restored) verify.Verdict {
 	GinkgoHelper()
 	s.proof.Restored = must(s.Boot(ctx, restored))
@@ -97,7 +97,7 @@ func beIntact() types.GomegaMatcher {
 	})
 }
 
-// finding is one that a verdict must have. Member and key are empty if it has none; the reason is a part of its text.
+// finding describes an expected finding. The member and key may be empty, and reason is a regular expression for the text.
 type finding struct {
 	kind   verify.Kind
 	member string
@@ -105,13 +105,13 @@ type finding struct {
 	reason string
 }
 
-// haveFinding matches a verdict of this outcome that has the finding.
+// haveFinding matches a verdict with this outcome and finding.
 func haveFinding(outcome verify.Outcome, f finding) types.GomegaMatcher {
 	return gs.MatchFields(gs.IgnoreExtras, gs.Fields{
 		"Outcome": Equal(outcome),
 		"Findings": ContainElement(gs.MatchFields(gs.IgnoreExtras, gs.Fields{
 			"Kind": Equal(f.kind), "Outcome": Equal(outcome), "Member": Equal(f.member), "Key": Equal(ledger.Key(f.key)),
-			"Text": And(ContainSubstring(f.reason), ContainSubstring(f.member)),
+			"Text": And(MatchRegexp(f.reason), ContainSubstring(f.member)),
 		})),
 	})
 }

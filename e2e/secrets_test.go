@@ -12,10 +12,10 @@ import (
 
 var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), func() {
 	// check runs a check that must pass, and returns it with the output of its member.
-	check := func(ctx SpecContext, u user, flags ...string) (*program, string) {
+	check := func(ctx SpecContext, u user, flags ...string) (*invocation, string) {
 		backup := u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 		p := u.run("check", append([]string{backup, "--members", "1", "--etcd", etcdOn(u.choice)}, flags...)...)
-		p.ends(ctx, 0)
+		p.expectExit(ctx, 0)
 		var logs strings.Builder
 		everyFile(p.out, func(path string, _ fs.FileInfo) {
 			if filepath.Ext(path) == ".log" {
@@ -34,7 +34,7 @@ var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), f
 	})
 
 	It("stays on plain HTTP for a script, with a warning", func(ctx SpecContext) {
-		u := onProcesses()
+		u := processUser()
 		script := u.put("verify.sh", []byte("#!/bin/sh\ncase $ETCDCTL_ENDPOINTS in http://*) ;; *) exit 1 ;; esac\n"))
 		Expect(os.Chmod(script, 0o700)).To(Succeed())
 		p, _ := check(ctx, u, "--verify", script)
@@ -43,7 +43,7 @@ var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), f
 	})
 
 	It("refuses a script's client without a certificate when --tls is given", Label("full"), func(ctx SpecContext) {
-		u := onProcesses()
+		u := processUser()
 		script := u.put("verify.sh", []byte("#!/bin/sh -e\netcdctl get a\nunset ETCDCTL_CERT ETCDCTL_KEY\n! etcdctl get a\n"))
 		Expect(os.Chmod(script, 0o700)).To(Succeed())
 		p, _ := check(ctx, u, "--verify", script, "--tls")

@@ -1,5 +1,5 @@
-// Package e2e asks whether a drill would notice if something were wrong: it sabotages real drills, runs the program as a
-// user does, and looks for what is left behind. It has no code but its tests.
+// Package e2e checks that etcd-drill detects problems: it sabotages real drills, runs the binary as a user would, and looks for leaked
+// resources. The package contains only tests.
 package e2e
 
 import (
@@ -20,16 +20,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// suite is what all specs of a process share. It is set before the first of them and only read afterwards.
+// suite is the state that all specs of a process share. It is set before the first spec and is read-only afterwards.
 var suite struct {
-	program string // the etcd-drill that was built for this run
+	program string // path of the etcd-drill binary under test
 	runtime host.Chosen
-	temp    string // of this process
-	etcd    string // that ETCD_DRILL_ETCD names; empty for the default
+	temp    string // this process's temporary directory
+	etcd    string // from ETCD_DRILL_ETCD; empty for the default
 }
 
-// limit ends a spec that hangs. On an idle machine the slowest takes a tenth of it.
-const limit = 15 * time.Minute
+// specTimeout aborts a hanging spec. On an idle machine, the slowest spec takes a tenth of this time.
+const specTimeout = 15 * time.Minute
 
 const envEtcd = "ETCD_DRILL_ETCD"
 
@@ -42,17 +42,17 @@ func TestE2E(t *testing.T) {
 	config, _ := GinkgoConfiguration()
 	config.SkipStrings = append(config.SkipStrings, skip...)
 	RunSpecs(t, "e2e", config, AroundNode(func(ctx context.Context, body func(context.Context)) {
-		ctx, cancel := context.WithTimeout(ctx, limit)
+		ctx, cancel := context.WithTimeout(ctx, specTimeout)
 		defer cancel()
 		body(ctx)
 	}))
 }
 
-// The program is built once, and one runtime chosen for all specs. Where an engine is asked for by name and none answers,
-// the suite fails here: one that skipped itself would look like one that has passed.
+// Build the binary once and choose one runtime for all specs. If a requested container engine is unreachable, the suite fails, because a
+// skipped suite would look like a passing one.
 var _ = SynchronizedBeforeSuite(func() []byte {
 	const path = "github.com/etcd-drill/etcd-drill/cmd/etcd-drill"
-	static := []string{"CGO_ENABLED=0"} // so that it can be an image, too
+	static := []string{"CGO_ENABLED=0"} // a static binary also runs in an empty image
 	program, err := gexec.BuildWithEnvironment(path, static, "-trimpath", "-ldflags=-s -w")
 	DeferCleanup(gexec.CleanupBuildArtifacts)
 	Expect(err).NotTo(HaveOccurred())
@@ -65,7 +65,7 @@ var _ = SynchronizedBeforeSuite(func() []byte {
 	suite.temp = temp
 	suite.etcd, _, err = release.Parse(os.Getenv(envEtcd), "..")
 	Expect(err).NotTo(HaveOccurred())
-	Expect(os.Setenv(envEtcd, suite.etcd)).To(Succeed()) // for programs, which run in other folders
+	Expect(os.Setenv(envEtcd, suite.etcd)).To(Succeed()) // child processes run in other directories
 
 	suite.runtime, err = openRuntime(ctx, host.Choice(os.Getenv("ETCD_DRILL_RUNTIME")))
 	Expect(err).NotTo(HaveOccurred())
@@ -81,18 +81,18 @@ func openRuntime(ctx context.Context, choice host.Choice) (host.Chosen, error) {
 	})
 }
 
-// linked is the etcd in the program that was built.
+// linked returns the etcd that is embedded in the binary under test.
 func linked() release.Linked { return release.Linked{Version: release.Default, Program: suite.program} }
 
-// linkedFolder is a folder with the programs of that etcd.
-func linkedFolder() string {
+// installEmbeddedEtcd installs the embedded etcd's binaries into a new directory and returns its path.
+func installEmbeddedEtcd() string {
 	GinkgoHelper()
-	folder := newFolder("etcd")
-	Expect(linked().Install(folder)).To(Succeed())
-	return folder
+	dir := tempPath("etcd")
+	Expect(linked().Install(dir)).To(Succeed())
+	return dir
 }
 
-// etcdOn is the suite's etcd on this runtime. An image cannot run as plain processes, where the default takes its place.
+// etcdOn returns the suite's etcd for this runtime. The process runtime cannot run an image and uses the default instead.
 func etcdOn(choice host.Choice) string {
 	if choice == host.Process && !release.IsFolder(suite.etcd) && !release.IsVersion(suite.etcd) {
 		return ""
@@ -100,21 +100,21 @@ func etcdOn(choice host.Choice) string {
 	return suite.etcd
 }
 
-// onEngine skips the spec, with the reason, where the suite runs without an engine.
-func onEngine() {
+// requireEngine skips the spec if the suite runs without a container engine.
+func requireEngine() {
 	GinkgoHelper()
 	if suite.runtime.Name() != string(host.Docker) {
 		Skip("needs a container engine: " + cmp.Or(suite.runtime.Why, "ETCD_DRILL_RUNTIME asks for none"))
 	}
 }
 
-// worker is the program that was built, started as it starts itself.
+// worker returns the binary under test as a worker process.
 func worker() offline.Worker {
 	return offline.Worker{Path: suite.program, Args: []string{"__worker"}}
 }
 
-// newFolder returns a path for a folder of this process that does not exist yet; it goes with the suite.
-func newFolder(name string) string {
+// tempPath returns a new path that does not exist yet. It is removed when the suite ends.
+func tempPath(name string) string {
 	GinkgoHelper()
 	parent, err := os.MkdirTemp(suite.temp, "")
 	Expect(err).NotTo(HaveOccurred())

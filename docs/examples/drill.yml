@@ -1,4 +1,4 @@
-# Every night: would the cluster come back, and would last night's backup?
+# Nightly test: rehearse a cluster recovery and check the latest backup.
 name: etcd drill
 
 on:
@@ -33,7 +33,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      # Fetch it with the client of your own store, for example:
+      # Download the backup with your storage provider's client, for example:
       # - run: aws s3 cp s3://backups/etcd/latest.db backup.db
       - id: drill
         uses: etcd-drill/etcd-drill@main

@@ -31,35 +31,35 @@ func readAction(t *testing.T) (a action) {
 	return a
 }
 
-// GitHub only warns of an input that an action does not know, and the step then does something else.
-func TestTheActionTakesTheInputsOfEachRelease(t *testing.T) {
+// GitHub only warns about an unknown input, so removing an input would silently change what a step does.
+func TestActionAcceptsInputsOfEveryRelease(t *testing.T) {
 	a := readAction(t)
-	handedOn := a.Runs.Steps[len(a.Runs.Steps)-1].Env
+	env := a.Runs.Steps[len(a.Runs.Steps)-1].Env
 	for release, inputs := range map[string]string{
 		"0efc070": "version members source rto rpo max-lost args",
 		"c787beb": "backup etcd rto args",
 	} {
 		for input := range strings.FieldsSeq(inputs) {
 			if _, ok := a.Inputs[input]; !ok {
-				t.Errorf("the input %s of %s is gone", input, release)
+				t.Errorf("input %s of release %s is missing", input, release)
 			}
 			name := "INPUT_" + strings.ToUpper(strings.ReplaceAll(input, "-", "_"))
-			if handedOn[name] != "${{ inputs."+input+" }}" {
-				t.Errorf("%s is %q", name, handedOn[name])
+			if env[name] != "${{ inputs."+input+" }}" {
+				t.Errorf("%s = %q, want the value of input %s", name, env[name], input)
 			}
 		}
 	}
 }
 
-// The step of each release runs what it ran then, in the words of today's program.
-func TestTheActionDoesWhatTheInputsOfEachReleaseSaid(t *testing.T) {
+// The inputs of each release must map to the equivalent command line of the current binary.
+func TestActionMapsInputsToArguments(t *testing.T) {
 	program := filepath.Join(t.TempDir(), "etcd-drill")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\"\n"), 0o700); err != nil { //nolint:gosec // it is run
+	if err := os.WriteFile(program, []byte("#!/bin/sh\necho \"$@\"\n"), 0o700); err != nil { //nolint:gosec // the script must be executable
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
 		inputs map[string]string
-		want   string // FOLDER stands for the folder of the run
+		want   string // FOLDER stands for the run directory
 	}{
 		{nil, "rehearse --out FOLDER --keep none"},
 		{map[string]string{"rto": "60s", "args": "--lose all\n --keys 9"}, "rehearse --out FOLDER --keep none --rto 60s --lose all --keys 9"},

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// public are the packages that programs of others may use. A package is never taken off this list.
+// public lists the packages that external programs may import. Never remove a package from this list.
 var public = strings.Fields(`drill drill/drilltest drill/matchers faults harness harness/host harness/identity harness/linked
 	harness/release recovery recovery/offline`)
 
@@ -43,7 +43,7 @@ func TestEachPackageSaysWhetherItIsPublic(t *testing.T) {
 		}
 	}
 	if seen != len(public) {
-		t.Errorf("%d of %d public packages are there", seen, len(public))
+		t.Errorf("found %d public packages, want %d", seen, len(public))
 	}
 }
 

@@ -1,4 +1,4 @@
-// Package consumer rehearses the loss of a quorum from a module of its own, with nothing but what etcd-drill makes public.
+// Package consumer rehearses the loss of quorum from a separate module, using only etcd-drill's public API.
 package consumer
 
 import (
@@ -22,11 +22,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// asWorker makes this test program a worker, which opens files of unknown health.
+// asWorker is the environment variable that makes the test binary act as a worker, which opens possibly corrupt files.
 const asWorker = "CONSUMER_WORKER"
 
 func TestMain(m *testing.M) {
-	linked.Main() // the members run the etcd in this test program
+	linked.Main() // the members run the etcd that is embedded in the test binary
 	if os.Getenv(asWorker) != "" {
 		if err := offline.Serve(os.Stdin, os.Stdout, os.Stderr); err != nil {
 			fmt.Fprintln(os.Stderr, err)

@@ -1,8 +1,9 @@
 #!/bin/sh
-# An etcd in containers. IMAGE has etcd, etcdctl and etcdutl, NAME begins the name of everything, and ADDRESSES has the host and port of members 1 to 3.
+# Runs an etcd cluster in containers. IMAGE contains etcd, etcdctl and etcdutl, NAME is the prefix of all resource names, and ADDRESSES
+# lists the host and port of members 1 to 3.
 set -eu
 
-run() { # PROGRAM ARGUMENTS…, on the network and the volume of the cluster
+run() { # COMMAND ARGUMENTS…, with the cluster's network and volume
   program=$1
   shift
   docker run --rm --user 0 --network "$NAME" --volume "$NAME:/data" --entrypoint "$program" "$IMAGE" "$@"

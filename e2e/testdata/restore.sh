@@ -1,5 +1,5 @@
 #!/bin/sh
-# restore.sh MISTAKE: restores the newest backup of save.sh as programs in the field have done it. Without a mistake it is right.
+# restore.sh MISTAKE: restores the newest backup from save.sh, optionally with a mistake that a real backup tool has made.
 set -eu
 mistake=${1:-none}
 

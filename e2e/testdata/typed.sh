@@ -1,6 +1,5 @@
 #!/bin/bash
-# Runs the script that etcd-drill runbook prints, once for each member and then again. The parent of a member's data directory stands for
-# its host.
+# Runs the script that etcd-drill runbook prints, twice for each member. The parent of a member's data directory represents its host.
 #
 # "typed.sh kubeadm" turns a private mount namespace into a kubeadm node for m1. /var/lib/etcd is a mount point, and etcd runs in a
 # container that mounts only that directory and the certificates.

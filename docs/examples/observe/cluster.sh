@@ -2,9 +2,9 @@
 # Starts, stops and restores members of an etcd cluster on this machine, in the working directory. Needs etcd, etcdctl and etcdutl.
 # The file "addresses" has a line for each member: its name, client URL and peer URL.
 set -eu
-members="a b c" # of the cluster
+members="a b c" # cluster members
 token=etcd-cluster-0
-flags= # of etcdutl snapshot restore
+flags= # additional flags for etcdutl snapshot restore
 
 [ -e addresses ] || for m in 1-a 2-b 3-c; do
   echo "${m#*-} http://127.0.0.1:2379${m%-*} http://127.0.0.1:2380${m%-*}"
@@ -32,13 +32,13 @@ stop() { # NAME…
   done
 }
 
-on() { # NAME, and what etcdctl is to do there
+on() { # NAME ETCDCTL-ARGUMENTS…
   name=$1
   shift
   ETCDCTL_ENDPOINTS=$(client "$name") etcdctl "$@"
 }
 
-put() { # NAME KEY, when the member takes writes
+put() { # NAME KEY; retries until the member accepts writes
   until on "$1" put "$2" "$(date)"; do sleep 0.2; done >/dev/null 2>&1
 }
 
@@ -53,7 +53,7 @@ restore() { # FILE NAME…
   done
 }
 
-add() { # NAME…, without data, to the running members
+add() { # NAME…; adds empty members to the running cluster
   for new in "$@"; do
     rm -rf "$new.etcd"
     until on "${members%% *}" member add "$new" --peer-urls "$(peer "$new")"; do sleep 0.5; done

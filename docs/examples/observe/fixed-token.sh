@@ -1,13 +1,13 @@
 #!/bin/sh
-# MISTAKE: a restore with the token of the old cluster. Host c is off meanwhile. When it is on again, it joins the restored cluster with its
-# old data: all members report healthy, and do not have the same keys.
+# MISTAKE: a restore with the old cluster's token while host c is down. When c restarts, it joins the restored cluster with its old data.
+# All members report healthy, but they have different keys.
 . "$(dirname "$0")/cluster.sh"
 trap 'stop a b c' EXIT
 
 start a b c
 put a /before
 on a snapshot save snapshot.db
-for i in $(seq 10); do put a "/undone/$i"; done # what the restore is to undo
+for i in $(seq 10); do put a "/undone/$i"; done # writes that the restore should undo
 
 stop a b c
 restore snapshot.db a b 2>restore.log

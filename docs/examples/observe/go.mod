@@ -1,4 +1,4 @@
-// A module of its own, as that of an operator. The tests copy it, and run it there.
+// A separate module, like an operator's. The e2e suite copies it and runs its tests.
 module example.com/operator
 
 go 1.26.0

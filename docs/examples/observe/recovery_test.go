@@ -24,7 +24,7 @@ func TestOperator(t *testing.T) {
 var _ = Describe("the operator", func() {
 	It("recovers etcd after the loss of a quorum", func(ctx SpecContext) {
 		observation, err := drill.Observe(ctx, drill.Observed{
-			Endpoints: strings.Split(os.Getenv("ETCDCTL_ENDPOINTS"), ","), // TLS and Login are fields, too
+			Endpoints: strings.Split(os.Getenv("ETCDCTL_ENDPOINTS"), ","), // TLS and Login can also be set
 			Folder:    filepath.Join("reports", time.Now().Format("150405")),
 		})
 		Expect(err).NotTo(HaveOccurred())

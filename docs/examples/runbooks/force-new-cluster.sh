@@ -1,5 +1,5 @@
 #!/bin/sh
-# Goes on from a member that still runs, with --force-new-cluster, and adds the others with empty data directories.
+# Restarts a surviving member with --force-new-cluster, and adds the other members with empty data directories.
 set -eu
 
 start() { # NAME FLAG...

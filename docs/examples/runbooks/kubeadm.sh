@@ -1,6 +1,6 @@
 #!/bin/sh
-# Restores etcd as kubeadm runs it: the data goes back to the directory that the static pods use, and the revision is raised, so that kubelets
-# and controllers notice the restore.
+# Restores etcd as kubeadm runs it. The data is restored to the directory that the static pods use, and the revision is bumped so that
+# kubelets and controllers notice the restore.
 set -eu
 
 echo "::step::stop the static pods"

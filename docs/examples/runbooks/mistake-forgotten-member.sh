@@ -1,5 +1,5 @@
 #!/bin/sh
-# MISTAKE: the last member is forgotten. The cluster works, and cannot lose another member.
+# MISTAKE: the last member is not restored. The cluster works but cannot tolerate another failure.
 set -eu
 
 echo "::step::stop etcd"

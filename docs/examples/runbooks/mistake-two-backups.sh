@@ -1,5 +1,5 @@
 #!/bin/sh
-# MISTAKE: every member is restored from its own database, where there is one.
+# MISTAKE: each member that still has a database is restored from its own copy.
 set -eu
 
 echo "::step::stop etcd"

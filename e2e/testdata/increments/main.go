@@ -1,8 +1,8 @@
-// Increments saves a snapshot and then every change, and restores both, as operators with continuous backups do. Each backup has a folder:
-// the snapshot base.db, which contains a checksum, and the file changes. That has one line for each answer of a watch, with a checksum.
+// Increments is an incremental backup tool: it saves a snapshot and then every change, and restores both. Each backup is a directory with
+// the snapshot base.db, which includes a checksum, and the file changes, which has one checksummed line per watch response.
 //
-// After "restore" it takes the name of a mistake: "overlap" applies changes that the snapshot has already, and "unchecked" looks at
-// no checksum.
+// The restore command optionally takes a mistake to make: "overlap" applies changes that the snapshot already contains, and "unchecked"
+// ignores all checksums.
 package main
 
 import (
@@ -47,22 +47,22 @@ func main() {
 	}
 }
 
-// save makes a backup. Its folder gets its name when the snapshot is whole.
+// save takes a backup. The directory gets its final name when the snapshot is complete.
 func save(ctx context.Context) {
 	dir := filepath.Join(os.Getenv("DRILL_STORE"), time.Now().UTC().Format("20060102-150405.000"))
 	check(os.Mkdir(dir+".part", 0o700))
 	client := dial(strings.Split(os.Getenv("DRILL_ENDPOINTS"), ",")...)
-	member := client.Endpoints()[0]                                     // it can be behind the others
-	from := max(must(client.Status(ctx, member)).Header.Revision-50, 1) // the snapshot has more, so the restore must skip the first changes
+	member := client.Endpoints()[0]                                     // may lag behind the other members
+	from := max(must(client.Status(ctx, member)).Header.Revision-50, 1) // overlaps the snapshot, so the restore must skip changes
 	watch := exec.Command(must(os.Executable()), "watch", strconv.FormatInt(from, 10))
 	watch.Stdout = must(os.Create(filepath.Join(dir+".part", "changes")))
-	check(watch.Start()) // it ends when another cluster answers
+	check(watch.Start()) // exits when a different cluster responds
 	saveSnapshot(ctx, member, filepath.Join(dir+".part", "base.db"))
 	check(os.Rename(dir+".part", dir))
 }
 
-// follow prints the changes from this revision on, and before each line the checksum of all so far, so that none can be missing. A line
-// has whole revisions.
+// follow prints the changes starting at this revision. Each line holds complete revisions and starts with a running checksum, which
+// reveals missing lines.
 func follow(ctx context.Context, from int64) {
 	client := dial(strings.Split(os.Getenv("DRILL_ENDPOINTS"), ",")...)
 	cluster := must(client.Get(ctx, "a")).Header.ClusterId
@@ -92,7 +92,7 @@ func follow(ctx context.Context, from int64) {
 	}
 }
 
-// read returns the changes up to the end of the file, or to a damaged line. The last line may be cut.
+// read returns the changes up to the end of the file or the first corrupt line. The last line may be truncated.
 func read(path string) (changes []change, err error) {
 	var sum uint32
 	for line := range strings.Lines(string(must(os.ReadFile(path)))) {
@@ -111,7 +111,7 @@ func read(path string) (changes []change, err error) {
 	return changes, nil
 }
 
-// restore restores the newest backup that is whole.
+// restore restores the newest intact backup.
 func restore(ctx context.Context, mistake string) {
 	for _, backup := range slices.Backward(must(filepath.Glob(filepath.Join(os.Getenv("DRILL_STORE"), "*[0-9]")))) {
 		changes, damage := read(filepath.Join(backup, "changes"))
@@ -130,7 +130,7 @@ func restore(ctx context.Context, mistake string) {
 	log.Fatal("no backup is whole")
 }
 
-// complete restores the snapshot to one temporary member, writes the changes to that, and returns a new snapshot of it.
+// complete restores the snapshot to a temporary member, applies the changes, and returns a new snapshot of that member.
 func complete(ctx context.Context, dir string, changes []change, overlap bool) string {
 	address, peer, all := "http://"+free(), "http://"+free(), filepath.Join(dir, "all.db")
 	etcd := exec.Command("etcd", "--data-dir", filepath.Join(dir, "data"), "--listen-client-urls", address, "--advertise-client-urls", address,
@@ -142,7 +142,7 @@ func complete(ctx context.Context, dir string, changes []change, overlap bool) s
 	return all
 }
 
-// restoreMembers restores all members from this snapshot, each beside its old data.
+// restoreMembers restores all members from this snapshot, each next to its old data directory.
 func restoreMembers(token, from string) {
 	for _, m := range strings.Fields(os.Getenv("DRILL_MEMBERS")) {
 		of := func(name string) string { return os.Getenv("DRILL_" + m + "_" + name) }
@@ -156,7 +156,7 @@ func restoreMembers(token, from string) {
 	}
 }
 
-// apply makes one transaction of each revision.
+// apply commits one transaction per revision.
 func apply(ctx context.Context, client *clientv3.Client, changes []change, overlap bool) {
 	has := revision(ctx, client)
 	if overlap {
@@ -186,7 +186,7 @@ func apply(ctx context.Context, client *clientv3.Client, changes []change, overl
 	}
 }
 
-// revision waits until the cluster answers.
+// revision waits until the cluster responds and returns its revision.
 func revision(ctx context.Context, client *clientv3.Client) int64 {
 	for {
 		if now, err := client.Get(ctx, "a"); err == nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// shutdown ends a member as systemd does.
+// shutdown stops a member as systemd does.
 type shutdown struct{}
 
 func (shutdown) Name() string { return "shutdown" }

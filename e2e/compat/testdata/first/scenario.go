@@ -1,4 +1,4 @@
-// Package first holds programs for the first release: a scenario, a test of a backup and a fault. They are compiled and never run.
+// Package first contains code written against the first release: a scenario, a backup test and a fault. It is compiled but never run.
 package first
 
 import (
