@@ -11,24 +11,29 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// SourceOf describes the source of a plan.
+// SourceOf returns the evidence that describes the backup of a recovery plan.
 func SourceOf(plan recovery.Plan) *verify.Source {
-	s := plan.Source
-	source := &verify.Source{Kind: string(s.Kind), SHA256: s.SHA256, RestorePoint: s.RestorePoint, Compacted: s.Compacted}
+	source := &verify.Source{
+		Kind:         string(plan.Source.Kind),
+		SHA256:       plan.Source.SHA256,
+		RestorePoint: plan.Source.RestorePoint,
+		Compacted:    plan.Source.Compacted,
+	}
 	if plan.BumpRevision > 0 {
 		source.BumpedTo = plan.Revision()
 	}
 	return source
 }
 
-// KeptIdentity returns the old members of a cluster that continues, and the members that were added.
-func KeptIdentity(old, now *harness.Cluster) verify.Identity {
-	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old), PlannedMembers: IDsByName(now)}
+// KeptIdentity returns the expected identity of a cluster that recovered under its old cluster ID. The planned members are the members of
+// current that were not part of old.
+func KeptIdentity(old, current *harness.Cluster) verify.Identity {
+	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old), PlannedMembers: IDsByName(current)}
 	maps.DeleteFunc(id.PlannedMembers, func(_ string, member identity.MemberID) bool { return slices.Contains(id.OldMembers, member) })
 	return id
 }
 
-// MemberIDs returns the IDs of all members.
+// MemberIDs returns the IDs of the cluster's members.
 func MemberIDs(cluster *harness.Cluster) []identity.MemberID {
 	var ids []identity.MemberID
 	for _, m := range cluster.Members() {
@@ -37,7 +42,7 @@ func MemberIDs(cluster *harness.Cluster) []identity.MemberID {
 	return ids
 }
 
-// IDsByName returns the IDs of all members by their names.
+// IDsByName returns the IDs of the cluster's members, keyed by member name.
 func IDsByName(cluster *harness.Cluster) map[string]identity.MemberID {
 	ids := map[string]identity.MemberID{}
 	for _, m := range cluster.Members() {

@@ -1,8 +1,8 @@
-// Package collect reads the source of a restore, and every member of the recovered cluster, into the folder of a run.
+// Package collect gathers the evidence for a verdict. It reads the backup and each member of the recovered cluster into the run directory,
+// and it runs the fencing check. Package verify judges the evidence.
 package collect
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,24 +23,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Reader reads into the folder of a run.
+const (
+	// readMembersTimeout is the timeout for reading the data of all members.
+	readMembersTimeout = 10 * time.Minute
+	// convergeTimeout is how long to wait for all members to report the same revision.
+	convergeTimeout = 5 * time.Second
+)
+
+// Reader reads backups and members, and stores their contents in the run directory.
 type Reader struct {
-	Folder    artifacts.Folder
-	Scratch   string         // a folder for files that are sorted
-	Worker    offline.Worker // reads sources
-	DigestKey []byte         // of the digests of values
-	// FirstKey is the key of the first write to the recovered cluster, after the revision at which members are read.
+	Folder    artifacts.Folder // the run directory
+	Scratch   string           // directory for temporary files
+	Worker    offline.Worker   // reads backup files
+	DigestKey []byte           // key for value digests; see ledger.Digest
+	// FirstKey is the key of the first write to the recovered cluster. That write follows the revision at which members are read.
 	FirstKey string
 }
 
-// At is the revision at which members are read, and their compaction point. If the revision was bumped, Source is the revision before the
-// bump; else 0.
+// At specifies the revision at which members are read.
 type At struct {
-	Revision, Compacted, Source int64
-	keysOnly                    bool // see Compaction
+	Revision  int64
+	Compacted int64 // the members' compaction revision
+	Source    int64 // the backup's revision if the restore bumped the revision, and otherwise 0
+	keysOnly  bool  // the history has been compacted away; see AfterCompaction
 }
 
-// AtStart returns the revisions at which the members of this plan begin.
+// AtStart returns the revisions that members have immediately after they are restored according to plan.
 func AtStart(plan recovery.Plan) At {
 	at := At{Revision: plan.Revision(), Compacted: plan.Compacted()}
 	if plan.BumpRevision > 0 {
@@ -49,194 +57,181 @@ func AtStart(plan recovery.Plan) At {
 	return at
 }
 
-// gap returns requests that a member must refuse: reads at the last revision of the source and at the last below the bump, and a watch
-// from the end of the source.
-func (at At) gap() GapSpec {
-	asked := GapSpec{Ranges: []int64{at.Source}, Watch: min(at.Source+1, at.Revision-1)}
-	if last := at.Revision - 1; last > at.Source {
-		asked.Ranges = append(asked.Ranges, last)
+// gapSpec returns requests that a member must reject after a revision bump: reads at the backup's revision and at the last revision before
+// the bump target, and a watch that resumes where the backup ends.
+func (at At) gapSpec() GapSpec {
+	lastSkipped := at.Revision - 1
+	spec := GapSpec{Ranges: []int64{at.Source}, Watch: min(at.Source+1, lastSkipped)}
+	if lastSkipped > at.Source {
+		spec.Ranges = append(spec.Ranges, lastSkipped)
 	}
-	return asked
+	return spec
 }
 
-// extent returns as much of the wanted extent as the members have.
-func (at At) extent(wanted verify.Extent) verify.Extent {
-	if at.keysOnly && wanted == verify.Everything {
+// limitExtent reduces the requested extent to the keys if the members have no history to read.
+func (at At) limitExtent(requested verify.Extent) verify.Extent {
+	if at.keysOnly && requested == verify.Everything {
 		return verify.KeysOnly
 	}
-	return wanted
+	return requested
 }
 
-// readWithin bounds the reading of all members.
-const readWithin = 10 * time.Minute
-
-// Members reads every member, and of each as much as extent says.
+// Members reads all members concurrently. The extent function returns how much to read from the member with the given index.
 func (r Reader) Members(
 	ctx context.Context, cluster *harness.Cluster, at At, extent func(member int) verify.Extent,
 ) ([]verify.Member, error) {
-	ctx, cancel := context.WithTimeout(ctx, readWithin)
+	ctx, cancel := context.WithTimeout(ctx, readMembersTimeout)
 	defer cancel()
-	shown := make([]verify.Member, cluster.Size())
-	work, workCtx := errgroup.WithContext(ctx)
+	members := make([]verify.Member, cluster.Size())
+	group, groupCtx := errgroup.WithContext(ctx)
 	for i, m := range cluster.Members() {
-		work.Go(func() (err error) {
-			if shown[i], err = r.member(workCtx, m, at, at.extent(extent(i))); err != nil {
-				err = fmt.Errorf("read %s back: %w", m.Name(), err)
-			}
-			return err
-		})
-	}
-	if err := work.Wait(); err != nil {
-		return shown, err
-	}
-	return shown, settle(ctx, cluster, shown)
-}
-
-// settledWithin bounds the wait for members to be at one revision.
-const settledWithin = 5 * time.Second
-
-// settle replaces the revision of each member by a later one at which all members agree. A write in flight or the end of a lease can raise
-// the revision between the reading of two members. If the members never agree, the judge sees it.
-func settle(ctx context.Context, cluster *harness.Cluster, shown []verify.Member) error {
-	_ = await.Until(ctx, await.Condition{Name: "one revision", Interval: 100 * time.Millisecond, Timeout: settledWithin},
-		func(ctx context.Context) error {
-			for i, m := range cluster.Members() {
-				revision, err := m.Revision(ctx)
-				if err != nil {
-					return err
-				}
-				shown[i].Revision = revision
-			}
-			for _, m := range shown {
-				if m.Revision != shown[0].Revision {
-					return fmt.Errorf("%s is at revision %d, %s at %d", m.Name, m.Revision, shown[0].Name, shown[0].Revision)
-				}
+		group.Go(func() (err error) {
+			members[i], err = r.readMember(groupCtx, m, at, at.limitExtent(extent(i)))
+			if err != nil {
+				return fmt.Errorf("read member %s: %w", m.Name(), err)
 			}
 			return nil
-		}) // the judge sees members that did not agree
-	return ctx.Err()
-}
-
-// member reads one member into the drill folder. A member that never reached the revision is evidence, not an error.
-func (r Reader) member(ctx context.Context, m *harness.Member, at At, extent verify.Extent) (verify.Member, error) {
-	shown := verify.Member{Name: m.Name(), Extent: extent, Compacted: at.Compacted}
-	client, err := m.DialAny(ctx) // the judge checks the cluster ID
-	if err != nil {
-		return shown, err
-	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	spec := ReadSpec{
-		Revision: at.Revision, Compacted: at.Compacted, DigestKey: r.DigestKey, Later: r.FirstKey,
-	}
-	back, err := r.into(ctx, client, spec, shown)
-	shown.ID, shown.ClusterID, shown.Revision = back.MemberID, back.ClusterID, back.Revision
-	history, keyspace := r.Folder.Shows(m.Name())
-	if errors.Is(err, ErrBehind) {
-		return shown, errors.Join(os.RemoveAll(history), os.RemoveAll(keyspace))
-	}
-	if err == nil && back.Disordered {
-		err = sortHistory(history, r.Scratch)
-	}
-	shown.ReadAt, shown.HashKV, shown.HashFrom = at.Revision, back.HashKV, back.HashFrom
-	if err == nil && at.Source > 0 {
-		shown.Gap, err = readGap(ctx, client, at.gap())
-	}
-	return shown, err
-}
-
-// into reads as much of a member as its extent says.
-func (r Reader) into(
-	ctx context.Context, client *clientv3.Client, spec ReadSpec, shown verify.Member,
-) (back Readback, err error) {
-	history, keyspace := r.Folder.Shows(shown.Name)
-	read := func() error {
-		back, err = ReadBack(ctx, client, spec)
-		return err
-	}
-	readKeys := func() error {
-		return ledgerfile.Write(keyspace, func(pair func(ledger.KeyValue) error) error {
-			spec.Keyspace = func(one ledger.KeyValue) error {
-				if r.FirstKey != "" && string(one.Key) == r.FirstKey { // a compaction has made it part of what is read
-					return nil
-				}
-				return pair(one)
-			}
-			return read()
 		})
 	}
-	switch shown.Extent {
-	case verify.HashOnly:
-		return back, read()
-	case verify.KeysOnly:
-		return back, readKeys()
+	if err := group.Wait(); err != nil {
+		return members, err
 	}
-	err = ledgerfile.Write(history, func(record func(ledger.Record) error) error {
-		spec.History = record
-		return readKeys()
-	})
-	return back, err
+	return members, refreshRevisions(ctx, cluster, members)
 }
 
-func readGap(ctx context.Context, client *clientv3.Client, asked GapSpec) (*verify.Gap, error) {
-	met, err := ReadGap(ctx, client, asked)
-	return &verify.Gap{Asked: asked.Ranges, Answered: met.Answered, WatchFrom: asked.Watch, WatchCompacted: met.WatchCompacted}, err
-}
-
-// sortHistory sorts a history by revision and numbers the records of each revision again, so that it can be compared with a sound one.
-func sortHistory(path, spillDir string) (err error) {
-	scratch := &ledgerfile.Spill{Dir: spillDir}
-	defer func() { err = errors.Join(err, scratch.Close()) }()
-	sorted, err := ledger.Sort(ledger.ReadRecords(artifacts.Opener(path)),
-		func(a, b ledger.Record) int { return cmp.Compare(a.Rev, b.Rev) }, scratch.File)
-	if err != nil {
-		return err
-	}
-	again := path + ".sorted"
-	err = ledgerfile.Write(again, func(write func(ledger.Record) error) error {
-		last := ledger.Record{Sub: -1}
-		for record, err := range sorted {
+// refreshRevisions updates the revision of each element of members until they all agree. The revisions can differ at first, because an
+// in-flight write or a lease expiry can occur between the reads of two members.
+func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []verify.Member) error {
+	condition := await.Condition{Name: "the same revision on all members", Interval: 100 * time.Millisecond, Timeout: convergeTimeout}
+	// A timeout is not an error: the differing revisions remain in the evidence, and the verifier reports them.
+	_ = await.Until(ctx, condition, func(ctx context.Context) error {
+		for i, m := range cluster.Members() {
+			revision, err := m.Revision(ctx)
 			if err != nil {
 				return err
 			}
-			if record.Sub = 0; record.Rev == last.Rev {
-				record.Sub = last.Sub + 1
-			}
-			last = record
-			if err := write(record); err != nil {
-				return err
+			members[i].Revision = revision
+		}
+		for _, m := range members {
+			if m.Revision != members[0].Revision {
+				return fmt.Errorf("%s is at revision %d, but %s is at %d", m.Name, m.Revision, members[0].Name, members[0].Revision)
 			}
 		}
 		return nil
 	})
-	return errors.Join(err, os.Rename(again, path))
+	return ctx.Err()
 }
 
-// CompactedBy returns the highest compaction revision of the members.
-func CompactedBy(ctx context.Context, cluster *harness.Cluster) (compacted int64, err error) {
+// readMember reads one member into the run directory. If the member has not reached the revision, that is evidence rather than an error,
+// and the result's ReadAt is 0.
+func (r Reader) readMember(ctx context.Context, m *harness.Member, at At, extent verify.Extent) (verify.Member, error) {
+	member := verify.Member{Name: m.Name(), Extent: extent, Compacted: at.Compacted}
+	client, err := m.DialAny(ctx) // the verifier checks the cluster ID
+	if err != nil {
+		return member, err
+	}
+	defer client.Close() //nolint:errcheck // the client is only used for reads
+	spec := ReadSpec{
+		Revision:  at.Revision,
+		Compacted: at.Compacted,
+		DigestKey: r.DigestKey,
+		MarkerKey: r.FirstKey,
+	}
+	result, err := r.readToFiles(ctx, client, spec, m.Name(), extent)
+	member.ID = result.MemberID
+	member.ClusterID = result.ClusterID
+	member.Revision = result.Revision
+	historyPath, keyspacePath := r.Folder.Shows(m.Name())
+	if errors.Is(err, ErrBehind) {
+		return member, errors.Join(os.RemoveAll(historyPath), os.RemoveAll(keyspacePath))
+	}
+	if err == nil && result.OutOfOrder {
+		err = sortHistory(historyPath, r.Scratch)
+	}
+	member.ReadAt = at.Revision
+	member.HashKV = result.HashKV
+	member.HashFrom = result.HashFrom
+	if err == nil && at.Source > 0 {
+		member.Gap, err = gapEvidence(ctx, client, at.gapSpec())
+	}
+	return member, err
+}
+
+// readToFiles calls ReadBack and, depending on extent, writes the keyspace and the history to the run directory under the given name.
+func (r Reader) readToFiles(
+	ctx context.Context, client *clientv3.Client, spec ReadSpec, name string, extent verify.Extent,
+) (Readback, error) {
+	if extent == verify.HashOnly {
+		return ReadBack(ctx, client, spec)
+	}
+	historyPath, keyspacePath := r.Folder.Shows(name)
+	if extent == verify.KeysOnly {
+		return r.readToKeyspaceFile(ctx, client, spec, keyspacePath)
+	}
+	var result Readback
+	err := ledgerfile.Write(historyPath, func(write func(ledger.Record) error) (err error) {
+		spec.History = write
+		result, err = r.readToKeyspaceFile(ctx, client, spec, keyspacePath)
+		return err
+	})
+	return result, err
+}
+
+// readToKeyspaceFile calls ReadBack and writes the keyspace to path. It omits FirstKey, which is present if a compaction has moved the read
+// revision past the first write.
+func (r Reader) readToKeyspaceFile(ctx context.Context, client *clientv3.Client, spec ReadSpec, path string) (Readback, error) {
+	var result Readback
+	err := ledgerfile.Write(path, func(write func(ledger.KeyValue) error) (err error) {
+		spec.Keyspace = func(kv ledger.KeyValue) error {
+			if r.FirstKey != "" && string(kv.Key) == r.FirstKey {
+				return nil
+			}
+			return write(kv)
+		}
+		result, err = ReadBack(ctx, client, spec)
+		return err
+	})
+	return result, err
+}
+
+// gapEvidence calls ReadGap and returns the requests together with the member's responses.
+func gapEvidence(ctx context.Context, client *clientv3.Client, spec GapSpec) (*verify.Gap, error) {
+	gap, err := ReadGap(ctx, client, spec)
+	return &verify.Gap{
+		Asked:          spec.Ranges,
+		Answered:       gap.Served,
+		WatchFrom:      spec.Watch,
+		WatchCompacted: gap.WatchCompacted,
+	}, err
+}
+
+// CompactedBy returns the highest compaction revision among the cluster's members.
+func CompactedBy(ctx context.Context, cluster *harness.Cluster) (int64, error) {
+	var highest int64
 	for _, m := range cluster.Members() {
 		probe, err := m.Probe(ctx)
 		if err != nil {
 			return 0, err
 		}
-		_, until, err := probe.HashKV(ctx, 0)
+		_, compacted, err := probe.HashKV(ctx, 0)
 		probe.Close()
 		if err != nil {
-			return 0, fmt.Errorf("ask %s for its compaction: %w", m.Name(), err)
+			return 0, fmt.Errorf("get compaction revision of %s: %w", m.Name(), err)
 		}
-		compacted = max(compacted, until)
+		highest = max(highest, compacted)
 	}
-	return compacted, nil
+	return highest, nil
 }
 
-// LeastRevision returns the lowest revision of the members. Whichever of them a backup is saved from, it contains that revision.
+// LeastRevision returns the lowest revision among the cluster's members. A backup taken from any member afterwards contains that revision.
 func LeastRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
-	least := int64(math.MaxInt64)
+	lowest := int64(math.MaxInt64)
 	for _, m := range cluster.Members() {
 		revision, err := m.Revision(ctx)
 		if err != nil {
-			return 0, fmt.Errorf("ask %s for its revision: %w", m.Name(), err)
+			return 0, fmt.Errorf("get revision of %s: %w", m.Name(), err)
 		}
-		least = min(least, revision)
+		lowest = min(lowest, revision)
 	}
-	return least, nil
+	return lowest, nil
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 )
 
-// A record that claims revision 9 arrives between those of 3 and 4; another claims 3 after 4.
-func TestHistoryIsSortedByTheRevisionsThatItsRecordsClaim(t *testing.T) {
+// TestSortHistory sorts a history in which one record arrived too early (revision 9) and one too late (revision 3).
+func TestSortHistory(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "history.jsonl")
 	arrived := []ledger.Record{
 		{Rev: 3, Key: "a"}, {Rev: 9, Key: "b"}, {Rev: 4, Key: "c"}, {Rev: 4, Sub: 1, Key: "d"}, {Rev: 3, Key: "e"},
@@ -41,6 +41,6 @@ func TestHistoryIsSortedByTheRevisionsThatItsRecordsClaim(t *testing.T) {
 		{Rev: 3, Key: "a"}, {Rev: 3, Sub: 1, Key: "e"}, {Rev: 4, Key: "c"}, {Rev: 4, Sub: 1, Key: "d"}, {Rev: 9, Key: "b"},
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("sorted to %+v, want %+v", got, want)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -15,22 +15,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Compaction is one of a restored cluster after its first write, so that no member has the revision of the restore any more.
+// Compaction describes a compaction that ran after the first write to a restored cluster. After such a compaction, no member can be read
+// at the revision at which it was restored.
 type Compaction struct {
-	To    int64 // the last compacted revision; 0 if there was no such compaction
-	First int64 // the revision of the first write after the restore
+	To    int64 // compaction revision; 0 if there was no such compaction
+	First int64 // revision of the first write after the restore
 }
 
-// AfterCompaction returns the revision at which members are read that were compacted up to this one.
+// AfterCompaction adjusts at for members that were compacted up to revision to. If that is past at.Revision, only the keys can be read, at
+// the compaction revision.
 func (at At) AfterCompaction(to int64) At {
 	if to > at.Revision {
-		at.Revision, at.Compacted, at.keysOnly = to, to, true
+		at.Revision = to
+		at.Compacted = to
+		at.keysOnly = true
 	}
 	return at
 }
 
-// BeforeFirstWrite returns the last revision that the load or a restore can own. If a runbook has compacted the cluster beyond it, it notes
-// that in the run and returns the revision of the compaction. run is nil without a runbook.
+// BeforeFirstWrite returns the revision just before the first write, which is the last revision that can come from the workload or the
+// restore. If a runbook has compacted the cluster past that revision, BeforeFirstWrite returns the compaction revision instead and records
+// it in run. The run argument is nil if there is no runbook.
 func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.ExternalRecovery) (At, error) {
 	compacted, err := CompactedBy(ctx, cluster)
 	at := At{Revision: first.Revision - 1, Compacted: compacted}
@@ -41,15 +46,16 @@ func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verif
 	return at, err
 }
 
-// PlanOfCompacted is PlanOf for a cluster that was compacted after its first write. No hash tells its source, so its keys are compared.
+// PlanOfCompacted is like PlanOf, but for a cluster that was compacted after its first write. It returns the backup that was restored and
+// the size of the revision bump. The hash of such a cluster matches no backup, so the backup is identified by comparing keys.
 func (r Reader) PlanOfCompacted(
 	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, c Compaction,
 ) (source recovery.Source, bump uint64, err error) {
 	m := restored.Members()[0]
 	source = sources[0]
 	if len(sources) > 1 {
-		if source, err = r.nearest(ctx, sources, m, c); err != nil {
-			return source, 0, fmt.Errorf("find the restored source: %w", err)
+		if source, err = r.closestBackup(ctx, sources, m, c); err != nil {
+			return source, 0, fmt.Errorf("identify the restored backup: %w", err)
 		}
 	}
 	health, err := m.Health(ctx)
@@ -57,16 +63,22 @@ func (r Reader) PlanOfCompacted(
 		return source, 0, err
 	}
 	revision, err := m.Revision(ctx)
-	// Each revision takes a raft entry, and the raft log begins with the restore.
-	if began := revision - int64(health.Applied); err == nil && began > source.RestorePoint {
+	if err != nil {
+		return source, 0, err
+	}
+	// The Raft log starts at the restore and each revision takes one entry, so this is a lower bound for the revision after the restore.
+	minStartRevision := revision - int64(health.Applied)
+	if minStartRevision > source.RestorePoint {
 		bump = uint64(c.First - 1 - source.LastRecord)
 	}
-	return source, bump, err
+	return source, bump, nil
 }
 
-// nearest returns the source of which the member has most keys unchanged. It skips sources that are newer than the first write after the
-// restore.
-func (r Reader) nearest(ctx context.Context, sources []recovery.Source, m *harness.Member, c Compaction) (best recovery.Source, err error) {
+// closestBackup returns the backup that has the most keys in common with the member. It skips backups whose restore point is at or after
+// the first write to the restored cluster.
+func (r Reader) closestBackup(
+	ctx context.Context, sources []recovery.Source, m *harness.Member, c Compaction,
+) (best recovery.Source, err error) {
 	dir, err := os.MkdirTemp(r.Scratch, "compare-")
 	if err != nil {
 		return best, err
@@ -76,37 +88,42 @@ func (r Reader) nearest(ctx context.Context, sources []recovery.Source, m *harne
 	if err != nil {
 		return best, err
 	}
-	defer client.Close()                    //nolint:errcheck // nothing is lost by closing
-	now := map[ledger.Key]ledger.KeyValue{} // of a test cluster, so they are few
+	defer client.Close() //nolint:errcheck // the client is only used for reads
+
+	memberKeys := map[ledger.Key]ledger.KeyValue{} // the keys of a test cluster fit in memory
 	spec := ReadSpec{Revision: c.To, Compacted: c.To, DigestKey: r.DigestKey}
-	spec.Keyspace = func(one ledger.KeyValue) error {
-		now[one.Key] = one
+	spec.Keyspace = func(kv ledger.KeyValue) error {
+		memberKeys[kv.Key] = kv
 		return nil
 	}
 	if _, err = ReadBack(ctx, client, spec); err != nil {
 		return best, err
 	}
-	most := -1
+	bestMatches := -1
 	for i, source := range sources {
 		if source.RestorePoint >= c.First {
 			continue
 		}
-		keyspace, unchanged := filepath.Join(dir, fmt.Sprintf("keyspace-%d", i)), 0
-		if _, err := offline.Extract(ctx, r.Worker, source, offline.Extraction{
-			DigestKey: r.DigestKey, History: filepath.Join(dir, fmt.Sprintf("history-%d", i)), Keyspace: keyspace,
-		}); err != nil {
+		extraction := offline.Extraction{
+			DigestKey: r.DigestKey,
+			History:   filepath.Join(dir, fmt.Sprintf("history-%d", i)),
+			Keyspace:  filepath.Join(dir, fmt.Sprintf("keyspace-%d", i)),
+		}
+		if _, err := offline.Extract(ctx, r.Worker, source, extraction); err != nil {
 			return best, err
 		}
-		for old, err := range ledger.ReadPairs(artifacts.Opener(keyspace)) {
+		matches := 0
+		for kv, err := range ledger.ReadPairs(artifacts.Opener(extraction.Keyspace)) {
 			if err != nil {
 				return best, err
 			}
-			if now[old.Key] == old {
-				unchanged++
+			if memberKeys[kv.Key] == kv {
+				matches++
 			}
 		}
-		if unchanged > most {
-			best, most = source, unchanged
+		if matches > bestMatches {
+			best = source
+			bestMatches = matches
 		}
 	}
 	return best, nil

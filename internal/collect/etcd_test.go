@@ -11,24 +11,33 @@ import (
 
 func TestMain(m *testing.M) { loadtest.Main(m) }
 
-// view is what ReadBack shows.
-type view struct {
+// memberData is the result of ReadBack, together with the records and keys that it read.
+type memberData struct {
 	Readback
 	records []ledger.Record
-	pairs   []ledger.KeyValue
+	keys    []ledger.KeyValue
 }
 
-// readBack makes the later write, too.
-func readBack(ctx context.Context, client *clientv3.Client, revision, compacted int64) (view, error) {
-	var v view
+// readBack writes a marker key and then reads the member's history and keyspace.
+func readBack(ctx context.Context, client *clientv3.Client, revision, compacted int64) (memberData, error) {
+	var v memberData
 	if _, err := client.Put(ctx, "later", ""); err != nil {
 		return v, err
 	}
 	var err error
 	v.Readback, err = ReadBack(ctx, client, ReadSpec{
-		Revision: revision, Compacted: compacted, DigestKey: digestKey(), Later: "later",
-		History:  func(r ledger.Record) error { v.records = append(v.records, r); return nil },
-		Keyspace: func(p ledger.KeyValue) error { v.pairs = append(v.pairs, p); return nil },
+		Revision:  revision,
+		Compacted: compacted,
+		DigestKey: digestKey(),
+		MarkerKey: "later",
+		History: func(r ledger.Record) error {
+			v.records = append(v.records, r)
+			return nil
+		},
+		Keyspace: func(kv ledger.KeyValue) error {
+			v.keys = append(v.keys, kv)
+			return nil
+		},
 	})
 	return v, err
 }

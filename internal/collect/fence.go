@@ -12,210 +12,216 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// This file starts an old member beside a restored cluster. It must neither join that cluster nor change it.
+const (
+	// fenceWindow is how long the old member is observed while it runs next to the new cluster.
+	fenceWindow = 2 * time.Second
+	// fingerprintTimeout is how long a member of the new cluster may take to respond. It can take seconds on a busy machine.
+	fingerprintTimeout = 20 * time.Second
+	// removedExitTimeout is how long a removed member may take to exit after it starts.
+	removedExitTimeout = 15 * time.Second
+)
 
-// window is how long an old member is watched beside the new cluster.
-const window = 2 * time.Second
-
-// FenceCheck starts an old member on its old data beside the complete new cluster, without a network name.
+// FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
+// neither join the new cluster nor change it. It is started without a network name.
 type FenceCheck struct {
 	Site    harness.Site
 	Old     *harness.Cluster
-	Member  *harness.Member // of the old cluster
-	Disk    harness.Disk    // with its old data
+	Member  *harness.Member // the member of Old to restart
+	Disk    harness.Disk    // holds Member's old data
 	New     *harness.Cluster
-	Version string        // of the etcd that both run, which members tell their peers
-	Within  time.Duration // bounds the start of the old member
-	// Ending is how many leases of the new cluster may end meanwhile. Each end that deletes keys makes a revision.
+	Version string        // etcd version of both clusters, which is sent in peer requests
+	Within  time.Duration // timeout for starting the old member
+	// Ending is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a revision.
 	Ending int64
-	// Removed is set if the member was removed from a cluster that goes on under its old ID.
+	// Removed indicates that Member was removed from a cluster that continues under its old ID.
 	Removed bool
 }
 
-// Observe observes both. The old member is killed before Observe returns it; it is nil if it did not start.
-func (t FenceCheck) Observe(ctx context.Context) (returned *harness.Member, seen *verify.Fence, err error) {
-	before := lookAtAll(ctx, t.New, nil)
-	if returned, err = t.Member.Return(ctx, t.Site, t.Disk); err != nil {
+// Observe runs the check. It returns the restarted old member, which is stopped by then, and the evidence. The member is nil if it could
+// not be started.
+func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fence *verify.Fence, err error) {
+	before := fingerprintCluster(ctx, c.New, nil)
+	if oldMember, err = c.Member.Return(ctx, c.Site, c.Disk); err != nil {
 		return nil, nil, err
 	}
-	seen = &verify.Fence{OldMember: t.Member.Name(), Removed: t.Removed, SetAside: t.Disk != t.Member.Disk()}
-	if t.Removed {
-		err = watchRemoved(ctx, returned, seen)
+	fence = &verify.Fence{OldMember: c.Member.Name(), Removed: c.Removed, SetAside: c.Disk != c.Member.Disk()}
+	if c.Removed {
+		err = observeRemovedMember(ctx, oldMember, fence)
 	} else {
-		defer func() { err = errors.Join(err, kill(ctx, returned)) }()
-		err = t.watchOld(ctx, returned, seen)
+		defer func() { err = errors.Join(err, kill(ctx, oldMember)) }()
+		err = c.observeOldMember(ctx, oldMember, fence)
 	}
 	if err != nil {
-		return returned, nil, err
+		return oldMember, nil, err
 	}
-	after := lookAtAll(ctx, t.New, before)
-	for i, m := range t.New.Members() {
-		change := before[i].changeTo(after[i], t.Ending)
-		seen.Answers = append(seen.Answers, verify.FenceAnswer{Member: m.Name(), Unchanged: change == "", Change: change})
-		if !t.Removed {
-			t.askBoth(ctx, m, &seen.Answers[i])
+	after := fingerprintCluster(ctx, c.New, before)
+	for i, m := range c.New.Members() {
+		change := describeChange(before[i], after[i], c.Ending)
+		result := verify.FenceAnswer{Member: m.Name(), Unchanged: change == "", Change: change}
+		if !c.Removed {
+			c.sendPeerRequests(ctx, m, &result)
 		}
+		fence.Answers = append(fence.Answers, result)
 	}
-	return returned, seen, nil
+	return oldMember, fence, nil
 }
 
-// kill ends the old member, also after a cancellation.
-func kill(ctx context.Context, returned *harness.Member) error {
+// kill kills the member, even if ctx is canceled.
+func kill(ctx context.Context, m *harness.Member) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
 	defer cancel()
-	_, err := returned.Kill(ctx)
+	_, err := m.Kill(ctx)
 	return err
 }
 
-// look is the state of a new member, which the old member must not change. It includes a failure to answer, because an old member that
-// takes over can end a new one.
-type look struct {
+// fingerprint summarizes the state of a new member, which the old member must not change. A failure to respond is part of that state,
+// because an old member that takes over can make a new member exit.
+type fingerprint struct {
 	reading harness.Reading
 	hash    uint32
-	failure string
+	errText string // why the member did not respond; empty if it responded
 }
 
-func (l look) String() string {
-	if l.failure != "" {
-		return "no answer (" + l.failure + ")"
+func (f fingerprint) String() string {
+	if f.errText != "" {
+		return "no response (" + f.errText + ")"
 	}
 	return fmt.Sprintf("member %s of cluster %s at revision %d with HashKV %d",
-		l.reading.Member, l.reading.Cluster, l.reading.Revision, l.hash)
+		f.reading.Member, f.reading.Cluster, f.reading.Revision, f.hash)
 }
 
-// changeTo describes how a later look differs; empty if it does not, or if only so many leases may have ended since.
-func (l look) changeTo(later look, ending int64) string {
-	same := later
-	if ended := later.reading.Revision - l.reading.Revision; ended > 0 && ended <= ending {
-		same.reading.Revision = l.reading.Revision
+// describeChange describes the difference between two fingerprints of a member. It returns "" if the member responded and nothing changed,
+// except that the revision may have advanced by up to maxNewRevisions.
+func describeChange(before, after fingerprint, maxNewRevisions int64) string {
+	expected := before
+	if added := after.reading.Revision - before.reading.Revision; added > 0 && added <= maxNewRevisions {
+		expected.reading.Revision = after.reading.Revision
 	}
-	if l == same && later.failure == "" {
+	if after == expected && after.errText == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s before, %s after", l, later)
+	return fmt.Sprintf("%s before, %s after", before, after)
 }
 
-// answersWithin is how long a member of the new cluster may take to answer. A busy machine needs seconds.
-const answersWithin = 20 * time.Second
-
-// lookAtAll looks at every member. A later look has the hash at the revision of the one before.
-func lookAtAll(ctx context.Context, newCluster *harness.Cluster, before []look) []look {
-	looks := make([]look, 0, newCluster.Size())
-	for i, m := range newCluster.Members() {
-		var seen look
-		var at int64
-		if before != nil {
-			at = before[i].reading.Revision
+// fingerprintCluster returns a fingerprint of each member. If earlier is not nil, each hash is computed at the revision of the member's
+// earlier fingerprint, so that the two can be compared.
+func fingerprintCluster(ctx context.Context, cluster *harness.Cluster, earlier []fingerprint) []fingerprint {
+	fingerprints := make([]fingerprint, cluster.Size())
+	for i, m := range cluster.Members() {
+		var hashRevision int64
+		if earlier != nil {
+			hashRevision = earlier[i].reading.Revision
 		}
-		err := await.Until(ctx, await.Condition{Name: m.Name() + " to answer", Timeout: answersWithin}, func(ctx context.Context) (err error) {
-			seen, err = lookAt(ctx, m, at)
+		condition := await.Condition{Name: m.Name() + " to respond", Timeout: fingerprintTimeout}
+		err := await.Until(ctx, condition, func(ctx context.Context) (err error) {
+			fingerprints[i], err = fingerprintMember(ctx, m, hashRevision)
 			return err
 		})
 		if err != nil {
-			seen.failure = err.Error()
+			fingerprints[i].errText = err.Error()
 		}
-		looks = append(looks, seen)
 	}
-	return looks
+	return fingerprints
 }
 
-func lookAt(ctx context.Context, m *harness.Member, at int64) (seen look, err error) {
+// fingerprintMember returns the member's fingerprint, with the hash at hashRevision, or at the current revision if hashRevision is 0.
+func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int64) (f fingerprint, err error) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {
-		return seen, err
+		return f, err
 	}
 	defer probe.Close()
-	if seen.reading, err = probe.Read(ctx, harness.Serializable); err != nil {
-		return seen, err
+	if f.reading, err = probe.Read(ctx, harness.Serializable); err != nil {
+		return f, err
 	}
-	seen.hash, _, err = probe.HashKV(ctx, cmp.Or(at, seen.reading.Revision))
-	return seen, err
+	f.hash, _, err = probe.HashKV(ctx, cmp.Or(hashRevision, f.reading.Revision))
+	return f, err
 }
 
-// watchOld waits until the old member's peer port answers, which proves that it runs, and then observes its client port. The old member of
-// a cluster of one leads itself and serves clients, so it must only have the old cluster ID.
-func (t FenceCheck) watchOld(ctx context.Context, returned *harness.Member, seen *verify.Fence) error {
-	err := await.Until(ctx, await.Condition{Name: "old " + returned.Name() + " at its peer port", Timeout: t.Within},
-		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			answer, err := returned.AskAsPeer(ctx, t.Old.ID(), t.Version)
-			seen.OldAnsweredAs = answer.As
-			return err
-		})
+// observeOldMember waits until the old member responds on its peer port, which proves that it is running, and then polls its client port
+// for fenceWindow. The member of a single-member cluster elects itself and serves clients, so it is only required to keep the old cluster
+// ID.
+func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
+	started := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.Within}
+	err := await.Until(ctx, started, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		defer cancel()
+		resp, err := m.AskAsPeer(ctx, c.Old.ID(), c.Version)
+		fence.OldAnsweredAs = resp.As
+		return err
+	})
 	if err != nil {
-		return fmt.Errorf("observe fence: %w", err)
+		return fmt.Errorf("check fencing: %w", err)
 	}
-	if seen.SizeOne = t.Old.Size() == 1; seen.SizeOne {
-		if err := returned.AwaitReady(ctx, t.Old.ID(), t.Within); err != nil {
-			return fmt.Errorf("observe fence: %w", err)
+	fence.SizeOne = c.Old.Size() == 1
+	if fence.SizeOne {
+		if err := m.AwaitReady(ctx, c.Old.ID(), c.Within); err != nil {
+			return fmt.Errorf("check fencing: %w", err)
 		}
 	}
-	probe, err := returned.Probe(ctx)
+	probe, err := m.Probe(ctx)
 	if err != nil {
-		return fmt.Errorf("observe fence: %w", err)
+		return fmt.Errorf("check fencing: %w", err)
 	}
 	defer probe.Close()
 	start := time.Now()
-	return await.Until(ctx, await.Condition{Name: "the end of the fence's window", Timeout: 10 * window},
-		func(ctx context.Context) error {
-			askOld(ctx, probe, seen)
-			if seen.Observed = time.Since(start); seen.Observed < window {
-				return fmt.Errorf("%s so far", seen.Observed)
-			}
-			return nil
-		})
+	return await.Until(ctx, await.Condition{Name: "the fencing check to finish", Timeout: 10 * fenceWindow}, func(ctx context.Context) error {
+		pollOldMember(ctx, probe, fence)
+		fence.Observed = time.Since(start)
+		if fence.Observed < fenceWindow {
+			return fmt.Errorf("observed for %s so far", fence.Observed)
+		}
+		return nil
+	})
 }
 
-// askOld notes whether the old member serves a client or knows a leader. It must not.
-func askOld(ctx context.Context, probe *harness.Probe, seen *verify.Fence) {
+// pollOldMember records whether the old member serves a read or reports a leader. A fenced member does neither.
+func pollOldMember(ctx context.Context, probe *harness.Probe, fence *verify.Fence) {
 	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
 	if _, err := probe.Read(ctx, harness.Serializable); err == nil || errors.Is(err, harness.ErrForeignCluster) {
-		seen.OldServed = true
+		fence.OldServed = true
 	}
 	if health, err := probe.Health(ctx); err == nil && health.Leader != 0 {
-		seen.OldLed = true
+		fence.OldLed = true
 	}
 }
 
-// askBoth sends the new member a peer request under the old cluster ID and, as a control, one under the new. Without an answer the status
-// is 0.
-func (t FenceCheck) askBoth(ctx context.Context, m *harness.Member, answer *verify.FenceAnswer) {
+// sendPeerRequests sends peer requests to a new member, with the old cluster ID and, as a control, with the new ID. It stores the HTTP
+// status codes in result. The status of a request that gets no response remains 0.
+func (c FenceCheck) sendPeerRequests(ctx context.Context, m *harness.Member, result *verify.FenceAnswer) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	if toOld, err := m.AskAsPeer(ctx, t.Old.ID(), t.Version); err == nil {
-		answer.ToOldID = toOld.Status
+	if resp, err := m.AskAsPeer(ctx, c.Old.ID(), c.Version); err == nil {
+		result.ToOldID = resp.Status
 	}
-	if toNew, err := m.AskAsPeer(ctx, t.New.ID(), t.Version); err == nil {
-		answer.ToNewID = toNew.Status
+	if resp, err := m.AskAsPeer(ctx, c.New.ID(), c.Version); err == nil {
+		result.ToNewID = resp.Status
 	}
-	if toOld, err := m.StreamAsPeer(ctx, t.Old.ID(), t.Version); err == nil {
-		answer.StreamToOldID = toOld.Status
+	if resp, err := m.StreamAsPeer(ctx, c.Old.ID(), c.Version); err == nil {
+		result.StreamToOldID = resp.Status
 	}
-	if toNew, err := m.StreamAsPeer(ctx, t.New.ID(), t.Version); err == nil {
-		answer.StreamToNewID = toNew.Status
+	if resp, err := m.StreamAsPeer(ctx, c.New.ID(), c.Version); err == nil {
+		result.StreamToNewID = resp.Status
 	}
 }
 
-// removedWithin bounds how long a removed member may run until its peers reject it.
-const removedWithin = 15 * time.Second
-
-// watchRemoved waits until a removed member exits by itself, and kills it otherwise. Its peers must reject it: they answer 410 Gone to a
-// removed member (server/etcdserver/api/rafthttp/http.go).
-func watchRemoved(ctx context.Context, returned *harness.Member, seen *verify.Fence) error {
+// observeRemovedMember waits for a removed member to exit, and kills it if it does not. It is expected to exit because its peers reject it
+// with 410 Gone (server/etcdserver/api/rafthttp/http.go).
+func observeRemovedMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
 	start := time.Now()
-	waiting, cancel := context.WithTimeout(ctx, removedWithin)
+	waitCtx, cancel := context.WithTimeout(ctx, removedExitTimeout)
 	defer cancel()
-	_, err := returned.Wait(waiting)
-	seen.Observed, seen.OldEnded = time.Since(start), err == nil
-	if !seen.OldEnded {
-		if err := errors.Join(ctx.Err(), kill(ctx, returned)); err != nil {
+	_, err := m.Wait(waitCtx)
+	fence.Observed = time.Since(start)
+	fence.OldEnded = err == nil
+	if !fence.OldEnded {
+		if err := errors.Join(ctx.Err(), kill(ctx, m)); err != nil {
 			return err
 		}
 	}
-	seen.OldSaid, err = returned.Said(ctx, harness.RemovedNotice)
+	fence.OldSaid, err = m.Said(ctx, harness.RemovedNotice)
 	return err
 }

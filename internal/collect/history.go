@@ -1,84 +1,125 @@
 package collect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"os"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 )
 
-// history watches all keys from the compaction point until it receives the write of ReadSpec.Later.
+// errWatchClosed reports that the client closed a watch channel without delivering an error.
+var errWatchClosed = errors.New("the watch was closed unexpectedly")
+
+// readHistory watches all keys from the compaction revision until it receives the write of ReadSpec.MarkerKey.
 //
-// No other event proves the end of the history: before 3.4.25 and 3.5.8, etcd answers a progress request before it has sent all events
-// (etcd issue 15220), and a manipulated record can have any revision.
-func (r *reading) history(ctx context.Context) error {
+// Nothing else reliably marks the end of the history. Before 3.4.25 and 3.5.8, etcd responds to a progress request before it has sent all
+// events (etcd issue 15220), and a record that was tampered with can have any revision.
+func (r *memberReader) readHistory(ctx context.Context) error {
 	from := max(r.spec.Compacted+1, 1)
 	if r.spec.History == nil || from > r.spec.Revision {
 		return nil
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	h := hearing{reading: r}
-	// The client joins fragments, so that all events of a revision arrive together.
+	h := historyReader{memberReader: r}
+	// The client reassembles fragments, so all events of a revision arrive together.
 	for resp := range r.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithFragment()) {
-		if done, err := h.take(resp); done || err != nil {
+		if done, err := h.handleResponse(resp); done || err != nil {
 			return err
 		}
 	}
-	return h.incomplete(errors.Join(errors.New("the watch ended without a reason"), context.Cause(ctx)))
+	return h.withProgress(errors.Join(errWatchClosed, context.Cause(ctx)))
 }
 
-// hearing is the state of a watch that reads the history.
-type hearing struct {
-	*reading
-	last int64 // revision of the last record
-	sub  int64 // of the next record of that revision
+// historyReader converts the events of a watch to history records.
+type historyReader struct {
+	*memberReader
+	lastRev int64 // revision of the last record
+	nextSub int64 // sub-revision of the next record, if it also belongs to lastRev
 }
 
-// take keeps the records of a response. It returns true if the response contains the later write.
-func (h *hearing) take(resp clientv3.WatchResponse) (bool, error) {
+// handleResponse passes the records in resp to ReadSpec.History. It reports whether resp contains the write of the marker key.
+func (h *historyReader) handleResponse(resp clientv3.WatchResponse) (done bool, err error) {
 	if err := resp.Err(); err != nil {
 		if resp.CompactRevision != 0 {
 			return false, fmt.Errorf("the member has compacted up to revision %d: %w", resp.CompactRevision, err)
 		}
-		return false, h.incomplete(err)
+		return false, h.withProgress(err)
 	}
-	if err := h.sameMember(resp.Header); err != nil {
+	if err := h.checkSameMember(resp.Header); err != nil {
 		return false, err
 	}
 	for _, event := range resp.Events {
 		if event.Kv.ModRevision > h.spec.Revision {
-			if string(event.Kv.Key) == h.spec.Later {
+			if string(event.Kv.Key) == h.spec.MarkerKey {
 				return true, nil
 			}
 			continue
 		}
-		if err := h.keep(event); err != nil {
+		if err := h.handleEvent(event); err != nil {
 			return false, err
 		}
 	}
 	return false, nil
 }
 
-func (h *hearing) keep(event *clientv3.Event) error {
-	kv := event.Kv
-	h.result.Disordered = h.result.Disordered || kv.ModRevision < h.last
-	if kv.ModRevision != h.last {
-		h.last, h.sub = kv.ModRevision, 0
+func (h *historyReader) handleEvent(event *clientv3.Event) error {
+	record := ledger.RecordOf(event.Kv, event.Type == clientv3.EventTypeDelete, h.digest)
+	if record.Rev < h.lastRev {
+		h.result.OutOfOrder = true
 	}
-	record := ledger.RecordOf(kv, event.Type == clientv3.EventTypeDelete, h.digest)
-	record.Sub = h.sub
+	if record.Rev != h.lastRev {
+		h.lastRev = record.Rev
+		h.nextSub = 0
+	}
+	record.Sub = h.nextSub
 	if err := h.spec.History(record); err != nil {
-		return fmt.Errorf("keep record %d/%d: %w", record.Rev, record.Sub, err)
+		return fmt.Errorf("store record %d/%d: %w", record.Rev, record.Sub, err)
 	}
-	h.sub++
+	h.nextSub++
 	h.result.Records++
 	return nil
 }
 
-// incomplete adds the progress of the watch to an error.
-func (h *hearing) incomplete(cause error) error {
-	return fmt.Errorf("%w; %d records came, the last of revision %d", cause, h.result.Records, h.last)
+// withProgress annotates err with how much of the history was received.
+func (h *historyReader) withProgress(err error) error {
+	return fmt.Errorf("%w (records received: %d, last revision: %d)", err, h.result.Records, h.lastRev)
+}
+
+// sortHistory sorts the history file at path by revision and renumbers the sub-revisions, so that it can be compared with an intact
+// history. Temporary files go in spillDir.
+func sortHistory(path, spillDir string) (err error) {
+	spill := &ledgerfile.Spill{Dir: spillDir}
+	defer func() { err = errors.Join(err, spill.Close()) }()
+	byRevision := func(a, b ledger.Record) int { return cmp.Compare(a.Rev, b.Rev) }
+	sorted, err := ledger.Sort(ledger.ReadRecords(artifacts.Opener(path)), byRevision, spill.File)
+	if err != nil {
+		return err
+	}
+	sortedPath := path + ".sorted"
+	err = ledgerfile.Write(sortedPath, func(write func(ledger.Record) error) error {
+		previous := ledger.Record{Sub: -1}
+		for record, err := range sorted {
+			if err != nil {
+				return err
+			}
+			record.Sub = 0
+			if record.Rev == previous.Rev {
+				record.Sub = previous.Sub + 1
+			}
+			previous = record
+			if err := write(record); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return errors.Join(err, os.Rename(sortedPath, path))
 }

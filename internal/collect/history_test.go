@@ -11,18 +11,20 @@ import (
 	"google.golang.org/grpc"
 )
 
-// hastyStream is a watch on a member of etcd before 3.4.25 or 3.5.8: it tells of progress ahead of the events.
-type hastyStream struct {
+// earlyProgressStream simulates etcd before 3.4.25 and 3.5.8, which can send a progress notification ahead of pending events.
+type earlyProgressStream struct {
 	grpc.ClientStream
-	header *pb.ResponseHeader // of the response that the watch is created
-	told   bool
+	header   *pb.ResponseHeader // header of the response that confirmed the watch
+	notified bool
 }
 
 // RecvMsg implements grpc.ClientStream.
-func (s *hastyStream) RecvMsg(message any) error {
+func (s *earlyProgressStream) RecvMsg(message any) error {
 	resp := message.(*pb.WatchResponse)
-	if s.header != nil && !s.told {
-		s.told, resp.Header, resp.WatchId = true, s.header, -1 // of all watches
+	if s.header != nil && !s.notified {
+		s.notified = true
+		resp.Header = s.header
+		resp.WatchId = clientv3.InvalidWatchID // addresses all watches
 		return nil
 	}
 	err := s.ClientStream.RecvMsg(message)
@@ -32,8 +34,9 @@ func (s *hastyStream) RecvMsg(message any) error {
 	return err
 }
 
-func TestProgressAheadOfEventsEndsNoWatch(t *testing.T) {
-	ctx, m := t.Context(), loadtest.StartMember(t)
+func TestEarlyProgressNotificationIsIgnored(t *testing.T) {
+	ctx := t.Context()
+	m := loadtest.StartMember(t)
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{m.URL()},
 		DialOptions: []grpc.DialOption{grpc.WithChainStreamInterceptor(func(
@@ -41,23 +44,23 @@ func TestProgressAheadOfEventsEndsNoWatch(t *testing.T) {
 		) (grpc.ClientStream, error) {
 			stream, err := open(ctx, desc, conn, method, opts...)
 			if err == nil && method == pb.Watch_Watch_FullMethodName {
-				stream = &hastyStream{ClientStream: stream}
+				stream = &earlyProgressStream{ClientStream: stream}
 			}
 			return stream, err
 		})},
 	})
 	check(t, err)
-	defer client.Close()  //nolint:errcheck // nobody uses it any more
-	for i := range 1500 { // more than etcd sends at once
+	defer client.Close()  //nolint:errcheck // the test is over by then
+	for i := range 1500 { // more than etcd sends in one response
 		_, err := client.Put(ctx, "k", fmt.Sprint(i))
 		check(t, err)
 	}
 	if v, err := readBack(ctx, client, 1501, 0); err != nil || v.Records != 1500 {
-		t.Errorf("%d records, %v", v.Records, err)
+		t.Errorf("got %d records and error %v, want 1500 records", v.Records, err)
 	}
 	_, err = client.Compact(ctx, 1000)
 	check(t, err)
 	if gap, err := ReadGap(ctx, client, GapSpec{Watch: 900}); err != nil || gap.WatchCompacted != 1000 {
-		t.Errorf("%+v, %v", gap, err)
+		t.Errorf("got %+v, %v, want a watch canceled at compaction revision 1000", gap, err)
 	}
 }

@@ -20,8 +20,8 @@ const (
 	maxPageKeys   = 40_000
 )
 
-// keyspace passes every key at ReadSpec.Revision to ReadSpec.Keyspace.
-func (r *reading) keyspace(ctx context.Context) error {
+// readKeyspace passes every key at ReadSpec.Revision to ReadSpec.Keyspace.
+func (r *memberReader) readKeyspace(ctx context.Context) error {
 	if r.spec.Keyspace == nil {
 		return nil
 	}
@@ -35,7 +35,7 @@ func (r *reading) keyspace(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read page starting at key number %d: %w", r.result.Keys+1, err)
 		}
-		if err := r.sameMember(page.Header); err != nil {
+		if err := r.checkSameMember(page.Header); err != nil {
 			return err
 		}
 		for _, kv := range page.Kvs {

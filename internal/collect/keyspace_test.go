@@ -10,10 +10,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// manyKeys is more than a page holds.
+// manyKeys is a number of keys that spans more than one page.
 const manyKeys = 8001
 
-func startFilled(t *testing.T) *loadtest.Member {
+func startMemberWithManyKeys(t *testing.T) *loadtest.Member {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
@@ -33,30 +33,32 @@ func startFilled(t *testing.T) *loadtest.Member {
 
 func manyKey(i int) string { return fmt.Sprintf("k%05d\x00\xff", i) }
 
-func TestReadBackLosesNoKey(t *testing.T) {
-	v, err := readBack(t.Context(), startFilled(t).Dial(t), manyKeys+1, 0)
+func TestReadBackReadsAllPages(t *testing.T) {
+	v, err := readBack(t.Context(), startMemberWithManyKeys(t).Dial(t), manyKeys+1, 0)
 	check(t, err)
-	for i, p := range v.pairs {
+	for i, p := range v.keys {
 		if string(p.Key) != manyKey(i) {
-			t.Fatalf("key %d is %q", i, p.Key)
+			t.Fatalf("key %d: got %q, want %q", i, p.Key, manyKey(i))
 		}
 	}
 	if v.Keys != manyKeys || v.Records != manyKeys || v.MemberID == 0 {
-		t.Errorf("%d keys and %d records instead of %d, of member %s", v.Keys, v.Records, manyKeys, v.MemberID)
+		t.Errorf("got %d keys and %d records from member %s, want %d of each and a member ID", v.Keys, v.Records, v.MemberID, manyKeys)
 	}
 }
 
-func TestReadBackEndsWithItsReceiver(t *testing.T) {
-	full, kept := errors.New("disk full"), 0
-	_, err := ReadBack(t.Context(), startFilled(t).Dial(t), ReadSpec{
+func TestReadBackStopsOnCallbackError(t *testing.T) {
+	full := errors.New("disk full")
+	calls := 0
+	_, err := ReadBack(t.Context(), startMemberWithManyKeys(t).Dial(t), ReadSpec{
 		Revision: manyKeys + 1, DigestKey: digestKey(), Keyspace: func(ledger.KeyValue) error {
-			if kept++; kept > 20 {
+			calls++
+			if calls > 20 {
 				return full
 			}
 			return nil
 		},
 	})
-	if !errors.Is(err, full) || kept != 21 {
-		t.Errorf("after %d keys: %v", kept, err)
+	if !errors.Is(err, full) || calls != 21 {
+		t.Errorf("got %v after %d calls, want %v after 21", err, calls, full)
 	}
 }

@@ -11,13 +11,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// This file tells two histories apart that have one cluster ID.
-
-// ErrTwoLineages marks two histories under one cluster ID. etcd itself does not notice them: the IDs and the health of members are the
-// same, and no alarm is raised.
+// ErrTwoLineages indicates that two different histories exist under the same cluster ID. etcd does not detect this: the members have the
+// same IDs, report that they are healthy, and raise no alarm.
 var ErrTwoLineages = errors.New("two lineages under one cluster ID")
 
-// Lineage identifies the history of a member: the cluster ID, the last revision, and the hash of all data.
+// Lineage identifies a member's history by its cluster ID, its latest revision and the hash of its data. It distinguishes two histories
+// that have the same cluster ID.
 type Lineage struct {
 	Member    string             `json:"member"`
 	Cluster   identity.ClusterID `json:"cluster"`
@@ -26,17 +25,17 @@ type Lineage struct {
 	Compacted int64              `json:"compacted"`
 }
 
-// askLineageWithin bounds the questions to one member.
-const askLineageWithin = 5 * time.Second
+// lineageTimeout is the timeout for reading one member's lineage.
+const lineageTimeout = 5 * time.Second
 
-// LineageOf asks the member for its lineage.
+// LineageOf returns the member's current lineage.
 func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
-	return upTo(ctx, m, math.MaxInt64)
+	return lineageAt(ctx, m, math.MaxInt64)
 }
 
-// upTo returns the lineage of the member up to this revision, or up to its last one if that is lower.
-func upTo(ctx context.Context, m *harness.Member, revision int64) (l Lineage, err error) {
-	ctx, cancel := context.WithTimeout(ctx, askLineageWithin)
+// lineageAt returns the member's lineage at the given revision, or at its latest revision if that is lower.
+func lineageAt(ctx context.Context, m *harness.Member, revision int64) (l Lineage, err error) {
+	ctx, cancel := context.WithTimeout(ctx, lineageTimeout)
 	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -44,34 +43,36 @@ func upTo(ctx context.Context, m *harness.Member, revision int64) (l Lineage, er
 	}
 	defer probe.Close()
 	read, err := probe.Read(ctx, harness.Serializable)
-	if err == nil {
-		l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
-		l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
+	if err != nil {
+		return l, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
 	}
+	l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
+	l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
 	if err != nil {
 		return l, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
 	}
 	return l, nil
 }
 
-// Continues returns nil if the member holds the same history as before or a continuation of it. The error wraps ErrTwoLineages if, under
-// the same cluster ID, the history is shorter or has another hash at the old revision. After a compaction in between, the hashes cannot be
-// compared, which is another error.
+// Continues returns nil if the member's history is the same as l or extends it. If the member has the same cluster ID but a shorter
+// history, or a different hash at l.Revision, the error wraps ErrTwoLineages. Continues returns a different error if the cluster IDs
+// differ, or if the member has been compacted since l was read, because the hashes are then not comparable.
 func (l Lineage) Continues(ctx context.Context, m *harness.Member) error {
-	switch now, err := upTo(ctx, m, l.Revision); {
-	case now.Cluster != 0 && now.Cluster != l.Cluster:
-		return fmt.Errorf("compare lineages: %s is of cluster %s, %s was of %s", m.Name(), now.Cluster, l.Member, l.Cluster)
+	current, err := lineageAt(ctx, m, l.Revision)
+	switch {
+	case current.Cluster != 0 && current.Cluster != l.Cluster:
+		return fmt.Errorf("compare lineages: %s belongs to cluster %s, but %s belonged to cluster %s", m.Name(), current.Cluster, l.Member, l.Cluster)
 	case err != nil:
 		return err
-	case now.Revision < l.Revision:
-		return fmt.Errorf("compare lineages: %w %s: %s is at revision %d, %s was at %d before",
-			ErrTwoLineages, l.Cluster, m.Name(), now.Revision, l.Member, l.Revision)
-	case now.Compacted != l.Compacted:
-		return fmt.Errorf("compare lineages: %s is compacted at %d, %s was at %d, so their hashes cannot be compared",
-			m.Name(), now.Compacted, l.Member, l.Compacted)
-	case now.HashKV != l.HashKV:
-		return fmt.Errorf("compare lineages: %w %s: at revision %d %s has HashKV %d, %s had %d",
-			ErrTwoLineages, l.Cluster, l.Revision, m.Name(), now.HashKV, l.Member, l.HashKV)
+	case current.Revision < l.Revision:
+		return fmt.Errorf("compare lineages: %w %s: %s is at revision %d, but %s had already reached %d",
+			ErrTwoLineages, l.Cluster, m.Name(), current.Revision, l.Member, l.Revision)
+	case current.Compacted != l.Compacted:
+		return fmt.Errorf("compare lineages: the hashes are not comparable because %s is compacted at revision %d and %s was compacted at %d",
+			m.Name(), current.Compacted, l.Member, l.Compacted)
+	case current.HashKV != l.HashKV:
+		return fmt.Errorf("compare lineages: %w %s: at revision %d, %s has HashKV %d, but %s had %d",
+			ErrTwoLineages, l.Cluster, l.Revision, m.Name(), current.HashKV, l.Member, l.HashKV)
 	}
 	return nil
 }

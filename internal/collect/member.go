@@ -11,126 +11,139 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
-// ReadSpec says what to read from a member.
+// ErrBehind is returned by ReadBack if the member has not reached the requested revision.
+var ErrBehind = errors.New("the member has not reached the revision")
+
+// ReadSpec specifies the data that ReadBack reads from a member.
 type ReadSpec struct {
-	// Revision is the last revision of the history, and the revision of the keyspace and of HashKV; at least 1.
+	// Revision is the revision at which the history ends and at which the keyspace and HashKV are read. It must be at least 1.
 	Revision int64
-	// Compacted is the compaction point: the history begins at the revision after it. 0 or less for none.
+	// Compacted is the compaction revision, or 0 or less if there is none. The history starts at the next revision.
 	Compacted int64
-	// DigestKey is the key of the values' digests, see ledger.Digest.
+	// DigestKey is the key for value digests; see ledger.Digest.
 	DigestKey []byte
-	// History receives every record from Compacted+1 to Revision, including tombstones, sorted by Rev, then Sub. Keyspace receives every
-	// key at Revision, sorted. If one returns an error, ReadBack returns it, wrapped. If one is nil, that part is not read. Read the
-	// history only of small stores: for every thousand revisions that it sends, etcd reads the whole remaining history
+	// History is called for every record from Compacted+1 to Revision, including tombstones, ordered by Rev and then Sub. If it is nil, the
+	// history is not read. If it returns an error, ReadBack stops and returns that error, wrapped.
+	//
+	// Only read the history of small databases: for every 1,000 revisions that it sends, etcd reads the entire remaining history
 	// (server/storage/mvcc/watchable_store.go, syncWatchers).
-	History  func(ledger.Record) error
+	History func(ledger.Record) error
+	// Keyspace is called for every key at Revision, in ascending order. If it is nil, the keyspace is not read. Errors are handled as for
+	// History.
 	Keyspace func(ledger.KeyValue) error
-	// Later is a key that the caller has put after Revision. Its event proves the end of the history. It is required only with History.
-	Later string
+	// MarkerKey is a key that the caller has written after Revision. Its watch event marks the end of the history. It is required if History
+	// is set.
+	MarkerKey string
 }
 
 // Readback is the result of ReadBack.
 type Readback struct {
-	Records   int64 // given to History
-	Keys      int64 // given to Keyspace
+	Records   int64 // number of records passed to ReadSpec.History
+	Keys      int64 // number of keys passed to ReadSpec.Keyspace
 	HashKV    uint32
-	HashFrom  int64 // the compaction revision above which HashKV was computed; -1 for none
+	HashFrom  int64 // compaction revision above which HashKV was computed; -1 if there is none
 	MemberID  identity.MemberID
 	ClusterID identity.ClusterID
-	// Disordered is set if a record came after one with a higher revision. This happens only with damaged data. The history must then be
-	// sorted before it can be compared.
-	Disordered bool
-	// Revision is the revision of the member after the read; it can be above ReadSpec.Revision.
+	// OutOfOrder reports whether a record arrived after a record with a higher revision, which only happens with corrupt data. Such a
+	// history must be sorted before it is compared.
+	OutOfOrder bool
+	// Revision is the member's revision after the read. It can be higher than ReadSpec.Revision.
 	Revision int64
 }
 
-// ReadBack reads one member: its history by a watch, its keys by serializable ranges, and its HashKV. No request needs another member, so
-// it also reads a member without a leader or with diverged data.
+// ReadBack reads one member's history with a watch, its keys with serializable range requests, and its HashKV. None of these requests
+// involves another member, so ReadBack also works on a member that has no leader or whose data has diverged.
 //
-// The client must have exactly one endpoint. It is an error if another member answers there, or if the member has compacted the requested
-// revisions. If the member has not reached the revision or lacks the later write, the error wraps ErrBehind, and the Readback has its IDs
-// and revision.
+// The client must have exactly one endpoint. ReadBack fails if a different member starts responding at that endpoint, or if the requested
+// revisions have been compacted. If the member has not reached the revision or has not applied the write of the marker key, the error wraps
+// ErrBehind and the result contains the member's IDs and revision.
 func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Readback, error) {
-	r := reading{client: client, spec: spec, digest: ledger.Digester(spec.DigestKey)}
-	if err := r.all(ctx); err != nil {
+	r := memberReader{client: client, spec: spec, digest: ledger.Digester(spec.DigestKey)}
+	if err := r.read(ctx); err != nil {
 		return r.result, fmt.Errorf("read back at revision %d: %w", spec.Revision, err)
 	}
 	return r.result, nil
 }
 
-type reading struct {
+// memberReader holds the state of one call to ReadBack.
+type memberReader struct {
 	client *clientv3.Client
 	spec   ReadSpec
 	digest func([]byte) string
 	result Readback
 }
 
-func (r *reading) all(ctx context.Context) error {
+func (r *memberReader) read(ctx context.Context) error {
 	if n := len(r.client.Endpoints()); n != 1 {
-		return fmt.Errorf("the client knows %d endpoints instead of one", n)
+		return fmt.Errorf("the client must have exactly one endpoint, but has %d", n)
 	}
 	if r.spec.Revision < 1 {
-		return errors.New("an etcd store has no revision below 1")
+		return errors.New("the revision must be at least 1")
 	}
-	if err := r.present(ctx); err != nil {
+	if err := r.checkCaughtUp(ctx); err != nil {
 		return err
 	}
-	if err := r.history(ctx); err != nil {
+	if err := r.readHistory(ctx); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
-	if err := r.keyspace(ctx); err != nil {
+	if err := r.readKeyspace(ctx); err != nil {
 		return fmt.Errorf("keyspace: %w", err)
 	}
-	if err := r.hash(ctx); err != nil {
+	if err := r.readHash(ctx); err != nil {
 		return fmt.Errorf("hash: %w", err)
 	}
 	return nil
 }
 
-// ErrBehind means that a member has not reached the requested revision.
-var ErrBehind = errors.New("the member has not reached the revision")
-
-// present makes sure that the member has reached the revision: a watch that begins in its future waits for it to come.
-func (r *reading) present(ctx context.Context) error {
-	resp, err := r.client.Get(ctx, cmp.Or(r.spec.Later, "\x00"), clientv3.WithSerializable())
+// checkCaughtUp returns ErrBehind if the member lacks the revision or the marker key. Without this check, the history watch would block
+// until they arrive.
+func (r *memberReader) checkCaughtUp(ctx context.Context) error {
+	resp, err := r.client.Get(ctx, cmp.Or(r.spec.MarkerKey, keypage.FirstKey), clientv3.WithSerializable())
 	if err != nil {
-		return fmt.Errorf("ask how far the member is: %w", err)
+		return fmt.Errorf("get current revision: %w", err)
 	}
-	if err := r.sameMember(resp.Header); err != nil {
+	if err := r.checkSameMember(resp.Header); err != nil {
 		return err
 	}
-	if r.result.Revision = resp.Header.GetRevision(); r.result.Revision < r.spec.Revision {
-		return fmt.Errorf("%w: it is at %d", ErrBehind, r.result.Revision)
+	r.result.Revision = resp.Header.GetRevision()
+	if r.result.Revision < r.spec.Revision {
+		return fmt.Errorf("%w (current revision %d)", ErrBehind, r.result.Revision)
 	}
-	if r.spec.History != nil && (len(resp.Kvs) == 0 || resp.Kvs[0].ModRevision <= r.spec.Revision) {
-		return fmt.Errorf("%w: it is at %d and shows no later write of %q", ErrBehind, r.result.Revision, r.spec.Later)
+	hasMarker := len(resp.Kvs) > 0 && resp.Kvs[0].ModRevision > r.spec.Revision
+	if r.spec.History != nil && !hasMarker {
+		return fmt.Errorf("%w (current revision %d, but the later write of %q is missing)", ErrBehind, r.result.Revision, r.spec.MarkerKey)
 	}
 	return nil
 }
 
-func (r *reading) hash(ctx context.Context) error {
+func (r *memberReader) readHash(ctx context.Context) error {
 	resp, err := r.client.HashKV(ctx, r.client.Endpoints()[0], r.spec.Revision)
 	if err != nil {
 		return err
 	}
-	if err := r.sameMember(resp.Header); err != nil {
+	if err := r.checkSameMember(resp.Header); err != nil {
 		return err
 	}
-	r.result.HashKV, r.result.HashFrom = resp.Hash, resp.CompactRevision
+	r.result.HashKV = resp.Hash
+	r.result.HashFrom = resp.CompactRevision
 	r.result.Revision = resp.Header.GetRevision()
 	return nil
 }
 
-// sameMember returns an error if the IDs differ from those of the first response, because the address of a stopped member can be reused.
-func (r *reading) sameMember(header *pb.ResponseHeader) error {
-	member, cluster := identity.MemberID(header.GetMemberId()), identity.ClusterID(header.GetClusterId())
+// checkSameMember records the member and cluster IDs of the first response, and returns an error if a later response has different IDs.
+// That can happen because the address of a stopped member can be reused.
+func (r *memberReader) checkSameMember(header *pb.ResponseHeader) error {
+	member := identity.MemberID(header.GetMemberId())
+	cluster := identity.ClusterID(header.GetClusterId())
 	if r.result.MemberID == 0 {
-		r.result.MemberID, r.result.ClusterID = member, cluster
+		r.result.MemberID = member
+		r.result.ClusterID = cluster
 	}
 	if member != r.result.MemberID || cluster != r.result.ClusterID {
-		return fmt.Errorf("member %s of cluster %s answers in the place of %s of %s",
+		return fmt.Errorf("member %s of cluster %s responded instead of member %s of cluster %s",
 			member, cluster, r.result.MemberID, r.result.ClusterID)
 	}
 	return nil

@@ -7,31 +7,39 @@ import (
 	"fmt"
 	"slices"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
-	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// ReadState reads the state of a running member beside its keys, and calls leases for each lease, sorted by ID. It changes no key and no
-// revision. If authentication is enabled, the client must be root.
+// leaseConcurrency is the number of leases that are read concurrently.
+const leaseConcurrency = 16
+
+// ReadState reads a running member's state other than its keys: storage version, member list, alarms, users, roles and leases. It calls
+// onLease for each lease, in ID order. It does not change any key or the revision. If authentication is enabled, the client must be logged
+// in as root.
 //
-// The cluster must have a leader. The member itself answers for its member list and the IDs of the leases. It asks the leader for the
-// remaining time and the keys of a lease (server/etcdserver/v3_server.go, leaseTimeToLive), and needs a quorum for users, roles and alarms.
-func ReadState(ctx context.Context, client *clientv3.Client, leases func(ledger.Lease) error) (ledger.State, error) {
-	r := stateReading{client: client, leases: leases}
-	for _, part := range []struct {
+// The cluster must have a leader. The member serves the member list and the lease IDs locally, but it asks the leader for a lease's
+// remaining TTL and keys (server/etcdserver/v3_server.go, leaseTimeToLive), and it needs quorum for users, roles and alarms.
+func ReadState(ctx context.Context, client *clientv3.Client, onLease func(ledger.Lease) error) (ledger.State, error) {
+	r := stateReader{client: client, onLease: onLease}
+	parts := []struct {
 		name string
 		read func(context.Context) error
 	}{
-		{"status", r.readStatus}, {"members", r.readMembers}, {"alarms", r.readAlarms}, {"users and roles", r.readAuth},
+		{"status", r.readStatus},
+		{"members", r.readMembers},
+		{"alarms", r.readAlarms},
+		{"users and roles", r.readAuth},
 		{"leases", r.readLeases},
-	} {
+	}
+	for _, part := range parts {
 		if err := part.read(ctx); err != nil {
 			return r.state, fmt.Errorf("read %s: %w", part.name, err)
 		}
@@ -39,13 +47,14 @@ func ReadState(ctx context.Context, client *clientv3.Client, leases func(ledger.
 	return r.state, nil
 }
 
-type stateReading struct {
-	client *clientv3.Client
-	leases func(ledger.Lease) error
-	state  ledger.State
+// stateReader accumulates the result of one call to ReadState.
+type stateReader struct {
+	client  *clientv3.Client
+	onLease func(ledger.Lease) error
+	state   ledger.State
 }
 
-func (r *stateReading) readStatus(ctx context.Context) error {
+func (r *stateReader) readStatus(ctx context.Context) error {
 	resp, err := r.client.Status(ctx, r.client.Endpoints()[0])
 	if err != nil {
 		return err
@@ -57,7 +66,7 @@ func (r *stateReading) readStatus(ctx context.Context) error {
 	return nil
 }
 
-func (r *stateReading) readMembers(ctx context.Context) error {
+func (r *stateReader) readMembers(ctx context.Context) error {
 	resp, err := r.client.MemberList(ctx, clientv3.WithSerializable())
 	if err != nil {
 		return err
@@ -65,14 +74,17 @@ func (r *stateReading) readMembers(ctx context.Context) error {
 	r.state.Members = []ledger.MemberSeat{}
 	for _, m := range resp.Members {
 		r.state.Members = append(r.state.Members, ledger.MemberSeat{
-			ID: identity.MemberID(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, Learner: m.IsLearner,
+			ID:       identity.MemberID(m.ID),
+			Name:     m.Name,
+			PeerURLs: m.PeerURLs,
+			Learner:  m.IsLearner,
 		})
 	}
 	slices.SortFunc(r.state.Members, func(a, b ledger.MemberSeat) int { return cmp.Compare(a.ID, b.ID) })
 	return nil
 }
 
-func (r *stateReading) readAlarms(ctx context.Context) error {
+func (r *stateReader) readAlarms(ctx context.Context) error {
 	resp, err := r.client.AlarmList(ctx)
 	if err != nil {
 		return err
@@ -81,7 +93,7 @@ func (r *stateReading) readAlarms(ctx context.Context) error {
 	return nil
 }
 
-// Alarms converts alarms of etcd to those of the ledger, sorted.
+// Alarms converts etcd's alarms to ledger alarms and sorts them.
 func Alarms(list []*pb.AlarmMember) []ledger.Alarm {
 	var alarms []ledger.Alarm
 	for _, a := range list {
@@ -91,7 +103,7 @@ func Alarms(list []*pb.AlarmMember) []ledger.Alarm {
 	return alarms
 }
 
-func (r *stateReading) readAuth(ctx context.Context) error {
+func (r *stateReader) readAuth(ctx context.Context) error {
 	auth := &r.state.Auth
 	var err error
 	if auth.Enabled, auth.Revision, err = AuthStatus(ctx, r.client); err != nil {
@@ -101,7 +113,7 @@ func (r *stateReading) readAuth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range r.bounded(users.Users) {
+	for _, name := range r.limitNames(users.Users) {
 		user, err := r.client.UserGet(ctx, name)
 		if err != nil {
 			return fmt.Errorf("user %q: %w", name, err)
@@ -113,18 +125,20 @@ func (r *stateReading) readAuth(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, name := range r.bounded(roles.Roles) {
+	for _, name := range r.limitNames(roles.Roles) {
 		role, err := r.client.RoleGet(ctx, name)
 		if err != nil {
 			return fmt.Errorf("role %q: %w", name, err)
 		}
-		auth.Roles = append(auth.Roles, roleOf(name, role))
+		auth.Roles = append(auth.Roles, convertRole(name, role))
 	}
 	return nil
 }
 
-// AuthStatus returns whether authentication is enabled, and the auth revision. etcd 3.4 has no request for them: the revision is then 0,
-// and a login shows the status, because it fails with ErrAuthNotEnabled while authentication is disabled (auth/store.go, CheckPassword).
+// AuthStatus returns whether authentication is enabled, and the auth revision.
+//
+// etcd 3.4 has no AuthStatus RPC. There, the revision is 0 and the status is derived from a login attempt, which fails with
+// ErrAuthNotEnabled if authentication is disabled (auth/store.go, CheckPassword).
 func AuthStatus(ctx context.Context, client *clientv3.Client) (enabled bool, revision uint64, err error) {
 	resp, err := client.AuthStatus(ctx)
 	switch {
@@ -133,7 +147,8 @@ func AuthStatus(ctx context.Context, client *clientv3.Client) (enabled bool, rev
 	case status.Code(err) != codes.Unimplemented:
 		return false, 0, err
 	}
-	switch _, err = client.Authenticate(ctx, "", ""); {
+	_, err = client.Authenticate(ctx, "", "")
+	switch {
 	case errors.Is(err, rpctypes.ErrAuthNotEnabled):
 		return false, 0, nil
 	case errors.Is(err, rpctypes.ErrAuthFailed):
@@ -142,8 +157,8 @@ func AuthStatus(ctx context.Context, client *clientv3.Client) (enabled bool, rev
 	return false, 0, err
 }
 
-// bounded sorts the names and keeps the first MaxNames.
-func (r *stateReading) bounded(names []string) []string {
+// limitNames sorts names and returns the first ledger.MaxNames. If there are more, it marks the auth state as truncated.
+func (r *stateReader) limitNames(names []string) []string {
 	slices.Sort(names)
 	if len(names) > ledger.MaxNames {
 		r.state.Auth.Cut = true
@@ -152,47 +167,47 @@ func (r *stateReading) bounded(names []string) []string {
 	return names
 }
 
-func roleOf(name string, role *clientv3.AuthRoleGetResponse) ledger.Role {
-	out := ledger.Role{Name: name}
+// convertRole returns the role with its permissions sorted. The permissions of the root role are omitted.
+func convertRole(name string, resp *clientv3.AuthRoleGetResponse) ledger.Role {
+	role := ledger.Role{Name: name}
 	if name == ledger.RootRole {
-		return out
+		return role
 	}
-	for _, p := range role.Perm {
-		out.Permissions = append(out.Permissions, ledger.Permission{
-			Type: p.PermType.String(), Key: ledger.Key(p.Key), End: ledger.Key(p.RangeEnd),
+	for _, p := range resp.Perm {
+		role.Permissions = append(role.Permissions, ledger.Permission{
+			Type: p.PermType.String(),
+			Key:  ledger.Key(p.Key),
+			End:  ledger.Key(p.RangeEnd),
 		})
 	}
-	slices.SortFunc(out.Permissions, ledger.Permission.Compare)
-	return out
+	slices.SortFunc(role.Permissions, ledger.Permission.Compare)
+	return role
 }
 
-// leasesAtOnce is the number of leases that are read concurrently.
-const leasesAtOnce = 16
-
-// readLeases reads all IDs, and then each lease. It skips leases that expire in between.
-func (r *stateReading) readLeases(ctx context.Context) error {
+// readLeases lists the lease IDs and then reads each lease. It skips leases that expire in between.
+func (r *stateReader) readLeases(ctx context.Context) error {
 	list, err := r.client.Leases(ctx)
 	if err != nil {
 		return err
 	}
 	slices.SortFunc(list.Leases, func(a, b clientv3.LeaseStatus) int { return cmp.Compare(a.ID, b.ID) })
-	for batch := range slices.Chunk(list.Leases, leasesAtOnce) {
-		found := make([]*clientv3.LeaseTimeToLiveResponse, len(batch))
-		work, workCtx := errgroup.WithContext(ctx)
+	for batch := range slices.Chunk(list.Leases, leaseConcurrency) {
+		responses := make([]*clientv3.LeaseTimeToLiveResponse, len(batch))
+		group, groupCtx := errgroup.WithContext(ctx)
 		for i, lease := range batch {
-			work.Go(func() (err error) {
-				found[i], err = r.client.TimeToLive(workCtx, lease.ID, clientv3.WithAttachedKeys())
+			group.Go(func() (err error) {
+				responses[i], err = r.client.TimeToLive(groupCtx, lease.ID, clientv3.WithAttachedKeys())
 				return err
 			})
 		}
-		if err := work.Wait(); err != nil {
+		if err := group.Wait(); err != nil {
 			return err
 		}
-		for _, lease := range found {
-			if lease.GrantedTTL == 0 { // the lease does not exist (api/v3rpc/lease.go)
+		for _, resp := range responses {
+			if resp.GrantedTTL == 0 { // the lease does not exist (api/v3rpc/lease.go)
 				continue
 			}
-			if err := r.leases(leaseOf(lease)); err != nil {
+			if err := r.onLease(convertLease(resp)); err != nil {
 				return err
 			}
 			r.state.Leases++
@@ -201,7 +216,7 @@ func (r *stateReading) readLeases(ctx context.Context) error {
 	return nil
 }
 
-func leaseOf(resp *clientv3.LeaseTimeToLiveResponse) ledger.Lease {
+func convertLease(resp *clientv3.LeaseTimeToLiveResponse) ledger.Lease {
 	lease := ledger.Lease{ID: int64(resp.ID), TTL: resp.GrantedTTL, Left: resp.TTL}
 	for _, key := range resp.Keys {
 		lease.Keys = append(lease.Keys, ledger.Key(key))

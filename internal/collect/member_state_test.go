@@ -19,15 +19,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
-	ctx, m := t.Context(), loadtest.StartMember(t)
+func TestReadState(t *testing.T) {
+	ctx := t.Context()
+	m := loadtest.StartMember(t)
 	c := m.Dial(t)
 	must := func(_ any, err error) {
 		t.Helper()
 		check(t, err)
 	}
 	var want []ledger.Lease
-	for id := int64(40); id > 0; id-- { // more than are asked for at once, and not in their order
+	for id := int64(40); id > 0; id-- { // more than leaseConcurrency, granted in descending order
 		must(pb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: 600 + id}))
 		want = append(want, ledger.Lease{ID: id, TTL: 600 + id})
 	}
@@ -46,7 +47,7 @@ func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
 	must(c.AuthEnable(ctx))
 
 	if state, err := ReadState(ctx, m.Dial(t), func(ledger.Lease) error { return nil }); err == nil {
-		t.Errorf("a stranger was told %+v", state)
+		t.Errorf("unauthenticated client: got %+v, want an error", state)
 	}
 	root, err := harness.Dial(m.URL(), harness.Access{Login: harness.Login{User: "root", Password: "secret"}})
 	check(t, err)
@@ -57,7 +58,7 @@ func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
 	var leases []ledger.Lease
 	state, err := ReadState(ctx, root, func(l ledger.Lease) error {
 		if l.Left < 0 || l.Left > l.TTL {
-			return fmt.Errorf("lease %+v", l)
+			return fmt.Errorf("lease %+v has a remaining TTL out of range", l)
 		}
 		l.Left = 0
 		leases = append(leases, l)
@@ -85,9 +86,10 @@ func TestAMemberTellsWhatItHoldsBesideKeys(t *testing.T) {
 	}
 }
 
-// TestEtcd34TellsWhetherAuthIsOn hides the call that etcd 3.4 does not have.
-func TestEtcd34TellsWhetherAuthIsOn(t *testing.T) {
-	ctx, m := t.Context(), loadtest.StartMember(t)
+// TestAuthStatusOnEtcd34 simulates etcd 3.4 by rejecting the AuthStatus RPC as unimplemented.
+func TestAuthStatusOnEtcd34(t *testing.T) {
+	ctx := t.Context()
+	m := loadtest.StartMember(t)
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints: []string{m.URL()},
 		DialOptions: []grpc.DialOption{grpc.WithChainUnaryInterceptor(func(
@@ -104,10 +106,13 @@ func TestEtcd34TellsWhetherAuthIsOn(t *testing.T) {
 	expect := func(want bool) {
 		t.Helper()
 		if on, revision, err := AuthStatus(ctx, client); on != want || revision != 0 || err != nil {
-			t.Errorf("got %t, revision %d, %v", on, revision, err)
+			t.Errorf("got %t, revision %d, %v, want %t and revision 0", on, revision, err, want)
 		}
 	}
-	must := func(_ any, err error) { t.Helper(); check(t, err) }
+	must := func(_ any, err error) {
+		t.Helper()
+		check(t, err)
+	}
 	expect(false)
 	must(client.UserAdd(ctx, "root", "secret"))
 	must(client.UserGrantRole(ctx, "root", "root"))

@@ -21,35 +21,38 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-func TestReadBackLeavesOutWhatNobodyReceives(t *testing.T) {
+func TestReadBackSkipsPartsWithoutCallback(t *testing.T) {
 	ctx := t.Context()
 	client := loadtest.StartMember(t).Dial(t)
 	for i := range 50 {
 		_, err := client.Put(ctx, fmt.Sprintf("k%02d", i), "v")
 		check(t, err)
 	}
-	whole, err := readBack(ctx, client, 51, 0)
+	full, err := readBack(ctx, client, 51, 0)
 	check(t, err)
-	back, err := ReadBack(ctx, client, ReadSpec{Revision: 51, DigestKey: digestKey()})
+	result, err := ReadBack(ctx, client, ReadSpec{Revision: 51, DigestKey: digestKey()})
 	check(t, err)
-	if back.Records+back.Keys != 0 || back.HashKV != whole.HashKV || back.Revision != 52 {
-		t.Errorf("%+v", back)
+	if result.Records+result.Keys != 0 || result.HashKV != full.HashKV || result.Revision != 52 {
+		t.Errorf("got %+v, want no records or keys, hash %d and revision 52", result, full.HashKV)
 	}
 	var keys []ledger.KeyValue
 	_, err = ReadBack(ctx, client, ReadSpec{Revision: 51, DigestKey: digestKey(), Keyspace: func(p ledger.KeyValue) error {
 		keys = append(keys, p)
 		return nil
 	}})
-	if err != nil || !reflect.DeepEqual(keys, whole.pairs) {
-		t.Errorf("%d keys, %v", len(keys), err)
+	if err != nil || !reflect.DeepEqual(keys, full.keys) {
+		t.Errorf("got %d keys and error %v, want the %d keys of a full read", len(keys), err, len(full.keys))
 	}
 }
 
-func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
+func TestReadBackReturnsRecordsKeysAndHash(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
-	must := func(_ any, err error) { t.Helper(); check(t, err) }
+	must := func(_ any, err error) {
+		t.Helper()
+		check(t, err)
+	}
 	must(client.Grant(ctx, 3600))
 	must(pb.NewLeaseClient(client.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: 77, TTL: 3600}))
 	must(client.Put(ctx, "b", "1"))                                                                                 // 2
@@ -71,7 +74,7 @@ func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
 	for _, row := range []struct {
 		revision, compacted int64
 		records             []ledger.Record
-		pairs               []ledger.KeyValue
+		keys                []ledger.KeyValue
 	}{
 		{1, 0, nil, nil},
 		{4, -1, records[:5], []ledger.KeyValue{
@@ -83,21 +86,21 @@ func TestReadBackShowsRecordsKeysAndHash(t *testing.T) {
 		v, err := readBack(ctx, client, row.revision, row.compacted)
 		check(t, err)
 		if !reflect.DeepEqual(v.records, row.records) {
-			t.Errorf("history to %d is %+v", row.revision, v.records)
+			t.Errorf("history up to revision %d: got %+v, want %+v", row.revision, v.records, row.records)
 		}
-		if !reflect.DeepEqual(v.pairs, row.pairs) {
-			t.Errorf("keyspace at %d is %+v", row.revision, v.pairs)
+		if !reflect.DeepEqual(v.keys, row.keys) {
+			t.Errorf("keyspace at revision %d: got %+v, want %+v", row.revision, v.keys, row.keys)
 		}
 		want, err := client.HashKV(ctx, client.Endpoints()[0], row.revision)
 		check(t, err)
 		if v.HashKV != want.Hash || v.Revision <= 6 || uint64(v.MemberID) != want.Header.MemberId ||
-			uint64(v.ClusterID) != want.Header.ClusterId || v.Records != int64(len(v.records)) || v.Keys != int64(len(v.pairs)) {
-			t.Errorf("readback at %d is %+v, HashKV %+v", row.revision, v.Readback, want)
+			uint64(v.ClusterID) != want.Header.ClusterId || v.Records != int64(len(v.records)) || v.Keys != int64(len(v.keys)) {
+			t.Errorf("revision %d: got %+v, want it to match HashKV response %+v", row.revision, v.Readback, want)
 		}
 	}
 }
 
-func TestReadBackStopsAtItsRevisionWhileWritesGoOn(t *testing.T) {
+func TestReadBackDuringWrites(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	l, err := load.Start(ctx, load.Options{
@@ -111,26 +114,26 @@ func TestReadBackStopsAtItsRevisionWhileWritesGoOn(t *testing.T) {
 	_, err = l.Stop(ctx)
 	check(t, err)
 	if last := v.records[len(v.records)-1].Rev; last != revision || v.Revision <= revision {
-		t.Errorf("the last record is of revision %d, the member at %d", last, v.Revision)
+		t.Errorf("got last record %d and member revision %d, want %d and a later revision", last, v.Revision, revision)
 	}
 	later, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
-	if !reflect.DeepEqual(v.records, later.records) || !reflect.DeepEqual(v.pairs, later.pairs) || v.HashKV != later.HashKV {
-		t.Error("two readings at one revision differ")
+	if !reflect.DeepEqual(v.records, later.records) || !reflect.DeepEqual(v.keys, later.keys) || v.HashKV != later.HashKV {
+		t.Error("two reads at the same revision differ")
 	}
-	folded := fold(v.records)
-	if len(folded) != len(v.pairs) {
-		t.Fatalf("the history leaves %d keys, the keyspace has %d", len(folded), len(v.pairs))
+	replayed := replay(v.records)
+	if len(replayed) != len(v.keys) {
+		t.Fatalf("replaying the history gives %d keys, but the keyspace has %d", len(replayed), len(v.keys))
 	}
-	for _, p := range v.pairs {
-		if folded[p.Key] != p {
-			t.Errorf("%s is %+v by history and %+v by range", p.Key, folded[p.Key], p)
+	for _, p := range v.keys {
+		if replayed[p.Key] != p {
+			t.Errorf("%s is %+v in the history, but %+v in the keyspace", p.Key, replayed[p.Key], p)
 		}
 	}
 }
 
-// fold returns the keyspace that a history leaves.
-func fold(records []ledger.Record) map[ledger.Key]ledger.KeyValue {
+// replay returns the keyspace that results from applying the records in order.
+func replay(records []ledger.Record) map[ledger.Key]ledger.KeyValue {
 	keys := make(map[ledger.Key]ledger.KeyValue)
 	for _, r := range records {
 		if r.Delete {
@@ -142,7 +145,7 @@ func fold(records []ledger.Record) map[ledger.Key]ledger.KeyValue {
 	return keys
 }
 
-func TestReadBackTellsWhyItCannotRead(t *testing.T) {
+func TestReadBackErrors(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
@@ -155,52 +158,52 @@ func TestReadBackTellsWhyItCannotRead(t *testing.T) {
 	before := goleak.IgnoreCurrent()
 
 	if _, err := readBack(ctx, client, 6, 2); !errors.Is(err, rpctypes.ErrCompacted) || !strings.Contains(err.Error(), "revision 4") {
-		t.Errorf("history below the compaction point: %v", err)
+		t.Errorf("history below the compaction revision: got %v, want ErrCompacted at revision 4", err)
 	}
 	if v, err := readBack(ctx, client, 6, 4); err != nil || v.Records != 2 {
-		t.Errorf("history from the compaction point on: %+v, %v", v, err)
+		t.Errorf("history after the compaction revision: got %+v, %v, want 2 records", v, err)
 	}
-	for revision, later := range map[int64]string{99: "later", 8: "later", 6: "never written"} { // "later" is of revision 8
+	for revision, later := range map[int64]string{99: "later", 8: "later", 6: "never written"} { // "later" was written at revision 8
 		behind, err := ReadBack(ctx, client, ReadSpec{
-			Revision: revision, Compacted: 4, Later: later, History: func(ledger.Record) error { return nil },
+			Revision: revision, Compacted: 4, MarkerKey: later, History: func(ledger.Record) error { return nil },
 		})
 		if !errors.Is(err, ErrBehind) || behind.Revision != 8 || behind.MemberID == 0 {
-			t.Errorf("a member without revision %d and then a write of %q: %+v, %v", revision, later, behind, err)
+			t.Errorf("revision %d, marker %q: got %+v, %v, want ErrBehind at revision 8", revision, later, behind, err)
 		}
 	}
 	stop := errors.New("disk full")
 	_, err = ReadBack(ctx, client, ReadSpec{
-		Revision: 6, Compacted: 4, Later: "later",
+		Revision: 6, Compacted: 4, MarkerKey: "later",
 		History:  func(ledger.Record) error { return stop },
 		Keyspace: func(ledger.KeyValue) error { return nil },
 	})
 	if !errors.Is(err, stop) {
-		t.Errorf("a receiver that fails: %v", err)
+		t.Errorf("failing callback: got %v, want %v", err, stop)
 	}
 	if _, err := readBack(ctx, client, 0, 0); err == nil {
-		t.Error("revision 0 was read")
+		t.Error("revision 0: got no error, want one")
 	}
 
 	m.Signal(t, syscall.SIGSTOP)
 	short, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
 	defer cancel()
-	for err = nil; err == nil; { // it takes a moment to freeze
+	for err = nil; err == nil; { // the signal takes a moment to arrive
 		_, err = ReadBack(short, client, ReadSpec{Revision: 6})
 	}
 	if !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("a frozen member: %v", err)
+		t.Errorf("frozen member: got %v, want a timeout", err)
 	}
 	goleak.VerifyNone(t, before)
 }
 
-func TestReadBackNoticesAnotherMember(t *testing.T) {
-	r := reading{}
+func TestReadBackRejectsDifferentMember(t *testing.T) {
+	r := memberReader{}
 	client := loadtest.StartMember(t).Dial(t)
 	resp, err := client.Get(t.Context(), "x")
 	check(t, err)
-	check(t, r.sameMember(resp.Header))
+	check(t, r.checkSameMember(resp.Header))
 	resp.Header.MemberId++
-	if err := r.sameMember(resp.Header); err == nil {
-		t.Error("an answer of another member was taken")
+	if err := r.checkSameMember(resp.Header); err == nil {
+		t.Error("response from a different member: got no error, want one")
 	}
 }

@@ -13,66 +13,75 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Origin finds the revision of the old cluster that the members in the evidence were restored to, and sets Evidence.Origin, whose Least the
-// caller has set. known is a later snapshot of the old cluster. If the members do not have the revisions of the old cluster, because they
-// were bumped or given anew, it sets Evidence.Source to what the old cluster had; otherwise the ledger says what each revision must hold.
-func (r Reader) Origin(ctx context.Context, known recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
+// Origin determines which revision of the old cluster the members in evidence were restored to, and stores the result in evidence.Origin.
+// The caller must have set evidence.Origin; its Least and Auth fields are preserved. The reference argument is a later snapshot of the old
+// cluster.
+//
+// If the restore bumped or renumbered the revisions, Origin also sets evidence.Source and stores the old cluster's data at the origin in
+// place of a backup. Otherwise, the ledger determines the expected contents of each revision.
+func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
 	dir, err := os.MkdirTemp(r.Scratch, "known-")
 	if err != nil {
 		return err
 	}
-	old, scratch := artifacts.Folder(dir), &ledgerfile.Spill{Dir: dir}
-	defer func() { err = errors.Join(err, scratch.Close(), os.RemoveAll(dir)) }()
-	history, keyspace := old.Shows(artifacts.SourceName)
-	_, err = offline.Extract(ctx, r.Worker, known, offline.Extraction{DigestKey: r.DigestKey, History: history, Keyspace: keyspace})
-	if err != nil {
+	spill := &ledgerfile.Spill{Dir: dir}
+	defer func() { err = errors.Join(err, spill.Close(), os.RemoveAll(dir)) }()
+	extracted := artifacts.Folder(dir)
+	historyPath, keyspacePath := extracted.Shows(artifacts.SourceName)
+	extraction := offline.Extraction{DigestKey: r.DigestKey, History: historyPath, Keyspace: keyspacePath}
+	if _, err := offline.Extract(ctx, r.Worker, reference, extraction); err != nil {
 		return err
 	}
-	origin, given := evidence.Origin, *evidence.Origin
+	oldHistory := extracted.History(artifacts.SourceName)
+
+	origin := evidence.Origin
+	preset := *origin
 	for _, m := range evidence.Restored {
 		if m.ReadAt == 0 {
-			continue // it never reached the revision
+			continue // the member never reached the revision, so it was not read
 		}
-		shown := verify.Shown{Keyspace: r.Folder.Keyspace(m.Name)}
+		data := verify.Shown{Keyspace: r.Folder.Keyspace(m.Name)}
 		if m.Extent == verify.Everything {
-			shown.History = r.Folder.History(m.Name)
+			data.History = r.Folder.History(m.Name)
 		}
-		if *origin, err = verify.FindOrigin(old.History(artifacts.SourceName), shown, scratch.File); err != nil {
+		if *origin, err = verify.FindOrigin(oldHistory, data, spill.File); err != nil {
 			return err
 		}
 		break
 	}
-	if origin.Least, origin.Auth = given.Least, given.Auth; !bumped && !origin.Renumbered {
+	origin.Least = preset.Least
+	origin.Auth = preset.Auth
+	if !bumped && !origin.Renumbered {
 		return nil
 	}
-	evidence.Source = &verify.Source{Kind: string(known.Kind), RestorePoint: origin.Revision, Compacted: known.Compacted}
+	evidence.Source = &verify.Source{Kind: string(reference.Kind), RestorePoint: origin.Revision, Compacted: reference.Compacted}
 	if !origin.Renumbered {
-		evidence.Source.BumpedTo = evidence.Canary.Revision - 1 // the last that the restore can own
+		evidence.Source.BumpedTo = evidence.Canary.Revision - 1 // the last revision that can come from the restore
 	}
-	return r.keepOrigin(old.History(artifacts.SourceName), origin.Revision, scratch)
+	return r.storeAsBackup(oldHistory, origin.Revision, spill)
 }
 
-// keepOrigin stores the history of the old cluster up to the revision, and its keys there, in place of a backup.
-func (r Reader) keepOrigin(history ledger.Stream[ledger.Record], revision int64, scratch *ledgerfile.Spill) error {
-	toHistory, toKeyspace := r.Folder.Shows(artifacts.SourceName)
-	if err := writeWhile(toHistory, history, func(record ledger.Record) bool { return record.Rev <= revision }); err != nil {
+// storeAsBackup writes the history up to revision, and the keyspace at that revision, to the files that normally hold a backup's contents.
+func (r Reader) storeAsBackup(history ledger.Stream[ledger.Record], revision int64, spill *ledgerfile.Spill) error {
+	historyPath, keyspacePath := r.Folder.Shows(artifacts.SourceName)
+	if err := writeWhile(historyPath, history, func(record ledger.Record) bool { return record.Rev <= revision }); err != nil {
 		return err
 	}
-	keys, err := verify.KeyspaceAt(history, revision, scratch.File)
+	keys, err := verify.KeyspaceAt(history, revision, spill.File)
 	if err != nil {
 		return err
 	}
-	return writeWhile(toKeyspace, keys, func(ledger.KeyValue) bool { return true })
+	return writeWhile(keyspacePath, keys, func(ledger.KeyValue) bool { return true })
 }
 
-// writeWhile writes a stream to a file, up to the first line that is not wanted.
-func writeWhile[T ledger.Record | ledger.KeyValue](path string, lines ledger.Stream[T], wanted func(T) bool) error {
+// writeWhile writes items to the file at path. It stops at the first item for which include returns false.
+func writeWhile[T ledger.Record | ledger.KeyValue](path string, items ledger.Stream[T], include func(T) bool) error {
 	return ledgerfile.Write(path, func(write func(T) error) error {
-		for line, err := range lines {
-			if err != nil || !wanted(line) {
+		for item, err := range items {
+			if err != nil || !include(item) {
 				return err
 			}
-			if err := write(line); err != nil {
+			if err := write(item); err != nil {
 				return err
 			}
 		}

@@ -11,49 +11,56 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Source reads the source offline, and completes its description.
-func (r Reader) Source(ctx context.Context, src recovery.Source, into *verify.Source) (recovery.Contents, error) {
+// Source extracts the contents of a backup into the run directory, and adds the backup's hash and state to evidence.
+func (r Reader) Source(ctx context.Context, src recovery.Source, evidence *verify.Source) (recovery.Contents, error) {
 	history, keyspace := r.Folder.Shows(artifacts.SourceName)
 	contents, err := offline.Extract(ctx, r.Worker, src, offline.Extraction{
-		DigestKey: r.DigestKey, History: history, Keyspace: keyspace, BumpedTo: into.BumpedTo,
-		Leases: r.Folder.LeasesOf(artifacts.SourceName), State: r.Folder.State(artifacts.SourceName),
+		DigestKey: r.DigestKey,
+		History:   history,
+		Keyspace:  keyspace,
+		BumpedTo:  evidence.BumpedTo,
+		Leases:    r.Folder.LeasesOf(artifacts.SourceName),
+		State:     r.Folder.State(artifacts.SourceName),
 	})
 	if err != nil {
 		return contents, err
 	}
-	into.HashKV, into.HashFrom = contents.HashKV, contents.CompactRevision
-	into.State = &ledger.State{}
-	return contents, artifacts.ReadJSON(r.Folder.State(artifacts.SourceName), into.State)
+	evidence.HashKV = contents.HashKV
+	evidence.HashFrom = contents.CompactRevision
+	evidence.State = &ledger.State{}
+	return contents, artifacts.ReadJSON(r.Folder.State(artifacts.SourceName), evidence.State)
 }
 
-// Base reads what the cluster holds at its present revision, and compacts it there. etcd 3.4 has no HashKV of a compacted revision.
+// Base stores the member's current leases and keys in the run directory, as the baseline for later writes, and then compacts the cluster at
+// that revision. It reads before it compacts because etcd 3.4 cannot compute HashKV at a compacted revision.
 func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, error) {
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {
 		return nil, err
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // all requests have completed by then
 	base := &verify.Base{At: time.Now()}
-	// The leases come first: one that ends meanwhile explains why its keys go.
-	err = ledgerfile.Write(r.Folder.LeasesOf(artifacts.BaseName), func(lease func(ledger.Lease) error) error {
-		_, err := ReadState(ctx, client, lease)
+	// Read the leases before the keys, so that a lease that expires in between is on record to explain its deleted keys.
+	err = ledgerfile.Write(r.Folder.LeasesOf(artifacts.BaseName), func(write func(ledger.Lease) error) error {
+		_, err := ReadState(ctx, client, write)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	newest, err := client.Get(ctx, "\x00")
+	resp, err := client.Get(ctx, keypage.FirstKey)
 	if err != nil {
 		return nil, err
 	}
-	base.Revision = newest.Header.Revision
+	base.Revision = resp.Header.Revision
 	spec := ReadSpec{Revision: base.Revision, DigestKey: r.DigestKey}
-	if _, err := r.into(ctx, client, spec, verify.Member{Name: artifacts.BaseName, Extent: verify.KeysOnly}); err != nil {
+	if _, err := r.readToFiles(ctx, client, spec, artifacts.BaseName, verify.KeysOnly); err != nil {
 		return nil, err
 	}
 	if _, err := client.Compact(ctx, base.Revision, clientv3.WithCompactPhysical()); err != nil {

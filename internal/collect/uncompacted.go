@@ -9,9 +9,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Uncompacted returns a finding for every member that answers for a revision which was compacted before the member was started again. It
-// has only a part of that history, so nothing else can be compared.
-func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64) (found []verify.Finding, err error) {
+// Uncompacted returns a finding for each member that serves a revision that was compacted before the member restarted. Such a member has
+// only part of the compacted history, so its data cannot be compared any further.
+func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64) (findings []verify.Finding, err error) {
 	for _, m := range cluster.Members() {
 		client, err := m.Dial(ctx, harness.Patient)
 		if err != nil {
@@ -19,15 +19,18 @@ func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64)
 		}
 		gap, err := ReadGap(ctx, client, GapSpec{Ranges: []int64{compacted - 1}, Watch: compacted - 1})
 		if err := errors.Join(err, client.Close()); err != nil {
-			return nil, fmt.Errorf("ask %s for a compacted revision: %w", m.Name(), err)
+			return nil, fmt.Errorf("request a compacted revision from %s: %w", m.Name(), err)
 		}
-		if len(gap.Answered) > 0 || gap.WatchCompacted == 0 {
-			found = append(found, verify.Finding{
-				Kind: verify.Uncompacted, Outcome: verify.Damaged, Member: m.Name(), Revision: compacted - 1,
-				Text: fmt.Sprintf("member %s answers for revision %d, although revision %d was compacted before the member was started again",
+		if len(gap.Served) > 0 || gap.WatchCompacted == 0 {
+			findings = append(findings, verify.Finding{
+				Kind:     verify.Uncompacted,
+				Outcome:  verify.Damaged,
+				Member:   m.Name(),
+				Revision: compacted - 1,
+				Text: fmt.Sprintf("member %s serves revision %d, although it was compacted at revision %d before it restarted",
 					m.Name(), compacted-1, compacted),
 			})
 		}
 	}
-	return found, nil
+	return findings, nil
 }

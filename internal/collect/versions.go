@@ -9,15 +9,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Versions asks each member of the cluster which etcd it runs. asked is the version that it was started as; empty if that is not known.
-// A member that does not answer is left out; other checks report it.
-func Versions(ctx context.Context, cluster *harness.Cluster, asked string) (all []verify.MemberVersion) {
+// Versions returns the etcd version that each member reports. The requested argument is the version that the members were supposed to run,
+// or "" if it is unknown. Members that do not respond are omitted, because other checks report them.
+func Versions(ctx context.Context, cluster *harness.Cluster, requested string) (versions []verify.MemberVersion) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for _, m := range cluster.Members() {
 		if health, err := m.Health(ctx); err == nil {
-			all = append(all, verify.MemberVersion{Member: m.NodeName(), Version: health.Version, Asked: strings.TrimPrefix(asked, "v")})
+			versions = append(versions, verify.MemberVersion{
+				Member:  m.NodeName(),
+				Version: health.Version,
+				Asked:   strings.TrimPrefix(requested, "v"),
+			})
 		}
 	}
-	return all
+	return versions
 }

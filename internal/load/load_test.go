@@ -95,7 +95,7 @@ func mixtureIsThere(t *testing.T, entries []ledger.Entry) {
 	}
 }
 
-func leasesAreAttached(t *testing.T, entries []ledger.Entry, v view) {
+func leasesAreAttached(t *testing.T, entries []ledger.Entry, v memberData) {
 	t.Helper()
 	granted := make(map[int64]bool)
 	for _, e := range entries {
@@ -104,7 +104,7 @@ func leasesAreAttached(t *testing.T, entries []ledger.Entry, v view) {
 		}
 	}
 	attached := 0
-	for _, p := range v.pairs {
+	for _, p := range v.keys {
 		if p.Lease == 0 {
 			continue
 		}

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// PlanOfOthers describes the members of a cluster that the drill did not restore.
+// PlanOfOthers returns a recovery plan that lists the members of an externally restored cluster. The plan has no backup.
 func PlanOfOthers(restored *harness.Cluster, layout harness.Layout) recovery.Plan {
 	plan := recovery.Plan{Route: recovery.RouteRestore, Layout: layout, ClusterID: restored.ID()}
 	for _, seat := range layout.Seats {
@@ -27,8 +27,8 @@ func PlanOfOthers(restored *harness.Cluster, layout harness.Layout) recovery.Pla
 	return plan
 }
 
-// PlanOf describes a restore that the drill did not make: its source, and the revision to which it was bumped. found is false if the
-// cluster has the data of no source; the plan then names the first.
+// PlanOf reconstructs the recovery plan of an externally restored cluster, including the backup that was restored and the revision bump. If
+// the cluster matches none of the backups, found is false and the plan contains the first backup.
 func (r Reader) PlanOf(
 	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
@@ -37,49 +37,57 @@ func (r Reader) PlanOf(
 	if err != nil {
 		return plan, false, err
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // the client is only used for reads
 	for _, source := range sources {
-		source, bump, same, err := r.restoredFrom(ctx, client, source)
+		source, bump, matches, err := r.matchBackup(ctx, client, source)
 		if err != nil {
 			return plan, false, err
 		}
-		if same || len(sources) == 1 {
-			plan.Source, plan.BumpRevision = source, bump
-			return plan, same, nil
+		if matches || len(sources) == 1 {
+			plan.Source = source
+			plan.BumpRevision = bump
+			return plan, matches, nil
 		}
 	}
-	plan.Source = sources[0] // the judge names the differences
+	plan.Source = sources[0] // the verifier reports the differences
 	return plan, false, nil
 }
 
-// restoredFrom tells by HashKV whether the member has the data of the source, and by how much its revision was bumped. If the member was
-// compacted since, so is the returned source: the hash and the history of both then begin at the same revision.
-func (r Reader) restoredFrom(
+// matchBackup uses HashKV to determine whether the member was restored from source, and by how much its revision was bumped. If the member
+// has been compacted since, the returned source has the member's compaction revision, so that the hashes and histories of both start at the
+// same revision.
+func (r Reader) matchBackup(
 	ctx context.Context, client *clientv3.Client, source recovery.Source,
-) (_ recovery.Source, bump uint64, same bool, err error) {
-	at, bumpedTo := source.RestorePoint, int64(0)
+) (_ recovery.Source, bump uint64, matches bool, err error) {
+	hashRevision := source.RestorePoint
+	var bumpedTo int64
 	hash, err := client.HashKV(ctx, client.Endpoints()[0], 0)
 	if err != nil {
 		return source, 0, false, fmt.Errorf("read hash: %w", err)
 	}
 	if hash.CompactRevision > source.RestorePoint {
-		at, bumpedTo = hash.CompactRevision, hash.CompactRevision
+		hashRevision = hash.CompactRevision
+		bumpedTo = hash.CompactRevision
 		bump = uint64(bumpedTo - source.LastRecord)
 	} else {
 		source.Compacted = max(source.Compacted, hash.CompactRevision)
 	}
-	if hash, err = client.HashKV(ctx, client.Endpoints()[0], at); err != nil {
-		return source, bump, false, nil // the member never was at this revision
+	if hash, err = client.HashKV(ctx, client.Endpoints()[0], hashRevision); err != nil {
+		return source, bump, false, nil // the member never had this revision
 	}
 	dir, err := os.MkdirTemp(r.Scratch, "compare-")
 	if err != nil {
 		return source, bump, false, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	// For a compacted revision, etcd returns the hash from before the compaction, so hash the backup from the same compaction revision.
 	compared := source
-	compared.Compacted = hash.CompactRevision // of a compacted revision etcd gives the hash that it had before the compaction
+	compared.Compacted = hash.CompactRevision
 	contents, err := offline.Extract(ctx, r.Worker, compared, offline.Extraction{
-		DigestKey: r.DigestKey, History: filepath.Join(dir, "history"), Keyspace: filepath.Join(dir, "keyspace"), BumpedTo: bumpedTo,
+		DigestKey: r.DigestKey,
+		History:   filepath.Join(dir, "history"),
+		Keyspace:  filepath.Join(dir, "keyspace"),
+		BumpedTo:  bumpedTo,
 	})
 	return source, bump, contents.HashKV == hash.Hash, err
 }
