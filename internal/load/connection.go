@@ -7,77 +7,96 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/connectivity"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// workersPerConnection is the number of workers that share a connection to a member. One connection for each worker costs a third of the
-// throughput. With a single connection, its failure would end all calls in flight.
+// workersPerConnection is the number of workers that share a connection to a member. A connection per worker would cost a third of the
+// throughput. With a single connection, one connection failure would abort all in-flight requests.
 const workersPerConnection = 8
 
 const (
-	connectAgainAfter = 100 * time.Millisecond // since the last failure
-	reachWithin       = 250 * time.Millisecond // for a connection to come up before the worker tries another member
+	// reconnectInterval is the minimum time between a failed connection attempt and the next attempt.
+	reconnectInterval = 100 * time.Millisecond
+	// connectTimeout is how long to wait for a connection to become ready before trying a different member.
+	connectTimeout = 250 * time.Millisecond
 )
 
-// address caches the endpoint of a target for all of its connections, because every query loads the container engine.
-type address struct {
+// cachedTarget caches a target's endpoint for all connections to it, because each lookup puts load on the container engine.
+type cachedTarget struct {
 	Target
 
-	mu       sync.Mutex
-	endpoint harness.Endpoint
-	err      error
-	asked    time.Time
+	mu        sync.Mutex
+	endpoint  harness.Endpoint
+	err       error
+	fetchedAt time.Time
 }
 
-// Endpoint returns the endpoint of the member, which may be outdated for up to connectAgainAfter.
-func (a *address) Endpoint(ctx context.Context) (harness.Endpoint, error) {
-	a.mu.Lock()
-	defer a.mu.Unlock()
-	if time.Since(a.asked) >= connectAgainAfter {
-		a.endpoint, a.err = a.Target.Endpoint(ctx)
-		a.asked = time.Now()
+// Endpoint returns the member's endpoint, which may be stale by up to reconnectInterval.
+func (t *cachedTarget) Endpoint(ctx context.Context) (harness.Endpoint, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if time.Since(t.fetchedAt) >= reconnectInterval {
+		t.endpoint, t.err = t.Target.Endpoint(ctx)
+		t.fetchedAt = time.Now()
 	}
-	return a.endpoint, a.err
+	return t.endpoint, t.err
 }
 
-// connection is a connection to one member.
+// connection is a lazily opened connection to one member. It follows the member if its address changes.
 type connection struct {
 	target Target
 	access harness.Access
 
-	mu     sync.Mutex
-	url    string
-	client *clientv3.Client
-	up     bool // no call has failed since it came up
-	err    error
-	failed time.Time // when err was returned
+	mu       sync.Mutex
+	url      string
+	client   *clientv3.Client
+	healthy  bool  // no request has failed since the connection became ready
+	err      error // result of the last connection attempt
+	failedAt time.Time
 }
 
-// ready returns a client whose connection is up, or an error if the member cannot be reached now.
+// newConnections returns one unopened connection per target.
+func newConnections(targets []Target, access harness.Access) []*connection {
+	connections := make([]*connection, len(targets))
+	for i, target := range targets {
+		connections[i] = &connection{target: target, access: access}
+	}
+	return connections
+}
+
+func closeAll(connections []*connection) {
+	for _, c := range connections {
+		c.close()
+	}
+}
+
+// ready returns a connected client, or an error if the member is currently unreachable. The timeout applies to the endpoint lookup.
 func (c *connection) ready(ctx context.Context, timeout time.Duration) (*clientv3.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.up || c.err != nil && time.Since(c.failed) < connectAgainAfter {
+	failedRecently := c.err != nil && time.Since(c.failedAt) < reconnectInterval
+	if c.healthy || failedRecently {
 		return c.client, c.err
 	}
-	if c.err = c.connect(ctx, timeout); c.err != nil {
-		c.failed = time.Now()
+	c.err = c.connect(ctx, timeout)
+	c.healthy = c.err == nil
+	if c.err != nil {
+		c.failedAt = time.Now()
 	}
-	c.up = c.err == nil
 	return c.client, c.err
 }
 
-// connect makes a client when it is first needed and when the member's address has changed. Calls that are still in flight at the old
-// address are then cut off.
+// connect creates a client on first use and whenever the member's address has changed. Replacing the client cancels any requests that are
+// still in flight to the old address.
 func (c *connection) connect(ctx context.Context, timeout time.Duration) error {
-	asking, cancel := context.WithTimeout(ctx, timeout)
+	lookupCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	endpoint, err := c.target.Endpoint(asking)
+	endpoint, err := c.target.Endpoint(lookupCtx)
 	if err != nil {
-		return fmt.Errorf("find address of %s: %w", c.target.Name(), err)
+		return fmt.Errorf("look up address of %s: %w", c.target.Name(), err)
 	}
 	if c.client == nil || endpoint.Client != c.url {
 		c.close()
@@ -86,18 +105,18 @@ func (c *connection) connect(ctx context.Context, timeout time.Duration) error {
 		}
 		c.url = endpoint.Client
 	}
-	if err := c.reach(ctx); err != nil {
-		return fmt.Errorf("reach %s: %w", c.target.Name(), err)
+	if err := c.waitForReady(ctx); err != nil {
+		return fmt.Errorf("connect to %s: %w", c.target.Name(), err)
 	}
 	return nil
 }
 
-// reach waits, not long, until the connection is up.
-func (c *connection) reach(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, reachWithin)
+// waitForReady waits up to connectTimeout for the gRPC connection to become ready.
+func (c *connection) waitForReady(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
 	defer cancel()
 	conn := c.client.ActiveConnection()
-	conn.Connect() // harness.Dial sets the backoff; do not call ResetConnectBackoff, which races with the balancer of gRPC
+	conn.Connect() // harness.Dial sets the backoff; do not call ResetConnectBackoff, which races with gRPC's balancer
 	for {
 		state := conn.GetState()
 		switch state {
@@ -112,17 +131,17 @@ func (c *connection) reach(ctx context.Context) error {
 	}
 }
 
-// suspect makes ready check the address and the connection again.
-func (c *connection) suspect() {
+// invalidate makes the next call to ready check the address and the connection again.
+func (c *connection) invalidate() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.up = false
+	c.healthy = false
 }
 
 // close closes the client, if there is one.
 func (c *connection) close() {
 	if c.client != nil {
-		_ = c.client.Close() // the only possible error is that it was already closed
+		_ = c.client.Close() // fails only if the client is already closed
 	}
 	c.client = nil
 }

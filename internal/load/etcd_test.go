@@ -17,19 +17,19 @@ import (
 
 func TestMain(m *testing.M) { loadtest.Main(m) }
 
-// book is a ledger in memory.
-type book struct {
+// memLedger is an in-memory ledger.
+type memLedger struct {
 	*ledger.Writer
 	buffer *bytes.Buffer
 }
 
-func newBook() book {
+func newMemLedger() memLedger {
 	var buffer bytes.Buffer
-	return book{ledger.NewWriter(&buffer), &buffer}
+	return memLedger{ledger.NewWriter(&buffer), &buffer}
 }
 
-// entries reads the ended ledger.
-func (b book) entries(t testing.TB) []ledger.Entry {
+// entries returns the entries of the finalized ledger.
+func (b memLedger) entries(t testing.TB) []ledger.Entry {
 	t.Helper()
 	var entries []ledger.Entry
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
@@ -80,9 +80,9 @@ func check(t testing.TB, err error) {
 	}
 }
 
-// explain holds a history against the entries: every revision is owned by one acknowledged entry that made exactly these
-// records. It returns the revisions that none owns.
-func explain(t *testing.T, records []ledger.Record, entries []ledger.Entry) (unowned []int64) {
+// checkHistory checks that each revision is owned by at most one acknowledged entry, whose changes match the records of that revision. It
+// returns the revisions that no entry owns.
+func checkHistory(t *testing.T, records []ledger.Record, entries []ledger.Entry) (unowned []int64) {
 	t.Helper()
 	owners := make(map[int64]ledger.Entry)
 	for _, e := range entries {
@@ -126,16 +126,16 @@ func byRevision(records []ledger.Record) map[int64][]ledger.Record {
 func sameChanges(records []ledger.Record, changes []ledger.Change) error {
 	changes = slices.DeleteFunc(slices.Clone(changes), func(c ledger.Change) bool { return c.Void })
 	if len(records) != len(changes) {
-		return fmt.Errorf("%d records, %d changes", len(records), len(changes))
+		return fmt.Errorf("got %d records, want %d", len(records), len(changes))
 	}
 	var errs []error
 	for i, r := range records {
 		c := changes[i]
 		if r.Sub != int64(i) || r.Key != c.Key || r.Delete != c.Delete || r.Digest != c.Digest || r.Lease != c.Lease {
-			errs = append(errs, fmt.Errorf("record %+v is not change %+v", r, c))
+			errs = append(errs, fmt.Errorf("record %+v does not match change %+v", r, c))
 		}
 		if !r.Delete && r.Mod != r.Rev {
-			errs = append(errs, fmt.Errorf("record %+v has another mod revision", r))
+			errs = append(errs, fmt.Errorf("record %+v has a mod revision that differs from its revision", r))
 		}
 	}
 	return errors.Join(errs...)

@@ -3,6 +3,7 @@ package load
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -10,193 +11,172 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// operation is one write that a worker proposes.
-type operation struct {
-	seq    int64
-	op     ledger.Op
-	edits  []edit // of distinct keys, because etcd rejects a transaction with duplicate keys
-	prefix string // of a delete by prefix; the edits with this prefix then delete all keys that can exist there
-	lease  int64  // of a grant or revocation
-	ttl    int64  // of a grant, in seconds
-
-	// The others are for transactions.
-	guards    []guard
-	reads     []readBetween // sorted
-	otherwise []ledger.Read // of the other branch
-	nested    bool          // in another transaction
-}
-
-// readBetween is a read before the edit with this index.
-type readBetween struct {
-	before int
-	ledger.Read
-}
-
-// edit is a put or delete of one key.
-type edit struct {
-	key      string
-	value    string
-	remove   bool
-	lease    int64
-	keep     kept
-	previous bool // ask for the previous value
-}
-
-// kept is what a put leaves as it was.
-type kept int
-
 const (
-	keepNothing kept = iota
-	keepValue
-	keepLease
+	maxLeases   = 4 // per worker, not counting its session lease
+	maxTxnEdits = 4
 )
 
-const (
-	maxLeases    = 4 // of one worker, beside the one of its session
-	maxTxnEdits  = 4
-	percentRange = 100
-)
-
-// stream generates the operations of one worker. They depend only on the seed and not on the outcome of earlier operations, so two runs
-// with the same seed have the same operations.
-type stream struct {
-	options Options
-	worker  int
-	random  *rand.Rand
-	seq     int64
-	created int     // own keys proposed so far
-	leases  []int64 // own leases proposed so far, without that of the session
-	leased  string  // own key that was last attached to one of them
-	session int64   // a lease for shared keys that ends during the load; 0 for none
+// generator generates one worker's operations. They depend only on the seed and not on the outcome of earlier operations, so two runs with
+// the same seed generate the same operations.
+//
+// Most operations use private keys, which only this worker writes. The others use the shared keys, which all workers write.
+type generator struct {
+	options      Options
+	worker       int
+	random       *rand.Rand
+	seq          int64
+	keyCount     int     // number of private keys generated so far
+	leases       []int64 // IDs of the leases generated so far, except session leases
+	leasedKey    string  // the private key most recently attached to one of leases
+	sessionLease int64   // a lease for shared keys that is revoked during the workload; 0 if there is none
 }
 
-func newStream(options Options, worker int) *stream {
-	return &stream{options: options, worker: worker, random: rand.New(rand.NewPCG(options.Seed, uint64(worker)))}
+func newGenerator(options Options, worker int) *generator {
+	return &generator{options: options, worker: worker, random: rand.New(rand.NewPCG(options.Seed, uint64(worker)))}
 }
 
-func (s *stream) next() operation {
-	s.seq++
-	if s.options.Profile == Puts {
-		return s.single(s.put(s.freshKey()))
+// next returns the worker's next operation.
+func (g *generator) next() operation {
+	g.seq++
+	if g.options.Profile == Puts {
+		return g.single(g.put(g.newKey()))
 	}
-	switch draw := s.random.IntN(percentRange); {
-	case draw < 38:
-		return s.single(s.put(s.freshKey()))
-	case draw < 52:
-		return s.single(s.put(s.ownKey()))
-	case draw < 60:
-		return s.single(s.delete())
-	case draw < 70:
-		return s.txn()
-	case draw < 92:
-		return s.shared()
-	case draw < 98 && len(s.leases) > 0:
-		return s.single(s.attached(s.put(s.freshKey())))
-	case len(s.leases) < maxLeases:
-		o := s.grant()
-		s.leases = append(s.leases, o.lease)
-		return o
+	switch percent := g.random.IntN(100); {
+	case percent < 38:
+		return g.single(g.put(g.newKey()))
+	case percent < 52:
+		return g.single(g.put(g.earlierKey()))
+	case percent < 60:
+		return g.single(g.delete())
+	case percent < 70:
+		return g.txn()
+	case percent < 92:
+		return g.sharedOperation()
+	case percent < 98 && len(g.leases) > 0:
+		return g.single(g.attachLease(g.put(g.newKey())))
+	case len(g.leases) < maxLeases:
+		op := g.grant()
+		g.leases = append(g.leases, op.lease)
+		return op
 	default:
-		return s.single(s.attached(s.put(s.ownKey())))
+		return g.single(g.attachLease(g.put(g.earlierKey())))
 	}
 }
 
-func (s *stream) single(e edit) operation {
-	op := ledger.OpPut
+// single returns an operation that consists of one edit.
+func (g *generator) single(e edit) operation {
+	kind := ledger.OpPut
 	if e.remove {
-		op = ledger.OpDelete
+		kind = ledger.OpDelete
 	}
-	return operation{seq: s.seq, op: op, edits: []edit{e}}
+	return operation{seq: g.seq, kind: kind, edits: []edit{e}}
 }
 
-// grant chooses the ID of the lease, so that it is known even if the response is lost.
-func (s *stream) grant() operation {
-	id := int64(s.random.Uint64N(1<<63-1)) + 1
-	if mark := s.options.LeaseMark; mark != 0 {
+// grant returns a lease grant. The client chooses the lease ID, so that the ID is known even if the response is lost.
+func (g *generator) grant() operation {
+	id := int64(g.random.Uint64N(math.MaxInt64)) + 1
+	if mark := g.options.LeaseMark; mark != 0 {
 		id = int64(mark)<<32 | id>>31
 	}
-	return operation{seq: s.seq, op: ledger.OpGrant, lease: id, ttl: int64(s.options.LeaseTTL / time.Second)}
+	return operation{seq: g.seq, kind: ledger.OpGrant, lease: id, ttl: int64(g.options.LeaseTTL / time.Second)}
 }
 
-func (s *stream) txn() operation {
-	o := operation{seq: s.seq, op: ledger.OpTxn}
-	for range 2 + s.random.IntN(maxTxnEdits-1) {
-		e := s.txnEdit()
-		if slices.ContainsFunc(o.edits, func(other edit) bool { return other.key == e.key }) {
-			e = s.put(s.freshKey())
+// txn returns a transaction on private keys. Some transactions have a guard that fails, and some update a leased key while preserving its
+// value or lease.
+func (g *generator) txn() operation {
+	op := operation{seq: g.seq, kind: ledger.OpTxn}
+	for range 2 + g.random.IntN(maxTxnEdits-1) {
+		e := g.txnEdit()
+		if containsKey(op.edits, e.key) {
+			e = g.put(g.newKey())
 		}
-		o.edits = append(o.edits, e)
+		op.edits = append(op.edits, e)
 	}
-	taken := slices.ContainsFunc(o.edits, func(e edit) bool { return e.key == s.leased })
-	switch draw := s.random.IntN(4); {
-	case draw == 0:
-		o.guards = []guard{never(s.ownKey())}
-	case draw == 1 && s.leased != "" && !taken:
-		e := s.put(s.leased)
-		e.keep = s.keeps()
-		o.edits[0], o.guards = e, []guard{unmodified(e.key)}
+	switch variant := g.random.IntN(4); {
+	case variant == 0:
+		op.guards = []guard{alwaysFalse(g.earlierKey())}
+	case variant == 1 && g.leasedKey != "" && !containsKey(op.edits, g.leasedKey):
+		e := g.put(g.leasedKey)
+		e.keep = g.fieldToPreserve()
+		op.edits[0] = e
+		op.guards = []guard{ifUnmodified(e.key)}
 	}
-	return o
+	return op
 }
 
-func (s *stream) keeps() kept {
-	if s.random.IntN(2) == 0 || s.options.Distinct {
+// fieldToPreserve chooses whether a put keeps the key's value or its lease. It never keeps the value if values must be unique.
+func (g *generator) fieldToPreserve() preservedField {
+	if oneIn(g.random, 2) || g.options.Distinct {
 		return keepLease
 	}
 	return keepValue
 }
 
-func (s *stream) txnEdit() edit {
-	switch s.random.IntN(8) {
+func (g *generator) txnEdit() edit {
+	switch g.random.IntN(8) {
 	case 0, 1:
-		return s.delete()
+		return g.delete()
 	case 2, 3, 4:
-		return s.put(s.ownKey())
+		return g.put(g.earlierKey())
 	case 5:
-		return s.attached(s.put(s.freshKey()))
+		return g.attachLease(g.put(g.newKey()))
 	default:
-		return s.put(s.freshKey())
+		return g.put(g.newKey())
 	}
 }
 
-func (s *stream) put(key string) edit { return edit{key: key, value: s.value()} }
+func (g *generator) put(key string) edit { return edit{key: key, value: g.value()} }
 
-// delete returns a delete, in one of eight cases of a key that never exists. The response to such a delete has the revision of another
-// write.
-func (s *stream) delete() edit {
-	if s.random.IntN(8) == 0 {
-		return edit{key: fmt.Sprintf("/w%02d/nothing", s.worker), remove: true}
+// delete returns a delete of a private key. One in eight targets a key that never exists, so that its response carries the revision of a
+// different write.
+func (g *generator) delete() edit {
+	if oneIn(g.random, 8) {
+		return edit{key: fmt.Sprintf("/w%02d/nothing", g.worker), remove: true}
 	}
-	return edit{key: s.ownKey(), remove: true}
+	return edit{key: g.earlierKey(), remove: true}
 }
 
-func (s *stream) attached(e edit) edit {
-	if len(s.leases) > 0 {
-		e.lease, s.leased = s.leases[s.random.IntN(len(s.leases))], e.key
+// attachLease attaches a put to one of the worker's leases, if it has any.
+func (g *generator) attachLease(e edit) edit {
+	if len(g.leases) > 0 {
+		e.lease = pick(g.random, g.leases...)
+		g.leasedKey = e.key
 	}
 	return e
 }
 
-func (s *stream) freshKey() string {
-	s.created++
-	return s.key(s.created)
+// newKey returns a private key that has not been used before.
+func (g *generator) newKey() string {
+	g.keyCount++
+	return g.privateKey(g.keyCount)
 }
 
-// ownKey returns an earlier key of this worker, which may not exist.
-func (s *stream) ownKey() string {
-	if s.created == 0 {
-		return s.freshKey()
+// earlierKey returns a private key that has been used before, if there is one. The key does not necessarily exist in the cluster.
+func (g *generator) earlierKey() string {
+	if g.keyCount == 0 {
+		return g.newKey()
 	}
-	return s.key(1 + s.random.IntN(s.created))
+	return g.privateKey(1 + g.random.IntN(g.keyCount))
 }
 
-func (s *stream) key(n int) string { return fmt.Sprintf("/w%02d/k%06d", s.worker, n) }
+func (g *generator) privateKey(n int) string { return fmt.Sprintf("/w%02d/k%06d", g.worker, n) }
 
-// value returns a value that begins with the worker and the sequence of the write.
-func (s *stream) value() string {
-	value := []byte(ledger.ValueHead(s.worker, s.seq))
-	for len(value) < s.options.ValueBytes {
-		value = binary.LittleEndian.AppendUint64(value, s.random.Uint64())
+// value returns a random value that starts with the worker and sequence numbers of the write.
+func (g *generator) value() string {
+	value := []byte(ledger.ValueHead(g.worker, g.seq))
+	for len(value) < g.options.ValueBytes {
+		value = binary.LittleEndian.AppendUint64(value, g.random.Uint64())
 	}
-	return string(value[:s.options.ValueBytes])
+	return string(value[:g.options.ValueBytes])
 }
+
+// containsKey reports whether one of the edits changes key.
+func containsKey(edits []edit, key string) bool {
+	return slices.ContainsFunc(edits, func(e edit) bool { return e.key == key })
+}
+
+// pick returns one of the choices at random.
+func pick[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
+
+// oneIn returns true with probability 1/n.
+func oneIn(random *rand.Rand, n int) bool { return random.IntN(n) == 0 }

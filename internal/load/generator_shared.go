@@ -1,110 +1,121 @@
 package load
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// The shared keys lie in three directories, which are also deleted as a whole. Some names begin with another name, are long, or no text.
-func directories() []string {
+// sharedDirectories returns the prefixes that group the shared keys. Range reads, watches and deletes operate on them.
+func sharedDirectories() []string {
 	return []string{ledger.SharedPrefix + "a/", ledger.SharedPrefix + "b/", ledger.SharedPrefix + "c/"}
 }
 
+// sharedKeys returns the keys that all workers write. They cover edge cases: a key that is a prefix of another, a long key, and a key that
+// is not valid text.
 func sharedKeys() []string {
 	return []string{
-		ledger.SharedPrefix + "a/1", ledger.SharedPrefix + "a/10", ledger.SharedPrefix + "a/2",
-		ledger.SharedPrefix + "b/1", ledger.SharedPrefix + "b/" + strings.Repeat("long", 40), ledger.SharedPrefix + "b/z",
-		ledger.SharedPrefix + "c/", ledger.SharedPrefix + "c/1", ledger.SharedPrefix + "c/2", ledger.SharedPrefix + "c/\xff\x00",
+		ledger.SharedPrefix + "a/1",
+		ledger.SharedPrefix + "a/10",
+		ledger.SharedPrefix + "a/2",
+		ledger.SharedPrefix + "b/1",
+		ledger.SharedPrefix + "b/" + strings.Repeat("long", 40),
+		ledger.SharedPrefix + "b/z",
+		ledger.SharedPrefix + "c/",
+		ledger.SharedPrefix + "c/1",
+		ledger.SharedPrefix + "c/2",
+		ledger.SharedPrefix + "c/\xff\x00",
 	}
 }
 
-// shared returns an operation on the keys that all workers write.
-func (s *stream) shared() operation {
-	switch draw := s.random.IntN(percentRange); {
-	case draw < 40:
-		return s.single(s.putShared())
-	case draw < 46:
-		return s.single(edit{key: s.sharedKey(), remove: true})
-	case draw < 52:
-		return s.deleteDirectory()
-	case draw < 80:
-		return s.sharedTxn()
+// sharedOperation returns an operation on the shared keys.
+func (g *generator) sharedOperation() operation {
+	switch percent := g.random.IntN(100); {
+	case percent < 40:
+		return g.single(g.putShared())
+	case percent < 46:
+		return g.single(edit{key: g.sharedKey(), remove: true})
+	case percent < 52:
+		return g.deleteDirectory()
+	case percent < 80:
+		return g.sharedTxn()
 	default:
-		return s.sessionStep()
+		return g.sessionStep()
 	}
 }
 
-func (s *stream) sharedKey() string {
-	keys := sharedKeys()
-	return keys[s.random.IntN(len(keys))]
-}
+func (g *generator) sharedKey() string { return pick(g.random, sharedKeys()...) }
 
-// putShared puts a value of any length that the options allow.
-func (s *stream) putShared() edit {
-	e := s.put(s.sharedKey())
-	e.value = e.value[:MinValueBytes+s.random.IntN(len(e.value)-MinValueBytes+1)]
-	e.previous = s.random.IntN(2) == 0
+// putShared returns a put of a shared key, with a value length between MinValueBytes and Options.ValueBytes.
+func (g *generator) putShared() edit {
+	e := g.put(g.sharedKey())
+	length := MinValueBytes + g.random.IntN(len(e.value)-MinValueBytes+1)
+	e.value = e.value[:length]
+	e.prevKV = oneIn(g.random, 2)
 	return e
 }
 
-func (s *stream) deleteDirectory() operation {
-	all := directories()
-	o := operation{seq: s.seq, op: ledger.OpDelete, prefix: all[s.random.IntN(len(all))]}
+// deleteDirectory returns a delete of all keys under one of the shared directories.
+func (g *generator) deleteDirectory() operation {
+	op := operation{seq: g.seq, kind: ledger.OpDelete, prefix: pick(g.random, sharedDirectories()...)}
 	for _, key := range sharedKeys() {
-		if strings.HasPrefix(key, o.prefix) {
-			o.edits = append(o.edits, edit{key: key, remove: true})
+		if strings.HasPrefix(key, op.prefix) {
+			op.edits = append(op.edits, edit{key: key, remove: true})
 		}
 	}
-	return o
+	return op
 }
 
-// sharedTxn depends on shared keys, and changes them and keys of this worker.
-func (s *stream) sharedTxn() operation {
-	var o operation
-	if s.random.IntN(4) == 0 {
-		o = s.deleteDirectory()
-		o.op = ledger.OpTxn
+// sharedTxn returns a transaction that is guarded by shared keys and changes both shared and private keys.
+func (g *generator) sharedTxn() operation {
+	var op operation
+	if oneIn(g.random, 4) {
+		op = g.deleteDirectory()
+		op.kind = ledger.OpTxn
 	} else {
-		o = operation{seq: s.seq, op: ledger.OpTxn, edits: []edit{s.putShared()}}
+		op = operation{seq: g.seq, kind: ledger.OpTxn, edits: []edit{g.putShared()}}
 	}
-	for _, e := range []edit{s.putShared(), {key: s.sharedKey(), remove: true, previous: true}, s.put(s.freshKey())} {
-		taken := slices.ContainsFunc(o.edits, func(other edit) bool { return other.key == e.key })
-		if len(o.edits) < maxTxnEdits && !taken {
-			o.edits = append(o.edits, e)
+	candidates := []edit{
+		g.putShared(),
+		{key: g.sharedKey(), remove: true, prevKV: true},
+		g.put(g.newKey()),
+	}
+	for _, e := range candidates {
+		if len(op.edits) < maxTxnEdits && !containsKey(op.edits, e.key) {
+			op.edits = append(op.edits, e)
 		}
 	}
-	first := &o.edits[0]
+	first := &op.edits[0]
 	switch {
-	case !first.remove && s.random.IntN(4) == 0:
-		first.keep = s.keeps()
-		o.guards = []guard{unmodified(first.key)}
-	case s.random.IntN(2) == 0:
-		o.guards = []guard{drawGuard(s.random, first.key)}
+	case !first.remove && oneIn(g.random, 4):
+		first.keep = g.fieldToPreserve()
+		op.guards = []guard{ifUnmodified(first.key)}
+	case oneIn(g.random, 2):
+		op.guards = []guard{randomGuard(g.random, first.key)}
 	default:
-		o.guards = []guard{drawGuard(s.random, s.sharedKey())}
+		op.guards = []guard{randomGuard(g.random, g.sharedKey())}
 	}
-	if s.random.IntN(3) == 0 {
-		o.guards = append(o.guards, drawGuard(s.random, s.sharedKey()))
+	if oneIn(g.random, 3) {
+		op.guards = append(op.guards, randomGuard(g.random, g.sharedKey()))
 	}
-	o.nested = s.random.IntN(8) == 0
-	return o
+	op.nested = oneIn(g.random, 8)
+	return op
 }
 
-// sessionStep makes the next operation of a session, as programs use them for locks: grant a lease, attach keys, revoke the lease.
-func (s *stream) sessionStep() operation {
-	if s.session == 0 {
-		o := s.grant()
-		s.session = o.lease
-		return o
+// sessionStep returns the next operation of a session like those that applications use for locks: grant a lease, attach keys to it, and
+// revoke it.
+func (g *generator) sessionStep() operation {
+	if g.sessionLease == 0 {
+		op := g.grant()
+		g.sessionLease = op.lease
+		return op
 	}
-	lease := s.session
-	if s.random.IntN(3) == 0 {
-		s.session = 0
-		return operation{seq: s.seq, op: ledger.OpRevoke, lease: lease}
+	lease := g.sessionLease
+	if oneIn(g.random, 3) {
+		g.sessionLease = 0
+		return operation{seq: g.seq, kind: ledger.OpRevoke, lease: lease}
 	}
-	e := s.putShared()
+	e := g.putShared()
 	e.lease = lease
-	return s.single(e)
+	return g.single(e)
 }

@@ -10,111 +10,130 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// guard is a comparison on which a transaction depends. It compares a field of a key with what a client last read there. A member that
-// compares slightly older data takes the wrong branch.
+// guard is a transaction condition. It usually compares a field of a key with the value that a client last saw, so a member that evaluates
+// it against slightly stale data takes the wrong branch.
 type guard struct {
-	key   string
-	end   string // if set, the comparison must hold for all keys from key up to end
-	known string // the key whose field is the other side; empty for the number
-	field string
-	is    string // "=", "!=", "<" or ">"
-	// number is the other side if known is empty.
-	number int64
+	key      string
+	end      string // if set, the condition must hold for all keys in [key, end)
+	field    string // one of the ledger.Field constants
+	operator string // "=", "!=", "<" or ">"
+	// operandKey is the key whose last seen field is the right-hand operand. If it is empty, the operand is constant.
+	operandKey string
+	constant   int64
 }
 
 // impossibleVersion is greater than the version of any key in a drill.
 const impossibleVersion = 1 << 40
 
-// never returns a guard that does not hold.
-func never(key string) guard {
-	return guard{key: key, field: ledger.FieldVersion, is: ">", number: impossibleVersion}
+// alwaysFalse returns a guard on key that never holds.
+func alwaysFalse(key string) guard {
+	return guard{key: key, field: ledger.FieldVersion, operator: ">", constant: impossibleVersion}
 }
 
-// unmodified returns a guard that holds if the key has the modification revision that a client last read.
-func unmodified(key string) guard {
-	return guard{key: key, known: key, field: ledger.FieldModified, is: "="}
+// ifUnmodified returns a guard that holds if key still has the modification revision that a client last saw.
+func ifUnmodified(key string) guard {
+	return guard{key: key, field: ledger.FieldModified, operator: "=", operandKey: key}
 }
 
-// drawGuard returns a guard with a shared key or with a directory of them.
-func drawGuard(random *rand.Rand, key string) guard {
-	fields := []string{ledger.FieldVersion, ledger.FieldCreated, ledger.FieldModified, ledger.FieldValue, ledger.FieldLease}
-	g := guard{key: key, known: key, field: fields[random.IntN(len(fields))], is: []string{"=", "!=", "<", ">"}[random.IntN(4)]}
+// randomGuard returns a random guard on the given shared key or on a prefix of the shared keys.
+func randomGuard(random *rand.Rand, key string) guard {
+	g := guard{
+		key:        key,
+		field:      pick(random, ledger.FieldVersion, ledger.FieldCreated, ledger.FieldModified, ledger.FieldValue, ledger.FieldLease),
+		operator:   pick(random, "=", "!=", "<", ">"),
+		operandKey: key,
+	}
 	switch random.IntN(8) {
-	case 0: // whether the key exists
-		g.known, g.field, g.is = "", ledger.FieldVersion, []string{"=", ">"}[random.IntN(2)]
+	case 0: // test whether the key exists, by comparing its version with 0
+		g.operandKey = ""
+		g.field = ledger.FieldVersion
+		g.operator = pick(random, "=", ">")
 	case 1, 2:
-		all := append(directories(), ledger.SharedPrefix)
-		g.key = all[random.IntN(len(all))]
+		prefixes := append(sharedDirectories(), ledger.SharedPrefix)
+		g.key = pick(random, prefixes...)
 		g.end = clientv3.GetPrefixRangeEnd(g.key)
 	}
 	return g
 }
 
-// compare returns the comparison for etcd and for the ledger.
-func (g guard) compare(told map[string]known, digest func([]byte) string) (clientv3.Cmp, ledger.Guard) {
-	last := told[g.known]
-	written := ledger.Guard{Key: ledger.Key(g.key), End: ledger.Key(g.end), Field: g.field, Is: g.is, Number: g.number}
-	var compared clientv3.Cmp
+// resolve looks up the guard's operand in states. It returns the comparison to send to etcd and its ledger form.
+func (g guard) resolve(states map[string]keyState, digest func([]byte) string) (clientv3.Cmp, ledger.Guard) {
+	operand := states[g.operandKey]
+	recorded := ledger.Guard{
+		Key:    ledger.Key(g.key),
+		End:    ledger.Key(g.end),
+		Field:  g.field,
+		Is:     g.operator,
+		Number: g.constant,
+	}
+	var compare clientv3.Cmp
 	switch g.field {
 	case ledger.FieldValue:
-		written.Digest = digest(last.value)
-		compared = clientv3.Compare(clientv3.Value(g.key), g.is, string(last.value))
+		recorded.Digest = digest(operand.value)
+		compare = clientv3.Compare(clientv3.Value(g.key), g.operator, string(operand.value))
 	case ledger.FieldCreated:
-		written.Number += last.created
-		compared = clientv3.Compare(clientv3.CreateRevision(g.key), g.is, written.Number)
+		recorded.Number += operand.createRevision
+		compare = clientv3.Compare(clientv3.CreateRevision(g.key), g.operator, recorded.Number)
 	case ledger.FieldModified:
-		written.Number += last.modified
-		compared = clientv3.Compare(clientv3.ModRevision(g.key), g.is, written.Number)
+		recorded.Number += operand.modRevision
+		compare = clientv3.Compare(clientv3.ModRevision(g.key), g.operator, recorded.Number)
 	case ledger.FieldLease:
-		written.Number += last.lease
-		compared = clientv3.Compare(clientv3.LeaseValue(g.key), g.is, written.Number)
+		recorded.Number += operand.lease
+		compare = clientv3.Compare(clientv3.LeaseValue(g.key), g.operator, recorded.Number)
 	default:
-		written.Number += last.version
-		compared = clientv3.Compare(clientv3.Version(g.key), g.is, written.Number)
+		recorded.Number += operand.version
+		compare = clientv3.Compare(clientv3.Version(g.key), g.operator, recorded.Number)
 	}
 	if g.end != "" {
-		compared = compared.WithRange(g.end)
+		compare = compare.WithRange(g.end)
 	}
-	return compared, written
+	return compare, recorded
 }
 
-// known is what a client was last told of a key; the zero value if it does not exist.
-type known struct {
-	value                             []byte
-	created, modified, version, lease int64 // created and version are guesses after a put
+// keyState is the most recent state of a key that a client has seen. The zero value represents a key that does not exist.
+type keyState struct {
+	value          []byte
+	createRevision int64 // an estimate if the state comes from a put
+	modRevision    int64
+	version        int64 // an estimate if the state comes from a put
+	lease          int64
 }
 
-// notebook has what any client was last told of the shared keys. It is safe for concurrent use.
-type notebook struct {
+// keyStates holds the most recent state of each shared key that any client has seen. It is safe for concurrent use.
+type keyStates struct {
 	mu   sync.Mutex
-	keys map[string]known
+	keys map[string]keyState
 }
 
-func (n *notebook) last(key string) known {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	return n.keys[key]
+func (s *keyStates) get(key string) keyState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.keys[key]
 }
 
-// all returns a copy of the notes.
-func (n *notebook) all() map[string]known {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	all := make(map[string]known, len(n.keys)+1)
-	maps.Copy(all, n.keys)
-	return all
+// snapshot returns a copy of all states. The map is never nil, so the caller can add to it.
+func (s *keyStates) snapshot() map[string]keyState {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	states := make(map[string]keyState, len(s.keys)+1)
+	maps.Copy(states, s.keys)
+	return states
 }
 
-func (n *notebook) note(key string, k known) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.keys == nil {
-		n.keys = map[string]known{}
+// update stores state if it is newer than the key's current state.
+func (s *keyStates) update(key string, state keyState) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	previous := s.keys[key]
+	if state.modRevision <= previous.modRevision {
+		return
 	}
-	if k.modified > n.keys[key].modified {
-		if k.version == 0 { // the answer to a put does not tell it
-			k.version, k.created = n.keys[key].version+1, n.keys[key].created
-		}
-		n.keys[key] = k
+	if state.version == 0 { // a put response contains neither the version nor the create revision
+		state.version = previous.version + 1
+		state.createRevision = previous.createRevision
 	}
+	if s.keys == nil {
+		s.keys = map[string]keyState{}
+	}
+	s.keys[key] = state
 }

@@ -13,108 +13,134 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// holdings are the keys that a client has while it holds a lock. Each time that it takes the lock, it writes them below a new prefix.
-type holdings string
-
-// heldPrefix is that of all holdings.
-const heldPrefix = "/use/held/"
-
-const sessionName = "session"
-
-func (h holdings) lock() string     { return string(h) + "lock" }      // goes with the lease of the lock
-func (h holdings) released() string { return string(h) + "released" }  // was put again without that lease
-func (h holdings) handedOn() string { return string(h) + "handed-on" } // was put again with the lease of the session
-func (h holdings) session() string  { return string(h) + sessionName } // has the lease of the session, and is written last
-
 const (
-	// lockTTL is that of a lock, the shortest that etcd grants by default. A new leader begins to count it anew.
-	lockTTL = 2
-	// sessionTTL outlives every drill.
+	// lockTTL is the TTL of the lock lease, in seconds. A new leader restarts the countdown.
+	lockTTL = minLeaseTTL
+	// sessionTTL is the TTL of the session lease, in seconds. It outlasts every drill.
 	sessionTTL = 3600
-	// renewEvery is the pause between two renewals of the lock.
-	renewEvery = 500 * time.Millisecond
-	// heldWithin is how long Hold waits for the lock. Without it, there is nothing to use later.
-	heldWithin = 5 * time.Second
+	// lockRenewInterval is the delay between renewals of the lock lease.
+	lockRenewInterval = 500 * time.Millisecond
+	// lockAcquireTimeout is how long Hold waits for the lock to be acquired. If it never is, there is nothing to probe later.
+	lockAcquireTimeout = 5 * time.Second
 )
 
-// Hold has a client take a lock and hold it as long as it can. It returns when the lock is taken. The client dies when the returned
-// function is called, which must be done before Stop, or when the context ends: the cluster then has to end its lease.
-func (l *Load) Hold(ctx context.Context) (die func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var members []*connection
-	for _, target := range l.options.Targets {
-		members = append(members, &connection{target: target, access: l.options.Access})
+const (
+	// lockKeyRoot is the prefix of all lock keys. Each acquisition of the lock uses a new prefix under it.
+	lockKeyRoot = "/use/held/"
+	// sessionKeyName is the last element of lockKeys.session.
+	sessionKeyName = "session"
+)
+
+// lockKeys are the keys that the lock holder writes each time it acquires the lock. They use two leases: a short lock lease, which the
+// holder keeps alive, and a long session lease.
+type lockKeys struct {
+	lock       string // attached to the lock lease
+	detached   string // attached to the lock lease, then overwritten without a lease
+	reattached string // attached to the lock lease, then overwritten with the session lease
+	session    string // attached to the session lease; written last, so it implies that the other keys were written
+}
+
+func newLockKeys(prefix string) lockKeys {
+	return lockKeys{
+		lock:       prefix + "lock",
+		detached:   prefix + "released",
+		reattached: prefix + "handed-on",
+		session:    prefix + sessionKeyName,
 	}
-	taken := make(chan struct{})
-	once := sync.OnceFunc(func() { close(taken) })
-	var running sync.WaitGroup
-	running.Go(func() {
-		u := l.newUser(nil, "")
-		var lock clientv3.LeaseID
-		for at := 0; ctx.Err() == nil; at++ {
-			c := members[at%len(members)]
-			if client, err := c.ready(ctx, l.options.CallTimeout); err == nil {
-				u.client, u.member = client, c.target.Name()
-				lock = u.hold(ctx, lock, once) // the next member may answer
-				c.suspect()
-			}
-			await.Sleep(ctx, firstPause)
-		}
-		for _, c := range members {
-			c.close()
-		}
-	})
+}
+
+// Hold starts a client that acquires a lease-based lock and keeps it alive, so that a probe can check the leases after an outage. It
+// returns when the lock has been acquired, or after a timeout.
+//
+// The client stops when stop is called or ctx is done. Like a client that crashes, it does not release the lock, so the cluster must expire
+// the lease. The caller must call stop before Load.Stop.
+func (l *Load) Hold(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	acquired := make(chan struct{})
+	holder := &lockHolder{
+		prober:     l.newProber(nil, ""),
+		onAcquired: sync.OnceFunc(func() { close(acquired) }),
+	}
+	var wg sync.WaitGroup
+	wg.Go(func() { holder.run(ctx, newConnections(l.options.Targets, l.options.Access)) })
 	select {
-	case <-taken:
+	case <-acquired:
 	case <-ctx.Done():
-	case <-time.After(heldWithin):
+	case <-time.After(lockAcquireTimeout):
 	}
 	return func() {
 		cancel()
-		running.Wait()
+		wg.Wait()
 	}
 }
 
-// hold renews the lock until the member does not answer, and returns it. If the lock was lost, or is 0, it is taken again. So no second
-// one is held.
-func (u *prober) hold(ctx context.Context, lock clientv3.LeaseID, taken func()) clientv3.LeaseID {
+// lockHolder is the client that Hold runs. It uses a prober to record its writes in the ledger.
+type lockHolder struct {
+	*prober
+	lockLease  clientv3.LeaseID // 0 before the first attempt to acquire the lock
+	onAcquired func()
+}
+
+// run holds the lock until ctx is done, and switches to the next member whenever a request fails. It closes the connections before it
+// returns.
+func (h *lockHolder) run(ctx context.Context, connections []*connection) {
+	defer closeAll(connections)
+	for n := 0; ctx.Err() == nil; n++ {
+		c := connections[n%len(connections)]
+		if client, err := c.ready(ctx, h.load.options.CallTimeout); err == nil {
+			h.client = client
+			h.member = c.target.Name()
+			h.keepAlive(ctx)
+			c.invalidate()
+		}
+		await.Sleep(ctx, minBackoff)
+	}
+}
+
+// keepAlive renews the lock lease until a request fails. It acquires a new lock only if the current lease does not exist, so the holder
+// never has two locks.
+func (h *lockHolder) keepAlive(ctx context.Context) {
 	for {
-		call, cancel := context.WithTimeout(ctx, u.load.options.CallTimeout)
-		_, err := u.client.KeepAliveOnce(call, lock)
+		renewCtx, cancel := context.WithTimeout(ctx, h.load.options.CallTimeout)
+		_, err := h.client.KeepAliveOnce(renewCtx, h.lockLease)
 		cancel()
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-			if lock, err = u.take(ctx); err == nil {
-				taken()
-			}
+			err = h.acquire(ctx)
 		}
 		if err != nil {
-			return lock
+			return
 		}
-		await.Sleep(ctx, renewEvery)
+		await.Sleep(ctx, lockRenewInterval)
 	}
 }
 
-// take takes the lock and makes the other keys.
-func (u *prober) take(ctx context.Context) (lock clientv3.LeaseID, err error) {
-	lock = clientv3.LeaseID(time.Now().UnixNano())
-	session := lock + 1
-	keys := holdings(fmt.Sprintf("%s%x/", heldPrefix, int64(lock)))
-	if _, err := u.grant(ctx, session, sessionTTL); err != nil {
-		return lock, err
+// acquire grants new lock and session leases and writes their keys.
+func (h *lockHolder) acquire(ctx context.Context) error {
+	h.lockLease = clientv3.LeaseID(time.Now().UnixNano())
+	sessionLease := h.lockLease + 1
+	if _, err := h.grant(ctx, sessionLease, sessionTTL); err != nil {
+		return err
 	}
-	if _, err := u.grant(ctx, lock, lockTTL); err != nil {
-		return lock, err
+	if _, err := h.grant(ctx, h.lockLease, lockTTL); err != nil {
+		return err
 	}
-	for _, p := range []struct {
+	keys := newLockKeys(fmt.Sprintf("%s%x/", lockKeyRoot, int64(h.lockLease)))
+	puts := []struct {
 		key   string
 		lease clientv3.LeaseID
 	}{
-		{keys.lock(), lock}, {keys.released(), lock}, {keys.handedOn(), lock},
-		{keys.released(), clientv3.NoLease}, {keys.handedOn(), session}, {keys.session(), session},
-	} {
-		if _, err := u.put(ctx, p.key, "x", p.lease); err != nil {
-			return lock, err
+		{keys.lock, h.lockLease},
+		{keys.detached, h.lockLease},
+		{keys.reattached, h.lockLease},
+		{keys.detached, clientv3.NoLease},
+		{keys.reattached, sessionLease},
+		{keys.session, sessionLease},
+	}
+	for _, put := range puts {
+		if _, err := h.put(ctx, put.key, "x", put.lease); err != nil {
+			return err
 		}
 	}
-	return lock, nil
+	h.onAcquired()
+	return nil
 }

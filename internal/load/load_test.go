@@ -22,48 +22,50 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-func TestLedgerExplainsTheWholeHistoryOfACleanRun(t *testing.T) {
+func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	ctx := t.Context()
-	m, b := loadtest.StartMember(t), newBook()
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
 	l, err := Start(ctx, Options{
 		Targets: []Target{m}, Ledger: b, Keys: 3000, Seed: 7, DigestKey: digestKey(),
-		CallTimeout: time.Hour, DrainGrace: time.Hour, // a slow machine must not make a clean run unclean
+		CallTimeout: time.Hour, DrainGrace: time.Hour, // so that a slow machine causes no unknown outcomes
 	})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	tally, err := l.Stop(ctx)
 	check(t, err)
 
-	entries, revision := b.entries(t), m.Revision(t)
+	entries := b.entries(t)
+	revision := m.Revision(t)
 	if got := count(entries); got != tally || tally != l.Tally() {
-		t.Errorf("the tally is %+v, the ledger holds %+v", tally, got)
+		t.Errorf("got tally %+v, want %+v as in the ledger", tally, got)
 	}
 	if tally.Acknowledged < 3000 || tally.Unknown != 0 || tally.Refused != 0 {
-		t.Errorf("tally of a clean run: %+v", tally)
+		t.Errorf("got tally %+v, want at least 3000 acknowledged writes and no others", tally)
 	}
 	v, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
-	unowned := explain(t, v.records, entries)
+	unowned := checkHistory(t, v.records, entries)
 	for _, rev := range unowned {
 		if !slices.ContainsFunc(entries, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke && e.Revision == rev }) {
-			t.Errorf("nobody owns revision %d, and no lease was revoked there", rev)
+			t.Errorf("no write owns revision %d, and no lease was revoked there", rev)
 		}
 	}
-	if owning := l.Owning(); owning+int64(len(unowned)) != revision-1 { // a new store begins with revision 1
-		t.Errorf("%d writes own a revision, %d belong to leases, the store is at %d", owning, len(unowned), revision)
+	if owning := l.Owning(); owning+int64(len(unowned)) != revision-1 { // a new store starts at revision 1
+		t.Errorf("%d writes own a revision, %d belong to leases, but the store is at %d", owning, len(unowned), revision)
 	}
-	for rev := int64(2); rev <= revision; rev++ { // a new store begins with revision 1
+	for rev := int64(2); rev <= revision; rev++ { // a new store starts at revision 1
 		if _, found := slices.BinarySearchFunc(v.records, rev, compareRevision); !found {
 			t.Fatalf("the history lacks revision %d", rev)
 		}
 	}
-	mixtureIsThere(t, entries)
-	leasesAreAttached(t, entries, v)
+	checkOperationMix(t, entries)
+	checkLeasesAttached(t, entries, v)
 }
 
 func compareRevision(r ledger.Record, rev int64) int { return int(r.Rev - rev) }
 
-func mixtureIsThere(t *testing.T, entries []ledger.Entry) {
+func checkOperationMix(t *testing.T, entries []ledger.Entry) {
 	t.Helper()
 	seen := make(map[string]int)
 	for _, e := range entries {
@@ -72,7 +74,7 @@ func mixtureIsThere(t *testing.T, entries []ledger.Entry) {
 			continue
 		}
 		if e.Revision == 0 || e.Member == 0 || e.Cluster == 0 || e.Return.Before(e.Call) {
-			t.Fatalf("an acknowledged entry lacks something: %+v", e)
+			t.Fatalf("an acknowledged entry lacks its revision, IDs or valid timestamps: %+v", e)
 		}
 		if !e.Owns {
 			seen["unowned "+string(e.Op)]++
@@ -87,15 +89,15 @@ func mixtureIsThere(t *testing.T, entries []ledger.Entry) {
 		"put", "delete", "txn", "grant", "unowned delete", "unowned txn", "unowned grant", "void in txn", "revoke",
 	} {
 		if seen[kind] == 0 {
-			t.Errorf("the load made no %s: %v", kind, seen)
+			t.Errorf("the workload generated no %s: %v", kind, seen)
 		}
 	}
 	if seen["unowned put"] > 0 || seen["unowned grant"] != seen["grant"] {
-		t.Errorf("a put owns its revision and a grant owns none: %v", seen)
+		t.Errorf("got %v, want every put and no grant to own a revision", seen)
 	}
 }
 
-func leasesAreAttached(t *testing.T, entries []ledger.Entry, v memberData) {
+func checkLeasesAttached(t *testing.T, entries []ledger.Entry, v memberData) {
 	t.Helper()
 	granted := make(map[int64]bool)
 	for _, e := range entries {
@@ -118,28 +120,29 @@ func leasesAreAttached(t *testing.T, entries []ledger.Entry, v memberData) {
 	}
 }
 
-func TestAFailedCompareOwnsNothing(t *testing.T) {
+func TestFailedCompareCreatesNoRevision(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
 	before := m.Revision(t)
 	o := operation{
-		seq: 1, op: ledger.OpTxn, guards: []guard{never("/w00/k000001")},
+		seq: 1, kind: ledger.OpTxn, guards: []guard{alwaysFalse("/w00/k000001")},
 		edits: []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
 	}
-	l := &Load{options: Options{CallTimeout: time.Hour}, told: NewRecorder(digestKey(), nil)}
-	entry := (&worker{load: l, digest: ledger.Digester(digestKey())}).call(ctx, client, o)
+	l := &Load{options: Options{CallTimeout: time.Hour}, recorder: NewRecorder(digestKey(), nil)}
+	entry := (&worker{load: l, digest: ledger.Digester(digestKey())}).write(ctx, client, o)
 	if entry.Outcome != ledger.Acknowledged || entry.Owns || entry.Revision != before {
-		t.Errorf("entry of a transaction that wrote nothing: %+v", entry)
+		t.Errorf("got %+v, want an acknowledged entry at revision %d that owns no revision", entry, before)
 	}
 	if after := m.Revision(t); after != before {
 		t.Errorf("the store went from revision %d to %d", before, after)
 	}
 }
 
-func TestWhatWasInFlightWhenTheServerDiedIsUnknownAndTheLoadGoesOnAtTheNewAddress(t *testing.T) {
+func TestWorkloadSurvivesRestartAtNewAddress(t *testing.T) {
 	ctx := t.Context()
-	m, b := loadtest.StartMember(t), newBook()
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 2000, Seed: 8, DigestKey: digestKey()})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
@@ -152,11 +155,11 @@ func TestWhatWasInFlightWhenTheServerDiedIsUnknownAndTheLoadGoesOnAtTheNewAddres
 
 	entries := b.entries(t)
 	if got := count(entries); got != tally {
-		t.Errorf("the tally is %+v, the ledger holds %+v", tally, got)
+		t.Errorf("got tally %+v, want %+v as in the ledger", tally, got)
 	}
 	v, err := readBack(ctx, m.Dial(t), m.Revision(t), 0)
 	check(t, err)
-	unowned := explain(t, v.records, entries)
+	unowned := checkHistory(t, v.records, entries)
 	t.Logf("%+v; revisions of unknown writes: %v", tally, unowned)
 	groups := byRevision(v.records)
 	for _, rev := range unowned {
@@ -175,7 +178,7 @@ func TestWhatWasInFlightWhenTheServerDiedIsUnknownAndTheLoadGoesOnAtTheNewAddres
 	}
 }
 
-// leaseBefore returns the lease that the key of this record had until then.
+// leaseBefore returns the lease that r's key had before r.
 func leaseBefore(records []ledger.Record, r ledger.Record) (lease int64) {
 	for _, before := range records {
 		if before.Rev < r.Rev && before.Key == r.Key {
@@ -185,7 +188,7 @@ func leaseBefore(records []ledger.Record, r ledger.Record) (lease int64) {
 	return lease
 }
 
-// awaitMore waits until that many writes are acknowledged.
+// awaitMore waits until the given total number of writes has been acknowledged.
 func awaitMore(t *testing.T, l *Load, acknowledged int64) {
 	t.Helper()
 	check(t, await.Until(t.Context(), await.Condition{Name: "more writes"}, func(context.Context) error {
@@ -197,88 +200,93 @@ func awaitMore(t *testing.T, l *Load, acknowledged int64) {
 }
 
 func TestStopLeavesNothingRunning(t *testing.T) {
-	for name, strike := range map[string]func(*testing.T, *loadtest.Member){
-		"beside a living server": func(*testing.T, *loadtest.Member) {},
-		"beside a frozen server": func(t *testing.T, m *loadtest.Member) { m.Signal(t, syscall.SIGSTOP) },
-		"beside a killed server": func(t *testing.T, m *loadtest.Member) { m.Kill(t) },
+	for name, inject := range map[string]func(*testing.T, *loadtest.Member){
+		"running server": func(*testing.T, *loadtest.Member) {},
+		"frozen server":  func(t *testing.T, m *loadtest.Member) { m.Signal(t, syscall.SIGSTOP) },
+		"killed server":  func(t *testing.T, m *loadtest.Member) { m.Kill(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
-			m, b := loadtest.StartMember(t), newBook()
+			m := loadtest.StartMember(t)
+			b := newMemLedger()
 			before := goleak.IgnoreCurrent()
 			l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 200, DigestKey: digestKey()})
 			check(t, err)
 			check(t, l.AwaitFilled(ctx))
-			strike(t, m)
+			inject(t, m)
 			tally, err := l.Stop(ctx)
 			check(t, err)
 			again, err := l.Stop(ctx)
 			check(t, err)
 			if got := count(b.entries(t)); got != tally || again != tally {
-				t.Errorf("the tally is %+v, then %+v, the ledger holds %+v", tally, again, got)
+				t.Errorf("got tallies %+v and %+v, want %+v as in the ledger", tally, again, got)
 			}
 			goleak.VerifyNone(t, before)
 		})
 	}
 }
 
-func TestADeadClusterFillsNoLedger(t *testing.T) {
+func TestUnreachableClusterProducesNoEntries(t *testing.T) {
 	ctx := t.Context()
-	m, b := loadtest.StartMember(t), newBook()
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
 	m.Kill(t)
-	l, err := Start(ctx, Options{Targets: []Target{m, &lost{}}, Ledger: b, Keys: 1})
+	l, err := Start(ctx, Options{Targets: []Target{m, &unreachableTarget{}}, Ledger: b, Keys: 1})
 	check(t, err)
 	short, cancel := context.WithTimeout(ctx, 700*time.Millisecond)
 	defer cancel()
 	if err := l.AwaitFilled(short); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("the fill of a dead cluster ended with %v", err)
+		t.Errorf("AwaitFilled returned %v, want a timeout", err)
 	}
 	tally, err := l.Stop(ctx)
 	check(t, err)
 	if tally != (Tally{}) {
-		t.Errorf("writes to nobody: %+v", tally)
+		t.Errorf("got tally %+v, want no writes", tally)
 	}
 }
 
-// lost is a member whose address nobody knows.
-type lost struct{}
+// unreachableTarget is a member whose address cannot be looked up.
+type unreachableTarget struct{}
 
-func (*lost) Name() string { return "m2" }
-func (*lost) Endpoint(context.Context) (harness.Endpoint, error) {
-	return harness.Endpoint{}, errors.New("it has none")
+func (*unreachableTarget) Name() string { return "m2" }
+func (*unreachableTarget) Endpoint(context.Context) (harness.Endpoint, error) {
+	return harness.Endpoint{}, errors.New("no address")
 }
 
-func TestALedgerThatCannotBeWrittenEndsTheLoadAndStaysUnended(t *testing.T) {
+func TestLedgerErrorStopsWorkload(t *testing.T) {
 	ctx := t.Context()
 	full := errors.New("no space left")
-	b := &fullBook{err: full}
+	b := &failingLedger{err: full}
 	l, err := Start(ctx, Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Keys: 10})
 	check(t, err)
 	if err := l.AwaitFilled(ctx); !errors.Is(err, full) {
-		t.Errorf("the fill ended with %v", err)
+		t.Errorf("AwaitFilled returned %v, want %v", err, full)
 	}
 	if _, err := l.Stop(ctx); !errors.Is(err, full) {
-		t.Errorf("stop ended with %v", err)
+		t.Errorf("Stop returned %v, want %v", err, full)
 	}
 	if b.ended {
-		t.Error("the ledger was ended although it lacks entries")
+		t.Error("the ledger was finalized although it lacks entries")
 	}
 }
 
-// TestAKilledProgramLeavesItsLedger reads the file of a load that was never stopped, as after SIGKILL.
-func TestAKilledProgramLeavesItsLedger(t *testing.T) {
-	ctx, m := t.Context(), loadtest.StartMember(t)
+// TestLedgerIsFlushedWithoutStop reads the ledger file of a workload that has not been stopped, as it would be after SIGKILL.
+func TestLedgerIsFlushedWithoutStop(t *testing.T) {
+	ctx := t.Context()
+	m := loadtest.StartMember(t)
 	file, err := os.Create(filepath.Join(t.TempDir(), "ledger.jsonl"))
 	check(t, err)
-	defer file.Close() //nolint:errcheck // the test has read it
+	defer file.Close() //nolint:errcheck // the test is over by then
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: ledger.NewWriter(file), Keys: 1, Workers: 1, CallTimeout: time.Hour})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
-	m.Signal(t, syscall.SIGSTOP) // the next entries would fill the buffer
+	m.Signal(t, syscall.SIGSTOP) // otherwise, further entries would fill the buffer and flush it
 	check(t, await.Until(ctx, await.Condition{Name: "the ledger on disk", Timeout: 30 * time.Second}, func(context.Context) error {
-		found, end := int64(0), error(nil)
+		var found int64
+		var end error
 		for _, err := range ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(file.Name()) }) {
-			if end = err; err == nil {
+			end = err
+			if err == nil {
 				found++
 			}
 		}
@@ -291,17 +299,20 @@ func TestAKilledProgramLeavesItsLedger(t *testing.T) {
 	check(t, err)
 }
 
-type fullBook struct {
+type failingLedger struct {
 	err   error
 	ended bool
 }
 
-func (b *fullBook) Append(ledger.Entry) error { return b.err }
-func (b *fullBook) Flush() error              { return nil }
-func (b *fullBook) End() error                { b.ended = true; return nil }
+func (b *failingLedger) Append(ledger.Entry) error { return b.err }
+func (b *failingLedger) Flush() error              { return nil }
+func (b *failingLedger) End() error {
+	b.ended = true
+	return nil
+}
 
-func TestALoadOfPutsPutsOneKeyAtATime(t *testing.T) {
-	b := newBook()
+func TestPutsProfileWritesSingleKeys(t *testing.T) {
+	b := newMemLedger()
 	l, err := Start(t.Context(), Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Profile: Puts, Keys: 500, Workers: 8})
 	check(t, err)
 	check(t, l.AwaitFilled(t.Context()))
@@ -309,13 +320,14 @@ func TestALoadOfPutsPutsOneKeyAtATime(t *testing.T) {
 	check(t, err)
 	for _, e := range b.entries(t) {
 		if e.Op != ledger.OpPut || len(e.Changes) != 1 {
-			t.Fatalf("not a put of one key: %+v", e)
+			t.Fatalf("got %+v, want a put of one key", e)
 		}
 	}
 }
 
-func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
-	m, b := &lost{}, newBook()
+func TestStartRejectsInvalidOptions(t *testing.T) {
+	m := &unreachableTarget{}
+	b := newMemLedger()
 	for name, o := range map[string]Options{
 		"no member":        {Ledger: b},
 		"no ledger":        {Targets: []Target{m}},
@@ -324,8 +336,8 @@ func TestOptionsThatCannotWorkAreRefused(t *testing.T) {
 		"small value":      {Targets: []Target{m}, Ledger: b, ValueBytes: 8},
 		"fractional lease": {Targets: []Target{m}, Ledger: b, LeaseTTL: 1500 * time.Millisecond},
 	} {
-		if _, err := Start(context.Background(), o); err == nil || !strings.HasPrefix(err.Error(), "start load: ") {
-			t.Errorf("%s: %v", name, err)
+		if _, err := Start(context.Background(), o); err == nil || !strings.HasPrefix(err.Error(), "start workload: ") {
+			t.Errorf("%s: got %v, want a validation error", name, err)
 		}
 	}
 }
@@ -345,9 +357,10 @@ func count(entries []ledger.Entry) Tally {
 	return t
 }
 
-func TestAcknowledgedEntriesNameTheMemberThatAnswered(t *testing.T) {
+func TestEntriesRecordRespondingMember(t *testing.T) {
 	ctx := t.Context()
-	m, b := loadtest.StartMember(t), newBook()
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 50, Workers: 4})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
@@ -358,14 +371,15 @@ func TestAcknowledgedEntriesNameTheMemberThatAnswered(t *testing.T) {
 	want := fmt.Sprint(identity.MemberID(resp.Header.MemberId), identity.ClusterID(resp.Header.ClusterId))
 	for _, e := range b.entries(t) {
 		if e.Outcome == ledger.Acknowledged && fmt.Sprint(e.Member, e.Cluster) != want {
-			t.Fatalf("entry of %s at %s instead of %s", e.Member, e.Cluster, want)
+			t.Fatalf("got member %s and cluster %s, want %s", e.Member, e.Cluster, want)
 		}
 	}
 }
 
-func TestAWriteThatAnotherClusterAcknowledgesIsUnknown(t *testing.T) {
+func TestWriteToDifferentClusterIsUnknown(t *testing.T) {
 	ctx := t.Context()
-	m, b := loadtest.StartMember(t), newBook()
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
 	l, err := Start(ctx, Options{
 		Targets: []Target{m}, Access: harness.Access{Cluster: 1}, Ledger: b, Workers: 2, Seed: 7, DigestKey: digestKey(),
 	})
@@ -379,11 +393,11 @@ func TestAWriteThatAnotherClusterAcknowledgesIsUnknown(t *testing.T) {
 	tally, err := l.Stop(ctx)
 	check(t, err)
 	if tally.Acknowledged != 0 || tally.Refused != 0 {
-		t.Errorf("tally: %+v", tally)
+		t.Errorf("got tally %+v, want only unknown outcomes", tally)
 	}
 	for _, e := range b.entries(t) {
 		if e.Cluster != 0 || e.Revision != 0 || !strings.Contains(e.Reason, harness.ErrForeignCluster.Error()) {
-			t.Errorf("entry: %+v", e)
+			t.Errorf("got %+v, want an entry without cluster and revision that reports a foreign cluster", e)
 		}
 	}
 }

@@ -6,39 +6,63 @@ import (
 	"strings"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/api/v3/mvccpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// answer is the response to a write.
-type answer struct {
-	header *pb.ResponseHeader
-	// owns is set if the write created the revision in the header. A write that changes nothing creates none: see
-	// server/storage/mvcc/kvstore_txn.go (storeTxnWrite.End) and server/etcdserver/txn/txn.go (txn).
-	owns bool
-	// removed holds the number of deleted keys for every edit.
-	removed []int64
-	ttl     time.Duration // of a lease that was granted
-	// otherwise is set if a transaction took its other branch.
-	otherwise bool
-	// reads are what the answer shows of shared keys.
-	reads []readInside
+// operation is one write request: a put, delete, transaction, lease grant or lease revocation.
+type operation struct {
+	seq    int64
+	kind   ledger.Op
+	edits  []edit // the keys are distinct, because etcd rejects a transaction with duplicate keys
+	prefix string // for a delete by prefix; edits then contains a delete for every key that can exist under the prefix
+	lease  int64  // lease ID, for a grant or revocation
+	ttl    int64  // lease TTL in seconds, for a grant
+
+	// The remaining fields apply only to transactions.
+	guards    []guard
+	reads     []txnRead     // reads in the Then branch, sorted by position
+	elseReads []ledger.Read // the Else branch, which contains only reads
+	nested    bool          // wrap the transaction in an outer transaction
 }
 
-// readInside is an answered read in a transaction, or the previous values that a write returned.
-type readInside struct {
-	asked  ledger.Read
-	answer *pb.RangeResponse
+// txnRead is a read within a transaction.
+type txnRead struct {
+	ledger.Read
+	beforeEdit int // index of the edit that follows the read, or the number of edits if the read comes last
 }
 
-// changes returns the changes of a successful operation for the ledger.
+// edit is a put or delete of one key.
+type edit struct {
+	key    string
+	value  string
+	remove bool
+	lease  int64
+	keep   preservedField
+	prevKV bool // request the previous key-value pair
+}
+
+// preservedField specifies which field of an existing key a put leaves unchanged.
+type preservedField int
+
+const (
+	keepNothing preservedField = iota
+	keepValue                  // clientv3.WithIgnoreValue
+	keepLease                  // clientv3.WithIgnoreLease
+)
+
+// changes returns the changes that the operation makes if it succeeds, in ledger form.
 func (o operation) changes(digest func([]byte) string) []ledger.Change {
 	var changes []ledger.Change
 	for _, e := range o.edits {
-		change := ledger.Change{Key: ledger.Key(e.key), Delete: e.remove, Lease: e.lease, Kept: e.keep == keepValue}
+		change := ledger.Change{
+			Key:    ledger.Key(e.key),
+			Delete: e.remove,
+			Lease:  e.lease,
+			Kept:   e.keep == keepValue,
+		}
 		if !e.remove {
 			change.Digest = digest([]byte(e.value))
 		}
@@ -47,118 +71,104 @@ func (o operation) changes(digest func([]byte) string) []ledger.Change {
 	return changes
 }
 
-// with fills in what the puts leave as it was. They depend on a guard, so that the key is as a client was last told.
-func (o operation) with(told map[string]known) operation {
+// withPreservedFields returns a copy of the operation in which each put that keeps a value or lease has that field filled in from states,
+// so that the ledger records the resulting key. Such a put is guarded by ifUnmodified, so it takes effect only if states is up to date.
+func (o operation) withPreservedFields(states map[string]keyState) operation {
 	o.edits = slices.Clone(o.edits)
 	for i := range o.edits {
 		e := &o.edits[i]
-		switch last := told[e.key]; {
-		case last.modified == 0:
-			e.keep = keepNothing // it would be refused
+		state := states[e.key]
+		switch {
+		case state.modRevision == 0:
+			e.keep = keepNothing // etcd rejects these options for a key that does not exist
 		case e.keep == keepValue:
-			e.value = string(last.value)
+			e.value = string(state.value)
 		case e.keep == keepLease:
-			e.lease = last.lease
+			e.lease = state.lease
 		}
 	}
 	return o
 }
 
-// send makes the write and completes its entry.
-func (l *Load) send(ctx context.Context, client *clientv3.Client, o operation, compare []clientv3.Cmp, e *ledger.Entry) (answer, error) {
-	e.Seq, e.Op, e.Prefix, e.Lease, e.TTLSeconds = o.seq, o.op, ledger.Key(o.prefix), o.lease, o.ttl
-	e.Floor, e.Call = l.told.Newest(), time.Now().UTC()
-	a, err := o.send(ctx, client, compare)
-	e.Return = time.Now().UTC()
-	if err != nil {
-		e.Outcome, e.Reason = classify(err), err.Error()
-		return a, err
-	}
-	e.Outcome, e.Revision, e.Owns, e.Else = ledger.Acknowledged, a.header.GetRevision(), a.owns, a.otherwise
-	e.Member, e.Cluster = identity.MemberID(a.header.GetMemberId()), identity.ClusterID(a.header.GetClusterId())
-	for i := range e.Changes {
-		e.Changes[i].Void = e.Changes[i].Delete && a.removed[i] == 0
-	}
-	l.told.Acknowledged(e.Revision)
-	return a, nil
-}
-
-// send makes the call, once.
-func (o operation) send(ctx context.Context, client *clientv3.Client, compare []clientv3.Cmp) (answer, error) {
-	switch o.op {
-	case ledger.OpGrant: // the Grant method of the client lets etcd choose the ID
+// send sends the operation once, without retries.
+func (o operation) send(ctx context.Context, client *clientv3.Client, compares []clientv3.Cmp) (writeResult, error) {
+	switch o.kind {
+	case ledger.OpGrant: // uses the gRPC API, because client.Grant does not accept a lease ID
 		resp, err := pb.NewLeaseClient(client.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: o.lease, TTL: o.ttl})
 		if err != nil {
-			return answer{}, clientv3.ContextError(ctx, err)
+			return writeResult{}, clientv3.ContextError(ctx, err)
 		}
-		return answer{header: resp.Header, ttl: time.Duration(resp.TTL) * time.Second}, nil
+		return writeResult{header: resp.Header, ttl: time.Duration(resp.TTL) * time.Second}, nil
 	case ledger.OpRevoke:
 		resp, err := client.Revoke(ctx, clientv3.LeaseID(o.lease))
 		if err != nil {
-			return answer{}, err
+			return writeResult{}, err
 		}
-		return answer{header: resp.Header}, nil
+		return writeResult{header: resp.Header}, nil
 	}
 	steps := o.steps()
-	var then, otherwise []clientv3.Op
+	var thenOps, elseOps []clientv3.Op
 	for _, s := range steps {
-		then = append(then, s.op)
+		thenOps = append(thenOps, s.op)
 	}
-	for _, read := range o.otherwise {
-		otherwise = append(otherwise, opOf(read))
+	for _, read := range o.elseReads {
+		elseOps = append(elseOps, readOp(read))
 	}
-	request := then[0]
-	if o.op == ledger.OpTxn {
-		request = clientv3.OpTxn(compare, then, otherwise)
+	request := thenOps[0]
+	if o.kind == ledger.OpTxn {
+		request = clientv3.OpTxn(compares, thenOps, elseOps)
 	}
 	if o.nested {
 		request = clientv3.OpTxn(nil, []clientv3.Op{request}, nil)
 	}
 	resp, err := client.Do(ctx, request)
 	if err != nil {
-		return answer{}, err
+		return writeResult{}, err
 	}
-	return o.understand(steps, resp), nil
+	return o.parseResponse(steps, resp), nil
 }
 
-// step is one request of an operation. It makes the edits from first up to next.
+// step is one request within an operation. It performs edits[start:end], which is empty for a read.
 type step struct {
-	op          clientv3.Op
-	first, next int
-	read        ledger.Read // what its answer shows; the Key is empty for nothing
+	op    clientv3.Op
+	start int
+	end   int
+	read  ledger.Read // the keys that the response returns; Key is empty if it returns none
 }
 
-// steps returns the requests of an operation in their order.
+// steps returns the operation's requests in execution order. Consecutive edits under o.prefix become one delete by prefix.
 func (o operation) steps() []step {
 	var steps []step
 	reads := o.reads
-	for i := 0; i <= len(o.edits); {
-		for ; len(reads) > 0 && reads[0].before <= i; reads = reads[1:] {
-			steps = append(steps, step{op: opOf(reads[0].Read), first: i, next: i, read: reads[0].Read})
+	for i := 0; ; {
+		for len(reads) > 0 && reads[0].beforeEdit <= i {
+			steps = append(steps, step{op: readOp(reads[0].Read), start: i, end: i, read: reads[0].Read})
+			reads = reads[1:]
 		}
 		if i == len(o.edits) {
-			break
+			return steps
 		}
-		s := step{op: o.edits[i].request(), first: i, next: i + 1}
-		if o.edits[i].previous {
+		s := step{op: o.edits[i].op(), start: i, end: i + 1}
+		if o.edits[i].prevKV {
 			s.read.Key = ledger.Key(o.edits[i].key)
 		}
 		if o.prefix != "" && strings.HasPrefix(o.edits[i].key, o.prefix) {
-			for s.next < len(o.edits) && strings.HasPrefix(o.edits[s.next].key, o.prefix) {
-				s.next++
+			for s.end < len(o.edits) && strings.HasPrefix(o.edits[s.end].key, o.prefix) {
+				s.end++
 			}
-			s.read.Key, s.read.End = ledger.Key(o.prefix), ledger.Key(clientv3.GetPrefixRangeEnd(o.prefix))
+			s.read.Key = ledger.Key(o.prefix)
+			s.read.End = prefixEnd(s.read.Key)
 			s.op = clientv3.OpDelete(o.prefix, clientv3.WithPrefix(), clientv3.WithPrevKV())
 		}
-		steps, i = append(steps, s), s.next
+		steps = append(steps, s)
+		i = s.end
 	}
-	return steps
 }
 
-// request returns the request that makes the edit.
-func (e edit) request() clientv3.Op {
+// op returns the client operation that performs the edit.
+func (e edit) op() clientv3.Op {
 	var options []clientv3.OpOption
-	if e.previous {
+	if e.prevKV {
 		options = append(options, clientv3.WithPrevKV())
 	}
 	switch {
@@ -171,78 +181,4 @@ func (e edit) request() clientv3.Op {
 	default:
 		return clientv3.OpPut(e.key, e.value, append(options, clientv3.WithLease(clientv3.LeaseID(e.lease)))...)
 	}
-}
-
-// understand returns what the response says of each step.
-func (o operation) understand(steps []step, resp clientv3.OpResponse) answer {
-	a := answer{removed: make([]int64, len(o.edits))}
-	var responses []*pb.ResponseOp
-	switch {
-	case resp.Put() != nil:
-		a.header = resp.Put().Header
-		responses = []*pb.ResponseOp{{Response: &pb.ResponseOp_ResponsePut{ResponsePut: (*pb.PutResponse)(resp.Put())}}}
-	case resp.Del() != nil:
-		a.header = resp.Del().Header
-		responses = []*pb.ResponseOp{{Response: &pb.ResponseOp_ResponseDeleteRange{ResponseDeleteRange: (*pb.DeleteRangeResponse)(resp.Del())}}}
-	default:
-		txn := (*pb.TxnResponse)(resp.Txn())
-		a.header = txn.Header
-		if o.nested {
-			txn = txn.Responses[0].GetResponseTxn()
-		}
-		responses, a.otherwise = txn.Responses, !txn.Succeeded
-	}
-	if a.otherwise {
-		for i, r := range responses {
-			a.reads = append(a.reads, readInside{o.otherwise[i], r.GetResponseRange()})
-		}
-		return a
-	}
-	for i, r := range responses {
-		s := steps[i]
-		shown := r.GetResponseRange()
-		switch {
-		case r.GetResponsePut() != nil:
-			a.owns = true
-			shown = previous(r.GetResponsePut().PrevKv)
-		case r.GetResponseDeleteRange() != nil:
-			deleted := r.GetResponseDeleteRange()
-			a.owns = a.owns || deleted.Deleted > 0
-			o.count(a.removed[s.first:s.next], s, deleted)
-			shown = previous(deleted.PrevKvs...)
-			shown.Count = deleted.Deleted
-		}
-		if s.read.Key != "" {
-			s.read.Previous = s.next > s.first
-			for _, e := range o.edits[s.first:] {
-				s.read.Later = append(s.read.Later, ledger.Key(e.key))
-			}
-			a.reads = append(a.reads, readInside{s.read, shown})
-		}
-	}
-	for i := range a.reads {
-		if a.reads[i].asked.Within = a.owns; !a.owns {
-			a.reads[i].asked.Later = nil
-		}
-	}
-	return a
-}
-
-// count notes which edits of a step have deleted a key.
-func (o operation) count(removed []int64, s step, deleted *pb.DeleteRangeResponse) {
-	if s.read.End == "" {
-		removed[0] = deleted.Deleted
-		return
-	}
-	for i, e := range o.edits[s.first:s.next] {
-		if slices.ContainsFunc(deleted.PrevKvs, func(kv *mvccpb.KeyValue) bool { return string(kv.Key) == e.key }) {
-			removed[i] = 1
-		}
-	}
-}
-
-// previous returns the previous values that a write has shown as the answer to a read.
-func previous(kvs ...*mvccpb.KeyValue) *pb.RangeResponse {
-	kvs = slices.DeleteFunc(kvs, func(kv *mvccpb.KeyValue) bool { return kv == nil })
-	return &pb.RangeResponse{Kvs: kvs, Count: int64(len(kvs))}
 }

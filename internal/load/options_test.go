@@ -20,17 +20,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// TestNoOptionOfARequestIsForgotten finds every field of the requests for keys, watches and leases that the clients of a drill never set,
-// every named value that they never choose, and every method that they never call. A new release of etcd can have new ones.
-func TestNoOptionOfARequestIsForgotten(t *testing.T) {
+// TestAllRequestOptionsAreCovered checks that a drill's clients use every method, request field and enum value of the KV, Watch and Lease
+// services. It fails when a new etcd release adds one.
+func TestAllRequestOptionsAreCovered(t *testing.T) {
 	ctx := t.Context()
-	seen := &requests{used: map[string]bool{}}
+	seen := &requestLog{used: map[string]bool{}}
 	m := seen.serve(t)
-	told := NewRecorder(digestKey(), func() (ledger.Spill, error) { return os.CreateTemp(t.TempDir(), "told-") })
-	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newBook(), Keys: 3000, Seed: 5, DigestKey: digestKey(), Recorder: told})
+	recorder := NewRecorder(digestKey(), func() (ledger.Spill, error) { return os.CreateTemp(t.TempDir(), "recorder-") })
+	l, err := Start(ctx, Options{
+		Targets:   []Target{m},
+		Ledger:    newMemLedger(),
+		Keys:      3000,
+		Seed:      5,
+		DigestKey: digestKey(),
+		Recorder:  recorder,
+	})
 	check(t, err)
-	used := l.Use(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
-	check(t, used.Undone)
+	result := l.Use(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
+	check(t, result.Undone)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)
 	check(t, err)
@@ -47,28 +54,34 @@ func TestNoOptionOfARequestIsForgotten(t *testing.T) {
 	}
 }
 
-// requests notes which methods were called, and which fields their requests had.
-type requests struct {
+// requestLog records which methods were called and which request fields were set.
+type requestLog struct {
 	mu   sync.Mutex
 	used map[string]bool
 }
 
-// serve starts an etcd in this process that notes its requests.
-func (r *requests) serve(t *testing.T) *loadtest.Member {
+// serve starts an in-process etcd server that records its requests in r.
+func (r *requestLog) serve(t *testing.T) *loadtest.Member {
 	t.Helper()
 	config := embed.NewConfig()
-	config.Dir, config.LogLevel, config.LogOutputs, config.UnsafeNoFsync = t.TempDir(), "fatal", []string{"stderr"}, true
-	anyPort, advertised := url.URL{Scheme: "http", Host: "127.0.0.1:0"}, url.URL{Scheme: "http", Host: "127.0.0.1:1"}
-	config.ListenClientUrls, config.ListenPeerUrls = []url.URL{anyPort}, []url.URL{anyPort}
-	config.AdvertiseClientUrls, config.AdvertisePeerUrls = []url.URL{advertised}, []url.URL{advertised}
+	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
+	advertised := []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
+	config.Dir = t.TempDir()
+	config.LogLevel = "fatal"
+	config.LogOutputs = []string{"stderr"}
+	config.UnsafeNoFsync = true
+	config.ListenClientUrls = anyPort
+	config.ListenPeerUrls = anyPort
+	config.AdvertiseClientUrls = advertised
+	config.AdvertisePeerUrls = advertised
 	config.InitialCluster = config.InitialClusterFromName(config.Name)
 	config.GRPCAdditionalServerOptions = []grpc.ServerOption{
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
-			r.note(call.FullMethod, req)
+			r.record(call.FullMethod, req)
 			return handler(ctx, req)
 		}),
 		grpc.ChainStreamInterceptor(func(srv any, s grpc.ServerStream, call *grpc.StreamServerInfo, handler grpc.StreamHandler) error {
-			return handler(srv, &notedStream{s, call.FullMethod, r})
+			return handler(srv, &loggedStream{s, call.FullMethod, r})
 		}),
 	}
 	etcd, err := embed.StartEtcd(config)
@@ -78,29 +91,29 @@ func (r *requests) serve(t *testing.T) *loadtest.Member {
 	return loadtest.MemberAt("http://" + etcd.Clients[0].Addr().String())
 }
 
-type notedStream struct {
+type loggedStream struct {
 	grpc.ServerStream
 	method string
-	seen   *requests
+	seen   *requestLog
 }
 
-func (s *notedStream) RecvMsg(m any) error {
+func (s *loggedStream) RecvMsg(m any) error {
 	err := s.ServerStream.RecvMsg(m)
 	if err == nil {
-		s.seen.note(s.method, m)
+		s.seen.record(s.method, m)
 	}
 	return err
 }
 
-func (r *requests) note(method string, request any) {
+func (r *requestLog) record(method string, request any) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.used[method] = true
-	r.look(request.(proto.Message).ProtoReflect())
+	r.recordFields(request.(proto.Message).ProtoReflect())
 }
 
-// look notes the fields that have a value other than their default, also those of messages inside.
-func (r *requests) look(m protoreflect.Message) {
+// recordFields records the fields of m and of its nested messages that have non-default values.
+func (r *requestLog) recordFields(m protoreflect.Message) {
 	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
 		r.used[string(f.FullName())] = true
 		switch {
@@ -109,16 +122,16 @@ func (r *requests) look(m protoreflect.Message) {
 		case f.Message() == nil:
 		case f.IsList():
 			for i := range v.List().Len() {
-				r.look(v.List().Get(i).Message())
+				r.recordFields(v.List().Get(i).Message())
 			}
 		default:
-			r.look(v.Message())
+			r.recordFields(v.Message())
 		}
 		return true
 	})
 }
 
-// options returns the names of all methods, fields and values that requests for keys, watches and leases can have.
+// options returns the names of all methods, request fields and enum values of the KV, Watch and Lease services.
 func options() []string {
 	var names []string
 	var fields func(protoreflect.MessageDescriptor)

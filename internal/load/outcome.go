@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// classify returns the outcome of a write whose call returned this error. Only a refusal proves that the write has no effect.
+// classify returns the outcome of a write that failed with err. Only a refusal proves that the write had no effect.
 func classify(err error) ledger.Outcome {
 	// The client translates most errors. rpctypes.Error translates the others, by their text.
 	translated := rpctypes.Error(err)
-	if err != nil && status.Convert(err).Message() == dropped {
+	if err != nil && status.Convert(err).Message() == proposalDropped {
 		return ledger.Refused
 	}
 	if slices.ContainsFunc(refusals(), func(refusal error) bool { return errors.Is(translated, refusal) }) {
@@ -23,22 +23,22 @@ func classify(err error) ledger.Outcome {
 	return ledger.Unknown
 }
 
-// dropped is raft's ErrProposalDropped, which has no code of etcd's: raft did not take the proposal (etcdserver/v3_server.go,
-// processInternalRaftRequestOnce).
-const dropped = "raft proposal dropped"
+// proposalDropped is the text of Raft's ErrProposalDropped, which has no etcd error code. It means that Raft did not accept the proposal
+// (etcdserver/v3_server.go, processInternalRaftRequestOnce).
+const proposalDropped = "raft proposal dropped"
 
 // refusals lists the errors that prove that a put, delete, transaction or grant has no effect: etcd returns them before it proposes the
-// request, or from an apply that changes nothing. Paths are below the server directory of etcd 3.7.
+// request, or from an apply that changes nothing. Paths are relative to the server directory of etcd 3.7.
 //
 // These errors are not refusals:
 //   - ErrNoSpace: api/v3rpc/quota.go (quotaAlarmer.check) raises it before the proposal, but etcdserver/apply/quota.go
 //     (quotaApplierV3.Put, Txn, LeaseGrant) raises the same error after the write was applied.
-//   - ErrCorrupt: etcdserver/apply/corrupt.go applies nothing, but the members of a corrupt cluster disagree, so what one
-//     of them says does not bind the others.
-//   - ErrNoLeader: api/v3rpc/interceptor.go raises it early, and only for requests that demand a leader, which the load's
-//     do not; a proposal without leader ends in ErrTimeout.
+//   - ErrCorrupt: etcdserver/apply/corrupt.go applies nothing, but the members of a corrupt cluster disagree, so one
+//     member's response says nothing about the others.
+//   - ErrNoLeader: api/v3rpc/interceptor.go raises it early, and only for requests that require a leader, which the workload's
+//     requests do not. Without a leader, a proposal fails with ErrTimeout.
 //   - ErrNotLeader and ErrLeaderChanged: no write path of 3.7 raises them.
-//   - ErrTimeout and its kin, ErrStopped, ErrCanceled: etcdserver/v3_server.go (processInternalRaftRequestOnce,
+//   - ErrTimeout and its variants, ErrStopped, ErrCanceled: etcdserver/v3_server.go (processInternalRaftRequestOnce,
 //     parseProposeCtxErr) raises them after the proposal.
 func refusals() []error {
 	return []error{

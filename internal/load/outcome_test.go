@@ -15,7 +15,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-func TestOnlyTheClosedListIsRefused(t *testing.T) {
+func TestClassify(t *testing.T) {
 	for _, row := range []struct {
 		err  error
 		want ledger.Outcome
@@ -37,9 +37,9 @@ func TestOnlyTheClosedListIsRefused(t *testing.T) {
 		{rpctypes.ErrUserEmpty, ledger.Refused},
 		{rpctypes.ErrAuthOldRevision, ledger.Refused},
 		{rpctypes.ErrPermissionDenied, ledger.Refused},
-		{rpctypes.ErrGRPCLeaseNotFound, ledger.Refused}, // as a call past the client's own translation returns it
+		{rpctypes.ErrGRPCLeaseNotFound, ledger.Refused}, // as returned by a direct gRPC call, which the client does not translate
 		{fmt.Errorf("wrapped: %w", rpctypes.ErrLeaseNotFound), ledger.Refused},
-		// The server sends this one without its code: it comes as Unknown with the text.
+		// The server sends this error with code Unknown, so only its text identifies it.
 		{status.Error(codes.Unknown, rpctypes.ErrTooManyRequests.Error()), ledger.Refused},
 
 		{rpctypes.ErrNoSpace, ledger.Unknown},
@@ -64,13 +64,13 @@ func TestOnlyTheClosedListIsRefused(t *testing.T) {
 		{errors.New("something else"), ledger.Unknown},
 	} {
 		if got := classify(row.err); got != row.want {
-			t.Errorf("%v is %s instead of %s", row.err, got, row.want)
+			t.Errorf("classify(%v) = %s, want %s", row.err, got, row.want)
 		}
 	}
 }
 
-// The members of the list that a client can provoke are raised by a real etcd, and have no effect there.
-func TestWhatEtcdRefusesHasNoEffect(t *testing.T) {
+// TestRefusedWritesHaveNoEffect triggers the refusals that a client can cause on a real etcd server.
+func TestRefusedWritesHaveNoEffect(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
@@ -81,18 +81,18 @@ func TestWhatEtcdRefusesHasNoEffect(t *testing.T) {
 		many[i] = clientv3.OpPut(fmt.Sprint(i), "v")
 	}
 	for name, call := range map[string]func() error{
-		"empty key":         func() error { _, err := client.Put(ctx, "", "v"); return err },
-		"duplicate key":     func() error { _, err := client.Txn(ctx).Then(put, put).Commit(); return err },
-		"too many ops":      func() error { _, err := client.Txn(ctx).Then(many...).Commit(); return err },
-		"too large":         func() error { _, err := client.Put(ctx, "k", string(make([]byte, 1600<<10))); return err },
-		"lease not found":   func() error { _, err := client.Put(ctx, "k", "v", clientv3.WithLease(99)); return err },
-		"lease for ages":    func() error { _, err := client.Grant(ctx, 10_000_000_000); return err },
-		"lease in txn":      func() error { _, err := client.Txn(ctx).Then(put, leased("l")).Commit(); return err },
-		"value and ignored": func() error { _, err := client.Put(ctx, "k", "", clientv3.WithIgnoreValue()); return err },
+		"empty key":       func() error { _, err := client.Put(ctx, "", "v"); return err },
+		"duplicate key":   func() error { _, err := client.Txn(ctx).Then(put, put).Commit(); return err },
+		"too many ops":    func() error { _, err := client.Txn(ctx).Then(many...).Commit(); return err },
+		"too large":       func() error { _, err := client.Put(ctx, "k", string(make([]byte, 1600<<10))); return err },
+		"lease not found": func() error { _, err := client.Put(ctx, "k", "v", clientv3.WithLease(99)); return err },
+		"TTL too large":   func() error { _, err := client.Grant(ctx, 10_000_000_000); return err },
+		"lease in txn":    func() error { _, err := client.Txn(ctx).Then(put, leased("l")).Commit(); return err },
+		"key not found":   func() error { _, err := client.Put(ctx, "k", "", clientv3.WithIgnoreValue()); return err },
 	} {
 		err := call()
 		if err == nil || classify(err) != ledger.Refused {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want a refusal", name, err)
 		}
 	}
 	if after := m.Revision(t); after != before {
@@ -102,13 +102,13 @@ func TestWhatEtcdRefusesHasNoEffect(t *testing.T) {
 
 func leased(key string) clientv3.Op { return clientv3.OpPut(key, "v", clientv3.WithLease(99)) }
 
-func TestAGrantOfATakenIDIsRefused(t *testing.T) {
+func TestDuplicateLeaseIDIsRefused(t *testing.T) {
 	ctx := t.Context()
 	client := loadtest.StartMember(t).Dial(t)
-	grant := operation{op: ledger.OpGrant, lease: 4711, ttl: 60}
+	grant := operation{kind: ledger.OpGrant, lease: 4711, ttl: 60}
 	_, err := grant.send(ctx, client, nil)
 	check(t, err)
 	if _, err = grant.send(ctx, client, nil); err == nil || classify(err) != ledger.Refused {
-		t.Errorf("the second grant ended with %v", err)
+		t.Errorf("second grant: got %v, want a refusal", err)
 	}
 }

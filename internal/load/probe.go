@@ -7,147 +7,154 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// ProbeResult is the result of Use.
+// probeRequestTimeout is the timeout for one request of a probe. It is generous, because a write that times out aborts the probe.
+const probeRequestTimeout = 10 * time.Second
+
+// Probe is a short scripted test of an etcd feature that the workers do not cover, such as lease expiry or compaction.
+type Probe struct {
+	name string
+	run  func(context.Context, *prober) error // returns an error if the probe could not be completed
+}
+
+// ProbeResult is the combined result of several probes.
 type ProbeResult struct {
-	Done     []string // what was checked, in a few words each
+	// Done lists the names of the probes that completed.
+	Done []string
+	// Breaches lists the incorrect behavior that the probes found.
 	Breaches []verify.Violation
-	// Undone has an error for everything that could not be checked.
+	// Undone joins the errors of the probes that could not be completed.
 	Undone error
 }
 
-// Probe is something that people and programs do with etcd beside single writes.
-type Probe struct {
-	name string
-	do   func(*prober, context.Context) error
-}
-
-// Leases lets one lease end and keeps another one alive.
-func Leases() Probe { return Probe{"leases that end and that are kept alive", (*prober).leases} }
-
-// Compaction compacts the history.
-func Compaction() Probe { return Probe{"a compaction", (*prober).compact} }
-
-// Held uses what the client of Hold had when the members died.
-func Held() Probe { return Probe{"leases that are older than the leader", (*prober).held} }
-
-// prober makes the requests of one use and records its writes as a worker of its own.
-type prober struct {
-	load   *Load
-	client *clientv3.Client
-	member string
-	digest func([]byte) string
-	index  int
-	seq    int64
-	wrong  []verify.Violation
-}
-
-// newUser returns a user. No other writer of the load has its worker number.
-func (l *Load) newUser(client *clientv3.Client, member string) *prober {
-	return &prober{
-		load: l, client: client, member: member, digest: ledger.Digester(l.options.DigestKey),
-		index: l.options.Workers + int(l.users.Add(1)) - 1,
+// Use runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running. The
+// client must not retry requests.
+func (l *Load) Use(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
+	probers := make([]*prober, len(probes))
+	errs := make([]error, len(probes))
+	var wg sync.WaitGroup
+	for i, probe := range probes {
+		probers[i] = l.newProber(client, member)
+		wg.Go(func() { errs[i] = probe.run(ctx, probers[i]) })
 	}
-}
-
-// Use does all of this at once, through one member, and checks the answers. Its writes are in the ledger. Call it while the load runs; the
-// client must not repeat requests.
-func (l *Load) Use(ctx context.Context, client *clientv3.Client, member string, all ...Probe) ProbeResult {
-	users, failures := make([]*prober, len(all)), make([]error, len(all))
-	var running sync.WaitGroup
-	for i, u := range all {
-		users[i] = l.newUser(client, member)
-		running.Go(func() { failures[i] = u.do(users[i], ctx) })
-	}
-	running.Wait()
-	var used ProbeResult
-	for i, u := range all {
-		used.Breaches = append(used.Breaches, users[i].wrong...)
-		if failures[i] != nil {
-			used.Undone = errors.Join(used.Undone, fmt.Errorf("%s: %w", u.name, failures[i]))
+	wg.Wait()
+	var result ProbeResult
+	for i, probe := range probes {
+		result.Breaches = append(result.Breaches, probers[i].violations...)
+		if errs[i] != nil {
+			result.Undone = errors.Join(result.Undone, fmt.Errorf("%s: %w", probe.name, errs[i]))
 			continue
 		}
-		used.Done = append(used.Done, u.name)
+		result.Done = append(result.Done, probe.name)
 	}
-	return used
+	return result
 }
 
-func (u *prober) found(kind verify.Kind, revision int64, format string, args ...any) {
-	text := u.member + " " + fmt.Sprintf(format, args...)
-	u.wrong = append(u.wrong, verify.Violation{Kind: kind, Member: u.member, Revision: revision, Text: text})
+// prober sends the requests of one probe and collects the violations that it finds. In the ledger, it appears as an additional worker.
+type prober struct {
+	load       *Load
+	client     *clientv3.Client
+	member     string
+	digest     func([]byte) string
+	worker     int
+	seq        int64
+	violations []verify.Violation
 }
 
-// useTimeout bounds one write. It is long, because a write without an answer ends the use.
-const useTimeout = 10 * time.Second
+// newProber returns a prober with a worker number that no other writer uses.
+func (l *Load) newProber(client *clientv3.Client, member string) *prober {
+	return &prober{
+		load:   l,
+		client: client,
+		member: member,
+		digest: ledger.Digester(l.options.DigestKey),
+		worker: l.options.Workers + int(l.probers.Add(1)) - 1,
+	}
+}
 
-// write makes one write and records it.
-func (u *prober) write(ctx context.Context, o operation) (answer, error) {
-	ctx, cancel := context.WithTimeout(ctx, useTimeout)
+// report records a violation. The member's name is prepended to the message as its subject.
+func (p *prober) report(kind verify.Kind, revision int64, format string, args ...any) {
+	p.violations = append(p.violations, verify.Violation{
+		Kind:     kind,
+		Member:   p.member,
+		Revision: revision,
+		Text:     p.member + " " + fmt.Sprintf(format, args...),
+	})
+}
+
+// write sends one write and records it in the ledger.
+func (p *prober) write(ctx context.Context, op operation) (writeResult, error) {
+	ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
 	defer cancel()
-	u.seq++
-	o.seq = u.seq
-	entry := ledger.Entry{Worker: u.index, Changes: o.changes(u.digest)}
-	a, err := u.load.send(ctx, u.client, o, nil, &entry)
-	return a, errors.Join(err, u.load.record(entry))
+	p.seq++
+	op.seq = p.seq
+	entry := ledger.Entry{Worker: p.worker, Changes: op.changes(p.digest)}
+	result, err := p.load.execute(ctx, p.client, op, nil, &entry)
+	return result, errors.Join(err, p.load.record(entry))
 }
 
-func (u *prober) put(ctx context.Context, key, value string, lease clientv3.LeaseID) (revision int64, err error) {
-	a, err := u.write(ctx, operation{op: ledger.OpPut, edits: []edit{{key: key, value: value, lease: int64(lease)}}})
-	return a.header.GetRevision(), err
+func (p *prober) put(ctx context.Context, key, value string, lease clientv3.LeaseID) (revision int64, err error) {
+	result, err := p.write(ctx, operation{kind: ledger.OpPut, edits: []edit{{key: key, value: value, lease: int64(lease)}}})
+	return result.header.GetRevision(), err
 }
 
-// want reports a key that is not there although it must be, or the other way round.
-func (u *prober) want(ctx context.Context, key string, there bool, kind verify.Kind, format string, args ...any) error {
-	is, at, err := u.has(ctx, key)
-	if err == nil && is != there {
-		u.found(kind, at, format, args...)
+// grantedLease is a lease that a prober has granted.
+type grantedLease struct {
+	id             clientv3.LeaseID
+	earliestExpiry time.Time
+}
+
+// grant grants a lease with the given ID and a TTL in seconds.
+func (p *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (grantedLease, error) {
+	sentAt := time.Now()
+	result, err := p.write(ctx, operation{kind: ledger.OpGrant, lease: int64(id), ttl: ttl})
+	return grantedLease{id: id, earliestExpiry: sentAt.Add(result.ttl)}, err
+}
+
+func (p *prober) revoke(ctx context.Context, id clientv3.LeaseID) error {
+	_, err := p.write(ctx, operation{kind: ledger.OpRevoke, lease: int64(id)})
+	return err
+}
+
+// keyExists reports whether key exists, using a linearizable read. It also returns the revision of the read.
+func (p *prober) keyExists(ctx context.Context, key string) (exists bool, revision int64, err error) {
+	resp, err := p.client.Get(ctx, key)
+	if err != nil {
+		return false, 0, err
+	}
+	return len(resp.Kvs) > 0, resp.Header.Revision, nil
+}
+
+// expectPresent reports a violation with the given kind and message if key does not exist. It returns an error only if the read fails.
+func (p *prober) expectPresent(ctx context.Context, key string, kind verify.Kind, format string, args ...any) error {
+	exists, revision, err := p.keyExists(ctx, key)
+	if err == nil && !exists {
+		p.report(kind, revision, format, args...)
 	}
 	return err
 }
 
-// outlived reports a key that is there so long after the end of its lease.
-func (u *prober) outlived(ctx context.Context, key string, lease clientv3.LeaseID, since time.Duration) {
-	kind, what := verify.LeaseLate, "is still there"
-	if left, err := u.client.TimeToLive(ctx, lease); err == nil && left.GrantedTTL == 0 {
-		kind, what = verify.KeysLeft, "is gone"
+// expectAbsent reports a violation with the given kind and message if key exists. It returns an error only if the read fails.
+func (p *prober) expectAbsent(ctx context.Context, key string, kind verify.Kind, format string, args ...any) error {
+	exists, revision, err := p.keyExists(ctx, key)
+	if err == nil && exists {
+		p.report(kind, revision, format, args...)
 	}
-	u.found(kind, 0, "still has %s, %s after the end of its lease %x, which %s", key, since.Round(time.Second), lease, what)
+	return err
 }
 
-// compact compacts the history in the middle of three puts. What lies below must be refused, and the rest must be there.
-func (u *prober) compact(ctx context.Context) error {
-	const key = "/use/compacted"
-	var revisions []int64
-	for _, value := range []string{"first", "second", "third"} {
-		revision, err := u.put(ctx, key, value, 0)
-		if err != nil {
-			return err
-		}
-		revisions = append(revisions, revision)
+// reportOverdueKey reports a key that still exists although its lease should have expired. It queries the lease to distinguish a late
+// expiry from an expiry that failed to delete the key.
+func (p *prober) reportOverdueKey(ctx context.Context, key string, lease clientv3.LeaseID, overdue time.Duration) {
+	overdue = overdue.Round(time.Second)
+	if resp, err := p.client.TimeToLive(ctx, lease); err == nil && resp.GrantedTTL == 0 {
+		p.report(verify.KeysLeft, 0, "still has key %s, although its lease %x expired %s ago and is gone", key, lease, overdue)
+		return
 	}
-	if _, err := u.client.Compact(ctx, revisions[1], clientv3.WithCompactPhysical()); err != nil {
-		return err
-	}
-	_, err := u.client.Get(ctx, key, clientv3.WithRev(revisions[0]))
-	if err == nil {
-		u.found(verify.Uncompacted, revisions[0], "answers a read at revision %d, although revision %d was compacted", revisions[0], revisions[1])
-	} else if !errors.Is(err, rpctypes.ErrCompacted) {
-		return err
-	}
-	for i, want := range map[int]string{1: "second", 2: "third"} {
-		resp, err := u.client.Get(ctx, key, clientv3.WithRev(revisions[i]))
-		if err != nil {
-			return err
-		}
-		if len(resp.Kvs) != 1 || string(resp.Kvs[0].Value) != want {
-			u.found(verify.Missing, revisions[i], "does not have %s as it was at revision %d, after a compaction of revision %d",
-				key, revisions[i], revisions[1])
-		}
-	}
-	return nil
+	p.report(verify.LeaseLate, 0, "still has key %s and its lease %x, which should have expired %s ago", key, lease, overdue)
 }

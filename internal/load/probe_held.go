@@ -3,126 +3,168 @@ package load
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// held uses what clients had when they died with the cluster, see Hold. Nobody has touched their leases since.
-func (u *prober) held(ctx context.Context) error {
-	resp, err := u.client.Get(ctx, heldPrefix, clientv3.WithPrefix())
+// errLockHeld is the reason to keep waiting for a lock key to be deleted.
+var errLockHeld = errors.New("the lock is still held")
+
+// Held returns a probe that checks leases that were granted before an outage.
+//
+// It relies on Load.Hold, whose client leaves behind a short lock lease, a long session lease and four keys: one on each lease, one that
+// was moved from the lock lease to the session lease, and one that was detached from the lock lease. No client has used these leases since
+// the outage. The probe checks that:
+//
+//  1. The session lease still exists, and renewing it restores its full TTL.
+//  2. The lock lease expires, which deletes the lock key but not the two keys that were moved off that lease.
+//  3. Revoking the session lease deletes its two keys but not the detached key.
+func Held() Probe { return Probe{name: "leases granted before the outage", run: probeHeldLeases} }
+
+// probeHeldLeases finds the keys of each completed lock acquisition and checks them.
+func probeHeldLeases(ctx context.Context, p *prober) error {
+	resp, err := p.client.Get(ctx, lockKeyRoot, clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}
 	for _, kv := range resp.Kvs {
-		keys := holdings(strings.TrimSuffix(string(kv.Key), sessionName))
-		if keys.session() != string(kv.Key) {
+		prefix, isSessionKey := strings.CutSuffix(string(kv.Key), sessionKeyName)
+		if !isSessionKey {
 			continue
 		}
-		if err := u.useHeld(ctx, keys, clientv3.LeaseID(kv.Lease)); err != nil {
+		lock := abandonedLock{prober: p, keys: newLockKeys(prefix), sessionLease: clientv3.LeaseID(kv.Lease)}
+		if err := lock.check(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (u *prober) useHeld(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
-	if there, err := u.renew(ctx, keys, session); err != nil || !there {
-		return err
-	}
-	if free, err := u.awaitFree(ctx, keys.lock()); err != nil || !free {
-		return err
-	}
-	for key, now := range map[string]string{keys.released(): "without a lease", keys.handedOn(): fmt.Sprintf("with lease %x", session)} {
-		err := u.want(ctx, key, true, verify.LeaseKept, "deleted %s, which was put again %s, with the lease of %s", key, now, keys.lock())
-		if err != nil {
-			return err
-		}
-	}
-	return u.endSession(ctx, keys, session)
+// abandonedLock is one acquisition of the lock by a client that has since stopped. Its methods report incorrect behavior to the prober, and
+// return an error only if a check could not be completed.
+type abandonedLock struct {
+	*prober
+	keys         lockKeys
+	sessionLease clientv3.LeaseID
 }
 
-// renew renews the lease of the session, which must then have its full time. It returns false if the lease does not exist.
-func (u *prober) renew(ctx context.Context, keys holdings, session clientv3.LeaseID) (there bool, err error) {
-	var called time.Time
-	var resp *clientv3.LeaseTimeToLiveResponse
-	// A member that is behind with its log refuses both requests for a while. Both may be repeated.
-	err = await.Until(ctx, await.Condition{Name: "a renewal", Timeout: time.Minute}, func(ctx context.Context) error {
-		called = time.Now()
-		_, err := u.client.KeepAliveOnce(ctx, session)
+// check runs the three steps. It stops early if the session lease is missing or the lock never expires.
+func (a abandonedLock) check(ctx context.Context) error {
+	sessionExists, err := a.checkSessionRenewal(ctx)
+	if err != nil || !sessionExists {
+		return err
+	}
+	lockExpired, err := a.waitForLockExpiry(ctx)
+	if err != nil || !lockExpired {
+		return err
+	}
+	if err := a.checkMovedKeysSurvived(ctx); err != nil {
+		return err
+	}
+	return a.checkSessionRevocation(ctx)
+}
+
+// checkSessionRenewal renews the session lease and checks that it then has its full TTL. It returns false if the lease does not exist.
+func (a abandonedLock) checkSessionRenewal(ctx context.Context) (exists bool, err error) {
+	var renewedAt time.Time
+	var lease *clientv3.LeaseTimeToLiveResponse
+	// A member that is still applying its log rejects both requests for a while. Both are safe to retry.
+	err = await.Until(ctx, await.Condition{Name: "a lease renewal", Timeout: time.Minute}, func(ctx context.Context) error {
+		renewedAt = time.Now()
+		_, err := a.client.KeepAliveOnce(ctx, a.sessionLease)
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			return await.Permanent(err)
 		}
-		if err == nil {
-			resp, err = u.client.TimeToLive(ctx, session)
+		if err != nil {
+			return err
 		}
+		lease, err = a.client.TimeToLive(ctx, a.sessionLease)
 		return err
 	})
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-		u.found(verify.Missing, 0, "does not have lease %x, to which %s is attached", session, keys.session())
+		a.report(verify.Missing, 0, "does not have lease %x, although key %s is attached to it", a.sessionLease, a.keys.session)
 		return false, nil
 	}
 	if err != nil {
 		return false, err
 	}
-	if least := sessionTTL - int64(time.Since(called).Seconds()) - 1; resp.TTL < least {
-		u.found(verify.LeaseEarly, 0, "ends lease %x in %d s, although it has just been renewed for %d s", session, resp.TTL, sessionTTL)
+	minTTL := sessionTTL - int64(time.Since(renewedAt).Seconds()) - 1
+	if lease.TTL < minTTL {
+		a.report(verify.LeaseEarly, 0, "reports that lease %x expires in %ds, although it was just renewed for %ds",
+			a.sessionLease, lease.TTL, sessionTTL)
 	}
 	return true, nil
 }
 
-// awaitFree waits until the key of a lock is gone. It returns false if that does not happen. Only time counts in which the member answers
-// under one leader, because a new leader extends the lease.
-func (u *prober) awaitFree(ctx context.Context, lock string) (free bool, err error) {
-	held := errors.New("the lock is held")
+// waitForLockExpiry waits until the lock key is deleted. If the key outlives its TTL by more than the grace period, it reports a violation
+// and returns false. A new leader extends all leases, so the wait restarts whenever the Raft term changes or the member fails to respond.
+func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err error) {
+	const ttl = lockTTL * time.Second
 	var term uint64
-	var waited time.Duration
-	last := time.Now()
-	err = await.Until(ctx, await.Condition{Name: lock + " to be free", Interval: 100 * time.Millisecond, Timeout: 10 * endsWithin},
-		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, useTimeout)
-			defer cancel()
-			resp, err := u.client.Get(ctx, lock)
-			if err != nil {
-				term = 0
-				return err
-			}
-			waited += min(time.Since(last), time.Second)
-			last = time.Now()
-			switch {
-			case len(resp.Kvs) == 0:
-				return nil
-			case resp.Header.RaftTerm != term:
-				term, waited = resp.Header.RaftTerm, 0
-			case waited > lockTTL*time.Second+endsWithin:
-				u.outlived(ctx, lock, clientv3.LeaseID(resp.Kvs[0].Lease), waited-lockTTL*time.Second)
-				return await.Permanent(held)
-			}
-			return held
-		})
-	if errors.Is(err, held) {
+	var waitedInTerm time.Duration
+	lastResponse := time.Now()
+	condition := await.Condition{
+		Name:     "lock " + a.keys.lock + " to expire",
+		Interval: 100 * time.Millisecond,
+		Timeout:  10 * expiryGracePeriod,
+	}
+	err = await.Until(ctx, condition, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
+		defer cancel()
+		resp, err := a.client.Get(ctx, a.keys.lock)
+		if err != nil {
+			term = 0
+			return err
+		}
+		waitedInTerm += min(time.Since(lastResponse), time.Second) // capped, so that a stall of this machine does not count
+		lastResponse = time.Now()
+		switch {
+		case len(resp.Kvs) == 0:
+			return nil
+		case resp.Header.RaftTerm != term:
+			term = resp.Header.RaftTerm
+			waitedInTerm = 0
+		case waitedInTerm > ttl+expiryGracePeriod:
+			a.reportOverdueKey(ctx, a.keys.lock, clientv3.LeaseID(resp.Kvs[0].Lease), waitedInTerm-ttl)
+			return await.Permanent(errLockHeld)
+		}
+		return errLockHeld
+	})
+	if errors.Is(err, errLockHeld) {
 		return false, ctx.Err()
 	}
 	return err == nil, err
 }
 
-// endSession revokes the lease of the session. Its keys must go, and no other.
-func (u *prober) endSession(ctx context.Context, keys holdings, session clientv3.LeaseID) error {
-	if _, err := u.write(ctx, operation{op: ledger.OpRevoke, lease: int64(session)}); err != nil {
+// checkMovedKeysSurvived checks that the expiry of the lock lease did not delete the keys that had been moved off it.
+func (a abandonedLock) checkMovedKeysSurvived(ctx context.Context) error {
+	err := a.expectPresent(ctx, a.keys.detached, verify.LeaseKept,
+		"deleted key %s when the lease of %s expired, although the key had been overwritten without a lease", a.keys.detached, a.keys.lock)
+	if err != nil {
 		return err
 	}
-	for _, key := range []string{keys.handedOn(), keys.session()} {
-		if err := u.want(ctx, key, false, verify.KeysLeft, "still has %s, although its lease %x was revoked", key, session); err != nil {
+	return a.expectPresent(ctx, a.keys.reattached, verify.LeaseKept,
+		"deleted key %s when the lease of %s expired, although the key had been overwritten with lease %x",
+		a.keys.reattached, a.keys.lock, a.sessionLease)
+}
+
+// checkSessionRevocation revokes the session lease and checks that this deletes the attached keys but not the detached key.
+func (a abandonedLock) checkSessionRevocation(ctx context.Context) error {
+	if err := a.revoke(ctx, a.sessionLease); err != nil {
+		return err
+	}
+	for _, key := range []string{a.keys.reattached, a.keys.session} {
+		err := a.expectAbsent(ctx, key, verify.KeysLeft, "still has key %s, although its lease %x was revoked", key, a.sessionLease)
+		if err != nil {
 			return err
 		}
 	}
-	return u.want(ctx, keys.released(), true, verify.Missing,
-		"deleted %s, which has no lease, when lease %x was revoked", keys.released(), session)
+	return a.expectPresent(ctx, a.keys.detached, verify.Missing,
+		"deleted key %s when lease %x was revoked, although the key has no lease", a.keys.detached, a.sessionLease)
 }

@@ -11,13 +11,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// behind refuses the first renewal, as a member does that has not applied its log yet.
-type behind struct {
+// laggingLeaseClient rejects the first renewal, like a member that has not yet applied its log.
+type laggingLeaseClient struct {
 	clientv3.Lease
 	refused bool
 }
 
-func (b *behind) KeepAliveOnce(ctx context.Context, id clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
+func (b *laggingLeaseClient) KeepAliveOnce(ctx context.Context, id clientv3.LeaseID) (*clientv3.LeaseKeepAliveResponse, error) {
 	if b.refused {
 		return b.Lease.KeepAliveOnce(ctx, id)
 	}
@@ -25,25 +25,25 @@ func (b *behind) KeepAliveOnce(ctx context.Context, id clientv3.LeaseID) (*clien
 	return nil, rpctypes.ErrGRPCTimeoutWaitAppliedIndex
 }
 
-func TestWhatAClientHeldIsUsedAfterAKill(t *testing.T) {
+func TestHeldProbeAfterRestart(t *testing.T) {
 	m := loadtest.StartMember(t)
-	running := &Load{
-		options: Options{Ledger: newBook(), Targets: []Target{m}, Access: harness.Access{}, DigestKey: digestKey()}.withDefaults(),
-		told:    NewRecorder(digestKey(), nil),
+	workload := &Load{
+		options:  Options{Ledger: newMemLedger(), Targets: []Target{m}, Access: harness.Access{}, DigestKey: digestKey()}.withDefaults(),
+		recorder: NewRecorder(digestKey(), nil),
 	}
-	running.Hold(t.Context())()
+	workload.Hold(t.Context())()
 	m.Kill(t)
 	m.Start(t)
 	client := m.Dial(t)
-	client.Lease = &behind{Lease: client.Lease}
-	used := running.Use(t.Context(), client, m.Name(), Held())
-	check(t, used.Undone)
-	if len(used.Breaches) > 0 {
-		t.Errorf("found %+v in a sound etcd", used.Breaches)
+	client.Lease = &laggingLeaseClient{Lease: client.Lease}
+	result := workload.Use(t.Context(), client, m.Name(), Held())
+	check(t, result.Undone)
+	if len(result.Breaches) > 0 {
+		t.Errorf("got violations %+v, want none", result.Breaches)
 	}
-	left, err := client.Get(t.Context(), heldPrefix, clientv3.WithPrefix(), clientv3.WithCountOnly())
+	remaining, err := client.Get(t.Context(), lockKeyRoot, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	check(t, err)
-	if left.Count != 1 {
-		t.Errorf("%d keys are left, not the one without a lease", left.Count)
+	if remaining.Count != 1 {
+		t.Errorf("got %d remaining keys, want only the key without a lease", remaining.Count)
 	}
 }

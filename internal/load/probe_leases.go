@@ -9,135 +9,139 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 const (
-	// shortTTL is the shortest that etcd grants by default: one and a half election timeouts, in whole seconds (server/etcdserver/server.go,
-	// minTTL).
-	shortTTL = 2
-	// endsWithin is how long after its time a lease may end. A new leader extends all leases.
-	endsWithin = 20 * time.Second
-	// keepAliveFirst is how much earlier the lease begins that is kept alive. etcd looks for ended leases every half second.
-	keepAliveFirst = 700 * time.Millisecond
-	// keepAliveEvery is the pause between two renewals of a lease.
-	keepAliveEvery = 300 * time.Millisecond
-	// longestTTL is that of the last attempt. On a busy machine leases can end before their keys are written; they are then granted again
-	// for twice the time.
-	longestTTL = 32
+	// minLeaseTTL is the shortest TTL, in seconds, that etcd grants by default: 1.5 election timeouts, rounded up
+	// (server/etcdserver/server.go, minTTL).
+	minLeaseTTL = 2
+	// maxLeaseTTL is the TTL, in seconds, of the lease probe's last attempt. On a busy machine, a lease can expire before its keys are
+	// written. The probe then retries with twice the TTL.
+	maxLeaseTTL = 32
+	// expiryGracePeriod is how late a lease may expire. It allows for a leader change, which extends all leases.
+	expiryGracePeriod = 20 * time.Second
+	// renewedLeaseHeadStart is the delay between granting the renewed lease and granting the expiring lease. It exceeds the 500ms interval
+	// at which etcd checks for expired leases, so the renewed lease expires first if renewals have no effect.
+	renewedLeaseHeadStart = 700 * time.Millisecond
+	// keepAliveInterval is the delay between renewals.
+	keepAliveInterval = 300 * time.Millisecond
 )
 
-// shortLease is a lease that ends soon.
-type shortLease struct {
-	id clientv3.LeaseID
-	// until is the earliest time at which it may end.
-	until time.Time
-}
+// The keys of the lease probe.
+const (
+	expiringKey = "/use/lease/ends"              // attached to the expiring lease
+	detachedKey = "/use/lease/put-again-without" // attached to the expiring lease, then overwritten without a lease
+	renewedKey  = "/use/lease/kept-alive"        // attached to the renewed lease
+)
 
-func (u *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (shortLease, error) {
-	called := time.Now()
-	a, err := u.write(ctx, operation{op: ledger.OpGrant, lease: int64(id), ttl: ttl})
-	return shortLease{id: id, until: called.Add(a.ttl)}, err
-}
+var (
+	// errTooSlow indicates that a lease expired on time, but before the probe had written its key or renewed it.
+	errTooSlow = errors.New("the lease expired before it could be used")
+	// errKeyExists is the reason to keep waiting for a key to be deleted.
+	errKeyExists = errors.New("the key still exists")
+)
 
-// leases lets one lease end and keeps another one alive. Only the key that is attached to the first one may go.
-func (u *prober) leases(ctx context.Context) error {
-	first := clientv3.LeaseID(time.Now().UnixNano()) // unlike those of the workers, and of an earlier use that is in the backup
-	for ttl := int64(shortTTL); ; ttl *= 2 {
-		err := u.twoLeases(ctx, first, ttl)
-		if !errors.Is(err, errEnded) || ttl == longestTTL {
+// Leases returns a probe that lets one lease expire while it keeps a second lease alive. Only the key that is attached to the first lease
+// may be deleted, and not before its TTL has elapsed.
+func Leases() Probe { return Probe{name: "lease expiry and renewal", run: probeLeases} }
+
+func probeLeases(ctx context.Context, p *prober) error {
+	// A time-based ID does not collide with the workers' leases, or with those of an earlier probe that are in the backup.
+	id := clientv3.LeaseID(time.Now().UnixNano())
+	for ttl := int64(minLeaseTTL); ; ttl *= 2 {
+		err := probeLeasesOnce(ctx, p, id, id+1, ttl)
+		if !errors.Is(err, errTooSlow) || ttl == maxLeaseTTL {
 			return err
 		}
-		first += 2
+		id += 2
 	}
 }
 
-// errEnded marks a lease that ended in time, but before its key was written or it was renewed.
-var errEnded = errors.New("the lease had ended")
-
-func (u *prober) twoLeases(ctx context.Context, first clientv3.LeaseID, ttl int64) error {
-	const ending, released, kept = "/use/lease/ends", "/use/lease/put-again-without", "/use/lease/kept-alive"
-	long, err := u.grant(ctx, first+1, ttl)
+// probeLeasesOnce makes one attempt with the given TTL in seconds. It returns errTooSlow if the TTL was too short for this machine.
+func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clientv3.LeaseID, ttl int64) error {
+	renewed, err := p.grant(ctx, renewedID, ttl)
 	if err != nil {
 		return err
 	}
-	await.Sleep(ctx, keepAliveFirst) // without renewals, the long lease would end before the short one
-	short, err := u.grant(ctx, first, ttl)
+	await.Sleep(ctx, renewedLeaseHeadStart)
+	expiring, err := p.grant(ctx, expiringID, ttl)
 	if err != nil {
 		return err
 	}
-	for _, p := range []struct {
+	puts := []struct {
 		key   string
-		lease shortLease
-	}{{ending, short}, {released, short}, {released, shortLease{id: clientv3.NoLease}}, {kept, long}} {
-		_, err := u.put(ctx, p.key, "x", p.lease.id)
-		if errors.Is(err, rpctypes.ErrLeaseNotFound) && time.Now().After(p.lease.until) {
-			return errors.Join(errEnded, err)
+		lease grantedLease
+	}{
+		{expiringKey, expiring},
+		{detachedKey, expiring},
+		{detachedKey, grantedLease{id: clientv3.NoLease}},
+		{renewedKey, renewed},
+	}
+	for _, put := range puts {
+		_, err := p.put(ctx, put.key, "x", put.lease.id)
+		if errors.Is(err, rpctypes.ErrLeaseNotFound) && time.Now().After(put.lease.earliestExpiry) {
+			return errors.Join(errTooSlow, err)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	alive, err := u.awaitEnd(ctx, ending, short, &long)
-	if err != nil || alive {
+
+	expired, err := waitForExpiry(ctx, p, expiring, &renewed)
+	if err != nil || !expired {
 		return err
 	}
-	err = u.want(ctx, released, true, verify.Missing, "deleted %s, which has no lease, at the end of lease %x", released, short.id)
+	err = p.expectPresent(ctx, detachedKey, verify.Missing, "deleted key %s when lease %x expired, although the key has no lease",
+		detachedKey, expiring.id)
 	if err != nil {
 		return err
 	}
-	there, at, err := u.has(ctx, kept)
-	if err != nil || there {
+	exists, revision, err := p.keyExists(ctx, renewedKey)
+	if err != nil || exists {
 		return err
 	}
-	left := time.Until(long.until)
-	if left < 0 {
-		return errEnded
+	remaining := time.Until(renewed.earliestExpiry)
+	if remaining < 0 {
+		return errTooSlow
 	}
-	u.found(verify.LeaseEarly, at, "ended lease %x, which was kept alive, %s too early, and deleted its key",
-		long.id, left.Round(time.Millisecond))
+	p.report(verify.LeaseEarly, revision, "expired lease %x and deleted its key %s too early, although the lease was kept alive",
+		renewed.id, remaining.Round(time.Millisecond))
 	return nil
 }
 
-// awaitEnd keeps the long lease alive until the key of the short one is gone. It returns true if that does not happen.
-func (u *prober) awaitEnd(ctx context.Context, key string, short shortLease, long *shortLease) (alive bool, err error) {
+// waitForExpiry keeps the renewed lease alive until expiringKey is deleted, and reports a violation if that happens too early. If the key
+// is not deleted within the grace period, waitForExpiry reports a violation and returns false.
+func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewed *grantedLease) (expired bool, err error) {
 	condition := await.Condition{
-		Name: fmt.Sprintf("the end of lease %x", short.id), Interval: keepAliveEvery, Timeout: time.Until(short.until) + endsWithin,
+		Name:     fmt.Sprintf("lease %x to expire", expiring.id),
+		Interval: keepAliveInterval,
+		Timeout:  time.Until(expiring.earliestExpiry) + expiryGracePeriod,
 	}
-	reached := errors.New("the key is still there")
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, shortTTL*time.Second) // a renewal without an answer must not outlast the lease
+		ctx, cancel := context.WithTimeout(ctx, minLeaseTTL*time.Second) // a stuck renewal must not outlast the lease
 		defer cancel()
-		called := time.Now()
-		if resp, err := u.client.KeepAliveOnce(ctx, long.id); err == nil {
-			long.until = called.Add(time.Duration(resp.TTL) * time.Second)
+		sentAt := time.Now()
+		if resp, err := p.client.KeepAliveOnce(ctx, renewed.id); err == nil {
+			renewed.earliestExpiry = sentAt.Add(time.Duration(resp.TTL) * time.Second)
 		}
-		there, at, err := u.has(ctx, key)
-		switch {
-		case err != nil:
+		exists, revision, err := p.keyExists(ctx, expiringKey)
+		if err != nil {
 			return err
-		case there:
-			return reached
-		case time.Now().Before(short.until):
-			u.found(verify.LeaseEarly, at, "ended lease %x %s too early, and deleted its key",
-				short.id, time.Until(short.until).Round(time.Millisecond))
+		}
+		if exists {
+			return errKeyExists
+		}
+		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
+			p.report(verify.LeaseEarly, revision, "expired lease %x and deleted its key %s too early",
+				expiring.id, remaining.Round(time.Millisecond))
 		}
 		return nil
 	})
-	if !errors.Is(err, reached) || ctx.Err() != nil {
-		return false, err
+	if errors.Is(err, errKeyExists) && ctx.Err() == nil {
+		p.reportOverdueKey(ctx, expiringKey, expiring.id, time.Since(expiring.earliestExpiry))
+		return false, nil
 	}
-	u.outlived(ctx, key, short.id, time.Since(short.until))
-	return true, nil
-}
-
-// has tells whether the key exists, by a linearizable read.
-func (u *prober) has(ctx context.Context, key string) (there bool, revision int64, err error) {
-	resp, err := u.client.Get(ctx, key)
-	if err != nil {
-		return false, 0, err
-	}
-	return len(resp.Kvs) > 0, resp.Header.Revision, nil
+	return err == nil, err
 }

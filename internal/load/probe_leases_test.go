@@ -13,25 +13,26 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-func TestLeasesAreGrantedAgainIfTheyEndBeforeTheyAreUsed(t *testing.T) {
+func TestLeaseProbeRetriesOnSlowMachine(t *testing.T) {
 	m := loadtest.StartMember(t)
-	busy := sync.OnceFunc(func() { <-time.After((shortTTL + 2) * time.Second) }) // the machine, between a grant and its first key
+	// Simulate a machine that stalls between a grant and the first put.
+	stall := sync.OnceFunc(func() { <-time.After((minLeaseTTL + 2) * time.Second) })
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.URL()}, DialOptions: []grpc.DialOption{
 		grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
 			opts ...grpc.CallOption,
 		) error {
 			if method == "/etcdserverpb.KV/Put" {
-				busy()
+				stall()
 			}
 			return invoke(ctx, method, req, reply, conn, opts...)
 		}),
 	}})
 	check(t, err)
 	t.Cleanup(func() { check(t, client.Close()) })
-	running := &Load{options: Options{Ledger: newBook()}, told: NewRecorder(digestKey(), nil)}
-	u := &prober{load: running, client: client, member: m.Name(), digest: ledger.Digester(digestKey())}
-	check(t, u.leases(t.Context()))
-	if len(u.wrong) > 0 {
-		t.Errorf("found %+v in a sound etcd", u.wrong)
+	workload := &Load{options: Options{Ledger: newMemLedger()}, recorder: NewRecorder(digestKey(), nil)}
+	p := &prober{load: workload, client: client, member: m.Name(), digest: ledger.Digester(digestKey())}
+	check(t, probeLeases(t.Context(), p))
+	if len(p.violations) > 0 {
+		t.Errorf("got violations %+v, want none", p.violations)
 	}
 }

@@ -12,99 +12,119 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// countedKeys bounds the keys that etcd counts for a request without an end.
-const countedKeys = 20_000
+// maxOpenRangeRevision is the revision at which reads without a range end stop being generated. etcd counts all following keys for such a
+// read, and the revision approximates the number of keys.
+const maxOpenRangeRevision = 20_000
 
-// request draws a read of shared keys: of one, of a directory, of all from one on or of all, with any options.
-func (r *Recorder) request(random *rand.Rand) ledger.Read {
-	all := sharedKeys()
-	key := all[random.IntN(len(all))]
-	read := ledger.Read{Key: ledger.SharedPrefix, KeysOnly: random.IntN(8) == 0}
-	switch draw := random.IntN(16); {
-	case draw < 4:
+// randomRead returns a read with random options. It covers one shared key, one shared directory, all shared keys, or all keys from a shared
+// key onward.
+func (r *Recorder) randomRead(random *rand.Rand) ledger.Read {
+	key := pick(random, sharedKeys()...)
+	read := ledger.Read{Key: ledger.SharedPrefix, KeysOnly: oneIn(random, 8)}
+	switch n := random.IntN(16); {
+	case n < 4:
 		read.Key = ledger.Key(key)
 		return read
-	case draw < 7:
-		directories := directories()
-		read.Key = ledger.Key(directories[random.IntN(len(directories))])
-	case draw < 8 && r.Newest() < countedKeys:
-		read.Key, read.End, read.Limit = ledger.Key(key), ledger.FromKey, 1+random.Int64N(4)
+	case n < 7:
+		read.Key = ledger.Key(pick(random, sharedDirectories()...))
+	case n < 8 && r.Newest() < maxOpenRangeRevision:
+		read.Key = ledger.Key(key)
+		read.End = ledger.FromKey
+		read.Limit = 1 + random.Int64N(4)
 		return read
 	}
-	read.End = ledger.Key(clientv3.GetPrefixRangeEnd(string(read.Key)))
-	read.CountOnly = random.IntN(8) == 0
-	if random.IntN(3) == 0 {
+	read.End = prefixEnd(read.Key)
+	read.CountOnly = oneIn(random, 8)
+	if oneIn(random, 3) {
 		read.Limit = 1 + random.Int64N(4)
 	}
-	if random.IntN(3) == 0 {
-		fields := []string{"", ledger.FieldVersion, ledger.FieldCreated, ledger.FieldModified, ledger.FieldValue}
-		read.SortBy = fields[random.IntN(len(fields))]
-		read.Descending = read.SortBy == "" || random.IntN(2) == 0
+	if oneIn(random, 3) {
+		read.SortBy = pick(random, "", ledger.FieldVersion, ledger.FieldCreated, ledger.FieldModified, ledger.FieldValue)
+		read.Descending = read.SortBy == "" || oneIn(random, 2)
 	}
-	if random.IntN(6) == 0 { // a bound is right at a revision that a key was last known to have
-		last := r.notes.last(key)
-		bounds := []*int64{&read.Modified.Min, &read.Modified.Max, &read.Created.Min, &read.Created.Max}
-		for i, revision := range []int64{last.modified, last.modified, last.created, last.created} {
-			if random.IntN(3) == 0 {
-				*bounds[i] = revision
-			}
-		}
+	if oneIn(random, 6) {
+		state := r.sharedStates.get(key)
+		read.Modified = randomBounds(random, state.modRevision)
+		read.Created = randomBounds(random, state.createRevision)
 	}
 	return read
 }
 
-// ask makes reads, several in one transaction.
-func ask(ctx context.Context, client *clientv3.Client, reads []ledger.Read) (*pb.ResponseHeader, []*pb.RangeResponse, error) {
+// randomBounds returns a revision filter in which each bound is either unset or equal to revision. Passing an actual key's revision tests
+// the filter's boundary.
+func randomBounds(random *rand.Rand, revision int64) ledger.Bounds {
+	var bounds ledger.Bounds
+	if oneIn(random, 3) {
+		bounds.Min = revision
+	}
+	if oneIn(random, 3) {
+		bounds.Max = revision
+	}
+	return bounds
+}
+
+// prefixEnd returns the end of the range that covers all keys with the given prefix.
+func prefixEnd(prefix ledger.Key) ledger.Key {
+	return ledger.Key(clientv3.GetPrefixRangeEnd(string(prefix)))
+}
+
+// sendReads sends a single read as a range request, or several reads as one transaction. It returns one response per read.
+func sendReads(ctx context.Context, client *clientv3.Client, reads []ledger.Read) (*pb.ResponseHeader, []*pb.RangeResponse, error) {
 	if len(reads) == 1 {
-		get := client.Get
-		if reads[0].Streamed {
-			get = getStream(client)
-		}
-		resp, err := get(ctx, string(reads[0].Key), optionsOf(reads[0])...)
+		resp, err := sendRead(ctx, client, reads[0])
 		if err != nil {
 			return nil, nil, err
 		}
 		return resp.Header, []*pb.RangeResponse{(*pb.RangeResponse)(resp)}, nil
 	}
-	var all []clientv3.Op
+	var ops []clientv3.Op
 	for _, read := range reads {
-		all = append(all, opOf(read))
+		ops = append(ops, readOp(read))
 	}
-	resp, err := client.Txn(ctx).Then(all...).Commit()
+	resp, err := client.Txn(ctx).Then(ops...).Commit()
 	if err != nil {
 		return nil, nil, err
 	}
-	answers := make([]*pb.RangeResponse, len(reads))
-	for i, r := range resp.Responses {
-		answers[i] = r.GetResponseRange()
+	responses := make([]*pb.RangeResponse, len(reads))
+	for i, part := range resp.Responses {
+		responses[i] = part.GetResponseRange()
 	}
-	return resp.Header, answers, nil
+	return resp.Header, responses, nil
 }
 
-// getStream is like Get of the client. Before 3.7, etcd has no answers in parts.
-func getStream(client *clientv3.Client) func(context.Context, string, ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-	return func(ctx context.Context, key string, options ...clientv3.OpOption) (*clientv3.GetResponse, error) {
-		parts, err := client.GetStream(ctx, key, options...)
-		var resp *clientv3.GetResponse
-		if err == nil {
-			resp, err = clientv3.GetStreamToGetResponse(parts)
-		}
-		if status.Code(err) == codes.Unimplemented {
-			return client.Get(ctx, key, options...)
-		}
-		return resp, err
+// sendRead sends one range request. A streamed read falls back to a regular one on etcd before 3.7, which cannot stream ranges.
+func sendRead(ctx context.Context, client *clientv3.Client, read ledger.Read) (*clientv3.GetResponse, error) {
+	key := string(read.Key)
+	options := readOptions(read)
+	if !read.Streamed {
+		return client.Get(ctx, key, options...)
 	}
+	var resp *clientv3.GetResponse
+	stream, err := client.GetStream(ctx, key, options...)
+	if err == nil {
+		resp, err = clientv3.GetStreamToGetResponse(stream)
+	}
+	if status.Code(err) == codes.Unimplemented {
+		return client.Get(ctx, key, options...)
+	}
+	return resp, err
 }
 
-// opOf returns a read as a part of a transaction.
-func opOf(read ledger.Read) clientv3.Op { return clientv3.OpGet(string(read.Key), optionsOf(read)...) }
+// readOp converts a read to a transaction operation.
+func readOp(read ledger.Read) clientv3.Op {
+	return clientv3.OpGet(string(read.Key), readOptions(read)...)
+}
 
-// optionsOf returns the options of a read for the client.
-func optionsOf(read ledger.Read) []clientv3.OpOption {
+// readOptions converts a read to client options.
+func readOptions(read ledger.Read) []clientv3.OpOption {
 	options := []clientv3.OpOption{
-		clientv3.WithRange(string(read.End)), clientv3.WithLimit(read.Limit), clientv3.WithRev(read.At),
-		clientv3.WithMinModRev(read.Modified.Min), clientv3.WithMaxModRev(read.Modified.Max),
-		clientv3.WithMinCreateRev(read.Created.Min), clientv3.WithMaxCreateRev(read.Created.Max),
+		clientv3.WithRange(string(read.End)),
+		clientv3.WithLimit(read.Limit),
+		clientv3.WithRev(read.At),
+		clientv3.WithMinModRev(read.Modified.Min),
+		clientv3.WithMaxModRev(read.Modified.Max),
+		clientv3.WithMinCreateRev(read.Created.Min),
+		clientv3.WithMaxCreateRev(read.Created.Max),
 	}
 	if read.CountOnly {
 		options = append(options, clientv3.WithCountOnly())
@@ -119,9 +139,12 @@ func optionsOf(read ledger.Read) []clientv3.OpOption {
 	if read.Descending {
 		order = clientv3.SortDescend
 	}
-	target := map[string]clientv3.SortTarget{
-		"": clientv3.SortByKey, ledger.FieldVersion: clientv3.SortByVersion, ledger.FieldCreated: clientv3.SortByCreateRevision,
-		ledger.FieldModified: clientv3.SortByModRevision, ledger.FieldValue: clientv3.SortByValue,
+	sortTargets := map[string]clientv3.SortTarget{
+		"":                   clientv3.SortByKey,
+		ledger.FieldVersion:  clientv3.SortByVersion,
+		ledger.FieldCreated:  clientv3.SortByCreateRevision,
+		ledger.FieldModified: clientv3.SortByModRevision,
+		ledger.FieldValue:    clientv3.SortByValue,
 	}
-	return append(options, clientv3.WithSort(target[read.SortBy], order))
+	return append(options, clientv3.WithSort(sortTargets[read.SortBy], order))
 }

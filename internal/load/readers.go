@@ -6,162 +6,170 @@ import (
 	"sync"
 	"time"
 
-	clientv3 "go.etcd.io/etcd/client/v3"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// What readers cost the writers is bounded: reads are made for so many acknowledged writes, several at a time because a member asks the
-// leader once for all of them.
 const (
+	// writesPerRead ties the read rate to the write rate, which limits how much the readers slow down the writers.
 	writesPerRead = 7
-	readsAtOnce   = 8
-	// readAtLeastEvery is the longest pause of a member's reader, when nothing is acknowledged.
-	readAtLeastEvery = 200 * time.Millisecond
+	// readBatchSize is the number of reads that are sent concurrently. A member needs only one round trip to the leader for all of them.
+	readBatchSize = 8
+	// maxPendingBatches is the number of batches that can be queued if the readers fall behind.
+	maxPendingBatches = 100
+	// idleReadInterval is the longest that a reader waits between batches, so that it also reads while no writes are acknowledged.
+	idleReadInterval = 200 * time.Millisecond
 	readTimeout      = time.Second
-	// lateReads is how many times readsAtOnce are made up for.
-	lateReads = 100
-	// recent is how far back requests for older revisions reach. For a watch that begins long ago, etcd reads its whole history.
-	recent = 200
+	// maxRevisionOffset limits how far from the latest revision a read or a watch starts. For a watch that starts at an old revision, etcd
+	// reads the entire history from there.
+	maxRevisionOffset = 200
+	// baselineTimeout is how long the workers wait for the initial read of the shared keys, which is most useful before any writes.
+	baselineTimeout = 2 * time.Second
 )
 
-// readers are the readers and watchers of a load. They go on while members are away, until they are stopped.
+// readers runs the workload's read and watch clients. They keep running until they are canceled, even while members are unreachable.
 type readers struct {
-	told    *Recorder
-	access  harness.Access
-	turns   chan struct{}
-	begun   chan struct{} // closed when a member has answered
-	end     context.CancelFunc
-	running sync.WaitGroup
+	recorder    *Recorder
+	batches     chan struct{} // each element triggers one batch of reads
+	hasBaseline chan struct{} // closed when the baseline has been read
+	cancel      context.CancelFunc
+	wg          sync.WaitGroup
 
-	mu      sync.Mutex
-	watched map[string]progress // by member
+	mu       sync.Mutex
+	progress map[string]watchProgress // keyed by member name
 }
 
-// startBeside returns at once. Readers and watchers begin when a member has answered.
-func startBeside(ctx context.Context, options Options, targets []Target) *readers {
-	b := &readers{
-		told: options.Recorder, access: options.Access,
-		turns: make(chan struct{}, lateReads), begun: make(chan struct{}), watched: map[string]progress{},
+// startReaders starts the readers in the background. They begin to read and watch as soon as one member has served the baseline.
+func startReaders(ctx context.Context, options Options, targets []Target) *readers {
+	ctx, cancel := context.WithCancel(ctx)
+	r := &readers{
+		recorder:    options.Recorder,
+		batches:     make(chan struct{}, maxPendingBatches),
+		hasBaseline: make(chan struct{}),
+		cancel:      cancel,
+		progress:    map[string]watchProgress{},
 	}
-	ctx, b.end = context.WithCancel(ctx)
-	members := make([]*connection, len(targets))
-	for i, target := range targets {
-		members[i] = &connection{target: target, access: b.access}
-		b.watched[target.Name()] = progress{}
+	for _, target := range targets {
+		r.progress[target.Name()] = watchProgress{}
 	}
-	b.running.Go(func() {
-		defer func() {
-			for _, c := range members {
-				c.close()
-			}
-		}()
-		answered := func(ctx context.Context) error { return b.begin(ctx, members) }
-		if await.Until(ctx, await.Condition{Name: "a member that answers"}, answered) != nil {
-			return
-		}
-		close(b.begun)
-		var all sync.WaitGroup
-		for i, c := range members {
-			all.Go(func() { b.watchAll(ctx, c) })
-			all.Go(func() { b.read(ctx, c, rand.New(rand.NewPCG(options.Seed, uint64(i)))) })
-		}
-		all.Go(func() { b.visit(ctx, members, rand.New(rand.NewPCG(options.Seed, uint64(len(members))))) })
-		all.Wait()
+	r.wg.Go(func() { r.run(ctx, newConnections(targets, options.Access), options.Seed) })
+	return r
+}
+
+// run reads the baseline and then runs all clients until ctx is done. It closes the connections before it returns.
+func (r *readers) run(ctx context.Context, connections []*connection, seed uint64) {
+	defer closeAll(connections)
+	err := await.Until(ctx, await.Condition{Name: "a member to respond"}, func(ctx context.Context) error {
+		return r.readBaseline(ctx, connections)
 	})
-	return b
+	if err != nil {
+		return
+	}
+	close(r.hasBaseline)
+	var clients sync.WaitGroup
+	for i, c := range connections {
+		clients.Go(func() { r.watchAllKeys(ctx, c) })
+		clients.Go(func() { r.readSharedKeys(ctx, c, rand.New(rand.NewPCG(seed, uint64(i)))) })
+	}
+	clients.Go(func() { r.watchSharedKeys(ctx, connections, rand.New(rand.NewPCG(seed, uint64(len(connections))))) })
+	clients.Wait()
 }
 
-// beginWithin bounds how long writers wait for a read of the shared keys, which shows their state best when nobody changes them.
-const beginWithin = 2 * time.Second
-
-// awaitBegin returns when the writers may begin.
-func (b *readers) awaitBegin(ctx context.Context) {
+// waitForBaseline waits up to baselineTimeout for the baseline to be read.
+func (r *readers) waitForBaseline(ctx context.Context) {
 	select {
-	case <-b.begun:
+	case <-r.hasBaseline:
 	case <-ctx.Done():
-	case <-time.After(beginWithin):
+	case <-time.After(baselineTimeout):
 	}
 }
 
-// begin returns when a member has answered. Everything after that is compared.
-func (b *readers) begin(ctx context.Context, members []*connection) (err error) {
-	for _, c := range members {
-		var client *clientv3.Client
-		if client, err = c.ready(ctx, readTimeout); err != nil {
-			continue
-		}
-		call, cancel := context.WithTimeout(ctx, readTimeout)
-		if err = b.told.Begin(call, client); err == nil {
-			_ = b.told.askQuietly(call, client, c.target.Name()) // a request that fails is no finding
-		}
-		cancel()
-		if err == nil {
+// readBaseline reads the initial state of the shared keys from the first member that responds. If none does, it returns the last error.
+func (r *readers) readBaseline(ctx context.Context, connections []*connection) (err error) {
+	for _, c := range connections {
+		if err = r.readBaselineFrom(ctx, c); err == nil {
 			return nil
 		}
 	}
 	return err
 }
 
-// acknowledged gives the readers a turn.
-func (b *readers) acknowledged(count int64) {
-	if count%(writesPerRead*readsAtOnce) == 0 {
+func (r *readers) readBaselineFrom(ctx context.Context, c *connection) error {
+	client, err := c.ready(ctx, readTimeout)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if err := r.recorder.Begin(ctx, client); err != nil {
+		return err
+	}
+	_ = r.recorder.sendNoOps(ctx, client, c.target.Name()) // only wrong responses are findings, not failed requests
+	return nil
+}
+
+// onAcknowledged is called with the total number of acknowledged writes after each of them. It triggers a batch of reads when one is due.
+func (r *readers) onAcknowledged(total int64) {
+	if total%(writesPerRead*readBatchSize) == 0 {
 		select {
-		case b.turns <- struct{}{}:
-		default: // the readers are late
+		case r.batches <- struct{}{}:
+		default: // the readers are too far behind, so drop the batch
 		}
 	}
 }
 
-// read reads shared keys through one member until the context ends. A read that fails is no finding.
-func (b *readers) read(ctx context.Context, c *connection, random *rand.Rand) {
+// readSharedKeys sends batches of reads to one member until ctx is done. Failed reads are not recorded.
+func (r *readers) readSharedKeys(ctx context.Context, c *connection, random *rand.Rand) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case <-b.turns:
-		case <-time.After(readAtLeastEvery):
+		case <-r.batches:
+		case <-time.After(idleReadInterval):
 		}
 		client, err := c.ready(ctx, readTimeout)
 		if err != nil {
 			continue
 		}
-		var all errgroup.Group
-		for range readsAtOnce {
-			reads := b.requests(random, c.target.Name())
-			all.Go(func() error {
-				call, cancel := context.WithTimeout(ctx, readTimeout)
+		var batch errgroup.Group
+		for range readBatchSize {
+			reads := r.randomRequest(random, c.target.Name())
+			batch.Go(func() error {
+				ctx, cancel := context.WithTimeout(ctx, readTimeout)
 				defer cancel()
-				return b.told.Read(call, client, reads...)
+				return r.recorder.Read(ctx, client, reads...)
 			})
 		}
-		if all.Wait() != nil {
-			c.suspect()
+		if batch.Wait() != nil {
+			c.invalidate()
 		}
 	}
 }
 
-// requests draws a read, now or in the recent past, by the cluster or by one member alone. One of eight is a transaction of two reads.
-func (b *readers) requests(random *rand.Rand, member string) []ledger.Read {
-	reads := make([]ledger.Read, 1, 2)
-	if random.IntN(8) == 0 {
-		reads = reads[:2]
+// randomRequest returns the reads of one request: usually a single read, and one time in eight a transaction of two. The request is
+// linearizable or serializable, and each read is at the current revision or a recent one.
+func (r *readers) randomRequest(random *rand.Rand, member string) []ledger.Read {
+	count := 1
+	if oneIn(random, 8) {
+		count = 2
 	}
-	alone := random.IntN(8) == 0
+	serializable := oneIn(random, 8)
+	reads := make([]ledger.Read, count)
 	for i := range reads {
-		read := b.told.request(random)
-		read.Member, read.Serializable = member, alone
-		read.Streamed = read.SortBy == "" && !read.Descending && !read.Bounded() && random.IntN(8) == 0 // etcd sends no others in parts
-		newest := b.told.Newest()
-		oldest := max(newest-recent, b.told.begin.Revision)
-		if random.IntN(8) == 0 && newest > oldest {
-			read.At = oldest + 1 + random.Int64N(newest-oldest)
+		read := r.recorder.randomRead(random)
+		read.Member = member
+		read.Serializable = serializable
+		streamable := read.SortBy == "" && !read.Descending && !read.Bounded() // etcd cannot stream sorted or filtered ranges
+		read.Streamed = streamable && oneIn(random, 8)
+		latest := r.recorder.Newest()
+		oldest := max(latest-maxRevisionOffset, r.recorder.baseline.Revision)
+		if oneIn(random, 8) && latest > oldest {
+			read.At = oldest + 1 + random.Int64N(latest-oldest)
 		}
 		if bound := max(read.Modified.Min, read.Modified.Max); bound > oldest {
-			read.At = bound // a key had just this revision then
+			read.At = bound // at this revision, a key lies exactly on the filter's boundary
 		}
 		reads[i] = read
 	}

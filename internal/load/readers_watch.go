@@ -12,125 +12,142 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Watches are open for a part of the time, because each change is a message to each open watch.
+// Watches are open only part of the time, because every write causes a message to every open watch.
 const (
-	openFor   = 50 * time.Millisecond
-	closedFor = 600 * time.Millisecond
-	// betweenVisits is the pause after a short watch of the shared keys.
-	betweenVisits = 150 * time.Millisecond
+	// watchDuration is the minimum time that a watch stays open.
+	watchDuration = 50 * time.Millisecond
+	// allKeysWatchInterval is the delay between a member's watches of all keys.
+	allKeysWatchInterval = 600 * time.Millisecond
+	// sharedKeysWatchInterval is the delay between watches of the shared keys.
+	sharedKeysWatchInterval = 150 * time.Millisecond
 )
 
-// progress says how far the watches of all keys through a member have come.
-type progress struct {
-	last int64 // revision
-	away bool  // the last watch did not come further, or there was none
+// watchProgress is the progress of one member's watches of all keys.
+type watchProgress struct {
+	revision int64 // last revision received
+	stalled  bool  // the last watch failed to start or to catch up
 }
 
-// watchAll watches all keys through one member, from the revision at which the clients began. Each watch begins after the last revision of
-// the one before it.
-func (b *readers) watchAll(ctx context.Context, c *connection) {
-	for last := b.told.Began(); ctx.Err() == nil; await.Sleep(ctx, closedFor) {
-		w, err := b.watch(ctx, c, WatchSpec{From: last + 1})
+// watchAllKeys follows all keys on one member from the baseline revision, until ctx is done. It uses a series of short watches, each of
+// which resumes where the previous one stopped.
+func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
+	last := r.recorder.baselineRevision()
+	for ctx.Err() == nil {
+		w, err := r.startWatcher(ctx, c, last+1)
 		if err == nil {
-			await.Sleep(ctx, openFor)
-			err = w.Await(ctx, b.told.Newest()) // the watch has its silence
-			last = max(last, b.told.End(w).Last, w.Shown().Cancelled-1)
+			await.Sleep(ctx, watchDuration)
+			err = w.Await(ctx, r.recorder.Newest()) // if the member withholds events, the summary records it
+			summary := r.recorder.End(w)
+			// After a compaction, resume at the compaction revision.
+			last = max(last, summary.Last, w.State().CompactRevision-1)
 		}
-		b.mu.Lock()
-		b.watched[c.target.Name()] = progress{last: last, away: err != nil}
-		b.mu.Unlock()
+		r.mu.Lock()
+		r.progress[c.target.Name()] = watchProgress{revision: last, stalled: err != nil}
+		r.mu.Unlock()
+		await.Sleep(ctx, allKeysWatchInterval)
 	}
 }
 
-// visit makes short watches of the shared keys through one member after the other, which begin in the past, now or in the future.
-func (b *readers) visit(ctx context.Context, members []*connection, random *rand.Rand) {
-	began := b.told.Began()
-	for n := 0; ctx.Err() == nil; n++ {
-		newest, from := b.told.Newest(), int64(0)
-		switch random.IntN(3) {
-		case 0:
-			from = max(began, newest-random.Int64N(recent)) + 1
-		case 1:
-			from = newest + 1 + random.Int64N(recent)
-		}
-		if c := members[n%len(members)]; b.look(ctx, c, from, random) != nil {
-			c.suspect()
-		}
-		await.Sleep(ctx, betweenVisits)
-	}
-}
-
-// look opens a stream of watches through a member for a short time.
-func (b *readers) look(ctx context.Context, c *connection, from int64, random *rand.Rand) error {
-	client, err := c.ready(ctx, readTimeout)
-	if err != nil {
-		return nil //nolint:nilerr // the connection knows
-	}
-	all := ledger.Watch{
-		Member: c.target.Name(), Key: ledger.SharedPrefix, End: ledger.Key(clientv3.GetPrefixRangeEnd(ledger.SharedPrefix)), From: from,
-		Before: true,
-	}
-	stream := ctx
-	if random.IntN(2) == 0 {
-		stream = clientv3.WithRequireLeader(ctx)
-	}
-	s, err := b.told.openStream(stream, client, []ledger.Watch{all, drawWatch(all, random), drawWatch(all, random)})
-	if err != nil {
-		return err
-	}
-	await.Sleep(ctx, openFor)
-	if due := b.told.shared.Load(); due >= from {
-		s.awaitTold(ctx, due)
-	}
-	return s.finish(ctx)
-}
-
-// drawWatch returns a watch of a part of these keys, with any options.
-func drawWatch(w ledger.Watch, random *rand.Rand) ledger.Watch {
-	once := func(in int) bool { return random.IntN(in) == 0 }
-	w.Before, w.Fragments, w.Progress, w.NoPuts, w.NoDeletes = once(2), once(2), once(2), once(4), once(4)
-	if keys := sharedKeys(); once(2) {
-		w.Key, w.End = ledger.Key(keys[random.IntN(len(keys))]), ""
-	} else if all := directories(); once(2) {
-		w.Key = ledger.Key(all[random.IntN(len(all))])
-		w.End = ledger.Key(clientv3.GetPrefixRangeEnd(string(w.Key)))
-	}
-	return w
-}
-
-func (b *readers) watch(ctx context.Context, c *connection, spec WatchSpec) (*Watcher, error) {
+// startWatcher starts a recorded watch of all keys at revision from.
+func (r *readers) startWatcher(ctx context.Context, c *connection, from int64) (*Watcher, error) {
 	client, err := c.ready(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
-	spec.Member = c.target.Name()
-	beginning, cancel := context.WithTimeout(ctx, readTimeout)
+	ctx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
-	w, err := b.told.Watch(beginning, client, spec)
+	w, err := r.recorder.Watch(ctx, client, WatchSpec{Member: c.target.Name(), From: from})
 	if err != nil {
-		c.suspect()
+		c.invalidate()
 	}
 	return w, err
 }
 
-// awaitTold waits until watches of all keys have been told of everything that was acknowledged until now. A member whose watches do not
-// come further is not waited for.
-func (b *readers) awaitTold(ctx context.Context) {
-	select {
-	case <-b.begun:
-	default:
-		return // no member has answered
-	}
-	due := b.told.Newest()
-	_ = await.Until(ctx, await.Condition{Name: "watches to be told of everything", Interval: 20 * time.Millisecond, Timeout: 2 * silentAfter},
-		func(context.Context) error {
-			b.mu.Lock()
-			defer b.mu.Unlock()
-			for member, at := range b.watched {
-				if at.last < due && !at.away {
-					return fmt.Errorf("those of %s are at revision %d", member, at.last)
-				}
+// watchSharedKeys briefly watches the shared keys on each member in turn, until ctx is done. The watches start at a past, current or future
+// revision.
+func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection, random *rand.Rand) {
+	baseline := r.recorder.baselineRevision()
+	for n := 0; ctx.Err() == nil; n++ {
+		latest := r.recorder.Newest()
+		var from int64 // 0 starts at the current revision
+		switch random.IntN(3) {
+		case 0:
+			from = max(baseline, latest-random.Int64N(maxRevisionOffset)) + 1
+		case 1:
+			from = latest + 1 + random.Int64N(maxRevisionOffset)
+		}
+		c := connections[n%len(connections)]
+		if client, err := c.ready(ctx, readTimeout); err == nil {
+			if err := r.runWatchStream(ctx, client, c.target.Name(), from, random); err != nil {
+				c.invalidate()
 			}
-			return nil
-		}) // each watch has its silence
+		}
+		await.Sleep(ctx, sharedKeysWatchInterval)
+	}
+}
+
+// runWatchStream briefly opens a stream with three watches: one of all shared keys, and two with random ranges and options.
+func (r *readers) runWatchStream(ctx context.Context, client *clientv3.Client, member string, from int64, random *rand.Rand) error {
+	base := ledger.Watch{
+		Member: member,
+		Key:    ledger.SharedPrefix,
+		End:    prefixEnd(ledger.SharedPrefix),
+		From:   from,
+		Before: true,
+	}
+	streamCtx := ctx
+	if oneIn(random, 2) {
+		streamCtx = clientv3.WithRequireLeader(ctx)
+	}
+	stream, err := r.recorder.openStream(streamCtx, client, []ledger.Watch{base, randomWatch(base, random), randomWatch(base, random)})
+	if err != nil {
+		return err
+	}
+	await.Sleep(ctx, watchDuration)
+	if revision := r.recorder.latestSharedPut.Load(); revision >= from {
+		stream.waitForRevision(ctx, revision)
+	}
+	return stream.close(ctx)
+}
+
+// randomWatch returns a copy of w with random options. It may narrow the range to one shared key or one shared directory.
+func randomWatch(w ledger.Watch, random *rand.Rand) ledger.Watch {
+	w.Before = oneIn(random, 2)
+	w.Fragments = oneIn(random, 2)
+	w.Progress = oneIn(random, 2)
+	w.NoPuts = oneIn(random, 4)
+	w.NoDeletes = oneIn(random, 4)
+	if oneIn(random, 2) {
+		w.Key = ledger.Key(pick(random, sharedKeys()...))
+		w.End = ""
+		return w
+	}
+	if oneIn(random, 2) {
+		w.Key = ledger.Key(pick(random, sharedDirectories()...))
+		w.End = prefixEnd(w.Key)
+	}
+	return w
+}
+
+// waitForWatches waits until the watches of all keys have received every write acknowledged so far. It skips members whose watches are
+// stalled.
+func (r *readers) waitForWatches(ctx context.Context) {
+	select {
+	case <-r.hasBaseline:
+	default:
+		return // no member has responded yet, so there are no watches
+	}
+	revision := r.recorder.Newest()
+	condition := await.Condition{Name: "the watches to catch up", Interval: 20 * time.Millisecond, Timeout: 2 * silenceTimeout}
+	// The error is not needed, because a watch that misses events records that in its summary.
+	_ = await.Until(ctx, condition, func(context.Context) error {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		for member, progress := range r.progress {
+			if progress.revision < revision && !progress.stalled {
+				return fmt.Errorf("the watch on %s is at revision %d", member, progress.revision)
+			}
+		}
+		return nil
+	})
 }

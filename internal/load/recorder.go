@@ -14,34 +14,37 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Recorder keeps what the readers and watchers of a cluster are told. It is safe for concurrent use.
+// Recorder records the read responses and watch events that clients receive from a cluster, so that they can be checked against the ledger.
+// It is safe for concurrent use.
 type Recorder struct {
-	digestKey []byte
-	notes     notebook
-	newest    atomic.Int64 // the greatest revision of which any client was told
-	shared    atomic.Int64 // the same of a put of a shared key
+	digestKey       []byte
+	sharedStates    keyStates
+	latest          atomic.Int64 // highest revision that any client has seen
+	latestSharedPut atomic.Int64 // highest revision of an acknowledged put of a shared key
 
-	mu      sync.Mutex
-	begin   ledger.Begin
-	reads   *ledger.Sorter[ledger.Read]
-	told    *ledger.Sorter[ledger.WatchEvent]
-	watches []ledger.Watch
-	count   int // of watches that have begun
+	mu          sync.Mutex
+	baseline    ledger.Begin
+	reads       *ledger.Sorter[ledger.Read]
+	events      *ledger.Sorter[ledger.WatchEvent]
+	watches     []ledger.Watch // finished watches
+	lastWatchID int
 }
 
-// NewRecorder returns an empty Recorder. The key is that of the digests in the ledger of the same clients. What does not fit into memory
-// goes to the scratch space.
+// NewRecorder returns an empty Recorder. The digest key must be the one that is used for the ledger. Data that does not fit in memory is
+// spilled to scratch.
 func NewRecorder(digestKey []byte, scratch ledger.Scratch) *Recorder {
+	compareReads := func(a, b ledger.Read) int { return cmp.Compare(a.At, b.At) }
+	compareEvents := func(a, b ledger.WatchEvent) int {
+		return cmp.Or(cmp.Compare(a.Record.Rev, b.Record.Rev), cmp.Compare(a.Watch, b.Watch))
+	}
 	return &Recorder{
 		digestKey: digestKey,
-		reads:     ledger.NewSorter(func(a, b ledger.Read) int { return cmp.Compare(a.At, b.At) }, scratch),
-		told: ledger.NewSorter(func(a, b ledger.WatchEvent) int {
-			return cmp.Or(cmp.Compare(a.Record.Rev, b.Record.Rev), cmp.Compare(a.Watch, b.Watch))
-		}, scratch),
+		reads:     ledger.NewSorter(compareReads, scratch),
+		events:    ledger.NewSorter(compareEvents, scratch),
 	}
 }
 
-// Begin reads the state of the shared keys. What clients are told of later revisions is kept. Call it first.
+// Begin reads the current state of the shared keys as the baseline for all later responses. Call it before any reads or watches.
 func (r *Recorder) Begin(ctx context.Context, client *clientv3.Client) error {
 	resp, err := client.Get(ctx, ledger.SharedPrefix, clientv3.WithPrefix())
 	if err != nil {
@@ -49,83 +52,101 @@ func (r *Recorder) Begin(ctx context.Context, client *clientv3.Client) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.begin = ledger.Begin{Revision: resp.Header.Revision}
+	r.baseline = ledger.Begin{Revision: resp.Header.Revision}
 	for _, kv := range resp.Kvs {
-		r.begin.Pairs = append(r.begin.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
+		r.baseline.Pairs = append(r.baseline.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
 	}
 	return nil
 }
 
-// Began returns the revision of the state that Begin has read.
-func (r *Recorder) Began() int64 {
+// baselineRevision returns the revision at which Begin read the shared keys.
+func (r *Recorder) baselineRevision() int64 {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return r.begin.Revision
+	return r.baseline.Revision
 }
 
-// Acknowledged notes the revision in the answer to a write. No later linearizable read may be older.
-func (r *Recorder) Acknowledged(revision int64) { raise(&r.newest, revision) }
+// Acknowledged records the revision in a write response. Later linearizable reads must not return an older revision.
+func (r *Recorder) Acknowledged(revision int64) { storeMax(&r.latest, revision) }
 
-// Newest returns the greatest revision of which any client was told.
-func (r *Recorder) Newest() int64 { return r.newest.Load() }
+// Newest returns the highest revision that any client has seen.
+func (r *Recorder) Newest() int64 { return r.latest.Load() }
 
-// Read reads shared keys, several ranges in one transaction. The caller has filled in the requests: At for an older revision, Serializable
-// for an answer of the member alone, which then all of them ask for.
+// Read sends reads of the shared keys and records the responses. Several reads are sent as one transaction, and must either all be
+// serializable or all be linearizable. The caller fills in the request fields, including At to read an older revision.
 func (r *Recorder) Read(ctx context.Context, client *clientv3.Client, reads ...ledger.Read) error {
-	floor := r.newest.Load()
-	header, answers, err := ask(ctx, client, reads)
+	floor := r.latest.Load()
+	header, responses, err := sendReads(ctx, client, reads)
 	if err != nil {
 		return err
 	}
 	for i, read := range reads {
 		read.Floor = floor
-		r.answered(read, header, answers[i])
+		r.recordRead(read, header, responses[i])
 	}
 	return nil
 }
 
-// Watch starts a watch. End ends it.
+// Watch starts a watcher whose events are recorded. Call End to stop it.
 func (r *Recorder) Watch(ctx context.Context, client *clientv3.Client, spec WatchSpec) (*Watcher, error) {
-	r.mu.Lock()
-	r.count++
-	spec.ID, spec.DigestKey, spec.Told = r.count, r.digestKey, r.hear
-	r.mu.Unlock()
+	spec.ID = r.newWatchID()
+	spec.DigestKey = r.digestKey
+	spec.OnEvent = r.recordEvent
 	return NewWatcher(ctx, client, spec)
 }
 
-// End ends a watch and keeps what it was told of.
+// End stops a watcher that was started by Watch. It records the watcher's summary and returns it.
 func (r *Recorder) End(w *Watcher) ledger.Watch {
 	w.Close()
-	watch := w.Watch()
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.watches = append(r.watches, watch)
-	return watch
+	summary := w.summary()
+	r.recordWatch(summary)
+	return summary
 }
 
-// raise sets the value to the revision if that is greater.
-func raise(value *atomic.Int64, revision int64) {
-	for seen := value.Load(); seen < revision && !value.CompareAndSwap(seen, revision); seen = value.Load() {
+// Answers returns everything that was recorded. Call it after all clients have stopped.
+func (r *Recorder) Answers() ledger.ClientHistory {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
+	return ledger.ClientHistory{
+		Begin:   r.baseline,
+		Reads:   r.reads.Sorted(),
+		Told:    r.events.Sorted(),
+		Watches: r.watches,
 	}
 }
 
-// answered keeps the answer to a read.
-func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer *pb.RangeResponse) {
+func (r *Recorder) newWatchID() int {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.lastWatchID++
+	return r.lastWatchID
+}
+
+// recordRead records a read and its response. If the read was at the current revision, it also updates the states of the shared keys.
+func (r *Recorder) recordRead(read ledger.Read, header *pb.ResponseHeader, resp *pb.RangeResponse) {
 	read.Revision = header.GetRevision()
-	raise(&r.newest, read.Revision)
-	current := read.At == 0
-	read.At = cmp.Or(read.At, read.Revision)
-	read.Count, read.More = answer.Count, answer.More
-	for _, kv := range answer.Kvs {
+	storeMax(&r.latest, read.Revision)
+	isCurrent := read.At == 0
+	if isCurrent {
+		read.At = read.Revision
+	}
+	read.Count = resp.Count
+	read.More = resp.More
+	for _, kv := range resp.Kvs {
 		if read.KeysOnly && len(kv.Value) == 0 {
 			pair := ledger.KeyValueOf(kv, "")
-			pair.Lease = 0 // some versions leave it out
+			pair.Lease = 0 // some etcd versions omit the lease from keys-only responses
 			read.Pairs = append(read.Pairs, pair)
 			continue
 		}
-		if current {
-			r.notes.note(string(kv.Key), known{
-				value: kv.Value, created: kv.CreateRevision, modified: kv.ModRevision, version: kv.Version, lease: kv.Lease,
+		if isCurrent {
+			r.sharedStates.update(string(kv.Key), keyState{
+				value:          kv.Value,
+				createRevision: kv.CreateRevision,
+				modRevision:    kv.ModRevision,
+				version:        kv.Version,
+				lease:          kv.Lease,
 			})
 		}
 		read.Pairs = append(read.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
@@ -135,18 +156,26 @@ func (r *Recorder) answered(read ledger.Read, header *pb.ResponseHeader, answer 
 	r.reads.Add(read)
 }
 
-// hear keeps a change of which a watch was told.
-func (r *Recorder) hear(told ledger.WatchEvent) {
-	raise(&r.newest, told.Record.Rev)
+func (r *Recorder) recordEvent(event ledger.WatchEvent) {
+	storeMax(&r.latest, event.Record.Rev)
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.told.Add(told)
+	r.events.Add(event)
 }
 
-// Answers returns everything when all clients have ended.
-func (r *Recorder) Answers() ledger.ClientHistory {
+// recordWatch records the summary of a finished watch.
+func (r *Recorder) recordWatch(watch ledger.Watch) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
-	return ledger.ClientHistory{Begin: r.begin, Reads: r.reads.Sorted(), Told: r.told.Sorted(), Watches: r.watches}
+	r.watches = append(r.watches, watch)
+}
+
+// storeMax atomically sets value to revision if revision is greater.
+func storeMax(value *atomic.Int64, revision int64) {
+	for {
+		current := value.Load()
+		if current >= revision || value.CompareAndSwap(current, revision) {
+			return
+		}
+	}
 }

@@ -14,185 +14,193 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// This file has clients that watch a cluster and know nothing of disasters. After a recovery it finds out what they were told.
+const (
+	// extraWrites is the number of revisions that WatchGroup.Check creates beyond the last revision that any watcher has seen.
+	extraWrites = 3
+	// maxCatchUpWrites limits the number of writes that WatchGroup.Check makes to get there.
+	maxCatchUpWrites = 20_000
+	// catchUpTimeout is how long a watcher may take to receive the last write or to be canceled.
+	catchUpTimeout = 30 * time.Second
+)
 
-// WatchGroup are a plain watcher on every member, and an informer, which caches all keys, on the first. The zero value has none.
-type WatchGroup struct{ all []*client }
-
-type client struct {
-	member     string
-	caches     bool
-	connection *clientv3.Client
-	*Watcher
+// WatchGroup simulates applications that watch a cluster and are unaware of its outage and recovery. It runs a plain watcher on every
+// member and, optionally, a caching watcher (an informer) on the first member. After the recovery, Check reports the events that they
+// received. The zero value is an empty group.
+type WatchGroup struct {
+	watchers []*Watcher // each has its own client
 }
 
-func (c *client) name() string {
-	if c.caches {
-		return "informer on " + c.member
+// name describes the watcher in findings and errors.
+func (w *Watcher) name() string {
+	if w.spec.Caches {
+		return "informer on " + w.spec.Member
 	}
-	return "watcher on " + c.member
+	return "watcher on " + w.spec.Member
 }
 
-// Start starts clients that have seen the changes of a lost cluster up to the last revision; 0 for new clients. Without informer there are
-// watchers only. Close ends also those that were started before an error.
-func (c *WatchGroup) Start(ctx context.Context, cluster *harness.Cluster, last int64, informer bool) error {
+// Start starts the watchers. If lastSeen is not 0, they behave as if they had already received all events up to that revision from a
+// cluster that has since been lost. The caller must call Close even if Start fails.
+func (g *WatchGroup) Start(ctx context.Context, cluster *harness.Cluster, lastSeen int64, informer bool) error {
 	for _, m := range cluster.Members() {
-		if err := c.add(ctx, m, last, false); err != nil {
+		if err := g.add(ctx, m, lastSeen, false); err != nil {
 			return err
 		}
 	}
 	if informer {
-		return c.add(ctx, cluster.Members()[0], last, true)
+		return g.add(ctx, cluster.Members()[0], lastSeen, true)
 	}
 	return nil
 }
 
-func (c *WatchGroup) add(ctx context.Context, m *harness.Member, last int64, caches bool) error {
-	connection, err := m.DialAny(ctx, harness.Patient) // most programs never check the cluster ID
+func (g *WatchGroup) add(ctx context.Context, m *harness.Member, lastSeen int64, caches bool) error {
+	client, err := m.DialAny(ctx, harness.Patient) // most applications never check the cluster ID
 	if err != nil {
 		return fmt.Errorf("watch %s: %w", m.Name(), err)
 	}
 	spec := WatchSpec{Member: m.Name(), Caches: caches}
-	if last > 0 {
-		spec.From = last + 1
+	if lastSeen > 0 {
+		spec.From = lastSeen + 1
 	}
-	watcher, err := NewWatcher(ctx, connection, spec)
+	watcher, err := NewWatcher(ctx, client, spec)
 	if err != nil {
-		return errors.Join(fmt.Errorf("watch %s: %w", m.Name(), err), connection.Close())
+		return errors.Join(fmt.Errorf("watch %s: %w", m.Name(), err), client.Close())
 	}
-	c.all = append(c.all, &client{member: m.Name(), caches: caches, connection: connection, Watcher: watcher})
+	g.watchers = append(g.watchers, watcher)
 	return nil
 }
 
-// Len returns the number of clients.
-func (c *WatchGroup) Len() int { return len(c.all) }
+// Len returns the number of watchers.
+func (g *WatchGroup) Len() int { return len(g.watchers) }
 
-// Close ends all clients.
-func (c *WatchGroup) Close() error {
-	var failures []error
-	for _, one := range c.all {
-		one.Watcher.Close()
-		failures = append(failures, one.connection.Close())
+// Close stops all watchers and closes their clients.
+func (g *WatchGroup) Close() error {
+	var errs []error
+	for _, w := range g.watchers {
+		w.Close()
+		errs = append(errs, w.client.Close())
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }
 
-const (
-	// writesBeyond is the number of changes beyond the last revision that a client had seen.
-	writesBeyond = 3
-	// maxWrites bounds the writes up to there.
-	maxWrites = 20_000
-	// within bounds the wait for a client to receive the last change, or to be cancelled.
-	within = 30 * time.Second
-)
-
-// Check writes to the new cluster, which began at this revision, until its revision is beyond everything that the clients have seen. It
-// waits until each of them was cancelled or received the last write, and returns what they received.
-func (c *WatchGroup) Check(ctx context.Context, newCluster *harness.Cluster, begin int64) (all []verify.Watch, err error) {
-	var last int64
-	for _, one := range c.all {
-		m, err := newCluster.Member(one.member)
+// Check points the watchers at the recovered cluster, which started at startRevision, and writes to it until its revision exceeds every
+// revision that they have seen. It waits until each watcher has received the last write or has been canceled, and returns the evidence.
+func (g *WatchGroup) Check(ctx context.Context, recovered *harness.Cluster, startRevision int64) ([]verify.Watch, error) {
+	var lastSeen int64
+	for _, w := range g.watchers {
+		m, err := recovered.Member(w.spec.Member)
 		if err != nil {
-			m = newCluster.Members()[0] // the cluster has become smaller
+			m = recovered.Members()[0] // the recovered cluster has fewer members
 		}
 		endpoint, err := m.Endpoint(ctx)
 		if err != nil {
 			return nil, err
 		}
-		one.Move(endpoint.Client)
-		last = max(last, one.Shown().Last)
+		w.SetEndpoint(endpoint.Client)
+		lastSeen = max(lastSeen, w.State().FirstClusterRevision)
 	}
-	own, err := newCluster.Members()[0].Dial(ctx, harness.Patient)
+	client, err := recovered.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
 		return nil, err
 	}
-	defer own.Close() //nolint:errcheck // every call has been answered by then
-	until, err := writeBeyond(ctx, own, max(last, begin))
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	endRevision, err := writePast(ctx, client, max(lastSeen, startRevision))
 	if err != nil {
 		return nil, err
 	}
-	made, err := revisionsBetween(ctx, own, begin+1, until)
+	created, err := countRevisions(ctx, client, startRevision+1, endRevision)
 	if err != nil {
 		return nil, err
 	}
-	for _, one := range c.all {
-		seen := verify.Watch{Name: one.name(), Made: made, Until: until, Caches: one.caches}
-		if err := one.awaitTold(ctx, until); err != nil {
-			seen.Failure = err.Error()
+	var results []verify.Watch
+	for _, w := range g.watchers {
+		result := verify.Watch{
+			Name:   w.name(),
+			Made:   created,
+			Until:  endRevision,
+			Caches: w.spec.Caches,
 		}
-		if seen.Differences, seen.DifferingKeys, err = one.Differences(ctx, own); err != nil {
+		if err := w.waitForRevisionOrStop(ctx, endRevision); err != nil {
+			result.Failure = err.Error()
+		}
+		if result.Differences, result.DifferingKeys, err = w.Differences(ctx, client); err != nil {
 			return nil, err
 		}
-		one.testify(&seen, begin)
-		all = append(all, seen)
+		addWatchState(&result, w.State(), startRevision)
+		results = append(results, result)
 	}
-	return all, nil
+	return results, nil
 }
 
-// testify adds what the client received after the revision begin.
-func (c *client) testify(seen *verify.Watch, begin int64) {
-	shown := c.Shown()
-	seen.Last, seen.Cancelled, seen.Clusters = shown.Last, shown.Cancelled, shown.Clusters
-	if shown.Failure != "" {
-		seen.Failure = shown.Failure
+// addWatchState copies state to result, and counts the recovered cluster's revisions in (startRevision, result.Until] that were received.
+func addWatchState(result *verify.Watch, state WatchState, startRevision int64) {
+	result.Last = state.FirstClusterRevision
+	result.Cancelled = state.CompactRevision
+	result.Clusters = state.Clusters
+	if state.Error != "" {
+		result.Failure = state.Error
 	}
-	heard := slices.Compact(slices.Clone(shown.Heard))
-	heard = slices.DeleteFunc(heard, func(rev int64) bool { return rev <= begin || rev > seen.Until })
-	if seen.Heard = int64(len(heard)); seen.Heard > 0 {
-		seen.FirstHeard = heard[0]
+	received := slices.Compact(slices.Clone(state.OtherClusterRevisions))
+	received = slices.DeleteFunc(received, func(rev int64) bool { return rev <= startRevision || rev > result.Until })
+	result.Heard = int64(len(received))
+	if len(received) > 0 {
+		result.FirstHeard = received[0]
 	}
 }
 
-// awaitTold waits until the client has received this revision, or its watch has ended.
-func (c *client) awaitTold(ctx context.Context, until int64) error {
-	return await.Until(ctx, await.Condition{
-		Name: fmt.Sprintf("the %s to be told of revision %d, or cancelled", c.name(), until), Interval: 10 * time.Millisecond, Timeout: within,
-	}, func(context.Context) error {
+// waitForRevisionOrStop waits until the watcher has received revision or has stopped.
+func (w *Watcher) waitForRevisionOrStop(ctx context.Context, revision int64) error {
+	condition := await.Condition{
+		Name:     fmt.Sprintf("the %s to receive revision %d or be canceled", w.name(), revision),
+		Interval: 10 * time.Millisecond,
+		Timeout:  catchUpTimeout,
+	}
+	return await.Until(ctx, condition, func(context.Context) error {
 		select {
-		case <-c.Ended():
+		case <-w.Done():
 			return nil
 		default:
 		}
-		if at := c.Shown().Resumed; at < until {
-			return fmt.Errorf("it is at %d", at)
+		if reached := w.State().Revision; reached < revision {
+			return fmt.Errorf("the watch is at revision %d", reached)
 		}
 		return nil
 	})
 }
 
-// writeBeyond writes until the revision is above the given one by writesBeyond, and returns the new revision.
-func writeBeyond(ctx context.Context, client *clientv3.Client, revision int64) (until int64, err error) {
-	for i := 0; until < revision+writesBeyond; i++ {
-		if i == maxWrites {
-			return until, fmt.Errorf("revision %d is more than %d writes away: write less after the backup", revision, maxWrites)
+// writePast writes until the cluster is extraWrites past revision, and returns the cluster's new revision.
+func writePast(ctx context.Context, client *clientv3.Client, revision int64) (current int64, err error) {
+	for i := 0; current < revision+extraWrites; i++ {
+		if i == maxCatchUpWrites {
+			return current, fmt.Errorf("reaching revision %d takes more than %d writes; reduce the number of writes after the backup",
+				revision, maxCatchUpWrites)
 		}
 		resp, err := client.Put(ctx, fmt.Sprintf("etcd-drill/watched/%d", i), "")
 		if err != nil {
-			return until, err
+			return current, err
 		}
-		until = resp.Header.Revision
+		current = resp.Header.Revision
 	}
-	return until, nil
+	return current, nil
 }
 
-// revisionsBetween counts the revisions that a new watch shows between these two.
-func revisionsBetween(ctx context.Context, client *clientv3.Client, from, until int64) (count int64, err error) {
-	ctx, cancel := context.WithTimeout(ctx, within)
+// countRevisions returns the number of revisions from first to last, inclusive, that a new watch receives.
+func countRevisions(ctx context.Context, client *clientv3.Client, first, last int64) (count int64, err error) {
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
-	var at int64
-	for resp := range client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from)) {
+	var reached int64
+	for resp := range client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(first)) {
 		if err := resp.Err(); err != nil {
 			return count, err
 		}
 		for _, event := range resp.Events {
-			if event.Kv.ModRevision > at {
-				at = event.Kv.ModRevision
+			if event.Kv.ModRevision > reached {
+				reached = event.Kv.ModRevision
 				count++
 			}
-			if at >= until {
+			if reached >= last {
 				return count, nil
 			}
 		}
 	}
-	return count, fmt.Errorf("a watch of its own ended at revision %d: %w", at, context.Cause(ctx))
+	return count, fmt.Errorf("count revisions: the watch ended at revision %d: %w", reached, context.Cause(ctx))
 }

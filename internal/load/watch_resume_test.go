@@ -23,28 +23,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 )
 
-// TestNothingIsFoundInWatchesThatResume makes short watches beside a load: every second one from now, the others from where the last one
-// ended. Their connections are cut. WATCHES=10000 makes so many.
-func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
+// TestResumedWatchesHaveNoViolations runs short watches during a workload and drops their connections. About half start at the current
+// revision, and the others resume where the previous watch stopped. Set WATCHES to change the number of watches.
+func TestResumedWatchesHaveNoViolations(t *testing.T) {
 	count, err := strconv.Atoi(cmp.Or(os.Getenv("WATCHES"), "40"))
 	check(t, err)
-	m, b, dir := loadtest.StartMember(t), newBook(), t.TempDir()
-	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "told-") }
-	told := NewRecorder(digestKey(), scratch)
+	m := loadtest.StartMember(t)
+	b := newMemLedger()
+	dir := t.TempDir()
+	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "recorder-") }
+	recorder := NewRecorder(digestKey(), scratch)
 	l, err := Start(t.Context(), Options{
-		Targets: []Target{m}, Ledger: b, Seed: 7, DigestKey: digestKey(), Recorder: told, LeaseTTL: time.Hour,
+		Targets: []Target{m}, Ledger: b, Seed: 7, DigestKey: digestKey(), Recorder: recorder, LeaseTTL: time.Hour,
 	})
 	check(t, err)
-	var made atomic.Int64
+	var started atomic.Int64
 	work, ctx := errgroup.WithContext(t.Context())
 	for range 4 {
 		work.Go(func() error {
-			for from := int64(0); made.Add(1) <= int64(count); {
-				last, err := watchThroughCuts(ctx, told, m, from)
+			for from := int64(0); started.Add(1) <= int64(count); {
+				last, err := watchWithDisconnects(ctx, recorder, m, from)
 				if err != nil {
 					return err
 				}
-				if from = last + 1; made.Load()%2 == 0 {
+				from = last + 1
+				if started.Load()%2 == 0 {
 					from = 0
 				}
 			}
@@ -54,18 +57,20 @@ func TestNothingIsFoundInWatchesThatResume(t *testing.T) {
 	check(t, work.Wait())
 	_, err = l.Stop(t.Context())
 	check(t, err)
-	answers := told.Answers()
+	history := recorder.Answers()
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
-	result, err := model.Judge(ledger.ReadEntries(open), answers, scratch)
+	result, err := model.Judge(ledger.ReadEntries(open), history, scratch)
 	check(t, err)
 	if result.Watches < count || result.Events == 0 || len(result.Breaches) > 0 {
-		t.Errorf("%d watches of %d, %d changes, found %+v", result.Watches, count, result.Events, result.Breaches)
+		t.Errorf("got %d watches, %d events and violations %+v, want at least %d watches, some events and no violations",
+			result.Watches, result.Events, result.Breaches, count)
 	}
 }
 
-// watchThroughCuts makes one watch whose connection is cut once or twice, and returns the last revision of which it was told.
-func watchThroughCuts(ctx context.Context, told *Recorder, m *loadtest.Member, from int64) (last int64, err error) {
-	server, address := strings.TrimPrefix(m.URL(), "http://"), "127.0.0.1:0"
+// watchWithDisconnects runs one watch, drops its connection once or twice, and returns the last revision that it received.
+func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.Member, from int64) (last int64, err error) {
+	server := strings.TrimPrefix(m.URL(), "http://")
+	address := "127.0.0.1:0"
 	connect := func() (*tcpproxy.Relay, error) {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err != nil {
@@ -83,8 +88,8 @@ func watchThroughCuts(ctx context.Context, told *Recorder, m *loadtest.Member, f
 	if err != nil {
 		return 0, err
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
-	w, err := told.Watch(ctx, client, WatchSpec{Member: m.Name(), From: from})
+	defer client.Close() //nolint:errcheck // the client is only used for reads
+	w, err := recorder.Watch(ctx, client, WatchSpec{Member: m.Name(), From: from})
 	if err != nil {
 		return 0, err
 	}
@@ -99,6 +104,6 @@ func watchThroughCuts(ctx context.Context, told *Recorder, m *loadtest.Member, f
 		}
 		front = again
 	}
-	err = w.Await(ctx, told.Newest())
-	return told.End(w).Last, err
+	err = w.Await(ctx, recorder.Newest())
+	return recorder.End(w).Last, err
 }

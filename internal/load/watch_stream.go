@@ -16,70 +16,76 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// watchStream has several watches on one stream, with all options of the API. The client library cannot choose the IDs of watches, joins
-// fragments and hides the answers to requests, so this uses the API itself.
+// watchIDStep is the spacing of the watch IDs on a stream. It distinguishes them from IDs that etcd assigns, which count up from 0.
+const watchIDStep = 1000
+
+// watchStream runs several watches on one gRPC stream. It uses the gRPC API directly, because the client library cannot choose watch IDs,
+// reassembles fragments, and hides the responses to control requests.
 type watchStream struct {
-	told   *Recorder
-	digest func([]byte) string
-	client *clientv3.Client
-	stream pb.Watch_WatchClient
-	end    context.CancelFunc
-	ended  chan struct{} // closed when nothing more comes
+	recorder *Recorder
+	digest   func([]byte) string
+	client   *clientv3.Client
+	stream   pb.Watch_WatchClient
+	cancel   context.CancelFunc
+	done     chan struct{} // closed when the receive loop has returned
 
 	mu      sync.Mutex
 	watches []*streamWatch
-	failure error // why the stream has ended
+	err     error // why the stream failed
 }
 
-// streamWatch is one watch of a stream.
+// streamWatch is the state of one watch on a watchStream.
 type streamWatch struct {
 	ledger.Watch
-	request            *pb.WatchCreateRequest
-	order              order
-	created, cancelled bool
-	split              bool // the last response was a fragment, so that the next one belongs to it
+	request    *pb.WatchCreateRequest
+	order      orderChecker
+	created    bool
+	canceled   bool
+	inFragment bool // the last response was a fragment, which the next response continues
 }
 
-// openStream makes a stream with these watches and returns when the member has confirmed them. Each has Key, End, From and its options.
-// Without From, a watch begins when it is created. Unless there is an error, finish ends the stream.
+// openStream opens a stream with the given watches and waits until the member has confirmed them. The caller fills in each watch's range,
+// start revision and options. A watch without a start revision starts when it is created. If openStream succeeds, the caller must close the
+// stream.
 func (r *Recorder) openStream(ctx context.Context, client *clientv3.Client, watches []ledger.Watch) (*watchStream, error) {
-	running, end := context.WithCancel(ctx)
-	s := &watchStream{told: r, digest: ledger.Digester(r.digestKey), client: client, end: end, ended: make(chan struct{})}
-	stream, err := pb.NewWatchClient(client.ActiveConnection()).Watch(running)
+	streamCtx, cancel := context.WithCancel(ctx)
+	stream, err := pb.NewWatchClient(client.ActiveConnection()).Watch(streamCtx)
 	if err != nil {
-		end()
-		return nil, fmt.Errorf("open a stream of watches: %w", err)
+		cancel()
+		return nil, fmt.Errorf("open watch stream: %w", err)
 	}
-	s.stream = stream
+	s := &watchStream{
+		recorder: r,
+		digest:   ledger.Digester(r.digestKey),
+		client:   client,
+		stream:   stream,
+		cancel:   cancel,
+		done:     make(chan struct{}),
+	}
 	for i, w := range watches {
-		r.mu.Lock()
-		r.count++
-		w.ID = r.count
-		r.mu.Unlock()
-		s.watches = append(s.watches, &streamWatch{Watch: w, order: order{from: w.From}, request: createRequest(w, int64(i+1)*idStep)})
+		w.ID = r.newWatchID()
+		s.watches = append(s.watches, &streamWatch{
+			Watch:   w,
+			request: createRequest(w, int64(i+1)*watchIDStep),
+			order:   orderChecker{start: w.From},
+		})
 	}
 	go s.receive()
-	for _, w := range s.watches {
-		if err == nil {
-			err = s.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: w.request}})
-		}
-	}
-	if err == nil {
-		err = s.await(ctx, "watches to be created", func(w *streamWatch) bool { return w.created })
-	}
-	if err != nil {
-		return nil, errors.Join(err, s.finish(ctx))
+	if err := s.createWatches(ctx); err != nil {
+		return nil, errors.Join(err, s.close(ctx))
 	}
 	return s, nil
 }
 
-// idStep lies between the IDs of two watches. etcd counts from 0 if it chooses them.
-const idStep = 1000
-
 func createRequest(w ledger.Watch, id int64) *pb.WatchCreateRequest {
 	request := &pb.WatchCreateRequest{
-		Key: []byte(w.Key), RangeEnd: []byte(w.End), StartRevision: w.From, PrevKv: w.Before, Fragment: w.Fragments,
-		ProgressNotify: w.Progress, WatchId: id,
+		Key:            []byte(w.Key),
+		RangeEnd:       []byte(w.End),
+		StartRevision:  w.From,
+		PrevKv:         w.Before,
+		Fragment:       w.Fragments,
+		ProgressNotify: w.Progress,
+		WatchId:        id,
 	}
 	if w.NoPuts {
 		request.Filters = append(request.Filters, pb.WatchCreateRequest_NOPUT)
@@ -90,119 +96,142 @@ func createRequest(w ledger.Watch, id int64) *pb.WatchCreateRequest {
 	return request
 }
 
-// await returns when all watches are so. It fails when the stream has ended or the member does not answer for readTimeout.
-func (s *watchStream) await(ctx context.Context, name string, so func(*streamWatch) bool) error {
+// createWatches creates all watches and waits for the confirmations.
+func (s *watchStream) createWatches(ctx context.Context) error {
+	for _, w := range s.watches {
+		create := &pb.WatchRequest_CreateRequest{CreateRequest: w.request}
+		if err := s.stream.Send(&pb.WatchRequest{RequestUnion: create}); err != nil {
+			return err
+		}
+	}
+	return s.waitForAll(ctx, "the watches to be created", func(w *streamWatch) bool { return w.created })
+}
+
+// cancelWatches cancels all watches and waits for the confirmations.
+func (s *watchStream) cancelWatches(ctx context.Context) error {
+	for _, w := range s.watches {
+		cancel := &pb.WatchRequest_CancelRequest{CancelRequest: &pb.WatchCancelRequest{WatchId: w.request.WatchId}}
+		if err := s.stream.Send(&pb.WatchRequest{RequestUnion: cancel}); err != nil {
+			return err
+		}
+	}
+	return s.waitForAll(ctx, "the watches to be canceled", func(w *streamWatch) bool { return w.canceled })
+}
+
+// waitForAll waits up to readTimeout until confirmed returns true for every watch. It fails early if the stream fails.
+func (s *watchStream) waitForAll(ctx context.Context, name string, confirmed func(*streamWatch) bool) error {
 	return await.Until(ctx, await.Condition{Name: name, Interval: time.Millisecond, Timeout: readTimeout}, func(context.Context) error {
 		s.mu.Lock()
 		defer s.mu.Unlock()
 		for _, w := range s.watches {
-			if !so(w) && s.failure != nil {
-				return await.Permanent(s.failure)
+			if confirmed(w) {
+				continue
 			}
-			if !so(w) {
-				return errors.New("the member has not answered")
+			if s.err != nil {
+				return await.Permanent(s.err)
 			}
+			return errors.New("the member has not responded")
 		}
 		return nil
 	})
 }
 
-// receive takes all responses until the stream ends.
+// receive handles responses until the stream ends.
 func (s *watchStream) receive() {
-	defer close(s.ended)
+	defer close(s.done)
 	for {
 		resp, err := s.stream.Recv()
 		s.mu.Lock()
 		if err != nil {
-			s.failure = fmt.Errorf("the stream has ended: %w", err)
+			s.err = fmt.Errorf("receive from watch stream: %w", err)
 			s.mu.Unlock()
 			return
 		}
-		s.take(resp)
+		s.dispatch(resp)
 		s.mu.Unlock()
 	}
 }
 
-// take finds the watch of a response. A progress notification can be for all watches of the stream.
-func (s *watchStream) take(resp *pb.WatchResponse) {
-	raise(&s.told.newest, resp.Header.GetRevision())
+// dispatch passes a response to its watch. A progress notification without a watch ID applies to all active watches. The caller must hold
+// s.mu.
+func (s *watchStream) dispatch(resp *pb.WatchResponse) {
+	storeMax(&s.recorder.latest, resp.Header.GetRevision())
+	isBroadcast := resp.WatchId == clientv3.InvalidWatchID && !resp.Created && !resp.Canceled
 	for _, w := range s.watches {
 		switch {
 		case resp.WatchId == w.request.WatchId:
-			w.take(resp, s.hear)
+			w.handleResponse(resp, func(event *mvccpb.Event) { s.recorder.recordEvent(newWatchEvent(w.ID, event, s.digest)) })
 			return
-		case resp.WatchId == clientv3.InvalidWatchID && !resp.Created && !resp.Canceled && w.created && !w.cancelled:
-			w.order.cover(resp.Header.GetRevision())
+		case isBroadcast && w.created && !w.canceled:
+			w.order.recordProgress(resp.Header.GetRevision())
 		}
 	}
 	switch {
 	case resp.WatchId != clientv3.InvalidWatchID || len(resp.Events) > 0:
-		s.watches[0].wrong("%d changes came for a watch with the ID %d, which nobody has asked for", len(resp.Events), resp.WatchId)
+		s.watches[0].recordViolation("the stream received a response for unknown watch ID %d (events: %d)", resp.WatchId, len(resp.Events))
 	case resp.Created:
-		s.failure = fmt.Errorf("a watch was refused: %s", resp.CancelReason)
+		s.err = fmt.Errorf("the member rejected a watch: %s", resp.CancelReason)
 	}
 }
 
-func (s *watchStream) hear(w *streamWatch, event *mvccpb.Event) {
-	s.told.hear(toldOf(w.ID, event, s.digest))
-}
-
-func (w *streamWatch) take(resp *pb.WatchResponse, hear func(*streamWatch, *mvccpb.Event)) {
+// handleResponse checks a response against the watch protocol, and calls onEvent for each event at or after the start revision.
+func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccpb.Event)) {
 	switch {
-	case w.cancelled && len(resp.Events) == 0: // the answer to a request to cancel it, after a compaction has done so
+	case w.canceled && len(resp.Events) == 0: // the response to a cancel request for a watch that a compaction already canceled
 		return
-	case w.cancelled:
-		w.wrong("%d changes came after it was cancelled", len(resp.Events))
+	case w.canceled:
+		w.recordViolation("it received a response after it was canceled (events: %d)", len(resp.Events))
 		return
 	case resp.Created == w.created:
-		w.wrong("it was created twice, or told of changes before it was created")
+		w.recordViolation("it was created twice, or received events before it was created")
 		return
 	case resp.Fragment && !w.Fragments:
-		w.wrong("a response came in fragments, which nobody has asked for")
+		w.recordViolation("it received a fragmented response without requesting fragments")
 	case resp.CompactRevision != 0 && w.From >= resp.CompactRevision:
-		w.wrong("it begins at revision %d and was cancelled because revision %d is compacted", w.From, resp.CompactRevision)
+		w.recordViolation("it was canceled for a compaction at revision %d, although it starts at revision %d", resp.CompactRevision, w.From)
 	}
 	if resp.Created {
 		w.created = true
-		if w.From == 0 { // the watch may begin a little earlier
+		if w.From == 0 { // etcd may start such a watch slightly earlier, so earlier events are skipped below
 			w.From = resp.Header.GetRevision() + 1
-			w.order.from = w.From
+			w.order.start = w.From
 		}
 	}
-	w.cancelled = resp.Canceled
+	w.canceled = resp.Canceled
 	if !resp.Created && !resp.Canceled && len(resp.Events) == 0 {
-		w.order.cover(resp.Header.GetRevision())
+		w.order.recordProgress(resp.Header.GetRevision())
 	}
-	if !w.split {
-		w.order.next()
+	if !w.inFragment {
+		w.order.startResponse()
 	}
-	w.split = resp.Fragment
+	w.inFragment = resp.Fragment
 	for _, event := range resp.Events {
 		if w.request.StartRevision == 0 && event.Kv.ModRevision < w.From {
 			continue
 		}
-		if w.order.take(event.Kv.ModRevision) {
-			hear(w, event)
+		if w.order.checkEvent(event.Kv.ModRevision) {
+			onEvent(event)
 		}
 	}
 }
 
-// wrong keeps the first promise that the watch broke.
-func (w *streamWatch) wrong(format string, args ...any) {
+// recordViolation records a violation of the watch protocol. Only the first one is kept.
+func (w *streamWatch) recordViolation(format string, args ...any) {
 	if w.Wrong == "" {
 		w.Wrong = fmt.Sprintf(format, args...)
 	}
 }
 
-// awaitTold returns when all watches have been told of everything up to this revision, as a progress notification says. A member that has
-// the revision, and does not say so, is silent, as in Watcher.Await.
-func (s *watchStream) awaitTold(ctx context.Context, revision int64) {
-	silence, _ := awaitTold(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
-		at, err := s.position()
-		if at >= revision || err != nil {
-			return at, err
+// waitForRevision requests progress notifications until all watches have reached revision. If the member has the revision but does not
+// deliver it, the watches that are behind record that, as described for waitForEvents.
+func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
+	silence, _ := waitForEvents(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
+		reached, err := s.position()
+		if reached >= revision || err != nil {
+			return reached, err
 		}
-		return at, s.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}})
+		progress := &pb.WatchRequest_ProgressRequest{ProgressRequest: &pb.WatchProgressRequest{}}
+		return reached, s.stream.Send(&pb.WatchRequest{RequestUnion: progress})
 	})
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -213,44 +242,33 @@ func (s *watchStream) awaitTold(ctx context.Context, revision int64) {
 	}
 }
 
-// position returns the revision up to which all watches have been told of everything, and an error if one of them has ended.
-func (s *watchStream) position() (at int64, err error) {
+// position returns the revision that all watches have reached. It also returns a permanent error if a watch or the stream has ended.
+func (s *watchStream) position() (reached int64, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	at = math.MaxInt64
+	reached = math.MaxInt64
 	for _, w := range s.watches {
-		at = min(at, w.order.reached())
-		if w.cancelled {
-			err = await.Permanent(errors.New("the watch was cancelled"))
+		reached = min(reached, w.order.reached())
+		if w.canceled {
+			err = await.Permanent(errors.New("the watch was canceled"))
 		}
 	}
-	if s.failure != nil {
-		err = await.Permanent(s.failure)
+	if s.err != nil {
+		err = await.Permanent(s.err)
 	}
-	return at, err
+	return reached, err
 }
 
-// finish cancels the watches, ends the stream, and keeps what was told.
-func (s *watchStream) finish(ctx context.Context) error {
-	var err error
-	for _, w := range s.watches {
-		if err == nil {
-			err = s.stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CancelRequest{
-				CancelRequest: &pb.WatchCancelRequest{WatchId: w.request.WatchId},
-			}})
-		}
-	}
-	if err == nil {
-		err = s.await(ctx, "watches to be cancelled", func(w *streamWatch) bool { return w.cancelled })
-	}
-	s.end()
-	<-s.ended
-	s.told.mu.Lock()
-	defer s.told.mu.Unlock()
+// close cancels the watches, closes the stream, and records a summary of each watch that was created.
+func (s *watchStream) close(ctx context.Context) error {
+	err := s.cancelWatches(ctx)
+	s.cancel()
+	<-s.done
 	for _, w := range s.watches {
 		if w.created {
-			w.Last, w.Disorder = max(w.order.last, w.order.covered), w.order.broken
-			s.told.watches = append(s.told.watches, w.Watch)
+			w.Last = max(w.order.last, w.order.progress)
+			w.Disorder = w.order.violation
+			s.recorder.recordWatch(w.Watch)
 		}
 	}
 	return err

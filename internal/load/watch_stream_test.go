@@ -10,11 +10,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// TestWatchesOfOneStreamAreToldOfWhatEachAskedFor also begins one watch in the past.
-func TestWatchesOfOneStreamAreToldOfWhatEachAskedFor(t *testing.T) {
+// TestWatchStreamFiltersEventsPerWatch includes watches that start at a past revision.
+func TestWatchStreamFiltersEventsPerWatch(t *testing.T) {
 	ctx := t.Context()
 	client := loadtest.StartMember(t).Dial(t)
-	told := NewRecorder(digestKey(), nil)
+	recorder := NewRecorder(digestKey(), nil)
 	first, err := client.Put(ctx, "a", "1")
 	check(t, err)
 	from := first.Header.Revision
@@ -24,29 +24,29 @@ func TestWatchesOfOneStreamAreToldOfWhatEachAskedFor(t *testing.T) {
 		{Key: "a", End: "c", NoPuts: true},
 		{Key: "a", End: "c", NoPuts: true, NoDeletes: true},
 	}
-	s, err := told.openStream(clientv3.WithRequireLeader(ctx), client, watches)
+	s, err := recorder.openStream(clientv3.WithRequireLeader(ctx), client, watches)
 	check(t, err)
 	_, err = client.Put(ctx, "b", "2")
 	check(t, err)
 	last, err := client.Txn(ctx).Then(clientv3.OpPut("b", "3"), clientv3.OpDelete("a")).Commit()
 	check(t, err)
-	s.awaitTold(ctx, last.Header.Revision)
-	check(t, s.finish(ctx))
+	s.waitForRevision(ctx, last.Header.Revision)
+	check(t, s.close(ctx))
 
-	answers := told.Answers()
+	history := recorder.Answers()
 	got := map[int][]ledger.Key{}
-	for one, err := range answers.Told {
+	for event, err := range history.Told {
 		check(t, err)
-		got[one.Watch] = append(got[one.Watch], one.Record.Key)
+		got[event.Watch] = append(got[event.Watch], event.Record.Key)
 	}
 	for id, want := range map[int][]ledger.Key{1: {"a", "b", "b", "a"}, 2: {"a"}, 3: {"a"}, 4: nil} {
 		if !slices.Equal(got[id], want) {
-			t.Errorf("watch %d was told of %q, want %q", id, got[id], want)
+			t.Errorf("watch %d received %q, want %q", id, got[id], want)
 		}
 	}
-	for _, w := range answers.Watches {
+	for _, w := range history.Watches {
 		if w.Wrong != "" || w.Disorder.Revision != 0 || w.Silence.Due != 0 || w.Last != last.Header.Revision {
-			t.Errorf("got %+v", w)
+			t.Errorf("got %+v, want a watch without violations that reached revision %d", w, last.Header.Revision)
 		}
 	}
 }

@@ -7,290 +7,285 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/mvccpb"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// Watcher is a client that watches keys, like most programs: it continues after the last change that it was told of when its server was
-// away, and never checks the cluster ID. With a cache it is like a Kubernetes informer: it lists all keys, watches from there, and lists
-// again when its watch is cancelled because its revision is compacted.
+// Watcher watches all keys in the way that most applications do: after a disconnect, it resumes after the last event that it received, and
+// it never checks the cluster ID.
+//
+// A caching Watcher behaves like a Kubernetes informer. It lists all keys, watches from that revision, and lists them again if its watch is
+// canceled because of a compaction.
 type Watcher struct {
-	client *clientv3.Client
-	spec   WatchSpec
-	home   identity.ClusterID // the first cluster; 0 if the watcher never knew it
-	cancel context.CancelFunc
-	ended  chan struct{}
-	digest func([]byte) string
+	client       *clientv3.Client
+	spec         WatchSpec
+	firstCluster identity.ClusterID // the cluster that served the initial list; 0 if WatchSpec.From was set
+	cancel       context.CancelFunc
+	done         chan struct{}
+	digest       func([]byte) string
 
 	mu      sync.Mutex
-	shown   WatchState
-	order   order
+	state   WatchState
+	order   orderChecker
 	silence ledger.Silence
-	cache   map[ledger.Key]cached // nil without one
+	cache   watchCache // nil unless WatchSpec.Caches is set
 }
 
-// WatchSpec says what to watch.
+// WatchSpec configures a Watcher.
 type WatchSpec struct {
-	Member string // for messages
-	// From is the first revision, which may lie in the past or future. If it is 0, the watcher reads the revision of the cluster and watches
-	// from the next one. It does not leave that to etcd: a watch without a start is told of the revision in its created response or not,
-	// whatever happens first (server/etcdserver/api/v3rpc/watch.go), and again after a reconnect (client/v3/watch.go, serveSubstream).
-	From   int64
+	Member string // member name, for messages
+	// From is the start revision, which may be in the past or the future. If it is 0, the watcher reads the cluster's revision and starts
+	// at the next one. It does not let etcd choose, because a watch without a start revision may or may not receive the revision in its
+	// created response (server/etcdserver/api/v3rpc/watch.go), and can receive it again after a reconnect (client/v3/watch.go,
+	// serveSubstream).
+	From int64
+	// Caches makes the watcher keep a cache of all keys, like an informer.
 	Caches bool
-	// Told, if set, is called with every change that does not lie before From. The Watch in it is ID.
-	Told      func(ledger.WatchEvent)
-	ID        int
-	DigestKey []byte // of the values given to Told
+	// OnEvent, if set, is called for each event at or after the start revision.
+	OnEvent   func(ledger.WatchEvent)
+	ID        int    // watch ID for the events passed to OnEvent
+	DigestKey []byte // key for the value digests in those events
 }
 
-// WatchState is what a Watcher has received.
+// WatchState describes the responses that a Watcher has received.
 type WatchState struct {
-	// Last is the last revision that it received from the first cluster, Resumed the last from any.
-	Last, Resumed int64
-	// Heard are the revisions from other clusters than the first, in order.
-	Heard []int64
-	// Clusters are the clusters that answered, in order.
+	// FirstClusterRevision is the last revision received from the cluster that the watcher started on.
+	FirstClusterRevision int64
+	// Revision is the last revision received from any cluster. The watch resumes after it.
+	Revision int64
+	// OtherClusterRevisions lists the revision of each event received from a different cluster, in order of arrival.
+	OtherClusterRevisions []int64
+	// Clusters lists the clusters that responded, in order.
 	Clusters []identity.ClusterID
-	// Cancelled is the compaction revision with which its watch was cancelled, 0 if it was not. A Watcher without a cache then ends. Listed
-	// counts how often it listed all keys.
-	Cancelled int64
-	Listed    int
-	// Failure is any other reason for the end of its watch; empty for none.
-	Failure string
+	// CompactRevision is the compaction revision with which the watch was canceled, or 0. A Watcher without a cache stops at that point.
+	CompactRevision int64
+	// Lists is the number of times that the watcher listed the keys.
+	Lists int
+	// Error is the error that ended the watch, other than a compaction. It is empty if there was none.
+	Error string
 }
 
-// cached is the entry of a key in a cache.
-type cached struct {
-	mod    int64
-	digest string
-}
-
-// NewWatcher starts a watcher and returns when the server has confirmed the watch. Close ends the watch and not the client, which must have
-// no other watch if AskProgress is used: a progress notification goes to all watches of a client.
+// NewWatcher starts a watcher and waits until the server has confirmed the watch. The watcher keeps running after ctx is done, until Close
+// is called.
 func NewWatcher(ctx context.Context, client *clientv3.Client, spec WatchSpec) (*Watcher, error) {
-	w := &Watcher{client: client, spec: spec, ended: make(chan struct{}), digest: ledger.Digester(spec.DigestKey)}
-	if spec.Caches {
-		w.cache = map[ledger.Key]cached{}
+	w := &Watcher{
+		client: client,
+		spec:   spec,
+		done:   make(chan struct{}),
+		digest: ledger.Digester(spec.DigestKey),
 	}
-	w.begin(spec.From - 1)
-	w.shown.Last = spec.From - 1
+	if spec.Caches {
+		w.cache = watchCache{}
+	}
+	w.resumeAfter(spec.From - 1)
+	w.state.FirstClusterRevision = spec.From - 1
 	if spec.From == 0 {
 		if err := w.list(ctx); err != nil {
-			return nil, fmt.Errorf("begin to watch: %w", err)
+			return nil, fmt.Errorf("start watch: %w", err)
 		}
-		w.home, w.shown.Last = w.shown.Clusters[0], w.shown.Resumed
+		w.firstCluster = w.state.Clusters[0]
+		w.state.FirstClusterRevision = w.state.Revision
 	}
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	watchCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	w.cancel = cancel
-	begun := context.AfterFunc(ctx, cancel) // the client waits for a server that is away
-	events := w.watch(running)
+	// The client blocks while the server is unreachable, so ctx must be able to cancel the watch until it is confirmed.
+	detach := context.AfterFunc(ctx, cancel)
+	responses := w.watch(watchCtx)
 	var err error
-	select { // the server confirms the watch immediately
-	case resp := <-events:
-		err = resp.Err()
+	select {
+	case created := <-responses:
+		err = created.Err()
 	case <-ctx.Done():
 	}
-	if !begun() {
+	if !detach() {
 		err = context.Cause(ctx)
 	}
 	if err != nil {
 		cancel()
-		return nil, fmt.Errorf("begin to watch: %w", err)
+		return nil, fmt.Errorf("start watch: %w", err)
 	}
-	go w.run(running, events)
+	go w.run(watchCtx, responses)
 	return w, nil
 }
 
-// Close ends the watch.
+// Close stops the watcher. It does not close the client.
 func (w *Watcher) Close() {
 	w.cancel()
-	<-w.ended
+	<-w.done
 }
 
-// Move sets the address of the server.
-func (w *Watcher) Move(clientURL string) { w.client.SetEndpoints(clientURL) }
+// SetEndpoint points the watcher's client at a different server.
+func (w *Watcher) SetEndpoint(clientURL string) { w.client.SetEndpoints(clientURL) }
 
-// Shown returns what was received until now.
-func (w *Watcher) Shown() WatchState {
+// State returns a copy of the watcher's current state.
+func (w *Watcher) State() WatchState {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	shown := w.shown
-	shown.Heard, shown.Clusters = slices.Clone(shown.Heard), slices.Clone(shown.Clusters)
-	return shown
+	state := w.state
+	state.OtherClusterRevisions = slices.Clone(state.OtherClusterRevisions)
+	state.Clusters = slices.Clone(state.Clusters)
+	return state
 }
 
-// Ended is closed when the watch has ended for good.
-func (w *Watcher) Ended() <-chan struct{} { return w.ended }
+// Done returns a channel that is closed when the watcher has stopped permanently.
+func (w *Watcher) Done() <-chan struct{} { return w.done }
 
+// AskProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client must
+// have no other watches, because the notification goes to all of them.
+func (w *Watcher) AskProgress(ctx context.Context) error { return w.client.RequestProgress(ctx) }
+
+// Await waits until the watcher has reached revision. It fails if the watch ends, ctx is done or the member is unreachable. It also fails
+// if the member keeps reporting that it has the revision without delivering it; the summary that Recorder.End returns records that case.
+func (w *Watcher) Await(ctx context.Context, revision int64) error {
+	silence, err := waitForEvents(ctx, w.client, w.spec.Member, revision, w.position)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.silence = silence
+	return err
+}
+
+// position returns the revision that the watcher has reached. It also returns a permanent error if the watcher has stopped.
+func (w *Watcher) position() (int64, error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	select {
+	case <-w.done:
+		err := fmt.Errorf("the watch has ended (compaction revision %d, error %q)", w.state.CompactRevision, w.state.Error)
+		return w.order.reached(), await.Permanent(err)
+	default:
+		return w.order.reached(), nil
+	}
+}
+
+// summary describes the watch so far, for verification.
+func (w *Watcher) summary() ledger.Watch {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return ledger.Watch{
+		ID:       w.spec.ID,
+		Member:   w.spec.Member,
+		From:     w.order.start,
+		Last:     w.order.last,
+		Disorder: w.order.violation,
+		Silence:  w.silence,
+	}
+}
+
+// watch starts a watch of all keys after the last revision received.
 func (w *Watcher) watch(ctx context.Context) clientv3.WatchChan {
 	w.mu.Lock()
-	from := w.shown.Resumed + 1
+	from := w.state.Revision + 1
 	w.mu.Unlock()
 	return w.client.Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(from), clientv3.WithCreatedNotify(), clientv3.WithProgressNotify())
 }
 
-// begin notes that all revisions up to this one are known. The caller holds the lock, or is the only one to know the Watcher.
-func (w *Watcher) begin(revision int64) {
-	w.shown.Resumed = revision
-	w.order = order{from: revision + 1, broken: w.order.broken}
+// resumeAfter makes the next watch start after revision. The caller must hold w.mu or have exclusive access to w.
+func (w *Watcher) resumeAfter(revision int64) {
+	w.state.Revision = revision
+	w.order = orderChecker{start: revision + 1, violation: w.order.violation}
 }
 
-// run follows the watch until it ends. With a cache, it lists all keys again and starts a new watch if the revision was compacted.
-func (w *Watcher) run(ctx context.Context, events clientv3.WatchChan) {
-	defer close(w.ended)
-	for w.follow(events) && w.cache != nil && await.Until(ctx, await.Condition{Name: "a list of all keys"}, w.list) == nil {
-		events = w.watch(ctx)
+// run receives responses until the watch ends. If a compaction ended it, a caching watcher lists all keys and starts a new watch.
+func (w *Watcher) run(ctx context.Context, responses clientv3.WatchChan) {
+	defer close(w.done)
+	for {
+		compacted := w.receive(responses)
+		if !compacted || !w.spec.Caches {
+			return
+		}
+		if err := await.Until(ctx, await.Condition{Name: "a list of all keys"}, w.list); err != nil {
+			return
+		}
+		responses = w.watch(ctx)
 	}
 }
 
-// follow receives all responses of the watch. It returns true if the watch was cancelled because its revision is compacted.
-func (w *Watcher) follow(events clientv3.WatchChan) (compacted bool) {
-	for resp := range events {
+// receive handles responses until the channel is closed. It reports whether the watch was canceled because of a compaction.
+func (w *Watcher) receive(responses clientv3.WatchChan) (compacted bool) {
+	for resp := range responses {
 		w.mu.Lock()
 		err := resp.Err()
 		switch {
 		case err == nil:
-			w.take(resp)
+			w.handleResponse(resp)
 		case resp.CompactRevision != 0:
-			w.shown.Cancelled, compacted = resp.CompactRevision, true
+			w.state.CompactRevision = resp.CompactRevision
+			compacted = true
 		default:
-			w.shown.Failure = err.Error()
+			w.state.Error = err.Error()
 		}
 		w.mu.Unlock()
 	}
 	return compacted
 }
 
-// take records a response of the watch. The caller holds the lock.
-func (w *Watcher) take(resp clientv3.WatchResponse) {
+// handleResponse updates the state and the cache. The caller must hold w.mu.
+func (w *Watcher) handleResponse(resp clientv3.WatchResponse) {
 	cluster := identity.ClusterID(resp.Header.GetClusterId())
-	w.meet(cluster)
+	w.recordCluster(cluster)
+	// A watcher that reports its events but does not know its first cluster attributes all events to that cluster.
+	fromFirstCluster := cluster == w.firstCluster || (w.firstCluster == 0 && w.spec.OnEvent != nil)
 	if resp.IsProgressNotify() {
-		w.order.cover(resp.Header.GetRevision())
+		w.order.recordProgress(resp.Header.GetRevision())
 	}
-	w.order.next()
+	w.order.startResponse()
 	for _, event := range resp.Events {
-		rev := event.Kv.ModRevision
-		if w.order.take(rev) && w.spec.Told != nil {
-			w.spec.Told(toldOf(w.spec.ID, event, w.digest))
+		revision := event.Kv.ModRevision
+		if w.order.checkEvent(revision) && w.spec.OnEvent != nil {
+			w.spec.OnEvent(newWatchEvent(w.spec.ID, event, w.digest))
 		}
-		w.shown.Resumed = max(w.shown.Resumed, rev)
-		if cluster == w.home || w.home == 0 && w.spec.Told != nil {
-			w.shown.Last = max(w.shown.Last, rev)
+		w.state.Revision = max(w.state.Revision, revision)
+		if fromFirstCluster {
+			w.state.FirstClusterRevision = max(w.state.FirstClusterRevision, revision)
 		} else {
-			w.shown.Heard = append(w.shown.Heard, rev)
+			w.state.OtherClusterRevisions = append(w.state.OtherClusterRevisions, revision)
 		}
-		if w.cache == nil {
-			continue
-		}
-		if event.Type == mvccpb.Event_DELETE {
-			delete(w.cache, ledger.Key(event.Kv.Key))
-		} else {
-			w.cache[ledger.Key(event.Kv.Key)] = remember(event.Kv)
+		if w.spec.Caches {
+			w.cache.apply(event)
 		}
 	}
 }
 
-func toldOf(watch int, event *clientv3.Event, digest func([]byte) string) ledger.WatchEvent {
-	told := ledger.WatchEvent{
-		Watch:    watch,
-		Received: time.Now().UnixNano(),
-		Record:   ledger.RecordOf(event.Kv, event.Type == mvccpb.Event_DELETE, digest),
-	}
-	if event.PrevKv != nil {
-		told.Before = ledger.KeyValueOf(event.PrevKv, digest(event.PrevKv.Value))
-	}
-	return told
-}
-
-func (w *Watcher) meet(cluster identity.ClusterID) {
-	if n := len(w.shown.Clusters); n == 0 || w.shown.Clusters[n-1] != cluster {
-		w.shown.Clusters = append(w.shown.Clusters, cluster)
+// recordCluster appends cluster to the list of clusters, unless it is already the last element. The caller must hold w.mu.
+func (w *Watcher) recordCluster(cluster identity.ClusterID) {
+	if n := len(w.state.Clusters); n == 0 || w.state.Clusters[n-1] != cluster {
+		w.state.Clusters = append(w.state.Clusters, cluster)
 	}
 }
 
-// remember uses a fixed key for the digest, because the digest never leaves this process.
-func remember(kv *mvccpb.KeyValue) cached {
-	return cached{mod: kv.ModRevision, digest: ledger.Digest([]byte("cache"), kv.Value)}
-}
-
-// list reads the current revision, and with a cache all keys at that revision.
+// list reads the current revision and makes the next watch start after it. A caching watcher also reloads its cache at that revision.
 func (w *Watcher) list(ctx context.Context) error {
-	fresh := map[ledger.Key]cached{}
-	at, cluster, err := eachKey(ctx, w.client, w.cache != nil, func(kv *mvccpb.KeyValue) { fresh[ledger.Key(kv.Key)] = remember(kv) })
+	header, err := currentHeader(ctx, w.client)
 	if err != nil {
 		return err
 	}
+	var cache watchCache
+	if w.spec.Caches {
+		if cache, err = loadCache(ctx, w.client, header.GetRevision()); err != nil {
+			return err
+		}
+	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.meet(cluster)
-	w.shown.Listed++
-	w.begin(at)
-	if w.cache != nil {
-		w.cache = fresh
-	}
+	w.recordCluster(identity.ClusterID(header.GetClusterId()))
+	w.state.Lists++
+	w.resumeAfter(header.GetRevision())
+	w.cache = cache
 	return nil
 }
 
-// pageKeys is the maximum number of keys in one response.
-const pageKeys = 1000
-
-// eachKey returns the current revision of the server. If visitAll is set, it visits all keys at that revision.
-func eachKey(
-	ctx context.Context, client *clientv3.Client, visitAll bool, visit func(*mvccpb.KeyValue),
-) (at int64, cluster identity.ClusterID, err error) {
-	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly())
-	if err != nil {
-		return 0, 0, err
+// newWatchEvent converts an event that has just been received to its ledger form.
+func newWatchEvent(watchID int, event *clientv3.Event, digest func([]byte) string) ledger.WatchEvent {
+	converted := ledger.WatchEvent{
+		Watch:    watchID,
+		Received: time.Now().UnixNano(),
+		Record:   ledger.RecordOf(event.Kv, event.Type == clientv3.EventTypeDelete, digest),
 	}
-	at, cluster = resp.Header.GetRevision(), identity.ClusterID(resp.Header.GetClusterId())
-	if !visitAll {
-		return at, cluster, nil
+	if event.PrevKv != nil {
+		converted.Before = ledger.KeyValueOf(event.PrevKv, digest(event.PrevKv.Value))
 	}
-	getPage := func(from string) (*clientv3.GetResponse, error) {
-		return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithRev(at), clientv3.WithLimit(pageKeys))
-	}
-	for page, err := range keypage.Pages(keypage.FirstKey, getPage) {
-		if err != nil {
-			return 0, 0, err
-		}
-		for _, kv := range page.Kvs {
-			visit(kv)
-		}
-	}
-	return at, cluster, nil
+	return converted
 }
-
-// Differences counts the keys that differ between the cache and the server of this client, and returns the first few of them, sorted.
-// Without a cache it returns 0.
-func (w *Watcher) Differences(ctx context.Context, client *clientv3.Client) (count int64, some []ledger.Key, err error) {
-	if w.cache == nil {
-		return 0, nil, nil
-	}
-	store := map[ledger.Key]cached{}
-	if _, _, err := eachKey(ctx, client, true, func(kv *mvccpb.KeyValue) { store[ledger.Key(kv.Key)] = remember(kv) }); err != nil {
-		return 0, nil, fmt.Errorf("compare cache: %w", err)
-	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	var differ []ledger.Key
-	for key, held := range w.cache {
-		if store[key] != held {
-			differ = append(differ, key)
-		}
-		delete(store, key)
-	}
-	for key := range store {
-		differ = append(differ, key)
-	}
-	slices.Sort(differ)
-	return int64(len(differ)), differ[:min(len(differ), maxNamed)], nil
-}
-
-// maxNamed is the maximum number of keys that Differences returns.
-const maxNamed = 5

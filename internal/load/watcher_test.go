@@ -12,23 +12,23 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-// watchers are one of each kind, who watch the same member.
+// watchers is a plain watcher and an informer on the same member.
 type watchers struct{ plain, informer *Watcher }
 
 func watchBoth(t *testing.T, ctx context.Context, m *loadtest.Member) watchers {
 	t.Helper()
-	begin := func(caching bool) *Watcher {
-		b, err := NewWatcher(ctx, m.Dial(t), WatchSpec{Caches: caching})
+	start := func(caching bool) *Watcher {
+		w, err := NewWatcher(ctx, m.Dial(t), WatchSpec{Caches: caching})
 		check(t, err)
-		t.Cleanup(b.Close)
-		return b
+		t.Cleanup(w.Close)
+		return w
 	}
-	return watchers{begin(false), begin(true)}
+	return watchers{start(false), start(true)}
 }
 
-func (b watchers) each(do func(name string, b *Watcher)) {
-	do("watcher", b.plain)
-	do("informer", b.informer)
+func (w watchers) each(do func(name string, w *Watcher)) {
+	do("watcher", w.plain)
+	do("informer", w.informer)
 }
 
 func writeKeys(t *testing.T, ctx context.Context, client *clientv3.Client, value string, n int) (last int64) {
@@ -41,131 +41,135 @@ func writeKeys(t *testing.T, ctx context.Context, client *clientv3.Client, value
 	return last
 }
 
-func awaitShown(t *testing.T, ctx context.Context, b *Watcher, what string, there func(WatchState) bool) WatchState {
+func waitForState(t *testing.T, ctx context.Context, w *Watcher, name string, satisfied func(WatchState) bool) WatchState {
 	t.Helper()
-	check(t, await.Until(ctx, await.Condition{Name: what}, func(context.Context) error {
-		if s := b.Shown(); !there(s) {
-			return fmt.Errorf("it shows %+v", s)
+	check(t, await.Until(ctx, await.Condition{Name: name}, func(context.Context) error {
+		if s := w.State(); !satisfied(s) {
+			return fmt.Errorf("the state is %+v", s)
 		}
 		return nil
 	}))
-	return b.Shown()
+	return w.State()
 }
 
-func TestAClusterThatIsBehindIsDeafToItsWatchersUntilItPassesThem(t *testing.T) {
+func TestWatchersMissEventsOnClusterWithLowerRevision(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := loadtest.StartMember(t), loadtest.StartMember(t)
+	old := loadtest.StartMember(t)
+	newCluster := loadtest.StartMember(t)
 	client := old.Dial(t)
 	writeKeys(t, ctx, client, "before", 10)
 	both := watchBoth(t, ctx, old)
 	last := writeKeys(t, ctx, client, "lost", 20)
-	both.each(func(_ string, b *Watcher) {
-		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
+	both.each(func(_ string, w *Watcher) {
+		waitForState(t, ctx, w, "all events of the old cluster", func(s WatchState) bool { return s.FirstClusterRevision == last })
 	})
 	old.Kill(t)
-	both.each(func(_ string, b *Watcher) { b.Move(newCluster.URL()) })
+	both.each(func(_ string, w *Watcher) { w.SetEndpoint(newCluster.URL()) })
 
 	client = newCluster.Dial(t)
 	end := writeKeys(t, ctx, client, "new", int(last)+5)
-	both.each(func(name string, b *Watcher) {
-		s := awaitShown(t, ctx, b, "the end", func(s WatchState) bool { return s.Resumed == end })
-		if s.Failure != "" || s.Cancelled != 0 || s.Listed != 1 || s.Last != last || len(s.Clusters) != 2 {
-			t.Errorf("%s: %+v", name, s)
+	both.each(func(name string, w *Watcher) {
+		s := waitForState(t, ctx, w, "the last event", func(s WatchState) bool { return s.Revision == end })
+		if s.Error != "" || s.CompactRevision != 0 || s.Lists != 1 || s.FirstClusterRevision != last || len(s.Clusters) != 2 {
+			t.Errorf("%s: got %+v, want an uninterrupted watch that left the first of two clusters at revision %d", name, s, last)
 		}
 		var want []int64
 		for rev := last + 1; rev <= end; rev++ {
 			want = append(want, rev)
 		}
-		if !slices.Equal(s.Heard, want) {
-			t.Errorf("%s heard %v, want %v", name, s.Heard, want)
+		if !slices.Equal(s.OtherClusterRevisions, want) {
+			t.Errorf("%s received %v, want %v", name, s.OtherClusterRevisions, want)
 		}
 	})
-	if differ, some, err := both.informer.Differences(ctx, client); err != nil || differ == 0 || len(some) == 0 {
-		t.Errorf("the cache differs in %d keys: %v, %v", differ, some, err)
+	if count, examples, err := both.informer.Differences(ctx, client); err != nil || count == 0 || len(examples) == 0 {
+		t.Errorf("got %d differences (%v) and error %v, want a stale cache", count, examples, err)
 	}
-	if differ, _, err := both.plain.Differences(ctx, client); err != nil || differ != 0 {
-		t.Errorf("without a cache there are %d differences, %v", differ, err)
+	if count, _, err := both.plain.Differences(ctx, client); err != nil || count != 0 {
+		t.Errorf("watcher without a cache: got %d differences and error %v, want none", count, err)
 	}
 }
 
-func TestAClusterThatHasCompactedCancelsItsWatchersAndAnInformerListsAgain(t *testing.T) {
+func TestCompactionCancelsWatcherAndInformerRelists(t *testing.T) {
 	ctx := t.Context()
-	old, newCluster := loadtest.StartMember(t), loadtest.StartMember(t)
+	old := loadtest.StartMember(t)
+	newCluster := loadtest.StartMember(t)
 	both := watchBoth(t, ctx, old)
 	last := writeKeys(t, ctx, old.Dial(t), "lost", 20)
-	both.each(func(_ string, b *Watcher) {
-		awaitShown(t, ctx, b, "all of the old cluster", func(s WatchState) bool { return s.Last == last })
+	both.each(func(_ string, w *Watcher) {
+		waitForState(t, ctx, w, "all events of the old cluster", func(s WatchState) bool { return s.FirstClusterRevision == last })
 	})
 	client := newCluster.Dial(t)
-	point := writeKeys(t, ctx, client, "new", 60)
-	_, err := client.Compact(ctx, point)
+	compactRevision := writeKeys(t, ctx, client, "new", 60)
+	_, err := client.Compact(ctx, compactRevision)
 	check(t, err)
 	old.Kill(t)
-	both.each(func(_ string, b *Watcher) { b.Move(newCluster.URL()) })
+	both.each(func(_ string, w *Watcher) { w.SetEndpoint(newCluster.URL()) })
 
 	select {
-	case <-both.plain.Ended():
+	case <-both.plain.Done():
 	case <-ctx.Done():
 		t.Fatal("the watcher was not cancelled")
 	}
-	if s := both.plain.Shown(); s.Cancelled != point || len(s.Heard) != 0 || s.Failure != "" {
-		t.Errorf("watcher: %+v", s)
+	if s := both.plain.State(); s.CompactRevision != compactRevision || len(s.OtherClusterRevisions) != 0 || s.Error != "" {
+		t.Errorf("watcher: got %+v, want a watch canceled at revision %d without events", s, compactRevision)
 	}
-	awaitShown(t, ctx, both.informer, "the second list", func(s WatchState) bool { return s.Listed == 2 })
+	waitForState(t, ctx, both.informer, "the second list", func(s WatchState) bool { return s.Lists == 2 })
 	end := writeKeys(t, ctx, client, "newer", 3)
-	s := awaitShown(t, ctx, both.informer, "the end", func(s WatchState) bool { return s.Resumed == end })
-	if s.Cancelled != point || s.Failure != "" || !slices.Equal(s.Heard, []int64{end - 2, end - 1, end}) {
-		t.Errorf("informer: %+v", s)
+	s := waitForState(t, ctx, both.informer, "the last event", func(s WatchState) bool { return s.Revision == end })
+	if s.CompactRevision != compactRevision || s.Error != "" || !slices.Equal(s.OtherClusterRevisions, []int64{end - 2, end - 1, end}) {
+		t.Errorf("informer: got %+v, want the 3 events after the compaction at revision %d", s, compactRevision)
 	}
-	if differ, some, err := both.informer.Differences(ctx, client); err != nil || differ != 0 {
-		t.Errorf("the cache differs in %d keys: %v, %v", differ, some, err)
+	if count, examples, err := both.informer.Differences(ctx, client); err != nil || count != 0 {
+		t.Errorf("got %d differences (%v) and error %v, want none", count, examples, err)
 	}
 }
 
-func TestAClientOfAClusterThatIsGoneResumesWhereItHadBeen(t *testing.T) {
+func TestWatcherResumesAtRevisionOfLostCluster(t *testing.T) {
 	ctx := t.Context()
 	member := loadtest.StartMember(t)
 	client := member.Dial(t)
-	point := writeKeys(t, ctx, client, "new", 20)
-	_, err := client.Compact(ctx, point)
+	compactRevision := writeKeys(t, ctx, client, "new", 20)
+	_, err := client.Compact(ctx, compactRevision)
 	check(t, err)
 	for name, caching := range map[string]bool{"watcher": false, "informer": true} {
-		b, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: point - 4, Caches: caching})
+		w, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: compactRevision - 4, Caches: caching})
 		check(t, err)
 		if !caching {
-			<-b.Ended()
+			<-w.Done()
 		}
-		s := awaitShown(t, ctx, b, "its end, or the list", func(s WatchState) bool { return s.Cancelled != 0 && (!caching || s.Listed == 1) })
-		if s.Cancelled != point || s.Last != point-5 || s.Failure != "" {
-			t.Errorf("%s: %+v", name, s)
+		s := waitForState(t, ctx, w, "the cancellation or the new list", func(s WatchState) bool {
+			return s.CompactRevision != 0 && (!caching || s.Lists == 1)
+		})
+		if s.CompactRevision != compactRevision || s.FirstClusterRevision != compactRevision-5 || s.Error != "" {
+			t.Errorf("%s: got %+v, want a watch canceled at revision %d without events", name, s, compactRevision)
 		}
-		if differ, some, err := b.Differences(ctx, client); err != nil || differ != 0 {
-			t.Errorf("the cache of the %s differs in %d keys: %v, %v", name, differ, some, err)
+		if count, examples, err := w.Differences(ctx, client); err != nil || count != 0 {
+			t.Errorf("%s: got %d differences (%v) and error %v, want none", name, count, examples, err)
 		}
-		b.Close()
+		w.Close()
 	}
-	deaf, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: point + 4})
+	ahead, err := NewWatcher(ctx, member.Dial(t), WatchSpec{From: compactRevision + 4})
 	check(t, err)
 	end := writeKeys(t, ctx, client, "newer", 5)
-	s := awaitShown(t, ctx, deaf, "the end", func(s WatchState) bool { return s.Resumed == end })
-	if s.Cancelled != 0 || !slices.Equal(s.Heard, []int64{end - 1, end}) {
-		t.Errorf("a revision that was seen before: %+v", s)
+	s := waitForState(t, ctx, ahead, "the last event", func(s WatchState) bool { return s.Revision == end })
+	if s.CompactRevision != 0 || !slices.Equal(s.OtherClusterRevisions, []int64{end - 1, end}) {
+		t.Errorf("got %+v, want only the 2 events from the start revision onward", s)
 	}
-	deaf.Close()
+	ahead.Close()
 }
 
-func TestAWatcherThatCannotBeginSaysSo(t *testing.T) {
+func TestNewWatcherFailsWithCanceledContext(t *testing.T) {
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
-	ended, cancel := context.WithCancel(t.Context())
+	canceled, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := NewWatcher(ended, client, WatchSpec{Caches: true}); !errors.Is(err, context.Canceled) {
-		t.Errorf("got %v", err)
+	if _, err := NewWatcher(canceled, client, WatchSpec{Caches: true}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v, want %v", err, context.Canceled)
 	}
 }
 
-// TestAWatchOfTheFutureIsNotSilent watches from the next revision while nobody writes, as beside a member without a quorum.
-func TestAWatchOfTheFutureIsNotSilent(t *testing.T) {
+// TestWatchAtFutureRevisionIsNotSilent watches from the next revision while there are no writes, as happens on a member without quorum.
+func TestWatchAtFutureRevisionIsNotSilent(t *testing.T) {
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
 	last := writeKeys(t, t.Context(), client, "old", 3)
@@ -173,7 +177,7 @@ func TestAWatchOfTheFutureIsNotSilent(t *testing.T) {
 	check(t, err)
 	defer w.Close()
 	check(t, w.Await(t.Context(), last))
-	if silence := w.Watch().Silence; silence.Due != 0 {
-		t.Errorf("got %+v", silence)
+	if silence := w.summary().Silence; silence.Due != 0 {
+		t.Errorf("got %+v, want no silence", silence)
 	}
 }

@@ -14,133 +14,143 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// worker makes one call at a time. It changes to the next member after a call that was not acknowledged.
-type worker struct {
-	load   *Load
-	index  int
-	stream *stream
-	digest func([]byte) string
-	random *rand.Rand // of the reads in transactions
-	leased string     // own key that was last attached to a lease, and lease is how
-	lease  known
-	// connections has one connection to each member; at is the index of the current one.
-	connections []*connection
-	at          int
-	pause       time.Duration
-}
-
-// The first and the longest pause after a call that was not acknowledged. Without a pause, a dead cluster would fill the ledger.
+// After a failure, a worker backs off exponentially between these limits. Otherwise, an unavailable cluster would flood the ledger.
 const (
-	firstPause = 50 * time.Millisecond
-	lastPause  = 250 * time.Millisecond
+	minBackoff = 50 * time.Millisecond
+	maxBackoff = 250 * time.Millisecond
 )
 
-// newWorker returns a worker with the connections of its group. All workers of a group start with the same member, so that they need only
-// one connection.
+// worker sends one write at a time. It switches to the next member after a write that is not acknowledged.
+type worker struct {
+	load      *Load
+	index     int
+	generator *generator
+	digest    func([]byte) string
+	random    *rand.Rand // generates the reads within transactions
+
+	leasedKey   string   // the private key that this worker most recently attached to a lease
+	leasedState keyState // the state of leasedKey after that write
+
+	connections []*connection // one per member
+	current     int           // index of the connection in use
+	backoff     time.Duration
+}
+
+// newWorker returns a worker that shares connections with the other workers of its group. All workers in a group start with the same
+// member, so the group initially opens only one connection.
 func newWorker(l *Load, index int, connections []*connection) *worker {
 	return &worker{
-		load: l, index: index, stream: newStream(l.options, index), digest: ledger.Digester(l.options.DigestKey),
+		load:        l,
+		index:       index,
+		generator:   newGenerator(l.options, index),
+		digest:      ledger.Digester(l.options.DigestKey),
 		random:      rand.New(rand.NewPCG(l.options.Seed, uint64(index))),
-		connections: connections, at: (index / workersPerConnection) % len(connections),
+		connections: connections,
+		current:     (index / workersPerConnection) % len(connections),
 	}
 }
 
-// run starts calls until begins ends; calls cancels the call in flight.
-func (w *worker) run(begins, calls context.Context) {
-	for begins.Err() == nil {
-		// The worker skips an unreachable member without a call, because a write that was never sent needs no entry.
-		client, err := w.connections[w.at].ready(begins, w.load.options.CallTimeout)
+// run sends writes until runCtx is done. An in-flight write is only canceled by requestCtx.
+func (w *worker) run(runCtx, requestCtx context.Context) {
+	for runCtx.Err() == nil {
+		// Skip an unreachable member before sending, because a write that was never sent needs no ledger entry.
+		client, err := w.connections[w.current].ready(runCtx, w.load.options.CallTimeout)
 		if admit := w.load.options.Admit; err == nil && admit != nil {
-			err = admit(begins, client)
+			err = admit(runCtx, client)
 		}
 		if err != nil {
-			w.moveOn(begins)
+			w.switchMember(runCtx)
 			continue
 		}
-		entry := w.call(calls, client, w.stream.next())
+		entry := w.write(requestCtx, client, w.generator.next())
 		if err := w.load.record(entry); err != nil {
 			w.load.fail(err)
 			return
 		}
 		if entry.Outcome == ledger.Acknowledged {
-			w.pause = 0
+			w.backoff = 0
 			if pause := w.load.options.Pause; pause > 0 {
-				await.Sleep(begins, pause)
+				await.Sleep(runCtx, pause)
 			}
 			continue
 		}
-		w.connections[w.at].suspect()
-		w.moveOn(begins)
+		w.connections[w.current].invalidate()
+		w.switchMember(runCtx)
 	}
 }
 
-// call makes one write and returns its entry.
-func (w *worker) call(ctx context.Context, client *clientv3.Client, o operation) ledger.Entry {
+// write sends one operation and returns its ledger entry.
+func (w *worker) write(ctx context.Context, client *clientv3.Client, op operation) ledger.Entry {
 	ctx, cancel := context.WithTimeout(ctx, w.load.options.CallTimeout)
 	defer cancel()
 	entry := ledger.Entry{Worker: w.index}
-	var compare []clientv3.Cmp
-	if o.op == ledger.OpTxn {
-		told := w.load.told.notes.all()
-		told[w.leased] = w.lease
-		o = o.with(told)
+	var compares []clientv3.Cmp
+	if op.kind == ledger.OpTxn {
+		states := w.load.recorder.sharedStates.snapshot()
+		states[w.leasedKey] = w.leasedState
+		op = op.withPreservedFields(states)
 		var guards []ledger.Guard
-		for _, g := range o.guards {
-			c, written := g.compare(told, w.digest)
-			compare, guards = append(compare, c), append(guards, written)
+		for _, g := range op.guards {
+			compare, recorded := g.resolve(states, w.digest)
+			compares = append(compares, compare)
+			guards = append(guards, recorded)
 		}
 		if len(guards) > 0 {
-			entry.If, entry.And = &guards[0], guards[1:]
+			entry.If = &guards[0]
+			entry.And = guards[1:]
 		}
-		w.ask(&o)
+		w.addReads(&op)
 	}
-	entry.Changes = o.changes(w.digest)
-	a, err := w.load.send(ctx, client, o, compare, &entry)
+	entry.Changes = op.changes(w.digest)
+	result, err := w.load.execute(ctx, client, op, compares, &entry)
 	if err != nil {
 		return entry
 	}
 	if !entry.Else {
-		w.learn(o, entry.Revision)
+		w.updateKeyStates(op, entry.Revision)
 	}
 	if w.load.options.Recorder == nil {
 		return entry
 	}
-	for _, r := range a.reads {
-		r.asked.Member, r.asked.Floor = w.connections[w.at].target.Name(), entry.Floor
-		w.load.told.answered(r.asked, a.header, r.answer)
+	for _, read := range result.reads {
+		read.request.Member = w.connections[w.current].target.Name()
+		read.request.Floor = entry.Floor
+		w.load.recorder.recordRead(read.request, result.header, read.response)
 	}
 	return entry
 }
 
-// ask adds reads of shared keys to a transaction that changes some.
-func (w *worker) ask(o *operation) {
-	if w.load.options.Recorder == nil || !strings.HasPrefix(o.edits[0].key, ledger.SharedPrefix) {
+// addReads adds random reads to both branches of a transaction on shared keys. It does nothing unless reads are recorded.
+func (w *worker) addReads(op *operation) {
+	if w.load.options.Recorder == nil || !strings.HasPrefix(op.edits[0].key, ledger.SharedPrefix) {
 		return
 	}
 	for range 1 + w.random.IntN(2) {
-		o.reads = append(o.reads, readBetween{w.random.IntN(len(o.edits) + 1), w.load.told.request(w.random)})
-		o.otherwise = append(o.otherwise, w.load.told.request(w.random))
+		position := w.random.IntN(len(op.edits) + 1)
+		op.reads = append(op.reads, txnRead{beforeEdit: position, Read: w.load.recorder.randomRead(w.random)})
+		op.elseReads = append(op.elseReads, w.load.recorder.randomRead(w.random))
 	}
-	slices.SortFunc(o.reads, func(a, b readBetween) int { return cmp.Compare(a.before, b.before) })
+	slices.SortFunc(op.reads, func(a, b txnRead) int { return cmp.Compare(a.beforeEdit, b.beforeEdit) })
 }
 
-// learn notes what an acknowledged write has made of shared keys, and of the last own one with a lease.
-func (w *worker) learn(o operation, revision int64) {
-	for _, e := range o.edits {
-		k := known{value: []byte(e.value), modified: revision, lease: e.lease}
-		switch shared := strings.HasPrefix(e.key, ledger.SharedPrefix); {
-		case !e.remove && shared:
-			w.load.told.notes.note(e.key, k)
-			raise(&w.load.told.shared, revision)
+// updateKeyStates remembers the effect of an acknowledged write on shared keys and on leased private keys, for use in later guards.
+func (w *worker) updateKeyStates(op operation, revision int64) {
+	for _, e := range op.edits {
+		state := keyState{value: []byte(e.value), modRevision: revision, lease: e.lease}
+		switch {
+		case !e.remove && strings.HasPrefix(e.key, ledger.SharedPrefix):
+			w.load.recorder.sharedStates.update(e.key, state)
+			storeMax(&w.load.recorder.latestSharedPut, revision)
 		case e.lease != 0:
-			w.leased, w.lease = e.key, k
+			w.leasedKey = e.key
+			w.leasedState = state
 		}
 	}
 }
 
-// moveOn changes to the next member after a pause.
-func (w *worker) moveOn(begins context.Context) {
-	w.at = (w.at + 1) % len(w.connections)
-	w.pause = min(max(2*w.pause, firstPause), lastPause)
-	await.Sleep(begins, w.pause)
+// switchMember selects the next member and backs off.
+func (w *worker) switchMember(ctx context.Context) {
+	w.current = (w.current + 1) % len(w.connections)
+	w.backoff = min(max(2*w.backoff, minBackoff), maxBackoff)
+	await.Sleep(ctx, w.backoff)
 }

@@ -10,33 +10,34 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// TestACallIsGivenUp writes to a member that answers nobody: the call ends at its deadline, or when it is cut off.
-func TestACallIsGivenUp(t *testing.T) {
+// TestWriteTimeoutAndCancellation writes to a frozen member. Each request must return when it times out or is canceled.
+func TestWriteTimeoutAndCancellation(t *testing.T) {
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
 	_, err := client.Put(t.Context(), "k", "v")
 	check(t, err)
 	m.Signal(t, syscall.SIGSTOP)
-	calling := func(timeout time.Duration) *worker {
-		l := &Load{options: Options{CallTimeout: timeout}, told: NewRecorder(digestKey(), nil)}
+	newTestWorker := func(timeout time.Duration) *worker {
+		l := &Load{options: Options{CallTimeout: timeout}, recorder: NewRecorder(digestKey(), nil)}
 		return &worker{load: l, digest: ledger.Digester(digestKey())}
 	}
-	hasty, patient := calling(300*time.Millisecond), calling(time.Hour)
-	put := operation{seq: 1, op: ledger.OpPut, edits: []edit{{key: "k", value: "v"}}}
-	for hasty.call(t.Context(), client, put).Outcome == ledger.Acknowledged { // it takes a moment to freeze
+	shortTimeout := newTestWorker(300 * time.Millisecond)
+	longTimeout := newTestWorker(time.Hour)
+	put := operation{seq: 1, kind: ledger.OpPut, edits: []edit{{key: "k", value: "v"}}}
+	for shortTimeout.write(t.Context(), client, put).Outcome == ledger.Acknowledged { // the signal takes a moment to arrive
 	}
 	for _, o := range []operation{
-		put, {seq: 2, op: ledger.OpGrant, lease: 7, ttl: 60},
-		{seq: 3, op: ledger.OpTxn, edits: []edit{{key: "k", value: "v"}}},
+		put, {seq: 2, kind: ledger.OpGrant, lease: 7, ttl: 60},
+		{seq: 3, kind: ledger.OpTxn, edits: []edit{{key: "k", value: "v"}}},
 	} {
-		ended, cancel := context.WithCancel(t.Context())
+		cancelCtx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(100*time.Millisecond, cancel)
 		for want, entry := range map[error]ledger.Entry{
-			context.DeadlineExceeded: hasty.call(t.Context(), client, o),
-			context.Canceled:         patient.call(ended, client, o),
+			context.DeadlineExceeded: shortTimeout.write(t.Context(), client, o),
+			context.Canceled:         longTimeout.write(cancelCtx, client, o),
 		} {
 			if entry.Outcome != ledger.Unknown || entry.Reason != want.Error() {
-				t.Errorf("%s: %s because of %q, want %q", o.op, entry.Outcome, entry.Reason, want)
+				t.Errorf("%s: got outcome %s with reason %q, want unknown with reason %q", o.kind, entry.Outcome, entry.Reason, want)
 			}
 		}
 	}

@@ -1,0 +1,51 @@
+package load
+
+import (
+	"context"
+	"errors"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Compaction returns a probe that writes a key three times and compacts at the second write. The member must then reject a read at the
+// first revision and still serve the other two.
+func Compaction() Probe { return Probe{name: "compaction", run: probeCompaction} }
+
+func probeCompaction(ctx context.Context, p *prober) error {
+	const key = "/use/compacted"
+	values := []string{"first", "second", "third"}
+	var revisions []int64
+	for _, value := range values {
+		revision, err := p.put(ctx, key, value, clientv3.NoLease)
+		if err != nil {
+			return err
+		}
+		revisions = append(revisions, revision)
+	}
+	compactRevision := revisions[1]
+	if _, err := p.client.Compact(ctx, compactRevision, clientv3.WithCompactPhysical()); err != nil {
+		return err
+	}
+
+	_, err := p.client.Get(ctx, key, clientv3.WithRev(revisions[0]))
+	if err == nil {
+		p.report(verify.Uncompacted, revisions[0], "serves a read at revision %d, although it was compacted at revision %d",
+			revisions[0], compactRevision)
+	} else if !errors.Is(err, rpctypes.ErrCompacted) {
+		return err
+	}
+	for i := 1; i < len(values); i++ {
+		resp, err := p.client.Get(ctx, key, clientv3.WithRev(revisions[i]))
+		if err != nil {
+			return err
+		}
+		if len(resp.Kvs) != 1 || string(resp.Kvs[0].Value) != values[i] {
+			p.report(verify.Missing, revisions[i], "lost the value of key %s at revision %d after a compaction at revision %d",
+				key, revisions[i], compactRevision)
+		}
+	}
+	return nil
+}
