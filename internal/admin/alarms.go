@@ -12,37 +12,38 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// RaiseAndDisarm raises an alarm and disarms it. One that comes back with a start of the members would have them refuse all writes.
+// RaiseAndDisarm raises a NOSPACE alarm and then disarms it. If the alarm wrongly reappears when the members restart, they reject all
+// writes.
 func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
 	m := cluster.Members()[0]
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {
-		return fmt.Errorf("raise an alarm: %w", err)
+		return fmt.Errorf("raise alarm: %w", err)
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed by then
 	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: uint64(m.ID()), Alarm: pb.AlarmType_NOSPACE}
 	if _, err := pb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, alarm); err != nil {
-		return fmt.Errorf("raise an alarm: %w", err)
+		return fmt.Errorf("raise alarm: %w", err)
 	}
 	_, err = Disarm(ctx, cluster)
 	return err
 }
 
-// Disarm disarms all alarms of the cluster and returns them.
+// Disarm disarms all of the cluster's alarms and returns the alarms that were active.
 func Disarm(ctx context.Context, cluster *harness.Cluster) ([]ledger.Alarm, error) {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
 		return nil, err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	raised, err := client.AlarmList(ctx)
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	active, err := client.AlarmList(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, alarm := range raised.Alarms {
+	for _, alarm := range active.Alarms {
 		if _, err := client.AlarmDisarm(ctx, (*clientv3.AlarmMember)(alarm)); err != nil {
 			return nil, err
 		}
 	}
-	return collect.Alarms(raised.Alarms), nil
+	return collect.Alarms(active.Alarms), nil
 }

@@ -13,52 +13,52 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
-// RootName is the name of the user and of the role with all permissions (server/auth/store.go, rootUser and rootRole). etcd enables
-// authentication only if both exist.
+// RootName is the name of etcd's root user and root role (server/auth/store.go, rootUser and rootRole). etcd enables authentication only if
+// both exist.
 const RootName = "root"
 
-// EnableAuth creates the user root, whose login this is, enables authentication and waits until every member knows it.
-func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Login, within time.Duration) error {
-	first, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+// EnableAuth creates the root user with the given login, enables authentication, and waits until every member has applied the change.
+func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Login, timeout time.Duration) error {
+	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
-		return fmt.Errorf("switch authentication on: %w", err)
+		return fmt.Errorf("enable authentication: %w", err)
 	}
-	defer first.Close() //nolint:errcheck // every call has been answered by then
-	ctx, cancel := context.WithTimeout(ctx, within)
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	_, err = first.UserAdd(ctx, root.User, root.Password)
-	if err == nil || errors.Is(err, rpctypes.ErrUserAlreadyExist) { // created by a request whose answer was lost in an election
-		_, err = first.UserGrantRole(ctx, root.User, RootName)
+	_, err = client.UserAdd(ctx, root.User, root.Password)
+	if err == nil || errors.Is(err, rpctypes.ErrUserAlreadyExist) { // the response to an earlier attempt was lost in an election
+		_, err = client.UserGrantRole(ctx, root.User, RootName)
 	}
 	if err == nil {
-		_, err = first.AuthEnable(ctx)
+		_, err = client.AuthEnable(ctx)
 	}
 	if err != nil {
-		return fmt.Errorf("switch authentication on: %w", err)
+		return fmt.Errorf("enable authentication: %w", err)
 	}
-	work, workCtx := errgroup.WithContext(ctx)
+	group, groupCtx := errgroup.WithContext(ctx)
 	for _, m := range cluster.Members() {
-		work.Go(func() error { return seesAuthOn(workCtx, m) })
+		group.Go(func() error { return checkAuthEnabled(groupCtx, m) })
 	}
-	return work.Wait()
+	return group.Wait()
 }
 
-// seesAuthOn returns nil if the member knows that authentication is enabled. The member answers after it has applied everything that was
-// committed before.
-func seesAuthOn(ctx context.Context, m *harness.Member) error {
+// checkAuthEnabled returns an error unless the member reports that authentication is enabled. A single request is enough, because the
+// member applies all earlier commits before it responds.
+func checkAuthEnabled(ctx context.Context, m *harness.Member) error {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // the call has been answered by then
+	defer client.Close() //nolint:errcheck // all requests have completed by then
 	enabled, _, err := collect.AuthStatus(ctx, client)
 	if err == nil && !enabled {
-		err = errors.New("authentication is off")
+		err = errors.New("authentication is disabled")
 	}
 	if err != nil {
-		return fmt.Errorf("ask %s for the switch of authentication: %w", m.Name(), err)
+		return fmt.Errorf("check authentication status of %s: %w", m.Name(), err)
 	}
 	return nil
 }

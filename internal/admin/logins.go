@@ -12,128 +12,162 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// CheckLogins checks passwords and permissions on a member of a cluster with authentication. root is the login of before the disaster, and
-// the users are those of MakeUsers. It changes nothing, because etcd loads all permissions again with every change of a user or role.
-func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]verify.Violation, error) {
-	l := &logins{member: m.Name(), root: root, as: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
-		return m.Dial(ctx, func(a *harness.Access) { a.Login = login })
-	}}
-	err := l.check(ctx)
-	return l.found, err
-}
-
-// logins checks passwords and permissions on a member of a cluster with authentication.
-type logins struct {
-	member string
-	as     func(context.Context, harness.Login) (*clientv3.Client, error) // logs in with a password
-	root   harness.Login                                                  // of before the disaster
-	found  []verify.Violation
-}
-
-func (l *logins) wrong(kind verify.Kind, format string, args ...any) {
-	l.found = append(l.found, verify.Violation{Kind: kind, Member: l.member, Text: "member " + l.member + " " + fmt.Sprintf(format, args...)})
-}
-
-// loginAttempts is how often a login is tried that gets no answer. On a busy machine etcd takes long to hash a password.
+// loginAttempts is the number of times that a login is attempted if it times out. Hashing a password is slow on a busy machine.
 const loginAttempts = 6
 
-func (l *logins) login(ctx context.Context, as harness.Login) (client *clientv3.Client, err error) {
+// CheckLogins checks that a member enforces the passwords and permissions that MakeUsers set up. The root argument is the root login from
+// before the outage. CheckLogins does not modify users or roles, because that makes etcd reload all permissions, which could hide a defect.
+func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]verify.Violation, error) {
+	c := &loginChecker{
+		member: m.Name(),
+		root:   root,
+		dial: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
+			return m.Dial(ctx, func(a *harness.Access) { a.Login = login })
+		},
+	}
+	err := c.check(ctx)
+	return c.violations, err
+}
+
+// loginChecker holds the state of one call to CheckLogins.
+type loginChecker struct {
+	member     string
+	root       harness.Login
+	dial       func(context.Context, harness.Login) (*clientv3.Client, error)
+	violations []verify.Violation
+}
+
+// report records a violation. The member's name is prepended to the message as its subject.
+func (c *loginChecker) report(kind verify.Kind, format string, args ...any) {
+	text := "member " + c.member + " " + fmt.Sprintf(format, args...)
+	c.violations = append(c.violations, verify.Violation{Kind: kind, Member: c.member, Text: text})
+}
+
+// logIn returns a client that is authenticated with login. It retries after a timeout.
+func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (client *clientv3.Client, err error) {
 	for range loginAttempts {
-		if client, err = l.as(ctx, as); ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+		client, err = c.dial(ctx, login)
+		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
 			break
 		}
 	}
 	return client, err
 }
 
-// request is one that a user may or may not make. It makes no revision.
-type request struct {
-	name string
-	make func(context.Context, *clientv3.Client) error
-	may  bool
-}
-
-func (l *logins) check(ctx context.Context) error {
-	reader, editor := loginOf(readerName, l.root), loginOf(editorName, l.root)
-	for _, user := range []struct {
-		harness.Login
-
-		requests []request
+func (c *loginChecker) check(ctx context.Context) error {
+	users := []struct {
+		login   harness.Login
+		allowed []request
+		denied  []request
 	}{
-		{l.root, []request{read(closedPrefix, true), put(closedPrefix, true)}},
-		{reader, []request{read(readerPrefix, true), read(closedPrefix, false), put(editorPrefix, false), remove(readerPrefix, false)}},
-		{editor, []request{
-			read(readerPrefix, true), put(editorPrefix, true), remove(editorPrefix, true), put(readerPrefix, false), put(closedPrefix, false),
-		}},
-	} {
-		if err := l.checkUser(ctx, user.Login, user.requests); err != nil {
+		{
+			login:   c.root,
+			allowed: []request{readRequest(closedPrefix), putRequest(closedPrefix)},
+		},
+		{
+			login:   loginOf(readerName, c.root),
+			allowed: []request{readRequest(readerPrefix)},
+			denied:  []request{readRequest(closedPrefix), putRequest(editorPrefix), deleteRequest(readerPrefix)},
+		},
+		{
+			login:   loginOf(editorName, c.root),
+			allowed: []request{readRequest(readerPrefix), putRequest(editorPrefix), deleteRequest(editorPrefix)},
+			denied:  []request{putRequest(readerPrefix), putRequest(closedPrefix)},
+		},
+	}
+	for _, user := range users {
+		if err := c.checkUser(ctx, user.login, user.allowed, user.denied); err != nil {
 			return err
 		}
 	}
-	for _, intruder := range []struct {
-		harness.Login
-
-		what string
-	}{
-		{harness.Login{User: l.root.User, Password: "wrong"}, "a wrong password"},
-		{formerLogin(editorName, l.root), "the password before the last one"},
-		{loginOf(formerName, l.root), "the password of a deleted user:"},
-	} {
-		client, err := l.login(ctx, intruder.Login)
-		if err == nil {
-			l.wrong(verify.Unprotected, "accepts %s of user %s", intruder.what, intruder.User)
-			_ = client.Close() // nothing is lost by closing
-		} else if !errors.Is(err, rpctypes.ErrAuthFailed) {
-			return fmt.Errorf("log in with %s of user %s: %w", intruder.what, intruder.User, err)
-		}
-	}
-	return nil
+	return c.checkInvalidLogins(ctx)
 }
 
-// checkUser logs in and makes the requests.
-func (l *logins) checkUser(ctx context.Context, as harness.Login, requests []request) error {
-	client, err := l.login(ctx, as)
+// checkUser checks that the user can log in, that the allowed requests succeed, and that the denied requests fail.
+func (c *loginChecker) checkUser(ctx context.Context, login harness.Login, allowed, denied []request) error {
+	client, err := c.logIn(ctx, login)
 	if errors.Is(err, rpctypes.ErrAuthFailed) {
-		l.wrong(verify.Changed, "refuses the password that user %s had before the disaster", as.User)
+		c.report(verify.Changed, "rejects the password that user %s had before the disaster", login.User)
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("log in with the password that user %s had before the disaster: %w", as.User, err)
+		return fmt.Errorf("log in with the password that user %s had before the disaster: %w", login.User, err)
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	for _, r := range requests {
-		err := r.make(ctx, client)
-		denied := errors.Is(err, rpctypes.ErrPermissionDenied)
-		switch {
-		case err != nil && !denied:
-			return fmt.Errorf("%s as user %s: %w", r.name, as.User, err)
-		case denied && r.may:
-			l.wrong(verify.Denied, "does not let user %s %s, although its roles allow it", as.User, r.name)
-		case !denied && !r.may:
-			l.wrong(verify.Unprotected, "lets user %s %s, although no role of it allows that", as.User, r.name)
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	for _, r := range allowed {
+		err := r.send(ctx, client)
+		if errors.Is(err, rpctypes.ErrPermissionDenied) {
+			c.report(verify.Denied, "does not let user %s %s, although the user's roles allow it", login.User, r.action)
+		} else if err != nil {
+			return fmt.Errorf("%s as user %s: %w", r.action, login.User, err)
+		}
+	}
+	for _, r := range denied {
+		err := r.send(ctx, client)
+		if err == nil {
+			c.report(verify.Unprotected, "lets user %s %s, although none of the user's roles allows it", login.User, r.action)
+		} else if !errors.Is(err, rpctypes.ErrPermissionDenied) {
+			return fmt.Errorf("%s as user %s: %w", r.action, login.User, err)
 		}
 	}
 	return nil
 }
 
-func read(prefix string, may bool) request {
-	return request{"read keys below " + prefix, func(ctx context.Context, client *clientv3.Client) error {
-		_, err := client.Get(ctx, prefix+"key")
-		return err
-	}, may}
+// checkInvalidLogins checks that the member rejects a wrong password, a password that was changed, and a user that was deleted.
+func (c *loginChecker) checkInvalidLogins(ctx context.Context) error {
+	invalid := []struct {
+		login       harness.Login
+		description string
+	}{
+		{harness.Login{User: c.root.User, Password: "wrong"}, "a wrong password for user " + c.root.User},
+		{previousLogin(editorName, c.root), "the previous password of user " + editorName},
+		{loginOf(deletedName, c.root), "the password of deleted user " + deletedName},
+	}
+	for _, attempt := range invalid {
+		client, err := c.logIn(ctx, attempt.login)
+		if err == nil {
+			c.report(verify.Unprotected, "accepts %s", attempt.description)
+			_ = client.Close() // the client was only used to log in
+		} else if !errors.Is(err, rpctypes.ErrAuthFailed) {
+			return fmt.Errorf("log in with %s: %w", attempt.description, err)
+		}
+	}
+	return nil
 }
 
-// put asks for a put in a branch that is not taken. etcd checks the permissions of both branches.
-func put(prefix string, may bool) request {
-	return request{"put keys below " + prefix, func(ctx context.Context, client *clientv3.Client) error {
-		_, err := client.Txn(ctx).Then().Else(clientv3.OpPut(prefix+"key", "x")).Commit()
-		return err
-	}, may}
+// request is a request that tests a permission without creating a revision.
+type request struct {
+	action string // for messages
+	send   func(context.Context, *clientv3.Client) error
 }
 
-func remove(prefix string, may bool) request {
-	return request{"delete keys below " + prefix, func(ctx context.Context, client *clientv3.Client) error {
-		_, err := client.Delete(ctx, prefix+"no-such-key")
-		return err
-	}, may}
+func readRequest(prefix string) request {
+	return request{
+		action: "read keys under " + prefix,
+		send: func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.Get(ctx, prefix+"key")
+			return err
+		},
+	}
+}
+
+// putRequest places the put in a transaction branch that is not executed. etcd checks the permissions for both branches.
+func putRequest(prefix string) request {
+	return request{
+		action: "put keys under " + prefix,
+		send: func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.Txn(ctx).Then().Else(clientv3.OpPut(prefix+"key", "x")).Commit()
+			return err
+		},
+	}
+}
+
+func deleteRequest(prefix string) request {
+	return request{
+		action: "delete keys under " + prefix,
+		send: func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.Delete(ctx, prefix+"no-such-key")
+			return err
+		},
+	}
 }

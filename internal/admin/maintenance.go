@@ -1,4 +1,5 @@
-// Package admin does what operators do with a cluster: compact, defragment, save snapshots, disarm alarms, enable authentication.
+// Package admin performs an operator's administrative tasks on a cluster: compaction, defragmentation, snapshots, alarms, member changes
+// and authentication. It also checks that a recovered cluster still enforces its passwords and permissions.
 package admin
 
 import (
@@ -11,53 +12,53 @@ import (
 )
 
 const (
-	compactEvery    = time.Second
-	defragmentEvery = 2 * time.Second
+	compactInterval    = time.Second
+	defragmentInterval = 2 * time.Second
 )
 
-// StartMaintenance compacts the cluster regularly and defragments one member after the other, until the returned function is called. Errors are
-// ignored, because members are expected to die.
+// StartMaintenance periodically compacts the cluster and defragments its members in turn, until stop is called. It ignores errors, because
+// members are expected to fail during a drill.
 func StartMaintenance(ctx context.Context, cluster *harness.Cluster) (stop func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	var running sync.WaitGroup
-	repeat := func(every time.Duration, do Task) {
-		running.Go(func() {
-			ticker := time.NewTicker(every)
+	var wg sync.WaitGroup
+	repeat := func(interval time.Duration, task Task) {
+		wg.Go(func() {
+			ticker := time.NewTicker(interval)
 			defer ticker.Stop()
-			for turn := 0; ; turn++ {
+			for n := 0; ; n++ {
 				select {
 				case <-ctx.Done():
 					return
 				case <-ticker.C:
-					_ = onMember(ctx, cluster.Members()[turn%cluster.Size()], do) // the member may be down
+					_ = runOnMember(ctx, cluster.Members()[n%cluster.Size()], task) // the member may be down
 				}
 			}
 		})
 	}
-	repeat(compactEvery, Compact)
-	repeat(defragmentEvery, Defragment)
+	repeat(compactInterval, Compact)
+	repeat(defragmentInterval, Defragment)
 	return func() {
 		cancel()
-		running.Wait()
+		wg.Wait()
 	}
 }
 
-// DefragmentAll defragments one member after the other.
+// DefragmentAll defragments all members, one at a time.
 func DefragmentAll(ctx context.Context, cluster *harness.Cluster) error {
 	for _, m := range cluster.Members() {
-		if err := onMember(ctx, m, Defragment); err != nil {
+		if err := runOnMember(ctx, m, Defragment); err != nil {
 			return fmt.Errorf("defragment %s: %w", m.Name(), err)
 		}
 	}
 	return nil
 }
 
-// onMember does the task on one member.
-func onMember(ctx context.Context, m *harness.Member, do Task) error {
+// runOnMember connects to a member and runs the task on it.
+func runOnMember(ctx context.Context, m *harness.Member, task Task) error {
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {
 		return err
 	}
-	defer client.Close() //nolint:errcheck // nobody uses it any more
-	return do(ctx, client)
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	return task(ctx, client)
 }

@@ -12,18 +12,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TryUnsafeAdd asks a survivor to add a member while too few members are there for a cluster with one more. etcd must refuse it: with a
-// voter, the cluster would lose its quorum (server/etcdserver/server.go, mayAddMember). It is asked for a learner, which does no harm if it
-// is added. The result is nil where the members left are enough.
+// TryUnsafeAdd asks a surviving member to add a member while too few members are available for the larger cluster to have quorum. etcd must
+// reject the request, because a new voting member would make the cluster lose quorum (server/etcdserver/server.go, mayAddMember). The
+// request adds a learner, which is harmless if etcd accepts it. The result is nil if there are no survivors, or enough of them to make the
+// addition safe.
 func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []string) (*verify.Use, error) {
 	if len(survivors) == 0 || len(survivors) >= harness.QuorumOf(cluster.Size()+1) {
-		return nil, nil //nolint:nilnil // nothing was tried
+		return nil, nil //nolint:nilnil // there is nothing to test
 	}
 	m, err := cluster.Member(survivors[0])
 	if err != nil {
 		return nil, err
 	}
-	place, err := cluster.Site().Place("never-started")
+	address, err := cluster.Site().Place("never-started")
 	if err != nil {
 		return nil, err
 	}
@@ -33,22 +34,22 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	if err != nil {
 		return nil, err
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	use := &verify.Use{Done: []string{"an unsafe member add"}}
-	added, err := client.MemberAddAsLearner(ctx, []string{place.PeerURL})
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	result := &verify.Use{Done: []string{"rejection of an unsafe member add"}}
+	added, err := client.MemberAddAsLearner(ctx, []string{address.PeerURL})
 	switch {
-	case errors.Is(err, rpctypes.ErrUnhealthy):
+	case errors.Is(err, rpctypes.ErrUnhealthy): // the expected rejection
 	case err != nil:
-		use.Undone = fmt.Sprintf("add a member while one is missing: %v", err)
+		result.Undone = fmt.Sprintf("add a member while other members are down: %v", err)
 	default:
-		use.Breaches = append(use.Breaches, verify.Violation{
+		result.Breaches = append(result.Breaches, verify.Violation{
 			Kind:   verify.UnsafeAdd,
 			Member: m.Name(),
-			Text: fmt.Sprintf("member %s added a member while %d of %d members were there: one more voter, "+
-				"and the cluster has no quorum", m.Name(), len(survivors), cluster.Size()),
+			Text: fmt.Sprintf("member %s accepted a new member with only %d of %d members available, "+
+				"although one more voting member would make the cluster lose quorum", m.Name(), len(survivors), cluster.Size()),
 		})
 		_, err = client.MemberRemove(ctx, added.Member.ID)
-		return use, err
+		return result, err
 	}
-	return use, nil
+	return result, nil
 }

@@ -10,76 +10,101 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// The users and roles that are made before a disaster. A role has the name of its user.
+// The users that MakeUsers creates. The reader and the editor each have a role of the same name.
 const (
-	readerName = "etcd-drill-reader" // may read the keys below readerPrefix
-	editorName = "etcd-drill-editor" // may also read and write those below editorPrefix
-	formerName = "etcd-drill-former" // was deleted
-
-	readerPrefix = "/use/"
-	editorPrefix = "/use/edited/"
-	closedPrefix = "/closed/" // the editor might once write here
+	readerName  = "etcd-drill-reader" // may read keys under readerPrefix
+	editorName  = "etcd-drill-editor" // may also read and write keys under editorPrefix
+	deletedName = "etcd-drill-former" // is created and then deleted
 )
 
-// loginOf returns the login of a user. Its password is random, because that of root is.
+// The key prefixes that the roles refer to.
+const (
+	readerPrefix = "/use/"
+	editorPrefix = "/use/edited/"
+	closedPrefix = "/closed/" // the editor's permission for this prefix is granted and then revoked
+)
+
+// loginOf returns a user's login. The password is derived from root's password, which is random.
 func loginOf(user string, root harness.Login) harness.Login {
 	return harness.Login{User: user, Password: user + root.Password}
 }
 
-// formerLogin is that of a user before its password was changed.
-func formerLogin(user string, root harness.Login) harness.Login {
+// previousLogin returns the login that a user had before the password was changed.
+func previousLogin(user string, root harness.Login) harness.Login {
 	return harness.Login{User: user, Password: "former" + root.Password}
 }
 
-// MakeUsers makes users and roles, and takes some of it back. CheckLogins expects them after the recovery.
+// MakeUsers creates users and roles. It also revokes a permission and a role, changes a password and deletes a user, so that CheckLogins
+// can detect a recovery that loses any of these changes.
 func MakeUsers(ctx context.Context, cluster *harness.Cluster, root harness.Login) error {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
-		return fmt.Errorf("make users: %w", err)
+		return fmt.Errorf("create users: %w", err)
 	}
-	defer client.Close() //nolint:errcheck // every call has been answered by then
-	for _, step := range []func() error{
-		func() error { return makeRole(ctx, client, readerName, clientv3.PermRead, readerPrefix) },
-		func() error {
-			return makeRole(ctx, client, editorName, clientv3.PermReadWrite, editorPrefix, closedPrefix)
-		},
-		func() error {
-			_, err := client.RoleRevokePermission(ctx, editorName, closedPrefix, clientv3.GetPrefixRangeEnd(closedPrefix))
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	if err := createRoles(ctx, client); err != nil {
+		return fmt.Errorf("create roles: %w", err)
+	}
+	if err := createUsers(ctx, client, root); err != nil {
+		return fmt.Errorf("create users: %w", err)
+	}
+	return nil
+}
+
+func createRoles(ctx context.Context, client *clientv3.Client) error {
+	if err := addRole(ctx, client, readerName, clientv3.PermRead, readerPrefix); err != nil {
+		return err
+	}
+	if err := addRole(ctx, client, editorName, clientv3.PermReadWrite, editorPrefix, closedPrefix); err != nil {
+		return err
+	}
+	_, err := client.RoleRevokePermission(ctx, editorName, closedPrefix, clientv3.GetPrefixRangeEnd(closedPrefix))
+	return err
+}
+
+func createUsers(ctx context.Context, client *clientv3.Client, root harness.Login) error {
+	if err := addUser(ctx, client, loginOf(readerName, root), readerName, editorName); err != nil {
+		return err
+	}
+	if _, err := client.UserRevokeRole(ctx, readerName, editorName); err != nil {
+		return err
+	}
+	if err := addUser(ctx, client, previousLogin(editorName, root), readerName, editorName); err != nil {
+		return err
+	}
+	if _, err := client.UserChangePassword(ctx, editorName, loginOf(editorName, root).Password); err != nil {
+		return err
+	}
+	if err := addUser(ctx, client, loginOf(deletedName, root), editorName); err != nil {
+		return err
+	}
+	_, err := client.UserDelete(ctx, deletedName)
+	return err
+}
+
+// addRole creates a role and grants it the permission on each prefix.
+func addRole(ctx context.Context, client *clientv3.Client, name string, permission authpb.Permission_Type, prefixes ...string) error {
+	if _, err := client.RoleAdd(ctx, name); err != nil {
+		return err
+	}
+	for _, prefix := range prefixes {
+		_, err := client.RoleGrantPermission(ctx, name, prefix, clientv3.GetPrefixRangeEnd(prefix), clientv3.PermissionType(permission))
+		if err != nil {
 			return err
-		},
-		func() error { return makeUser(ctx, client, loginOf(readerName, root), readerName, editorName) },
-		func() error { _, err := client.UserRevokeRole(ctx, readerName, editorName); return err },
-		func() error { return makeUser(ctx, client, formerLogin(editorName, root), readerName, editorName) },
-		func() error {
-			_, err := client.UserChangePassword(ctx, editorName, loginOf(editorName, root).Password)
-			return err
-		},
-		func() error { return makeUser(ctx, client, loginOf(formerName, root), editorName) },
-		func() error { _, err := client.UserDelete(ctx, formerName); return err },
-	} {
-		if err := step(); err != nil {
-			return fmt.Errorf("make users: %w", err)
 		}
 	}
 	return nil
 }
 
-func makeRole(ctx context.Context, client *clientv3.Client, name string, allowed authpb.Permission_Type, prefixes ...string) error {
-	_, err := client.RoleAdd(ctx, name)
-	for _, prefix := range prefixes {
-		if err == nil {
-			_, err = client.RoleGrantPermission(ctx, name, prefix, clientv3.GetPrefixRangeEnd(prefix), clientv3.PermissionType(allowed))
-		}
+// addUser creates a user and grants it the roles.
+func addUser(ctx context.Context, client *clientv3.Client, login harness.Login, roles ...string) error {
+	if _, err := client.UserAdd(ctx, login.User, login.Password); err != nil {
+		return err
 	}
-	return err
-}
-
-func makeUser(ctx context.Context, client *clientv3.Client, login harness.Login, roles ...string) error {
-	_, err := client.UserAdd(ctx, login.User, login.Password)
 	for _, role := range roles {
-		if err == nil {
-			_, err = client.UserGrantRole(ctx, login.User, role)
+		if _, err := client.UserGrantRole(ctx, login.User, role); err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
 }

@@ -1,0 +1,62 @@
+package admin
+
+import (
+	"context"
+	"io"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// Task is a maintenance operation on one member. The client is connected only to that member.
+type Task func(ctx context.Context, client *clientv3.Client) error
+
+// Save streams a snapshot from the member and discards it.
+func Save(ctx context.Context, client *clientv3.Client) error {
+	snapshot, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	defer snapshot.Close() //nolint:errcheck // the snapshot is only read
+	_, err = io.Copy(io.Discard, snapshot)
+	return err
+}
+
+// Compact compacts the cluster at its current revision and waits until the member has removed the old revisions.
+func Compact(ctx context.Context, client *clientv3.Client) error {
+	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly())
+	if err != nil {
+		return err
+	}
+	_, err = client.Compact(ctx, resp.Header.GetRevision(), clientv3.WithCompactPhysical())
+	return err
+}
+
+// Defragment defragments the member's database.
+func Defragment(ctx context.Context, client *clientv3.Client) error {
+	_, err := client.Defragment(ctx, client.Endpoints()[0])
+	return err
+}
+
+// StartMidway starts the task on all members and returns at a random point during its execution, so that the caller can inject a fault
+// there. It first runs the task on one member to measure how long it takes. It returns how long it waited after the start, and the measured
+// duration. The tasks are added to wg, and they stop when ctx is done.
+func StartMidway(
+	ctx context.Context, cluster *harness.Cluster, task Task, random *rand.Rand, wg *sync.WaitGroup,
+) (delay, duration time.Duration, err error) {
+	start := time.Now()
+	if err := runOnMember(ctx, cluster.Members()[0], task); err != nil {
+		return 0, 0, err
+	}
+	duration = max(time.Since(start), time.Millisecond)
+	for _, m := range cluster.Members() {
+		wg.Go(func() { _ = runOnMember(ctx, m, task) }) // a fault may interrupt the task
+	}
+	delay = time.Duration(random.Int64N(int64(duration)))
+	return delay, duration, await.Pause(ctx, delay)
+}
