@@ -9,33 +9,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// CrashLoop kills the victims, starts them and kills them again, at a random moment of their start, and leaves them dead.
-func CrashLoop(target Target) Fault { return New(crashing{}, target) }
+// CrashLoop kills the victims, and then repeatedly restarts them and kills them at a random point during startup. They remain stopped.
+func CrashLoop(target Target) Fault { return New(crashLoopFault{}, target) }
 
 const (
-	crashes       = 4
-	crashedWithin = time.Second // after the start
+	crashCount = 4           // total number of kills
+	maxUptime  = time.Second // maximum time between a restart and the next kill
 )
 
-// crashing is a kill that is repeated.
-type crashing struct{ killing }
+type crashLoopFault struct{ killFault }
 
-func (crashing) Traits() Traits {
+func (crashLoopFault) Traits() Traits {
 	return Traits{Name: "crash-loop", Past: "killed at every start", ByHand: "while sleep 1; do pkill -KILL -x etcd; done"}
 }
 
-func (c crashing) Took(ctx context.Context, v Victim) error {
-	for range crashes - 1 {
-		if err := c.killing.Took(ctx, v); err != nil {
+func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
+	for range crashCount - 1 {
+		if err := f.killFault.Took(ctx, v); err != nil {
 			return err
 		}
 		if err := v.Start(ctx); err != nil {
 			return err
 		}
-		await.Sleep(ctx, rand.N(crashedWithin))
+		await.Sleep(ctx, rand.N(maxUptime))
 		if err := v.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}
 	}
-	return c.killing.Took(ctx, v)
+	return f.killFault.Took(ctx, v)
 }

@@ -12,79 +12,101 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
-// Damage kills the victims and overwrites a page of their databases with zeros, as a failing disk does. The databases cannot be restored.
-func Damage(target Target) Fault { return New(damagingPage(), target) }
+// Damage kills the victims and zeroes a page of each database, as a failing disk might. The databases cannot be restored.
+func Damage(target Target) Fault { return New(newDamageFault(), target) }
 
-// DamageValues kills the victims and changes a value in each of their databases. The databases can be restored, and nothing but another
-// database shows the change: they have no checksums.
-func DamageValues(target Target) Fault { return New(damagingValue(), target) }
+// DamageValues kills the victims and changes one value in each database. The databases can still be restored. Because they have no
+// checksums, the change can be detected only by comparing them with another database.
+func DamageValues(target Target) Fault { return New(newDamageValuesFault(), target) }
 
-// DamageLog kills the victims and damages a page of their write-ahead logs. etcd does not start on them. The databases are whole.
-func DamageLog(target Target) Fault { return New(damagingLog(), target) }
+// DamageLog kills the victims and corrupts a page of each WAL, which prevents etcd from starting. The databases remain intact.
+func DamageLog(target Target) Fault { return New(newDamageLogFault(), target) }
 
-// damaging is a kill that leaves a damaged file of the data directory. The change is made to its content, for the victim with this index of
-// so many.
-func damaging(name, past, path string, change func(data []byte, index, victims int) error) destroying {
-	return destroying{
-		traits:  Traits{Name: name, Past: past, Destroys: true, Damages: true, ByHand: "pkill -KILL -x etcd"},
-		destroy: func(ctx context.Context, v Victim) error { return damage(ctx, v, path, change) },
+// Paths relative to a member's data directory.
+const (
+	databasePath = "member/snap/db"
+	walPath      = "member/wal/0000000000000000-0000000000000000.wal" // the first segment, which is in use until it reaches 64 MB
+)
+
+// corruptFunc corrupts a file's contents in place. It can use the victim's index and the number of victims to choose a different position
+// for each victim.
+type corruptFunc func(data []byte, index, victims int) error
+
+func newDamageFault() destructiveFault {
+	return newCorruptingFault("damage", "killed, with a damaged database", databasePath, zeroLeafPage)
+}
+
+func newDamageValuesFault() destructiveFault {
+	return newCorruptingFault("damage-values", "killed, with a changed value in the database", databasePath, changeValue)
+}
+
+func newDamageLogFault() destructiveFault {
+	return newCorruptingFault("damage-log", "killed, with a damaged write-ahead log", walPath, invertWALPage)
+}
+
+// newCorruptingFault returns a fault that kills a victim and then corrupts the file at path in its data directory.
+func newCorruptingFault(name, past, path string, corrupt corruptFunc) destructiveFault {
+	return destructiveFault{
+		traits: Traits{
+			Name:     name,
+			Past:     past,
+			Destroys: true,
+			Damages:  true,
+			ByHand:   "pkill -KILL -x etcd",
+		},
+		destroy: func(ctx context.Context, v Victim) error { return corruptFile(ctx, v, path, corrupt) },
 	}
 }
 
-const (
-	databasePath = "member/snap/db"
-	logPath      = "member/wal/0000000000000000-0000000000000000.wal" // the first, which a cluster that did not write 64 MB still uses
-)
-
-func damagingPage() destroying {
-	return damaging("damage", "killed, with a damaged database", databasePath, func(data []byte, index, victims int) error {
-		keys, err := boltpage.Find(data)
-		if err == nil {
-			clear(keys.Leaves[len(keys.Leaves)*(index+1)/(victims+1)])
-		}
+// zeroLeafPage zeroes one leaf page of the database's key bucket.
+func zeroLeafPage(data []byte, index, victims int) error {
+	keys, err := boltpage.Find(data)
+	if err != nil {
 		return err
-	})
+	}
+	clear(keys.Leaves[leafIndex(len(keys.Leaves), index, victims)])
+	return nil
 }
 
-func damagingValue() destroying {
-	const past = "killed, with a changed value in the database"
-	return damaging("damage-values", past, databasePath, func(data []byte, index, victims int) error {
-		keys, err := boltpage.Find(data)
-		if err != nil {
-			return err
+// changeValue changes one value in the database's key bucket.
+func changeValue(data []byte, index, victims int) error {
+	keys, err := boltpage.Find(data)
+	if err != nil {
+		return err
+	}
+	for _, leaf := range keys.Leaves[leafIndex(len(keys.Leaves), index, victims):] {
+		if leaf.ChangeValue() {
+			return nil
 		}
-		for _, leaf := range keys.Leaves[len(keys.Leaves)*(index+1)/(victims+1):] {
-			if leaf.ChangeValue() {
-				return nil
-			}
-		}
-		return boltpage.ErrTooSmall
-	})
+	}
+	return boltpage.ErrTooSmall
 }
 
-func damagingLog() destroying {
-	return damaging("damage-log", "killed, with a damaged write-ahead log", logPath, func(data []byte, _, _ int) error {
-		const page = 4096
-		written := len(bytes.TrimRight(data, "\x00")) // etcd makes the file longer in advance
-		if written < 2*page {
-			return errors.New("the log is too short to damage a page in its middle")
-		}
-		middle := written / 2 / page * page
-		for i := range data[middle : middle+page] {
-			data[middle+i] ^= 0xff
-		}
-		return nil
-	})
+// leafIndex returns the leaf page for the victim with the given index, so that the victims' pages are evenly spaced.
+func leafIndex(leaves, index, victims int) int { return leaves * (index + 1) / (victims + 1) }
+
+// invertWALPage inverts the bits of the page in the middle of the WAL's written data.
+func invertWALPage(data []byte, _, _ int) error {
+	const pageSize = 4096
+	written := len(bytes.TrimRight(data, "\x00")) // etcd preallocates the file
+	if written < 2*pageSize {
+		return errors.New("the WAL is too short to corrupt a page in the middle")
+	}
+	start := written / 2 / pageSize * pageSize
+	for i := range pageSize {
+		data[start+i] ^= 0xff
+	}
+	return nil
 }
 
-// damage changes a copy of the file, puts it in place, and reads it back.
-func damage(ctx context.Context, v Victim, path string, change func(data []byte, index, victims int) error) (err error) {
+// corruptFile corrupts a local copy of the victim's file and replaces the original with it. It then reads the file back to confirm the
+// change.
+func corruptFile(ctx context.Context, v Victim, path string, corrupt corruptFunc) (err error) {
 	file, err := os.CreateTemp("", "etcd-drill-damage-*")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close(), os.Remove(file.Name())) }()
-	before, after, found := sha256.New(), sha256.New(), sha256.New()
 	if err := v.Disk().Fetch(ctx, path, file); err != nil {
 		return err
 	}
@@ -94,22 +116,23 @@ func damage(ctx context.Context, v Victim, path string, change func(data []byte,
 	}
 	data, err := syscall.Mmap(int(file.Fd()), 0, int(info.Size()), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	if err != nil {
-		return fmt.Errorf("map a copy of %s: %w", path, err)
+		return fmt.Errorf("mmap copy of %s: %w", path, err)
 	}
-	before.Write(data)
-	err = change(data, v.Index, len(v.Victims))
-	after.Write(data)
+	originalSum := sha256.Sum256(data)
+	err = corrupt(data, v.Index, len(v.Victims))
+	corruptSum := sha256.Sum256(data)
 	if err := errors.Join(err, syscall.Munmap(data)); err != nil {
 		return err
 	}
 	if err := v.Disk().Put(ctx, path, file.Name()); err != nil {
 		return err
 	}
-	if err := v.Disk().Fetch(ctx, path, found); err != nil {
+	stored := sha256.New()
+	if err := v.Disk().Fetch(ctx, path, stored); err != nil {
 		return err
 	}
-	if sum := found.Sum(nil); bytes.Equal(sum, before.Sum(nil)) || !bytes.Equal(sum, after.Sum(nil)) {
-		return errors.New("the file on the disk is not the damaged one")
+	if corruptSum == originalSum || !bytes.Equal(stored.Sum(nil), corruptSum[:]) {
+		return errors.New("the file on disk does not contain the injected corruption")
 	}
 	return nil
 }

@@ -7,36 +7,38 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 )
 
-// FailDisk has all writes, or all reads, of the victims' disks end with an input/output error. What they had not synced when they ended is
-// gone. Where the runtime has no faulty disks, the drill does not open.
-func FailDisk(target Target) Fault { return New(failingDisk{}, target) }
+// FailDisk makes either all writes or all reads on each victim's disk fail with an I/O error. Data that a victim has not synced when it
+// exits is lost. If the runtime does not support disk faults, opening the drill fails.
+func FailDisk(target Target) Fault { return New(failDiskFault{}, target) }
 
-type failingDisk struct{}
+type failDiskFault struct{}
 
-func (failingDisk) Traits() Traits {
+func (failDiskFault) Traits() Traits {
 	return Traits{
-		Name: "fail-disk", Past: "left with a disk that fails", FaultyDisks: true,
-		ByHand: "echo offline > /sys/block/sda/device/state",
-		needs:  func(a harness.Abilities) error { return a.FaultyDisks },
+		Name:         "fail-disk",
+		Past:         "left with a disk that fails",
+		FaultyDisks:  true,
+		ByHand:       "echo offline > /sys/block/sda/device/state",
+		checkSupport: func(a harness.Abilities) error { return a.FaultyDisks },
 	}
 }
 
-func (failingDisk) Hit(ctx context.Context, v Victim) error {
+func (failDiskFault) Hit(ctx context.Context, v Victim) error {
 	v.ExpectEnd()
 	if v.Random.IntN(2) == 0 {
-		return behave(ctx, v, faultydisk.Unreadable)
+		return setDiskState(ctx, v, faultydisk.Unreadable)
 	}
-	return behave(ctx, v, faultydisk.Fails)
+	return setDiskState(ctx, v, faultydisk.Fails)
 }
 
-func (failingDisk) Took(ctx context.Context, v Victim) error {
-	if err := awaitHindered(ctx, v); err != nil {
+func (failDiskFault) Took(ctx context.Context, v Victim) error {
+	if err := waitForDiskFault(ctx, v); err != nil {
 		return err
 	}
-	if err := endsByItself(ctx, v); err != nil {
+	if err := waitForExitOrKill(ctx, v); err != nil {
 		return err
 	}
-	return behave(ctx, v, faultydisk.LostPower)
+	return setDiskState(ctx, v, faultydisk.LostPower)
 }
 
-func (failingDisk) Heal(ctx context.Context, v Victim) error { return repairDisk(ctx, v) }
+func (failDiskFault) Heal(ctx context.Context, v Victim) error { return repairDisk(ctx, v) }

@@ -4,45 +4,56 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// HangDisk has the disks of the victims take no write until it is healed. Where the runtime has no faulty disks, the drill does not open.
-func HangDisk(target Target) Fault { return New(hanging{}, target) }
+// HangDisk blocks all writes to the victims' disks until the fault is healed. If the runtime does not support disk faults, opening the
+// drill fails.
+func HangDisk(target Target) Fault { return New(hangDiskFault{}, target) }
 
-type hanging struct{}
+type hangDiskFault struct{}
 
-func (hanging) Traits() Traits {
+func (hangDiskFault) Traits() Traits {
 	return Traits{
-		Name: "hang-disk", Past: "left with a disk that hangs", ComesBack: true, FaultyDisks: true,
-		ByHand: "fsfreeze --freeze /var/lib/etcd", EndByHand: "pkill -KILL -x etcd; fsfreeze --unfreeze /var/lib/etcd",
-		needs: func(a harness.Abilities) error { return a.FaultyDisks },
+		Name:         "hang-disk",
+		Past:         "left with a disk that hangs",
+		ComesBack:    true,
+		FaultyDisks:  true,
+		ByHand:       "fsfreeze --freeze /var/lib/etcd",
+		EndByHand:    "pkill -KILL -x etcd; fsfreeze --unfreeze /var/lib/etcd",
+		checkSupport: func(a harness.Abilities) error { return a.FaultyDisks },
 	}
 }
 
-func (hanging) Hit(ctx context.Context, v Victim) error { return behave(ctx, v, faultydisk.Hangs) }
+func (hangDiskFault) Hit(ctx context.Context, v Victim) error {
+	return setDiskState(ctx, v, faultydisk.Hangs)
+}
 
-// Took returns when the member leaves a linearizable read unanswered for a second, because it cannot write its log.
-func (hanging) Took(ctx context.Context, v Victim) error {
+// Took waits until a linearizable read times out, which shows that the member cannot write its WAL.
+func (hangDiskFault) Took(ctx context.Context, v Victim) error {
 	probe, err := v.Probe(ctx)
 	if err != nil {
 		return err
 	}
 	defer probe.Close()
-	return await.Until(ctx, await.Condition{Name: v.Name() + " without a disk", Timeout: 30 * time.Second}, func(ctx context.Context) error {
-		asked, cancel := context.WithTimeout(ctx, readWithin)
+	condition := await.Condition{Name: v.Name() + " to block on its disk", Timeout: effectTimeout}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
+		requestCtx, cancel := context.WithTimeout(ctx, readTimeout)
 		defer cancel()
-		if _, err := probe.Read(asked, harness.Linearizable); err == nil {
-			return fmt.Errorf("%s: %w", v.Name(), errAnswered)
-		} else if !errors.Is(asked.Err(), context.DeadlineExceeded) {
+		_, err := probe.Read(requestCtx, harness.Linearizable)
+		if err == nil {
+			return fmt.Errorf("%s: %w", v.Name(), errResponded)
+		}
+		if !errors.Is(requestCtx.Err(), context.DeadlineExceeded) {
 			return err
 		}
 		return nil
 	})
 }
 
-func (hanging) Heal(ctx context.Context, v Victim) error { return behave(ctx, v, faultydisk.Works) }
+func (hangDiskFault) Heal(ctx context.Context, v Victim) error {
+	return setDiskState(ctx, v, faultydisk.Works)
+}

@@ -2,17 +2,22 @@ package faults
 
 import "github.com/etcd-drill/etcd-drill/harness"
 
-// Isolate cuts each victim off from everybody, the other victims included, as if its cable was pulled: its process goes on, and knows
-// of nobody. Where the runtime cannot do it, Inject fails with an error wrapping harness.ErrUnsupported.
-func Isolate(target Target) Fault { return New(isolating(), target) }
+// Isolate disconnects each victim from all clients and members, including the other victims, as if its network cable had been pulled. The
+// process keeps running. If the runtime does not support this, Inject returns an error that wraps harness.ErrUnsupported.
+func Isolate(target Target) Fault { return New(newIsolateFault(), target) }
 
-func isolating() silencing {
-	return silencing{
+func newIsolateFault() unresponsiveFault {
+	return unresponsiveFault{
 		traits: Traits{
-			Name: "isolate", Past: "isolated", ComesBack: true,
-			ByHand: "ip link set eth0 down", EndByHand: "pkill -KILL -x etcd && ip link set eth0 up",
-			needs: func(a harness.Abilities) error { return a.Isolate },
+			Name:         "isolate",
+			Past:         "isolated",
+			ComesBack:    true,
+			ByHand:       "ip link set eth0 down",
+			EndByHand:    "pkill -KILL -x etcd && ip link set eth0 up",
+			checkSupport: func(a harness.Abilities) error { return a.Isolate },
 		},
-		hit: harness.Isolate, heal: harness.Rejoin, moves: true,
+		hit:              harness.Isolate,
+		heal:             harness.Rejoin,
+		addressMayChange: true,
 	}
 }

@@ -11,86 +11,89 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Lag freezes the victims until the others have discarded what they miss of the raft log: once thawed, they are sent a snapshot. Somebody
-// must write meanwhile, and a small --snapshot-count makes it quick. It needs a quorum that goes on.
-func Lag(target Target) Fault { return New(lagging{pausing()}, target) }
+// Lag freezes the victims until the other members have discarded the Raft log entries that the victims are missing, so that the victims
+// need a snapshot when they resume. The other members must keep quorum and receive writes in the meantime. A small --snapshot-count speeds
+// this up.
+func Lag(target Target) Fault { return New(lagFault{newPauseFault()}, target) }
 
-// lagWithin bounds the wait. With etcd's defaults the log is kept for 15,000 writes and more.
-const lagWithin = 5 * time.Minute
+// lagTimeout is how long to wait for the log entries to be discarded. With etcd's defaults, that takes 15,000 writes or more.
+const lagTimeout = 5 * time.Minute
 
-// lagging is a pause that lasts long enough.
-type lagging struct{ silencing }
+// lagFault is a pause that lasts until the victim needs a snapshot.
+type lagFault struct{ unresponsiveFault }
 
-func (l lagging) Traits() Traits {
-	traits := l.silencing.Traits()
-	traits.Name, traits.Past = "lag", "left behind"
+func (f lagFault) Traits() Traits {
+	traits := f.unresponsiveFault.Traits()
+	traits.Name = "lag"
+	traits.Past = "left behind"
 	return traits
 }
 
-func (l lagging) Took(ctx context.Context, v Victim) error {
-	if err := l.silencing.Took(ctx, v); err != nil {
+func (f lagFault) Took(ctx context.Context, v Victim) error {
+	if err := f.unresponsiveFault.Took(ctx, v); err != nil {
 		return err
 	}
 	if len(v.Spared) == 0 {
-		return errors.New("nobody is left to write while the victims lag")
+		return errors.New("the lag fault requires at least one unaffected member to accept writes")
 	}
-	kept, err := keptEntries(ctx, v)
+	maxEntries, err := maxLogEntries(ctx, v)
 	if err != nil {
 		return err
 	}
-	health, err := healthOf(ctx, v.Spared[0])
+	health, err := memberHealth(ctx, v.Spared[0])
 	if err != nil {
 		return err
 	}
-	needed := health.Applied + kept
-	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Interval: 50 * time.Millisecond, Timeout: lagWithin},
+	threshold := health.Applied + maxEntries
+	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Interval: 50 * time.Millisecond, Timeout: lagTimeout},
 		func(ctx context.Context) error {
-			health, err := healthOf(ctx, v.Spared[0])
-			if err == nil && health.Applied <= needed {
-				err = fmt.Errorf("the other members are at log entry %d; this needs more than %d", health.Applied, needed)
+			health, err := memberHealth(ctx, v.Spared[0])
+			if err == nil && health.Applied <= threshold {
+				err = fmt.Errorf("the other members have applied Raft index %d, but must pass index %d", health.Applied, threshold)
 			}
 			return err
 		})
 }
 
-// keeping is what etcd logs at its start: after how many entries it writes a raft snapshot, and how many entries before that it keeps.
-// counting is the same in the log of etcd 3.4, which always keeps keptBy34 (DefaultSnapshotCatchUpEntries in its etcdserver/server.go).
+// Patterns for the settings that etcd logs at startup: the number of entries between Raft snapshots, and the number of entries that it
+// retains before a snapshot. etcd 3.4 logs only the first setting.
 var (
-	keeping  = regexp.MustCompile(`"snapshot-count":(\d+),.*"snapshot-catchup-entries":(\d+)`)
-	counting = regexp.MustCompile(`embed: snapshot count = (\d+)`)
+	snapshotSettings = regexp.MustCompile(`"snapshot-count":(\d+),.*"snapshot-catchup-entries":(\d+)`)
+	snapshotCount34  = regexp.MustCompile(`embed: snapshot count = (\d+)`)
 )
 
-const keptBy34 = "5000"
+// catchUpEntries34 is the number of entries that etcd 3.4 always retains (etcdserver/server.go, DefaultSnapshotCatchUpEntries).
+const catchUpEntries34 = "5000"
 
-// keptEntries is the most that a member has in its raft log.
-func keptEntries(ctx context.Context, v Victim) (uint64, error) {
+// maxLogEntries returns the maximum length of a member's Raft log, based on the settings in the victim's startup log.
+func maxLogEntries(ctx context.Context, v Victim) (uint64, error) {
 	for _, text := range []string{`"snapshot-catchup-entries"`, "embed: snapshot count = "} {
 		line, err := v.Said(ctx, text)
 		if err != nil {
 			return 0, err
 		}
 		if line != "" {
-			return keptBy(line)
+			return parseMaxLogEntries(line)
 		}
 	}
-	return 0, fmt.Errorf("the log of %s does not say how many entries it keeps", v.Name())
+	return 0, fmt.Errorf("the log of %s does not contain its snapshot settings", v.Name())
 }
 
-// keptBy reads that number from a line of the log.
-func keptBy(line string) (kept uint64, err error) {
-	match := keeping.FindStringSubmatch(line)
-	if counted := counting.FindStringSubmatch(line); counted != nil {
-		match = append(counted, keptBy34)
+// parseMaxLogEntries returns the sum of the snapshot count and the catch-up entries in a startup log line.
+func parseMaxLogEntries(line string) (maxEntries uint64, err error) {
+	match := snapshotSettings.FindStringSubmatch(line)
+	if match34 := snapshotCount34.FindStringSubmatch(line); match34 != nil {
+		match = append(match34, catchUpEntries34)
 	}
 	if match == nil {
-		return 0, fmt.Errorf("the log does not say how many entries are kept: %s", line)
+		return 0, fmt.Errorf("no snapshot settings in log line: %s", line)
 	}
 	for _, number := range match[1:] {
 		entries, err := strconv.ParseUint(number, 10, 64)
 		if err != nil {
 			return 0, err
 		}
-		kept += entries
+		maxEntries += entries
 	}
-	return kept, nil
+	return maxEntries, nil
 }

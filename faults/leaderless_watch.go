@@ -14,32 +14,36 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-const (
-	// unreadWithin is how long a member that answers, and has no leader, may leave local reads unanswered. A slow disk delays one.
-	unreadWithin = 10 * time.Second
-	// endsWithin is how long a watch that needs a leader may go on without one. etcd ends it after three election timeouts
-	// (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
-	endsWithin = 10 * time.Second
-)
+// watchCancelTimeout is how long a member without a leader may take to cancel a watch that requires one. etcd cancels it after three
+// election timeouts (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
+const watchCancelTimeout = 10 * time.Second
 
-// errUnread marks a member that answers, and has no leader, and does not answer a local read.
-var errUnread = errors.New("a serializable read fails")
+// errWatchOpen is the reason to keep waiting for a watch to be canceled.
+var errWatchOpen = errors.New("the watch is still open")
 
-// watches are two watches of a member that loses its leader. A member without a leader must end the one that needs a leader, and no other.
-type watches struct {
-	member     string
-	needs, not <-chan error // why the watch has ended
-	end        context.CancelFunc
+// leaderlessWatches are two watches on a member that is losing its leader. The member must cancel the watch that requires a leader, and
+// keep the other watch open. Each channel receives the error that ends its watch.
+type leaderlessWatches struct {
+	member        string
+	requireLeader <-chan error
+	plain         <-chan error
+	cancel        context.CancelFunc
 }
 
-func watchAlone(ctx context.Context, m *harness.Member, client *clientv3.Client) watches {
-	ctx, end := context.WithCancel(ctx)
-	return watches{member: m.Name(), needs: watch(clientv3.WithRequireLeader(ctx), client), not: watch(ctx, client), end: end}
+func startLeaderlessWatches(ctx context.Context, m *harness.Member, client *clientv3.Client) leaderlessWatches {
+	ctx, cancel := context.WithCancel(ctx)
+	return leaderlessWatches{
+		member:        m.Name(),
+		requireLeader: startWatch(clientv3.WithRequireLeader(ctx), client),
+		plain:         startWatch(ctx, client),
+		cancel:        cancel,
+	}
 }
 
-// watch returns why a watch has ended. It uses the API itself, because the client library begins a watch again that has ended.
-func watch(ctx context.Context, client *clientv3.Client) <-chan error {
-	ended := make(chan error, 1)
+// startWatch starts a watch and returns a channel that receives the error that ends it. It uses the gRPC API directly, because the client
+// library restarts a watch that has ended.
+func startWatch(ctx context.Context, client *clientv3.Client) <-chan error {
+	done := make(chan error, 1)
 	go func() {
 		stream, err := pb.NewWatchClient(client.ActiveConnection()).Watch(ctx)
 		if err == nil {
@@ -50,36 +54,34 @@ func watch(ctx context.Context, client *clientv3.Client) <-chan error {
 		for err == nil {
 			_, err = stream.Recv()
 		}
-		ended <- err
+		done <- err
 	}()
-	return ended
+	return done
 }
 
-// wrong says what the member did wrong with the watches, and is empty if it did nothing wrong. Call it when the member has no leader, as
-// alone tells.
-func (w watches) wrong(ctx context.Context, alone func(context.Context) error) string {
+// violation describes how the member mishandled the watches, or returns "" if it did not. Call it after the member has lost its leader. If
+// the member becomes unreachable or regains a leader during the check, that is not a violation.
+func (w leaderlessWatches) violation(ctx context.Context, probe *harness.Probe) string {
 	select {
-	case err := <-w.not:
+	case err := <-w.plain:
 		if errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader) {
-			return fmt.Sprintf("%s lost its leader and ended a watch that needs none", w.member)
+			return fmt.Sprintf("%s lost its leader and canceled a watch that does not require one", w.member)
 		}
 	default:
 	}
-	err := await.Until(ctx, await.Condition{Name: "the end of a watch", Timeout: endsWithin}, func(ctx context.Context) error {
+	err := await.Until(ctx, await.Condition{Name: "a watch to be canceled", Timeout: watchCancelTimeout}, func(ctx context.Context) error {
 		select {
-		case <-w.needs: //nolint:errcheck // whatever ended it
+		case <-w.requireLeader: //nolint:errcheck // any error means that the watch has ended
 			return nil
 		default:
 		}
-		if err := alone(ctx); err != nil {
+		if err := checkLeaderless(ctx, probe); err != nil {
 			return await.Permanent(err)
 		}
-		return errGoesOn
+		return errWatchOpen
 	})
-	if !errors.Is(err, errGoesOn) || ctx.Err() != nil {
+	if !errors.Is(err, errWatchOpen) || ctx.Err() != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s had no leader for more than %s and did not end a watch that needs one", w.member, endsWithin)
+	return fmt.Sprintf("%s had no leader for more than %s but did not cancel a watch that requires one", w.member, watchCancelTimeout)
 }
-
-var errGoesOn = errors.New("the watch goes on")

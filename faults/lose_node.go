@@ -7,28 +7,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// LoseNode takes away the machines that the victims run on, with their data. They come back when the drill is over. Where every member runs
-// on the same machine, Inject fails with an error wrapping harness.ErrUnsupported.
-func LoseNode(target Target) Fault { return New(losingNode{}, target) }
+// LoseNode removes the machines that the victims run on, along with their data. The machines are brought back when the drill ends. If all
+// members run on the same machine, Inject returns an error that wraps harness.ErrUnsupported.
+func LoseNode(target Target) Fault { return New(loseNodeFault{}, target) }
 
-type losingNode struct{}
+type loseNodeFault struct{}
 
-func (losingNode) Traits() Traits {
+func (loseNodeFault) Traits() Traits {
 	return Traits{
-		Name: "lose-node", Past: "without a node", Destroys: true, ByHand: "poweroff --force",
-		needs: func(a harness.Abilities) error { return a.LoseMachine },
+		Name:         "lose-node",
+		Past:         "without a node",
+		Destroys:     true,
+		ByHand:       "poweroff --force",
+		checkSupport: func(a harness.Abilities) error { return a.LoseMachine },
 	}
 }
 
-func (losingNode) Hit(ctx context.Context, v Victim) error { return v.LoseMachine(ctx) }
+func (loseNodeFault) Hit(ctx context.Context, v Victim) error { return v.LoseMachine(ctx) }
 
-func (losingNode) Took(ctx context.Context, v Victim) error {
+func (loseNodeFault) Took(ctx context.Context, v Victim) error {
 	if _, err := v.Endpoint(ctx); err == nil {
-		return fmt.Errorf("%s still runs", v.Name())
+		return fmt.Errorf("%s is still running", v.Name())
 	}
-	return erased(ctx, v)
+	return checkDatabaseDeleted(ctx, v)
 }
 
-func (losingNode) Heal(context.Context, Victim) error {
-	return fmt.Errorf("%w: the machine is gone; restore the cluster", ErrIrreversible)
+func (loseNodeFault) Heal(context.Context, Victim) error {
+	return fmt.Errorf("%w because the machine is gone; restore the cluster", ErrIrreversible)
 }

@@ -10,43 +10,38 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// LosePower kills the victims and takes back what they had written and not synced, as when a machine loses its power. Right before, their
-// disks hang for a moment. Where the runtime has no faulty disks, the drill does not open.
-func LosePower(target Target) Fault { return New(losingPower{}, target) }
+// LosePower simulates a power failure. It briefly blocks the victims' disks, kills the victims, and discards the data that they had written
+// but not synced. If the runtime does not support disk faults, opening the drill fails.
+func LosePower(target Target) Fault { return New(losePowerFault{}, target) }
 
-// hangWithin bounds how long the disk hangs before the end.
-const hangWithin = 200 * time.Millisecond
+// maxHangBeforePowerLoss is the maximum time for which the disk blocks before the victim is killed.
+const maxHangBeforePowerLoss = 200 * time.Millisecond
 
-type losingPower struct{}
+type losePowerFault struct{}
 
-func (losingPower) Traits() Traits {
+func (losePowerFault) Traits() Traits {
 	return Traits{
-		Name: "lose-power", Past: "without power", ByHand: "echo b > /proc/sysrq-trigger", FaultyDisks: true,
-		needs: func(a harness.Abilities) error { return a.FaultyDisks },
+		Name:         "lose-power",
+		Past:         "without power",
+		ByHand:       "echo b > /proc/sysrq-trigger",
+		FaultyDisks:  true,
+		checkSupport: func(a harness.Abilities) error { return a.FaultyDisks },
 	}
 }
 
-func (losingPower) Hit(ctx context.Context, v Victim) error {
-	if err := behave(ctx, v, faultydisk.Hangs); err != nil {
+func (losePowerFault) Hit(ctx context.Context, v Victim) error {
+	if err := setDiskState(ctx, v, faultydisk.Hangs); err != nil {
 		return err
 	}
-	await.Sleep(ctx, rand.N(hangWithin))
+	await.Sleep(ctx, rand.N(maxHangBeforePowerLoss))
 	return v.Signal(ctx, harness.Kill)
 }
 
-func (losingPower) Took(ctx context.Context, v Victim) error {
-	if err := awaitExit(ctx, v); err != nil {
+func (losePowerFault) Took(ctx context.Context, v Victim) error {
+	if err := waitForExit(ctx, v); err != nil {
 		return err
 	}
-	return behave(ctx, v, faultydisk.LostPower)
+	return setDiskState(ctx, v, faultydisk.LostPower)
 }
 
-func (losingPower) Heal(ctx context.Context, v Victim) error { return restart(ctx, v) }
-
-func behave(ctx context.Context, v Victim, state faultydisk.State) error {
-	disk, able := v.Disk().(harness.Misbehaving)
-	if !able {
-		return harness.Unsupported("this runtime has no faulty disks")
-	}
-	return disk.Behave(ctx, state)
-}
+func (losePowerFault) Heal(ctx context.Context, v Victim) error { return restart(ctx, v) }

@@ -7,37 +7,45 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// LossyNetwork loses a fifth of the packets between the victims and the other members until it is healed: those that a victim sends, those
-// that it receives, or both. Clients lose none. Where the runtime cannot do it, Inject fails with an error wrapping harness.ErrUnsupported.
-func LossyNetwork(target Target) Fault { return New(losingPackets{}, target) }
+// LossyNetwork drops 20% of the packets between each victim and the other members until the fault is healed. It randomly affects a victim's
+// incoming packets, outgoing packets, or both. Client traffic is not affected. If the runtime does not support this, Inject returns an
+// error that wraps harness.ErrUnsupported.
+func LossyNetwork(target Target) Fault { return New(lossyNetworkFault{}, target) }
 
-const lostPercent = 20
+const packetLossPercent = 20
 
-type losingPackets struct{}
+type lossyNetworkFault struct{}
 
-func (losingPackets) Traits() Traits {
+func (lossyNetworkFault) Traits() Traits {
 	return Traits{
-		Name: "lossy-network", Past: "left with a lossy network", ComesBack: true, Answers: true, Bearable: true,
-		ByHand:    "iptables -A INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
-		EndByHand: "pkill -KILL -x etcd; iptables -F",
-		needs:     func(a harness.Abilities) error { return a.Cut },
+		Name:         "lossy-network",
+		Past:         "left with a lossy network",
+		ComesBack:    true,
+		Answers:      true,
+		Bearable:     true,
+		ByHand:       "iptables -A INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
+		EndByHand:    "pkill -KILL -x etcd; iptables -F",
+		checkSupport: func(a harness.Abilities) error { return a.Cut },
 	}
 }
 
-func (losingPackets) Hit(ctx context.Context, v Victim) error {
+func (lossyNetworkFault) Hit(ctx context.Context, v Victim) error {
 	others := slices.DeleteFunc(slices.Concat(v.Spared, v.Victims), func(m *harness.Member) bool { return m == v.Member })
-	from, to := others, others
+	from := others
+	to := others
 	switch v.Random.IntN(3) {
 	case 0:
 		from = nil
 	case 1:
 		to = nil
 	}
-	return v.LosePackets(ctx, lostPercent, from, to)
+	return v.LosePackets(ctx, packetLossPercent, from, to)
 }
 
-func (losingPackets) Took(ctx context.Context, v Victim) error {
-	return awaitCount(ctx, "lost packets of "+v.Name(), v.Dropped)
+func (lossyNetworkFault) Took(ctx context.Context, v Victim) error {
+	return waitForEffect(ctx, "a dropped packet on "+v.Name(), v.Dropped)
 }
 
-func (losingPackets) Heal(ctx context.Context, v Victim) error { return partitioning{}.Heal(ctx, v) }
+func (lossyNetworkFault) Heal(ctx context.Context, v Victim) error {
+	return partitionFault{}.Heal(ctx, v)
+}

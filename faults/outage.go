@@ -12,39 +12,49 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Outage is a fault that was injected: what it hit, and what was seen of its effect. It is the only handle that can heal it.
+// Outage describes an injected fault: the affected members and the observed effect. Use its Heal method to undo the fault.
 type Outage struct {
 	Fault     string    `json:"fault"`
 	Target    Target    `json:"target"`
 	Victims   []string  `json:"victims"`
-	Survivors []string  `json:"survivors"` // who still answers clients
-	SignalAt  time.Time `json:"signalAt"`  // right before the first victim was hit
-	EffectAt  time.Time `json:"effectAt"`  // the effect was observed on the last victim
+	Survivors []string  `json:"survivors"` // members that still respond to clients
+	SignalAt  time.Time `json:"signalAt"`  // immediately before the fault was injected
+	EffectAt  time.Time `json:"effectAt"`  // when the effect had been observed on all victims
 	Proof     Proof     `json:"proof"`
 
 	injury  Injury
 	cluster *harness.Cluster
 	victims []Victim
 	window  time.Duration
-	healing sync.Mutex
+	healMu  sync.Mutex
 	healed  bool
 }
 
-// healWithin caps a healing: it runs on a context that no cancellation reaches.
-const healWithin = time.Minute
+// healTimeout is the timeout for Heal, which ignores the cancellation of its caller's context.
+const healTimeout = time.Minute
 
-// takeBackWithin caps what is done for a caller that has gone.
-const takeBackWithin = 10 * time.Second
+// rollBackTimeout is the timeout for undoing a fault after the injection was canceled.
+const rollBackTimeout = 10 * time.Second
 
 func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
-	o := &Outage{Fault: f.Name(), Target: f.Target(), injury: f.injury, cluster: scene.Cluster, window: scene.Window}
+	o := &Outage{
+		Fault:   f.Name(),
+		Target:  f.Target(),
+		injury:  f.injury,
+		cluster: scene.Cluster,
+		window:  scene.Window,
+	}
 	if o.window <= 0 {
 		o.window = DefaultWindow
 	}
 	spared := slices.DeleteFunc(slices.Clone(scene.Cluster.Members()), func(m *harness.Member) bool { return slices.Contains(members, m) })
 	for i, m := range members {
 		o.victims = append(o.victims, Victim{
-			Member: m, Victims: members, Spared: spared, Index: i, Random: rand.New(rand.NewPCG(scene.Pick.Uint64(), 0)),
+			Member:      m,
+			Victims:     members,
+			Spared:      spared,
+			Index:       i,
+			Random:      rand.New(rand.NewPCG(scene.Pick.Uint64(), 0)),
 			BeforeErase: scene.BeforeErase,
 		})
 		o.Victims = append(o.Victims, m.Name())
@@ -57,54 +67,54 @@ func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
 	return o
 }
 
-// LostQuorum tells whether the loss of quorum was proved.
+// LostQuorum reports whether the loss of quorum was confirmed.
 func (o *Outage) LostQuorum() bool { return o.Proof.Lost }
 
 // Traits describes the fault that was injected.
 func (o *Outage) Traits() Traits { return o.injury.Traits() }
 
-// Heal undoes the fault on every victim and returns when every member of the cluster answers linearizable reads again. It
-// is idempotent, safe for concurrent use, and goes on after the context was cancelled, for a minute at most. It fails with
-// ErrIrreversible where data was destroyed. A nil outage is no error.
+// Heal undoes the fault on every victim and waits until all members serve linearizable reads again. It is idempotent and safe for
+// concurrent use. It continues even if ctx is canceled, and times out after one minute. If data was destroyed, the error wraps
+// ErrIrreversible. Calling Heal on a nil Outage does nothing.
 func (o *Outage) Heal(ctx context.Context) error {
 	if o == nil {
 		return nil
 	}
-	o.healing.Lock()
-	defer o.healing.Unlock()
+	o.healMu.Lock()
+	defer o.healMu.Unlock()
 	if o.healed {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), healTimeout)
 	defer cancel()
 	if err := o.undo(ctx); err != nil {
 		return err
 	}
-	if err := o.cluster.AwaitReady(ctx, healWithin); err != nil {
+	if err := o.cluster.AwaitReady(ctx, healTimeout); err != nil {
 		return fmt.Errorf("heal: %w", err)
 	}
 	o.healed = true
 	return nil
 }
 
-// takeBack heals what an injury did that was not completed. On a context that has ended it does not await the cluster: a
-// victim may have died of a signal whose delivery nobody saw, and then it would not come back.
-func (o *Outage) takeBack(ctx context.Context) error {
+// rollBack undoes an injection that did not complete. If ctx is done, it does not wait for the cluster to recover: a victim may be about to
+// exit from a signal whose delivery was never confirmed, and would then not be restarted.
+func (o *Outage) rollBack(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return o.Heal(ctx)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), takeBackWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), rollBackTimeout)
 	defer cancel()
 	return o.undo(ctx)
 }
 
-// undo heals every victim and waits for nothing.
+// undo heals every victim without waiting for the cluster to recover.
 func (o *Outage) undo(ctx context.Context) error {
-	var failures []error
+	var errs []error
 	for _, v := range o.victims {
 		if err := o.injury.Heal(ctx, v); err != nil {
-			failures = append(failures, fmt.Errorf("heal %s: %w", v.Name(), err))
+			errs = append(errs, fmt.Errorf("heal %s: %w", v.Name(), err))
 		}
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }

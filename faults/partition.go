@@ -3,79 +3,90 @@ package faults
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Partition cuts groups of victims off from each other and from the rest, while clients still reach everybody. Partition(2, 1) leaves 5
-// members in groups of 2, 2 and 1. Where the runtime cannot do it, Inject fails with an error wrapping harness.ErrUnsupported.
+// Partition separates groups of victims from each other and from the remaining members. Clients can still reach all members. For example,
+// Partition(2, 1) splits 5 members into groups of 2, 2 and 1. If the runtime does not support this, Inject returns an error that wraps
+// harness.ErrUnsupported.
 func Partition(sizes ...int) Fault {
 	victims := 0
 	for _, size := range sizes {
 		victims += size
 	}
-	return New(partitioning{sizes: sizes}, Count(victims))
+	return New(partitionFault{sizes: sizes}, Count(victims))
 }
 
-// partitioning makes groups of these sizes. Without sizes each victim is alone.
-type partitioning struct{ sizes []int }
+// partitionFault splits the victims into groups of the given sizes. If sizes is empty, each victim is in its own group.
+type partitionFault struct{ sizes []int }
 
-func (partitioning) Traits() Traits {
+func (partitionFault) Traits() Traits {
 	return Traits{
-		Name: "partition", Past: "partitioned", ComesBack: true, Answers: true,
-		ByHand:    "iptables -A INPUT -p tcp --dport 2380 -j DROP; iptables -A OUTPUT -p tcp --dport 2380 -j DROP",
-		EndByHand: "pkill -KILL -x etcd; iptables -F",
-		needs:     func(a harness.Abilities) error { return a.Cut },
+		Name:         "partition",
+		Past:         "partitioned",
+		ComesBack:    true,
+		Answers:      true,
+		ByHand:       "iptables -A INPUT -p tcp --dport 2380 -j DROP; iptables -A OUTPUT -p tcp --dport 2380 -j DROP",
+		EndByHand:    "pkill -KILL -x etcd; iptables -F",
+		checkSupport: func(a harness.Abilities) error { return a.Cut },
 	}
 }
 
-// groupOf returns the group of the victim with this index.
-func (p partitioning) groupOf(index int) int {
-	if len(p.sizes) == 0 {
+// groupOf returns the group number of the victim with the given index.
+func (f partitionFault) groupOf(index int) int {
+	if len(f.sizes) == 0 {
 		return index
 	}
-	for group, size := range p.sizes {
-		if index -= size; index < 0 {
+	for group, size := range f.sizes {
+		index -= size
+		if index < 0 {
 			return group
 		}
 	}
-	return len(p.sizes)
+	return len(f.sizes)
 }
 
-// sides returns the members in the victim's group, and all others.
-func (p partitioning) sides(v Victim) (own, others []*harness.Member) {
-	others = v.Spared
+// sides returns the other members of the victim's group, and the members outside it.
+func (f partitionFault) sides(v Victim) (sameGroup, others []*harness.Member) {
+	others = slices.Clone(v.Spared)
 	for index, m := range v.Victims {
 		switch {
-		case index == v.Index:
-		case p.groupOf(index) == p.groupOf(v.Index):
-			own = append(own, m)
+		case index == v.Index: // the victim itself
+		case f.groupOf(index) == f.groupOf(v.Index):
+			sameGroup = append(sameGroup, m)
 		default:
-			others = append(others[:len(others):len(others)], m)
+			others = append(others, m)
 		}
 	}
-	return own, others
+	return sameGroup, others
 }
 
-func (p partitioning) Hit(ctx context.Context, v Victim) error {
-	_, others := p.sides(v)
+func (f partitionFault) Hit(ctx context.Context, v Victim) error {
+	_, others := f.sides(v)
 	return v.Cut(ctx, others, others)
 }
 
-// Took connects to every other member.
-func (p partitioning) Took(ctx context.Context, v Victim) error {
-	own, others := p.sides(v)
-	reached, err := v.Reaches(ctx, append(own, others...))
-	for i, reaches := range reached {
-		if wanted := i < len(own); reaches != wanted {
-			return fmt.Errorf("%s must reach the first %d of the other members alone, and reaches: %t", v.Name(), len(own), reached)
+// Took checks that the victim can reach exactly the members of its own group.
+func (f partitionFault) Took(ctx context.Context, v Victim) error {
+	sameGroup, others := f.sides(v)
+	peers := slices.Concat(sameGroup, others)
+	reachable, err := v.Reaches(ctx, peers)
+	for i, isReachable := range reachable {
+		inGroup := i < len(sameGroup)
+		if inGroup && !isReachable {
+			return fmt.Errorf("%s cannot reach %s, although both are on the same side of the partition", v.Name(), peers[i].Name())
+		}
+		if !inGroup && isReachable {
+			return fmt.Errorf("%s can still reach %s across the partition", v.Name(), peers[i].Name())
 		}
 	}
 	return err
 }
 
-func (partitioning) Heal(ctx context.Context, v Victim) error {
-	if _, err := v.Endpoint(ctx); err != nil { // the rules have ended with its process
+func (partitionFault) Heal(ctx context.Context, v Victim) error {
+	if _, err := v.Endpoint(ctx); err != nil { // the victim has exited, which also removed its packet filter rules
 		return v.Start(ctx)
 	}
 	return v.Cut(ctx, nil, nil)

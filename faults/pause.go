@@ -2,16 +2,20 @@ package faults
 
 import "github.com/etcd-drill/etcd-drill/harness"
 
-// Pause freezes the victims: their connections stay open, and nothing answers on them.
-func Pause(target Target) Fault { return New(pausing(), target) }
+// Pause freezes the victims. Their connections stay open, but they do not respond.
+func Pause(target Target) Fault { return New(newPauseFault(), target) }
 
-func pausing() silencing {
-	return silencing{
+func newPauseFault() unresponsiveFault {
+	return unresponsiveFault{
 		traits: Traits{
-			Name: "pause", Past: "paused", ComesBack: true,
-			ByHand: "pkill -STOP -x etcd", EndByHand: "pkill -KILL -x etcd",
-			needs: func(a harness.Abilities) error { return a.Freeze },
+			Name:         "pause",
+			Past:         "paused",
+			ComesBack:    true,
+			ByHand:       "pkill -STOP -x etcd",
+			EndByHand:    "pkill -KILL -x etcd",
+			checkSupport: func(a harness.Abilities) error { return a.Freeze },
 		},
-		hit: harness.Freeze, heal: harness.Thaw,
+		hit:  harness.Freeze,
+		heal: harness.Thaw,
 	}
 }

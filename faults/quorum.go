@@ -11,40 +11,40 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
-
-	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// DefaultWindow is how long a loss of quorum must last to count as proved. The loss of a leader alone makes linearizable
-// reads fail for up to an election, about 1.5 s with etcd's defaults; a shorter window would prove nothing.
+// DefaultWindow is how long quorum must stay lost for the loss to be confirmed. Losing only the leader also makes linearizable reads fail
+// until the election is over, which takes about 1.5s with etcd's defaults, so the window must be longer than that.
 const DefaultWindow = 3 * time.Second
 
 const (
-	readWithin   = time.Second           // the deadline of one linearizable read
-	glanceWithin = 50 * time.Millisecond // the same while a leader is still known, so that its loss is seen soon
-	proveWithin  = 30 * time.Second      // how long an outage may stay neither proved nor disproved
-	bearWithin   = 10 * time.Second      // the same for a fault that is Bearable: both come and go
+	// readTimeout is the timeout for one request to a member.
+	readTimeout = time.Second
+	// observeTimeout is how long to try to determine whether quorum was lost.
+	observeTimeout = 30 * time.Second
+	// bearableObserveTimeout replaces observeTimeout for a Bearable fault, under which quorum can come and go indefinitely.
+	bearableObserveTimeout = 10 * time.Second
 )
 
-// Proof is what was observed of the quorum after a fault took effect.
+// Proof records whether the cluster lost quorum after a fault took effect.
 type Proof struct {
-	// Lost is set if every survivor, for the whole window, reported no leader, left linearizable reads unanswered and answered
-	// serializable ones, or none of them for 10 s, see Wrong; or, without survivors, if every victim's exit was seen and nothing answers at
-	// any client port.
+	// Lost reports whether the loss of quorum was confirmed. If there are survivors, each of them must report no leader, fail linearizable
+	// reads and serve serializable reads for the whole window. A survivor without a leader that fails serializable reads for 10s also
+	// counts, and is described in Wrong. If there are no survivors, nothing may respond on any victim's client port.
 	Lost bool `json:"lost"`
-	// Since is when the last survivor was first seen without a leader; At is when the observation ended.
+	// Since is the earliest time from which all survivors were seen without a leader.
 	Since time.Time `json:"since"`
-	At    time.Time `json:"at"`
-	// Reads counts the linearizable reads that went unanswered.
+	// At is the time at which the observation ended.
+	At time.Time `json:"at"`
+	// Reads is the number of linearizable reads that failed.
 	Reads int `json:"reads"`
-	// Reason says what speaks against a loss of quorum; empty if it was proved.
+	// Reason explains why the loss of quorum was not confirmed. It is empty if Lost is true.
 	Reason string `json:"reason,omitempty"`
-	// Wrong says what a survivor did not do although it needs no quorum for it; empty for nothing.
+	// Wrong describes a survivor's incorrect behavior without quorum, such as failing serializable reads. It is empty if there was none.
 	Wrong string `json:"wrong,omitempty"`
 }
 
-// Observed returns how long the loss was watched; 0 if it was not proved.
+// Observed returns how long the cluster was observed without quorum, or 0 if the loss was not confirmed.
 func (p Proof) Observed() time.Duration {
 	if !p.Lost {
 		return 0
@@ -52,33 +52,35 @@ func (p Proof) Observed() time.Duration {
 	return p.At.Sub(p.Since)
 }
 
-// keptError ends the observation of a quorum that still works.
-type keptError struct{ reason string }
+// quorumKeptError stops the observation when there is evidence against a loss of quorum.
+type quorumKeptError struct{ reason string }
 
-func (e keptError) Error() string { return e.reason }
+func (e quorumKeptError) Error() string { return e.reason }
 
-// observe finds out whether the outage cost the quorum. It fails only if it cannot find out.
-func observe(ctx context.Context, o *Outage, urls map[string]string) (Proof, error) {
-	within := proveWithin
+// observeQuorum determines whether the outage caused a loss of quorum. It returns an error only if it cannot tell. The urls argument maps
+// member names to their client URLs from before the fault.
+func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proof, error) {
+	timeout := observeTimeout
 	if o.Traits().Bearable {
-		within = bearWithin
+		timeout = bearableObserveTimeout
 	}
-	observing, cancel := context.WithTimeout(ctx, within)
+	observeCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var (
 		proof Proof
 		err   error
 	)
 	if len(o.Survivors) == 0 {
-		proof, err = observeNoSurvivors(observing, o, urls)
+		proof, err = observeNoSurvivors(observeCtx, o, urls)
 	} else {
-		proof, err = observeSurvivors(observing, o)
+		proof, err = observeSurvivors(observeCtx, o)
 	}
 	proof.At = time.Now()
-	if err != nil && o.Traits().Bearable && observing.Err() != nil && ctx.Err() == nil {
-		return Proof{At: proof.At, Reason: "the members had a leader at times"}, nil
+	timedOut := observeCtx.Err() != nil && ctx.Err() == nil
+	if err != nil && timedOut && o.Traits().Bearable {
+		return Proof{At: proof.At, Reason: "the members intermittently had a leader"}, nil
 	}
-	var kept keptError
+	var kept quorumKeptError
 	if errors.As(err, &kept) {
 		return Proof{At: proof.At, Reason: kept.reason}, nil
 	}
@@ -89,155 +91,75 @@ func observe(ctx context.Context, o *Outage, urls map[string]string) (Proof, err
 	return proof, nil
 }
 
+// observeSurvivors observes all survivors concurrently and combines the results.
 func observeSurvivors(ctx context.Context, o *Outage) (Proof, error) {
-	witnesses := make([]witness, len(o.Survivors))
-	work, ctx := errgroup.WithContext(ctx)
+	results := make([]survivorResult, len(o.Survivors))
+	group, ctx := errgroup.WithContext(ctx)
 	for i, name := range o.Survivors {
-		work.Go(func() error {
+		group.Go(func() error {
 			m, err := o.cluster.Member(name)
 			if err != nil {
 				return err
 			}
-			witnesses[i], err = watchSurvivor(ctx, m, o.window)
+			results[i], err = observeSurvivor(ctx, m, o.window)
 			if slices.Contains(o.Victims, name) {
-				witnesses[i].wrong = "" // because of the fault
+				results[i].violation = "" // the fault itself explains a victim's behavior
 			}
 			return err
 		})
 	}
-	if err := work.Wait(); err != nil {
+	if err := group.Wait(); err != nil {
 		return Proof{}, err
 	}
 	var proof Proof
-	for _, w := range witnesses {
-		proof.Reads += w.reads
-		proof.Wrong = cmp.Or(proof.Wrong, w.wrong)
-		if w.since.After(proof.Since) {
-			proof.Since = w.since
+	for _, result := range results {
+		proof.Reads += result.failedReads
+		proof.Wrong = cmp.Or(proof.Wrong, result.violation)
+		if result.since.After(proof.Since) {
+			proof.Since = result.since
 		}
 	}
 	return proof, nil
 }
 
-// witness is what one survivor showed during its window.
-type witness struct {
-	since time.Time
-	reads int
-	wrong string // see Proof.Wrong
-}
-
-// watchSurvivor returns when the survivor was without a quorum for the whole window. One linearizable read that it answers
-// ends the matter: it was asked after the fault had taken effect. So it is asked for one while it still follows a leader,
-// too: a leader that was not hit is followed for ever.
-func watchSurvivor(ctx context.Context, m *harness.Member, window time.Duration) (w witness, err error) {
-	probe, err := m.Probe(ctx)
-	if err != nil {
-		return w, err
-	}
-	defer probe.Close()
-	watches := watchAlone(ctx, m, probe.Client())
-	defer watches.end()
-	struck := time.Now()
-	var unread time.Time // since when it has answered no serializable read, although it answers and has no leader
-	err = await.Until(ctx, await.Condition{Name: m.Name() + " without quorum", Interval: time.Millisecond},
-		func(ctx context.Context) error {
-			notAlone := aliveWithoutLeader(ctx, probe)
-			if !errors.Is(notAlone, errUnread) {
-				unread = time.Time{}
-			} else if unread.IsZero() {
-				unread = time.Now()
-			}
-			patience := readWithin
-			if notAlone != nil {
-				patience = glanceWithin
-			}
-			if w.since.IsZero() {
-				w.since = time.Now()
-			}
-			asked, cancel := context.WithTimeout(ctx, patience)
-			defer cancel()
-			if _, err := probe.Read(asked, harness.Linearizable); err == nil {
-				return await.Permanent(keptError{fmt.Sprintf("%s answered a linearizable read %s after the fault took effect",
-					m.Name(), time.Since(struck).Round(time.Millisecond))})
-			}
-			if !unread.IsZero() && time.Since(unread) > unreadWithin {
-				w = witness{since: unread, reads: w.reads + 1, wrong: fmt.Sprintf("%s had no leader and answered no serializable read for %s, "+
-					"although it answered other requests: %v", m.Name(), unreadWithin, notAlone)}
-				return nil
-			}
-			if notAlone != nil {
-				w = witness{}
-				return notAlone
-			}
-			w.reads++
-			if watched := time.Since(w.since); watched < window {
-				return fmt.Errorf("no leader for %s so far", watched.Round(time.Millisecond))
-			}
-			return aliveWithoutLeader(ctx, probe)
-		})
-	if err == nil && w.wrong == "" {
-		w.wrong = watches.wrong(ctx, func(ctx context.Context) error { return aliveWithoutLeader(ctx, probe) })
-	}
-	return w, err
-}
-
-// aliveWithoutLeader returns nil if the member is up and knows no leader: it reports 0 and answers a serializable read. The error is
-// errUnread if only the read fails.
-func aliveWithoutLeader(ctx context.Context, probe *harness.Probe) error {
-	asked, cancel := context.WithTimeout(ctx, readWithin)
-	defer cancel()
-	health, err := probe.Health(asked)
-	if err != nil {
-		return err
-	}
-	if health.Leader != 0 {
-		return fmt.Errorf("it still follows leader %s", health.Leader)
-	}
-	asked, cancel = context.WithTimeout(ctx, readWithin)
-	defer cancel()
-	if _, err := probe.Read(asked, harness.Serializable); err != nil {
-		return fmt.Errorf("%w: %w", errUnread, err)
-	}
-	return nil
-}
-
-// observeNoSurvivors checks that nothing answers at any client address. Exits were seen by the injury; a member that lives on may
-// accept connections, so it is asked instead, for the whole window.
+// observeNoSurvivors checks that nothing responds at any client address. The ports of victims that have exited must refuse connections.
+// Victims that are still running may accept connections, so they must instead fail to respond to a request for the whole window.
 func observeNoSurvivors(ctx context.Context, o *Outage, urls map[string]string) (Proof, error) {
 	proof := Proof{Since: time.Now()}
 	if o.Traits().ComesBack {
-		return proof, observeLiveVictims(ctx, o)
+		return proof, observeRunningVictims(ctx, o)
 	}
-	work, ctx := errgroup.WithContext(ctx)
+	group, ctx := errgroup.WithContext(ctx)
 	for _, name := range o.Victims {
-		work.Go(func() error { return refuses(ctx, name, urls[name]) })
+		group.Go(func() error { return checkPortClosed(ctx, name, urls[name]) })
 	}
-	return proof, work.Wait()
+	return proof, group.Wait()
 }
 
-func observeLiveVictims(ctx context.Context, o *Outage) error {
-	work, ctx := errgroup.WithContext(ctx)
+func observeRunningVictims(ctx context.Context, o *Outage) error {
+	group, ctx := errgroup.WithContext(ctx)
 	for _, v := range o.victims {
-		work.Go(func() error {
-			err := silentFor(ctx, v.Member, o.window)
-			if errors.Is(err, errAnswered) {
-				return keptError{err.Error()}
+		group.Go(func() error {
+			err := checkUnresponsive(ctx, v.Member, o.window)
+			if errors.Is(err, errResponded) {
+				return quorumKeptError{err.Error()}
 			}
 			return err
 		})
 	}
-	return work.Wait()
+	return group.Wait()
 }
 
-func refuses(ctx context.Context, name, clientURL string) error {
+// checkPortClosed returns a quorumKeptError if a TCP connection to clientURL succeeds.
+func checkPortClosed(ctx context.Context, name, clientURL string) error {
 	parsed, err := url.Parse(clientURL)
 	if err != nil {
-		return fmt.Errorf("read address of %s: %w", name, err)
+		return fmt.Errorf("parse client URL of %s: %w", name, err)
 	}
-	dialer := net.Dialer{Timeout: readWithin}
+	dialer := net.Dialer{Timeout: readTimeout}
 	conn, err := dialer.DialContext(ctx, "tcp", parsed.Host)
 	if err != nil {
-		return ctx.Err() // refused or nobody there: what was expected
+		return ctx.Err() // a refused or timed-out connection is the expected result
 	}
-	return errors.Join(keptError{fmt.Sprintf("something still accepts connections at the client port of %s", name)}, conn.Close())
+	return errors.Join(quorumKeptError{fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
 }

@@ -7,22 +7,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Roll kills the victims one after the other.
-func Roll(target Target) Fault { return New(rolling{}, target) }
+// Roll kills the victims one at a time.
+func Roll(target Target) Fault { return New(rollFault{}, target) }
 
-// rollEvery lies between two kills: a cluster that can still elect a leader does so in between.
-const rollEvery = 2 * time.Second
+// rollInterval is the time between two kills. It is long enough for the remaining members to elect a leader if they still have quorum.
+const rollInterval = 2 * time.Second
 
-// rolling kills the victims in turn.
-type rolling struct{ killing }
+type rollFault struct{ killFault }
 
-func (rolling) Traits() Traits {
+func (rollFault) Traits() Traits {
 	return Traits{Name: "roll", Past: "killed one by one", ByHand: "pkill -KILL -x etcd"}
 }
 
-func (r rolling) Hit(ctx context.Context, v Victim) error {
-	if err := await.Pause(ctx, time.Duration(v.Index)*rollEvery); err != nil {
+func (f rollFault) Hit(ctx context.Context, v Victim) error {
+	if err := await.Pause(ctx, time.Duration(v.Index)*rollInterval); err != nil {
 		return err
 	}
-	return r.killing.Hit(ctx, v)
+	return f.killFault.Hit(ctx, v)
 }

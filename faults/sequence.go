@@ -3,54 +3,61 @@ package faults
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// sequence injures the same victims several times: each injury begins when the effect of the one before was seen.
+// sequence applies several faults to the same victims. Each fault starts when the previous one has taken effect.
 type sequence []Injury
 
-// Traits has what the last injury leaves, and what any of them needs or destroys.
+// Traits returns the traits of the last fault, combined with the names, the requirements and the data loss of all faults.
 func (s sequence) Traits() Traits {
-	whole := s[len(s)-1].Traits()
-	var names, past, byHand []string
-	for _, one := range s {
-		traits := one.Traits()
-		names, past, byHand = append(names, traits.Name), append(past, traits.Past), append(byHand, traits.ByHand)
-		whole.Destroys = whole.Destroys || traits.Destroys
-		whole.FaultyDisks = whole.FaultyDisks || traits.FaultyDisks
-		whole.SlowNetwork = whole.SlowNetwork || traits.SlowNetwork
+	combined := s[len(s)-1].Traits()
+	var names, effects, commands []string
+	for _, injury := range s {
+		traits := injury.Traits()
+		names = append(names, traits.Name)
+		effects = append(effects, traits.Past)
+		commands = append(commands, traits.ByHand)
+		combined.Destroys = combined.Destroys || traits.Destroys
+		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
+		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork
 	}
-	whole.Name, whole.Past, whole.ByHand = strings.Join(names, ","), strings.Join(past, ", then "), strings.Join(byHand, "; ")
-	whole.needs = func(a harness.Abilities) error {
-		var reasons []error
-		for _, one := range s {
-			reasons = append(reasons, one.Traits().Unable(a))
+	combined.Name = strings.Join(names, ",")
+	combined.Past = strings.Join(effects, ", then ")
+	combined.ByHand = strings.Join(commands, "; ")
+	combined.checkSupport = func(a harness.Abilities) error {
+		var errs []error
+		for _, injury := range s {
+			errs = append(errs, injury.Traits().Unable(a))
 		}
-		return errors.Join(reasons...)
+		return errors.Join(errs...)
 	}
-	return whole
+	return combined
 }
 
+// Hit starts the first fault. Took applies the rest.
 func (s sequence) Hit(ctx context.Context, v Victim) error { return s[0].Hit(ctx, v) }
 
 func (s sequence) Took(ctx context.Context, v Victim) error {
 	if err := s[0].Took(ctx, v); err != nil {
 		return err
 	}
-	for _, next := range s[1:] {
-		if err := errors.Join(next.Hit(ctx, v), next.Took(ctx, v)); err != nil {
+	for _, injury := range s[1:] {
+		if err := errors.Join(injury.Hit(ctx, v), injury.Took(ctx, v)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
+// Heal undoes the faults in reverse order.
 func (s sequence) Heal(ctx context.Context, v Victim) error {
-	var failures []error
-	for i := len(s) - 1; i >= 0; i-- {
-		failures = append(failures, s[i].Heal(ctx, v))
+	var errs []error
+	for _, injury := range slices.Backward(s) {
+		errs = append(errs, injury.Heal(ctx, v))
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }

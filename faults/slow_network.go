@@ -7,32 +7,39 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// SlowNetwork has what the victims send to other members arrive between 0.05 and 0.5 seconds late, until it is healed. Where the runtime
-// cannot do it, the drill does not open.
-func SlowNetwork(target Target) Fault { return New(slowingNetwork{}, target) }
+// SlowNetwork delays the packets that the victims send to other members by 0.05 to 0.5 seconds, until the fault is healed. If the runtime
+// does not support this, opening the drill fails.
+func SlowNetwork(target Target) Fault { return New(slowNetworkFault{}, target) }
 
-// By how much packets are late. Members elect another leader after one to two seconds without a message, and need an answer to elect any.
+// The range of the packet delay. For comparison, members start an election after one to two seconds without a message from the leader, and
+// an election needs a round trip.
 const (
-	leastLate = 50 * time.Millisecond
-	mostLate  = 500 * time.Millisecond
+	minPacketDelay = 50 * time.Millisecond
+	maxPacketDelay = 500 * time.Millisecond
 )
 
-type slowingNetwork struct{}
+type slowNetworkFault struct{}
 
-func (slowingNetwork) Traits() Traits {
+func (slowNetworkFault) Traits() Traits {
 	return Traits{
-		Name: "slow-network", Past: "left with a slow network", ComesBack: true, Answers: true, Bearable: true, SlowNetwork: true,
-		ByHand: "tc qdisc add dev eth0 root netem delay 275ms 225ms", EndByHand: "pkill -KILL -x etcd; tc qdisc del dev eth0 root",
-		needs: func(a harness.Abilities) error { return a.SlowNetwork },
+		Name:         "slow-network",
+		Past:         "left with a slow network",
+		ComesBack:    true,
+		Answers:      true,
+		Bearable:     true,
+		SlowNetwork:  true,
+		ByHand:       "tc qdisc add dev eth0 root netem delay 275ms 225ms",
+		EndByHand:    "pkill -KILL -x etcd; tc qdisc del dev eth0 root",
+		checkSupport: func(a harness.Abilities) error { return a.SlowNetwork },
 	}
 }
 
-func (slowingNetwork) Hit(ctx context.Context, v Victim) error {
-	return v.Delay(ctx, leastLate, mostLate)
+func (slowNetworkFault) Hit(ctx context.Context, v Victim) error {
+	return v.Delay(ctx, minPacketDelay, maxPacketDelay)
 }
 
-func (slowingNetwork) Took(ctx context.Context, v Victim) error {
-	return awaitCount(ctx, "late packets of "+v.Name(), v.Delayed)
+func (slowNetworkFault) Took(ctx context.Context, v Victim) error {
+	return waitForEffect(ctx, "a delayed packet on "+v.Name(), v.Delayed)
 }
 
-func (slowingNetwork) Heal(ctx context.Context, v Victim) error { return v.Delay(ctx, 0, 0) }
+func (slowNetworkFault) Heal(ctx context.Context, v Victim) error { return v.Delay(ctx, 0, 0) }

@@ -6,17 +6,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Stop ends the victims with SIGTERM, which lets them flush their backends, and keeps their data.
-func Stop(target Target) Fault { return New(stopping{}, target) }
+// Stop sends SIGTERM to the victims, which lets them flush their backends, and keeps their data.
+func Stop(target Target) Fault { return New(stopFault{}, target) }
 
-type stopping struct{}
+type stopFault struct{}
 
-func (stopping) Traits() Traits {
-	return Traits{Name: "stop", Past: "stopped", Flushes: true, ByHand: "pkill -TERM -x etcd"}
+func (stopFault) Traits() Traits {
+	return Traits{
+		Name:    "stop",
+		Past:    "stopped",
+		Flushes: true,
+		ByHand:  "pkill -TERM -x etcd",
+	}
 }
 
-func (stopping) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, harness.Terminate) }
+func (stopFault) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, harness.Terminate) }
 
-func (stopping) Took(ctx context.Context, v Victim) error { return awaitExit(ctx, v) }
+func (stopFault) Took(ctx context.Context, v Victim) error { return waitForExit(ctx, v) }
 
-func (stopping) Heal(ctx context.Context, v Victim) error { return restart(ctx, v) }
+func (stopFault) Heal(ctx context.Context, v Victim) error { return restart(ctx, v) }

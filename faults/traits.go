@@ -2,42 +2,43 @@ package faults
 
 import "github.com/etcd-drill/etcd-drill/harness"
 
-// Traits are what others must know of a fault: who plans with it, prints it or recovers from it. Ask for a trait; never compare
-// the names of faults.
+// Traits describes a fault for the code that plans a drill, reports on it or recovers from it. Check a trait instead of comparing fault
+// names.
 type Traits struct {
-	// Name is the word for the fault on the command line, for example "kill".
+	// Name is the fault's name on the command line, for example "kill".
 	Name string
-	// Past says what the fault did to its victims, for example "killed".
+	// Past describes the effect on the victims in the past tense, for example "killed".
 	Past string
-	// Destroys is set if the victims lose their data: only a restore helps.
+	// Destroys reports whether the victims lose their data, so that the fault cannot be healed without a restore.
 	Destroys bool
-	// Damages is set if the victims keep files that are damaged.
+	// Damages reports whether the victims are left with corrupt files.
 	Damages bool
-	// Flushes is set if the victims write all that they applied to their databases before they end.
+	// Flushes reports whether the victims write all applied entries to their databases before they exit.
 	Flushes bool
-	// ComesBack is set if the victims live on, and are members again as soon as the fault ends.
+	// ComesBack reports whether the victims keep running and rejoin the cluster as soon as the fault is healed.
 	ComesBack bool
-	// Answers is set if the victims go on answering clients.
+	// Answers reports whether the victims keep responding to clients.
 	Answers bool
-	// Bearable is set if a cluster can go on, slower, although all its members are hit.
+	// Bearable reports whether a cluster can keep working, more slowly, even if all of its members are affected.
 	Bearable bool
-	// FaultyDisks is set if the victims need disks that can misbehave.
+	// FaultyDisks reports whether the victims need disks that support fault injection.
 	FaultyDisks bool
-	// SlowNetwork is set if the victims need a network that can be slowed down.
+	// SlowNetwork reports whether the victims need a network that can delay packets.
 	SlowNetwork bool
-	// ByHand is the shell command for the same fault on the host of a member, without the deletion of data.
+	// ByHand is a shell command that causes the same fault on a member's host, except that it does not delete data.
 	ByHand string
-	// EndByHand ends for good a member that comes back; empty for the others.
+	// EndByHand is a shell command that permanently stops a victim that would otherwise rejoin the cluster. It is empty unless ComesBack is
+	// true.
 	EndByHand string
 
-	// needs returns why a runtime with these abilities cannot inject the fault. It is nil if every runtime can.
-	needs func(harness.Abilities) error
+	// checkSupport implements Unable. It is nil if every runtime supports the fault.
+	checkSupport func(harness.Abilities) error
 }
 
-// Unable returns why a runtime with these abilities cannot inject the fault; nil if it can.
+// Unable returns an error that explains why a runtime with the given abilities cannot inject the fault, or nil if it can.
 func (t Traits) Unable(abilities harness.Abilities) error {
-	if t.needs == nil {
+	if t.checkSupport == nil {
 		return nil
 	}
-	return t.needs(abilities)
+	return t.checkSupport(abilities)
 }

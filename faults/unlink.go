@@ -9,32 +9,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Unlink deletes the data directories of the victims under their running processes, which keep the files that they have open
-// and go on serving: nothing shows until one of them ends. It is injected on its own, costs no quorum, and is none of the
-// faults that Parse knows. Where the runtime cannot do it, Inject fails with an error wrapping harness.ErrUnsupported.
-func Unlink(target Target) Fault { return New(unlinking{}, target) }
+// Unlink deletes the victims' data directories while they are running. They keep their open files and continue to serve requests, so the
+// loss goes unnoticed until they exit. This fault is injected on its own, does not cause a loss of quorum, and is not available through
+// Parse. If the runtime does not support this, Inject returns an error that wraps harness.ErrUnsupported.
+func Unlink(target Target) Fault { return New(unlinkFault{}, target) }
 
-type unlinking struct{}
+type unlinkFault struct{}
 
-func (unlinking) Traits() Traits {
+func (unlinkFault) Traits() Traits {
 	return Traits{Name: "unlink", Past: "left without their directories", Destroys: true}
 }
 
-func (unlinking) Hit(ctx context.Context, v Victim) error {
-	disk, able := v.Disk().(harness.Unlinker)
-	if !able {
+func (unlinkFault) Hit(ctx context.Context, v Victim) error {
+	disk, ok := v.Disk().(harness.Unlinker)
+	if !ok {
 		return fmt.Errorf("unlink %s: %w", v.Name(),
-			harness.Unsupported("this runtime cannot delete a data directory while a member runs on it"))
+			harness.Unsupported("this runtime cannot delete a data directory while the member is running"))
 	}
 	return disk.Unlink(ctx)
 }
 
-// servesWithin is how long a member may take to answer after it lost its directory.
-const servesWithin = 10 * time.Second
+// unlinkServeTimeout is how long a member may take to serve a read after its data directory was deleted.
+const unlinkServeTimeout = 10 * time.Second
 
-// Took returns when the database is gone from the directory and the member still serves.
-func (unlinking) Took(ctx context.Context, v Victim) error {
-	if err := erased(ctx, v); err != nil {
+// Took checks that the database file is gone and that the member still serves reads.
+func (unlinkFault) Took(ctx context.Context, v Victim) error {
+	if err := checkDatabaseDeleted(ctx, v); err != nil {
 		return err
 	}
 	probe, err := v.Probe(ctx)
@@ -42,15 +42,15 @@ func (unlinking) Took(ctx context.Context, v Victim) error {
 		return err
 	}
 	defer probe.Close()
-	return await.Until(ctx, await.Condition{Name: v.Name() + " serving without its directory", Timeout: servesWithin},
+	return await.Until(ctx, await.Condition{Name: v.Name() + " to serve a read without its data directory", Timeout: unlinkServeTimeout},
 		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, readWithin)
+			ctx, cancel := context.WithTimeout(ctx, readTimeout)
 			defer cancel()
 			_, err := probe.Read(ctx, harness.Serializable)
 			return err
 		})
 }
 
-func (unlinking) Heal(context.Context, Victim) error {
-	return fmt.Errorf("%w: the data directory was deleted; save a snapshot of the running member and restore", ErrIrreversible)
+func (unlinkFault) Heal(context.Context, Victim) error {
+	return fmt.Errorf("%w because the data directory was deleted; save a snapshot of the running member and restore it", ErrIrreversible)
 }

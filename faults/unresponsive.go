@@ -10,51 +10,54 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// silencing keeps the process alive but stops its answers until it is healed.
-type silencing struct {
-	traits    Traits
-	hit, heal harness.Signal
-	// moves is set if the victim may come back at another address. Another member can have its old one, so nobody asks there whether
-	// the victim must be healed.
-	moves bool
+// unresponsiveFault stops a victim from responding until the fault is healed. The process keeps running.
+type unresponsiveFault struct {
+	traits Traits
+	hit    harness.Signal
+	heal   harness.Signal
+	// addressMayChange indicates that the victim can rejoin with a different address. A different member may then have its old address, so
+	// Heal must not use that address to check whether the victim needs healing.
+	addressMayChange bool
 }
 
-func (s silencing) Traits() Traits { return s.traits }
+func (f unresponsiveFault) Traits() Traits { return f.traits }
 
-func (s silencing) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, s.hit) }
+func (f unresponsiveFault) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, f.hit) }
 
-func (s silencing) Took(ctx context.Context, v Victim) error {
-	return await.Until(ctx, await.Condition{Name: v.Name() + " " + s.traits.Past, Timeout: 10 * time.Second}, func(ctx context.Context) error {
-		return silentFor(ctx, v.Member, 500*time.Millisecond)
+func (f unresponsiveFault) Took(ctx context.Context, v Victim) error {
+	condition := await.Condition{Name: v.Name() + " to be " + f.traits.Past, Timeout: 10 * time.Second}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
+		return checkUnresponsive(ctx, v.Member, 500*time.Millisecond)
 	})
 }
 
-func (s silencing) Heal(ctx context.Context, v Victim) error {
-	if s.moves {
-		return v.Signal(ctx, s.heal)
+func (f unresponsiveFault) Heal(ctx context.Context, v Victim) error {
+	if f.addressMayChange {
+		return v.Signal(ctx, f.heal)
 	}
-	switch err := silentFor(ctx, v.Member, 500*time.Millisecond); {
-	case errors.Is(err, errAnswered): // not hit, or healed already
+	switch err := checkUnresponsive(ctx, v.Member, 500*time.Millisecond); {
+	case errors.Is(err, errResponded): // the fault was never applied or is already healed
 		return nil
 	case err != nil:
 		return err
 	}
-	return v.Signal(ctx, s.heal)
+	return v.Signal(ctx, f.heal)
 }
 
-var errAnswered = errors.New("it still answers")
+var errResponded = errors.New("the member still responds")
 
-// silentFor returns nil if the member leaves a status request unanswered for this long, and errAnswered if it does answer.
-func silentFor(ctx context.Context, m *harness.Member, d time.Duration) error {
+// checkUnresponsive returns nil if a status request to the member does not succeed within timeout. If the member responds, the error wraps
+// errResponded.
+func checkUnresponsive(ctx context.Context, m *harness.Member, timeout time.Duration) error {
 	probe, err := m.Probe(ctx)
 	if err != nil {
 		return err
 	}
 	defer probe.Close()
-	asked, cancel := context.WithTimeout(ctx, d)
+	requestCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	if _, err := probe.Health(asked); err == nil {
-		return fmt.Errorf("%s: %w", m.Name(), errAnswered)
+	if _, err := probe.Health(requestCtx); err == nil {
+		return fmt.Errorf("%s: %w", m.Name(), errResponded)
 	}
 	return ctx.Err()
 }

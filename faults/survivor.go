@@ -1,0 +1,126 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+const (
+	// quickReadTimeout replaces readTimeout while a survivor still reports a leader, so that the loss of the leader is noticed promptly.
+	quickReadTimeout = 50 * time.Millisecond
+	// localReadTimeout is how long a member without a leader may keep failing serializable reads while it responds to status requests. A
+	// slow disk can delay such reads.
+	localReadTimeout = 10 * time.Second
+)
+
+// errLocalRead indicates that a member responds to status requests and has no leader, but does not serve a serializable read.
+var errLocalRead = errors.New("serializable read failed")
+
+// survivorResult describes a survivor's current period without a leader.
+type survivorResult struct {
+	since       time.Time // start of the period
+	failedReads int       // number of linearizable reads that failed during the period
+	violation   string    // see Proof.Wrong
+}
+
+// observeSurvivor waits until the member has been without quorum for the whole window. It returns a quorumKeptError if the member serves a
+// linearizable read.
+func observeSurvivor(ctx context.Context, m *harness.Member, window time.Duration) (survivorResult, error) {
+	probe, err := m.Probe(ctx)
+	if err != nil {
+		return survivorResult{}, err
+	}
+	defer probe.Close()
+	watches := startLeaderlessWatches(ctx, m, probe.Client())
+	defer watches.cancel()
+	o := survivorObserver{
+		member: m.Name(),
+		probe:  probe,
+		window: window,
+		start:  time.Now(),
+	}
+	err = await.Until(ctx, await.Condition{Name: m.Name() + " to lose quorum", Interval: time.Millisecond}, o.poll)
+	if err == nil && o.result.violation == "" {
+		o.result.violation = watches.violation(ctx, probe)
+	}
+	return o.result, err
+}
+
+// survivorObserver holds the state of observeSurvivor between polls.
+type survivorObserver struct {
+	member                 string
+	probe                  *harness.Probe
+	window                 time.Duration
+	start                  time.Time
+	localReadsFailingSince time.Time // zero unless the last poll ended with errLocalRead
+	result                 survivorResult
+}
+
+// poll queries the member once. It returns nil when the loss of quorum is confirmed.
+//
+// A single successful linearizable read proves that the cluster has quorum, because it is sent after the fault took effect. The read is
+// also sent while the member still reports a leader, because a member keeps following a leader that the fault did not affect.
+func (o *survivorObserver) poll(ctx context.Context) error {
+	stateErr := checkLeaderless(ctx, o.probe)
+	if !errors.Is(stateErr, errLocalRead) {
+		o.localReadsFailingSince = time.Time{}
+	} else if o.localReadsFailingSince.IsZero() {
+		o.localReadsFailingSince = time.Now()
+	}
+	if o.result.since.IsZero() {
+		o.result.since = time.Now()
+	}
+
+	timeout := readTimeout
+	if stateErr != nil {
+		timeout = quickReadTimeout
+	}
+	readCtx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if _, err := o.probe.Read(readCtx, harness.Linearizable); err == nil {
+		elapsed := time.Since(o.start).Round(time.Millisecond)
+		return await.Permanent(quorumKeptError{fmt.Sprintf("%s served a linearizable read %s after the fault took effect", o.member, elapsed)})
+	}
+
+	if !o.localReadsFailingSince.IsZero() && time.Since(o.localReadsFailingSince) > localReadTimeout {
+		o.result.since = o.localReadsFailingSince
+		o.result.failedReads++
+		o.result.violation = fmt.Sprintf("%s had no leader and served no serializable read for %s, although it responded to other requests: %v",
+			o.member, localReadTimeout, stateErr)
+		return nil
+	}
+	if stateErr != nil {
+		o.result = survivorResult{} // restart the window
+		return stateErr
+	}
+	o.result.failedReads++
+	if elapsed := time.Since(o.result.since); elapsed < o.window {
+		return fmt.Errorf("no leader for %s so far", elapsed.Round(time.Millisecond))
+	}
+	return checkLeaderless(ctx, o.probe)
+}
+
+// checkLeaderless returns nil if the member reports no leader and serves a serializable read. If only the read fails, the error wraps
+// errLocalRead.
+func checkLeaderless(ctx context.Context, probe *harness.Probe) error {
+	healthCtx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	health, err := probe.Health(healthCtx)
+	if err != nil {
+		return err
+	}
+	if health.Leader != 0 {
+		return fmt.Errorf("the member still follows leader %s", health.Leader)
+	}
+	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
+	defer cancel()
+	if _, err := probe.Read(readCtx, harness.Serializable); err != nil {
+		return fmt.Errorf("%w: %w", errLocalRead, err)
+	}
+	return nil
+}

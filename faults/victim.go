@@ -1,0 +1,71 @@
+package faults
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math/rand/v2"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+const (
+	// exitTimeout is how long a member may take to exit. A pending linearizable read can delay a graceful shutdown by several seconds.
+	exitTimeout = 30 * time.Second
+	// effectTimeout is how long to wait for a disk or network fault to affect an operation. Under load, it takes less than a second.
+	effectTimeout = 30 * time.Second
+)
+
+// Victim is a member that was selected for a fault.
+type Victim struct {
+	*harness.Member
+	// Victims lists all selected members, including this one.
+	Victims []*harness.Member
+	// Spared lists the members that were not selected.
+	Spared []*harness.Member
+	// Index is this member's position in Victims.
+	Index int
+	// Random is this victim's own random number generator, seeded from Scene.Pick.
+	Random *rand.Rand
+	// BeforeErase, if set, is called with the stopped member immediately before its data is destroyed.
+	BeforeErase func(ctx context.Context, m *harness.Member) error
+}
+
+// waitForExit waits until the victim's process has exited.
+func waitForExit(ctx context.Context, v Victim) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, exitTimeout, fmt.Errorf("the process is still running after %s", exitTimeout))
+	defer cancel()
+	_, err := v.Wait(ctx)
+	return err
+}
+
+// restart starts the victim unless it is already running.
+func restart(ctx context.Context, v Victim) error {
+	if _, err := v.Endpoint(ctx); err == nil {
+		return nil
+	}
+	return v.Start(ctx)
+}
+
+// waitForEffect waits until count, which returns the number of operations or packets that a fault has affected, is not zero.
+func waitForEffect(ctx context.Context, name string, count func(context.Context) (int, error)) error {
+	return await.Until(ctx, await.Condition{Name: name, Timeout: effectTimeout}, func(ctx context.Context) error {
+		n, err := count(ctx)
+		if err == nil && n == 0 {
+			return errors.New("the fault has had no effect yet")
+		}
+		return err
+	})
+}
+
+// checkDatabaseDeleted returns an error unless the victim's database file is confirmed to be gone.
+func checkDatabaseDeleted(ctx context.Context, v Victim) error {
+	if err := v.Disk().Fetch(ctx, databasePath, io.Discard); !errors.Is(err, fs.ErrNotExist) {
+		return errors.Join(fmt.Errorf("the database of %s still exists", v.Name()), err)
+	}
+	return nil
+}
