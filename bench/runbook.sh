@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# The recovery page of etcd as a person types it, without this project: what a drill is measured against.
+# Runs etcd's documented disaster recovery procedure without etcd-drill, as a baseline for the duration of a drill.
 #
 # Usage: IMAGE=… LOAD=… [KEYS=10000] [N=3] runbook.sh
-# IMAGE has etcd, etcdctl and etcdutl in its PATH; LOAD is the program built from ./bench/load. Prints one line per step:
-# its name and the seconds that it took.
+# IMAGE is a container image with etcd, etcdctl and etcdutl in its PATH. LOAD is the binary built from ./bench/load.
+# The script prints the name and duration of each step.
 set -euo pipefail
 : "${IMAGE:?}" "${LOAD:?}"
 keys=${KEYS:-10000} n=${N:-3}
@@ -25,12 +25,12 @@ step() {
   last=$now
 }
 
-# members PREFIX DATADIR FLAG… starts the members called PREFIX1 … PREFIXn, each on its folder below the work folder.
+# members PREFIX DATADIR FLAG… starts the containers PREFIX1 … PREFIXn, each with its own subdirectory of $work.
 members() {
   local prefix=$1 data=$2
   shift 2
   for i in $(seq "$n"); do
-    mkdir -p "$work/$prefix$i" # the engine would make it for root
+    mkdir -p "$work/$prefix$i" # otherwise, the container engine creates it as root
     docker run -d --name "$net-$prefix$i" --network "$net" -v "$work/$prefix$i:/data" --user "$(id -u)" --entrypoint etcd "$IMAGE" \
       --name "m$i" --data-dir "$data" \
       --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls "http://$net-$prefix$i:2379" \
@@ -55,7 +55,7 @@ step "load $keys keys"
 
 for i in $(seq 2 "$n"); do docker kill "$net-m$i" >/dev/null; done
 step "kill $((n - 1))"
-lost=$last
+outage_start=$last
 
 docker exec "$net-m1" etcdctl snapshot save /data/snapshot.db >/dev/null 2>&1
 step "snapshot save"
@@ -72,11 +72,11 @@ step "restore $n members"
 
 members r /data --initial-cluster "$(initial_cluster r)" --initial-cluster-token second
 step "restored cluster up"
-back=$last
+recovered=$last
 
 docker exec "$net-r1" etcdctl get /k/ --prefix --count-only -w fields | grep -q "\"Count\" : $keys$"
 step "count keys"
-last=$lost
-step RECOVERY "$back"
+last=$outage_start
+step RECOVERY "$recovered"
 last=$begin
 step TOTAL

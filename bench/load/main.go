@@ -1,4 +1,4 @@
-// Command load is the load of bench/runbook.sh: one put per key, random values, 64 writers at once.
+// Command load generates the workload for bench/runbook.sh. It writes each key once, with a random value, using 64 concurrent writers.
 //
 // Usage: load -endpoint URL [-keys 10000] [-value-size 256]
 package main
@@ -20,7 +20,7 @@ const writers = 64
 func main() {
 	endpoint := flag.String("endpoint", "", "client URL of a member")
 	keys := flag.Int("keys", 10000, "number of keys")
-	size := flag.Int("value-size", 256, "bytes of a value")
+	size := flag.Int("value-size", 256, "value size in bytes")
 	flag.Parse()
 	if err := run(context.Background(), *endpoint, *keys, *size); err != nil {
 		fmt.Fprintln(os.Stderr, "load:", err)
@@ -33,16 +33,16 @@ func run(ctx context.Context, endpoint string, keys, size int) error {
 	if err != nil {
 		return fmt.Errorf("dial: %w", err)
 	}
-	defer client.Close() //nolint:errcheck // every put was acknowledged by then
-	work, ctx := errgroup.WithContext(ctx)
-	work.SetLimit(writers)
+	defer client.Close() //nolint:errcheck // all requests have completed by then
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(writers)
 	for i := range keys {
-		work.Go(func() error {
+		group.Go(func() error {
 			value := make([]byte, size)
-			rand.Read(value) // never fails: crypto/rand ends the program instead
+			rand.Read(value) // never returns an error
 			_, err := client.Put(ctx, fmt.Sprintf("/k/%09d", i), string(value))
 			return err
 		})
 	}
-	return work.Wait()
+	return group.Wait()
 }

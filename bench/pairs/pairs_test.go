@@ -1,4 +1,5 @@
-// Package pairs_test times a drill beside the recovery page typed by hand, ../runbook.sh. make bench-drill builds what it needs.
+// Package pairs_test compares the duration of a drill with that of the manual procedure in ../runbook.sh. Run it with "make bench-drill",
+// which builds the required binaries.
 package pairs_test
 
 import (
@@ -16,69 +17,75 @@ import (
 )
 
 const (
-	image = "etcd-drill" // that both run
-	keys  = "10000"      // of 256 bytes
+	image = "etcd-drill" // used by both the drill and the script
+	keys  = "10000"      // number of keys, with 256-byte values
 )
 
-// seconds are the two figures that are compared.
-type seconds struct{ recovery, total float64 }
+// timings are the durations that are compared, in seconds.
+type timings struct {
+	recovery float64
+	total    float64
+}
 
-// BenchmarkDrillBesideHand reports ratios: 0.5 means that a drill takes half of the time of the script. "recovery" runs from the start of
-// the snapshot's saving to the first acknowledged write on the restored cluster, and "total" from the start of the program to the verdict.
+// BenchmarkDrillBesideHand reports ratios: 0.5 means that a drill takes half as long as the script. "recovery" is the time from the start
+// of the snapshot to the first acknowledged write on the restored cluster. "total" is the time from the start of the command to the
+// verdict.
 func BenchmarkDrillBesideHand(b *testing.B) {
-	timeDrill(b) // warms the engine up
-	var drill, hand seconds
-	turns := []func(){func() { drill.add(timeDrill(b)) }, func() { hand.add(timeHand(b)) }}
+	timeDrill(b) // warms up the container engine
+	var drill, manual timings
+	runs := []func(){func() { drill.add(timeDrill(b)) }, func() { manual.add(timeScript(b)) }}
 	for b.Loop() {
-		for _, turn := range turns {
-			turn()
+		for _, run := range runs {
+			run()
 		}
-		slices.Reverse(turns) // a drift of the machine's speed falls on both
+		slices.Reverse(runs) // so that changes in the machine's speed affect both equally
 	}
-	b.ReportMetric(drill.recovery/hand.recovery, "recovery-of-hand")
-	b.ReportMetric(drill.total/hand.total, "total-of-hand")
+	b.ReportMetric(drill.recovery/manual.recovery, "recovery-of-hand")
+	b.ReportMetric(drill.total/manual.total, "total-of-hand")
 }
 
-func (s *seconds) add(more seconds) {
-	s.recovery += more.recovery
-	s.total += more.total
+func (s *timings) add(other timings) {
+	s.recovery += other.recovery
+	s.total += other.total
 }
 
-// timeDrill leaves out what a person at the keyboard does not do: watching the outage and the fence, and cleaning up.
-func timeDrill(b *testing.B) seconds {
-	begin := time.Now()
-	printed := output(b, exec.Command("../../build/etcd-drill", "rehearse", "--recovery", "snapshot", "--keys", keys, "--keep", "none",
+// timeDrill runs one drill. It excludes the steps that the manual procedure does not have: observing the outage, the fencing check, and
+// cleanup.
+func timeDrill(b *testing.B) timings {
+	start := time.Now()
+	stdout := output(b, exec.Command("../../build/etcd-drill", "rehearse", "--recovery", "snapshot", "--keys", keys, "--keep", "none",
 		"--out", filepath.Join(b.TempDir(), "drill"), "--etcd", image, "-w", "json"))
 	var summary report.Summary
-	if err := json.Unmarshal(printed, &summary); err != nil {
+	if err := json.Unmarshal(stdout, &summary); err != nil {
 		b.Fatal(err)
 	}
-	one := summary.Drills[0] // it has passed, as the exit code says
-	fetch := one.RTO.Parts[slices.IndexFunc(one.RTO.Parts, func(p report.Part) bool { return p.Name == report.PartFetch })]
-	proof := one.Phases[slices.IndexFunc(one.Phases, func(p report.Phase) bool { return p.Name == report.PhaseProof })]
-	return seconds{
-		recovery: (one.RTO.Total - fetch.After).Seconds(),
-		total:    (proof.StartedAt.Add(proof.Duration).Sub(begin) - one.Outage.Observed - one.Fence.Observed).Seconds(),
+	result := summary.Drills[0] // exit code 0 means that the drill passed
+	fetch := result.RTO.Parts[slices.IndexFunc(result.RTO.Parts, func(p report.Part) bool { return p.Name == report.PartFetch })]
+	proof := result.Phases[slices.IndexFunc(result.Phases, func(p report.Phase) bool { return p.Name == report.PhaseProof })]
+	return timings{
+		recovery: (result.RTO.Total - fetch.After).Seconds(),
+		total:    (proof.StartedAt.Add(proof.Duration).Sub(start) - result.Outage.Observed - result.Fence.Observed).Seconds(),
 	}
 }
 
-func timeHand(b *testing.B) (took seconds) {
+func timeScript(b *testing.B) (measured timings) {
 	script := exec.Command("../runbook.sh")
 	script.Env = append(os.Environ(), "IMAGE="+image, "LOAD=../../build/load", "KEYS="+keys)
-	printed := string(output(b, script))
-	_, sums, _ := strings.Cut(printed, "RECOVERY")
-	if _, err := fmt.Sscanf(sums, "%f s\nTOTAL %f s", &took.recovery, &took.total); err != nil {
-		b.Fatalf("the script did not print its times: %v\n%s", err, printed)
+	stdout := string(output(b, script))
+	_, totals, _ := strings.Cut(stdout, "RECOVERY")
+	if _, err := fmt.Sscanf(totals, "%f s\nTOTAL %f s", &measured.recovery, &measured.total); err != nil {
+		b.Fatalf("the script did not print its times: %v\n%s", err, stdout)
 	}
-	return took
+	return measured
 }
 
+// output runs cmd and returns its standard output. It fails the benchmark if the command fails.
 func output(b *testing.B, cmd *exec.Cmd) []byte {
-	var said strings.Builder
-	cmd.Stderr = &said
-	printed, err := cmd.Output()
+	var stderr strings.Builder
+	cmd.Stderr = &stderr
+	stdout, err := cmd.Output()
 	if err != nil {
-		b.Fatalf("run %s: %v\n%s%s", cmd.Path, err, printed, &said)
+		b.Fatalf("run %s: %v\n%s%s", cmd.Path, err, stdout, &stderr)
 	}
-	return printed
+	return stdout
 }
