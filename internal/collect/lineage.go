@@ -61,7 +61,8 @@ func (l Lineage) Continues(ctx context.Context, m *harness.Member) error {
 	current, err := lineageAt(ctx, m, l.Revision)
 	switch {
 	case current.Cluster != 0 && current.Cluster != l.Cluster:
-		return fmt.Errorf("compare lineages: %s belongs to cluster %s, but %s belonged to cluster %s", m.Name(), current.Cluster, l.Member, l.Cluster)
+		return fmt.Errorf("compare lineages: %s belongs to cluster %s, but %s belonged to cluster %s",
+			m.Name(), current.Cluster, l.Member, l.Cluster)
 	case err != nil:
 		return err
 	case current.Revision < l.Revision:

@@ -53,7 +53,9 @@ func TestReadState(t *testing.T) {
 	check(t, err)
 	defer func() { _ = root.Close() }()
 	must(pb.NewMaintenanceClient(root.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
-		Action: pb.AlarmRequest_ACTIVATE, MemberID: 77, Alarm: pb.AlarmType_NOSPACE,
+		Action:   pb.AlarmRequest_ACTIVATE,
+		MemberID: 77,
+		Alarm:    pb.AlarmType_NOSPACE,
 	}))
 	var leases []ledger.Lease
 	state, err := ReadState(ctx, root, func(l ledger.Lease) error {
@@ -70,8 +72,9 @@ func TestReadState(t *testing.T) {
 	}
 	wantState := ledger.State{
 		Auth: ledger.Auth{
-			Enabled: true, Revision: state.Auth.Revision,
-			Users: []ledger.User{{Name: "anna"}, {Name: "root", Roles: []string{"root"}}},
+			Enabled:  true,
+			Revision: state.Auth.Revision,
+			Users:    []ledger.User{{Name: "anna"}, {Name: "root", Roles: []string{"root"}}},
 			Roles: []ledger.Role{
 				{Name: "reader", Permissions: []ledger.Permission{{Type: "READWRITE", Key: "a"}, {Type: "READ", Key: "x", End: "y"}}},
 				{Name: "root"},
@@ -79,7 +82,8 @@ func TestReadState(t *testing.T) {
 		},
 		Alarms:         []ledger.Alarm{{Member: 77, Type: "NOSPACE"}},
 		Members:        []ledger.MemberSeat{{ID: state.Members[0].ID, Name: "default", PeerURLs: []string{"http://127.0.0.1:1"}}},
-		StorageVersion: "3.7.0", Leases: 40,
+		StorageVersion: "3.7.0",
+		Leases:         40,
 	}
 	if !reflect.DeepEqual(state, wantState) || state.Members[0].ID == 0 || state.Auth.Revision < 2 {
 		t.Errorf("got  %+v\nwant %+v", state, wantState)

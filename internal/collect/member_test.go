@@ -104,7 +104,12 @@ func TestReadBackDuringWrites(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	l, err := load.Start(ctx, load.Options{
-		Targets: []load.Target{m}, Ledger: ledger.NewWriter(io.Discard), Keys: 2500, ValueBytes: 4096, Workers: 16, DigestKey: digestKey(),
+		Targets:    []load.Target{m},
+		Ledger:     ledger.NewWriter(io.Discard),
+		Keys:       2500,
+		ValueBytes: 4096,
+		Workers:    16,
+		DigestKey:  digestKey(),
 	})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
@@ -165,7 +170,10 @@ func TestReadBackErrors(t *testing.T) {
 	}
 	for revision, later := range map[int64]string{99: "later", 8: "later", 6: "never written"} { // "later" was written at revision 8
 		behind, err := ReadBack(ctx, client, ReadSpec{
-			Revision: revision, Compacted: 4, MarkerKey: later, History: func(ledger.Record) error { return nil },
+			Revision:  revision,
+			Compacted: 4,
+			MarkerKey: later,
+			History:   func(ledger.Record) error { return nil },
 		})
 		if !errors.Is(err, ErrBehind) || behind.Revision != 8 || behind.MemberID == 0 {
 			t.Errorf("revision %d, marker %q: got %+v, %v, want ErrBehind at revision 8", revision, later, behind, err)
@@ -173,9 +181,11 @@ func TestReadBackErrors(t *testing.T) {
 	}
 	stop := errors.New("disk full")
 	_, err = ReadBack(ctx, client, ReadSpec{
-		Revision: 6, Compacted: 4, MarkerKey: "later",
-		History:  func(ledger.Record) error { return stop },
-		Keyspace: func(ledger.KeyValue) error { return nil },
+		Revision:  6,
+		Compacted: 4,
+		MarkerKey: "later",
+		History:   func(ledger.Record) error { return stop },
+		Keyspace:  func(ledger.KeyValue) error { return nil },
 	})
 	if !errors.Is(err, stop) {
 		t.Errorf("failing callback: got %v, want %v", err, stop)

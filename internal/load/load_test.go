@@ -27,8 +27,13 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	m := loadtest.StartMember(t)
 	b := newMemLedger()
 	l, err := Start(ctx, Options{
-		Targets: []Target{m}, Ledger: b, Keys: 3000, Seed: 7, DigestKey: digestKey(),
-		CallTimeout: time.Hour, DrainGrace: time.Hour, // so that a slow machine causes no unknown outcomes
+		Targets:     []Target{m},
+		Ledger:      b,
+		Keys:        3000,
+		Seed:        7,
+		DigestKey:   digestKey(),
+		CallTimeout: time.Hour,
+		DrainGrace:  time.Hour, // so that a slow machine causes no unknown outcomes
 	})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
@@ -126,8 +131,10 @@ func TestFailedCompareCreatesNoRevision(t *testing.T) {
 	client := m.Dial(t)
 	before := m.Revision(t)
 	o := operation{
-		seq: 1, kind: ledger.OpTxn, guards: []guard{alwaysFalse("/w00/k000001")},
-		edits: []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
+		seq:    1,
+		kind:   ledger.OpTxn,
+		guards: []guard{alwaysFalse("/w00/k000001")},
+		edits:  []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
 	}
 	l := &Load{options: Options{CallTimeout: time.Hour}, recorder: NewRecorder(digestKey(), nil)}
 	entry := (&worker{load: l, digest: ledger.Digester(digestKey())}).write(ctx, client, o)
@@ -245,14 +252,6 @@ func TestUnreachableClusterProducesNoEntries(t *testing.T) {
 	}
 }
 
-// unreachableTarget is a member whose address cannot be looked up.
-type unreachableTarget struct{}
-
-func (*unreachableTarget) Name() string { return "m2" }
-func (*unreachableTarget) Endpoint(context.Context) (harness.Endpoint, error) {
-	return harness.Endpoint{}, errors.New("no address")
-}
-
 func TestLedgerErrorStopsWorkload(t *testing.T) {
 	ctx := t.Context()
 	full := errors.New("no space left")
@@ -299,18 +298,6 @@ func TestLedgerIsFlushedWithoutStop(t *testing.T) {
 	check(t, err)
 }
 
-type failingLedger struct {
-	err   error
-	ended bool
-}
-
-func (b *failingLedger) Append(ledger.Entry) error { return b.err }
-func (b *failingLedger) Flush() error              { return nil }
-func (b *failingLedger) End() error {
-	b.ended = true
-	return nil
-}
-
 func TestPutsProfileWritesSingleKeys(t *testing.T) {
 	b := newMemLedger()
 	l, err := Start(t.Context(), Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Profile: Puts, Keys: 500, Workers: 8})
@@ -342,21 +329,6 @@ func TestStartRejectsInvalidOptions(t *testing.T) {
 	}
 }
 
-func count(entries []ledger.Entry) Tally {
-	var t Tally
-	for _, e := range entries {
-		switch e.Outcome {
-		case ledger.Acknowledged:
-			t.Acknowledged++
-		case ledger.Refused:
-			t.Refused++
-		case ledger.Unknown:
-			t.Unknown++
-		}
-	}
-	return t
-}
-
 func TestEntriesRecordRespondingMember(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
@@ -381,7 +353,12 @@ func TestWriteToDifferentClusterIsUnknown(t *testing.T) {
 	m := loadtest.StartMember(t)
 	b := newMemLedger()
 	l, err := Start(ctx, Options{
-		Targets: []Target{m}, Access: harness.Access{Cluster: 1}, Ledger: b, Workers: 2, Seed: 7, DigestKey: digestKey(),
+		Targets:   []Target{m},
+		Access:    harness.Access{Cluster: 1},
+		Ledger:    b,
+		Workers:   2,
+		Seed:      7,
+		DigestKey: digestKey(),
 	})
 	check(t, err)
 	check(t, await.Until(ctx, await.Condition{Name: "writes"}, func(context.Context) error {

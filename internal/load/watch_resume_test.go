@@ -34,7 +34,12 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "recorder-") }
 	recorder := NewRecorder(digestKey(), scratch)
 	l, err := Start(t.Context(), Options{
-		Targets: []Target{m}, Ledger: b, Seed: 7, DigestKey: digestKey(), Recorder: recorder, LeaseTTL: time.Hour,
+		Targets:   []Target{m},
+		Ledger:    b,
+		Seed:      7,
+		DigestKey: digestKey(),
+		Recorder:  recorder,
+		LeaseTTL:  time.Hour,
 	})
 	check(t, err)
 	var started atomic.Int64

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
@@ -139,4 +140,40 @@ func sameChanges(records []ledger.Record, changes []ledger.Change) error {
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// unreachableTarget is a member whose address cannot be looked up.
+type unreachableTarget struct{}
+
+func (*unreachableTarget) Name() string { return "m2" }
+func (*unreachableTarget) Endpoint(context.Context) (harness.Endpoint, error) {
+	return harness.Endpoint{}, errors.New("no address")
+}
+
+// failingLedger is a Ledger whose Append always fails.
+type failingLedger struct {
+	err   error
+	ended bool
+}
+
+func (b *failingLedger) Append(ledger.Entry) error { return b.err }
+func (b *failingLedger) Flush() error              { return nil }
+func (b *failingLedger) End() error {
+	b.ended = true
+	return nil
+}
+
+func count(entries []ledger.Entry) Tally {
+	var t Tally
+	for _, e := range entries {
+		switch e.Outcome {
+		case ledger.Acknowledged:
+			t.Acknowledged++
+		case ledger.Refused:
+			t.Refused++
+		case ledger.Unknown:
+			t.Unknown++
+		}
+	}
+	return t
 }
