@@ -26,17 +26,17 @@ func (r Report) backupAge() (age time.Duration, unknown string) {
 	case len(r.Phases) == 0:
 		return 0, "the backup was not read"
 	case b.Canary != "" && source != ageFromCanary:
-		return 0, fmt.Sprintf("the key %q does not show the time", b.Canary)
+		return 0, fmt.Sprintf("the key %q does not contain a timestamp", b.Canary)
 	case b.Canary == "" && b.Taken != nil:
 		return 0, "the snapshot was saved for this test"
 	case b.Canary == "" && b.Mistimed != "":
 		return 0, b.Mistimed
 	case source == "":
-		return 0, "nothing in the backup tells its age"
+		return 0, "the backup has no timestamp"
 	}
 	age = r.Phases[0].StartedAt.Round(0).Sub(since.Round(0)) // Round(0) removes the monotonic clock
 	if age < -maxFuture {
-		return 0, "its time is in the future"
+		return 0, "the backup's timestamp is in the future"
 	}
 	return max(age, 0), ""
 }
@@ -68,7 +68,7 @@ func (b *Backup) AgeEvidence() string {
 	_, source := b.ageBasis()
 	switch {
 	case source == ageFromCanary:
-		return fmt.Sprintf("the time under the key %q", b.Canary)
+		return fmt.Sprintf("the timestamp in the key %q", b.Canary)
 	case b.Taken != nil:
 		return ""
 	case source == ageFromHeartbeat:
@@ -85,21 +85,21 @@ func (b *Backup) AgeEvidence() string {
 	return source
 }
 
-// losesSinceBackup answers "How much is lost?" for a backup without a record of the writes. The answer is its age, if known.
-func (r Report) losesSinceBackup() (short, text string) {
+// lossSinceBackup answers "How much is lost?" for a backup without a record of the writes. The answer is its age, if known.
+func (r Report) lossSinceBackup() (short, text string) {
 	age, unknown := r.backupAge()
 	if unknown != "" {
-		return "UNKNOWN", "whatever was written after the backup; " + unknown
+		return "UNKNOWN", "all writes made after the backup; " + unknown
 	}
 	since, source := r.Backup.ageBasis()
 	if source == ageFromCanary || source == ageFromHeartbeat {
-		return days(age), "since " + r.Backup.AgeEvidence() + " in the backup, " + stamp(since)
+		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup, " + formatTime(since)
 	}
-	text = "since the backup was saved, " + stamp(since) + ", based on " + r.Backup.AgeEvidence()
+	text = "since the backup was saved, " + formatTime(since) + ", based on " + r.Backup.AgeEvidence()
 	if source == ageFromModified {
-		text += ", which a copy can change"
+		text += ", which copying can change"
 	}
-	return days(age), text
+	return formatAge(age), text
 }
 
 // ageLines states the backup's age and its source, for answers that are about something else. It returns nil if the age is unknown.
@@ -111,13 +111,5 @@ func (r Report) ageLines() []string {
 	if unknown != "" {
 		return nil
 	}
-	return []string{"the backup is " + days(age) + " old, based on " + r.Backup.AgeEvidence()}
-}
-
-// days formats an age.
-func days(age time.Duration) string {
-	if age < 48*time.Hour {
-		return age.Round(time.Second).String()
-	}
-	return count(int64(age/(24*time.Hour)), "day")
+	return []string{"the backup is " + formatAge(age) + " old, based on " + r.Backup.AgeEvidence()}
 }

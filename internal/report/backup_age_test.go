@@ -12,7 +12,7 @@ func TestResultStatesTheAgeSource(t *testing.T) {
 		ageFromHeartbeat: "heartbeat", ageFromName: "its name", ageFromArchive: "archive entry", ageFromModified: "modification time",
 	} {
 		for _, against := range []*Difference{nil, {}} {
-			r := ownSample()
+			r := backupSample()
 			r.Phases = []Phase{{Name: PhaseTake, StartedAt: begin(), Duration: time.Second}}
 			r.Backup.Modified = begin()
 			r.Backup.AgeSince = begin().Add(-12 * time.Hour)
@@ -35,7 +35,7 @@ func TestResultStatesTheAgeSource(t *testing.T) {
 
 // Earlier releases preferred the modification time to a name that was less than 14 hours older.
 func TestStoredRunKeepsItsAge(t *testing.T) {
-	r := ownSample()
+	r := backupSample()
 	r.Phases = []Phase{{Name: PhaseTake, StartedAt: begin(), Duration: time.Second}}
 	r.Backup.Named = begin().Add(-12 * time.Hour)
 	r.Backup.Modified = begin().Add(-time.Minute)

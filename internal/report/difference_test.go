@@ -6,14 +6,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-func TestWhatARestoreWouldLoseIsNamedByResourceIfItIsMuch(t *testing.T) {
+func TestDifferenceAnswer(t *testing.T) {
 	keys := []ledger.Key{"/a", "/b", "/c", "/d", "/e"}
 	for name, c := range map[string]struct {
 		difference Difference
 		short      string
 		text       string
 	}{
-		"nothing": {Difference{}, "nothing", "the running cluster has changed no key since the backup"},
+		"nothing": {Difference{}, "none", "no keys have changed in the running cluster since the backup"},
 		"one key": {
 			Difference{Changes: Changes{Deleted: 1}, Revisions: 1, Keys: keys[:1]}, "1 key",
 			`0 new, 0 changed, 1 missing in the running cluster since the backup (1 revision): "/a"`,
@@ -29,9 +29,9 @@ func TestWhatARestoreWouldLoseIsNamedByResourceIfItIsMuch(t *testing.T) {
 			`2 new, 20 changed, 0 missing in the running cluster since the backup (400 revisions): leases.coordination.k8s.io 19, pods 2, others 1`,
 		},
 	} {
-		r := ownSample()
+		r := backupSample()
 		r.Backup.Against = &c.difference
-		if a := r.loses(); a.Short != c.short || a.Text != c.text {
+		if a := r.lossAnswer(); a.Short != c.short || a.Text != c.text {
 			t.Errorf("%s: %s, %s", name, a.Short, a.Text)
 		}
 	}

@@ -11,35 +11,39 @@ import (
 )
 
 // Skipped is a disaster that was not tested, with the reason.
-type Skipped struct{ Disaster, Why string }
+type Skipped struct {
+	Disaster string
+	Why      string
+}
 
-// WriteDisasters writes a table with the result of each disaster: passed, or the mistake in a few words.
+// WriteDisasters writes a table with the result of each disaster and a short reason for each one that did not pass.
 func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 	rows := [][]string{{"DISASTER", "RESULT", "LOST", "RECOVERED IN", ""}}
 	for _, r := range s.Drills {
-		lost, took := "", ""
+		var lost, duration string
 		if r.Result() == Passed {
-			lost, took = r.loses().Short, r.takes().Short
+			lost = r.lossAnswer().Short
+			duration = r.timeAnswer().Short
 		}
 		note := r.Mistake()
-		if note == "" && r.unusedBackup() != "" {
+		if note == "" && r.unusedBackupNotice() != "" {
 			note = "backup not used"
 		}
-		rows = append(rows, []string{r.Spec.Disaster, r.Result().word(), lost, took, printable(note)})
+		rows = append(rows, []string{r.Spec.Disaster, r.Result().label(), lost, duration, printable(note)})
 	}
-	for _, one := range skipped {
-		rows = append(rows, []string{one.Disaster, "not tested", "", "", printable(one.Why)})
+	for _, disaster := range skipped {
+		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Why)})
 	}
 	lines := Aligned(rows)
 	for _, r := range s.Drills {
 		if r.Result() != Passed {
-			lines = append(lines, fmt.Sprintf("Report of %s: %s/report.html", r.Spec.Disaster, r.Folder))
+			lines = append(lines, fmt.Sprintf("Report for %s: %s/report.html", r.Spec.Disaster, r.Folder))
 		}
 	}
 	return WriteLines(w, lines)
 }
 
-// Mistake names in a few words why the drill did not pass; empty if it did.
+// Mistake returns a short reason why the drill did not pass, or "" if it passed.
 func (r Report) Mistake() string {
 	switch {
 	case r.Result() == Passed:
@@ -47,37 +51,38 @@ func (r Report) Mistake() string {
 	case r.Failure != "" || r.outcome() != verify.Damaged:
 		return r.reason()
 	}
-	find := func(kind verify.Kind) int {
+	indexOf := func(kind verify.Kind) int {
 		return slices.IndexFunc(r.Verdict.Findings, func(f verify.Finding) bool { return f.Kind == kind })
 	}
-	if r.Spec.Disaster == "damaged-backup" && find(verify.Changed) >= 0 {
-		return "damaged backup accepted"
+	if r.Spec.Disaster == "damaged-backup" && indexOf(verify.Changed) >= 0 {
+		return "corrupt backup accepted"
 	}
-	for _, known := range []struct {
+	for _, mistake := range []struct {
 		kind verify.Kind
-		name string // the text of the finding if empty
+		name string // if empty, the finding's text is used
 	}{
 		{verify.BadBackup, ""},
 		{verify.Split, ""},
 		{verify.NotRestored, "nothing restored"},
-		{verify.Foreign, "backup of another cluster"},
+		{verify.Foreign, "backup from a different cluster"},
 		{verify.Twice, ""},
 		{verify.StaleID, "same cluster ID as before"},
 		{verify.Outdated, "writes before the backup are missing"},
 		{verify.BadRunbook, ""},
-		{verify.Dead, ""}, // last, because it can follow from each of the others
+		{verify.Dead, ""}, // last, because it can follow from any of the others
 	} {
-		if at := find(known.kind); at >= 0 {
-			return cmp.Or(known.name, firstClause(r.Verdict.Findings[at].Text))
+		if i := indexOf(mistake.kind); i >= 0 {
+			return cmp.Or(mistake.name, firstClause(r.Verdict.Findings[i].Text))
 		}
 	}
 	first := r.Verdict.Findings[0]
 	return fmt.Sprintf("%s: %s", first.Kind, first.Text)
 }
 
-// firstClause returns the text up to its first reason.
+// firstClause returns the text before the first colon, comma or sentence break.
 func firstClause(text string) string {
-	text, _, _ = strings.Cut(text, ": ")
-	text, _, _ = strings.Cut(text, ", ")
+	for _, separator := range []string{": ", ", ", ". "} {
+		text, _, _ = strings.Cut(text, separator)
+	}
 	return text
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestEachDisasterHasALineWithTheMistake(t *testing.T) {
+func TestDisasterTable(t *testing.T) {
 	failed := func(disaster string, run *verify.ExternalRecovery, findings ...verify.Finding) Report {
 		for i := range findings {
 			findings[i].Outcome = verify.Damaged
@@ -37,12 +37,12 @@ func TestEachDisasterHasALineWithTheMistake(t *testing.T) {
 	for _, want := range []string{
 		"quorum-killed PASSED 7 writes", "backup not used all-killed",
 		"all-killed FAILED another cluster ID than the other members", "all-wiped FAILED same cluster ID as before",
-		"one-member FAILED 2 writes applied twice", "damaged-backup FAILED damaged backup accepted",
+		"one-member FAILED 2 writes applied twice", "damaged-backup FAILED corrupt backup accepted",
 		"cut-backup FAILED restore.sh ended with code 4", "all-stopped NO VERDICT no space left", "power-lost not tested needs root",
-		"Report of all-killed: run/all-killed/report.html",
+		"Report for all-killed: run/all-killed/report.html",
 	} {
 		if got := strings.Join(strings.Fields(text.String()), " "); !strings.Contains(got, want) {
-			t.Errorf("%q is not in\n%s", want, text.String())
+			t.Errorf("want %q in:\n%s", want, text.String())
 		}
 	}
 }

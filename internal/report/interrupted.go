@@ -2,24 +2,26 @@ package report
 
 import "github.com/etcd-drill/etcd-drill/internal/verify"
 
-// Interrupted describes a recovery that was broken off at every operation that changes a file.
+// Interrupted summarizes a test that interrupts a recovery at every file operation and then starts etcd on the partial result.
 type Interrupted struct {
-	Leftovers int `json:"leftovers"` // on which members were started
-	Traps     int `json:"traps"`     // how many of them let etcd start without all data
+	Leftovers int `json:"leftovers"` // number of partial states on which members were started
+	Traps     int `json:"traps"`     // number of those states in which etcd started with missing data
 }
 
-// ifInterrupted is the only answer about such a drill.
-func (r Report) ifInterrupted() answer {
+// interruptionAnswer answers "If interrupted?", the only question in the result of an interruption test.
+func (r Report) interruptionAnswer() answer {
 	a := answer{Question: "If interrupted?", Short: "UNKNOWN", Class: Unproved}
 	switch r.outcome() {
 	case verify.Intact:
-		a.Short, a.Class = "SAFE", Passed
+		a.Short = "SAFE"
+		a.Class = Passed
 	case verify.Damaged:
-		a.Short, a.Class = "TRAPS", Failed
+		a.Short = "UNSAFE"
+		a.Class = Failed
 	default:
 		a.Text = r.reason()
 		return a
 	}
-	a.Text = r.Verdict.Claims[0].Text // the only one
+	a.Text = r.Verdict.Claims[0].Text // an interruption test has exactly one claim
 	return a
 }

@@ -24,48 +24,56 @@ func WriteJSON(w io.Writer, value any) error {
 
 // MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.
 func (r Report) MarshalJSON() ([]byte, error) {
-	type fields Report // without this method
-	r.Phases, r.Skipped, r.Assumed = list(r.Phases), list(r.Skipped), list(r.Assumed)
-	r.RTO.Parts = list(r.RTO.Parts)
-	r.Verdict, r.Outage = WithArrays(r.Verdict), outageWithArrays(r.Outage)
+	type fields Report // drops the MarshalJSON method to avoid infinite recursion
+	r.Phases = nonNil(r.Phases)
+	r.Skipped = nonNil(r.Skipped)
+	r.Assumed = nonNil(r.Assumed)
+	r.RTO.Parts = nonNil(r.RTO.Parts)
+	r.Verdict = WithArrays(r.Verdict)
+	r.Outage = outageWithArrays(r.Outage)
 	if r.Plan != nil {
 		plan := *r.Plan
-		plan.Commands = list(plan.Commands)
+		plan.Commands = nonNil(plan.Commands)
 		r.Plan = &plan
 	}
 	if r.Fence != nil {
 		fence := *r.Fence
-		fence.Answers = list(fence.Answers)
+		fence.Answers = nonNil(fence.Answers)
 		r.Fence = &fence
 	}
 	if r.Backup != nil && r.Backup.Kubernetes != nil {
-		backup, kubernetes := *r.Backup, *r.Backup.Kubernetes
-		kubernetes.Resources = list(kubernetes.Resources)
-		backup.Kubernetes, r.Backup = &kubernetes, &backup
+		backup := *r.Backup
+		kubernetes := *r.Backup.Kubernetes
+		kubernetes.Resources = nonNil(kubernetes.Resources)
+		backup.Kubernetes = &kubernetes
+		r.Backup = &backup
 	}
 	return marshal(fields(r))
 }
 
-// MarshalJSON implements json.Marshaler, as that of Report does.
+// MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.
 func (s Summary) MarshalJSON() ([]byte, error) {
 	type fields Summary
-	s.Left.Names, s.Drills = list(s.Left.Names), list(s.Drills)
+	s.Left.Names = nonNil(s.Left.Names)
+	s.Drills = nonNil(s.Drills)
 	return marshal(fields(s))
 }
 
-// MarshalJSON implements json.Marshaler, as that of Report does.
+// MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.
 func (c Comparison) MarshalJSON() ([]byte, error) {
 	type fields Comparison
-	c.Outage, c.Ways = outageWithArrays(c.Outage), slices.Clone(list(c.Ways))
+	c.Outage = outageWithArrays(c.Outage)
+	c.Ways = slices.Clone(nonNil(c.Ways))
 	for i := range c.Ways {
 		c.Ways[i].Verdict = WithArrays(c.Ways[i].Verdict)
 	}
 	return marshal(fields(c))
 }
 
-// WithArrays returns the verdict with empty arrays instead of null, for a JSON file with only the verdict.
+// WithArrays returns the verdict with nil slices replaced by empty ones, so that they are encoded as JSON arrays instead of null.
 func WithArrays(v verify.Verdict) verify.Verdict {
-	v.Findings, v.Claims = list(v.Findings), list(v.Claims)
+	v.Findings = nonNil(v.Findings)
+	v.Claims = nonNil(v.Claims)
 	return v
 }
 
@@ -73,12 +81,14 @@ func outageWithArrays(o *verify.Outage) *verify.Outage {
 	if o == nil {
 		return nil
 	}
-	whole := *o
-	whole.Victims, whole.Survivors = list(o.Victims), list(o.Survivors)
-	return &whole
+	outage := *o
+	outage.Victims = nonNil(o.Victims)
+	outage.Survivors = nonNil(o.Survivors)
+	return &outage
 }
 
-func list[T any](items []T) []T {
+// nonNil returns items, or an empty slice if items is nil.
+func nonNil[T any](items []T) []T {
 	if items == nil {
 		return []T{}
 	}
@@ -92,17 +102,17 @@ func marshal(value any) ([]byte, error) {
 	return text.Bytes(), err
 }
 
-// ErrSchema marks a report of a schema version that this program does not read.
+// ErrSchema indicates a report with an unsupported schema version.
 var ErrSchema = errors.New("unknown schema version")
 
-// Read reads a report in its JSON form and ignores unknown fields. For another schema version it returns an error that wraps ErrSchema.
+// Read reads a report in its JSON form and ignores unknown fields. If the schema version is unsupported, the error wraps ErrSchema.
 func Read(r io.Reader) (Report, error) {
 	var out Report
 	if err := json.NewDecoder(r).Decode(&out); err != nil {
 		return Report{}, fmt.Errorf("read report: %w", err)
 	}
 	if out.SchemaVersion != SchemaVersion {
-		return Report{}, fmt.Errorf("read report: %w %d, this program reads %d", ErrSchema, out.SchemaVersion, SchemaVersion)
+		return Report{}, fmt.Errorf("read report: %w %d (this release supports version %d)", ErrSchema, out.SchemaVersion, SchemaVersion)
 	}
 	return out, nil
 }

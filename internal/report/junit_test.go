@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-func TestJUnitCasesEndLikeTheDrill(t *testing.T) {
+func TestJUnitMatchesResult(t *testing.T) {
 	for _, c := range []struct {
 		drill report.Report
 		want  string // the elements of the result; empty if it passed
@@ -16,7 +16,7 @@ func TestJUnitCasesEndLikeTheDrill(t *testing.T) {
 		{intactDrill(), ""},
 		{damagedDrill(), `name="result"><failure message="`},
 		{failedDrill(), `name="result"><error message="`},
-		{intactDrill().Hold(goals(1, 0, 0)), `name="target rto"><failure message="rto 1ns: 5.3s, MISSED"`},
+		{intactDrill().Hold(goals(1, 0, 0)), `name="target rto"><failure message="RTO 1ns: 5.3s, MISSED"`},
 	} {
 		got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, c.drill) })
 		if c.want == "" && (strings.Contains(got, "<failure") || strings.Contains(got, "<error") || !strings.Contains(got, `name="result"`)) {

@@ -8,12 +8,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestAnEmptyClusterHasNotLostNothing(t *testing.T) {
+func TestLossIsUnknownForEmptyCluster(t *testing.T) {
 	r := intactDrill()
-	r.Verdict.Outcome, r.Verdict.Compared.Members, r.Verdict.Loss = verify.Damaged, 0, verify.Loss{}
+	r.Verdict.Outcome = verify.Damaged
+	r.Verdict.Compared.Members = 0
+	r.Verdict.Loss = verify.Loss{}
 	var text strings.Builder
 	err := report.WriteText(&text, r, report.Style{})
-	if err != nil || !strings.Contains(text.String(), "no member has all data of the backup") {
+	if err != nil || !strings.Contains(text.String(), "no member has all of the backup's data") {
 		t.Errorf("%v\n%s", err, text.String())
 	}
 }

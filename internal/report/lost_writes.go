@@ -8,15 +8,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// keysOf lists the keys of a write; deleted keys have a minus.
-func keysOf(e ledger.Entry) string {
+// formatKeys lists the first few keys that a write changed. Deleted keys are prefixed with a minus sign.
+func formatKeys(e ledger.Entry) string {
+	const maxKeys = 5
 	var keys []string
 	for i, change := range e.Changes {
-		if i == 5 {
+		if i == maxKeys {
 			keys = append(keys, fmt.Sprintf("and %d more", len(e.Changes)-i))
 			break
 		}
-		key := showKey(change.Key)
+		key := formatKey(change.Key)
 		if change.Delete {
 			key = "−" + key
 		}
@@ -25,13 +26,13 @@ func keysOf(e ledger.Entry) string {
 	return strings.Join(keys, " ")
 }
 
-// shownKeyBytes is the maximum length of a shown key; etcd accepts keys of more than a megabyte.
-const shownKeyBytes = 200
+// maxShownKeyBytes is the length at which keys are truncated for display. etcd accepts keys of more than a megabyte.
+const maxShownKeyBytes = 200
 
-// showKey quotes a key, which makes control characters visible.
-func showKey(key ledger.Key) string {
-	if len(key) > shownKeyBytes {
-		return fmt.Sprintf("%s… (%d bytes)", strconv.Quote(string(key[:shownKeyBytes])), len(key))
+// formatKey quotes a key, so that control characters are visible, and truncates it if it is long.
+func formatKey(key ledger.Key) string {
+	if len(key) > maxShownKeyBytes {
+		return fmt.Sprintf("%s… (%d bytes)", strconv.Quote(string(key[:maxShownKeyBytes])), len(key))
 	}
 	return strconv.Quote(string(key))
 }

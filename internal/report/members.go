@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// members returns the members of the restored cluster or, if there is none, of the running one from which the backup was saved.
+// members returns the members of the externally restored cluster or, failing that, of the running cluster from which the snapshot was
+// saved.
 func (r Report) members() []verify.MemberStatus {
 	switch {
 	case r.Runbook != nil:
@@ -20,16 +21,23 @@ func (r Report) members() []verify.MemberStatus {
 	return nil
 }
 
-// memberTable returns the members as they were seen, with a head; nothing if none was looked for.
+// memberTable returns a header row and a row with the observed status of each member. It returns nil if there are no members to show.
 func (r Report) memberTable() (rows [][]string) {
 	for _, m := range r.members() {
-		leader := known(m.Leader, plain, "")
+		leader := formatOr(m.Leader, formatValue, "")
 		if m.Member != 0 && m.Leader == 0 {
 			leader = "none"
 		}
 		rows = append(rows, []string{
-			cmp.Or(m.Name, m.Endpoint), known(m.Cluster, plain, ""), known(m.Member, plain, ""), leader, known(m.Revision, plain, ""),
-			known(m.Applied, plain, ""), known(m.Hash, plain, ""), m.Version, oneLine(strings.Join(notes(m), "; ")),
+			cmp.Or(m.Name, m.Endpoint),
+			formatOr(m.Cluster, formatValue, ""),
+			formatOr(m.Member, formatValue, ""),
+			leader,
+			formatOr(m.Revision, formatValue, ""),
+			formatOr(m.Applied, formatValue, ""),
+			formatOr(m.Hash, formatValue, ""),
+			m.Version,
+			oneLine(strings.Join(memberNotes(m), "; ")),
 		})
 	}
 	if len(rows) > 0 {
@@ -38,33 +46,33 @@ func (r Report) memberTable() (rows [][]string) {
 	return rows
 }
 
-// notes returns what is unusual about a member, and the last lines of its log that say "fatal" or "panic".
-func notes(m verify.MemberStatus) (all []string) {
+// memberNotes describes anything unusual about a member, including the last fatal or panic lines in its log.
+func memberNotes(m verify.MemberStatus) (notes []string) {
 	if m.Fault != "" {
-		all = append(all, m.Fault)
+		notes = append(notes, m.Fault)
 	}
 	if m.Learner {
-		all = append(all, "learner")
+		notes = append(notes, "learner")
 	}
 	if m.InBackup {
-		all = append(all, "member ID of the backup")
+		notes = append(notes, "same member ID as in the backup")
 	}
 	for _, alarm := range m.Alarms {
-		all = append(all, "alarm "+alarm)
+		notes = append(notes, "alarm "+alarm)
 	}
 	for _, line := range m.Log {
-		all = append(all, "log: "+line)
+		notes = append(notes, "log: "+line)
 	}
-	return all
+	return notes
 }
 
-// Aligned returns the rows as lines, with columns of equal width.
+// Aligned formats the rows as lines with aligned columns.
 func Aligned(rows [][]string) []string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
 	for _, row := range rows {
-		fmt.Fprintln(table, strings.Join(row, "\t")) //nolint:errcheck // a builder takes everything
+		fmt.Fprintln(table, strings.Join(row, "\t")) //nolint:errcheck // writes to a strings.Builder cannot fail
 	}
-	table.Flush() //nolint:errcheck // the same
+	table.Flush() //nolint:errcheck // writes to a strings.Builder cannot fail
 	return strings.FieldsFunc(text.String(), func(r rune) bool { return r == '\n' })
 }

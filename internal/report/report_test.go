@@ -18,7 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 func golden(t *testing.T, name, got string) {
 	t.Helper()
@@ -33,7 +33,7 @@ func golden(t *testing.T, name, got string) {
 		t.Fatal(err)
 	}
 	if got != string(want) {
-		t.Errorf("%s differs (renew with -update)\n--- want\n%s--- got\n%s", name, want, got)
+		t.Errorf("%s differs (regenerate with -update)\n--- want\n%s--- got\n%s", name, want, got)
 	}
 }
 
@@ -51,7 +51,7 @@ func text(t *testing.T, r report.Report, s report.Style) string {
 	return render(t, func(w io.Writer) error { return report.WriteText(w, r, s) })
 }
 
-func TestARunReadsLikeTheDesignsSample(t *testing.T) {
+func TestRunGoldenFiles(t *testing.T) {
 	drills := []report.Report{intactDrill(), lossyDrill()}
 	summary := report.NewSummary(drills, 28*time.Second, report.Left{})
 	golden(t, "run.txt", render(t, func(w io.Writer) error {
@@ -64,7 +64,7 @@ func TestARunReadsLikeTheDesignsSample(t *testing.T) {
 	golden(t, "run.json", render(t, func(w io.Writer) error { return report.WriteJSON(w, summary) }))
 }
 
-func TestEveryOutcomeHasItsText(t *testing.T) {
+func TestOutcomeGoldenFiles(t *testing.T) {
 	for name, drill := range map[string]report.Report{
 		"damaged.txt": damagedDrill(), "failed.txt": failedDrill(), "lone.txt": loneDrill(),
 	} {
@@ -72,7 +72,7 @@ func TestEveryOutcomeHasItsText(t *testing.T) {
 	}
 }
 
-func TestErrorsThatAreJoinedAreToldApart(t *testing.T) {
+func TestJoinedErrorsAreSeparated(t *testing.T) {
 	r := damagedDrill()
 	r.Verdict.Findings[0].Text = errors.Join(errors.New("m1 is dead"), errors.New("m2 is dead")).Error()
 	if got := text(t, r, report.Style{}); !strings.Contains(got, "m1 is dead | m2 is dead") {
@@ -80,7 +80,7 @@ func TestErrorsThatAreJoinedAreToldApart(t *testing.T) {
 	}
 }
 
-func TestTheTextOfTheClusterCannotForgeALine(t *testing.T) {
+func TestFindingCannotInjectLines(t *testing.T) {
 	for line := range strings.Lines(text(t, damagedDrill(), report.Style{})) {
 		if strings.HasPrefix(line, "PASSED") {
 			t.Errorf("a finding's text made a line of its own: %q", line)
@@ -88,7 +88,7 @@ func TestTheTextOfTheClusterCannotForgeALine(t *testing.T) {
 	}
 }
 
-func TestJSONComesBackAsItWas(t *testing.T) {
+func TestJSONRoundTrip(t *testing.T) {
 	for _, want := range []report.Report{intactDrill(), lossyDrill(), damagedDrill(), failedDrill(), loneDrill()} {
 		want.Verdict.Loss.Window = 3 * time.Nanosecond
 		encoded, err := json.Marshal(want)
@@ -105,7 +105,7 @@ func TestJSONComesBackAsItWas(t *testing.T) {
 	}
 }
 
-func TestAnArrayOfTheSchemaIsNeverNull(t *testing.T) {
+func TestJSONArraysAreNeverNull(t *testing.T) {
 	bare := report.Report{
 		Plan: &report.Plan{}, Outage: &verify.Outage{}, Fence: &verify.Fence{},
 		Backup: &report.Backup{Kubernetes: &ledger.Kubernetes{}},
@@ -137,7 +137,7 @@ func TestEveryFieldHasAStableName(t *testing.T) {
 	}
 }
 
-func TestAReportOfAnotherSchemaIsRefused(t *testing.T) {
+func TestReadRejectsUnknownSchema(t *testing.T) {
 	r := intactDrill()
 	r.SchemaVersion = report.SchemaVersion + 1
 	encoded, err := json.Marshal(r)
@@ -149,7 +149,7 @@ func TestAReportOfAnotherSchemaIsRefused(t *testing.T) {
 	}
 }
 
-func TestTheRecoveryAddsUp(t *testing.T) {
+func TestNewRTO(t *testing.T) {
 	rto := report.NewRTO(signalAt(), steps())
 	if want := 5300 * time.Millisecond; !rto.Complete || rto.Total != want {
 		t.Errorf("total is %s (complete: %t), want %s", rto.Total, rto.Complete, want)
@@ -162,8 +162,9 @@ func TestTheRecoveryAddsUp(t *testing.T) {
 	}
 }
 
-func TestTheWorstDrillDecides(t *testing.T) {
-	inconclusive, damaged := failedDrill(), damagedDrill()
+func TestSummaryOutcome(t *testing.T) {
+	inconclusive := failedDrill()
+	damaged := damagedDrill()
 	for _, c := range []struct {
 		drills []report.Report
 		want   verify.Outcome
@@ -179,12 +180,12 @@ func TestTheWorstDrillDecides(t *testing.T) {
 	}
 }
 
-// full is a writer that takes nothing.
+// full is a writer that always fails.
 type full struct{}
 
 func (full) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
-func TestAWriterThatFailsIsReported(t *testing.T) {
+func TestWriteErrors(t *testing.T) {
 	for name, err := range map[string]error{
 		"text":    report.WriteText(full{}, intactDrill(), report.Style{}),
 		"json":    report.WriteJSON(full{}, report.Summary{}),

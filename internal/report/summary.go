@@ -10,27 +10,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Summary covers all drills of one run.
+// Summary holds the reports of all drills in a run.
 type Summary struct {
 	SchemaVersion int           `json:"schemaVersion"`
-	Elapsed       time.Duration `json:"elapsedNanoseconds"` // of the whole run
+	Elapsed       time.Duration `json:"elapsedNanoseconds"` // duration of the whole run
 	Left          Left          `json:"left"`
 	Drills        []Report      `json:"drills"`
 }
 
-// Left lists what the run left behind after the cleanup.
+// Left lists the resources and data that remain after a run has cleaned up.
 type Left struct {
 	// Names lists the remaining resources. It is valid only if Unchecked is empty.
 	Names []string `json:"names"`
-	// Unchecked says why the remaining resources are unknown; it is empty if they were checked.
+	// Unchecked is the reason why the remaining resources could not be listed, if they could not.
 	Unchecked string `json:"unchecked,omitempty"`
-	// Kept lists the data that stays in the drill folders on purpose.
+	// Kept lists the data that was deliberately kept in the run directories.
 	Kept []Kept `json:"kept,omitempty"`
-	// Runs is the folder of this run and of others, with its size.
+	// Runs is the directory that contains this run and possibly others, with its total size.
 	Runs Kept `json:"-"`
 }
 
-// Kept is a folder with kept data.
+// Kept is a directory that was kept after a run, with its size.
 type Kept struct {
 	Path      string `json:"path"`
 	SizeBytes int64  `json:"sizeBytes"`
@@ -43,38 +43,38 @@ func NewSummary(drills []Report, elapsed time.Duration, left Left) Summary {
 
 // Outcome returns the worst outcome of all drills: damaged, then inconclusive, then intact. Without a drill it is inconclusive.
 func (s Summary) Outcome() verify.Outcome {
-	switch all := slices.Compact(mapped(s.Drills, Report.outcome)); {
-	case slices.Contains(all, verify.Damaged):
+	switch outcomes := slices.Compact(mapSlice(s.Drills, Report.outcome)); {
+	case slices.Contains(outcomes, verify.Damaged):
 		return verify.Damaged
-	case len(all) == 1 && all[0] == verify.Intact:
+	case len(outcomes) == 1 && outcomes[0] == verify.Intact:
 		return verify.Intact
 	}
 	return verify.Inconclusive
 }
 
-// WriteSummary writes what is left behind; nothing if there is nothing left.
+// WriteSummary writes the resources and data that remain after the run. It writes nothing if there are none.
 func WriteSummary(w io.Writer, s Summary) error {
-	return WriteLines(w, mapped(s.Left.texts(), printable))
+	return WriteLines(w, mapSlice(s.Left.texts(), printable))
 }
 
-// lines returns the text of all drills, and what is left behind.
+// lines returns the text form of every drill, followed by the remaining resources.
 func (s Summary) lines() (lines []string) {
 	for _, r := range s.Drills {
 		lines = append(lines, r.lines(Style{})...)
 	}
-	return append(lines, mapped(s.Left.texts(), printable)...)
+	return append(lines, mapSlice(s.Left.texts(), printable)...)
 }
 
 func (l Left) texts() []string {
 	var texts []string
 	if l.Unchecked != "" {
-		texts = append(texts, "It is unknown what is left behind: "+l.Unchecked)
+		texts = append(texts, "Could not check for remaining resources: "+l.Unchecked)
 	} else if len(l.Names) > 0 {
-		texts = append(texts, fmt.Sprintf("Left behind: %s; remove it with etcd-drill clean", strings.Join(l.Names, " ")))
+		texts = append(texts, fmt.Sprintf("Left behind: %s. Run `etcd-drill clean` to finish the cleanup.", strings.Join(l.Names, " ")))
 	}
 	if len(l.Kept) > 0 {
-		texts = append(texts, fmt.Sprintf("%s holds %s. When no test runs, rm -r %s deletes all",
-			l.Runs.Path, size(l.Runs.SizeBytes), l.Runs.Path))
+		texts = append(texts, fmt.Sprintf("%s uses %s. To delete it, run `rm -r %s` while no test is running.",
+			l.Runs.Path, formatSize(l.Runs.SizeBytes), l.Runs.Path))
 	}
 	return texts
 }

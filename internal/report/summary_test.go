@@ -7,11 +7,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-func TestARunThatKeptDataSaysHowToDeleteIt(t *testing.T) {
+func TestSummaryExplainsKeptData(t *testing.T) {
 	left := report.Left{Runs: report.Kept{Path: ".drill", SizeBytes: 1300 << 20}}
 	for want, kept := range map[string][]report.Kept{
 		"": nil,
-		".drill holds 1300 MiB. When no test runs, rm -r .drill deletes all\n": {
+		".drill uses 1300 MiB. To delete it, run `rm -r .drill` while no test is running.\n": {
 			{Path: ".drill/1/work"}, {Path: ".drill/2/work"},
 		},
 	} {

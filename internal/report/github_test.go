@@ -20,12 +20,12 @@ func pipelineRun() report.Summary {
 	return report.NewSummary(drills, 0, report.Left{Names: []string{}})
 }
 
-func TestAPipelineIsTold(t *testing.T) {
+func TestGitHubGoldenFiles(t *testing.T) {
 	golden(t, "summary.md", render(t, func(w io.Writer) error { return report.WriteMarkdown(w, pipelineRun()) }))
 	golden(t, "annotations.txt", render(t, func(w io.Writer) error { return report.WriteAnnotations(w, pipelineRun()) }))
 }
 
-func TestOutputsAreThoseOfTheWorstDrill(t *testing.T) {
+func TestOutputsReportWorstDrill(t *testing.T) {
 	for want, drills := range map[string][]report.Report{
 		"verdict=intact\nresult=passed\nrto=5.3s\nrpo=90ms\nlost=94\n": {intactDrill(), lossyDrill()},
 		"verdict=inconclusive\nresult=unproved\nrto=\nrpo=\nlost=\n":   {failedDrill(), lossyDrill()},
@@ -39,14 +39,14 @@ func TestOutputsAreThoseOfTheWorstDrill(t *testing.T) {
 	}
 }
 
-// hostileRun is full of what means something to those who read it.
+// hostileRun returns a run whose texts contain Markdown, terminal escapes and workflow commands.
 func hostileRun() report.Summary {
 	p := withText("x\n::error::y%0A]]>&<b>|@all`*[a](b)\x1b\xff")
 	p.Report.Verdict.Findings[0].Key = ledger.Key("<script>\x00")
 	return report.NewSummary([]report.Report{p.Report}, 0, report.Left{})
 }
 
-func TestNoTextSpeaksToThePipeline(t *testing.T) {
+func TestGitHubOutputIsEscaped(t *testing.T) {
 	run := hostileRun()
 	annotations := render(t, func(w io.Writer) error { return report.WriteAnnotations(w, run) })
 	if lines := strings.Count(annotations, "\n"); lines != 3 {
@@ -64,7 +64,7 @@ func TestNoTextSpeaksToThePipeline(t *testing.T) {
 	}
 }
 
-func TestWritersForPipelinesReportAFailure(t *testing.T) {
+func TestGitHubWriteErrors(t *testing.T) {
 	run := pipelineRun()
 	for name, err := range map[string]error{
 		"markdown": report.WriteMarkdown(full{}, run), "annotations": report.WriteAnnotations(full{}, run),

@@ -8,32 +8,33 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TestOnlyAWholeAnswerPasses is of backups whose keys are all restored, and that answer only a part of the question.
-func TestOnlyAWholeAnswerPasses(t *testing.T) {
-	if got := ownSample().Result(); got != Passed {
+// TestPartialRecoveryDoesNotPass covers backups that restore intact but must not pass.
+func TestPartialRecoveryDoesNotPass(t *testing.T) {
+	if got := backupSample().Result(); got != Passed {
 		t.Fatalf("the sample is %s", got)
 	}
-	partly := ownSample()
+	partly := backupSample()
 	partly.Backup.V2Keys = 40
 	if got := partly.Result(); got != Failed {
 		t.Errorf("keys of the v2 API would be lost: %s", got)
 	}
-	other, allowed := ownSample(), 100*time.Hour
+	other := backupSample()
+	allowed := 100 * time.Hour
 	other.Backup.Against = &Difference{Other: true}
 	other.Phases = []Phase{{Name: PhaseTake, StartedAt: begin()}}
 	other.Backup.Heartbeat = begin().Add(-time.Hour)
 	if got := other.Result(); got != Unproved {
 		t.Errorf("the backup of another cluster: %s", got)
 	}
-	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not of the running cluster") {
+	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
 		t.Errorf("the backup of another cluster: %s", got.text())
 	}
 }
 
-func TestATestThatDidNotBeginSaysSo(t *testing.T) {
+func TestDrillThatDidNotStart(t *testing.T) {
 	r := Report{Failure: "there is no file"}
 	for _, a := range r.answers()[1:] {
-		if a.Text != notBegun {
+		if a.Text != reasonNotStarted {
 			t.Errorf("%s %s", a.Question, a.Text)
 		}
 	}
@@ -46,14 +47,14 @@ func TestEachKindOfFindingHasOneLine(t *testing.T) {
 			r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: kind, Outcome: verify.Damaged, Text: "a reason"})
 		}
 	}
-	want := "  missing: a reason (and 99 more)\n  torn: a reason (and 99 more)\n  and 1800 more: verdict.json"
+	want := "  missing: a reason (and 99 more)\n  torn: a reason (and 99 more)\n  and 1800 more (see verdict.json)"
 	if got := strings.Join(r.findingLines(), "\n"); got != want {
 		t.Errorf("%s", got)
 	}
 	for _, kind := range strings.Fields("a b c d e f g h i j k") {
 		r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Kind(kind), Outcome: verify.Damaged})
 	}
-	if got := r.findingLines(); len(got) != shownFindings {
+	if got := r.findingLines(); len(got) != maxShownFindings {
 		t.Errorf("%d lines", len(got))
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// The span of these tests is 160 s, so that a bucket is a second.
+// These tests span 160 seconds, so each bucket is one second.
 func begin() time.Time           { return time.Date(2026, 1, 2, 12, 0, 0, 0, time.UTC) }
 func second(n float64) time.Time { return begin().Add(time.Duration(n * float64(time.Second))) }
 func whole() span                { return span{begin(), second(buckets)} }
@@ -21,8 +21,8 @@ func call(from, to float64, outcome ledger.Outcome, revision int64) ledger.Entry
 	return ledger.Entry{Call: second(from), Return: second(to), Outcome: outcome, Revision: revision, Owns: revision > 0}
 }
 
-func courseOf(r Report, load span, entries ...ledger.Entry) *course {
-	return readCourse(r, whole(), load, func(yield func(ledger.Entry, error) bool) {
+func histogramOf(r Report, load span, entries ...ledger.Entry) *histogram {
+	return readHistogram(r, whole(), load, func(yield func(ledger.Entry, error) bool) {
 		for _, e := range entries {
 			if !yield(e, nil) {
 				return
@@ -31,8 +31,8 @@ func courseOf(r Report, load span, entries ...ledger.Entry) *course {
 	})
 }
 
-func TestTheStripSaysWhatClientsMet(t *testing.T) {
-	states := courseOf(Report{}, whole(),
+func TestClientStates(t *testing.T) {
+	states := histogramOf(Report{}, whole(),
 		call(0.1, 0.2, ledger.Acknowledged, 2),
 		call(1.1, 1.2, ledger.Acknowledged, 3), call(1.3, 1.4, ledger.Refused, 0),
 		call(2.1, 2.2, ledger.Refused, 0),
@@ -48,13 +48,13 @@ func TestTheStripSaysWhatClientsMet(t *testing.T) {
 			t.Errorf("second %d: %s, want %s", at, states[at], state)
 		}
 	}
-	parts := timeline{span: whole()}.clients(courseOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0)))
+	parts := timeline{span: whole()}.clients(histogramOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0)))
 	if len(parts) != 1 || parts[0].X != percent(100)/buckets || parts[0].Width != percent(400)/buckets {
 		t.Errorf("equal neighbours are not one part: %+v", parts)
 	}
 }
 
-func TestTheLongestSilenceIsThatOfTheLoad(t *testing.T) {
+func TestLongestWriteGap(t *testing.T) {
 	load := span{second(10), second(60)}
 	for name, c := range map[string]struct {
 		entries  []ledger.Entry
@@ -68,13 +68,13 @@ func TestTheLongestSilenceIsThatOfTheLoad(t *testing.T) {
 		"after the last": {[]ledger.Entry{call(10, 20, ledger.Acknowledged, 2)}, 20, 60},
 		"out of order":   {[]ledger.Entry{call(10, 50, ledger.Acknowledged, 3), call(10, 11, ledger.Acknowledged, 2)}, 10, 50},
 	} {
-		if got := courseOf(Report{}, load, c.entries...).longest; got != (span{second(c.from), second(c.to)}) {
+		if got := histogramOf(Report{}, load, c.entries...).longest; got != (span{second(c.from), second(c.to)}) {
 			t.Errorf("%s: %s to %s", name, got.From, got.To)
 		}
 	}
 }
 
-func TestTheLostWritesThatAreListedAreThoseOfTheLowestRevisions(t *testing.T) {
+func TestLostWritesHaveLowestRevisions(t *testing.T) {
 	r := Report{Verdict: verify.Verdict{RestorePoint: 100, Loss: verify.Loss{Writes: 900, Revisions: 900}}}
 	var entries []ledger.Entry
 	for revision := int64(1000); revision > 90; revision-- {
@@ -82,9 +82,9 @@ func TestTheLostWritesThatAreListedAreThoseOfTheLowestRevisions(t *testing.T) {
 	}
 	entries = append(entries, call(1, 2, ledger.Unknown, 0))
 	borrowed := call(1, 2, ledger.Acknowledged, 101)
-	borrowed.Owns, borrowed.Worker = false, 77 // a delete of nothing carries somebody else's revision
-	lost := courseOf(r, whole(), append(entries, borrowed)...).lost
-	if len(lost) != shownLost {
+	borrowed.Owns, borrowed.Worker = false, 77 // a no-op delete reports the revision of an earlier write
+	lost := histogramOf(r, whole(), append(entries, borrowed)...).lost
+	if len(lost) != maxShownLost {
 		t.Fatalf("%d listed", len(lost))
 	}
 	for i, e := range lost {
@@ -94,7 +94,7 @@ func TestTheLostWritesThatAreListedAreThoseOfTheLowestRevisions(t *testing.T) {
 	}
 }
 
-// drillOf is a drill of 3 members whose quorum was hit at second 50.
+// drillOf returns a drill of 3 members that lose quorum at second 50.
 func drillOf() (Report, Turns) {
 	ids := map[string]identity.MemberID{"m1": 1, "m2": 2, "m3": 3}
 	return Report{
@@ -108,15 +108,19 @@ func drillOf() (Report, Turns) {
 	}, Turns{AllDown: second(60), Started: second(80)}
 }
 
-func TestLanesSayWhatEachMemberDid(t *testing.T) {
+func TestMemberLanes(t *testing.T) {
 	fresh, turns := drillOf()
 	kept, keptTurns := drillOf()
-	kept.Identity.NewCluster, keptTurns.AllDown = 1, time.Time{}
+	kept.Identity.NewCluster = 1
+	keptTurns.AllDown = time.Time{}
 	kept.Identity.NewMembers = map[string]identity.MemberID{"m1": 9, "m2": 2, "m3": 3}
-	healed, healedTurns := kept, Turns{Healed: second(70)}
-	joining, joiningTurns := fresh, turns
+	healed := kept
+	healedTurns := Turns{Healed: second(70)}
+	joining := fresh
+	joiningTurns := turns
 	joiningTurns.Joined = map[string]time.Time{"m10": second(120), "m2": second(100)}
-	ended, endedTurns := fresh, Turns{AllDown: second(60)}
+	ended := fresh
+	endedTurns := Turns{AllDown: second(60)}
 	ended.Identity.NewMembers = nil
 	for name, c := range map[string]struct {
 		report Report
@@ -181,7 +185,8 @@ func TestTicksAreRoundAndFew(t *testing.T) {
 // On a phone a row is 300 pixels wide, and a letter 7.
 func TestTicksDoNotOverlapOnAPhone(t *testing.T) {
 	for length := 10 * time.Millisecond; length < 100*time.Hour; length = length * 13 / 10 {
-		line, end := timeline{span: span{begin(), begin().Add(length)}, signal: begin().Add(length / 3)}, percent(0)
+		line := timeline{span: span{begin(), begin().Add(length)}, signal: begin().Add(length / 3)}
+		end := percent(0)
 		for _, mark := range line.ticks() {
 			if mark.Fit == "roomy" {
 				continue
@@ -196,7 +201,7 @@ func TestTicksDoNotOverlapOnAPhone(t *testing.T) {
 	}
 }
 
-func TestTheTimelineBeginsAfterThePreparation(t *testing.T) {
+func TestTimelineStartsAfterPreparation(t *testing.T) {
 	r := Report{Phases: []Phase{
 		{Name: PhaseTake, StartedAt: begin(), Duration: time.Second},
 		{Name: PhasePrepare, StartedAt: second(1), Duration: 300 * time.Second},

@@ -7,10 +7,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestAnInconsistentClusterIsTheHeadlineAndTheBackupIsStillReported(t *testing.T) {
+func TestInconsistentClusterHeadline(t *testing.T) {
 	headline := "Your running cluster is inconsistent: member c differs from a and b. Act on this first."
-	r := ownSample()
-	r.Verdict.Outcome, r.Verdict.FindingCount = verify.Damaged, 1
+	r := backupSample()
+	r.Verdict.Outcome = verify.Damaged
+	r.Verdict.FindingCount = 1
 	r.Verdict.Findings = []verify.Finding{{Kind: verify.Inconsistent, Outcome: verify.Damaged, Text: headline}}
 	var text, page strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil {
@@ -21,20 +22,20 @@ func TestAnInconsistentClusterIsTheHeadlineAndTheBackupIsStillReported(t *testin
 		want,
 	) ||
 		strings.Count(text.String(), "inconsistent") != 1 {
-		t.Errorf("%q is not in\n%s", want, text.String())
+		t.Errorf("want %q in:\n%s", want, text.String())
 	}
 	if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), "<h1><strong>"+headline) {
 		t.Error(err, page.String())
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged, Text: "lost"})
 	r.Verdict.FindingCount = 2
-	if a := r.comesBack(); a.Short != "DAMAGED" {
+	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
 		t.Errorf("%+v", a)
 	}
 }
 
-func TestALostQuorumIsSaidFirstBesideAGoodBackup(t *testing.T) {
-	r := ownSample()
+func TestLostQuorumHeadline(t *testing.T) {
+	r := backupSample()
 	r.Backup.Taken = &Taken{Halted: "Your running cluster takes no writes: b does not answer."}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "\nPASSED\n"+r.Backup.Taken.Halted+"\n") {

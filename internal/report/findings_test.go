@@ -9,19 +9,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestARestoreThatDidNotHappenIsSaidFirst(t *testing.T) {
+func TestUnusedBackupHeadline(t *testing.T) {
 	r := Report{Title: "title", Runbook: &verify.ExternalRecovery{WentOn: true}, Verdict: verify.Verdict{Outcome: verify.Intact}}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(text.String(), "title\nPASSED\nThe backup was not used: the cluster went on from its old data.\n") {
+	if !strings.HasPrefix(text.String(), "title\nPASSED\nThe backup was not used: the cluster resumed from its old data.\n") {
 		t.Error(text.String())
 	}
 }
 
-// TestFindingAdviceAndHeadlineAreOneRow is about a cluster that was never written to, so that only the causes tell what is wrong.
-func TestFindingAdviceAndHeadlineAreOneRow(t *testing.T) {
+// TestCausesAppearInResult uses a cluster that accepted no write, so only the diagnosed causes explain the failure.
+func TestCausesAppearInResult(t *testing.T) {
 	run := verify.ExternalRecovery{Program: "restore.sh"}
 	run.Note([]verify.MemberStatus{
 		{Name: "m1", Cluster: 7, Member: 1, Leader: 1, Revision: 41},
@@ -30,7 +30,7 @@ func TestFindingAdviceAndHeadlineAreOneRow(t *testing.T) {
 	dead := verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.Dead, Text: "no leader"}}, FindingCount: 1}
 	r := Report{Runbook: &run, Verdict: dead.WithCauses(&run)}
 	first := r.Verdict.Findings[0]
-	if a := r.comesBack(); a.Short != "NO" || a.Text != first.Text || !slices.Contains(r.advice(), first.Do) {
+	if a := r.recoveryAnswer(); a.Short != "NO" || a.Text != first.Text || !slices.Contains(r.advice(), first.Do) {
 		t.Errorf("%+v, %q", a, r.advice())
 	}
 	var text, page strings.Builder
@@ -39,13 +39,13 @@ func TestFindingAdviceAndHeadlineAreOneRow(t *testing.T) {
 	}
 	for _, says := range []string{first.Text, first.Do, "bind: address already in use", "connection refused", "41"} {
 		if !strings.Contains(text.String(), says) || !strings.Contains(page.String(), says) {
-			t.Errorf("%q is not in\n%s", says, text.String())
+			t.Errorf("want %q in:\n%s", says, text.String())
 		}
 	}
 }
 
-// TestDamageIsNotHiddenBehindAnAdvice has lost data beside a mistake of the runbook.
-func TestDamageIsNotHiddenBehindAnAdvice(t *testing.T) {
+// TestCorruptionTakesPrecedence combines lost data with a runbook mistake.
+func TestCorruptionTakesPrecedence(t *testing.T) {
 	r := Report{Runbook: &verify.ExternalRecovery{}, Verdict: verify.Verdict{
 		Outcome: verify.Damaged, FindingCount: 2, Compared: verify.Compared{Keys: 40},
 		Findings: []verify.Finding{
@@ -57,37 +57,38 @@ func TestDamageIsNotHiddenBehindAnAdvice(t *testing.T) {
 	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "a key is gone") {
 		t.Error(err, text.String())
 	}
-	if a := r.comesBack(); a.Short != "DAMAGED" {
+	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
 		t.Errorf("%+v", a)
 	}
-	r.Verdict.Findings, r.Verdict.FindingCount = r.Verdict.Findings[1:], 1
-	if a := r.comesBack(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no answer from m3") {
+	r.Verdict.Findings = r.Verdict.Findings[1:]
+	r.Verdict.FindingCount = 1
+	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no answer from m3") {
 		t.Errorf("with all data: %+v", a)
 	}
 }
 
-func TestDataIsNotWrongBecauseEtcdEnded(t *testing.T) {
+func TestMemberExitIsNotCorruption(t *testing.T) {
 	r := Report{Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.Ended}}, FindingCount: 1}}
-	if a := r.comesBack(); a.Short != "NO" {
+	if a := r.recoveryAnswer(); a.Short != "NO" {
 		t.Errorf("%+v", a)
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged})
-	if a := r.comesBack(); a.Short != "DAMAGED" {
+	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
 		t.Errorf("with a key that is missing: %+v", a)
 	}
 }
 
-func TestDataThatIsAllThereIsSaidWithoutAVerdict(t *testing.T) {
+func TestMatchingDataWithoutVerdict(t *testing.T) {
 	r := Report{Runbook: &verify.ExternalRecovery{Old: true}, Spec: Spec{Members: 1}, Verdict: verify.Verdict{
 		Outcome: verify.Inconclusive, Compared: verify.Compared{Keys: 40, Members: 1}, Findings: []verify.Finding{{Text: "its own backup"}},
 	}}
-	if a := r.comesBack(); a.Text != "its own backup; but at the revision of the backup it had the same data: 40 keys on 1 of 1 members; "+
-		"etcd-drill check BACKUP --against URL counts what has changed since" {
+	if a := r.recoveryAnswer(); a.Text != "its own backup. At the backup's revision, the cluster had the same data (40 keys on 1 of 1 members). "+
+		"Run `etcd-drill check BACKUP --against URL` to count the changes since then" {
 		t.Error(a.Text)
 	}
 }
 
-// TestClientsAreNotRestartedOnAClusterWithoutTheData is about a cluster that was restored before the check.
+// TestClientsAreNotRestartedOnAClusterWithoutTheData covers a cluster that was restored before the check.
 func TestClientsAreNotRestartedOnAClusterWithoutTheData(t *testing.T) {
 	r := Report{
 		Runbook: &verify.ExternalRecovery{ReadOnly: true}, Backup: &Backup{Advice: []string{"Restart the API servers."}},

@@ -1,0 +1,42 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// advice returns the remedies for the findings, without duplicates.
+func (r Report) advice() (remedies []string) {
+	if r.Spec.Disaster == "damaged-backup" && r.outcome() == verify.Damaged {
+		remedies = append(remedies, "If the newest backup is corrupt, restore the previous one.")
+	}
+	for _, f := range r.Verdict.Findings {
+		if f.Do != "" && !slices.Contains(remedies, f.Do) {
+			remedies = append(remedies, f.Do)
+		}
+	}
+	return remedies
+}
+
+// primaryFinding returns the text of the first finding that fails the drill. The diagnosed causes of a failed external recovery take
+// precedence over the verdict's findings.
+func (r Report) primaryFinding() string {
+	findings := r.Verdict.Findings
+	if r.Runbook != nil {
+		findings = slices.Concat(r.Runbook.Causes(), findings)
+	}
+	if i := slices.IndexFunc(findings, func(f verify.Finding) bool { return f.Outcome == verify.Damaged }); i >= 0 {
+		return oneLine(findings[i].Text)
+	}
+	return "see verdict.json"
+}
+
+// unusedBackupNotice returns a notice if the cluster resumed from its old data instead of the backup. It returns "" otherwise, and if restored
+// members may have joined old ones.
+func (r Report) unusedBackupNotice() string {
+	if r.Runbook == nil || !r.Runbook.WentOn || r.dataCorrupt() || len(r.Runbook.StillOld) > 0 {
+		return ""
+	}
+	return "The backup was not used: the cluster resumed from its old data."
+}

@@ -1,0 +1,160 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// buckets is the number of equal time intervals in a histogram.
+const buckets = 160
+
+// maxShownLost is the maximum number of lost writes in the HTML report. lost.jsonl lists all of them.
+const maxShownLost = 12
+
+// histogram counts the write requests in a ledger over time. Its size does not depend on the number of writes.
+type histogram struct {
+	span span
+
+	// The number of requests with each outcome, bucketed by the time at which they returned.
+	acknowledged [buckets]int
+	refused      [buckets]int
+	unknown      [buckets]int
+
+	pending      [buckets]int // change in the number of in-flight requests that never got a response
+	longest      span         // the longest gap between acknowledged writes while the workload ran
+	restorePoint int64
+	lost         []ledger.Entry // the first maxShownLost writes above the restore point, by revision
+	readErr      error          // set if the ledger could not be read to the end
+}
+
+// span is a period of time. It is empty if To is not after From.
+type span struct {
+	From time.Time
+	To   time.Time
+}
+
+func (s span) length() time.Duration { return s.To.Sub(s.From) }
+func (s span) empty() bool           { return !s.To.After(s.From) }
+
+// at returns the relative position of t in the span, clamped to the range from 0 to 1.
+func (s span) at(t time.Time) float64 {
+	if s.empty() {
+		return 0
+	}
+	return min(max(float64(t.Sub(s.From))/float64(s.length()), 0), 1)
+}
+
+// bucket returns the index of the bucket that contains t.
+func (s span) bucket(t time.Time) int { return min(int(s.at(t)*buckets), buckets-1) }
+
+// readHistogram builds a histogram of the ledger entries over the given time axis. workload is the period in which the workload ran. If
+// reading fails, the histogram covers the entries before the error. It returns nil if there is no ledger or the axis is empty.
+func readHistogram(r Report, axis, workload span, entries ledger.Stream[ledger.Entry]) *histogram {
+	if entries == nil || axis.empty() {
+		return nil
+	}
+	h := &histogram{span: axis, restorePoint: r.Verdict.RestorePoint}
+	last := workload.From
+	for e, err := range entries {
+		if err != nil {
+			h.readErr = err
+			break
+		}
+		h.add(e)
+		if e.Outcome == ledger.Acknowledged {
+			h.recordGap(last, e.Return)
+			last = later(last, e.Return)
+		}
+	}
+	h.recordGap(last, workload.To)
+	h.sortLost()
+	return h
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}
+
+func (h *histogram) add(e ledger.Entry) {
+	at := h.span.bucket(e.Return)
+	switch e.Outcome {
+	case ledger.Acknowledged:
+		h.acknowledged[at]++
+	case ledger.Refused:
+		h.refused[at]++
+	default:
+		h.unknown[at]++
+		h.pending[h.span.bucket(e.Call)]++
+		h.pending[at]--
+	}
+	if e.Outcome != ledger.Acknowledged || !e.Owns || e.Revision <= h.restorePoint || h.restorePoint <= 0 {
+		return
+	}
+	h.lost = append(h.lost, e)
+	if len(h.lost) >= 2*maxShownLost {
+		h.sortLost()
+	}
+}
+
+// sortLost sorts the lost writes by revision and keeps the first maxShownLost.
+func (h *histogram) sortLost() {
+	slices.SortFunc(h.lost, func(a, b ledger.Entry) int { return cmp.Compare(a.Revision, b.Revision) })
+	h.lost = h.lost[:min(len(h.lost), maxShownLost)]
+}
+
+// recordGap records a period without acknowledged writes if it is the longest so far.
+func (h *histogram) recordGap(from, to time.Time) {
+	if s := (span{from, to}); !s.empty() && s.length() > h.longest.length() {
+		h.longest = s
+	}
+}
+
+// The states of the timeline's clients lane. The values are used as CSS classes.
+const (
+	clientsServed   = "served"   // every request that returned was acknowledged
+	clientsPartly   = "partly"   // some requests were acknowledged, and others were rejected or got no response
+	clientsRefused  = "refused"  // no request was acknowledged, and some were rejected
+	clientsUnserved = "unserved" // requests were in flight, but none got a response
+	clientsSilent   = "silent"   // no request was in flight
+)
+
+// states returns the state of every bucket.
+func (h *histogram) states() [buckets]string {
+	var states [buckets]string
+	pending := 0
+	for i := range buckets {
+		pending += h.pending[i]
+		switch waiting := pending > 0 || h.unknown[i] > 0; {
+		case h.acknowledged[i] > 0 && !waiting && h.refused[i] == 0:
+			states[i] = clientsServed
+		case h.acknowledged[i] > 0:
+			states[i] = clientsPartly
+		case h.refused[i] > 0:
+			states[i] = clientsRefused
+		case waiting:
+			states[i] = clientsUnserved
+		default:
+			states[i] = clientsSilent
+		}
+	}
+	return states
+}
+
+// rate returns a bar chart of the acknowledged writes as an SVG path, and the peak rate per second. Each bar is one unit wide and up to 100
+// units high.
+func (h *histogram) rate() (path string, perSecond float64) {
+	highest := slices.Max(h.acknowledged[:])
+	var bars strings.Builder
+	for i, n := range h.acknowledged {
+		fmt.Fprintf(&bars, "V%dH%d", 100-100*n/max(highest, 1), i+1)
+	}
+	return "M0 100" + bars.String() + "V100Z", float64(highest) / (h.span.length().Seconds() / buckets)
+}

@@ -1,0 +1,45 @@
+package report
+
+import (
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// inconsistencyNotice returns the text of the finding that the members of the user's running cluster hold different data, or "" if there is no
+// such finding.
+func (r Report) inconsistencyNotice() string {
+	for _, f := range r.Verdict.Findings {
+		if f.Kind == verify.Inconsistent {
+			return f.Text
+		}
+	}
+	return ""
+}
+
+// haltedNotice returns a notice if the running cluster from which the snapshot was saved does not accept writes, and "" otherwise.
+func (r Report) haltedNotice() string {
+	if r.Backup == nil || r.Backup.Taken == nil {
+		return ""
+	}
+	return r.Backup.Taken.Halted
+}
+
+// withoutInconsistency returns a copy of the report without the finding that the running cluster is inconsistent, so that its outcome describes the
+// backup alone.
+func (r Report) withoutInconsistency() Report {
+	if r.inconsistencyNotice() == "" {
+		return r
+	}
+	v := &r.Verdict
+	v.Findings = slices.DeleteFunc(slices.Clone(v.Findings), func(f verify.Finding) bool { return f.Kind == verify.Inconsistent })
+	v.FindingCount--
+	v.Outcome = verify.Intact
+	for _, f := range v.Findings {
+		v.Outcome = f.Outcome
+		if v.Outcome == verify.Damaged {
+			break
+		}
+	}
+	return r
+}

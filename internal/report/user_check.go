@@ -1,0 +1,42 @@
+package report
+
+import "strings"
+
+// OwnCheck is the result of a user-supplied check: a --verify script or a Go function.
+type OwnCheck struct {
+	Passed    bool   `json:"passed"`
+	Failure   string `json:"failure,omitempty"`   // why the check failed
+	Undecided string `json:"undecided,omitempty"` // why the check was inconclusive
+	// Output holds the last lines of the script's output. They may contain secrets from the cluster.
+	Output []string `json:"output,omitempty"`
+}
+
+// result returns the result of the check. It returns Passed if c is nil, which means that there was no check.
+func (c *OwnCheck) result() Result {
+	switch {
+	case c == nil || c.Passed:
+		return Passed
+	case c.Undecided != "":
+		return Unproved
+	}
+	return Failed
+}
+
+func (c *OwnCheck) answer() answer {
+	a := answer{
+		Question: "Your own check?",
+		Short:    "YES",
+		Text:     "the check passed",
+		Class:    c.result(),
+		More:     mapSlice(c.Output, strings.TrimSpace),
+	}
+	switch a.Class {
+	case Failed:
+		a.Short = "NO"
+		a.Text = c.Failure
+	case Unproved:
+		a.Short = "UNKNOWN"
+		a.Text = c.Undecided
+	}
+	return a
+}
