@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-func TestAPictureOfABenchmarkShowsMediansBySize(t *testing.T) {
+func TestBenchChartShowsMedians(t *testing.T) {
 	results := &benchResults{times: map[string]map[byteSize][]time.Duration{
 		"members=3/etcd=a&b": {16 << 20: {9 * time.Second, time.Second, 2 * time.Second}, 80 << 20: {4 * time.Second}},
 		"members=1":          {80 << 20: {3 * time.Second}},

@@ -12,17 +12,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// benchResults prints times as Go benchmark text, and keeps them for a picture.
+// benchResults prints measurements in Go benchmark format and collects them for the chart.
 type benchResults struct {
 	out   io.Writer
 	times map[string]map[byteSize][]time.Duration // by name and size
 }
 
-// newBenchResults prints the lines that every Go benchmark begins with.
+// newBenchResults prints the benchmark header to out.
 func newBenchResults(out io.Writer) (*benchResults, error) {
 	processors, err := cpu.Info()
 	if err != nil || len(processors) == 0 {
-		return nil, fmt.Errorf("read name of processor: %w", err)
+		return nil, fmt.Errorf("read CPU model: %w", err)
 	}
 	_, err = fmt.Fprintf(out, "goos: %s\ngoarch: %s\ncpu: %s\n", runtime.GOOS, runtime.GOARCH, processors[0].ModelName)
 	return &benchResults{out: out, times: map[string]map[byteSize][]time.Duration{}}, err

@@ -10,29 +10,31 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// datasetsDir is the folder in the cache in which the backups of benchmarks are kept.
+// datasetsDir is the cache subdirectory for the backups that bench generates.
 const datasetsDir = "datasets"
 
-// errCacheUsed means that the cache stays, because somebody may be at work in it.
-var errCacheUsed = errors.New("the cache stays")
+// errCacheInUse indicates that the cache was not cleaned because another run may be using it.
+var errCacheInUse = errors.New("the cache is in use")
 
-// cleanCache removes the files that the program has put into its cache, and returns their number. The user names the cache, which can hold
-// other files. If somebody holds a lock in it, the error wraps errCacheUsed, and nothing is removed.
+// cleanCache removes the files that etcd-drill has stored in the cache directory and returns how many there were. The user chooses the
+// directory, so it may contain other files, which are kept. If another process holds a cache lock, cleanCache removes nothing and returns
+// an error that wraps errCacheInUse.
 //
-// The writers are harness/release, harness/docker (image_ask.go) and recovery/dataset.
+// The patterns must match the files written by harness/release, harness/docker and recovery/dataset.
 func cleanCache(dir string, dryRun bool) (removed int, err error) {
 	const build = "etcd-[0-9]*.[0-9]*.[0-9]*-*-*"
-	for _, path := range inCache(dir, build+".lock", "image-*.lock") {
+	for _, path := range globCache(dir, build+".lock", "image-*.lock") {
 		lock, err := os.OpenFile(path, os.O_RDWR, 0)
 		if err != nil {
 			return 0, fmt.Errorf("clean cache: %w", err)
 		}
-		defer lock.Close() //nolint:errcheck // which gives the lock back; its file stays, because somebody may be waiting for it
+		// Closing releases the lock. The lock file is kept, because another process may be waiting on it.
+		defer lock.Close() //nolint:errcheck // nothing was written
 		if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-			return 0, fmt.Errorf("clean cache: %w: another run is using %s (%w); wait until it has ended", errCacheUsed, path, err)
+			return 0, fmt.Errorf("%w: cannot lock %s (%w). Wait for the other run to finish", errCacheInUse, path, err)
 		}
 	}
-	files := inCache(dir, build+"/etcd", build+"/etcdctl", build+"/etcdutl", ".staging-"+build, "asked/sha256-*",
+	files := globCache(dir, build+"/etcd", build+"/etcdctl", build+"/etcdutl", ".staging-"+build, "asked/sha256-*",
 		datasetsDir+"/[0-9]*-value[0-9]*.db", datasetsDir+"/.making-*")
 	if dryRun {
 		return len(files), nil
@@ -40,15 +42,16 @@ func cleanCache(dir string, dryRun bool) (removed int, err error) {
 	for _, path := range files {
 		err = errors.Join(err, os.RemoveAll(path))
 	}
-	for _, path := range inCache(dir, build, "asked", datasetsDir) {
-		_ = unix.Rmdir(path) // refuses a folder with other files, and a link
+	for _, path := range globCache(dir, build, "asked", datasetsDir) {
+		_ = unix.Rmdir(path) // fails, as intended, on a symlink or a directory with other files
 	}
 	return len(files), err
 }
 
-func inCache(dir string, patterns ...string) (paths []string) {
+// globCache returns the paths in dir that match any of the patterns.
+func globCache(dir string, patterns ...string) (paths []string) {
 	for _, pattern := range patterns {
-		names, _ := fs.Glob(os.DirFS(dir), pattern) // fails for a wrong pattern only
+		names, _ := fs.Glob(os.DirFS(dir), pattern) // fails only on a malformed pattern
 		for _, name := range names {
 			paths = append(paths, filepath.Join(dir, name))
 		}

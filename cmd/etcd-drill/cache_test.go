@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ours and foreign are what lies in the cache of the tests; a name that ends with a slash is that of a folder.
+// ours, locks and foreign list the contents of the test cache. A trailing slash marks a directory.
 func ours() []string {
 	return []string{
 		"etcd-3.7.3-linux-amd64/etcd", "etcd-3.7.3-linux-amd64/etcdctl", "etcd-3.7.3-linux-amd64/etcdutl",
@@ -66,7 +66,7 @@ func sorted(names ...string) []string {
 	return names
 }
 
-func TestOnlyWhatTheProgramKeepsIsRemovedFromTheCache(t *testing.T) {
+func TestCleanCacheKeepsOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	fill(t, dir, slices.Concat(ours(), locks(), foreign())...)
 	counted, err := cleanCache(dir, true)
@@ -85,7 +85,7 @@ func TestOnlyWhatTheProgramKeepsIsRemovedFromTheCache(t *testing.T) {
 	}
 }
 
-func TestACacheInWhichSomebodyBuildsStays(t *testing.T) {
+func TestCleanCacheFailsWhileLocked(t *testing.T) {
 	for _, held := range locks() {
 		t.Run(held, func(t *testing.T) {
 			dir := t.TempDir()
@@ -94,11 +94,11 @@ func TestACacheInWhichSomebodyBuildsStays(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer lock.Close() //nolint:errcheck // which gives the lock back
+			defer lock.Close() //nolint:errcheck // releases the lock
 			if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := cleanCache(dir, false); !errors.Is(err, errCacheUsed) {
+			if _, err := cleanCache(dir, false); !errors.Is(err, errCacheInUse) {
 				t.Errorf("got %v", err)
 			}
 			if got := len(filesIn(t, dir)); got != len(ours())+len(locks()) {
@@ -108,7 +108,7 @@ func TestACacheInWhichSomebodyBuildsStays(t *testing.T) {
 	}
 }
 
-func TestACacheThatIsNotThereIsClean(t *testing.T) {
+func TestCleanMissingCache(t *testing.T) {
 	if removed, err := cleanCache(filepath.Join(t.TempDir(), "none"), false); err != nil || removed != 0 {
 		t.Errorf("%d removed, %v", removed, err)
 	}

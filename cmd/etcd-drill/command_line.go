@@ -103,16 +103,16 @@ func (c commandLine) command() string {
 	return "check"
 }
 
-// backups returns the backups or clusters that were given. A valid check has exactly one.
+// backups returns the backups or clusters on the command line. A valid check has exactly one.
 func (c commandLine) backups() []string {
-	var all []string
+	var backups []string
 	if c.cmd.Name() == "check" {
-		all = slices.Clone(c.args)
+		backups = slices.Clone(c.args)
 	}
 	for _, flag := range []string{"snapshot", "endpoints"} {
 		if c.has(flag) {
-			all = append(all, c.flags[flag])
+			backups = append(backups, c.flags[flag])
 		}
 	}
-	return all
+	return backups
 }

@@ -14,63 +14,69 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// flagValues are the words that flags take, by the name of the flag. A tab separates a word from its description.
+// flagValues returns the valid values of the enumerated flags, by flag name. A value may be followed by a tab and a description.
 func flagValues() map[string][]string {
 	disasters := []string{allDisasters}
-	for _, one := range spec.Disasters() {
-		disasters = append(disasters, one.Name+"\t"+one.Text)
+	for _, disaster := range spec.Disasters() {
+		disasters = append(disasters, disaster.Name+"\t"+disaster.Text)
 	}
 	return map[string][]string{
-		"fault": faults.Names(), "disaster": disasters, "recovery": append(recoveries(), recoveryAll), "during": drill.Moments(),
-		"lose":    {string(faults.Quorum), string(faults.Minority), string(faults.All), string(faults.Leader)},
-		"runtime": {string(host.Auto), string(host.Docker), string(host.Process), string(host.Kube)},
-		"keep":    {string(drill.KeepFailed), string(drill.KeepAll), string(drill.KeepNone)}, "write-out": {formatSimple, formatJSON},
-		"for": spec.Distributions(),
+		"fault":     faults.Names(),
+		"disaster":  disasters,
+		"recovery":  append(recoveryMethods(), recoveryAll),
+		"during":    drill.Moments(),
+		"lose":      {string(faults.Quorum), string(faults.Minority), string(faults.All), string(faults.Leader)},
+		"runtime":   {string(host.Auto), string(host.Docker), string(host.Process), string(host.Kube)},
+		"keep":      {string(drill.KeepFailed), string(drill.KeepAll), string(drill.KeepNone)},
+		"write-out": {formatSimple, formatJSON},
+		"for":       spec.Distributions(),
 	}
 }
 
-// checkValues refuses an unknown word in the flags that no other package checks.
+// checkValues validates the enumerated flags that no other package validates.
 func checkValues(cmd *cobra.Command, _ []string) error {
 	for _, name := range []string{"write-out", "keep", "for"} {
-		flag, words := cmd.Flags().Lookup(name), flagValues()[name]
-		if flag != nil && flag.Value.String() != flag.DefValue && !slices.Contains(words, flag.Value.String()) {
-			return usage(fmt.Errorf("--%s %s: choose %s", name, flag.Value, english.WordSeries(words, "or")))
+		flag := cmd.Flags().Lookup(name)
+		values := flagValues()[name]
+		if flag != nil && flag.Value.String() != flag.DefValue && !slices.Contains(values, flag.Value.String()) {
+			return usage(fmt.Errorf("invalid --%s %s: must be %s", name, flag.Value, english.WordSeries(values, "or")))
 		}
 	}
 	return nil
 }
 
-// completeValues has shells complete the values of flags, and not names of files in their place.
+// completeValues registers shell completions for the enumerated flags, replacing the default file name completion.
 func completeValues(commands []*cobra.Command) {
 	for name, values := range flagValues() {
 		complete := cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
 		for _, cmd := range commands {
 			if cmd.Flags().Lookup(name) != nil {
-				cmd.RegisterFlagCompletionFunc(name, complete) //nolint:errcheck // the flag is there, and new
+				cmd.RegisterFlagCompletionFunc(name, complete) //nolint:errcheck // the flag exists and has no completion yet
 			}
 		}
 	}
 }
 
-// splitLine is added to cobra's script for bash, which needs the package bash-completion. Without that, it splits the line at spaces.
+// bashCompletionFallback is appended to cobra's bash script, which otherwise depends on the bash-completion package. If that package is missing, it
+// splits the command line at spaces.
 //
 //go:embed completion.bash
-var splitLine string
+var bashCompletionFallback string
 
-// addCompletion adds the command that prints scripts for shells.
+// addCompletion adds the command that prints shell completion scripts.
 func addCompletion(root *cobra.Command) {
 	root.InitDefaultCompletionCmd()
 	completion, _, _ := root.Find([]string{"completion"})
-	completion.Args = noCommand // cobra's own shows its help for an unknown shell and exits with 0
+	completion.Args = noCommand // by default, an unknown shell prints the help and exits with 0
 	completion.RunE = func(cmd *cobra.Command, _ []string) error { return cmd.Help() }
 	bash, _, _ := completion.Find([]string{"bash"})
-	bash.Long = "Prints a script for bash. Load it in ~/.bashrc: source <(etcd-drill completion bash)"
-	script := bash.RunE
+	bash.Long = "Prints the completion script for bash. To load it, add this line to ~/.bashrc:\n\n  source <(etcd-drill completion bash)"
+	printScript := bash.RunE
 	bash.RunE = func(cmd *cobra.Command, args []string) error {
-		if err := script(cmd, args); err != nil {
+		if err := printScript(cmd, args); err != nil {
 			return err
 		}
-		_, err := fmt.Fprint(cmd.OutOrStdout(), splitLine)
+		_, err := fmt.Fprint(cmd.OutOrStdout(), bashCompletionFallback)
 		return err
 	}
 }

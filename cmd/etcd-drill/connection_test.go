@@ -11,7 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
 
-func TestTheVariablesOfEtcdctlNameTheCertificates(t *testing.T) {
+func TestEtcdctlVariablesSetTLSDefaults(t *testing.T) {
 	for flag, variable := range map[string]string{"cacert": "ETCDCTL_CACERT", "cert": "ETCDCTL_CERT", "key": "ETCDCTL_KEY"} {
 		t.Setenv(variable, flag+".pem")
 		if got := newCheck().Flag(flag).Value.String(); got != flag+".pem" {
@@ -66,11 +66,11 @@ func TestUnusableTLSVariablesOnlyBreakHTTPS(t *testing.T) {
 		missing[variable] = "gone.pem"
 		for _, env := range []map[string]string{missing, {variable: "gone.pem"}, {variable: os.DevNull}} {
 			c := parseConnection(t, env)
-			if _, err := c.living("http://127.0.0.1:1,http://127.0.0.1:2"); err != nil {
+			if _, err := c.runningCluster("http://127.0.0.1:1,http://127.0.0.1:2"); err != nil {
 				t.Errorf("%v, http: %v", env, err)
 			}
 			for _, urls := range []string{"https://127.0.0.1:1", "http://127.0.0.1:1,https://127.0.0.1:2"} {
-				if _, err := c.living(urls); err == nil || !strings.Contains(err.Error(), variable) {
+				if _, err := c.runningCluster(urls); err == nil || !strings.Contains(err.Error(), variable) {
 					t.Errorf("%v, %s: the error does not mention %s: %v", env, urls, variable, err)
 				}
 			}
@@ -80,14 +80,14 @@ func TestUnusableTLSVariablesOnlyBreakHTTPS(t *testing.T) {
 
 func TestTLSFlagsAreNeverIgnored(t *testing.T) {
 	c := parseConnection(t, map[string]string{"ETCDCTL_CACERT": "gone.pem"}, "--cacert", "gone.pem")
-	if _, err := c.living("http://127.0.0.1:1"); err == nil || strings.Contains(err.Error(), "ETCDCTL") {
+	if _, err := c.runningCluster("http://127.0.0.1:1"); err == nil || strings.Contains(err.Error(), "ETCDCTL") {
 		t.Errorf("got %v, want an error about the flag", err)
 	}
 }
 
 // A member that is reached over HTTP can list other members with https:// URLs.
 func TestValidTLSVariablesAreLoadedForHTTP(t *testing.T) {
-	cluster, err := parseConnection(t, certificateEnv(t)).living("http://127.0.0.1:1")
+	cluster, err := parseConnection(t, certificateEnv(t)).runningCluster("http://127.0.0.1:1")
 	if err != nil || cluster.TLS == nil {
 		t.Errorf("got %+v, %v", cluster, err)
 	}

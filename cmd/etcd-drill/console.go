@@ -14,35 +14,40 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
-// console shows progress on standard error: one refreshing line on a terminal; elsewhere a line for each phase, and one when nothing
-// was said for quietFor.
+// console shows progress on standard error. On a terminal, it redraws a single line. Otherwise, it prints a line for each phase and repeats
+// it after keepaliveInterval without output.
 type console struct {
 	out      *os.File
 	terminal bool
 	quiet    bool
 	stop     chan struct{}
 
-	mu    sync.Mutex
-	head  string
-	text  string
-	live  func() string
-	since time.Time // of the phase
-	last  time.Time // when something was shown
+	mu        sync.Mutex
+	prefix    string        // identifies the drill if there are several
+	text      string        // the current phase
+	details   func() string // returns live details for the current phase; may be nil
+	since     time.Time     // start of the current phase
+	lastShown time.Time     // time of the last output
 }
 
-// quietFor is how long a phase may go on without a sign of life.
-const quietFor = 30 * time.Second
+// keepaliveInterval is the longest time that a phase runs without printing a progress line.
+const keepaliveInterval = 30 * time.Second
 
+// newConsole starts a console that writes to out. The caller must close it.
 func newConsole(out *os.File) *console {
 	c := &console{
-		out: out, terminal: term.IsTerminal(int(out.Fd())) && os.Getenv("CI") == "",
-		stop: make(chan struct{}), since: time.Now(), last: time.Now(),
+		out:       out,
+		terminal:  term.IsTerminal(int(out.Fd())) && os.Getenv("CI") == "",
+		stop:      make(chan struct{}),
+		since:     time.Now(),
+		lastShown: time.Now(),
 	}
-	go c.tick()
+	go c.refreshLoop()
 	return c
 }
 
-func (c *console) tick() {
+// refreshLoop redraws or repeats the progress line until the console is closed.
+func (c *console) refreshLoop() {
 	ticker := time.NewTicker(100 * time.Millisecond)
 	defer ticker.Stop()
 	for {
@@ -51,7 +56,7 @@ func (c *console) tick() {
 			return
 		case <-ticker.C:
 			c.mu.Lock()
-			if c.text != "" && (c.terminal || time.Since(c.last) >= quietFor) {
+			if c.text != "" && (c.terminal || time.Since(c.lastShown) >= keepaliveInterval) {
 				c.show()
 			}
 			c.mu.Unlock()
@@ -59,21 +64,21 @@ func (c *console) tick() {
 	}
 }
 
-// begin names the drill that the next lines are about.
-func (c *console) begin(at place, title string) {
+// begin shows the title of the drill that is about to start.
+func (c *console) begin(pos position, title string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.head = ""
-	if at.of > 1 {
-		c.head = fmt.Sprintf("drill %d/%d  ", at.number, at.of)
+	c.prefix = ""
+	if pos.of > 1 {
+		c.prefix = fmt.Sprintf("drill %d/%d  ", pos.number, pos.of)
 	}
-	c.change(title)
+	c.startPhase(title)
 	if !c.terminal {
-		c.head = "" // the next lines follow the title
+		c.prefix = "" // in a log, only the title needs the prefix
 	}
 }
 
-// event shows what the drill does now.
+// event shows the activity that follows a drill event.
 func (c *console) event(e drill.Event) {
 	text := activity(e)
 	if text == "" {
@@ -82,74 +87,79 @@ func (c *console) event(e drill.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if !c.terminal && isBrief(e.Name) {
-		c.text, c.since = text, time.Now()
+		c.text = text
+		c.since = time.Now()
 		return
 	}
-	c.change(text)
+	c.startPhase(text)
 }
 
-// progress shows long work in words. Its text changes every second, which is news on a terminal only.
+// progress shows the status of a long-running task. The text may change every second, so in a log, updates with the same subject are
+// limited to one per keepaliveInterval.
 func (c *console) progress(text string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if !c.terminal && subject(text) == subject(c.text) && time.Since(c.last) < quietFor {
+	if !c.terminal && subject(text) == subject(c.text) && time.Since(c.lastShown) < keepaliveInterval {
 		return
 	}
-	c.change(text)
+	c.startPhase(text)
 }
 
-// subject is what a text is about, without how far it has come.
+// subject returns a progress text without its details, which follow the first colon or comma.
 func subject(text string) string {
-	about, _, _ := strings.Cut(text, ": ")
-	about, _, _ = strings.Cut(about, ", ")
-	return about
+	head, _, _ := strings.Cut(text, ": ")
+	head, _, _ = strings.Cut(head, ", ")
+	return head
 }
 
-// watch gives the console something to ask while a phase goes on.
-func (c *console) watch(live func() string) {
+// setDetails sets a function that supplies live details for the progress line.
+func (c *console) setDetails(details func() string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.live = live
+	c.details = details
 }
 
-func (c *console) change(text string) {
-	c.text, c.since = text, time.Now()
+// startPhase shows a new phase. The caller must hold c.mu.
+func (c *console) startPhase(text string) {
+	c.text = text
+	c.since = time.Now()
 	c.show()
 }
 
-// show writes the line; the lock is held.
+// show writes the progress line. The caller must hold c.mu.
 func (c *console) show() {
-	c.last = time.Now()
+	c.lastShown = time.Now()
 	if c.quiet {
 		return
 	}
-	line := c.head + c.text
-	if waited := time.Since(c.since); waited >= time.Second {
-		line += fmt.Sprintf("  %.0fs", waited.Seconds())
-		if c.live != nil {
-			if live := c.live(); live != "" {
-				line += "  " + live
+	line := c.prefix + c.text
+	if elapsed := time.Since(c.since); elapsed >= time.Second {
+		line += fmt.Sprintf("  %.0fs", elapsed.Seconds())
+		if c.details != nil {
+			if text := c.details(); text != "" {
+				line += "  " + text
 			}
 		}
 	}
-	line = strings.Map(plain, line)
+	line = strings.Map(printableRune, line)
 	if c.terminal {
-		fmt.Fprintf(c.out, "\r\x1b[K%s", c.fit(line))
+		fmt.Fprintf(c.out, "\r\x1b[K%s", c.truncate(line))
 		return
 	}
 	fmt.Fprintln(c.out, line)
 }
 
-// plain makes a space of what would break the line or control the terminal: errors of etcd and of the engine come along here.
-func plain(r rune) rune {
+// printableRune replaces an unprintable character with a space. Progress lines can include errors from etcd and the container engine, which must
+// not break the line or control the terminal.
+func printableRune(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r
 	}
 	return ' '
 }
 
-// fit cuts the line to the terminal's width, which may change at any time: a line that wraps could not be taken back.
-func (c *console) fit(line string) string {
+// truncate truncates the line to the current terminal width, because a wrapped line cannot be erased.
+func (c *console) truncate(line string) string {
 	width, _, err := term.GetSize(int(c.out.Fd()))
 	runes := []rune(line)
 	if err != nil || width < 2 || len(runes) < width {
@@ -158,12 +168,12 @@ func (c *console) fit(line string) string {
 	return string(runes[:width-2]) + "…"
 }
 
-// pause takes the refreshing line away, so that a result can be written.
+// pause erases the progress line, so that a result can be printed.
 func (c *console) pause() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.terminal {
-		io.WriteString(c.out, "\r\x1b[K") //nolint:errcheck // there is nobody to tell
+		io.WriteString(c.out, "\r\x1b[K") //nolint:errcheck // a failed write to standard error cannot be reported
 	}
 	c.text = ""
 }
@@ -173,7 +183,7 @@ func (c *console) close() {
 	c.pause()
 }
 
-// colored tells whether the file takes colors: a terminal whose user has not asked for none.
-func colored(out *os.File) bool {
+// useColor reports whether output to the file should use color: it must be a terminal, and NO_COLOR must not be set.
+func useColor(out *os.File) bool {
 	return os.Getenv("NO_COLOR") == "" && term.IsTerminal(int(out.Fd()))
 }

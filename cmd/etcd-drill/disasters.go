@@ -11,32 +11,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// allDisasters is the --disaster that stands for the whole list.
+// allDisasters is the --disaster value that selects every disaster.
 const allDisasters = "all"
 
-// disasters runs the disaster that the user chose, or all of them.
-func (r *rehearseCommand) disasters(ctx context.Context, flags *pflag.FlagSet) error {
-	others := []string{"members", "fault", "lose", "during", "load", "recovery", "restore-members", "dry-run", "count", "interrupt"}
-	if name := firstGiven(flags, others...); name != "" {
-		return usage(fmt.Errorf("--disaster goes without --%s", name))
+// runDisasters rehearses the disaster selected by --disaster, or all of them.
+func (r *rehearseCommand) runDisasters(ctx context.Context, flags *pflag.FlagSet) error {
+	conflicting := []string{"members", "fault", "lose", "during", "load", "recovery", "restore-members", "dry-run", "count", "interrupt"}
+	if name := firstGiven(flags, conflicting...); name != "" {
+		return usage(fmt.Errorf("--disaster cannot be used with --%s", name))
 	}
 	chosen := spec.Disasters()
 	if r.disaster != allDisasters {
-		one, err := spec.FindDisaster(r.disaster)
+		disaster, err := spec.FindDisaster(r.disaster)
 		if err != nil {
 			return err
 		}
-		if why := one.Skip(r.spec); why != "" {
-			return usage(fmt.Errorf("--disaster %s %s", one.Name, why))
+		if reason := disaster.Skip(r.spec); reason != "" {
+			return usage(fmt.Errorf("--disaster %s %s", disaster.Name, reason))
 		}
-		chosen = []spec.Disaster{one}
+		chosen = []spec.Disaster{disaster}
 	}
 	r.spec.Backup = drill.Before
 	var specs []drill.Spec
-	for _, one := range chosen {
-		s := one.In(r.spec)
-		if why := one.Skip(s); why != "" {
-			r.skipped = append(r.skipped, report.Skipped{Disaster: one.Name, Why: why})
+	for _, disaster := range chosen {
+		s := disaster.In(r.spec)
+		if reason := disaster.Skip(s); reason != "" {
+			r.skipped = append(r.skipped, report.Skipped{Disaster: disaster.Name, Why: reason})
 			continue
 		}
 		if err := s.Check(); err != nil {
@@ -48,16 +48,16 @@ func (r *rehearseCommand) disasters(ctx context.Context, flags *pflag.FlagSet) e
 	return r.run(ctx, specs...)
 }
 
-// possible leaves out the disasters that this machine cannot provoke.
-func (d *drills) possible(ctx context.Context) error {
+// skipUnsupported moves the disasters whose faults the runtime cannot inject to the list of skipped disasters.
+func (d *drillBatch) skipUnsupported(ctx context.Context) error {
 	abilities, err := d.runtime.Abilities(ctx)
 	if err != nil {
 		return err
 	}
 	var specs []drill.Spec
 	for _, s := range d.specs {
-		if why := s.FaultTraits().Unable(abilities); why != nil {
-			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Why: why.Error()})
+		if reason := s.FaultTraits().Unable(abilities); reason != nil {
+			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Why: reason.Error()})
 			continue
 		}
 		specs = append(specs, s)

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// pages are those for readers, by their path.
+// pages returns the documentation pages by path.
 func pages(t *testing.T) map[string]string {
 	t.Helper()
 	found := map[string]string{}
@@ -48,7 +48,7 @@ func TestLinksInDocs(t *testing.T) {
 	}
 }
 
-// anchors are the targets of links to the headings of a page, as GitHub names them.
+// anchors returns the link anchors that GitHub generates for a page's headings.
 func anchors(page string) []string {
 	left := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 	var found []string
@@ -58,7 +58,7 @@ func anchors(page string) []string {
 	return found
 }
 
-// The commands in code, in blocks and within lines, must be known and have the flags that are shown.
+// Every command in a code block or inline code must exist and accept the flags shown.
 func TestCommandsInDocs(t *testing.T) {
 	code := regexp.MustCompile("(?ms)^```.*?^```|`[^`\n]+`")
 	command := regexp.MustCompile("(?m)(?:^|\\$ |`|\\| )(?:[a-z.]*/)?etcd-drill( [^`|>#\n]*)")

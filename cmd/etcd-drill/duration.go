@@ -10,19 +10,19 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// duration is a time typed as 60s, 15m, 1h30m or 7d.
+// duration is a flag value that accepts Go durations such as 60s or 1h30m, and days such as 7d.
 type duration time.Duration
 
-// durationVar adds a flag for a time.
-func durationVar(flags *pflag.FlagSet, to *time.Duration, name string, standard time.Duration, about string) {
-	*to = standard
-	flags.Var((*duration)(to), name, about)
+// durationVar defines a duration flag.
+func durationVar(flags *pflag.FlagSet, target *time.Duration, name string, defaultValue time.Duration, description string) {
+	*target = defaultValue
+	flags.Var((*duration)(target), name, description)
 }
 
 // String implements pflag.Value.
 func (d *duration) String() string {
 	if *d == 0 {
-		return "0" // which pflag knows as no default
+		return "0" // pflag omits a default of "0" from the help
 	}
 	return time.Duration(*d).String()
 }
@@ -42,9 +42,9 @@ func (d *duration) Set(text string) error {
 		return nil
 	}
 	if _, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return fmt.Errorf("it has no unit; write %[1]ss, %[1]sm or %[1]sd", text)
+		return fmt.Errorf("missing unit. Use %[1]ss, %[1]sm or %[1]sd", text)
 	}
-	return errors.New("write it like 60s, 15m, 1h30m or 7d")
+	return errors.New("must be a duration such as 60s, 15m, 1h30m or 7d")
 }
 
 // Type implements pflag.Value.

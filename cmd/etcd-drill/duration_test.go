@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-func TestTimesAsPeopleTypeThem(t *testing.T) {
+func TestDurationFlag(t *testing.T) {
 	for text, want := range map[string]time.Duration{
 		"60s": time.Minute, "1.5m": 90 * time.Second, "1h30m": 90 * time.Minute, "7d": 168 * time.Hour, "0": 0, " 2m ": 2 * time.Minute,
 	} {
@@ -18,8 +18,8 @@ func TestTimesAsPeopleTypeThem(t *testing.T) {
 		}
 	}
 	for text, hint := range map[string]string{
-		"60": "write 60s, 60m or 60d", "60 s": "write it like", "1min": "write it like",
-		"1,5m": "write it like", "": "write it like", "-2d": "write it like",
+		"60": "60s, 60m or 60d", "60 s": "must be a duration", "1min": "must be a duration",
+		"1,5m": "must be a duration", "": "must be a duration", "-2d": "must be a duration",
 	} {
 		var got duration
 		if err := got.Set(text); err == nil || !strings.Contains(err.Error(), hint) {

@@ -5,8 +5,8 @@ PROMPT_COMMAND='history 1 >>"$DRILL_COMMANDS"'
 echo "Commands in this shell are recorded for the report. Members:"
 for m in $DRILL_MEMBERS; do
   data=DRILL_${m}_DATA_DIR client=DRILL_${m}_CLIENT_URL peer=DRILL_${m}_PEER_URL pid=DRILL_${m}_PID
-  echo "  $m  clients ${!client}  peers ${!peer}  ${!pid:+process ${!pid}}"
+  echo "  $m  clients ${!client}  peers ${!peer}  ${!pid:+PID ${!pid}}"
   echo "      data \$$data = ${!data}"
 done
-echo "Backup: \$DRILL_BACKUP. etcdctl asks all members."
-echo "Start a member: etcd --data-dir \$DRILL_m1_DATA_DIR \$DRILL_m1_FLAGS >m1.log 2>&1 &"
+echo "Backup: \$DRILL_BACKUP. etcdctl is configured with the endpoints of all members."
+echo "To start a member: etcd --data-dir \$DRILL_m1_DATA_DIR \$DRILL_m1_FLAGS >m1.log 2>&1 &"

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-func TestWhatIsTypedBeforeTheRecoveryDoesNotEndTheGame(t *testing.T) {
+func TestEarlyInputDoesNotEndGame(t *testing.T) {
 	typed, keyboard := io.Pipe()
-	entered := linesOf(typed)
+	entered := notifyOnEnter(typed)
 	for range 2 { // the second is read after the first was passed on, or not
 		if _, err := keyboard.Write([]byte("\n")); err != nil {
 			t.Fatal(err)
@@ -21,5 +21,5 @@ func TestWhatIsTypedBeforeTheRecoveryDoesNotEndTheGame(t *testing.T) {
 	if err := keyboard.Close(); err != nil {
 		t.Fatal(err)
 	}
-	<-entered // nobody can type any more
+	<-entered // the input is closed
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 )
 
-// TestASnapshotThatHashkvHasChangedIsExplained is about the command that people use to look at a snapshot: it writes to the file.
-func TestASnapshotThatHashkvHasChangedIsExplained(t *testing.T) {
+// TestSnapshotModifiedByHashkv covers etcdutl hashkv, which modifies the snapshot that it reads.
+func TestSnapshotModifiedByHashkv(t *testing.T) {
 	t.Parallel()
 	programs := t.TempDir()
 	if err := linked.Etcd().Install(programs); err != nil {

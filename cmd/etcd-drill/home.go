@@ -5,12 +5,17 @@ import (
 	"strings"
 )
 
-// expandHome writes the home folder in place of ~ in flags such as --out=~/report and --etcd=~/old,~/new, in which no shell expands it.
-func expandHome(args []string) (expanded []string) {
+// expandHome replaces ~ with the home directory in flags such as --out=~/report and --etcd=~/old,~/new, where shells do not expand it.
+func expandHome(args []string) []string {
 	home, err := os.UserHomeDir()
+	if err != nil {
+		return args
+	}
+	replacer := strings.NewReplacer("=~/", "="+home+"/", ",~/", ","+home+"/", " ~/", " "+home+"/")
+	var expanded []string
 	for _, arg := range args {
-		if err == nil && strings.HasPrefix(arg, "--") && !strings.HasPrefix(arg, "--canary=") { // which takes a key
-			arg = strings.NewReplacer("=~/", "="+home+"/", ",~/", ","+home+"/", " ~/", " "+home+"/").Replace(arg)
+		if strings.HasPrefix(arg, "--") && !strings.HasPrefix(arg, "--canary=") { // --canary takes a key, not a path
+			arg = replacer.Replace(arg)
 		}
 		expanded = append(expanded, arg)
 	}

@@ -5,7 +5,7 @@ import (
 )
 
 // No shell expands the ~ of --data-dir=~/etcd-new.
-func TestTheHomeFolderInAFlagIsExpanded(t *testing.T) {
+func TestExpandHome(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	for arg, want := range map[string]string{
 		"--data-dir=~/new":              "--data-dir=/home/me/new",

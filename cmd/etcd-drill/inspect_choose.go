@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/dustin/go-humanize/english"
+
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -17,44 +19,44 @@ import (
 
 // The unsuccessful outcomes. The table has the details.
 var (
-	errUnsound  = errors.New("the newest backup is damaged")
-	errDoubtful = errors.New("the newest backup is unknown, could not be checked or has no keys")
+	errNewestCorrupt   = errors.New("the newest backup is corrupt")
+	errNewestUncertain = errors.New("the newest backup could not be determined or checked, or it has no keys")
 )
 
-// choose puts the newest backup first, compares the others with it, and says what to restore.
+// choose moves the newest backup to the front, compares the others with it, and sets the recommendation.
 func (i *inspection) choose() error {
-	var all []*intake.Backup
+	var backups []*intake.Backup
 	for _, row := range i.Backups {
-		all = append(all, row.backup)
+		backups = append(backups, row.backup)
 	}
-	if meant := intake.Meant(all); len(meant) > 0 {
-		all = meant
+	if intended := intake.Meant(backups); len(intended) > 0 {
+		backups = intended
 	}
-	if len(all) == 0 {
+	if len(backups) == 0 {
 		return nil
 	}
-	i.Backups = slices.DeleteFunc(i.Backups, func(row inspected) bool { return !slices.Contains(all, row.backup) })
-	intake.Sort(all) // the checks have revealed heartbeats and archive entry times
-	slices.SortFunc(i.Backups, func(a, b inspected) int { return slices.Index(all, a.backup) - slices.Index(all, b.backup) })
-	choice, err := intake.Choose(all, i.differ)
+	i.Backups = slices.DeleteFunc(i.Backups, func(row inspected) bool { return !slices.Contains(backups, row.backup) })
+	intake.Sort(backups) // the checks have revealed heartbeats and archive entry times
+	slices.SortFunc(i.Backups, func(a, b inspected) int { return slices.Index(backups, a.backup) - slices.Index(backups, b.backup) })
+	choice, err := intake.Choose(backups, i.differ)
 	if err != nil {
 		return err
 	}
-	at := i.placeOf(choice.Newest)
-	newest := i.Backups[at]
-	i.Backups = slices.Insert(slices.Delete(i.Backups, at, at+1), 0, newest)
+	index := i.indexOf(choice.Newest)
+	newest := i.Backups[index]
+	i.Backups = slices.Insert(slices.Delete(i.Backups, index, index+1), 0, newest)
 	i.notes = append(i.notes, choice.Warnings...)
 	i.advise(choice.Doubt)
 	return i.compareWithFirst()
 }
 
-func (i *inspection) placeOf(backup *intake.Backup) int {
+func (i *inspection) indexOf(backup *intake.Backup) int {
 	return slices.IndexFunc(i.Backups, func(row inspected) bool { return row.backup == backup })
 }
 
-// differ reports whether two backups have different records at one revision.
+// differ reports whether two backups have different records for the same revision.
 func (i *inspection) differ(a, b *intake.Backup) (bool, error) {
-	common, err := i.Backups[i.placeOf(a)].compare(i.Backups[i.placeOf(b)])
+	common, err := i.Backups[i.indexOf(a)].compare(i.Backups[i.indexOf(b)])
 	return common.Differs > 0, err
 }
 
@@ -66,11 +68,11 @@ func (i inspected) digested() offline.Digested {
 	return offline.Digested{Source: *i.Source, Digests: i.digests}
 }
 
-// compareWithFirst compares the records of the backups with those of the first.
+// compareWithFirst compares each backup's records with the first backup's.
 func (i *inspection) compareWithFirst() error {
 	first := i.Backups[0]
-	for at := range i.Backups[1:] {
-		row := &i.Backups[at+1]
+	for index := range i.Backups[1:] {
+		row := &i.Backups[index+1]
 		if first.Source == nil || row.Source == nil {
 			continue
 		}
@@ -78,40 +80,44 @@ func (i *inspection) compareWithFirst() error {
 		if err != nil {
 			return err
 		}
-		if row.Common = &common; common.OneHistory() {
+		row.Common = &common
+		if common.OneHistory() {
 			row.Loses = max(offline.RevisionsBetween(*row.Source, *first.Source), 0)
 		}
 	}
 	return nil
 }
 
-// advise says what to restore. If the newest backup is unusable, it recommends the previous one.
+// advise sets the recommendation and the outcome. If the newest backup is unusable, it recommends the next usable one. doubt is the reason
+// why the newest backup could not be determined, if any.
 func (i *inspection) advise(doubt string) {
 	hasKeys := func(row inspected) bool { return row.Source != nil && row.Source.Keys > 0 }
-	newest, at := i.Backups[0], slices.IndexFunc(i.Backups, hasKeys)
+	newest := i.Backups[0]
+	index := slices.IndexFunc(i.Backups, hasKeys)
 	switch {
 	case doubt != "":
-		i.advice, i.outcome = "None is recommended. "+doubt+". etcd-drill runbook FILE prints the commands for one of them.", errDoubtful
+		i.advice = "No backup is recommended. " + doubt + ". Choose one, then run `etcd-drill runbook FILE` to print the restore commands."
+		i.outcome = errNewestUncertain
 		return
 	case newest.Damaged:
-		i.outcome = errUnsound
+		i.outcome = errNewestCorrupt
 	case !hasKeys(newest):
-		i.outcome = errDoubtful
+		i.outcome = errNewestUncertain
 	}
-	if at < 0 {
-		i.advice = "None can be restored."
+	if index < 0 {
+		i.advice = "None of the backups can be restored."
 		return
 	}
-	i.Restore = i.Backups[at].Path
-	if at > 0 {
-		i.advice = intake.DisplayName(newest.Path) + " is the newest backup, and nothing can be restored from it.\n"
+	i.Restore = i.Backups[index].Path
+	if index > 0 {
+		i.advice = intake.DisplayName(newest.Path) + " is the newest backup, but it cannot be restored.\n"
 	}
-	i.advice += fmt.Sprintf("Restore every member from %s; etcd-drill runbook %s prints the commands.", intake.DisplayName(i.Restore),
-		recovery.QuotePath(i.Restore))
+	i.advice += fmt.Sprintf("Restore every member from %s. To print the commands, run: etcd-drill runbook %s",
+		intake.DisplayName(i.Restore), recovery.QuotePath(i.Restore))
 }
 
 func writeInspection(w io.Writer, i inspection) error {
-	rows := [][]string{{"FILE", "SAVED (UTC)", "BASED ON", "REVISION", "KEYS", "CLUSTER", "DIFFERENCE TO THE FIRST"}}
+	rows := [][]string{{"FILE", "SAVED (UTC)", "BASED ON", "REVISION", "KEYS", "CLUSTER", "COMPARED WITH FIRST"}}
 	for _, row := range i.Backups {
 		saved := ""
 		if !row.AgeSince.IsZero() {
@@ -126,7 +132,7 @@ func writeInspection(w io.Writer, i inspection) error {
 	return report.WriteLines(w, append(lines, strings.Split(i.advice, "\n")...))
 }
 
-// text returns the columns from REVISION on.
+// text returns the tab-separated table columns, starting with REVISION.
 func (i inspected) text(first inspected) string {
 	if i.Source == nil {
 		return "\t\t\t" + shell.Escape(i.Problem)
@@ -139,20 +145,21 @@ func (i inspected) text(first inspected) string {
 	return fmt.Sprintf("%d\t%d\t%s\t%s", i.Source.RestorePoint, i.Source.Keys, cluster, i.difference(first))
 }
 
+// difference describes how the backup differs from the first one in the table.
 func (i inspected) difference(first inspected) string {
 	switch {
 	case i.Common == nil:
 		return ""
 	case !i.backup.SharesMember(first.backup):
-		return "other members"
+		return "different members"
 	case i.Common.Differs > 0:
-		return fmt.Sprintf("other data from revision %d on", i.Common.Differs)
+		return fmt.Sprintf("diverges at revision %d", i.Common.Differs)
 	case i.Common.Until == 0:
-		return "no common record"
+		return "no records in common"
 	case i.Loses > 0:
-		return fmt.Sprintf("%d revisions less", i.Loses)
+		return english.Plural(int(i.Loses), "revision", "") + " behind"
 	}
-	return "none"
+	return "no difference"
 }
 
 // warnings returns the warnings about this backup.
@@ -162,7 +169,7 @@ func (i inspected) warnings() []string {
 	}
 	warnings := slices.Clone(i.Source.Warnings)
 	if slices.ContainsFunc(i.Source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
-		warnings = append(warnings, "alarm CORRUPT: members of its cluster held different data; inspect backups of several members")
+		warnings = append(warnings, "the backup has a CORRUPT alarm, so its cluster's members held different data. Inspect backups from several members")
 	}
 	return warnings
 }

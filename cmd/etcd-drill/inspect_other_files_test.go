@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-func TestInspectPassesOverWhatLiesBesideBackups(t *testing.T) {
+func TestInspectIgnoresOtherFiles(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", "backup.err", "backup.log", "./SHA256SUMS", "./monday.db", "./monday.db.sha256", "./tuesday.db")
 	backup{name: "monday.db", values: "abc"}.write(t, cmd.Dir)
@@ -24,12 +24,12 @@ func TestInspectPassesOverWhatLiesBesideBackups(t *testing.T) {
 	}
 	out, err := cmd.Output()
 	said := string(out)
-	if err != nil || strings.Count(said, "\n") != 4 || !strings.Contains(said, "Restore every member from ./tuesday.db;") {
+	if err != nil || strings.Count(said, "\n") != 4 || !strings.Contains(said, "Restore every member from ./tuesday.db. ") {
 		t.Errorf("%v\n%s", err, said)
 	}
 }
 
-func TestABackupThatIsNamedTwiceIsListedOnce(t *testing.T) {
+func TestInspectDeduplicatesBackups(t *testing.T) {
 	t.Parallel()
 	for _, args := range [][]string{{"b/1.db", "./b/1.db"}, {"b", "b/1.db"}, {"b/1.db", "b"}, {"b", "b/"}, {"link/1.db", "b"}} {
 		cmd := program(t, append([]string{"inspect"}, args...)...)

@@ -22,7 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// backup is one that a test makes: a put of a key of its own for every revision from 2 on, so that only a compaction removes any.
+// backup describes a generated backup. Every revision from 2 on puts a distinct key, so only compaction removes records.
 type backup struct {
 	name      string
 	values    string // one letter for each revision from 2 on; a space for a record that a compaction has removed, + for a bump by a billion
@@ -80,7 +80,8 @@ func (b backup) write(t *testing.T, dir string) {
 		}
 		return err
 	})
-	data, failed := []byte(nil), db.Close()
+	data := []byte(nil)
+	failed := db.Close()
 	if err = errors.Join(err, failed); err == nil {
 		data, err = os.ReadFile(path)
 	}
@@ -102,14 +103,14 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		want    string
 	}{
 		"of one cluster": {[]backup{{name: "a", values: "abc"}, {name: "b", values: "abcde"}}, exitIntact, "b",
-			"2 revisions less\nRestore every member from b;"},
+			"2 revisions behind\nRestore every member from b. "},
 		"of two clusters": {
 			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitCannotRun, "a",
-			"other members\nNone is recommended. a or b can be the newest backup: b lists other members than a.",
+			"different members\nNo backup is recommended. ",
 		},
 		"of two clusters without members": {
 			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitCannotRun, "a",
-			"other data from revision 3 on\nNone is recommended. a or b can be the newest backup: b has other data at the same revision.",
+			"diverges at revision 3\nNo backup is recommended. ",
 		},
 		"restored in place since": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},
@@ -117,23 +118,23 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"with another user, which raises only the raft index": {
 			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitIntact, "b",
-			"none\nRestore every member from b;",
+			"no difference\nRestore every member from b. ",
 		},
 		"after a compaction": {
 			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitIntact, "b",
-			"no common record\nRestore every member from b;",
+			"no records in common\nRestore every member from b. ",
 		},
 		"a copy without a checksum that has more": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitIntact, "copy",
-			"Warning: no checksum was verified: a changed value cannot be detected\nRestore every member from copy;",
+			"Warning: no checksum was verified: a changed value cannot be detected\nRestore every member from copy. ",
 		},
 		"the newest has no keys": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitCannotRun, "2026-12-19.db",
-			"Restore every member from 2026-12-18.db;",
+			"Restore every member from 2026-12-18.db. ",
 		},
 		"the newest is damaged": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: "cut"}}, exitDamaged, "2026-12-19.db",
-			"2026-12-19.db is the newest backup, and nothing can be restored from it.\nRestore every member from 2026-12-18.db;",
+			"2026-12-19.db is the newest backup, but it cannot be restored.\nRestore every member from 2026-12-18.db. ",
 		},
 		"an older one is damaged": {
 			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitIntact, "2026-12-19.db",
@@ -152,7 +153,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 					}
 				}
 			}
-			out, _ := cmd.Output() // the exit code tells
+			out, _ := cmd.Output() // the exit code is checked below
 			_, rows, _ := strings.Cut(string(out), "\n")
 			if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.HasPrefix(rows, c.first+" ") || !strings.Contains(rows, c.want) {
 				t.Errorf("exit code %d\n%s", code, out)
@@ -161,7 +162,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 	}
 }
 
-// TestTheCommandsAgreeOnTheNewestBackup is about copies from before and after a restore.
+// TestTheCommandsAgreeOnTheNewestBackup uses copies from before and after a restore.
 func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"inspect", "runbook", "check"} {
@@ -169,7 +170,7 @@ func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
 		cmd.Env = append(cmd.Env, "ETCD_DRILL_RUNTIME=process", "ETCD_DRILL_STATE_DIR="+t.TempDir())
 		backup{name: "Sun.db", values: "abcdefgh", member: "m1"}.write(t, cmd.Dir)
 		backup{name: "Mon.db", values: "abcdexy", member: "m1"}.write(t, cmd.Dir)
-		out, _ := cmd.CombinedOutput() // the exit code tells
+		out, _ := cmd.CombinedOutput() // the exit code is checked below
 		if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(string(out), "Sun.db or Mon.db can be the newest backup: ") {
 			t.Errorf("%s: %v\n%s", command, cmd.ProcessState, out)
 		}
@@ -187,23 +188,23 @@ func TestInspectWarnsOfAMissingRevision(t *testing.T) {
 	}
 }
 
-func TestTheCommandThatInspectPrintsCanBePasted(t *testing.T) {
+func TestInspectQuotesCommand(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", "my backup")
 	backup{name: "my backup", values: "ab"}.write(t, cmd.Dir)
-	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), "; etcd-drill runbook 'my backup' prints") {
+	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), " etcd-drill runbook 'my backup'\n") {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
 
-func TestANameWithALineBreakIsShownAsAShellReadsIt(t *testing.T) {
+func TestInspectQuotesLineBreaks(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", "my\nbackup", "-last.db")
 	cmd.Args = slices.Insert(cmd.Args, 2, "--")
 	backup{name: "my\nbackup", values: "abc"}.write(t, cmd.Dir)
 	backup{name: "-last.db", values: "ab"}.write(t, cmd.Dir)
 	out, err := cmd.Output()
-	for _, want := range []string{"\n$'my\\nbackup'  ", `; etcd-drill runbook $'my\nbackup' prints`, "\n-last.db       "} {
+	for _, want := range []string{"\n$'my\\nbackup'  ", ` etcd-drill runbook $'my\nbackup'`, "\n-last.db       "} {
 		if err != nil || !strings.Contains(string(out), want) {
 			t.Errorf("%q is missing: %v\n%s", want, err, out)
 		}
@@ -212,12 +213,12 @@ func TestANameWithALineBreakIsShownAsAShellReadsIt(t *testing.T) {
 
 func TestInspectWarnsOfACorruptCluster(t *testing.T) {
 	one := inspected{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
-	if warnings := one.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "members of its cluster held different data") {
+	if warnings := one.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
 		t.Errorf("warnings: %q", warnings)
 	}
 }
 
-func TestAnInterruptedInspectShowsWhatItFound(t *testing.T) {
+func TestInterruptedInspectShowsPartialResults(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", "monday", "pipe")
 	backup{name: "monday", values: "abc"}.write(t, cmd.Dir)
@@ -240,14 +241,14 @@ func TestAnInterruptedInspectShowsWhatItFound(t *testing.T) {
 			}
 		}
 	}
-	_ = cmd.Wait() // the exit code tells
+	_ = cmd.Wait() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.Contains(out.String(), "\nmonday  ") ||
 		!strings.Contains(out.String(), "interrupted: 1 of 2 backups were not checked") {
 		t.Errorf("exit code %d, %s", code, out.String())
 	}
 }
 
-func TestThatThereIsNoRoomForCopiesIsNotBlamedOnTheBackup(t *testing.T) {
+func TestTempDirErrorIsNotBlamedOnBackup(t *testing.T) {
 	t.Parallel()
 	backup, err := filepath.Abs("../../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db")
 	if err != nil {

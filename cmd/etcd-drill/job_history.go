@@ -37,7 +37,7 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		Failure:       redactURLs(reason.Error()),
 	}
 	if j.summary == nil {
-		tellGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Left{}))
+		publishToGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Left{}))
 	}
 	id := harness.NewRunID()
 	dir := j.unstartedDir(id, code == exitUsage && !j.missingPath(reason))
@@ -76,7 +76,7 @@ func (j *job) unstartedDir(id string, mistyped bool) string {
 
 // missingPath reports whether the command failed because the backup or another file does not exist.
 func (j *job) missingPath(err error) bool {
-	if backups := j.line.backups(); len(backups) == 1 && !j.line.has("endpoints") && backups[0] != "-" && !isURL(tidyURLs(backups[0])) {
+	if backups := j.line.backups(); len(backups) == 1 && !j.line.has("endpoints") && backups[0] != "-" && !isURL(normalizeURLs(backups[0])) {
 		_, statErr := os.Stat(backups[0])
 		err = errors.Join(err, statErr)
 	}

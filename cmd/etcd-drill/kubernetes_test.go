@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestAMissingAPIServerIsToldBeforeAnythingStarts(t *testing.T) {
+func TestMissingAPIServerFailsEarly(t *testing.T) {
 	other := filepath.Join(t.TempDir(), "other")
 	if err := os.WriteFile(other, []byte("#!/bin/sh\necho other v1\n"), 0o700); err != nil {
 		t.Fatal(err)

@@ -13,72 +13,105 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// gone makes a hidden command that only says what to use in its place.
-func gone(name, instead string) *cobra.Command {
-	return &cobra.Command{Use: name, Hidden: true, DisableFlagParsing: true, RunE: func(cmd *cobra.Command, _ []string) error {
-		return usage(fmt.Errorf("%s is gone; %s", cmd.CommandPath(), instead))
-	}}
+// removedCommand returns a hidden command that fails with a hint about its replacement.
+func removedCommand(name, hint string) *cobra.Command {
+	return &cobra.Command{
+		Use:                name,
+		Hidden:             true,
+		DisableFlagParsing: true,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return usage(fmt.Errorf("%s has been removed. %s", cmd.CommandPath(), hint))
+		},
+	}
 }
 
-// former is a command of the first release that has another name now. It is hidden, prints the new command line to standard error, and runs
-// it.
-type former struct {
-	name string
-	now  []*cobra.Command // that do its work; it takes their flags and passes them on
-	args cobra.PositionalArgs
-	add  func(*pflag.FlagSet) // adds the flags that have another form now; nil for none
-	line func(flags *pflag.FlagSet, args []string) ([]string, error)
+// renamedCommand is a command from the first release that has been renamed. It is hidden from the help. When invoked, it prints the
+// equivalent command line to standard error and runs it.
+type renamedCommand struct {
+	name         string
+	replacements []*cobra.Command // their flags are accepted and passed through
+	args         cobra.PositionalArgs
+	addFlags     func(*pflag.FlagSet) // adds the flags that need translation; may be nil
+	translate    func(flags *pflag.FlagSet, args []string) ([]string, error)
 }
 
-func formers() []former {
+func renamedCommands() []renamedCommand {
 	check := func() *cobra.Command { return withMetricsName(newCheck()) }
 	rehearse := func() *cobra.Command { return withMetricsName(newRehearse()) }
-	return []former{
-		{name: "run", now: []*cobra.Command{rehearse(), check()}, args: noBackup, add: addBackup, line: runOf},
-		{name: "plan", now: []*cobra.Command{rehearse()}, args: noArgs, add: addRehearsal, line: with("--dry-run")},
-		{name: "compare", now: []*cobra.Command{rehearse()}, args: nothingToCompare, add: addRehearsal, line: comparisonOf},
-		{name: "verify", now: []*cobra.Command{newReport()}, args: oneArg, line: func(_ *pflag.FlagSet, args []string) ([]string, error) {
-			if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-				return nil, fmt.Errorf("%s is no folder of a run; to test a backup: etcd-drill check %s", args[0], shell.Path(args[0]))
-			}
-			return []string{"report", args[0], "--output=" + os.DevNull}, nil
-		}},
+	return []renamedCommand{
+		{
+			name:         "run",
+			replacements: []*cobra.Command{rehearse(), check()},
+			args:         rejectRunArgs,
+			addFlags:     addLegacyBackupFlags,
+			translate:    translateRun,
+		},
+		{
+			name:         "plan",
+			replacements: []*cobra.Command{rehearse()},
+			args:         noArgs,
+			addFlags:     addLegacyRehearsalFlags,
+			translate:    rehearseWithFlag("--dry-run"),
+		},
+		{
+			name:         "compare",
+			replacements: []*cobra.Command{rehearse()},
+			args:         rejectCompareArgs,
+			addFlags:     addLegacyRehearsalFlags,
+			translate:    translateCompare,
+		},
+		{
+			name:         "verify",
+			replacements: []*cobra.Command{newReport()},
+			args:         oneArg,
+			translate:    translateVerify,
+		},
 	}
 }
 
-// noBackup refuses arguments, which the command never took, with the command that takes a backup.
-func noBackup(_ *cobra.Command, args []string) error {
+// translateVerify translates the verify command to a report command that writes no HTML report.
+func translateVerify(_ *pflag.FlagSet, args []string) ([]string, error) {
+	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
+		return nil, fmt.Errorf("%s is not a run directory. To test a backup, run `etcd-drill check %s`", args[0], shell.Path(args[0]))
+	}
+	return []string{"report", args[0], "--output=" + os.DevNull}, nil
+}
+
+// rejectRunArgs rejects arguments to the run command, and suggests check instead.
+func rejectRunArgs(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage(fmt.Errorf("etcd-drill run takes no arguments, got %q; to test a backup: etcd-drill check %s", args[0], shell.Path(args[0])))
+		return usage(fmt.Errorf("etcd-drill run takes no arguments, got %q. To test a backup, run `etcd-drill check %s`",
+			args[0], shell.Path(args[0])))
 	}
 	return nil
 }
 
-// nothingToCompare refuses arguments, which the command never took, with the commands that compare.
-func nothingToCompare(_ *cobra.Command, args []string) error {
+// rejectCompareArgs rejects arguments to the compare command, and suggests the commands that compare recovery methods or backups.
+func rejectCompareArgs(_ *cobra.Command, args []string) error {
 	if len(args) > 0 {
-		return usage(fmt.Errorf("etcd-drill compare takes no arguments, got %q; to compare recoveries: etcd-drill rehearse --recovery all; "+
-			"to compare backups: etcd-drill inspect FILES", args[0]))
+		return usage(fmt.Errorf("etcd-drill compare takes no arguments, got %q. Use `etcd-drill rehearse --recovery all` to compare "+
+			"recovery methods, or `etcd-drill inspect FILES` to compare backups", args[0]))
 	}
 	return nil
 }
 
-func (f former) command() *cobra.Command {
-	cmd := &cobra.Command{Use: f.name, Hidden: true, Args: f.args}
+// command returns the hidden command that implements the old name.
+func (r renamedCommand) command() *cobra.Command {
+	cmd := &cobra.Command{Use: r.name, Hidden: true, Args: r.args}
 	flags := cmd.Flags()
-	if f.add != nil {
-		f.add(flags)
+	if r.addFlags != nil {
+		r.addFlags(flags)
 	}
-	var names []string
-	for _, one := range f.now {
-		flags.AddFlagSet(one.Flags())
-		names = append(names, fmt.Sprintf("etcd-drill %s --help", one.Name()))
+	var helpCommands []string
+	for _, replacement := range r.replacements {
+		flags.AddFlagSet(replacement.Flags())
+		helpCommands = append(helpCommands, fmt.Sprintf("`etcd-drill %s --help`", replacement.Name()))
 	}
 	cmd.SetHelpFunc(func(cmd *cobra.Command, _ []string) {
-		fmt.Fprintf(cmd.OutOrStdout(), "etcd-drill %s has another name now; see %s\n", f.name, strings.Join(names, " and "))
+		fmt.Fprintf(cmd.OutOrStdout(), "etcd-drill %s has been renamed. See %s.\n", r.name, strings.Join(helpCommands, " and "))
 	})
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		words, err := f.words(flags, args)
+		words, err := r.commandLine(flags, args)
 		if err != nil {
 			return usage(err)
 		}
@@ -86,7 +119,7 @@ func (f former) command() *cobra.Command {
 		for _, word := range words {
 			quoted.WriteString(" " + recovery.Quote(word))
 		}
-		announce(fmt.Sprintf("etcd-drill %s is deprecated; write: etcd-drill%s", f.name, &quoted))
+		announce(fmt.Sprintf("etcd-drill %s is deprecated. Use: etcd-drill%s", r.name, &quoted))
 		root := newRoot()
 		root.SetArgs(words)
 		return root.ExecuteContext(cmd.Context())
@@ -94,15 +127,15 @@ func (f former) command() *cobra.Command {
 	return cmd
 }
 
-// words returns the command line of today for parsed flags and arguments.
-func (f former) words(flags *pflag.FlagSet, args []string) ([]string, error) {
-	words, err := f.line(flags, args)
-	same := func(name string) bool {
-		return slices.ContainsFunc(f.now, func(cmd *cobra.Command) bool { return cmd.Flags().Lookup(name) != nil })
+// commandLine returns the equivalent current command line for the parsed flags and arguments.
+func (r renamedCommand) commandLine(flags *pflag.FlagSet, args []string) ([]string, error) {
+	words, err := r.translate(flags, args)
+	isPassedThrough := func(name string) bool {
+		return slices.ContainsFunc(r.replacements, func(cmd *cobra.Command) bool { return cmd.Flags().Lookup(name) != nil })
 	}
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
-		case !same(flag.Name):
+		case !isPassedThrough(flag.Name):
 		case flag.Value.String() == "true":
 			words = append(words, "--"+flag.Name)
 		default:

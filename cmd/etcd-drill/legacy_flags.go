@@ -13,103 +13,127 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-// addFormerEtcds adds the names that --etcd had in the first release.
-func addFormerEtcds(flags *pflag.FlagSet) {
+// addDeprecatedEtcdFlags adds the first release's names for --etcd as deprecated aliases.
+func addDeprecatedEtcdFlags(flags *pflag.FlagSet) {
 	for _, name := range []string{"etcd-version", "image", "binary"} {
 		flags.Var(flags.Lookup("etcd").Value, name, "")
 		flag := flags.Lookup(name)
-		flag.Hidden, flag.Deprecated = true, "use --etcd"
+		flag.Hidden = true
+		flag.Deprecated = "use --etcd"
 	}
 }
 
-// insteadOf says what to use in place of a flag of the first release or of etcdctl. It is empty for others.
-func insteadOf(command string, err error) string {
+// unknownFlagHint returns a hint for an unknown flag that comes from the first release or from etcdctl. It returns "" for any other error.
+func unknownFlagHint(command string, err error) string {
 	var unknown *pflag.NotExistError
 	if !errors.As(err, &unknown) {
 		return ""
 	}
-	const (
-		backup = "use etcd-drill check BACKUP|URL"
-		way    = "use --recovery"
-		etcd   = "use --etcd"
-		bench  = "etcd-drill bench measures restores from a snapshot only, by --sizes, --members and --etcd"
-		text   = "etcd-drill bench prints Go benchmark text; `benchstat -format csv` makes a table of it"
-	)
-	ofBench := map[string]string{
-		"disk": "use --dir FOLDER", "resume": "start again; an interrupted run has printed what it measured", "w": text, "write-out": text,
-		"page-cache": bench, "revisions": bench, "leases": bench, "warm-up": "the first round is always a warm-up",
-	}
 	name := unknown.GetSpecifiedName()
-	switch {
-	case command == "bench" && ofBench[name] != "":
-		return ofBench[name]
-	case command == "inspect" && name == "wal-dir":
-		return "etcd-drill inspect reads the database, and not the write-ahead log"
+	if hint := benchFlagHint(name); command == "bench" && hint != "" {
+		return hint
 	}
-	return map[string]string{
-		"snapshot": backup, "endpoints": "write the URLs as the argument: etcd-drill check URL,URL", "source": way, "backup": way, "route": way,
-		"etcd-version": etcd, "restore-version": "use --etcd LOST,RESTORED", "image": etcd, "binary": etcd,
-		"mark-compacted": "--bump-revision includes it", "original-size": "it is what etcd-drill check does without --members",
-		"expect":     "write down `sha256sum BACKUP` when the backup is made, and compare it before the check",
-		"redact":     "the run folder holds names of keys, so keep it to yourself; it never holds values",
-		"digest-key": "leave it out; every run draws its own key, so digests of two runs cannot be compared",
-		"insecure-skip-tls-verify": "use --cacert FILE, with the CA that signed the certificates of the cluster; " +
-			"with --auto-tls it is fixtures/client/cert.pem in the data directory",
-	}[name]
+	if command == "inspect" && name == "wal-dir" {
+		return "This command reads only the database, not the WAL"
+	}
+	switch name {
+	case "snapshot":
+		return "Use `etcd-drill check BACKUP|URL`"
+	case "endpoints":
+		return "Pass the URLs as the argument: `etcd-drill check URL,URL`"
+	case "source", "backup", "route":
+		return "Use --recovery"
+	case "etcd-version", "image", "binary":
+		return "Use --etcd"
+	case "restore-version":
+		return "Use --etcd ORIGINAL,RESTORED"
+	case "mark-compacted":
+		return "It is implied by --bump-revision"
+	case "original-size":
+		return "`etcd-drill check` uses the original cluster size unless you set --members"
+	case "expect":
+		return "Record `sha256sum BACKUP` when you take the backup, and compare it before the check"
+	case "redact":
+		return "The run directory contains key names, but never values. Keep it private"
+	case "digest-key":
+		return "Remove the flag. Each run generates its own key, so digests from different runs cannot be compared"
+	case "insecure-skip-tls-verify":
+		return "Use --cacert FILE with the CA that signed the cluster's certificates. " +
+			"If etcd runs with --auto-tls, use fixtures/client/cert.pem from its data directory"
+	}
+	return ""
 }
 
-// runOf returns the check of a backup if one is named, or else a rehearsal.
-func runOf(flags *pflag.FlagSet, _ []string) ([]string, error) {
+// benchFlagHint returns a hint for a flag that bench had in the first release, and "" for any other flag.
+func benchFlagHint(name string) string {
+	switch name {
+	case "disk":
+		return "Use --dir DIR"
+	case "resume":
+		return "Rerun the benchmark. An interrupted run prints the measurements that it completed"
+	case "w", "write-out":
+		return "The output is in Go benchmark format. Use `benchstat -format csv` to convert it to a table"
+	case "page-cache", "revisions", "leases":
+		return "Only snapshot restores are measured. Vary them with --sizes, --members and --etcd"
+	case "warm-up":
+		return "The first round is always a warm-up"
+	}
+	return ""
+}
+
+// translateRun translates the run command to check if a backup or cluster is specified, and to rehearse otherwise.
+func translateRun(flags *pflag.FlagSet, _ []string) ([]string, error) {
 	if flags.Changed("snapshot") || flags.Changed("endpoints") {
-		return checkOf(flags)
+		return translateCheck(flags)
 	}
-	return rehearsalOf(flags)
+	return translateRehearse(flags)
 }
 
-// with returns a rehearsal with one more flag.
-func with(more string) func(*pflag.FlagSet, []string) ([]string, error) {
+// rehearseWithFlag returns a translator that produces a rehearse command with an extra flag.
+func rehearseWithFlag(extraFlag string) func(*pflag.FlagSet, []string) ([]string, error) {
 	return func(flags *pflag.FlagSet, _ []string) ([]string, error) {
-		words, err := rehearsalOf(flags)
-		return append(words, more), err
+		words, err := translateRehearse(flags)
+		return append(words, extraFlag), err
 	}
 }
 
-// comparisonOf returns the rehearsal of every recovery.
-func comparisonOf(flags *pflag.FlagSet, args []string) ([]string, error) {
+// translateCompare translates the compare command to rehearse --recovery=all.
+func translateCompare(flags *pflag.FlagSet, args []string) ([]string, error) {
 	if fault, _ := flags.GetString("fault"); fault == "unlink" {
-		return nil, errors.New("etcd-drill deletes no directory under a running member any more; use --fault wipe, which stops it first")
+		return nil, errors.New("--fault unlink has been removed. Use --fault wipe, which stops the member before deleting its data")
 	}
-	return with("--recovery=all")(flags, args)
+	return rehearseWithFlag("--recovery=all")(flags, args)
 }
 
-// addRehearsal adds the former flags that describe a disaster and the recovery.
-func addRehearsal(flags *pflag.FlagSet) {
+// addLegacyRehearsalFlags adds the first release's flags that describe the etcd build and the recovery method.
+func addLegacyRehearsalFlags(flags *pflag.FlagSet) {
 	for _, name := range []string{"source", "backup", "route", "etcd-version", "restore-version", "image", "binary"} {
 		flags.String(name, "", "")
 	}
 	flags.Bool("mark-compacted", false, "")
 }
 
-// addBackup also adds those that describe a backup of the user.
-func addBackup(flags *pflag.FlagSet) {
-	addRehearsal(flags)
+// addLegacyBackupFlags adds the flags of addLegacyRehearsalFlags, plus the first release's flags that describe a user-supplied backup.
+func addLegacyBackupFlags(flags *pflag.FlagSet) {
+	addLegacyRehearsalFlags(flags)
 	flags.String("snapshot", "", "")
 	flags.StringSlice("endpoints", nil, "")
 	flags.Bool("original-size", false, "")
 }
 
-// checkOf returns the check of a backup. Without a size, it was restored to three members.
-func checkOf(flags *pflag.FlagSet) ([]string, error) {
-	etcd, err := etcdOf(flags)
+// translateCheck translates the flags to a check command. The first release restored to three members by default, so that default is made
+// explicit.
+func translateCheck(flags *pflag.FlagSet) ([]string, error) {
+	etcd, err := translateEtcdFlags(flags)
 	backup, _ := flags.GetString("snapshot")
 	endpoints, _ := flags.GetStringSlice("endpoints")
 	if err == nil && (backup == "") == (len(endpoints) == 0) {
-		err = errors.New("give --snapshot or --endpoints, and not both")
+		err = errors.New("specify exactly one of --snapshot and --endpoints")
 	}
 	if name := firstGiven(flags, "source", "backup", "route"); err == nil && name != "" {
-		err = fmt.Errorf("--%s is for a cluster that etcd-drill breaks; leave it out to check a backup", name)
+		err = fmt.Errorf("--%s applies only to rehearsals. Remove it to check a backup", name)
 	}
-	for i, endpoint := range endpoints { // as etcdctl completes them
+	for i, endpoint := range endpoints { // add a missing scheme, as etcdctl does
 		switch {
 		case strings.Contains(endpoint, "://"):
 		case flags.Changed("cacert") || flags.Changed("cert"):
@@ -119,70 +143,80 @@ func checkOf(flags *pflag.FlagSet) ([]string, error) {
 		}
 	}
 	words := append([]string{"check", cmp.Or(backup, strings.Join(endpoints, ","))}, etcd...)
-	if original, _ := flags.GetBool("original-size"); !original && !flags.Changed("members") {
+	if originalSize, _ := flags.GetBool("original-size"); !originalSize && !flags.Changed("members") {
 		words = append(words, "--members=3")
 	}
 	return words, err
 }
 
-// rehearsalOf returns the rehearsal of a disaster.
-func rehearsalOf(flags *pflag.FlagSet) ([]string, error) {
+// translateRehearse translates the flags to a rehearse command.
+func translateRehearse(flags *pflag.FlagSet) ([]string, error) {
 	words := []string{"rehearse"}
-	etcd, err := etcdOf(flags)
+	etcd, err := translateEtcdFlags(flags)
 	if err != nil {
 		return nil, err
 	}
 	words = append(words, etcd...)
-	text := func(name string) string { value, _ := flags.GetString(name); return value }
-	source, backup := cmp.Or(text("source"), "snapshot"), cmp.Or(text("backup"), "after")
-	way, known := map[string]string{"snapshot after": "snapshot", "snapshot before": "snapshot-before", "db after": "db"}[source+" "+backup]
-	if !known {
-		return nil, fmt.Errorf(
-			"no recovery from --source %s --backup %s: choose snapshot or db, and before or after; a db is copied after the disaster",
-			source,
-			backup,
-		)
+	source := cmp.Or(stringFlag(flags, "source"), "snapshot")
+	backup := cmp.Or(stringFlag(flags, "backup"), "after")
+	var method string
+	switch {
+	case source == "snapshot" && backup == "after":
+		method = "snapshot"
+	case source == "snapshot" && backup == "before":
+		method = "snapshot-before"
+	case source == "db" && backup == "after":
+		method = "db"
+	default:
+		return nil, fmt.Errorf("--source %s with --backup %s is not supported. Use --source snapshot with --backup before or after, "+
+			"or --source db with --backup after", source, backup)
 	}
-	switch route := text("route"); {
-	case route == "seed" && way != "snapshot":
-		return nil, fmt.Errorf("--route seed restores a snapshot that is saved after the disaster; leave out --source and --backup")
+	switch route := stringFlag(flags, "route"); {
+	case route == "seed" && method != "snapshot":
+		return nil, errors.New("--route seed always restores a snapshot taken after the disaster. Remove --source and --backup")
 	case route != "" && route != "restore":
 		words = append(words, "--recovery="+route)
 	case flags.Changed("source") || flags.Changed("backup") || flags.Changed("route"):
-		words = append(words, "--recovery="+way)
+		words = append(words, "--recovery="+method)
 	}
 	return words, nil
 }
 
-// etcdOf joins the flags that named an etcd.
-func etcdOf(flags *pflag.FlagSet) ([]string, error) {
-	var lost string
+// translateEtcdFlags translates the first release's etcd selection flags to an --etcd flag. It returns nil if none of them is set.
+func translateEtcdFlags(flags *pflag.FlagSet) ([]string, error) {
+	var original string
 	for _, name := range []string{"etcd-version", "image", "binary"} {
 		value, _ := flags.GetString(name)
-		if value != "" && lost != "" {
-			return nil, fmt.Errorf("%s and --%s %s name two etcds; give one, whose version the report shows", lost, name, value)
+		if value != "" && original != "" {
+			return nil, fmt.Errorf("%s and --%s %s both select an etcd build. Specify only one; the report shows its version", original, name, value)
 		}
-		if value != "" && name == "binary" { // a relative one would be taken for an image
+		if value != "" && name == "binary" { // a relative path would be mistaken for an image name
 			var err error
 			if value, err = filepath.Abs(value); err != nil {
 				return nil, err
 			}
 		}
-		lost = cmp.Or(value, lost)
+		original = cmp.Or(value, original)
 	}
-	if flags.Changed("etcd") && (lost != "" || flags.Changed("restore-version")) {
-		return nil, errors.New("--etcd names all etcds; leave out --etcd-version, --restore-version, --image and --binary")
+	if flags.Changed("etcd") && (original != "" || flags.Changed("restore-version")) {
+		return nil, errors.New("--etcd cannot be used with --etcd-version, --restore-version, --image or --binary")
 	}
 	if compacted, _ := flags.GetBool("mark-compacted"); compacted && !flags.Changed("bump-revision") {
-		return nil, errors.New("--mark-compacted needs --bump-revision")
+		return nil, errors.New("--mark-compacted requires --bump-revision")
 	}
 	if restored, _ := flags.GetString("restore-version"); restored != "" {
-		where, _ := flags.GetString("runtime")
-		given, _, err := (&hostFlags{runtime: where, etcdFlag: etcdFlag{os.Getenv(envEtcd)}}).parse()
-		return []string{"--etcd=" + cmp.Or(lost, given, release.Default) + "," + restored}, err
+		defaults := hostFlags{runtime: stringFlag(flags, "runtime"), etcdFlag: etcdFlag{etcd: os.Getenv(envEtcd)}}
+		fromEnv, _, err := defaults.parse()
+		return []string{"--etcd=" + cmp.Or(original, fromEnv, release.Default) + "," + restored}, err
 	}
-	if lost != "" {
-		return []string{"--etcd=" + lost}, nil
+	if original != "" {
+		return []string{"--etcd=" + original}, nil
 	}
 	return nil, nil
+}
+
+// stringFlag returns the value of a string flag, or "" if the flag is not defined.
+func stringFlag(flags *pflag.FlagSet, name string) string {
+	value, _ := flags.GetString(name)
+	return value
 }

@@ -8,18 +8,19 @@ import (
 	"time"
 )
 
-func TestSignalsOfOneInterruptionDoNotLeaveAtOnce(t *testing.T) {
+func TestRepeatedSignalsAreDebounced(t *testing.T) {
 	for name, c := range map[string]struct {
 		after time.Duration // the first signal
 		leave bool
 	}{
 		"GNU timeout signals the program, and then its group": {after: time.Millisecond},
-		"somebody presses Ctrl-C again":                       {after: oneInterruption, leave: true},
+		"the user presses Ctrl-C again":                       {after: signalDebounce, leave: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				signals := make(chan os.Signal)
-				interrupted, left := 0, 0
+				interrupted := 0
+				left := 0
 				go handleSignals(signals, func() { interrupted++ }, func() { left++ })
 				signals <- syscall.SIGTERM
 				<-time.After(c.after)

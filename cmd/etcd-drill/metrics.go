@@ -24,30 +24,30 @@ const (
 // withMetricsName adds --metrics-name to a command that has --metrics. The value is read by scanCommandLine.
 func withMetricsName(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().String(metricsNameFlag, "", `value of the "name" label in --metrics (default: the file's base name without .prom)`)
-	advanced(cmd.Flags(), metricsNameFlag)
+	markAdvanced(cmd.Flags(), metricsNameFlag)
 	return cmd
 }
 
 // metricsName returns the value of the label "name". If --metrics-name is invalid, it returns the default along with a usage error.
 func metricsName(line commandLine) (string, error) {
 	base := filepath.Base(line.flags[metricsFlag])
-	byDefault := cmp.Or(strings.TrimSuffix(base, metricsSuffix), base)
+	defaultName := cmp.Or(strings.TrimSuffix(base, metricsSuffix), base)
 	switch name := line.flags[metricsNameFlag]; {
 	case !line.has(metricsNameFlag):
-		return byDefault, nil
+		return defaultName, nil
 	case !line.has(metricsFlag):
-		return byDefault, usage(errors.New("--metrics-name has no effect without a metrics file. Add --metrics FILE"))
+		return defaultName, usage(errors.New("--metrics-name has no effect without a metrics file. Add --metrics FILE"))
 	case name == "" || strings.HasPrefix(name, "-"):
-		return byDefault, usage(errors.New("--metrics-name has no value. Check the command for an unset variable"))
+		return defaultName, usage(errors.New("--metrics-name has no value. Check the command for an unset variable"))
 	default:
 		return name, nil
 	}
 }
 
 // gatherMetrics returns a registry with the metrics, each labeled with the command and the name of the job.
-func gatherMetrics(all []report.Metric, command, name string) (*prometheus.Registry, error) {
+func gatherMetrics(metrics []report.Metric, command, name string) (*prometheus.Registry, error) {
 	registry := prometheus.NewRegistry()
-	for _, m := range all {
+	for _, m := range metrics {
 		labels := prometheus.Labels{"command": command, "name": labelValue(name)}
 		for label, value := range m.Labels {
 			labels[label] = labelValue(value)

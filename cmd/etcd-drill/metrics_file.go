@@ -52,8 +52,8 @@ func checkMetricsPath(line commandLine) error {
 }
 
 // write replaces the file atomically with a world-readable one. It follows symbolic links.
-func (f metricsFile) write(all []report.Metric) error {
-	registry, err := gatherMetrics(all, f.command, f.name)
+func (f metricsFile) write(metrics []report.Metric) error {
+	registry, err := gatherMetrics(metrics, f.command, f.name)
 	if err == nil {
 		_, err = holdsMetrics(f.path) // the file may have appeared during the test
 	}

@@ -28,8 +28,8 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 	rejected := passed
 	rejected.OwnCheck = &report.OwnCheck{Failure: "exit code 1"}
 	for name, c := range map[string]struct {
-		drills []report.Report
-		want   []string
+		drillBatch []report.Report
+		want       []string
 	}{
 		"passed": {[]report.Report{passed}, []string{
 			`etcd_drill_passed{command="check",name="m"} 1`,
@@ -55,7 +55,7 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 	} {
 		file := filepath.Join(t.TempDir(), "etcd_drill.prom")
-		summary := report.NewSummary(c.drills, 0, report.Left{})
+		summary := report.NewSummary(c.drillBatch, 0, report.Left{})
 		if err := (metricsFile{path: file, command: "check", name: "m"}).write(summary.Metrics(time.Unix(1000, 0))); err != nil {
 			t.Fatal(err)
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"time"
@@ -19,12 +18,12 @@ import (
 type observeCommand struct {
 	connection
 	output
-	writeToIt bool
-	after     string
-	out       string
-	timeout   time.Duration
-	within    time.Duration
-	quiet     bool
+	writeToIt   bool
+	after       string
+	out         string
+	timeout     time.Duration
+	joinTimeout time.Duration
+	quiet       bool
 }
 
 func newObserve() *cobra.Command {
@@ -32,48 +31,52 @@ func newObserve() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "observe URLS",
 		GroupID: groupProcedure,
-		Short:   "verify how your own system recovers a test cluster of yours",
-		Long: `Writes to a running test cluster and records every write. Your own system breaks the cluster and recovers it, wherever that is.
-When clients can write again, the data of every member is compared with the record.
+		Short:   "verify how your own tooling recovers your test cluster",
+		Long: `Writes to a running test cluster and records every write, while your own tooling
+breaks the cluster and recovers it. When clients can write again, every member's
+data is compared with the recorded writes.
 
-It writes to the cluster: at most 40 small keys each second, below etcd-drill/, which it removes at the end.
-Writes go only to URLS and --after, never to the URLs that members advertise. Others may use the cluster, too.
+The command writes at most 40 small keys per second under etcd-drill/ and
+deletes them at the end. Writes go only to URLS and --after, never to the URLs
+that members advertise. Other clients can keep using the cluster.
 
-The file "ready" in the folder of --out says that the backup may be saved and the cluster be broken.`,
+When the file "ready" appears in the --out directory, you can take the backup
+and break the cluster.`,
 		Example: `  etcd-drill observe https://A:2379,https://B:2379,https://C:2379 --write-to-it --out run \
     --cacert ca.pem --cert root.pem --key root-key.pem &
   until [ -e run/ready ] || ! kill -0 $!; do sleep 1; done
   ./break-and-restore.sh
   wait $!                     # 0 passed, 1 failed`,
 		Args: oneArg,
-		RunE: o.do,
+		RunE: o.execute,
 	}
 	flags := cmd.Flags()
-	flags.BoolVar(&o.writeToIt, "write-to-it", false, "required: allow writes to this cluster; never name a cluster in production")
-	flags.StringVar(&o.after, "after", "", "client URLs of the recovered cluster (default: the same)")
-	durationVar(flags, &o.within, "complete-within", 2*time.Minute, "fail if not all members have joined this long after the first write")
-	durationVar(flags, &o.timeout, "timeout", time.Hour, "fail if the cluster is not back after this time")
-	flags.StringVar(&o.out, "out", "", "folder for the report and its evidence; it must be empty (default: .drill/RUN)")
+	flags.BoolVar(&o.writeToIt, "write-to-it", false, "allow writes to the cluster (required); never use this on a production cluster")
+	flags.StringVar(&o.after, "after", "", "client URLs of the recovered cluster (default: URLS)")
+	durationVar(flags, &o.joinTimeout, "complete-within", 2*time.Minute, "time limit for all members to join after the first write")
+	durationVar(flags, &o.timeout, "timeout", time.Hour, "fail if the cluster has not recovered within this time")
+	flags.StringVar(&o.out, "out", "", outUsage)
 	o.output.add(flags)
-	flags.BoolVar(&o.quiet, "quiet", false, "print the result and errors, and no progress")
+	flags.BoolVar(&o.quiet, "quiet", false, "print only the result and errors")
 	o.connection.add(flags)
+	flags.Lookup("rate").Usage = "has no effect on this command"
 	return cmd
 }
 
-func (o *observeCommand) do(cmd *cobra.Command, args []string) (err error) {
+func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	if !o.writeToIt {
-		return usage(errors.New("observe writes to this cluster; if it is a test cluster, add --write-to-it"))
+		return usage(errors.New("observe writes to the cluster. If it is a test cluster, add --write-to-it"))
 	}
-	if err := errors.Join(positive(o.timeout), positive(o.within), requireEmpty(o.out)); err != nil {
+	if err := errors.Join(requirePositive("timeout", o.timeout), requirePositive("complete-within", o.joinTimeout), requireEmpty(o.out)); err != nil {
 		return err
 	}
-	living, err := o.living(args[0])
+	cluster, err := o.runningCluster(args[0])
 	if err != nil {
 		return err
 	}
 	after := &fetch.Living{}
 	if o.after != "" {
-		if after, err = o.living(o.after); err != nil {
+		if after, err = o.runningCluster(o.after); err != nil {
 			return err
 		}
 	}
@@ -82,38 +85,45 @@ func (o *observeCommand) do(cmd *cobra.Command, args []string) (err error) {
 	console.quiet = o.quiet
 	defer console.close()
 	id := harness.NewRunID()
-	folder := cmp.Or(o.out, filepath.Join(drillsDir, id))
-	ctx, cancel := context.WithTimeoutCause(cmd.Context(), o.timeout, fmt.Errorf("it took longer than --timeout %s", o.timeout))
+	dir := cmp.Or(o.out, filepath.Join(drillsDir, id))
+	ctx, cancel := context.WithTimeoutCause(cmd.Context(), o.timeout, timeoutError(o.timeout))
 	defer cancel()
 	console.progress("writing to the cluster")
 	observation, err := drill.Observe(ctx, drill.Observed{
-		Endpoints: living.Endpoints, After: after.Endpoints, TLS: living.TLS, Login: living.Login, Folder: folder, RunID: id,
-		CompleteWithin: o.within, Tool: toolVersion(), Notify: func(e drill.Event) { o.tell(console, folder, e) },
+		Endpoints:      cluster.Endpoints,
+		After:          after.Endpoints,
+		TLS:            cluster.TLS,
+		Login:          cluster.Login,
+		Folder:         dir,
+		RunID:          id,
+		CompleteWithin: o.joinTimeout,
+		Tool:           toolVersion(),
+		Notify:         func(e drill.Event) { o.handleEvent(console, dir, e) },
 	})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, observation.Close(ctx)) }()
-	r, failure := observation.Report(ctx)
+	result, runErr := observation.Report(ctx)
 	console.pause()
-	return errors.Join(printResult(o.output, r, writeReport), reported(failure, r.Failure), resultOf(r.Result()))
+	return errors.Join(printResult(o.output, result, writeReport), markReported(runErr, result.Failure), errorForResult(result.Result()))
 }
 
-// tell shows the phases, and marks in the folder that the cluster may be broken.
-func (o *observeCommand) tell(console *console, folder string, e drill.Event) {
+// handleEvent shows the progress. It also creates the "ready" file in the run directory when the user may break the cluster.
+func (o *observeCommand) handleEvent(console *console, dir string, e drill.Event) {
 	switch e.Name {
 	case drill.EventFilled:
-		if err := os.WriteFile(filepath.Join(folder, "ready"), nil, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, "ready"), nil, 0o600); err != nil {
 			console.progress(err.Error())
 		}
-		console.progress("ready: save the backup, and then break the cluster")
+		console.progress("ready: take the backup, then break the cluster")
 	case drill.EventStruck:
-		console.progress("no client can write; waiting until the cluster is back")
+		console.progress("clients cannot write; waiting for the cluster to recover")
 	case drill.EventReady:
 		console.progress(e.Text + "; still waiting for the disaster")
 	case drill.EventWritten:
 		console.progress("clients can write again; waiting until all members have joined")
 	case drill.EventAgreed:
-		console.progress("reading the data of the members")
+		console.progress("reading the members' data")
 	}
 }

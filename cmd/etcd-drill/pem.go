@@ -28,7 +28,7 @@ func readPEM(origin, path string) ([]byte, error) {
 	}
 	text = []byte(strings.Join(lines, "\n") + "\n")
 	if block, _ := pem.Decode(text); block == nil {
-		return nil, fmt.Errorf("read %s: %s holds no certificate or key in PEM format", origin, path)
+		return nil, fmt.Errorf("read %s: %s contains no PEM-encoded certificate or key", origin, path)
 	}
 	return text, nil
 }
@@ -44,7 +44,8 @@ func (c *connection) clientCertificate() (tls.Certificate, error) {
 		return tls.Certificate{}, err
 	}
 	if block, _ := pem.Decode(key); strings.Contains(block.Type, "ENCRYPTED") || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
-		return tls.Certificate{}, fmt.Errorf("read %s: %s is encrypted; decrypt it first: openssl pkey -in FILE -out KEY", c.origin("key"), c.key)
+		return tls.Certificate{}, fmt.Errorf("read %s: %s is encrypted. Decrypt it with `openssl pkey -in FILE -out KEY`",
+			c.origin("key"), c.key)
 	}
 	pair, err := tls.X509KeyPair(cert, key)
 	if err != nil {

@@ -17,8 +17,8 @@ func printError(err error) { fmt.Fprintln(os.Stderr, "etcd-drill:", errorText(er
 // paths and command-line arguments are escaped.
 func errorText(err error, args []string) string {
 	text := err.Error()
-	if failed := new(fs.PathError); errors.As(err, &failed) {
-		text = strings.ReplaceAll(text, failed.Path, shell.Escape(failed.Path))
+	if pathErr := new(fs.PathError); errors.As(err, &pathErr) {
+		text = strings.ReplaceAll(text, pathErr.Path, shell.Escape(pathErr.Path))
 	}
 	for _, arg := range args {
 		if _, value, isFlag := strings.Cut(arg, "="); isFlag && strings.HasPrefix(arg, "--") {

@@ -9,19 +9,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 )
 
-// programEnv makes this test binary the program; its workers are started with it as well.
+// programEnv makes the test binary run as etcd-drill. Its workers inherit the variable.
 const programEnv = "ETCD_DRILL_TEST_PROGRAM"
 
 func TestMain(m *testing.M) {
 	linked.Main()
-	// A worker that ran the tests would start further workers, without end.
+	// A worker that ran the tests would start further workers recursively.
 	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) || slices.Contains(os.Args, guardCommand) {
 		os.Exit(run(os.Args[1:]))
 	}
 	os.Exit(m.Run())
 }
 
-// program is etcd-drill with these arguments, in a folder of its own, ended with the test.
+// program returns a command that runs etcd-drill in a temporary directory. It is killed when the test ends.
 func program(t *testing.T, args ...string) *exec.Cmd {
 	t.Helper()
 	path, err := os.Executable()
@@ -29,6 +29,7 @@ func program(t *testing.T, args ...string) *exec.Cmd {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), path, args...)
-	cmd.Dir, cmd.Env = t.TempDir(), append(os.Environ(), programEnv+"=1")
+	cmd.Dir = t.TempDir()
+	cmd.Env = append(os.Environ(), programEnv+"=1")
 	return cmd
 }

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestTheLatestRunIsTheOneThatBeganLast is about folders that were copied: the times of their files say nothing.
-func TestTheLatestRunIsTheOneThatBeganLast(t *testing.T) {
+// TestLatestRunIsByStartTime uses copied run directories, whose modification times are meaningless.
+func TestLatestRunIsByStartTime(t *testing.T) {
 	const early, late = `{"at":"2026-12-20T00:00:00Z","event":"opened"}`, `{"at":"2026-12-21T00:00:00Z","event":"opened"}`
 	for name, c := range map[string]struct {
 		last map[string]string // files of the latest run
@@ -27,7 +27,8 @@ func TestTheLatestRunIsTheOneThatBeganLast(t *testing.T) {
 			files["last/"+file] = text
 		}
 		for file, text := range files {
-			path, at := filepath.Join(drillsDir, file), time.Now()
+			path := filepath.Join(drillsDir, file)
+			at := time.Now()
 			if strings.HasPrefix(file, "last") {
 				at = at.Add(-time.Hour)
 			}

@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// change changes a backup without a checksum.
+// change modifies a backup without a checksum.
 func change(t *testing.T, path string, update func(*bolt.Tx) error) {
 	t.Helper()
 	db, err := bolt.Open(path, 0o600, nil)
@@ -21,9 +21,9 @@ func change(t *testing.T, path string, update func(*bolt.Tx) error) {
 	}
 }
 
-// TestMembersWithoutNamesAreAskedFor is about members that joined as learners: etcd 3.5.1 to 3.5.19 stores neither that they were promoted
+// TestRunbookRequiresMemberNames covers members that joined as learners: etcd 3.5.1 to 3.5.19 stores neither that they were promoted
 // nor their names (etcd-io/etcd#19557). Without them a cluster of three would come back with one member.
-func TestMembersWithoutNamesAreAskedFor(t *testing.T) {
+func TestRunbookRequiresMemberNames(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
@@ -32,15 +32,15 @@ func TestMembersWithoutNamesAreAskedFor(t *testing.T) {
 	})
 	cmd := program(t, "runbook", "backup.db")
 	cmd.Dir = dir
-	out, _ := cmd.CombinedOutput() // the exit code tells
+	out, _ := cmd.CombinedOutput() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != exitCannotRun || strings.Contains(string(out), "snapshot restore") ||
 		!strings.Contains(string(out), ": --member NAME=http://m2:2380 --member m1=http://m1:2380\n") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
 }
 
-// TestABackupOfTheMiddleOfADowngradeIsTakenOutOfIt is about a restored cluster that would never finish its next upgrade.
-func TestABackupOfTheMiddleOfADowngradeIsTakenOutOfIt(t *testing.T) {
+// TestRunbookCancelsDowngrade covers a restored cluster that would otherwise never finish its next upgrade.
+func TestRunbookCancelsDowngrade(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
@@ -55,7 +55,7 @@ func TestABackupOfTheMiddleOfADowngradeIsTakenOutOfIt(t *testing.T) {
 	}
 }
 
-func TestABackupThatTheVersionDoesNotStartOnFails(t *testing.T) {
+func TestBackupTooNewForEtcd(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
@@ -65,7 +65,7 @@ func TestABackupThatTheVersionDoesNotStartOnFails(t *testing.T) {
 	for command, want := range map[string]int{"runbook": exitCannotRun, "check": exitDamaged} {
 		cmd := program(t, command, "backup.db", "--etcd", "3.6")
 		cmd.Dir = dir
-		out, _ := cmd.CombinedOutput() // the exit code tells
+		out, _ := cmd.CombinedOutput() // the exit code is checked below
 		if code := cmd.ProcessState.ExitCode(); code != want || !strings.Contains(string(out), "not on 3.6: ") ||
 			!strings.Contains(string(out), "restore on etcd 3.7") {
 			t.Errorf("%s: exit code %d\n%s", command, code, out)

@@ -21,40 +21,40 @@ import (
 
 // verifyFlags specify a user's script that checks the recovered cluster.
 type verifyFlags struct {
-	program string
-	within  time.Duration
+	script        string
+	scriptTimeout time.Duration
 }
 
 func (v *verifyFlags) add(flags *pflag.FlagSet) {
-	flags.StringVar(&v.program, "verify", "",
+	flags.StringVar(&v.script, "verify", "",
 		"script to run against the recovered cluster, with ETCDCTL_ENDPOINTS and etcdctl's other variables set")
-	durationVar(flags, &v.within, "verify-timeout", 5*time.Minute, "timeout for the --verify script")
-	advanced(flags, "verify-timeout")
+	durationVar(flags, &v.scriptTimeout, "verify-timeout", 5*time.Minute, "timeout for the --verify script")
+	markAdvanced(flags, "verify-timeout")
 }
 
-// set makes the drill run the script. The run ID and the run directory must be set in opts.
-func (v *verifyFlags) set(opts *drill.Options) {
-	if v.program == "" {
+// apply configures the drill to run the script. The run ID and the run directory must be set in opts.
+func (v *verifyFlags) apply(opts *drill.Options) {
+	if v.script == "" {
 		return
 	}
-	opts.VerifyWithin = v.within
+	opts.VerifyWithin = v.scriptTimeout
 	opts.Verify = func(ctx context.Context, cluster drill.Recovered) error {
 		result, err := v.run(ctx, opts, cluster)
 		return v.judge(ctx, result, err)
 	}
 }
 
-// find returns the script and its arguments.
-func (v *verifyFlags) find() ([]string, error) { return spec.ProgramOf("--verify", v.program) }
+// scriptCommand returns the script's path and arguments.
+func (v *verifyFlags) scriptCommand() ([]string, error) { return spec.ProgramOf("--verify", v.script) }
 
 // run runs the script. The embedded etcdctl is appended to its $PATH, so an installed one takes precedence.
 func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userscript.CheckResult, error) {
 	var none userscript.CheckResult
-	words, err := v.find()
+	command, err := v.scriptCommand()
 	if err != nil {
 		return none, err
 	}
-	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // which clean removes after a killed run
+	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // clean removes it if the run is killed
 	if err != nil {
 		return none, err
 	}
@@ -72,7 +72,7 @@ func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster dril
 	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + tools
 	return userscript.Check{
 		RunID:   opts.RunID,
-		Command: words,
+		Command: command,
 		Env:     slices.Concat(withoutClusterVariables(os.Environ()), []string{path}, cluster.Environment),
 		Guard:   []string{linked.Etcd().Program, guardCommand},
 		Secrets: []string{cluster.Login.Password},
@@ -91,23 +91,23 @@ func withoutClusterVariables(env []string) []string {
 
 // judge converts the outcome of run to the result of drill.Options.Verify.
 func (v *verifyFlags) judge(ctx context.Context, result userscript.CheckResult, err error) error {
-	name := spec.BackupName(v.program)
-	failed := &drill.OwnCheckError{Output: result.Output, Undecided: true}
+	name := spec.BackupName(v.script)
+	checkErr := &drill.OwnCheckError{Output: result.Output, Undecided: true}
 	switch {
 	case err != nil:
-		failed.Err = exitcause.ExplainLimit(fmt.Errorf("run %s: %w", name, err))
+		checkErr.Err = exitcause.ExplainLimit(fmt.Errorf("run %s: %w", name, err))
 	case result.State.Success():
 		return nil
 	case ctx.Err() != nil:
-		failed.Err = fmt.Errorf("%s: %w", name, context.Cause(ctx))
+		checkErr.Err = fmt.Errorf("%s: %w", name, context.Cause(ctx))
 	case result.Limit != "":
-		failed.Err = fmt.Errorf("%s ran into a limit of the test machine: %s", name, result.Limit)
+		checkErr.Err = fmt.Errorf("%s ran into a limit of the test machine: %s", name, result.Limit)
 	case result.State.Exited():
-		failed.Err = fmt.Errorf("%s exited with code %d", name, result.State.ExitCode())
-		failed.Undecided = false
+		checkErr.Err = fmt.Errorf("%s exited with code %d", name, result.State.ExitCode())
+		checkErr.Undecided = false
 	default:
-		failed.Err = fmt.Errorf("%s: %s", name, result.State)
-		failed.Undecided = false
+		checkErr.Err = fmt.Errorf("%s: %s", name, result.State)
+		checkErr.Undecided = false
 	}
-	return failed
+	return checkErr
 }

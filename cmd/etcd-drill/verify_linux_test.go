@@ -67,7 +67,7 @@ func runVerify(t *testing.T, script string, cluster drill.Recovered) error {
 	if err := os.Mkdir(artifacts.Folder(opts.Folder).Work(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	(&verifyFlags{program: script}).set(&opts)
+	(&verifyFlags{script: script}).apply(&opts)
 	return opts.Verify(t.Context(), cluster)
 }
 

@@ -15,24 +15,31 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// version names a build from sources without git: go build -ldflags "-X main.version=v1.2.3" ./cmd/etcd-drill
+// version overrides the version of a build without VCS information: go build -ldflags "-X main.version=v1.2.3" ./cmd/etcd-drill
 var version = ""
 
 func toolVersion() string {
 	info, _ := debug.ReadBuildInfo()
-	return cmp.Or(version, versionOf(info))
+	return cmp.Or(version, buildVersion(info))
 }
 
-// versionOf returns the tag of a release, or the revision of another build. A build from sources without git has neither.
-func versionOf(info *debug.BuildInfo) string {
+// buildVersion returns the tag of a release build, the commit of any other build, or "devel" if there is no VCS information.
+func buildVersion(info *debug.BuildInfo) string {
 	if info == nil || info.Main.Version == "" || info.Main.Version == "(devel)" {
 		return "devel"
 	}
 	if !module.IsPseudoVersion(info.Main.Version) {
 		return info.Main.Version
 	}
-	revision, _ := module.PseudoVersionRev(info.Main.Version) // its only error is that of another version
+	revision, _ := module.PseudoVersionRev(info.Main.Version) // cannot fail for a pseudo-version
 	return revision + semver.Build(info.Main.Version)
+}
+
+// versionInfo is the output of the version command.
+type versionInfo struct {
+	Version string `json:"version"`
+	Go      string `json:"go"`
+	Etcd    string `json:"etcd"` // the default etcd release
 }
 
 func newVersion() *cobra.Command {
@@ -40,18 +47,15 @@ func newVersion() *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "version",
 		GroupID: groupMachine,
-		Short:   "print the versions of etcd-drill and of the etcd that it runs",
+		Short:   "print the etcd-drill version and the default etcd version",
 		Args:    noArgs,
 		RunE: func(*cobra.Command, []string) error {
-			known := struct {
-				Version string `json:"version"`
-				Go      string `json:"go"`
-				Etcd    string `json:"etcd"`
-			}{toolVersion(), runtime.Version(), release.Default}
+			info := versionInfo{Version: toolVersion(), Go: runtime.Version(), Etcd: release.Default}
 			if out.json() {
-				return report.WriteJSON(os.Stdout, known)
+				return report.WriteJSON(os.Stdout, info)
 			}
-			_, err := fmt.Printf("etcd-drill %s, built with %s\netcd %s, unless --etcd names another\n", known.Version, known.Go, known.Etcd)
+			_, err := fmt.Printf("etcd-drill %s, built with %s\netcd %s (use --etcd to select a different build)\n",
+				info.Version, info.Go, info.Etcd)
 			return err
 		},
 	}

@@ -14,7 +14,7 @@ func TestVersionIsTheTagOrTheRevision(t *testing.T) {
 		"(devel)": "devel",
 		"":        "devel",
 	} {
-		if got := versionOf(&debug.BuildInfo{Main: debug.Module{Version: built}}); got != want {
+		if got := buildVersion(&debug.BuildInfo{Main: debug.Module{Version: built}}); got != want {
 			t.Errorf("built as %q: got %q, want %q", built, got, want)
 		}
 	}
