@@ -57,8 +57,8 @@ func completeValues(commands []*cobra.Command) {
 	}
 }
 
-// bashCompletionFallback is appended to cobra's bash script, which otherwise depends on the bash-completion package. If that package is missing, it
-// splits the command line at spaces.
+// bashCompletionFallback is appended to cobra's bash script, which otherwise depends on the bash-completion package. If that package is
+// missing, it splits the command line at spaces.
 //
 //go:embed completion.bash
 var bashCompletionFallback string

@@ -149,8 +149,8 @@ func (c *console) show() {
 	fmt.Fprintln(c.out, line)
 }
 
-// printableRune replaces an unprintable character with a space. Progress lines can include errors from etcd and the container engine, which must
-// not break the line or control the terminal.
+// printableRune replaces an unprintable character with a space. Progress lines can include errors from etcd and the container engine, which
+// must not break the line or control the terminal.
 func printableRune(r rune) rune {
 	if unicode.IsPrint(r) {
 		return r

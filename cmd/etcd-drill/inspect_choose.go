@@ -169,7 +169,8 @@ func (i inspected) warnings() []string {
 	}
 	warnings := slices.Clone(i.Source.Warnings)
 	if slices.ContainsFunc(i.Source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
-		warnings = append(warnings, "the backup has a CORRUPT alarm, so its cluster's members held different data. Inspect backups from several members")
+		warnings = append(warnings, "the backup has a CORRUPT alarm, so its cluster's members held different data. "+
+			"Inspect backups from several members")
 	}
 	return warnings
 }

@@ -67,7 +67,8 @@ func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) 
 	if !o.writeToIt {
 		return usage(errors.New("observe writes to the cluster. If it is a test cluster, add --write-to-it"))
 	}
-	if err := errors.Join(requirePositive("timeout", o.timeout), requirePositive("complete-within", o.joinTimeout), requireEmpty(o.out)); err != nil {
+	err = errors.Join(requirePositive("timeout", o.timeout), requirePositive("complete-within", o.joinTimeout), requireEmpty(o.out))
+	if err != nil {
 		return err
 	}
 	cluster, err := o.runningCluster(args[0])

@@ -20,8 +20,8 @@ const (
 	guardCommand = "__guard"
 )
 
-// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the script guard, the packet
-// filter in a member's network, the faulty disk server, and the helper in a member's pod.
+// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the script guard, the
+// packet filter in a member's network, the faulty disk server, and the helper in a member's pod.
 func subprocessCommands() []*cobra.Command {
 	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}

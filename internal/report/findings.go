@@ -32,8 +32,8 @@ func (r Report) primaryFinding() string {
 	return "see verdict.json"
 }
 
-// unusedBackupNotice returns a notice if the cluster resumed from its old data instead of the backup. It returns "" otherwise, and if restored
-// members may have joined old ones.
+// unusedBackupNotice returns a notice if the cluster resumed from its old data instead of the backup. It returns "" otherwise, and if
+// restored members may have joined old ones.
 func (r Report) unusedBackupNotice() string {
 	if r.Runbook == nil || !r.Runbook.WentOn || r.dataCorrupt() || len(r.Runbook.StillOld) > 0 {
 		return ""

@@ -82,7 +82,8 @@ func TestMatchingDataWithoutVerdict(t *testing.T) {
 	r := Report{Runbook: &verify.ExternalRecovery{Old: true}, Spec: Spec{Members: 1}, Verdict: verify.Verdict{
 		Outcome: verify.Inconclusive, Compared: verify.Compared{Keys: 40, Members: 1}, Findings: []verify.Finding{{Text: "its own backup"}},
 	}}
-	if a := r.recoveryAnswer(); a.Text != "its own backup. At the backup's revision, the cluster had the same data (40 keys on 1 of 1 members). "+
+	if a := r.recoveryAnswer(); a.Text != "its own backup. "+
+		"At the backup's revision, the cluster had the same data (40 keys on 1 of 1 members). "+
 		"Run `etcd-drill check BACKUP --against URL` to count the changes since then" {
 		t.Error(a.Text)
 	}

@@ -161,7 +161,8 @@ func WriteHistory(w io.Writer, h History) error {
 	for _, run := range h.Runs {
 		rows = append(rows, append(run.cells(), run.Details()))
 	}
-	return WriteLines(w, append(Aligned(rows), fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))))
+	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))
+	return WriteLines(w, append(Aligned(rows), total))
 }
 
 //go:embed history.html
@@ -210,6 +211,9 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 		longest = max(longest, run.Recovery)
 	}
 	return writePage(w, historyTemplate, template.FuncMap{"cells": RunSummary.cells}, map[string]any{
-		"History": h, "Bars": h.bars(longest), "Style": template.CSS(pageStyle), "Longest": formatDuration(longest), //nolint:gosec // the style sheet is embedded and trusted
+		"History": h,
+		"Bars":    h.bars(longest),
+		"Style":   template.CSS(pageStyle), //nolint:gosec // the style sheet is embedded and trusted
+		"Longest": formatDuration(longest),
 	})
 }

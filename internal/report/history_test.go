@@ -17,9 +17,9 @@ func TestHistoryShowsWhyARunDidNotPass(t *testing.T) {
 	rejected := passed
 	rejected.OwnCheck = &OwnCheck{Failure: "check.sh failed", Output: []string{"secret"}}
 	for want, r := range map[string]Report{
-		TargetRTO:         passed.Hold(Goals{RTO: &rto}),
-		"check.sh failed": rejected,
-		"no etcd":         {Failure: "no etcd"},
+		targetLabel(TargetRTO): passed.Hold(Goals{RTO: &rto}),
+		"check.sh failed":      rejected,
+		"no etcd":              {Failure: "no etcd"},
 	} {
 		if got := r.Past().Details(); !strings.Contains(got, want) || strings.Contains(got, "secret") {
 			t.Errorf("got %q, want %q without the script's output", got, want)

@@ -6,8 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// inconsistencyNotice returns the text of the finding that the members of the user's running cluster hold different data, or "" if there is no
-// such finding.
+// inconsistencyNotice returns the text of the finding that the members of the user's running cluster hold different data, or "" if there is
+// no such finding.
 func (r Report) inconsistencyNotice() string {
 	for _, f := range r.Verdict.Findings {
 		if f.Kind == verify.Inconsistent {
@@ -25,8 +25,8 @@ func (r Report) haltedNotice() string {
 	return r.Backup.Taken.Halted
 }
 
-// withoutInconsistency returns a copy of the report without the finding that the running cluster is inconsistent, so that its outcome describes the
-// backup alone.
+// withoutInconsistency returns a copy of the report without the finding that the running cluster is inconsistent, so that its outcome
+// describes the backup alone.
 func (r Report) withoutInconsistency() Report {
 	if r.inconsistencyNotice() == "" {
 		return r

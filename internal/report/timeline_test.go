@@ -48,7 +48,8 @@ func TestClientStates(t *testing.T) {
 			t.Errorf("second %d: %s, want %s", at, states[at], state)
 		}
 	}
-	parts := timeline{span: whole()}.clients(histogramOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0)))
+	writes := histogramOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0))
+	parts := timeline{span: whole()}.clients(writes)
 	if len(parts) != 1 || parts[0].X != percent(100)/buckets || parts[0].Width != percent(400)/buckets {
 		t.Errorf("equal neighbours are not one part: %+v", parts)
 	}
