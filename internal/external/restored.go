@@ -27,12 +27,15 @@ type Restored struct {
 // InspectRestored describes a cluster that somebody else has restored from this source. It only reads.
 func InspectRestored(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
 	members, err := survey(ctx, living, discoverByID)
-	return describe(ctx, living, source, members, err)
+	restored, err := describe(ctx, living, source, members, err)
+	restored.Run.Program = "the restore"
+	restored.Run.ReadOnly = true
+	return restored, err
 }
 
 // describe converts the results of survey.
 func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
-	run := &verify.ExternalRecovery{Program: "the restore", ReadOnly: true}
+	run := &verify.ExternalRecovery{}
 	found := Restored{Run: run}
 	run.Members = seen(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
@@ -106,18 +109,21 @@ func startedOf(members []fetch.MemberStatus) (started []harness.Started) {
 	return started
 }
 
-// isOwn reports whether the backup was saved from this very cluster: a member has its ID of the backup, and all go on with the raft log of
-// the backup. Each revision since then took at least one raft entry, and the log of a restored member begins again.
-func isOwn(members []fetch.MemberStatus, source recovery.Source) (own bool) {
+// isOwn reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue the
+// backup's Raft log.
+func isOwn(members []fetch.MemberStatus, source recovery.Source) bool {
+	listed := false
 	for _, m := range members {
-		since := m.Revision - source.RestorePoint
-		switch {
-		case since < 0: // it has less data, which the judge finds
-		case source.RaftIndex == 0 || m.Applied < source.RaftIndex+uint64(since):
-			return false
-		default:
-			own = own || slices.Contains(source.MemberIDs(), m.Member)
+		newRevisions := m.Revision - source.RestorePoint
+		if newRevisions < 0 {
+			continue // the member has less data than the backup, which the verdict reports
 		}
+		earliest := verify.LogPosition{Applied: source.RaftIndex + uint64(newRevisions)} // each revision takes at least one Raft entry
+		current := verify.LogPosition{Cluster: m.Cluster, Applied: m.Applied}
+		if source.RaftIndex == 0 || !current.Continues(earliest) {
+			return false
+		}
+		listed = listed || slices.Contains(source.MemberIDs(), m.Member)
 	}
-	return own
+	return listed
 }
