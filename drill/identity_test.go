@@ -24,7 +24,7 @@ func TestAMemberMayKeepItsIDIfTheOthersAreNew(t *testing.T) {
 		p := Recovery{
 			Down: &Down{Cluster: cluster(1, 2, 3)}, Restored: &RestoredCluster{Cluster: c.restored}, runbook: &verify.ExternalRecovery{},
 		}
-		if got := restoredIdentity(p).Rejoined; got != c.want {
+		if got := p.identityAfterOutage().Rejoined; got != c.want {
 			t.Errorf("%v: %t", c.restored.Members(), got)
 		}
 	}

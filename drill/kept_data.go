@@ -14,8 +14,8 @@ import (
 // write-ahead logs for later writes.
 func (d *Drill) trimKept() error {
 	work := d.run.WorkDir()
-	copies, err := filepath.Glob(filepath.Join(work, remains+"*"))
-	for _, path := range append(copies, d.checked()) {
+	copies, err := filepath.Glob(filepath.Join(work, remainsPrefix+"*"))
+	for _, path := range append(copies, d.checkedCopy()) {
 		err = errors.Join(err, os.RemoveAll(path))
 	}
 	return errors.Join(err, filepath.WalkDir(work, func(path string, entry fs.DirEntry, err error) error {

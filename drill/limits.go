@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,19 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// runbookLimit returns an error if the runbook or one of its members failed and their logs show a resource limit of the test machine.
-// Such a failure says nothing about the runbook or the backup.
-func (d *Drill) runbookLimit(run *verify.ExternalRecovery, members []verify.MemberStatus) error {
-	if run.ExitCode == 0 && !slices.ContainsFunc(members, func(m verify.MemberStatus) bool { return m.Fault != "" }) {
-		return nil
-	}
-	limit := exitcause.LimitInLog(d.folder.RunbookLog())
-	for _, m := range members {
-		limit = cmp.Or(limit, exitcause.Limit(strings.Join(m.Log, "\n")))
-	}
-	return limitError(run.Program, limit)
-}
 
 // explainByLimit attributes a failure to a member that exited because of a resource limit, so that it no longer wraps ErrNotServing. A
 // member can exit after its startup was awaited, and the failure is then only a timeout. Evidence of lost or diverged data still counts.

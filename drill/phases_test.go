@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
-	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -35,8 +34,8 @@ func TestTheClockStartsWhenTheBackupIsThere(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			var out report.Report
-			d.describeBackup(&receivedBackup{}, &out)
+			check := &backupCheck{runState: runState{drill: d}, started: true}
+			out := check.report(nil)
 			if out.RTO.Total != c.want || out.RTO.Gap != 0 || !out.RTO.Complete {
 				t.Errorf("%+v, want %s without a gap", out.RTO, c.want)
 			}

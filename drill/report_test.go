@@ -16,14 +16,14 @@ import (
 // TestAnErrorIsNoAssumption is about what a verdict rests on without having been tested, of which an error of the drill is no part.
 func TestAnErrorIsNoAssumption(t *testing.T) {
 	d := &Drill{spec: DefaultSpec(), workspace: &workspace{folder: artifacts.Folder(t.TempDir()), events: &artifacts.Events{}}}
-	dead := rehearsal{verdict: verify.Verdict{Outcome: verify.Damaged, FindingCount: 1}}
-	if r := d.report(dead, nil); len(r.Assumed) > 0 || r.Failure != "" {
+	dead := runState{drill: d, verdict: verify.Verdict{Outcome: verify.Damaged, FindingCount: 1}}
+	if r := dead.report(nil); len(r.Assumed) > 0 || r.Failure != "" {
 		t.Errorf("of a cluster that showed nothing: assumed %q, failure %q", r.Assumed, r.Failure)
 	}
 	if err := os.WriteFile(d.folder.Evidence(), []byte("{"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if r := d.report(dead, nil); len(r.Assumed) > 0 || !strings.Contains(r.Failure, "evidence.json") {
+	if r := dead.report(nil); len(r.Assumed) > 0 || !strings.Contains(r.Failure, "evidence.json") {
 		t.Errorf("of evidence that cannot be read: assumed %q, failure %q", r.Assumed, r.Failure)
 	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // The load is small, so that it can run beside the tests of others: at most 40 writes each second.
@@ -71,6 +72,10 @@ type View struct {
 	Cluster identity.ClusterID
 	Term    uint64 // of raft; each election raises it
 	Applied uint64 // raft entries
+}
+
+func (v View) position() verify.LogPosition {
+	return verify.LogPosition{Cluster: v.Cluster, Applied: v.Applied}
 }
 
 // Access is that of the clients that see the keys of this run only.
@@ -266,7 +271,7 @@ func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
 		}
 		_, replaced := o.ledger.state()
 		last := o.last.Load()
-		stalled = !replaced && now.Cluster == last.Cluster && now.Applied >= last.Applied && (!o.down || now.Term == last.Term)
+		stalled = !replaced && now.position().Continues(last.position()) && (!o.down || now.Term == last.Term)
 		if !stalled {
 			return nil
 		}
@@ -289,11 +294,12 @@ func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
 	return true, nil
 }
 
-// GoesOn reports whether a cluster with the old ID has gone on from its data, and was not restored: the revision and the raft log of a
-// restored one begin again. Both are those of the first write to it.
-func (o *Observer) GoesOn(revision int64, applied uint64) bool {
+// Continued reports whether the recovered cluster continued from its own data, rather than being restored from a backup. The revision and
+// the applied index are those of the first write after the outage. A restore resets both.
+func (o *Observer) Continued(cluster identity.ClusterID, revision int64, applied uint64) bool {
 	_, replaced := o.ledger.state()
-	return !replaced && applied >= o.last.Load().Applied && revision > o.ledger.newest.Revision
+	position := verify.LogPosition{Cluster: cluster, Applied: applied}
+	return !replaced && position.Continues(o.last.Load().position()) && revision > o.ledger.newest.Revision
 }
 
 // Stop ends the load and its ledger.

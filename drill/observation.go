@@ -43,7 +43,7 @@ type Observed struct {
 //
 //	Ready ── your backup, your disaster and your recovery ── Verdict ── Close
 type Observation struct {
-	asked     Observed
+	config    Observed
 	runID     string
 	old       *external.Cluster
 	folder    artifacts.Folder
@@ -51,41 +51,41 @@ type Observation struct {
 	ledger    *os.File
 	digestKey []byte
 	observer  *observe.Observer
-	end       context.CancelFunc
+	cancel    context.CancelFunc
 	sameURLs  bool // Observed.After was empty
 
-	ready, ended chan struct{}
+	ready, done chan struct{}
 
 	// Those below may be read when ended is closed.
-	isLost bool
-	lostAt time.Time // the last acknowledged write
-	stalls []string  // outages before it in which most members were up
-	goesOn bool      // on the data of the old cluster
-	first  readiness.FirstWrite
-	err    error // why the observation ended early
+	inOutage  bool
+	lastWrite time.Time // the last acknowledged write
+	stalls    []string  // outages before it in which most members were up
+	continued bool      // on the data of the old cluster
+	first     readiness.FirstWrite
+	err       error // why the observation ended early
 
 	memberURLs []string // verified URLs at which the members are expected to recover, see findMembers
 }
 
 // Observe begins to write to the cluster: a few keys below the prefix etcd-drill/, which Close removes again. It reads and writes no other
 // key, and changes neither members nor settings.
-func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
-	if asked.CompleteWithin == 0 {
-		asked.CompleteWithin = 2 * time.Minute
+func Observe(ctx context.Context, config Observed) (o *Observation, err error) {
+	if config.CompleteWithin == 0 {
+		config.CompleteWithin = 2 * time.Minute
 	}
 	o = &Observation{
-		asked: asked, runID: cmp.Or(asked.RunID, harness.NewRunID()), digestKey: make([]byte, 32),
-		ready: make(chan struct{}), ended: make(chan struct{}),
+		config: config, runID: cmp.Or(config.RunID, harness.NewRunID()), digestKey: make([]byte, 32),
+		ready: make(chan struct{}), done: make(chan struct{}),
 	}
 	rand.Read(o.digestKey)
 	if o.old, err = o.surveyGiven(ctx); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
-	if len(asked.After) == 0 {
+	if len(config.After) == 0 {
 		o.sameURLs = true
-		o.asked.After = o.asked.Endpoints
+		o.config.After = o.config.Endpoints
 	}
-	if o.folder, o.events, err = artifacts.Make(asked.Folder, asked.Notify); err != nil {
+	if o.folder, o.events, err = artifacts.Make(config.Folder, config.Notify); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
 	o.events.Run = o.runID
@@ -96,11 +96,11 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 	if o.observer, err = observe.Start(ctx, options); err != nil {
 		return nil, errors.Join(fmt.Errorf("observe: %w", err), o.ledger.Close(), o.events.Close())
 	}
-	following, end := context.WithCancel(context.WithoutCancel(ctx))
-	o.end = end
+	runCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	o.cancel = cancel
 	go func() {
-		defer close(o.ended)
-		o.err = o.follow(following)
+		defer close(o.done)
+		o.err = o.run(runCtx)
 	}()
 	if err := errors.Join(o.events.Emit(EventOpened, "run %s", o.runID), o.events.Emit(EventLoading, "%s", observe.Prefix)); err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
@@ -108,19 +108,19 @@ func Observe(ctx context.Context, asked Observed) (o *Observation, err error) {
 	return o, nil
 }
 
-func (o *Observation) living(endpoints []string) fetch.Living {
-	return fetch.Living{Endpoints: endpoints, TLS: o.asked.TLS, Login: o.asked.Login}
+func (o *Observation) connection(endpoints []string) fetch.Living {
+	return fetch.Living{Endpoints: endpoints, TLS: o.config.TLS, Login: o.config.Login}
 }
 
 func (o *Observation) options() observe.Options {
 	return observe.Options{
-		Endpoints: o.asked.Endpoints, After: o.asked.After, TLS: o.asked.TLS, Login: o.asked.Login, RunID: o.runID, DigestKey: o.digestKey,
+		Endpoints: o.config.Endpoints, After: o.config.After, TLS: o.config.TLS, Login: o.config.Login, RunID: o.runID, DigestKey: o.digestKey,
 		Ledger: o.ledger,
 	}
 }
 
 // follow goes through the phases until clients can write to the restored cluster.
-func (o *Observation) follow(ctx context.Context) (err error) {
+func (o *Observation) run(ctx context.Context) (err error) {
 	if err := o.observer.AwaitReady(ctx); err != nil {
 		return err
 	}
@@ -132,12 +132,12 @@ func (o *Observation) follow(ctx context.Context) (err error) {
 	}
 	close(o.ready)
 	for stalled := true; stalled; {
-		o.isLost = false
-		if o.lostAt, err = o.observer.AwaitLost(ctx); err != nil {
+		o.inOutage = false
+		if o.lastWrite, err = o.observer.AwaitLost(ctx); err != nil {
 			return err
 		}
-		o.isLost = true
-		if err := o.events.EmitAt(o.lostAt, EventStruck, "no client can write"); err != nil {
+		o.inOutage = true
+		if err := o.events.EmitAt(o.lastWrite, EventStruck, "no client can write"); err != nil {
 			return err
 		}
 		if stalled, err = o.observer.AwaitBack(ctx); err != nil {
@@ -145,13 +145,13 @@ func (o *Observation) follow(ctx context.Context) (err error) {
 		}
 		if stalled {
 			o.stalls = append(o.stalls, fmt.Sprintf("no client could write for %s at %s, and then the same cluster went on",
-				time.Since(o.lostAt).Round(time.Second), o.lostAt.Format(time.TimeOnly)))
+				time.Since(o.lastWrite).Round(time.Second), o.lastWrite.Format(time.TimeOnly)))
 			if err := o.events.Emit(EventReady, "%s", o.stalls[len(o.stalls)-1]); err != nil {
 				return err
 			}
 		}
 	}
-	o.first, err = readiness.AwaitComeback(ctx, o.asked.After, o.options().Access(), o.runID)
+	o.first, err = readiness.AwaitComeback(ctx, o.config.After, o.options().Access(), o.runID)
 	return err
 }
 
@@ -160,7 +160,7 @@ func (o *Observation) Ready(ctx context.Context) error {
 	select {
 	case <-o.ready:
 		return nil
-	case <-o.ended:
+	case <-o.done:
 		return o.err
 	case <-ctx.Done():
 		return fmt.Errorf("observe: %w", context.Cause(ctx))
@@ -176,10 +176,10 @@ func (o *Observation) Verdict(ctx context.Context) (Verdict, error) {
 
 // Close ends the observation, and removes its keys from the cluster. It continues after the context was cancelled.
 func (o *Observation) Close(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeWithin)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()
-	o.end()
-	<-o.ended
+	o.cancel()
+	<-o.done
 	err := errors.Join(o.observer.Close(ctx), o.ledger.Close())
 	return errors.Join(err, o.events.Emit(EventClosed, ""), o.events.Close())
 }

@@ -8,7 +8,7 @@ import (
 )
 
 func TestNoOldMemberIsStartedBesideAClusterThatItWouldJoin(t *testing.T) {
-	d := &Drill{spec: Spec{Runbook: "restore.sh"}}
+	d := &Drill{policy: policyFor(Spec{Runbook: "restore.sh"})}
 	same := harness.Attach(1, nil, harness.Access{})
 	outage := &Outage{Outage: &faults.Outage{}, cluster: same}
 	if seen, err := d.checkOldMember(t.Context(), outage, &RestoredCluster{Cluster: same}); seen != nil || err != nil {

@@ -21,8 +21,10 @@ import (
 func TestMembersWithoutNamesCount(t *testing.T) {
 	source := recovery.Source{Members: []ledger.MemberSeat{{ID: 1, Name: "a"}, {ID: 2, Learner: true}, {ID: 3, Learner: true}}}
 	d := &Drill{spec: Spec{UserBackup: &UserBackup{OriginalSize: true}}}
-	if settled, _ := d.specForBackup(source, ""); settled.Members != 3 {
-		t.Errorf("%d members are tested, want 3", settled.Members)
+	check := &backupCheck{runState: runState{drill: d}, source: source}
+	check.adaptSpec("")
+	if d.spec.Members != 3 {
+		t.Errorf("got %d members, want 3", d.spec.Members)
 	}
 }
 
@@ -48,7 +50,8 @@ func TestTheRecoveryTimeBeginsWithTheChosenBackup(t *testing.T) {
 		}
 	}}
 	d := &Drill{opts: Options{Progress: func(func() string) {}}, workspace: &workspace{events: events, run: run}}
-	_, err = d.fetchFile(t.Context(), UserBackup{File: folder})
+	check := &backupCheck{runState: runState{drill: d}}
+	err = check.extract(t.Context(), UserBackup{File: folder})
 	if want := "backup " + filepath.Join(folder, "etcd-2026-12-19.db"); err != nil || saving != want {
 		t.Errorf("it begins with %q, %v; want %q", saving, err, want)
 	}
@@ -63,7 +66,6 @@ func TestAnInconsistentClusterIsReportedWhateverBecomesOfItsBackup(t *testing.T)
 	}
 	survey := &external.Cluster{Members: []fetch.MemberStatus{status("a", 50), status("b", 50), status("c", 40)}}
 	d := &Drill{spec: Spec{UserBackup: &UserBackup{Living: &fetch.Living{}}}, workspace: &workspace{events: &artifacts.Events{}}}
-	backup := &receivedBackup{running: survey}
 	incident, found := survey.Inconsistency(nil)
 	if !found {
 		t.Fatal("got no incident, want one for members with different revisions")
@@ -73,7 +75,8 @@ func TestAnInconsistentClusterIsReportedWhateverBecomesOfItsBackup(t *testing.T)
 		if err != nil {
 			t.Fatal(err)
 		}
-		out := d.report(rehearsal{recovery: Recovery{backup: backup}, verdict: verdict}, errors.New("no etcd to run"))
+		check := &backupCheck{runState: runState{drill: d, verdict: verdict}, started: true, origin: survey}
+		out := check.report(errors.New("no etcd to run"))
 		if out.Result() != report.Failed || out.Verdict.Findings[0].Kind != verify.Inconsistent {
 			t.Errorf("%s: got %s with %+v, want a failure whose first finding is the inconsistency", name, out.Result(), out.Verdict)
 		}

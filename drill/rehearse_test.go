@@ -20,12 +20,12 @@ func TestOnlyAnEndFromOutsideShowsHowLongNobodyCouldWrite(t *testing.T) {
 	} {
 		d := opened(t)
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := endOf(ctx)
+		canceledAt := recordCancelTime(ctx)
 		before := time.Now()
 		if c.cancelled {
 			cancel()
 		}
-		err := d.noteEnd(ended(), c.failure)
+		err := d.logGaveUp(canceledAt(), c.failure)
 		cancel()
 		if at := d.events.At(EventGaveUp); !errors.Is(err, c.failure) || at.IsZero() == c.want || c.want && at.Before(before.Add(-time.Second)) {
 			t.Errorf("%s: %v, %s", name, err, at)

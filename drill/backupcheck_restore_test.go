@@ -23,7 +23,7 @@ func (s shelf) Prepare(_ context.Context, etcd string) (harness.Prepared, error)
 }
 
 func TestTheEtcdAtHandRestoresWhereTheWritersReleaseIsMissing(t *testing.T) {
-	const why = "tested on etcd 3.7.4; etcd 3.6 wrote the backup: --etcd 3.6 tests it there (cannot build etcd 3.6)"
+	const why = "tested on etcd 3.7.4, but etcd 3.6 wrote the backup. Use --etcd 3.6 to test on that version (cannot build etcd 3.6)"
 	for name, c := range map[string]struct {
 		versions      map[string]string
 		etcd, warning string
@@ -32,8 +32,7 @@ func TestTheEtcdAtHandRestoresWhereTheWritersReleaseIsMissing(t *testing.T) {
 		"the default takes over": {map[string]string{"": "3.7.4"}, "3.7.4", why},
 		"there is no etcd":       {nil, "", ""},
 	} {
-		d := &Drill{opts: Options{Runtime: shelf{versions: c.versions}}}
-		etcd, warning, err := d.orEtcdAtHand(t.Context(), "3.6")
+		etcd, warning, err := availableEtcd(t.Context(), shelf{versions: c.versions}, "3.6")
 		if etcd != c.etcd || warning != c.warning || (err != nil) != (c.etcd == "") {
 			t.Errorf("%s: got %q, %q, %v", name, etcd, warning, err)
 		}

@@ -1,0 +1,99 @@
+package drill
+
+import (
+	"context"
+	"errors"
+
+	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+)
+
+// backupCheck is the workflow that tests a user's backup. It restores the backup into a new cluster, or inspects a cluster that the user
+// has restored, and compares the members with the backup.
+type backupCheck struct {
+	runState
+	// command is the etcd-drill subcommand that hints in error messages suggest. The default is "check".
+	command string
+
+	started  bool              // fetch has been called
+	received intake.Received   // the extracted backup file
+	source   recovery.Source   // the result of checking that file offline
+	contents recovery.Contents // set when the backup has been read
+
+	// The user's running clusters. Each is nil unless the spec has the corresponding UserBackup field.
+	origin   *external.Cluster // Living: the snapshot is saved from it
+	against  *external.Cluster // Against: it is compared with the backup
+	restored *external.Cluster // Restored: the user has restored it from the backup
+
+	difference *report.Difference // between the backup and the cluster against
+	apiServer  *report.APIServer  // nil unless the backup was read through a kube-apiserver
+}
+
+func (c *backupCheck) run(ctx context.Context) error {
+	err := c.fetch(ctx)
+	corrupt := recovery.ProvedBad(err)
+	if err == nil {
+		err = c.obtainCluster(ctx)
+	}
+	switch {
+	case corrupt || errors.Is(err, recovery.ErrVersionRefused):
+		err = c.reject(ctx, err)
+	case err == nil:
+		c.verdict, err = c.verifyData(ctx)
+		if err == nil && c.drill.spec.UserBackup.Kubernetes != nil {
+			err = c.readThroughAPIServer(ctx)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	c.runUserCheck(ctx)
+	if c.recovery.runbook != nil || c.isReadPartly() {
+		return nil
+	}
+	return c.runCrashTest(ctx, userData)
+}
+
+// obtainCluster provides the cluster to compare with the backup: the one that the user has restored, or else a new one.
+func (c *backupCheck) obtainCluster(ctx context.Context) error {
+	if c.drill.spec.UserBackup.Restored != nil {
+		return c.inspectRestored(ctx)
+	}
+	if err := c.restore(ctx); err != nil {
+		return err
+	}
+	return c.checkWatches(ctx)
+}
+
+// fetchAndRestore restores the backup into a new cluster without verifying it.
+func (c *backupCheck) fetchAndRestore(ctx context.Context) error {
+	if err := c.fetch(ctx); err != nil {
+		return err
+	}
+	return c.restore(ctx)
+}
+
+// reject ends the check of a backup that cannot be restored for the given reason.
+func (c *backupCheck) reject(ctx context.Context, reason error) error {
+	if c.received.Path != "" { // empty if the backup could not be extracted
+		size, digest, err := recovery.Digest(ctx, c.received.Path)
+		if err != nil {
+			return errors.Join(reason, err)
+		}
+		c.source.SizeBytes = size
+		c.source.SHA256 = digest
+	}
+	return c.conclude(verify.Incident{Kind: verify.IncidentBadBackup, Text: reason.Error()})
+}
+
+// judge also records an inconsistency in the user's running cluster, regardless of what happened to the backup.
+func (c *backupCheck) judge(ctx context.Context, runErr error) error {
+	err := c.recordIncidents(ctx, runErr, c.verifyData)
+	if incident, found := c.origin.Inconsistency(err); found {
+		err = errors.Join(err, c.record(incident))
+	}
+	return err
+}

@@ -1,0 +1,100 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+)
+
+// inspectRestored describes a cluster that the user has restored from the backup, and sets Spec.Members to its size. It does not modify the
+// cluster.
+func (c *backupCheck) inspectRestored(ctx context.Context) error {
+	d := c.drill
+	rec := &c.recovery
+	inspected, err := external.InspectRestored(ctx, *d.spec.UserBackup.Restored, c.source)
+	rec.runbook = inspected.Run
+	rec.Source = c.source
+	if err != nil {
+		return err
+	}
+	c.restored = inspected.Now
+	rec.Restored = &RestoredCluster{Cluster: inspected.Cluster}
+	plan, matched, err := d.reader().PlanOf(ctx, []recovery.Source{c.source}, inspected.Cluster, inspected.Cluster.Layout())
+	if err != nil {
+		return fetch.AskForRoot(err)
+	}
+	maybeCompacted := !matched && plan.BumpRevision > 0 // a compaction looks like a revision bump
+	compacted, err := inspected.ReadDatabase(ctx, c.source, d.opts.Worker, d.run.WorkDir(), maybeCompacted)
+	if err != nil {
+		return err
+	}
+	if compacted {
+		if err := c.compareCurrentKeys(ctx); err != nil {
+			return err
+		}
+	}
+	rec.Plan = plan
+	rec.Source = plan.Source
+	d.spec.Members = expectedSize(inspected)
+	return d.events.Emit(EventPlanned, "by an external restore")
+}
+
+// expectedSize returns the number of voting members of an externally restored cluster, including those that cannot be read.
+func expectedSize(restored external.Restored) int {
+	return restored.Cluster.Size() + len(restored.Run.Missing) + len(restored.Run.Unreached) + len(restored.Run.Refused)
+}
+
+// compareCurrentKeys compares the backup with the current keys of a cluster that was compacted after its restore. It returns nil if they
+// contradict the backup, so that the verification runs and reports the differences.
+func (c *backupCheck) compareCurrentKeys(ctx context.Context) error {
+	contents, err := c.drill.reader().Source(ctx, c.source, &verify.Source{})
+	if err != nil {
+		return err
+	}
+	return c.restored.ComparePresent(ctx, c.forComparison(contents))
+}
+
+// compareRunningClusters compares the backup with the current data of the user's running clusters.
+func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
+	backup := c.forComparison(c.contents)
+	if c.against != nil {
+		if c.difference, err = c.against.ChangesSince(ctx, backup); err != nil {
+			return err
+		}
+	}
+	if c.restored != nil {
+		changes, err := c.restored.ChangesSince(ctx, backup)
+		if err != nil {
+			return err
+		}
+		c.recovery.runbook.Deleted = changes.Deleted
+		c.recovery.runbook.Left = c.source.Keys - changes.Deleted
+	}
+	return nil
+}
+
+// forComparison returns the backup in the form that is compared with a running cluster.
+func (c *backupCheck) forComparison(contents recovery.Contents) external.Backup {
+	return external.Backup{
+		Source:    c.source,
+		Contents:  contents,
+		Keys:      c.drill.folder.Keyspace(artifacts.SourceName),
+		DigestKey: c.drill.digestKey,
+	}
+}
+
+// checkResponders returns an error if a different member responded than the one that was addressed, which happens behind a load balancer.
+func checkResponders(cluster *harness.Cluster, read []verify.Member) error {
+	for i, m := range cluster.Members() {
+		if read[i].ID != m.ID() {
+			return fmt.Errorf("read %s: %w", m.Name(), fetch.ErrSeveralMembers)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,144 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// fetch obtains the backup and checks it offline. After an error, the check keeps what it has learned about the backup.
+func (c *backupCheck) fetch(ctx context.Context) (err error) {
+	c.started = true
+	backup := *c.drill.spec.UserBackup
+	if backup.Against != nil {
+		if c.against, err = external.Choose(ctx, *backup.Against); err != nil {
+			return err
+		}
+	}
+	if backup.Living != nil {
+		err = c.saveSnapshot(ctx, backup)
+	} else {
+		err = c.extract(ctx, backup)
+	}
+	if err != nil {
+		return err
+	}
+	if err := c.drill.events.Emit(EventFetched, "%s", describeForm(c.received)); err != nil {
+		return err
+	}
+	return c.checkOffline(ctx, backup)
+}
+
+// extract extracts a backup from a file, a directory or a pipe.
+func (c *backupCheck) extract(ctx context.Context, backup UserBackup) error {
+	d := c.drill
+	info, err := os.Stat(backup.Name())
+	isDir := err == nil && info.IsDir() && backup.Input == nil
+	if isDir {
+		err = d.events.Emit(EventChoosing, "%s", backup.Name())
+	} else {
+		err = d.events.Emit(EventSaving, "backup %s", backup.Name())
+	}
+	if err != nil {
+		return err
+	}
+	progress := c.showBytes("extracted")
+	defer d.opts.Progress(nil)
+	c.received, err = intake.Receive(ctx, intake.Offer{
+		Path:     backup.Name(),
+		Stream:   backup.Input,
+		Dir:      c.fetchDir(),
+		MaxBytes: backup.MaxBytes,
+		Progress: progress,
+		Worker:   d.opts.Worker,
+		Command:  c.command,
+	})
+	if err != nil || !isDir {
+		return err
+	}
+	// The recovery time starts when the backup has been chosen.
+	return d.events.EmitAt(c.received.Chosen, EventSaving, "backup %s", filepath.Join(backup.Name(), c.received.Inside))
+}
+
+// saveSnapshot saves a snapshot from the best member of the user's running cluster. It does not modify that cluster.
+func (c *backupCheck) saveSnapshot(ctx context.Context, backup UserBackup) (err error) {
+	d := c.drill
+	if err := d.events.Emit(EventSaving, "%s", backup.Name()); err != nil {
+		return err
+	}
+	if c.origin, err = external.Choose(ctx, *backup.Living); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(c.fetchDir(), 0o700); err != nil {
+		return fmt.Errorf("create snapshot directory: %w", err)
+	}
+	progress := c.showBytes("saved")
+	defer d.opts.Progress(nil)
+	// Save fails if the server stops sending. There is no overall timeout, because the user may have limited the transfer rate.
+	file := filepath.Join(c.fetchDir(), "backup.db")
+	if err := c.origin.Save(ctx, c.origin.From, file, fetch.WithProgress(progress)); err != nil {
+		return err
+	}
+	c.received = intake.Received{
+		Path:     file,
+		Kind:     recovery.SavedSnapshot,
+		Given:    c.origin.From.Endpoint,
+		Form:     intake.FormSnapshot,
+		Modified: time.Now(),
+	}
+	return nil
+}
+
+// fetchDir returns the directory for the extracted or saved backup. A backup may contain secrets, so it goes into the work directory, which
+// is cleaned up even if the run is killed.
+func (c *backupCheck) fetchDir() string { return filepath.Join(c.drill.run.WorkDir(), "given") }
+
+// checkOffline checks the backup file without starting etcd, and keeps the checked copy for the restore.
+func (c *backupCheck) checkOffline(ctx context.Context, backup UserBackup) (err error) {
+	d := c.drill
+	if c.source, err = c.received.Check(ctx, d.opts.Worker, offline.KeepCopy(d.checkedCopy()), offline.WithCanary(backup.Canary)); err != nil {
+		return err
+	}
+	if err := d.createBackupDir(); err != nil {
+		return err
+	}
+	if err := artifacts.WriteJSON(d.folder.Source(), c.source); err != nil {
+		return err
+	}
+	return d.events.Emit(EventChecked, "%s, restore point %d", c.source.Kind, c.source.RestorePoint)
+}
+
+// showBytes displays a byte count, followed by the verb, as the run's progress. It returns the function that updates the count.
+func (c *backupCheck) showBytes(verb string) func(int64) {
+	var total atomic.Int64
+	c.drill.opts.Progress(func() string { return fmt.Sprintf("%d MiB %s", total.Load()>>20, verb) })
+	return total.Store
+}
+
+// describeForm describes the kind of backup and how it was packaged.
+func describeForm(received intake.Received) string {
+	var text string
+	switch received.Form {
+	case intake.FormSnapshot:
+		text = "saved snapshot"
+	case intake.FormDB:
+		text = "db copy"
+	case intake.FormDirectory:
+		text = "data directory"
+	}
+	if len(received.Packing) > 0 {
+		text += " in " + strings.Join(received.Packing, ", ")
+	}
+	return text
+}

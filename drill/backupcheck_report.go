@@ -1,0 +1,109 @@
+package drill
+
+import (
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+func (c *backupCheck) report(runErr error) Report {
+	d := c.drill
+	out := c.newReport(runErr)
+	if !c.started {
+		return c.finishReport(out, runErr)
+	}
+	out.APIServer = c.apiServer
+	out.Backup = c.backupReport(out.Spec.BumpRevision)
+	if c.origin != nil {
+		out.Identity.OldCluster = c.origin.From.Cluster
+	}
+	out.RTO = c.recoveryTime()
+	out.Spec = report.Spec{
+		Members:      d.spec.Members,
+		Source:       string(c.source.Kind),
+		Route:        string(d.spec.RouteOrDefault()),
+		BumpRevision: out.Spec.BumpRevision,
+	}
+	out.Phases = append(d.events.Took(artifacts.BackupPhases()), out.Phases...)
+	out.TellAge(d.opts.Goals.RPO != nil)
+	return c.finishReport(out, runErr)
+}
+
+func (c *backupCheck) recoveryTime() report.RTO {
+	return c.drill.events.BackupRecovery(c.drill.spec.UserBackup.Living != nil)
+}
+
+// backupReport returns the report's section about the backup. The restore bumped the revision by bump.
+func (c *backupCheck) backupReport(bump uint64) *report.Backup {
+	d := c.drill
+	out := &report.Backup{
+		Given:          d.spec.UserBackup.File,
+		Form:           string(c.received.Form),
+		Packing:        c.received.Packing,
+		Inside:         c.received.Inside,
+		Modified:       c.received.Modified,
+		Named:          c.received.Named,
+		Saved:          c.received.Saved,
+		SizeBytes:      c.source.SizeBytes,
+		SHA256:         c.source.SHA256,
+		Hashed:         c.source.Kind == recovery.SavedSnapshot,
+		Heartbeat:      c.source.Heartbeat,
+		Canary:         c.source.Canary,
+		RestorePoint:   c.source.RestorePoint,
+		Compacted:      c.source.Compacted,
+		Keys:           c.source.Keys,
+		Records:        c.source.Records,
+		Leases:         c.contents.Leases,
+		V2Keys:         c.source.V2Keys,
+		StorageVersion: c.source.StorageVersion,
+		HashKV:         c.contents.HashKV,
+		Warnings:       slices.Concat(c.source.Warnings, c.origin.Warnings(), c.against.WarningsBeside(), c.exposureWarnings()),
+		Taken:          c.origin.Taken(),
+		ExtraSteps:     c.extraSteps(),
+		Against:        c.difference,
+	}
+	if c.origin != nil {
+		out.Given = c.origin.From.Endpoint
+	}
+	if c.origin == nil || c.source.Canary != "" { // a snapshot that was saved for this check has no meaningful age
+		since := c.received.Time(c.source)
+		out.AgeSince = since.At
+		out.AgeSource = string(since.Source)
+	}
+	if !d.events.At(EventPlanned).IsZero() { // otherwise nothing was restored
+		out.NotCarried = spec.NotCarried(c.source, c.contents, d.spec.Members, c.origin.Beyond(c.source.RestorePoint))
+	}
+	if c.contents.Kubernetes != nil {
+		var revisionsAhead int64
+		if c.difference != nil {
+			revisionsAhead = c.difference.Revisions
+		}
+		out.Kubernetes = c.contents.Kubernetes
+		out.Advice = spec.KubernetesAdvice(bump, d.spec.UserBackup.Restored != nil, revisionsAhead)
+	}
+	return out
+}
+
+// extraSteps returns the manual steps that a restore of this backup needs.
+func (c *backupCheck) extraSteps() []report.ExtraStep {
+	switch {
+	case c.drill.spec.UserBackup.Restored != nil:
+		inspected := c.recovery.runbook // nil if the check ended before the cluster was inspected
+		return spec.StepsLeft(c.source, inspected != nil && len(inspected.Alarms) > 0)
+	case c.origin != nil:
+		return spec.StepsLeft(c.source, true)
+	}
+	return spec.StepsByHand(c.source)
+}
+
+// exposureWarnings returns a warning if the user's backup was restored into a test cluster without TLS.
+func (c *backupCheck) exposureWarnings() []string {
+	if c.drill.site == nil || c.drill.security != nil {
+		return nil
+	}
+	return []string{"The test cluster used plain HTTP, so other local users could read the restored data. Use --tls (Spec.TLS in Go) to " +
+		"require client certificates."}
+}

@@ -1,0 +1,192 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+const (
+	// revisionsAfterBackup is the number of revisions that clients are assumed to have seen after the backup was taken.
+	revisionsAfterBackup = 100
+	// maxInformerKeys is the largest number of keys for which the check runs an informer.
+	maxInformerKeys = 100_000
+)
+
+// restore adapts the spec to the fetched backup, restores it and starts the new cluster.
+func (c *backupCheck) restore(ctx context.Context) error {
+	d := c.drill
+	rec := &c.recovery
+	etcd, err := c.chooseEtcd(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := recovery.CheckVersion(c.source.StorageVersion, etcd); err != nil { // fail before a lengthy build
+		return err
+	}
+	rec.Source = c.source
+	c.adaptSpec(etcd)
+	if err := c.openSite(ctx); err != nil {
+		return err
+	}
+	if d.spec.Runbook != "" {
+		return c.restoreWithRunbook(ctx)
+	}
+	if rec.Plan, err = c.plan(); err != nil {
+		return err
+	}
+	if rec.Restored, err = c.restoreCheckedCopy(ctx, rec.Plan); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	return nil
+}
+
+// chooseEtcd returns the etcd to restore on: the one that the user specified, or else the release that wrote the backup. If it has to use a
+// different release, it adds a warning to the backup.
+func (c *backupCheck) chooseEtcd(ctx context.Context) (string, error) {
+	s := c.drill.spec
+	if specified := cmp.Or(s.RestoreEtcd, s.Etcd); specified != "" || s.UserBackup.AnyVersion {
+		return specified, nil
+	}
+	release, err := c.source.Release()
+	if err != nil {
+		return "", err
+	}
+	etcd, warning, err := availableEtcd(ctx, c.drill.opts.Runtime, release)
+	if warning != "" {
+		c.source.Warnings = append(c.source.Warnings, warning)
+	}
+	return etcd, err
+}
+
+// availableEtcd returns the given version if it is available without a build. Otherwise it returns the runtime's default etcd and a
+// warning. The restore plan rejects an etcd that cannot start on the backup.
+func availableEtcd(ctx context.Context, runtime harness.Runtime, version string) (etcd, warning string, err error) {
+	prepare := runtime.Prepare
+	if stocked, ok := runtime.(harness.Stocked); ok {
+		prepare = stocked.AtHand
+	}
+	_, prepareErr := prepare(ctx, version)
+	if prepareErr == nil {
+		return version, "", nil
+	}
+	if ctx.Err() != nil {
+		return "", "", prepareErr
+	}
+	fallback, err := runtime.Prepare(ctx, "")
+	if err != nil {
+		return "", "", fmt.Errorf("%w: %w; the default etcd is not available either: %w", ErrNoEtcd, prepareErr, err)
+	}
+	warning = fmt.Sprintf("tested on etcd %s, but etcd %s wrote the backup. Use --etcd %[2]s to test on that version", fallback.Version, version)
+	if !errors.Is(prepareErr, harness.ErrNotAtHand) {
+		reason, _, _ := strings.Cut(prepareErr.Error(), "\n")
+		warning += " (" + strings.TrimSuffix(reason, ": ") + ")"
+	}
+	return fallback.Version, warning, nil
+}
+
+// adaptSpec sets the parts of the drill's spec and options that depend on the backup: the etcd version, the original cluster size if the
+// user asked for it, client certificates if authentication is enabled, and a sufficient backend quota.
+func (c *backupCheck) adaptSpec(etcd string) {
+	d := c.drill
+	if n := len(c.source.Members); d.spec.UserBackup.OriginalSize && n >= 1 && n <= harness.MaxMembers {
+		d.spec.Members = n
+	}
+	d.spec.Etcd = etcd
+	d.spec.RestoreEtcd = etcd
+	d.spec.Auth = c.source.AuthEnabled
+	d.spec.Source = c.source.Kind
+	if flag := spec.QuotaFlag(c.source); flag != "" {
+		d.opts.EtcdArgs = append(slices.Clone(d.opts.EtcdArgs), flag)
+	}
+}
+
+// openSite checks that there is enough space for the restored members, and opens the drill's site.
+func (c *backupCheck) openSite(ctx context.Context) error {
+	d := c.drill
+	abilities, err := d.opts.Runtime.Abilities(ctx)
+	if err != nil {
+		return err
+	}
+	if err := spec.CheckBackupRoom(string(d.folder), d.spec.Members, c.source, abilities); err != nil {
+		return err
+	}
+	return d.openSite(ctx)
+}
+
+// plan plans the restore with new member names and addresses. The plan must not reuse a member ID from the backup.
+func (c *backupCheck) plan() (recovery.Plan, error) {
+	d := c.drill
+	layout, err := harness.NewLayout(d.places(), d.spec.Members, "")
+	if err != nil {
+		return recovery.Plan{}, err
+	}
+	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoring.Version)
+	if err != nil {
+		return recovery.Plan{}, err
+	}
+	opts = append(opts, recovery.WithSeats(layout.Seats...))
+	return d.savePlan(recovery.NewPlan(c.source, harness.Layout{}, identity.FreshToken(), opts...))
+}
+
+// restoreCheckedCopy restores the members from the checked copy, so that etcdutl never opens the user's file and cannot modify it.
+func (c *backupCheck) restoreCheckedCopy(ctx context.Context, plan recovery.Plan) (*RestoredCluster, error) {
+	d := c.drill
+	plan.Source.Path = d.checkedCopy()
+	restored, err := d.Rebuild(ctx, plan)
+	if err := errors.Join(err, os.Remove(d.checkedCopy())); err != nil {
+		return nil, err
+	}
+	if len(plan.Source.Alarms) > 0 { // the new cluster rejects writes until the alarms are disarmed
+		return d.Boot(ctx, restored, BeforeFirstWrite(d.Disarm))
+	}
+	return d.Boot(ctx, restored)
+}
+
+// restoreWithRunbook restores the backup with the user's runbook.
+func (c *backupCheck) restoreWithRunbook(ctx context.Context) error {
+	d := c.drill
+	rec := &c.recovery
+	layout, err := harness.NewLayout(d.places(), d.spec.Members, external.UsualToken)
+	if err != nil {
+		return err
+	}
+	handover, err := d.newHandover(ctx, layout, &harness.Cluster{})
+	if err != nil {
+		return err
+	}
+	runner := newRunbookRunner(d, rec, handover)
+	if err := runner.run(ctx); err != nil {
+		return err
+	}
+	if err := runner.inferPlan(ctx, []recovery.Source{rec.Source}, layout); err != nil {
+		return err
+	}
+	rec.Source = rec.Plan.Source
+	rec.Restored.Restored.Plan = rec.Plan
+	return runner.countDeletedKeys(ctx)
+}
+
+// checkWatches resumes the original cluster's watches on a cluster whose revision was bumped. The watches must be canceled, and an informer
+// must then hold the cluster's data. Without a bump, watches silently miss changes; the report's advice covers that case.
+func (c *backupCheck) checkWatches(ctx context.Context) (err error) {
+	rec := &c.recovery
+	lastSeen := min(rec.Source.RestorePoint+revisionsAfterBackup, rec.Plan.Revision()-2) // the bump does not cover later revisions
+	if rec.Plan.BumpRevision == 0 || lastSeen < rec.Source.RestorePoint {
+		return nil
+	}
+	if rec.Watching, err = c.drill.watch(ctx, rec.Restored.Cluster, lastSeen, rec.Source.Keys <= maxInformerKeys); err != nil {
+		return err
+	}
+	return rec.Watching.proveSince(ctx, rec.Restored, rec.readAt().Revision)
+}

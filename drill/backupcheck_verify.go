@@ -1,0 +1,83 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+const (
+	// The history is read only for backups up to this size, because the time that etcd needs to send it grows quadratically.
+	maxHistoryRecords = 20_000
+	maxHistoryBytes   = 64 << 20
+	// maxReadAllBytes is the largest backup for which ReadAuto reads the keys of every member.
+	maxReadAllBytes = 256 << 20
+)
+
+// verifyData reads the backup offline and every restored member, and judges the result. There is no ledger, so the members are compared
+// with the backup.
+func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err error) {
+	d := c.drill
+	rec := c.recovery
+	evidence := rec.evidence(c.identity())
+	evidence.Witness = verify.BySource
+	if rec.runbook != nil {
+		evidence.Roster = nil // an external restore chooses its own members
+	}
+	if c.isReadPartly() {
+		evidence.CrashTestSkipped = "the backup is too large to put the restored cluster under load and read it again"
+	}
+	read := d.restoreReading(rec)
+	read.extent = c.extent
+	read.concurrently = func(ctx context.Context) error {
+		evidence.Living = c.origin.HashesAt(ctx, c.source.RestorePoint)
+		return nil
+	}
+	if c.contents, err = read.into(ctx, &evidence); err != nil {
+		return verify.Verdict{}, err
+	}
+	if c.restored != nil {
+		if err := checkResponders(rec.Restored.Cluster, evidence.Restored); err != nil {
+			return verify.Verdict{}, err
+		}
+	}
+	if err := c.compareRunningClusters(ctx); err != nil {
+		return verify.Verdict{}, err
+	}
+	d.readStates(ctx, rec, &evidence)
+	// Every read of the file has verified its digest. This detects changes after the last read.
+	if err := c.received.Unchanged(); err != nil {
+		return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
+	}
+	return d.judge(evidence, rec.Ledger)
+}
+
+// identity returns the planned IDs together with the IDs in the backup, which must not reappear.
+func (c *backupCheck) identity() verify.Identity {
+	ids := c.recovery.plannedIdentity()
+	ids.Unplanned = c.recovery.runbook != nil
+	ids.OldMembers = c.recovery.Plan.Source.MemberIDs()
+	if c.origin != nil {
+		ids.OldCluster = c.origin.From.Cluster
+	}
+	return ids
+}
+
+// extent returns how much to read from the member with the given index.
+func (c *backupCheck) extent(member int) verify.Extent {
+	backup := c.drill.spec.UserBackup
+	readAll := backup.Read == ReadAll || backup.Read == ReadAuto && c.source.SizeBytes <= maxReadAllBytes
+	switch {
+	case member > 0 && !readAll:
+		return verify.HashOnly
+	case backup.Restored != nil: // finding the end of a history requires a later write, and this cluster is only read
+		return verify.KeysOnly
+	case c.source.Records > maxHistoryRecords || c.source.SizeBytes > maxHistoryBytes:
+		return verify.KeysOnly
+	}
+	return verify.Everything
+}
+
+// isReadPartly reports whether no member's history is read.
+func (c *backupCheck) isReadPartly() bool { return c.extent(0) != verify.Everything }

@@ -1,0 +1,247 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// dataOrigin distinguishes the data that a workload generated from the data in a user's backup.
+type dataOrigin int
+
+const (
+	generatedData dataOrigin = iota
+	userData
+)
+
+// crashTest checks that a recovered cluster is usable and durable. It runs a workload and other client operations for a few seconds, kills
+// all members under that load, restarts them, and verifies that no acknowledged write is missing. Its evidence goes to a subdirectory of
+// the run directory.
+type crashTest struct {
+	runState
+	cluster  *harness.Cluster
+	origin   dataOrigin
+	workload *Load
+}
+
+// runCrashTest runs the crash test if the verdict is intact so far, and updates the verdict. The test modifies the cluster, so it must come
+// after everything else has been read. It requires members that the drill started itself.
+func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
+	if s.verdict.Outcome != verify.Intact {
+		return nil
+	}
+	d := s.drill
+	if err := d.events.Emit(EventUsing, ""); err != nil {
+		return err
+	}
+	test, err := newCrashTest(d, s.recovery.Restored.Cluster, origin)
+	if err != nil {
+		return fmt.Errorf("crash test: %w", err)
+	}
+	err = test.run(ctx)
+	if exits := readiness.Endings(ctx, d.clusters); err != nil && ctx.Err() == nil && len(exits) > 0 {
+		err = test.record(readiness.ExitIncident(exits, err))
+	}
+	if errors.Is(err, ErrNotServing) {
+		err = test.record(verify.Incident{Kind: verify.IncidentNotServing, Findings: []verify.Finding{readiness.Finding(err)}})
+	}
+	if err := errors.Join(err, test.drill.events.Close()); err != nil {
+		return fmt.Errorf("crash test: %w", err)
+	}
+	if err := d.events.Emit(EventUsed, "%s", test.verdict.Outcome); err != nil {
+		return err
+	}
+	return s.updateVerdict(d.folder.RecordCrashTest(d.run.WorkDir()))
+}
+
+// newCrashTest returns a crash test with a drill of its own, which shares the parent's run and site.
+func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*crashTest, error) {
+	d := *parent
+	d.spec.Fault = "kill"
+	d.spec.Lose = faults.All
+	d.spec.Route = recovery.RouteRestart
+	d.spec.Seed++ // the leases of the first workload still exist
+	d.spec.Workload = Writes
+	d.spec.During = AnyMoment
+	d.spec.Runbook = ""
+	d.spec.UserBackup = nil
+	d.policy = policy{}
+	d.opts.Notify = nil // the parent's events describe the progress
+	d.opts.Folder = string(parent.folder.Used())
+	d.prepared = parent.restoring
+	d.fault = faults.Kill(faults.All)
+	if origin == userData {
+		d.root = harness.Login{} // only the user knows the passwords in a backup
+	}
+	var err error
+	if d.workspace, err = openWorkspace(d.opts); err != nil {
+		return nil, err
+	}
+	d.run = parent.run
+	d.site = parent.site
+	return &crashTest{
+		runState: runState{drill: &d},
+		cluster:  cluster,
+		origin:   origin,
+	}, nil
+}
+
+func (c *crashTest) run(ctx context.Context) (err error) {
+	d := c.drill
+	healed := Healed{Cluster: c.cluster}
+	if healed.base, err = d.reader().Base(ctx, c.cluster.Members()[0]); err != nil {
+		return err
+	}
+	if c.workload, err = d.StartLoad(ctx, c.cluster, load.Mixed); err != nil {
+		return err
+	}
+	defer func() {
+		_, stopErr := c.workload.Stop(ctx) // a no-op unless the test failed early
+		err = errors.Join(err, stopErr, c.workload.spill.Close())
+	}()
+	before, err := c.exercise(ctx)
+	if err != nil {
+		return err
+	}
+	if healed.Outage, err = c.killAndRestart(ctx); err != nil {
+		return err
+	}
+	c.workload.running.WaitForWatches(ctx) // the watches resume after the restart
+	if err := c.workload.running.StopWriting(ctx); err != nil {
+		return err
+	}
+	after, err := c.probe(ctx, load.Held(), load.Leases())
+	if err != nil {
+		return err
+	}
+	healed.probes = before.And(*after)
+	if healed.Ledger, err = c.workload.Stop(ctx); err != nil {
+		return err
+	}
+	if healed.Canary, err = c.awaitServing(ctx); err != nil {
+		return err
+	}
+	if c.origin == generatedData { // a backup check tests the backup, not etcd
+		if err := c.killWhileIdle(ctx, healed.Canary); err != nil {
+			return err
+		}
+	}
+	uncompacted, err := collect.Uncompacted(ctx, c.cluster, healed.base.Revision)
+	if err != nil {
+		return err
+	}
+	if len(uncompacted) > 0 {
+		return c.record(verify.Incident{Kind: verify.IncidentUncompacted, Findings: uncompacted})
+	}
+	c.verdict, err = d.VerifyHealed(ctx, healed)
+	return err
+}
+
+// exercise runs client operations, a compaction and a defragmentation alongside the workload.
+func (c *crashTest) exercise(ctx context.Context) (*verify.Use, error) {
+	var result *verify.Use
+	group, groupCtx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		result, err = c.probe(groupCtx, load.Held(), load.Compaction())
+		return err
+	})
+	if c.origin == generatedData { // a user's database can be too large to defragment
+		group.Go(func() error { return admin.DefragmentAll(groupCtx, c.cluster) })
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	c.workload.running.WaitForWatches(ctx)
+	killLockHolder := c.workload.running.Hold(ctx)
+	killLockHolder() // leave an abandoned lock behind
+	return result, nil
+}
+
+// killAndRestart kills all members and restarts them.
+func (c *crashTest) killAndRestart(ctx context.Context) (*Outage, error) {
+	d := c.drill
+	outage, err := d.Inject(ctx, c.cluster, d.fault)
+	if err != nil {
+		return nil, err
+	}
+	if err := d.classifyFailure(ctx, d.Heal(ctx, outage)); err != nil {
+		err = readiness.OrLostLog(ctx, c.cluster, outage.SignalAt, c.workload.Tally().Acknowledged, err)
+		return nil, fmt.Errorf("restart the killed members: %w", err)
+	}
+	return outage, nil
+}
+
+// killWhileIdle kills all members when the last entry on their disks is a put, and restarts them. A member that applies its last entry
+// twice is then one revision ahead of the others. Under load, that entry is usually a lease expiry, because etcd commits deletions to disk
+// immediately, and applying an expiry twice changes nothing.
+func (c *crashTest) killWhileIdle(ctx context.Context, lastPut verify.Canary) error {
+	for range 3 {
+		if err := await.Pause(ctx, flushDelay); err != nil {
+			return err
+		}
+		revision, err := c.cluster.Members()[0].Revision(ctx)
+		if err != nil {
+			return fmt.Errorf("wait until the cluster is idle: %w", err)
+		}
+		if revision == lastPut.Revision {
+			break
+		}
+		if lastPut, err = c.awaitServing(ctx); err != nil { // a lease has expired since the last put
+			return err
+		}
+	}
+	if _, err := c.killAndRestart(ctx); err != nil {
+		return err
+	}
+	_, err := c.awaitServing(ctx)
+	return err
+}
+
+// awaitServing writes a key after a restart and waits until every member has it at the same revision.
+func (c *crashTest) awaitServing(ctx context.Context) (verify.Canary, error) {
+	canary, err := c.drill.awaitServing(ctx, c.cluster, nil)
+	if err := c.drill.classifyFailure(ctx, err); err != nil {
+		return canary, fmt.Errorf("restart the killed members: %w", err)
+	}
+	return canary, nil
+}
+
+// probe runs the probes through the first member. If authentication is enabled, it checks the users' logins at the same time.
+func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Use, error) {
+	m := c.cluster.Members()[0]
+	client, err := m.Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close() //nolint:errcheck // every request has completed
+	var logins verify.Use
+	var wg sync.WaitGroup
+	if root := c.drill.root; root.User != "" {
+		wg.Go(func() {
+			var err error
+			if logins.Breaches, err = admin.CheckLogins(ctx, m, root); err != nil {
+				logins.Undone = err.Error()
+			}
+		})
+	}
+	probed := c.workload.running.Use(ctx, client, m.Name(), probes...)
+	result := verify.Use{Done: probed.Done, Breaches: probed.Breaches}
+	if probed.Undone != nil {
+		result.Undone = probed.Undone.Error()
+	}
+	wg.Wait()
+	return result.And(logins), ctx.Err()
+}

@@ -1,0 +1,239 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// Every workflow builds its evidence in three steps: it fills in the facts that it knows, adds the members' data with reading.into, and
+// passes the result to storeAndJudge.
+
+// reading describes which data to read from a recovered cluster.
+type reading struct {
+	reader  collect.Reader
+	cluster *harness.Cluster
+	at      collect.At
+	// extent returns how much to read from the member with the given index. If it is nil, everything is read.
+	extent func(member int) verify.Extent
+	// backup is read offline if the evidence has a Source.
+	backup recovery.Source
+	// concurrently, if not nil, runs while the data is read.
+	concurrently func(context.Context) error
+}
+
+// into reads the members and the backup into the evidence. It returns the backup's contents, also if reading a member failed.
+func (r reading) into(ctx context.Context, evidence *verify.Evidence) (recovery.Contents, error) {
+	if r.extent == nil {
+		r.extent = func(int) verify.Extent { return verify.Everything }
+	}
+	var contents recovery.Contents
+	group, ctx := errgroup.WithContext(ctx)
+	group.Go(func() (err error) {
+		evidence.Restored, err = r.reader.Members(ctx, r.cluster, r.at, r.extent)
+		return err
+	})
+	if evidence.Source != nil {
+		group.Go(func() (err error) {
+			contents, err = r.reader.Source(ctx, r.backup, evidence.Source)
+			return err
+		})
+	}
+	if r.concurrently != nil {
+		group.Go(func() error { return r.concurrently(ctx) })
+	}
+	if err := group.Wait(); err != nil {
+		return contents, fmt.Errorf("collect evidence: %w", err)
+	}
+	return contents, nil
+}
+
+// storeAndJudge writes the evidence to the run directory and judges it from there. Temporary files go to spillDir.
+func storeAndJudge(dir artifacts.Folder, events *artifacts.Events, evidence verify.Evidence, spillDir string) (verify.Verdict, error) {
+	if evidence.Runbook != nil {
+		evidence.Runbook.NoteHashes(evidence.Restored)
+	}
+	if err := events.Emit(EventReadBack, "%s", count(len(evidence.Restored), "member")); err != nil {
+		return verify.Verdict{}, err
+	}
+	if err := dir.KeepEvidence(evidence); err != nil {
+		return verify.Verdict{}, err
+	}
+	verdict, err := dir.JudgeAndKeep(spillDir)
+	if err != nil {
+		return verdict, err
+	}
+	return verdict, events.Emit(EventJudged, "%s", verdict.Outcome)
+}
+
+// judge completes the evidence with the facts that the drill has tracked, stores it and judges it.
+func (d *Drill) judge(evidence verify.Evidence, written Ledger) (_ verify.Verdict, err error) {
+	evidence.Ran = d.versions
+	started := d.events.At(EventStarted)
+	if elected := d.events.At(EventElected); !started.IsZero() && elected.After(started) {
+		evidence.Leaderless = elected.Sub(started)
+	}
+	switch {
+	case evidence.Runbook == nil:
+	case evidence.Runbook.ReadOnly:
+		evidence.CrashTestSkipped = "the cluster was only read"
+	default:
+		evidence.CrashTestSkipped = "etcd-drill did not start the members, so it did not put them under load or kill them"
+	}
+	if checkClients := d.ledgerOrLast(written).checkClients; checkClients != nil {
+		if evidence.Clients, err = checkClients(); err != nil {
+			return verify.Verdict{}, err
+		}
+	}
+	return storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir())
+}
+
+// reader returns a reader that stores its results in the run directory.
+func (d *Drill) reader() collect.Reader {
+	return collect.Reader{
+		Folder:    d.folder,
+		Scratch:   d.run.WorkDir(),
+		Worker:    d.opts.Worker,
+		DigestKey: d.digestKey,
+		FirstKey:  readiness.Key(d.run.ID()),
+	}
+}
+
+// restoreReading returns the default reading after a restore: the backup, and all data of every member.
+func (d *Drill) restoreReading(r Recovery) reading {
+	return reading{
+		reader:  d.reader(),
+		cluster: r.Restored.Cluster,
+		at:      r.readAt(),
+		backup:  r.Source,
+	}
+}
+
+// readAt returns the revision at which the restored members are read.
+func (r Recovery) readAt() collect.At {
+	at := collect.AtStart(r.Plan)
+	if r.runbook != nil {
+		at = at.AfterCompaction(r.runbook.CompactedTo)
+	}
+	return at
+}
+
+// readStates adds the restored members' leases and users to the evidence, and records their versions. Leases and users are not compared if
+// other clients have used the cluster or keys were deleted since the restore.
+func (d *Drill) readStates(ctx context.Context, r Recovery, evidence *verify.Evidence) {
+	if r.runbook != nil && (r.runbook.ReadOnly || r.runbook.Deleted != 0) {
+		evidence.Source.State = nil
+	} else {
+		d.reader().States(ctx, r.Restored.Cluster, evidence.Restored, d.events.At(EventRestored))
+	}
+	d.versions = append(d.versions, collect.Versions(ctx, r.Restored.Cluster, r.Plan.Version)...)
+}
+
+// evidence returns the evidence of a restore that is known before anything is read.
+func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
+	evidence := verify.Evidence{
+		Members:  len(r.Plan.Members) + len(r.Plan.Joining),
+		Canary:   r.Restored.Canary,
+		Identity: ids,
+		Disarmed: r.Restored.Disarmed,
+		Source:   collect.SourceOf(r.Plan),
+		Runbook:  r.runbook,
+	}
+	if evidence.Members == r.Restored.Size() { // the IDs of missing members are unknown
+		evidence.Roster = collect.Roster(r.Restored.Cluster)
+	}
+	if r.Watching != nil {
+		evidence.Watches = r.Watching.Seen
+	}
+	return evidence
+}
+
+// outageRestoreEvidence returns the initial evidence for a restore that followed an outage under load. Its demands make the run
+// inconclusive unless writes were in flight during the outage and, if the backup was taken earlier, at least one write was lost.
+func (d *Drill) outageRestoreEvidence(r Recovery) verify.Evidence {
+	evidence := r.evidence(r.identityAfterOutage())
+	evidence.Outage = r.Outage.evidence()
+	evidence.Demands = verify.Demands{
+		QuorumLoss:     true,
+		UnknownEntries: d.ledgerOrLast(r.Ledger).wasRunningDuring(r.Outage),
+		Unflushed:      r.Source.Kind == recovery.DBCopy && !slices.Contains(r.Down.Flushed, r.Source.Member),
+		LostWrites:     r.Source.Kind == recovery.SavedSnapshot && d.spec.Backup == Before && !d.policy.externalRecovery,
+	}
+	return evidence
+}
+
+// plannedIdentity returns the IDs that the restored cluster must have.
+func (r Recovery) plannedIdentity() verify.Identity {
+	planned := map[string]identity.MemberID{}
+	for _, m := range r.Plan.Members {
+		planned[m.Name] = m.MemberID
+	}
+	for _, seat := range r.Plan.Joining { // etcd chose their IDs when they were added
+		if m, err := r.Restored.Member(seat.Name); err == nil {
+			planned[seat.Name] = m.ID()
+		}
+	}
+	return verify.Identity{
+		Fresh:          true,
+		PlannedCluster: r.Plan.ClusterID,
+		PlannedMembers: planned,
+	}
+}
+
+// identityAfterOutage returns the planned IDs together with the old cluster's IDs, which must not reappear.
+func (r Recovery) identityAfterOutage() verify.Identity {
+	ids := r.plannedIdentity()
+	ids.Unplanned = r.Plan.Layout.Token == ""
+	ids.OldCluster = r.Down.Cluster.ID()
+	ids.OldMembers = append(collect.MemberIDs(r.Down.Cluster), r.firstRestore...)
+	ids.Rejoined = r.runbook != nil && r.Restored.Size() > 1 && ids.HasOneOf(collect.MemberIDs(r.Restored.Cluster))
+	return ids
+}
+
+// backupOrigin returns when the backup was taken and, for a snapshot, from which member.
+func (d *Drill) backupOrigin(r Recovery) verify.Taken {
+	taken := verify.Taken{At: d.events.At(EventSaving)}
+	if m, err := r.Outage.cluster.Member(r.Source.Member); err == nil && r.Source.Kind == recovery.SavedSnapshot {
+		taken.From = m.ID()
+		taken.Name = m.Name()
+	}
+	return taken
+}
+
+// ledgerOrLast returns the given ledger, or the ledger of the most recent workload if the given one is zero.
+func (d *Drill) ledgerOrLast(given Ledger) Ledger {
+	if n := len(d.loads); given.Path == "" && n > 0 {
+		return d.loads[n-1].ledger
+	}
+	return given
+}
+
+// wasRunningDuring reports whether the workload was running when the fault was injected. A test suite may stop it earlier on purpose.
+func (l Ledger) wasRunningDuring(outage *Outage) bool {
+	return l.stoppedAt.IsZero() || !l.stoppedAt.Before(outage.SignalAt)
+}
+
+// evidence returns the outage in its stored form.
+func (o *Outage) evidence() verify.Outage {
+	return verify.Outage{
+		Fault:      o.Fault,
+		Effect:     o.Traits().Past,
+		Victims:    o.Victims,
+		Survivors:  o.Survivors,
+		SignalAt:   o.SignalAt,
+		QuorumLost: o.LostQuorum(),
+		Observed:   o.Proof.Observed(),
+		Reason:     o.Proof.Reason,
+		Wrong:      o.Proof.Wrong,
+	}
+}

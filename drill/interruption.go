@@ -1,0 +1,194 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/interrupt"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// interruption is the workflow that interrupts a recovery at every file operation, and checks how etcd behaves on the partial data
+// directory.
+type interruption struct {
+	runState
+	finder  *interrupt.Finder
+	results []verify.Interruption // nil until all cluster sizes have been tested
+}
+
+func (w *interruption) run(ctx context.Context) (err error) {
+	d := w.drill
+	if err := w.backUpAndKill(ctx); err != nil {
+		return err
+	}
+	if err := w.openFinder(ctx); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, w.finder.Close()) }()
+	var results []verify.Interruption
+	for _, size := range w.clusterSizes() {
+		result, err := w.interruptRecovery(ctx, size)
+		if err != nil {
+			return err
+		}
+		results = append(results, result)
+	}
+	w.results = results
+	if w.verdict, err = d.folder.RecordInterruptions(results); err != nil {
+		return err
+	}
+	return d.events.Emit(EventJudged, "%s", w.verdict.Outcome)
+}
+
+func (w *interruption) report(runErr error) Report {
+	out := w.newReport(runErr)
+	out.Interrupted = &report.Interrupted{}
+	for _, result := range w.results {
+		for _, leftover := range result.Leftovers {
+			out.Interrupted.Leftovers++
+			if leftover.IsTrap() {
+				out.Interrupted.Traps++
+			}
+		}
+	}
+	return w.finishReport(out, runErr)
+}
+
+// backUpAndKill starts and fills a cluster, takes a backup and kills all members.
+func (w *interruption) backUpAndKill(ctx context.Context) error {
+	d := w.drill
+	cluster, workload, err := d.startAndFill(ctx)
+	if err != nil {
+		return err
+	}
+	w.recovery.Down = &Down{Cluster: cluster}
+	if _, err := workload.Stop(ctx); err != nil {
+		return err
+	}
+	if d.spec.Source == recovery.SavedSnapshot {
+		w.recovery.Source, err = d.Backup(ctx, cluster)
+	}
+	for _, m := range cluster.Members() {
+		_, killErr := m.Kill(ctx)
+		err = errors.Join(err, killErr)
+	}
+	if err != nil || d.spec.Source == recovery.SavedSnapshot {
+		return err
+	}
+	w.recovery.Source, err = d.copyDB(ctx, cluster.Members()[0])
+	return err
+}
+
+// openFinder creates the finder and mounts its disks.
+func (w *interruption) openFinder(ctx context.Context) error {
+	d := w.drill
+	site, ok := d.site.(harness.Workplace)
+	if !ok {
+		return userscript.ErrNotLocal
+	}
+	binaries, err := site.Programs(ctx, cmp.Or(d.spec.RestoreEtcd, d.spec.Etcd))
+	if err != nil {
+		return err
+	}
+	w.finder = &interrupt.Finder{
+		Site:      site,
+		Programs:  binaries,
+		Keys:      w.recovery.Source.Keys,
+		PowerLoss: d.spec.Fault == "lose-power",
+		Work:      d.run.WorkDir(),
+	}
+	return w.finder.Open(ctx, d.opts.Worker.Path, subprocess.Name(d.run.ID(), "disks")) // a Sweeper finds the mount by this name
+}
+
+// clusterSizes returns the cluster sizes to test. A restore is tested both for a single member and for a member whose peers have already
+// been restored.
+func (w *interruption) clusterSizes() []int {
+	s := w.drill.spec
+	switch {
+	case s.Runbook != "":
+		return []int{s.Members}
+	case s.Route == recovery.RouteForce || s.Members == 1:
+		return []int{1}
+	}
+	return []int{1, s.Members}
+}
+
+// laneCount returns how many partial data directories are tested in parallel. The number can be high, because members that never serve use
+// almost no CPU while the test waits for them.
+func laneCount(clusterSize int) int { return max(12/clusterSize, 6) }
+
+// interruptRecovery interrupts the recovery of a cluster of the given size at every file operation.
+func (w *interruption) interruptRecovery(ctx context.Context, size int) (verify.Interruption, error) {
+	d := w.drill
+	if err := d.events.Emit(EventInterrupting, "%s", count(size, "member")); err != nil {
+		return verify.Interruption{}, err
+	}
+	w.finder.Logs = filepath.Join(string(d.folder), "interrupted", fmt.Sprintf("%d-members", size))
+	token := d.newToken()
+	var lanes []interrupt.Recovery
+	for number := range laneCount(size) {
+		places := interrupt.Lane{Placer: d.places(), Number: number}
+		layout, err := harness.NewLayout(places, size, token)
+		if err != nil {
+			return verify.Interruption{}, err
+		}
+		lane, err := w.newRecovery(ctx, interrupt.Cluster{Layout: layout, Places: places})
+		if err != nil {
+			return verify.Interruption{}, err
+		}
+		lanes = append(lanes, lane)
+	}
+	d.opts.Progress(func() string {
+		done, total := w.finder.Tried()
+		return fmt.Sprintf("%d of %d interruption points tested", done, total)
+	})
+	defer d.opts.Progress(nil)
+	return w.finder.Find(ctx, lanes...)
+}
+
+// newRecovery returns the recovery to interrupt: the user's runbook, a start of an old member with --force-new-cluster, or the restore of
+// the first member.
+func (w *interruption) newRecovery(ctx context.Context, cluster interrupt.Cluster) (interrupt.Recovery, error) {
+	d := w.drill
+	switch {
+	case d.spec.Runbook != "":
+		return w.newRunbookRecovery(ctx, cluster)
+	case d.spec.Route == recovery.RouteForce:
+		old, _ := w.recovery.Down.Cluster.Members()[0].Local() // openFinder has checked that members are local processes
+		return w.finder.Force(cluster, old.DataDir)
+	}
+	backup := w.recovery.Source
+	commands, flags, err := d.spec.InterruptedCommands(ctx, d.opts.Worker, backup, cluster.Layout, interrupt.DataDir, d.restoring.Version)
+	if err != nil {
+		return interrupt.Recovery{}, err
+	}
+	return w.finder.Restore(cluster, commands, flags)
+}
+
+func (w *interruption) newRunbookRecovery(ctx context.Context, cluster interrupt.Cluster) (_ interrupt.Recovery, err error) {
+	d := w.drill
+	runbook := interrupt.Runbook{Cluster: cluster, Log: d.folder.RunbookLog()}
+	if runbook.Command, err = spec.RunbookProgram(d.spec.Runbook); err != nil {
+		return interrupt.Recovery{}, err
+	}
+	if runbook.Dir, err = spec.WorkingDir(d.spec.Runbook, ""); err != nil {
+		return interrupt.Recovery{}, err
+	}
+	handover, err := userscript.New(cluster.Places, cluster.Layout, w.recovery.Source.Path)
+	if err != nil {
+		return interrupt.Recovery{}, err
+	}
+	runbook.Environment = func(dir string, dataDir func(member string) string) ([]string, error) {
+		return userscript.WithData(handover, dataDir).Write(dir, w.finder.Programs)
+	}
+	return w.finder.Runbook(ctx, runbook)
+}

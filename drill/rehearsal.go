@@ -1,0 +1,241 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// extraWrites is the number of writes to wait for after an early backup, so that the restore loses some, and after a recovery under load.
+const extraWrites = 100
+
+// faultDuration is how long clients keep using a cluster that tolerates a fault, counted from when the fault's effect was observed. It
+// spans several election timeouts.
+const faultDuration = 5 * time.Second
+
+// rehearsal is the default workflow. It starts a cluster and a workload, injects a fault, recovers the cluster with the spec's recovery
+// method and verifies the result.
+type rehearsal struct {
+	runState
+	workload *Load
+}
+
+func (r *rehearsal) run(ctx context.Context) error {
+	d := r.drill
+	if err := d.checkVersions(); err != nil {
+		return err
+	}
+	cluster, err := r.start(ctx)
+	if err != nil {
+		return err
+	}
+	if err := r.backUpBeforeFault(ctx, cluster, r.workload); err != nil {
+		return err
+	}
+	if _, err := r.injectFault(ctx, cluster); err != nil {
+		return err
+	}
+	if err := r.recoverCluster(ctx); err != nil {
+		return err
+	}
+	if d.spec.RouteOrDefault().KeepsCluster() {
+		r.verdict, err = d.VerifyHealed(ctx, r.recovery.Healed())
+	} else {
+		r.verdict, err = d.Verify(ctx, r.recovery)
+	}
+	if err != nil {
+		return err
+	}
+	r.runUserCheck(ctx)
+	return r.runCrashTest(ctx, generatedData)
+}
+
+// start starts the cluster, exercises its alarms, users and locks, and returns when the workload has written its keys. The workload keeps
+// running.
+func (r *rehearsal) start(ctx context.Context) (*harness.Cluster, error) {
+	d := r.drill
+	cluster, err := d.Start(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := admin.RaiseAndDisarm(ctx, cluster); err != nil {
+		return nil, err
+	}
+	if d.spec.Auth {
+		if err := admin.MakeUsers(ctx, cluster, d.root); err != nil {
+			return nil, err
+		}
+	}
+	if r.workload, err = d.StartLoad(ctx, cluster, load.Mixed); err != nil {
+		return nil, err
+	}
+	r.workload.killLockHolder = r.workload.running.Hold(ctx)
+	return cluster, r.workload.AwaitFilled(ctx)
+}
+
+// backUpBeforeFault saves a snapshot if the spec asks for one before the fault, and waits for further writes.
+func (s *runState) backUpBeforeFault(ctx context.Context, cluster *harness.Cluster, workload *Load) (err error) {
+	d := s.drill
+	if d.spec.Backup != Before || !d.spec.RouteOrDefault().NeedsSource() {
+		return nil
+	}
+	if s.recovery.Source, err = d.Backup(ctx, cluster); err != nil {
+		return err
+	}
+	return workload.AwaitMore(ctx, extraWrites)
+}
+
+// injectFault waits for Spec.Quiet and injects the spec's fault. It returns the first member's status before the fault.
+func (s *runState) injectFault(ctx context.Context, cluster *harness.Cluster) (harness.Health, error) {
+	d := s.drill
+	before, err := cluster.Members()[0].Health(ctx)
+	if err != nil {
+		return before, err
+	}
+	if err := await.Pause(ctx, d.spec.Quiet); err != nil {
+		return before, err
+	}
+	s.recovery.Outage, err = d.Inject(ctx, cluster, d.fault)
+	return before, err
+}
+
+// recoverCluster recovers the cluster with the spec's recovery method.
+func (r *rehearsal) recoverCluster(ctx context.Context) error {
+	switch r.drill.spec.RouteOrDefault() {
+	case recovery.RouteForce:
+		return r.forceNewCluster(ctx)
+	case recovery.RouteReplace:
+		return r.replaceMembers(ctx)
+	case recovery.RouteRestart:
+		return r.restartMembers(ctx)
+	}
+	return r.restoreFromBackup(ctx)
+}
+
+// restoreFromBackup follows etcd's disaster recovery guide.
+func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
+	d := r.drill
+	rec := &r.recovery
+	if d.spec.Source == recovery.SavedSnapshot && d.spec.Backup == After {
+		if rec.Source, err = d.BackupFromSurvivor(ctx, rec.Outage); err != nil {
+			return err
+		}
+	}
+	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
+		return err
+	}
+	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
+		return err
+	}
+	if d.spec.Source == recovery.DBCopy {
+		if rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage); err != nil {
+			return err
+		}
+	}
+	newPlan := d.Plan
+	if d.spec.RouteOrDefault() == recovery.RouteSeed {
+		newPlan = d.PlanSeed
+	}
+	if rec.Plan, err = newPlan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
+		return err
+	}
+	if d.spec.During == Restoring {
+		if err := d.abortRestore(ctx, rec.Plan); err != nil {
+			return err
+		}
+		if rec.Plan, err = newPlan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
+			return err
+		}
+	}
+	if rec.Outage.Traits().Damages {
+		rec.Plan.Warnings = append(rec.Plan.Warnings, rec.Source.OtherWarnings()...)
+	}
+	if rec.Restored, err = d.Follow(ctx, rec.Plan, rec.Down.Cluster); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	return nil
+}
+
+// forceNewCluster restarts the best survivor with --force-new-cluster and adds the other members to it.
+func (r *rehearsal) forceNewCluster(ctx context.Context) error {
+	d := r.drill
+	rec := &r.recovery
+	survivor, err := d.BestSurvivor(ctx, rec.Outage)
+	if err != nil {
+		return err
+	}
+	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
+		return err
+	}
+	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
+		return err
+	}
+	if rec.Plan, err = d.PlanForce(rec.Down, survivor.Name()); err != nil {
+		return err
+	}
+	rec.Restored, err = d.Follow(ctx, rec.Plan, rec.Down.Cluster)
+	return err
+}
+
+// replaceMembers replaces the failed minority. The workload keeps running, because the cluster must keep its quorum throughout.
+func (r *rehearsal) replaceMembers(ctx context.Context) (err error) {
+	rec := &r.recovery
+	if rec.probes, err = admin.TryUnsafeAdd(ctx, rec.Outage.cluster, rec.Outage.Survivors); err != nil {
+		return err
+	}
+	if rec.Plan, err = r.drill.PlanReplace(rec.Outage); err != nil {
+		return err
+	}
+	if rec.Restored, err = r.drill.Follow(ctx, rec.Plan, rec.Outage.cluster); err != nil {
+		return err
+	}
+	return r.finishWorkload(ctx)
+}
+
+// restartMembers restarts the victims on their own data.
+func (r *rehearsal) restartMembers(ctx context.Context) (err error) {
+	rec := &r.recovery
+	if rec.Outage.Traits().ComesBack {
+		return r.healFault(ctx)
+	}
+	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
+		return err
+	}
+	if rec.Plan, err = r.drill.PlanRestart(rec.Outage); err != nil {
+		return err
+	}
+	rec.Restored, err = r.drill.Follow(ctx, rec.Plan, rec.Outage.cluster)
+	return readiness.OrLostLog(ctx, rec.Outage.cluster, rec.Outage.SignalAt, rec.Ledger.Tally.Acknowledged, err)
+}
+
+// healFault reverts a fault that its victims survive, while the workload keeps running.
+func (r *rehearsal) healFault(ctx context.Context) error {
+	outage := r.recovery.Outage
+	if !outage.LostQuorum() {
+		if err := await.Pause(ctx, faultDuration); err != nil {
+			return err
+		}
+	}
+	if err := r.drill.Heal(ctx, outage); err != nil {
+		return err
+	}
+	r.recovery.Restored = &RestoredCluster{Cluster: outage.cluster}
+	return r.finishWorkload(ctx)
+}
+
+// finishWorkload waits for some writes to the recovered cluster and stops the workload.
+func (r *rehearsal) finishWorkload(ctx context.Context) (err error) {
+	if err := r.workload.AwaitMore(ctx, extraWrites); err != nil {
+		return err
+	}
+	r.recovery.Ledger, err = r.workload.Stop(ctx)
+	return err
+}

@@ -1,0 +1,230 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// runbookRunner runs the user's runbook, or a game day, and records the outcome in a Recovery.
+type runbookRunner struct {
+	drill    *Drill
+	handover Handover
+	recovery *Recovery
+	result   *verify.ExternalRecovery // the same as recovery.runbook
+}
+
+func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner {
+	rec.runbook = &verify.ExternalRecovery{
+		Program: filepath.Base(d.spec.Runbook),
+		People:  d.spec.Runbook == ByPeople,
+	}
+	return &runbookRunner{
+		drill:    d,
+		handover: handover,
+		recovery: rec,
+		result:   rec.runbook,
+	}
+}
+
+// runbookOutcome describes a runbook after which the cluster accepts writes.
+type runbookOutcome struct {
+	readiness.FirstWrite
+	// stillRunning is set if the runbook has not exited because it runs a member in the foreground.
+	stillRunning bool
+}
+
+// run runs the runbook once, records the members' status and sets Recovery.Restored. If no member accepts writes afterwards, the error
+// wraps ErrNotServing.
+func (r *runbookRunner) run(ctx context.Context) error {
+	d := r.drill
+	firstStep := report.PartRunbook
+	if r.result.People {
+		firstStep = report.PartPeople
+	}
+	if err := errors.Join(d.events.Emit(EventPlanned, "by %s", r.result.Program), d.events.Emit(EventHandedOver, "%s", firstStep)); err != nil {
+		return err
+	}
+	expected, err := r.expectedMembers()
+	if err != nil {
+		return err
+	}
+	r.result.ExitCode = 0 // reset after an earlier run
+	outcome, err := r.runUntilWritable(ctx, expected)
+	if errors.Is(err, ErrNotServing) {
+		statuses := readiness.Survey(ctx, expected, "")
+		r.recordMembers(statuses)
+		err = cmp.Or(r.resourceLimitError(statuses), err)
+	}
+	if err != nil {
+		return err
+	}
+	statuses := readiness.AwaitJoined(ctx, expected, string(outcome.Canary.Key), d.opts.ReadyWithin)
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	r.recordMembers(statuses)
+	if err := r.resourceLimitError(statuses); err != nil {
+		return err
+	}
+	if r.recovery.Restored, err = r.attach(ctx, expected, statuses, outcome.Canary); err != nil {
+		return err
+	}
+	r.result.Warnings, err = r.warnings(ctx, outcome)
+	return err
+}
+
+// runUntilWritable runs the runbook while trying to write to its members. It returns when a write has succeeded and the runbook has either
+// exited or is only keeping a member in the foreground. If no write succeeds, the error wraps ErrNotServing.
+func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.Cluster) (runbookOutcome, error) {
+	d := r.drill
+	runCtx, stop := context.WithCancel(ctx)
+	d.onClose(stop) // a member in the runbook's foreground must keep running until it has been read
+
+	var exitCode int           // valid after receiving from exited
+	var outcome runbookOutcome // valid after receiving from written
+	exited := make(chan error, 1)
+	written := make(chan error, 1)
+	idle := make(chan error, 1)
+	writable := make(chan struct{})
+	go func() {
+		var err error
+		exitCode, err = r.execute(runCtx, writable)
+		exited <- err
+	}()
+	go func() {
+		var err error
+		if outcome.FirstWrite, err = r.awaitFirstWrite(runCtx, expected.Access()); err == nil {
+			close(writable)
+		}
+		written <- err
+	}()
+	if !r.result.People {
+		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 } // the runbook itself is one
+		go func() {
+			idle <- userscript.AwaitLingering(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)
+		}()
+	}
+	var err error
+	select {
+	case err = <-idle:
+		if err == nil {
+			outcome.stillRunning = true
+			err = errors.Join(<-written, d.events.Emit(EventRunbookEnded, "still running"))
+			return outcome, err
+		}
+	case err = <-exited:
+		if ctx.Err() != nil && !r.result.People {
+			err = <-idle // this error explains what the runbook was waiting for
+		}
+	}
+	defer stop()
+	if err != nil {
+		return runbookOutcome{}, err
+	}
+	r.result.ExitCode = exitCode
+	if err := d.events.Emit(EventRunbookEnded, "code %d", exitCode); err != nil {
+		return runbookOutcome{}, err
+	}
+	waitCtx, cancel := context.WithTimeout(runCtx, d.opts.ReadyWithin)
+	defer cancel()
+	go func() {
+		if exitCode == 0 { // after a failure, no further member will start
+			_ = readiness.WaitNoQuorum(waitCtx, expected) // give up on the write after a timeout, too
+		}
+		stop()
+	}()
+	if err := <-written; err != nil && ctx.Err() == nil {
+		return outcome, fmt.Errorf("%w: no client can write after %s: %w", ErrNotServing, r.result.Program, err)
+	}
+	return outcome, context.Cause(ctx)
+}
+
+// execute runs the runbook and returns its exit code. The output goes to runbook.log in the run directory.
+func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (exitCode int, err error) {
+	d := r.drill
+	script, err := d.newScript(ctx, d.spec.Runbook, d.runbookArgv, r.handover)
+	if err != nil {
+		return 0, err
+	}
+	if os.Getuid() == 0 { // the runbook may start etcd as a different user
+		d.grantAccess(r.handover)
+	}
+	if r.result.People {
+		return 0, r.playGame(ctx, append(script.Env, script.Site.Environment()...), writable)
+	}
+	script.Log = d.folder.RunbookLog()
+	script.Step = func(name string) { _ = d.events.Emit(EventStep, "%s", name) } // a later write reports a full disk
+	return script.Run(ctx)
+}
+
+// awaitFirstWrite writes to all endpoints until one acknowledges the write.
+func (r *runbookRunner) awaitFirstWrite(ctx context.Context, access harness.Access) (readiness.FirstWrite, error) {
+	first, err := readiness.AwaitComeback(ctx, r.handover.Endpoints, access, r.drill.run.ID())
+	if err != nil {
+		return first, err
+	}
+	return first, logFirstWrite(r.drill.events, first)
+}
+
+// logFirstWrite logs the first write to a cluster that was recovered externally. It is not known when that cluster started or first served
+// a read, so both events get the time at which the write was sent.
+func logFirstWrite(events *artifacts.Events, first readiness.FirstWrite) error {
+	return errors.Join(
+		events.EmitAt(first.Sent, EventStarted, ""),
+		events.EmitAt(first.Sent, EventRead, ""),
+		events.Emit(EventWritten, "revision %d", first.Canary.Revision),
+	)
+}
+
+// inferPlan determines which of the backups the runbook restored and sets Recovery.Plan. It also records whether the runbook compacted the
+// cluster afterwards.
+func (r *runbookRunner) inferPlan(ctx context.Context, backups []recovery.Source, layout harness.Layout) (err error) {
+	rec := r.recovery
+	cluster := rec.Restored.Cluster
+	compaction := collect.Compaction{First: rec.Restored.Canary.Revision}
+	if compaction.To, err = collect.CompactedBy(ctx, cluster); err != nil {
+		return err
+	}
+	if compaction.To < compaction.First {
+		rec.Plan, _, err = r.drill.reader().PlanOf(ctx, backups, cluster, layout)
+		return err
+	}
+	r.result.CompactedTo = compaction.To
+	rec.Plan = collect.PlanOfOthers(cluster, layout)
+	rec.Plan.Source, rec.Plan.BumpRevision, err = r.drill.reader().PlanOfCompacted(ctx, backups, cluster, compaction)
+	return err
+}
+
+// countDeletedKeys records how many of the backup's keys the runbook deleted after the restore, directly or by revoking their leases.
+func (r *runbookRunner) countDeletedKeys(ctx context.Context) error {
+	client, err := r.recovery.Restored.Members()[0].Dial(ctx)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // every request has completed
+	resp, err := client.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithCountOnly())
+	if err != nil {
+		return fmt.Errorf("count the remaining keys: %w", err)
+	}
+	remaining := resp.Count - 1 // without the drill's first write
+	if total := r.recovery.Source.Keys; remaining < total {
+		r.result.Deleted = total - remaining
+		r.result.Left = remaining
+	}
+	return nil
+}

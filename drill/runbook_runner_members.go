@@ -1,0 +1,156 @@
+package drill
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// expectedMembers returns the members that the runbook is expected to start. They may end up in different clusters.
+func (r *runbookRunner) expectedMembers() (*harness.Cluster, error) {
+	var members []harness.Started
+	for _, m := range r.handover.Members {
+		members = append(members, harness.Started{
+			Seat:     harness.Seat{Name: m.Name, PeerURL: m.PeerURL},
+			Endpoint: harness.Endpoint{Client: m.ClientURL, Peer: m.PeerURL},
+		})
+	}
+	access, err := r.drill.externalAccess()
+	return harness.Attach(harness.AnyCluster, members, access), err
+}
+
+// attach returns the recovered cluster: the largest group of members that belong together and have the first write.
+func (r *runbookRunner) attach(
+	ctx context.Context, expected *harness.Cluster, statuses []verify.MemberStatus, canary verify.Canary,
+) (*RestoredCluster, error) {
+	layout := expected.Layout()
+	var joined []harness.Started
+	var clusterID identity.ClusterID
+	for _, m := range verify.LargestCluster(statuses) {
+		if m.Fault != "" {
+			continue
+		}
+		seat := layout.Seats[slices.Index(layout.Names(), m.Name)]
+		clusterID = m.Cluster
+		canary.SeenBy = append(canary.SeenBy, m.Name)
+		joined = append(joined, harness.Started{
+			Seat:     seat,
+			ID:       m.Member,
+			Endpoint: harness.Endpoint{Client: m.Endpoint, Peer: seat.PeerURL},
+		})
+	}
+	if len(joined) == 0 {
+		return nil, r.drill.classifyFailure(ctx, errors.New("the cluster acknowledged a write, but no member has it"))
+	}
+	restored := &RestoredCluster{Cluster: harness.Attach(clusterID, joined, expected.Access()), Canary: canary}
+	return restored, r.drill.events.Emit(EventAgreed, "%s", count(len(joined), "member"))
+}
+
+// warnings returns the warnings about the recovered cluster and the runbook.
+func (r *runbookRunner) warnings(ctx context.Context, outcome runbookOutcome) ([]string, error) {
+	restored := r.recovery.Restored
+	client, err := restored.Members()[0].Dial(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer client.Close() //nolint:errcheck // every request has completed
+	resp, err := client.MemberList(ctx, clientv3.WithSerializable())
+	if err != nil {
+		return nil, fmt.Errorf("list members: %w", err)
+	}
+	warnings := external.TokenWarnings(restored.ID(), resp.Members)
+	if outcome.stillRunning {
+		warnings = append(warnings,
+			"the cluster works, but the runbook is still running, probably with etcd in the foreground. Start etcd in the background")
+	}
+	return warnings, nil
+}
+
+// recordMembers adds etcd's fatal log lines to the statuses, and records them. A line in the runbook's log is attributed to the member
+// whose address it mentions. A line without an address is attributed to every member that does not respond.
+func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
+	d := r.drill
+	oldIDs := r.recovery.Source.MemberIDs()
+	for _, cluster := range d.clusters {
+		oldIDs = slices.Concat(oldIDs, collect.MemberIDs(cluster))
+	}
+	runbookLines := exitcause.FatalLines(d.folder.RunbookLog())
+	for i, m := range r.handover.Members {
+		status := &statuses[i]
+		status.InBackup = slices.Contains(oldIDs, status.Member)
+		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(m.DataDir), "*.log")) // fails only if the path is a malformed pattern
+		for _, log := range append(logs, filepath.Join(d.run.WorkDir(), m.Name+".log")) {
+			status.Log = append(status.Log, exitcause.FatalLines(log)...)
+		}
+		for _, line := range runbookLines {
+			mentioned := slices.IndexFunc(r.handover.Members, func(m userscript.Member) bool { return mentionsAddress(line, m) })
+			if mentioned == i || mentioned < 0 && status.Fault != "" {
+				status.Log = append(status.Log, line)
+			}
+		}
+	}
+	r.result.Note(statuses)
+}
+
+// mentionsAddress reports whether an etcd log line contains one of the member's addresses, as in "listen tcp 127.0.0.1:2380: bind: ...".
+func mentionsAddress(line string, m userscript.Member) bool {
+	return strings.Contains(line, " "+path.Base(m.PeerURL)+":") || strings.Contains(line, " "+path.Base(m.ClientURL)+":")
+}
+
+// recordOldProcesses records the survivors that run on a deleted database, and those that run in place of a restored member. The latter
+// either lack the first write, or made the etcd of a restored member exit because its address was in use.
+func (r *runbookRunner) recordOldProcesses() {
+	result := r.result
+	for i, m := range r.handover.Members {
+		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil {
+			continue
+		}
+		if userscript.RunsOnDeleted(m.PID) {
+			result.Unlinked = append(result.Unlinked, m.Name)
+		}
+		status := result.Members[i]
+		addressInUse := slices.ContainsFunc(status.Log, func(line string) bool { return mentionsAddress(line, m) })
+		if status.InBackup && (status.Fault != "" || addressInUse && r.loggedRestore()) {
+			result.StillOld = append(result.StillOld, m.Name)
+			result.Missing = slices.DeleteFunc(result.Missing, func(name string) bool { return name == m.Name })
+		}
+	}
+}
+
+// loggedRestore reports whether the runbook's output contains the message that etcdutl logs after a successful restore
+// (etcdutl/snapshot/v3_snapshot.go, Restore).
+func (r *runbookRunner) loggedRestore() bool {
+	output, _ := os.ReadFile(r.drill.folder.RunbookLog()) // a game day has no log
+	return bytes.Contains(output, []byte("restored snapshot"))
+}
+
+// resourceLimitError returns an error if the runbook or one of its members failed and their logs show a resource limit of the test machine.
+// Such a failure says nothing about the runbook or the backup.
+func (r *runbookRunner) resourceLimitError(statuses []verify.MemberStatus) error {
+	if r.result.ExitCode == 0 && !slices.ContainsFunc(statuses, func(m verify.MemberStatus) bool { return m.Fault != "" }) {
+		return nil
+	}
+	limit := exitcause.LimitInLog(r.drill.folder.RunbookLog())
+	for _, m := range statuses {
+		limit = cmp.Or(limit, exitcause.Limit(strings.Join(m.Log, "\n")))
+	}
+	return limitError(r.result.Program, limit)
+}

@@ -1,0 +1,117 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+)
+
+// backupCommandError means that the user's backup command did not produce a backup.
+type backupCommandError struct{ reason string }
+
+// Error implements error.
+func (e *backupCommandError) Error() string { return e.reason }
+
+// errNoSecondBackup means that the backup command wrote a backup only on its first run.
+var errNoSecondBackup = &backupCommandError{"the second run of the backup command wrote nothing to DRILL_STORE"}
+
+// runBackupCommand runs the user's backup command while the workload is running. Processes that the command starts keep running.
+func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Cluster) error {
+	d := t.drill
+	name := spec.BackupName(d.spec.BackupCommand)
+	if err := os.Mkdir(d.storeDir(), 0o700); err != nil {
+		return fmt.Errorf("create backup store: %w", err)
+	}
+	handover, err := d.newHandover(ctx, cluster.Layout(), cluster)
+	if err != nil {
+		return err
+	}
+	script, err := d.newScript(ctx, d.spec.BackupCommand, d.backupArgv, handover)
+	if err != nil {
+		return err
+	}
+	script.Log = d.folder.BackupLog()
+	if err := d.events.Emit(EventBackupCommand, "%s", name); err != nil {
+		return err
+	}
+	timeout := backupCommandTimeout(ctx)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, &backupCommandError{fmt.Sprintf("%s did not finish within %s", name, timeout)})
+	defer cancel()
+	runs := 1
+	if d.spec.Variation() == spec.CutBackup {
+		runs = 2 // so that restoring the oldest backup differs from restoring the newest complete one
+	}
+	for range runs {
+		if t.minBackupRevision, err = collect.LeastRevision(ctx, cluster); err != nil {
+			return err
+		}
+		if err := t.takeBackup(ctx, script, name); err != nil {
+			return err
+		}
+	}
+	return t.addUnusableBackup(ctx, script)
+}
+
+// takeBackup runs the backup command once, and checks that it succeeded and that the store is not empty.
+func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Program, name string) error {
+	code, err := script.Run(ctx)
+	if err != nil {
+		return err
+	}
+	if code != 0 {
+		if err := limitError(name, exitcause.LimitInLog(script.Log)); err != nil {
+			return err
+		}
+		return &backupCommandError{fmt.Sprintf("%s exited with code %d", name, code)}
+	}
+	entries, err := os.ReadDir(t.drill.storeDir())
+	if err != nil {
+		return fmt.Errorf("read backup store: %w", err)
+	}
+	if len(entries) == 0 {
+		return &backupCommandError{name + " exited with code 0 but wrote nothing to DRILL_STORE"}
+	}
+	return nil
+}
+
+// addUnusableBackup takes a newer backup and truncates or corrupts it, if the disaster calls for that.
+func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Program) error {
+	store := userscript.Store(t.drill.storeDir())
+	switch t.drill.spec.Variation() {
+	case spec.CutBackup:
+		wrote, err := script.RunCut(ctx, store)
+		if err != nil || wrote { // the command does not have to notice that it was cut short
+			return err
+		}
+		return errNoSecondBackup
+	case spec.DamagedBackup:
+		before, err := store.Files()
+		if err != nil {
+			return err
+		}
+		if _, err := script.Run(ctx); err != nil {
+			return err
+		}
+		if corrupted, err := store.Damage(before); err != nil || corrupted > 0 {
+			return err
+		}
+		return errNoSecondBackup
+	}
+	return nil
+}
+
+// backupCommandTimeout returns 2 minutes, or half of the run's remaining time if that is shorter.
+func backupCommandTimeout(ctx context.Context) time.Duration {
+	timeout := 2 * time.Minute
+	if deadline, ok := ctx.Deadline(); ok {
+		timeout = min(timeout, time.Until(deadline)/2)
+	}
+	return timeout.Round(time.Second)
+}

@@ -1,0 +1,101 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// verifyData determines how the runbook recovered the cluster and verifies the data accordingly.
+func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
+	rec := &t.recovery
+	before := verify.LogPosition{Cluster: rec.Outage.cluster.ID(), Applied: t.before.Applied}
+	after := verify.LogPosition{Cluster: rec.Restored.ID(), Applied: verify.LargestCluster(rec.runbook.Members)[0].Applied}
+	if after.Continues(before) {
+		return t.verifyContinued(ctx)
+	}
+	newestFirst := append(slices.Clone(t.candidates), rec.Source)
+	slices.SortFunc(newestFirst, func(a, b recovery.Source) int { return cmp.Compare(b.RestorePoint, a.RestorePoint) })
+	if t.drill.spec.BackupCommand != "" {
+		return t.verifyUnknownBackup(ctx, newestFirst[0])
+	}
+	return t.verifyKnownBackup(ctx, newestFirst)
+}
+
+// verifyContinued verifies a cluster that continued from its members' data, without a restore.
+func (t *runbookTest) verifyContinued(ctx context.Context) (verify.Verdict, error) {
+	rec := &t.recovery
+	rec.runbook.WentOn = true
+	rec.Plan.Route = recovery.RouteRestart
+	if rec.Restored.Size() > 0 && len(collect.KeptIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {
+		rec.Plan.Route = recovery.RouteForce
+	}
+	return t.drill.VerifyHealed(ctx, rec.Healed())
+}
+
+// verifyKnownBackup verifies a cluster that was restored from one of the given backups.
+func (t *runbookTest) verifyKnownBackup(ctx context.Context, newestFirst []recovery.Source) (verify.Verdict, error) {
+	rec := &t.recovery
+	if err := t.runner.inferPlan(ctx, newestFirst, t.layout); err != nil {
+		return verify.Verdict{}, err
+	}
+	rec.Source = rec.Plan.Source
+	if newest := newestFirst[0]; newest.RestorePoint > rec.Source.RestorePoint {
+		rec.runbook.Better = &verify.BetterSource{
+			Name:      "the database of " + newest.Member,
+			Revisions: newest.RestorePoint - rec.Source.RestorePoint,
+		}
+	}
+	if err := t.runner.countDeletedKeys(ctx); err != nil {
+		return verify.Verdict{}, err
+	}
+	rec.Down = &Down{Cluster: rec.Outage.cluster}
+	return t.drill.Verify(ctx, *rec)
+}
+
+// verifyUnknownBackup verifies a cluster that was restored from a backup taken by the user's backup command. The drill cannot read that
+// backup, so it infers the restore point by comparing the cluster with newest, the most recent copy of the old cluster's data.
+func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.Source) (_ verify.Verdict, err error) {
+	d := t.drill
+	rec := &t.recovery
+	cluster := rec.Restored.Cluster
+	rec.Source = recovery.Source{}
+	rec.Down = &Down{Cluster: rec.Outage.cluster}
+	rec.Plan = collect.PlanOfOthers(cluster, t.layout)
+
+	read := reading{reader: d.reader(), cluster: cluster}
+	if read.at, err = collect.BeforeFirstWrite(ctx, cluster, rec.Restored.Canary, rec.runbook); err != nil {
+		return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
+	}
+	lastRestored := rec.Restored.Canary.Revision - 1 // the highest revision that can stem from the restore
+	bumped := read.at.Compacted >= lastRestored && lastRestored > newest.RestorePoint
+	if bumped {
+		read.at.Source = t.minBackupRevision
+	}
+	evidence := d.outageRestoreEvidence(*rec)
+	evidence.Source = nil
+	evidence.Origin = &verify.Origin{Least: t.minBackupRevision, Auth: d.spec.Auth}
+	read.concurrently = func(ctx context.Context) error { return d.checkFence(ctx, *rec, &evidence) }
+	if _, err := read.into(ctx, &evidence); err != nil {
+		return verify.Verdict{}, err
+	}
+	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
+	d.versions = append(d.versions, collect.Versions(ctx, cluster, "")...)
+	if running := d.scriptProcesses(ctx); len(running) > 0 {
+		rec.runbook.Warnings = append(rec.runbook.Warnings,
+			"your scripts left processes other than etcd running, which etcd-drill has stopped: "+strings.Join(running, ", "))
+	}
+	if err := d.reader().Origin(ctx, newest, &evidence, bumped); err != nil {
+		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)
+	}
+	if evidence.Source != nil && evidence.Source.BumpedTo > 0 {
+		rec.Plan.BumpRevision = uint64(evidence.Source.BumpedTo - evidence.Origin.Revision)
+	}
+	return d.judge(evidence, rec.Ledger)
+}

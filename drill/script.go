@@ -1,0 +1,140 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+)
+
+// storeDir returns the directory to which the user's backup command writes its backups.
+func (d *Drill) storeDir() string { return filepath.Join(d.run.WorkDir(), "store") }
+
+// credentials returns the credentials with which the user's scripts reach the members.
+func (d *Drill) credentials() userscript.Credentials {
+	return userscript.Credentials{
+		Security: d.security,
+		Root:     d.root,
+		Dir:      filepath.Join(d.run.WorkDir(), "certificates"),
+	}
+}
+
+// newHandover describes the layout that a user's script must recover. The layout starts with the cluster's members and may have more.
+func (d *Drill) newHandover(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (Handover, error) {
+	handover, err := userscript.New(d.credentials().Places(d.places()), layout, d.checkedCopy())
+	if err != nil {
+		return Handover{}, err
+	}
+	if d.spec.BackupCommand != "" {
+		handover.Backup = ""
+		handover.Store = d.storeDir()
+	}
+	for i := cluster.Size(); i < len(handover.Members); i++ {
+		if handover.Members[i].DataDir, err = d.newDataDir(ctx, handover.Members[i].Name); err != nil {
+			return Handover{}, err
+		}
+	}
+	for i, m := range cluster.Members() {
+		local, ok := m.Local()
+		if !ok {
+			return Handover{}, userscript.ErrNotLocal
+		}
+		handover.Members[i].DataDir = local.DataDir
+		handover.Members[i].PID = local.PID
+	}
+	return handover, nil
+}
+
+// newDataDir creates an empty data directory for a new member. It has to exist, because a runbook may move it aside, as it would after a
+// real disaster.
+func (d *Drill) newDataDir(ctx context.Context, member string) (string, error) {
+	disk, err := d.site.NewDisk(ctx, member)
+	if err != nil {
+		return "", err
+	}
+	local, ok := disk.(interface{ Data() string })
+	if !ok {
+		return "", userscript.ErrNotLocal
+	}
+	if err := os.MkdirAll(local.Data(), 0o700); err != nil {
+		return "", fmt.Errorf("create data directory: %w", err)
+	}
+	return local.Data(), nil
+}
+
+// newScript prepares a user's script to run with the handover in its environment. The commandLine is the text that the user specified, and
+// argv is its parsed form. The caller sets the log file.
+func (d *Drill) newScript(ctx context.Context, commandLine string, argv []string, handover Handover) (userscript.Program, error) {
+	site, ok := d.site.(harness.Workplace)
+	if !ok {
+		return userscript.Program{}, userscript.ErrNotLocal
+	}
+	binaries, err := site.Programs(ctx, d.spec.Etcd)
+	if err != nil {
+		return userscript.Program{}, err
+	}
+	env, err := handover.Write(d.run.WorkDir(), binaries)
+	if err != nil {
+		return userscript.Program{}, err
+	}
+	seats := make([]harness.Seat, 0, len(handover.Members))
+	for _, m := range handover.Members {
+		seats = append(seats, harness.Seat{Name: m.Name, PeerURL: m.PeerURL})
+	}
+	credentials := d.credentials()
+	credentialsEnv, err := credentials.Write(d.places(), seats)
+	if err != nil {
+		return userscript.Program{}, err
+	}
+	dir, err := spec.WorkingDir(commandLine, d.run.WorkDir())
+	if err != nil {
+		return userscript.Program{}, err
+	}
+	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+	return userscript.Program{
+		Site:    site,
+		Command: argv,
+		Env:     append(env, credentialsEnv...),
+		Dir:     dir,
+		Secrets: credentials.Secrets(),
+	}, nil
+}
+
+// externalAccess returns the client settings for members that a user's script has started.
+func (d *Drill) externalAccess() (access harness.Access, err error) {
+	access = harness.Access{Direct: true, Login: d.login()}
+	if d.security != nil {
+		access.TLS, err = d.security.Client(cmp.Or(access.Login.User, "etcd-drill"))
+	}
+	return access, err
+}
+
+// scriptProcesses lists the running processes, other than etcd, that belong to the user's scripts.
+func (d *Drill) scriptProcesses(ctx context.Context) []string {
+	if site, ok := d.site.(harness.Workplace); ok {
+		return userscript.Left(ctx, site.Environment()[0])
+	}
+	return nil
+}
+
+// grantAccess lets other users reach the handover's data directories until the drill is closed.
+func (d *Drill) grantAccess(handover Handover) {
+	runDir, err := filepath.Abs(string(d.folder))
+	if err != nil {
+		return // the members could not have started either
+	}
+	embeddedEtcd := filepath.Join(d.run.WorkDir(), "etcd") // any other etcd is outside the run directory
+	dirs := []string{d.run.WorkDir(), embeddedEtcd}
+	for _, m := range handover.Members {
+		dirs = append(dirs, filepath.Dir(m.DataDir))
+	}
+	revoke := userscript.GrantAccess(runDir, dirs...)
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.revokeAccess = append(d.revokeAccess, revoke)
+}

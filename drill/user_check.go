@@ -1,0 +1,99 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Recovered holds the connection settings that Options.Verify needs to reach the recovered cluster.
+type Recovered struct {
+	Endpoints []string    // one client URL per member
+	TLS       *tls.Config // nil without TLS
+	Login     harness.Login
+	// Environment holds the same settings for etcdctl: ETCDCTL_ENDPOINTS and, with TLS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
+	Environment []string
+}
+
+// OwnCheckError is an error that Options.Verify can return to add details to the report.
+type OwnCheckError struct {
+	Err error
+	// Output holds the last lines of a command's output.
+	Output []string
+	// Undecided is set if the check could not run. The result is then NO VERDICT instead of FAILED.
+	Undecided bool
+}
+
+// Error implements error.
+func (e *OwnCheckError) Error() string { return e.Err.Error() }
+
+// Unwrap returns Err.
+func (e *OwnCheckError) Unwrap() error { return e.Err }
+
+// defaultVerifyTimeout is the default of Options.VerifyWithin.
+const defaultVerifyTimeout = 5 * time.Minute
+
+// runUserCheck calls Options.Verify, if it is set, and stores the result for the report.
+func (s *runState) runUserCheck(ctx context.Context) {
+	switch {
+	case s.drill.opts.Verify == nil:
+	case s.verdict.Outcome != verify.Intact:
+		s.userCheck = &report.OwnCheck{Undecided: "it did not run because the data is not intact"}
+	default:
+		s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)
+	}
+}
+
+func (d *Drill) callUserCheck(ctx context.Context, cluster *harness.Cluster) *report.OwnCheck {
+	timeout := cmp.Or(d.opts.VerifyWithin, defaultVerifyTimeout)
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("it took longer than %s", timeout))
+	defer cancel()
+	recovered, err := d.connectionSettings(ctx, cluster)
+	if err != nil {
+		return &report.OwnCheck{Undecided: err.Error()}
+	}
+	_ = d.events.Emit(EventOwnCheck, "") // a later write reports a full disk
+	err = d.opts.Verify(ctx, recovered)
+	var detailed *OwnCheckError
+	switch {
+	case err == nil:
+		return &report.OwnCheck{Passed: true}
+	case errors.As(err, &detailed) && detailed.Undecided:
+		return &report.OwnCheck{Undecided: detailed.Error(), Output: detailed.Output}
+	case detailed != nil:
+		return &report.OwnCheck{Failure: detailed.Error(), Output: detailed.Output}
+	case ctx.Err() != nil:
+		return &report.OwnCheck{Undecided: context.Cause(ctx).Error()}
+	}
+	return &report.OwnCheck{Failure: err.Error()}
+}
+
+// connectionSettings returns the settings for reaching the cluster, and writes the certificate files that they refer to.
+func (d *Drill) connectionSettings(ctx context.Context, cluster *harness.Cluster) (Recovered, error) {
+	access, err := d.externalAccess()
+	if err != nil {
+		return Recovered{}, err
+	}
+	recovered := Recovered{TLS: access.TLS, Login: access.Login}
+	for _, m := range cluster.Members() {
+		endpoint, err := m.Endpoint(ctx)
+		if err != nil {
+			return Recovered{}, err
+		}
+		recovered.Endpoints = append(recovered.Endpoints, endpoint.Client)
+	}
+	credentials := d.credentials()
+	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
+	recovered.Environment, err = credentials.Write(d.places(), nil)
+	recovered.Environment = append(recovered.Environment, "ETCDCTL_ENDPOINTS="+strings.Join(recovered.Endpoints, ","))
+	return recovered, err
+}

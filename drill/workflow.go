@@ -1,0 +1,163 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// workflow is one kind of run: a sequence of Drill phases with its own state.
+type workflow interface {
+	// run executes the phases. If it succeeds, the run has a verdict.
+	run(ctx context.Context) error
+	// judge records the incidents that the members' state and run's error reveal. It returns nil if an incident explains the error.
+	judge(ctx context.Context, runErr error) error
+	// report describes the run as far as it got.
+	report(runErr error) Report
+}
+
+// newWorkflow returns the workflow that the drill's spec selects.
+func newWorkflow(d *Drill) workflow {
+	state := runState{drill: d}
+	switch {
+	case d.spec.UserBackup != nil:
+		return &backupCheck{runState: state}
+	case d.spec.Kubernetes != nil:
+		return &kubernetesRehearsal{runState: state}
+	case d.spec.Interrupt != "":
+		return &interruption{runState: state}
+	case d.spec.Runbook != "":
+		return &runbookTest{runState: state}
+	}
+	return &rehearsal{runState: state}
+}
+
+// policy holds the behavior of the phases that depends on the workflow. The zero value is the policy of a rehearsal.
+type policy struct {
+	// externalRecovery is set if a script or a person recovers the cluster. They may stop members and modify any data directory.
+	externalRecovery bool
+	// copyBackup is set if the runbook receives a copy of the backup, which it may modify.
+	copyBackup bool
+	// untimed is set if the run does not measure a recovery time.
+	untimed bool
+	// discardData is set if the data directories do not help to explain a failure.
+	discardData bool
+}
+
+func policyFor(s Spec) policy {
+	return policy{
+		externalRecovery: s.Runbook != "",
+		copyBackup:       s.Runbook != "" && s.BackupCommand == "",
+		untimed:          s.Interrupt != "",
+		discardData:      s.Interrupt != "",
+	}
+}
+
+// runState is the state that all workflows share. It provides the default judge and report methods.
+type runState struct {
+	drill     *Drill
+	recovery  Recovery
+	verdict   verify.Verdict   // zero until the run has been judged
+	userCheck *report.OwnCheck // nil unless Options.Verify is set
+}
+
+func (s *runState) judge(ctx context.Context, runErr error) error {
+	return s.recordIncidents(ctx, runErr, func(ctx context.Context) (verify.Verdict, error) { return s.drill.Verify(ctx, s.recovery) })
+}
+
+// verifyFunc reads the restored cluster and judges its data.
+type verifyFunc func(context.Context) (verify.Verdict, error)
+
+// recordIncidents records the members that exited unexpectedly, and converts err to an incident if the cluster caused it.
+func (s *runState) recordIncidents(ctx context.Context, err error, verifyData verifyFunc) error {
+	if !s.drill.policy.externalRecovery {
+		err = s.recordExits(ctx, err)
+	}
+	if errors.Is(err, ErrNotServing) {
+		err = s.recordNotServing(ctx, err, verifyData)
+	}
+	var different *collect.DifferentError
+	if errors.As(err, &different) {
+		err = s.record(verify.Incident{Kind: verify.IncidentDatabasesDiffer, Text: different.Error()})
+	}
+	// A survivor that misbehaved during the outage may be the reason why the run could not continue.
+	if outage := s.recovery.Outage; err != nil && ctx.Err() == nil && outage != nil && outage.Proof.Wrong != "" {
+		err = s.record(verify.Incident{Kind: verify.IncidentSurvivorFailed, Text: outage.Proof.Wrong})
+	}
+	return err
+}
+
+// recordExits records the members that exited after the original cluster became ready. Their exit explains err. Otherwise err is returned,
+// attributed to a resource limit if a member's log shows one.
+func (s *runState) recordExits(ctx context.Context, err error) error {
+	d := s.drill
+	if exits := readiness.Endings(ctx, d.clusters); ctx.Err() == nil && len(exits) > 0 && !d.events.At(EventReady).IsZero() {
+		err = s.record(readiness.ExitIncident(exits, err))
+	}
+	if err == nil {
+		return nil
+	}
+	return explainByLimit(err, readiness.Endings(context.WithoutCancel(ctx), d.clusters))
+}
+
+// recordNotServing judges a recovered cluster that does not serve clients. If its members can be read, their data is verified instead,
+// because it may show the cause.
+func (s *runState) recordNotServing(ctx context.Context, reason error, verifyData verifyFunc) error {
+	rec := s.recovery
+	readable := rec.Restored != nil && rec.Restored.Canary.Acknowledged && !errors.Is(reason, harness.ErrDiverged)
+	if readable && rec.Plan.Route.NeedsSource() {
+		if verdict, err := verifyData(ctx); err == nil {
+			s.verdict = verdict
+			return nil
+		}
+	}
+	finding := readiness.Finding(reason)
+	var foreign *harness.ForeignAnswerError
+	if errors.As(reason, &foreign) {
+		finding.Kind = verify.WrongID
+		if rec.Down != nil && foreign.From == rec.Down.Cluster.ID() {
+			finding.Kind = verify.StaleID
+			finding.Text = fmt.Sprintf("the restored members have the old cluster ID %s instead of the planned ID %s. "+
+				"The restore ignored --initial-cluster-token, so a member of the old cluster could rejoin", foreign.From, rec.Plan.ClusterID)
+		}
+	}
+	return s.conclude(verify.Incident{
+		Kind:         verify.IncidentNotServing,
+		Findings:     []verify.Finding{finding},
+		RestorePoint: rec.Source.RestorePoint,
+		Recovery:     rec.runbook,
+	})
+}
+
+// record adds an incident to the stored evidence and updates the verdict.
+func (s *runState) record(incident verify.Incident) error {
+	return s.updateVerdict(s.drill.folder.RecordIncident(incident, s.drill.run.WorkDir()))
+}
+
+// conclude records the incident that ended the run and logs the verdict.
+func (s *runState) conclude(incident verify.Incident) error {
+	err := s.record(incident)
+	return errors.Join(err, s.drill.events.Emit(EventJudged, "%s", s.verdict.Outcome))
+}
+
+// updateVerdict replaces the verdict, unless the evidence could not be judged. It returns err.
+func (s *runState) updateVerdict(verdict verify.Verdict, err error) error {
+	if verdict.Outcome != "" {
+		s.verdict = verdict
+	}
+	return err
+}
+
+// count formats a number with a noun in the singular or plural.
+func count[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
