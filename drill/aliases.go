@@ -10,38 +10,78 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Names for other modules of types in internal packages.
+// These aliases make types of internal packages available to other modules.
 type (
-	// Verdict is what the evidence of a drill proves.
+	// Verdict is the result of verifying a run's evidence. Its fields are:
+	//
+	//	Outcome       Intact, Damaged or Inconclusive; empty if the run was not judged
+	//	Witness       "source" if the members were compared with a backup, or empty if they were compared with a ledger
+	//	Findings      up to 1000 findings, the most severe first
+	//	FindingCount  the total number of findings
+	//	RestorePoint  the revision at which the backup ends
+	//	Loss          the acknowledged writes after the restore point: Writes, Revisions and the time Window
+	//	Tally         the number of Acknowledged, Refused and Unknown writes
+	//	Compared      the number of Revisions, Keys, Leases and Members that were compared
+	//	Hazards       risks that do not affect the outcome
+	//	Claims        the status of each check
 	Verdict = verify.Verdict
-	// Outcome is a verdict in one word.
+
+	// Outcome summarizes a Verdict: Intact (PASSED), Damaged (FAILED) or Inconclusive (NO VERDICT).
 	Outcome = verify.Outcome
-	// Finding is one disagreement between what must be and what the evidence shows.
+
+	// Finding is one discrepancy between the expected and the observed state. Its fields are:
+	//
+	//	Kind                   the classification, such as Missing
+	//	Outcome                the effect on the verdict
+	//	Member, Key, Revision  the location of the discrepancy, where applicable
+	//	Text                   a description
+	//	Do                     the remedy, if one is known
 	Finding = verify.Finding
+
 	// FindingKind classifies a Finding.
 	FindingKind = verify.Kind
-	// Claim is one line of the proof.
+
+	// Claim is the result of one check. Name identifies the check, State is "proved", "sampled", "assumed", "left out" or "disproved", and
+	// Text gives the details.
 	Claim = verify.Claim
-	// Goals are what is demanded of a recovery.
+
+	// Goals are the targets that a recovery must meet. Each field is a pointer, and nil means no target:
+	//
+	//	RTO        the maximum recovery time
+	//	RPO        the maximum time span of lost writes, or the maximum age of a backup
+	//	MaxLost    the maximum number of lost acknowledged writes
+	//	CanaryAge  the maximum age of the timestamp under UserBackup.Canary
 	Goals = report.Goals
-	// Report is what Rehearse tells about a drill.
+
+	// Report describes a run. It is the content of report.json, which docs/report.md documents in full. The Result method combines the verdict
+	// with the targets and the other checks. The main fields are:
+	//
+	//	Verdict        the result of verifying the data
+	//	Failure        the error that ended the run early, or empty
+	//	RTO, Phases    the recovery time and the duration of each phase
+	//	Targets        the result for each of Options.Goals
+	//	Spec, Runtime  what was tested, and where
+	//	Identity       the old, planned and new cluster and member IDs
+	//	Folder         the run directory
 	Report = report.Report
-	// Lineage identifies the history of a member: the cluster ID, the last revision, and the hash of all data.
+
+	// Lineage identifies a member's history. Its fields are Member (the name), Cluster (the cluster ID), Revision, HashKV (the hash of the
+	// data at that revision) and Compacted (the compaction revision).
 	Lineage = collect.Lineage
 )
 
-// ErrTwoLineages marks two histories under one cluster ID. etcd itself does not notice them.
+// ErrTwoLineages means that two different histories share one cluster ID. etcd does not detect this.
 var ErrTwoLineages = collect.ErrTwoLineages
 
-// LineageOf asks the member for its lineage.
+// LineageOf returns the member's current lineage.
 func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
 	return collect.LineageOf(ctx, m)
 }
 
-// The profiles of a load.
+// The workload profiles for StartLoad.
 const (
 	Mixed = load.Mixed // puts, overwrites, deletes, transactions, leases
-	Puts  = load.Puts  // only puts of keys that were never put before
+	Puts  = load.Puts  // only puts of new keys
 )
 
 // The outcomes of a verdict.
@@ -51,7 +91,7 @@ const (
 	Inconclusive = verify.Inconclusive
 )
 
-// The kinds of findings that test suites expect. Verdicts can have others.
+// The kinds of findings that test suites commonly expect. A verdict can contain other kinds.
 const (
 	Missing    = verify.Missing
 	Changed    = verify.Changed

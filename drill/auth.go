@@ -5,8 +5,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/admin"
 )
 
-// login returns the login of the drill's clients. If the drill enables authentication, they log in as root with a client certificate,
-// which works without a quorum.
+// login returns the credentials of the drill's clients. If the spec enables authentication, they log in as root with a client certificate,
+// which works without quorum.
 func (d *Drill) login() harness.Login {
 	if d.spec.Auth && d.opts.Login == (harness.Login{}) {
 		return harness.Login{User: admin.RootName}
@@ -14,5 +14,5 @@ func (d *Drill) login() harness.Login {
 	return d.opts.Login
 }
 
-// Root returns the login of the user root with a random password, which is stored nowhere; zero unless the spec enables authentication.
+// Root returns the root user's name and random password, which is never stored. It is zero unless the spec enables authentication.
 func (d *Drill) Root() harness.Login { return d.root }

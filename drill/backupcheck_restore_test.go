@@ -9,30 +9,30 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// shelf is a runtime that has these versions of etcd, by what is asked for.
-type shelf struct {
+// fixedRuntime is a runtime that maps each requested etcd to a fixed version.
+type fixedRuntime struct {
 	harness.Runtime
 	versions map[string]string
 }
 
-func (s shelf) Prepare(_ context.Context, etcd string) (harness.Prepared, error) {
+func (s fixedRuntime) Prepare(_ context.Context, etcd string) (harness.Prepared, error) {
 	if version := s.versions[etcd]; version != "" {
 		return harness.Prepared{Version: version}, nil
 	}
 	return harness.Prepared{}, errors.New("cannot build etcd " + etcd + ": \nbuilding needs Go")
 }
 
-func TestTheEtcdAtHandRestoresWhereTheWritersReleaseIsMissing(t *testing.T) {
-	const why = "tested on etcd 3.7.4, but etcd 3.6 wrote the backup. Use --etcd 3.6 to test on that version (cannot build etcd 3.6)"
+func TestAvailableEtcdFallsBackToDefault(t *testing.T) {
+	const wantWarning = "tested on etcd 3.7.4, but etcd 3.6 wrote the backup. Use --etcd 3.6 to test on that version (cannot build etcd 3.6)"
 	for name, c := range map[string]struct {
 		versions      map[string]string
 		etcd, warning string
 	}{
 		"the release is there":   {map[string]string{"3.6": "3.6.16", "": "3.7.4"}, "3.6", ""},
-		"the default takes over": {map[string]string{"": "3.7.4"}, "3.7.4", why},
+		"the default takes over": {map[string]string{"": "3.7.4"}, "3.7.4", wantWarning},
 		"there is no etcd":       {nil, "", ""},
 	} {
-		etcd, warning, err := availableEtcd(t.Context(), shelf{versions: c.versions}, "3.6")
+		etcd, warning, err := availableEtcd(t.Context(), fixedRuntime{versions: c.versions}, "3.6")
 		if etcd != c.etcd || warning != c.warning || (err != nil) != (c.etcd == "") {
 			t.Errorf("%s: got %q, %q, %v", name, etcd, warning, err)
 		}

@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// TestMembersWithoutNamesCount is about members that joined as learners, whose names etcd 3.5.1 to 3.5.19 does not store.
-func TestMembersWithoutNamesCount(t *testing.T) {
+// etcd 3.5.1 to 3.5.19 does not store the names of members that joined as learners.
+func TestOriginalSizeCountsUnnamedMembers(t *testing.T) {
 	source := recovery.Source{Members: []ledger.MemberSeat{{ID: 1, Name: "a"}, {ID: 2, Learner: true}, {ID: 3, Learner: true}}}
 	d := &Drill{spec: Spec{UserBackup: &UserBackup{OriginalSize: true}}}
 	check := &backupCheck{runState: runState{drill: d}, source: source}
@@ -28,7 +28,7 @@ func TestMembersWithoutNamesCount(t *testing.T) {
 	}
 }
 
-func TestTheRecoveryTimeBeginsWithTheChosenBackup(t *testing.T) {
+func TestRecoveryTimeStartsAfterChoosingBackup(t *testing.T) {
 	backup, err := os.ReadFile("../recovery/testdata/kubernetes-1.36-etcd-3.6.16.db")
 	if err != nil {
 		t.Fatal(err)
@@ -53,14 +53,14 @@ func TestTheRecoveryTimeBeginsWithTheChosenBackup(t *testing.T) {
 	check := &backupCheck{runState: runState{drill: d}}
 	err = check.extract(t.Context(), UserBackup{File: folder})
 	if want := "backup " + filepath.Join(folder, "etcd-2026-12-19.db"); err != nil || saving != want {
-		t.Errorf("it begins with %q, %v; want %q", saving, err, want)
+		t.Errorf("got first event %q, %v; want %q", saving, err, want)
 	}
-	if looked := events.At(EventSaving).Sub(events.At(EventChoosing)); looked <= 0 {
-		t.Errorf("the search for it took %s", looked)
+	if elapsed := events.At(EventSaving).Sub(events.At(EventChoosing)); elapsed <= 0 {
+		t.Errorf("choosing the backup took %s, want a positive duration", elapsed)
 	}
 }
 
-func TestAnInconsistentClusterIsReportedWhateverBecomesOfItsBackup(t *testing.T) {
+func TestInconsistentClusterIsAlwaysReported(t *testing.T) {
 	status := func(name string, revision int64) fetch.MemberStatus {
 		return fetch.MemberStatus{Name: name, Settled: true, Applied: 900, Revision: revision}
 	}

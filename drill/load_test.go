@@ -13,16 +13,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load"
 )
 
-func TestALoadThatNobodyTakesAnyMoreIsNotWaitedFor(t *testing.T) {
-	dead := stubNode{ended: true, exit: harness.Exit{Code: 137}}
+func TestAwaitFilledFailsWhenAllMembersExit(t *testing.T) {
+	dead := stubNode{exited: true, exit: harness.Exit{Code: 137}}
 	removed := stubNode{wait: errors.New("no such container")}
 	for name, c := range map[string]struct {
 		m1, m2 stubNode
 		want   string // in the error
 	}{
-		"all members ended":              {m1: dead, m2: dead, want: "m2 ended with code 137; it printed last:\npanic: no such page"},
-		"all members ended or are gone":  {m1: dead, m2: removed, want: "m2: no such container"},
-		"one of them lives, and goes on": {m1: dead, want: context.DeadlineExceeded.Error()},
+		"all members exited":             {m1: dead, m2: dead, want: "panic: no such page"},
+		"all members exited or are gone": {m1: dead, m2: removed, want: "m2: no such container"},
+		"one member keeps running":       {m1: dead, want: context.DeadlineExceeded.Error()},
 	} {
 		t.Run(name, func(t *testing.T) {
 			site := &stub{nodes: map[string]*stubNode{"m1": &c.m1, "m2": &c.m2}}
@@ -36,20 +36,22 @@ func TestALoadThatNobodyTakesAnyMoreIsNotWaitedFor(t *testing.T) {
 			}
 			d := &Drill{
 				workspace: &workspace{folder: artifacts.Folder(t.TempDir()), events: &artifacts.Events{Out: io.Discard}},
-				spec:      Spec{Keys: 10, Workers: 1, ValueBytes: 64}, digestKey: []byte("key"), opts: Options{Progress: func(func() string) {}},
+				spec:      Spec{Keys: 10, Workers: 1, ValueBytes: 64},
+				digestKey: []byte("key"),
+				opts:      Options{Progress: func(func() string) {}},
 			}
-			writing, err := d.StartLoad(t.Context(), cluster, load.Puts)
+			workload, err := d.StartLoad(t.Context(), cluster, load.Puts)
 			if err != nil {
 				t.Fatal(err)
 			}
-			defer writing.Stop(t.Context()) //nolint:errcheck // what it wrote is not looked at
+			defer workload.Stop(t.Context()) //nolint:errcheck // the ledger is not used
 			ctx := t.Context()
 			if c.want == context.DeadlineExceeded.Error() {
 				var cancel context.CancelFunc
 				ctx, cancel = context.WithTimeout(ctx, 300*time.Millisecond)
 				defer cancel()
 			}
-			if err = writing.AwaitFilled(ctx); err == nil || !strings.Contains(err.Error(), c.want) {
+			if err = workload.AwaitFilled(ctx); err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("got %v, want %q in it", err, c.want)
 			}
 		})

@@ -18,64 +18,67 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Observed says which cluster Observe writes to, and where it comes back.
+// Observed configures Observe.
 type Observed struct {
 	// Endpoints are the client URLs of the members, or the address of a Service in front of them. Writes go only to Endpoints and
 	// After, never to the URLs that the members advertise.
 	Endpoints []string
-	// After are the client URLs of the members of the restored cluster; the same if empty.
+	// After are the client URLs of the restored members. The default is Endpoints.
 	After []string
-	TLS   *tls.Config // nil for plain text, or for the system's authorities
+	TLS   *tls.Config // nil for plain HTTP, or to use the system's root CAs
 	Login harness.Login
-	// Folder receives the evidence. It must be empty or not exist.
+	// Folder is the run directory, which receives the evidence. It must be empty or not exist.
 	Folder string
-	// RunID names the run; drawn if empty.
+	// RunID identifies the run. The default is random.
 	RunID string
-	// CompleteWithin is how long members may take to join after the first write to the restored cluster; 2 minutes if zero.
+	// CompleteWithin is how long members may take to join after the first write to the restored cluster. The default is 2 minutes.
 	CompleteWithin time.Duration
 	// Notify, if set, is called with every event, in order.
 	Notify func(Event)
-	// Tool is the version of the program, for the report.
+	// Tool is the version of the calling program, for the report.
 	Tool string
 }
 
-// Observation is a small load on a cluster that somebody else breaks and restores. Its methods are the phases:
+// Observation is a light workload on a cluster that is taken down and recovered externally. Its methods are the phases:
 //
-//	Ready ── your backup, your disaster and your recovery ── Verdict ── Close
+//	Ready ── external backup, outage and recovery ── Verdict ── Close
 type Observation struct {
 	config    Observed
 	runID     string
-	old       *external.Cluster
+	old       *external.Cluster // the cluster before the outage
 	folder    artifacts.Folder
 	events    *artifacts.Events
 	ledger    *os.File
 	digestKey []byte
 	observer  *observe.Observer
-	cancel    context.CancelFunc
 	sameURLs  bool // Observed.After was empty
 
-	ready, done chan struct{}
+	cancel context.CancelFunc // stops run
+	ready  chan struct{}      // closed when the backup may be taken
+	done   chan struct{}      // closed when run has returned
 
-	// Those below may be read when ended is closed.
-	inOutage  bool
-	lastWrite time.Time // the last acknowledged write
-	stalls    []string  // outages before it in which most members were up
-	continued bool      // on the data of the old cluster
-	first     readiness.FirstWrite
-	err       error // why the observation ended early
-
-	memberURLs []string // verified URLs at which the members are expected to recover, see findMembers
+	// The remaining fields may be read only after done is closed.
+	inOutage   bool
+	lastWrite  time.Time            // the last acknowledged write before the outage
+	stalls     []string             // earlier interruptions during which most members stayed up
+	continued  bool                 // the cluster continued from its own data, without a restore
+	first      readiness.FirstWrite // the first write after the outage
+	memberURLs []string             // verified URLs at which the members are expected to recover; see findMembers
+	err        error                // the result of run
 }
 
-// Observe begins to write to the cluster: a few keys below the prefix etcd-drill/, which Close removes again. It reads and writes no other
-// key, and changes neither members nor settings.
+// Observe starts writing a small number of keys under the prefix etcd-drill/, which Close removes. It does not read or write any other key,
+// and does not change the membership or any setting.
 func Observe(ctx context.Context, config Observed) (o *Observation, err error) {
 	if config.CompleteWithin == 0 {
 		config.CompleteWithin = 2 * time.Minute
 	}
 	o = &Observation{
-		config: config, runID: cmp.Or(config.RunID, harness.NewRunID()), digestKey: make([]byte, 32),
-		ready: make(chan struct{}), done: make(chan struct{}),
+		config:    config,
+		runID:     cmp.Or(config.RunID, harness.NewRunID()),
+		digestKey: make([]byte, 32),
+		ready:     make(chan struct{}),
+		done:      make(chan struct{}),
 	}
 	rand.Read(o.digestKey)
 	if o.old, err = o.surveyGiven(ctx); err != nil {
@@ -114,12 +117,17 @@ func (o *Observation) connection(endpoints []string) fetch.Living {
 
 func (o *Observation) options() observe.Options {
 	return observe.Options{
-		Endpoints: o.config.Endpoints, After: o.config.After, TLS: o.config.TLS, Login: o.config.Login, RunID: o.runID, DigestKey: o.digestKey,
-		Ledger: o.ledger,
+		Endpoints: o.config.Endpoints,
+		After:     o.config.After,
+		TLS:       o.config.TLS,
+		Login:     o.config.Login,
+		RunID:     o.runID,
+		DigestKey: o.digestKey,
+		Ledger:    o.ledger,
 	}
 }
 
-// follow goes through the phases until clients can write to the restored cluster.
+// run waits for the outage and the recovery, and returns when clients can write to the recovered cluster.
 func (o *Observation) run(ctx context.Context) (err error) {
 	if err := o.observer.AwaitReady(ctx); err != nil {
 		return err
@@ -144,7 +152,7 @@ func (o *Observation) run(ctx context.Context) (err error) {
 			return err
 		}
 		if stalled {
-			o.stalls = append(o.stalls, fmt.Sprintf("no client could write for %s at %s, and then the same cluster went on",
+			o.stalls = append(o.stalls, fmt.Sprintf("no client could write for %s at %s, then the same cluster resumed",
 				time.Since(o.lastWrite).Round(time.Second), o.lastWrite.Format(time.TimeOnly)))
 			if err := o.events.Emit(EventReady, "%s", o.stalls[len(o.stalls)-1]); err != nil {
 				return err
@@ -155,7 +163,7 @@ func (o *Observation) run(ctx context.Context) (err error) {
 	return err
 }
 
-// Ready returns when there is enough to compare: save the backup now, and then break the cluster.
+// Ready waits until enough data has been written. Take the backup after it returns, and then cause the outage.
 func (o *Observation) Ready(ctx context.Context) error {
 	select {
 	case <-o.ready:
@@ -167,14 +175,14 @@ func (o *Observation) Ready(ctx context.Context) error {
 	}
 }
 
-// Verdict waits until clients can write again and all members have joined, and compares the data of every member with what was written.
-// A cluster that does not come back until the context ends is damaged. Without any outage there is no verdict, which is an error.
+// Verdict waits until clients can write again and all members have joined, and then compares every member's data with the ledger. If the
+// cluster has not recovered by the context's deadline, the outcome is Damaged. If there was no outage by then, the error wraps ErrNoOutage.
 func (o *Observation) Verdict(ctx context.Context) (Verdict, error) {
 	r, err := o.Report(ctx)
 	return r.Verdict, err
 }
 
-// Close ends the observation, and removes its keys from the cluster. It continues after the context was cancelled.
+// Close stops the observation and removes its keys from the cluster. It continues after ctx is canceled.
 func (o *Observation) Close(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), closeTimeout)
 	defer cancel()

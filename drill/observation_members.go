@@ -51,7 +51,7 @@ func (o *Observation) findMembers(ctx context.Context) error {
 	return o.observer.Monitor(ctx, urls)
 }
 
-// lookAtRecovered describes the cluster that acknowledged the first write after the outage.
+// surveyRecovered describes the cluster that acknowledged the first write after the outage.
 func (o *Observation) surveyRecovered(ctx context.Context) (external.Restored, error) {
 	marker := external.Marker{Prefix: o.options().Access().Prefix + string(o.first.Canary.Key), Known: o.memberURLs}
 	return marker.LookAt(ctx, o.connection(o.config.After))

@@ -9,9 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// TestTheClockStartsWhenTheBackupIsThere saves a snapshot in a minute, or reads a file in a minute, and then takes 10 s for everything
-// else, beside 30 s in which etcd is made available.
-func TestTheClockStartsWhenTheBackupIsThere(t *testing.T) {
+// Saving a snapshot or reading a file takes 60 s, preparing etcd 30 s, and everything else 10 s.
+func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 	for name, c := range map[string]struct {
 		backup UserBackup
 		want   time.Duration

@@ -7,28 +7,27 @@ import (
 	"time"
 )
 
-// TestOnlyAnEndFromOutsideShowsHowLongNobodyCouldWrite ends drills by their context and by a failure of
-// their own. Only the first shows a minimum recovery time.
-func TestOnlyAnEndFromOutsideShowsHowLongNobodyCouldWrite(t *testing.T) {
+// Only a canceled run gives a lower bound for the recovery time. A run that fails by itself does not.
+func TestGaveUpIsLoggedOnlyAfterCancellation(t *testing.T) {
 	failure := errors.New("it broke")
 	for name, c := range map[string]struct {
-		cancelled bool
-		failure   error
-		want      bool
+		canceled bool
+		failure  error
+		want     bool
 	}{
 		"given up": {true, failure, true}, "a failure": {false, failure, false}, "complete before": {true, nil, false},
 	} {
-		d := opened(t)
+		d := openTestDrill(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		canceledAt := recordCancelTime(ctx)
 		before := time.Now()
-		if c.cancelled {
+		if c.canceled {
 			cancel()
 		}
 		err := d.logGaveUp(canceledAt(), c.failure)
 		cancel()
 		if at := d.events.At(EventGaveUp); !errors.Is(err, c.failure) || at.IsZero() == c.want || c.want && at.Before(before.Add(-time.Second)) {
-			t.Errorf("%s: %v, %s", name, err, at)
+			t.Errorf("%s: got error %v and event time %s; want error %v and event %t", name, err, at, c.failure, c.want)
 		}
 	}
 }

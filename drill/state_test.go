@@ -13,9 +13,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-func TestAStateThatCannotBeReadNamesASlowDisk(t *testing.T) {
+func TestUnreadableStateMentionsSlowDisk(t *testing.T) {
 	const slow = `{"level":"warn","msg":"slow fdatasync","took":"3.1s"}` + "\n"
-	for logs, named := range map[string]bool{slow: true, "all is well\n": false} {
+	for logs, want := range map[string]bool{slow: true, "all is well\n": false} {
 		site := &stub{nodes: map[string]*stubNode{"m1": {logs: logs}}}
 		layout, err := harness.NewLayout(site, 1, "token")
 		if err != nil {
@@ -26,12 +26,12 @@ func TestAStateThatCannotBeReadNamesASlowDisk(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		shown := []verify.Member{{Name: "m1"}}
+		members := []verify.Member{{Name: "m1"}}
 		ctx, cancel := context.WithCancel(t.Context())
-		cancel() // no answer comes in time
-		collect.Reader{Folder: artifacts.Folder(t.TempDir())}.States(ctx, cluster, shown, time.Now())
-		if shown[0].Unread == "" || strings.Contains(shown[0].Unread, "its log reports a slow disk") != named {
-			t.Errorf("%q: %q", logs, shown[0].Unread)
+		cancel() // no response arrives in time
+		collect.Reader{Folder: artifacts.Folder(t.TempDir())}.States(ctx, cluster, members, time.Now())
+		if members[0].Unread == "" || strings.Contains(members[0].Unread, "slow disk") != want {
+			t.Errorf("log %q: got reason %q, want it to mention a slow disk: %t", logs, members[0].Unread, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// stub is a site of members that nobody can ask: each is what its node says of itself.
+// stub is a site whose members are stubNodes and serve no requests.
 type stub struct {
 	harness.HostPlaces
 	harness.Site
@@ -27,30 +27,30 @@ func (s *stub) NewNode(_ context.Context, spec harness.NodeSpec) (harness.Node, 
 
 type stubDisk struct{ harness.Disk }
 
-func (stubDisk) Fetch(context.Context, string, io.Writer) error { return nil } // it has every file
+func (stubDisk) Fetch(context.Context, string, io.Writer) error { return nil } // every file exists
 
-// stubNode is told what becomes of it. Its end does not come if none is named.
+// stubNode is a node with scripted behavior. It never exits unless exited or wait is set.
 type stubNode struct {
 	harness.Node
 	start    error
 	exit     harness.Exit
-	ended    bool
+	exited   bool
 	wait     error
 	endpoint error
-	client   string // URL; nobody answers there if it is empty
-	began    func()
+	client   string // the client URL; a closed port if empty
+	onStart  func()
 	logs     string
 }
 
 func (n *stubNode) Start(context.Context) error {
-	if n.began != nil {
-		n.began()
+	if n.onStart != nil {
+		n.onStart()
 	}
 	return n.start
 }
 
 func (n *stubNode) Wait(ctx context.Context) (harness.Exit, error) {
-	if !n.ended && n.wait == nil {
+	if !n.exited && n.wait == nil {
 		<-ctx.Done()
 		return harness.Exit{}, ctx.Err()
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestARestoreOnAVersionThatWillNotStartIsRefusedBeforeAnythingIsLost(t *testing.T) {
+func TestCheckVersionsRejectsIncompatibleRestore(t *testing.T) {
 	for _, c := range []struct {
 		old, restoring string
 		route          recovery.Route

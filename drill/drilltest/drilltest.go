@@ -1,10 +1,11 @@
 // Package drilltest runs drills in Go tests.
 //
-//	func TestTheClusterComesBack(t *testing.T) { drilltest.Run(t, drill.DefaultSpec()) }
+//	func TestRecovery(t *testing.T) { drilltest.Run(t, drill.DefaultSpec()) }
 //
-// Only tests import it. The test program is started again to run members and to open backups; then neither its tests nor its TestMain run.
+// Import it only from tests. It re-executes the test binary to run members and to read backups. Those processes run neither the tests nor
+// TestMain.
 //
-// This package is public: what it offers works in every later release.
+// The API of this package stays compatible in later releases.
 package drilltest
 
 import (
@@ -25,12 +26,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// asWorker is the variable that has the test program open backups, because a damaged file can end the process that reads it.
-const asWorker = "ETCD_DRILL_TEST_WORKER"
+// workerEnv is the environment variable that turns the test binary into a worker. Backups are read in a separate process, because a corrupt
+// database can crash its reader.
+const workerEnv = "ETCD_DRILL_TEST_WORKER"
 
-func init() { //nolint:gochecknoinits // the one place that a test program without a TestMain reaches before its tests
+func init() { //nolint:gochecknoinits // the only hook that runs before the tests without requiring a TestMain
 	linked.Main()
-	if os.Getenv(asWorker) == "" {
+	if os.Getenv(workerEnv) == "" {
 		return
 	}
 	if err := offline.Serve(os.Stdin, os.Stdout, os.Stderr); err != nil {
@@ -40,43 +42,49 @@ func init() { //nolint:gochecknoinits // the one place that a test program witho
 	os.Exit(0)
 }
 
-// Run breaks a test cluster, recovers it and verifies the data, as the spec says. The test fails if that does not pass. With the flag
-// -artifacts, go test keeps the report and its evidence.
+// Run runs the drill that the spec describes, and fails the test unless the drill passes. With the -artifacts flag, go test keeps the
+// report and the evidence.
 //
-// ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD choose where members run, and on which etcd, as for the command etcd-drill.
+// As for the etcd-drill command, the environment variables ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD select the runtime and the etcd version.
 func Run(t testing.TB, spec drill.Spec) drill.Report {
 	t.Helper()
-	state, noState := userdir.State()
-	cache, noCache := userdir.Cache()
-	etcd, restored, err := release.Parse(os.Getenv("ETCD_DRILL_ETCD"), "")
-	if err := errors.Join(noState, noCache, err); err != nil {
+	stateDir, stateErr := userdir.State()
+	cacheDir, cacheErr := userdir.Cache()
+	etcd, restoreEtcd, err := release.Parse(os.Getenv("ETCD_DRILL_ETCD"), "")
+	if err := errors.Join(stateErr, cacheErr, err); err != nil {
 		t.Fatal(err)
 	}
 	if spec.Etcd == "" && spec.RestoreEtcd == "" {
-		spec.RestoreEtcd = restored
+		spec.RestoreEtcd = restoreEtcd
 	}
 	runtime, err := host.Open(t.Context(), host.Config{
-		Choice: host.Choice(os.Getenv("ETCD_DRILL_RUNTIME")), Etcd: etcd, Linked: linked.Etcd(), CacheDir: cache,
+		Choice:   host.Choice(os.Getenv("ETCD_DRILL_RUNTIME")),
+		Etcd:     etcd,
+		Linked:   linked.Etcd(),
+		CacheDir: cacheDir,
 		Progress: func(text string) { t.Log(text) },
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer runtime.Close() //nolint:errcheck // nothing is lost by closing
+	defer runtime.Close() //nolint:errcheck // Rehearse has cleaned up
 	id := harness.NewRunID()
-	told, err := drill.Rehearse(t.Context(), spec, drill.Options{
-		Runtime: runtime, RunID: id, Folder: filepath.Join(t.ArtifactDir(), id), StateDir: state,
-		Worker: offline.Worker{Path: linked.Etcd().Program, Env: []string{asWorker + "=1"}},
+	result, err := drill.Rehearse(t.Context(), spec, drill.Options{
+		Runtime:  runtime,
+		RunID:    id,
+		Folder:   filepath.Join(t.ArtifactDir(), id),
+		StateDir: stateDir,
+		Worker:   offline.Worker{Path: linked.Etcd().Program, Env: []string{workerEnv + "=1"}},
 	})
-	if told.SchemaVersion == 0 { // it did not begin
+	if result.SchemaVersion == 0 { // the drill did not start
 		t.Fatal(err)
 	}
 	var text strings.Builder
-	if err := errors.Join(err, report.WriteText(&text, told, report.Style{})); err != nil {
+	if err := errors.Join(err, report.WriteText(&text, result, report.Style{})); err != nil {
 		t.Error(err)
 	}
-	if told.Result() != report.Passed {
+	if result.Result() != report.Passed {
 		t.Error(text.String())
 	}
-	return told
+	return result
 }

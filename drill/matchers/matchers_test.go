@@ -15,21 +15,30 @@ import (
 func lostOutage() *drill.Outage {
 	now := time.Now()
 	return &drill.Outage{Outage: &faults.Outage{
-		Fault: "kill", Target: faults.Quorum, Victims: []string{"m1", "m2"}, Survivors: []string{"m3"},
-		Proof: faults.Proof{Lost: true, Since: now, At: now.Add(3011 * time.Millisecond), Reads: 4},
+		Fault:     "kill",
+		Target:    faults.Quorum,
+		Victims:   []string{"m1", "m2"},
+		Survivors: []string{"m3"},
+		Proof:     faults.Proof{Lost: true, Since: now, At: now.Add(3011 * time.Millisecond), Reads: 4},
 	}}
 }
 
 func keptOutage() *drill.Outage {
 	return &drill.Outage{Outage: &faults.Outage{
-		Fault: "kill", Target: faults.Minority, Victims: []string{"m1"}, Survivors: []string{"m2", "m3"},
-		Proof: faults.Proof{Reason: "m2 answered a linearizable read 12ms after the fault took effect"},
+		Fault:     "kill",
+		Target:    faults.Minority,
+		Victims:   []string{"m1"},
+		Survivors: []string{"m2", "m3"},
+		Proof:     faults.Proof{Reason: "m2 answered a linearizable read 12ms after the fault took effect"},
 	}}
 }
 
 func silentOutage() *drill.Outage {
 	return &drill.Outage{Outage: &faults.Outage{
-		Fault: "wipe", Target: faults.All, Victims: []string{"m1"}, Proof: faults.Proof{Lost: true},
+		Fault:   "wipe",
+		Target:  faults.All,
+		Victims: []string{"m1"},
+		Proof:   faults.Proof{Lost: true},
 	}}
 }
 
@@ -43,7 +52,9 @@ func intact() drill.Verdict {
 
 func damaged() drill.Verdict {
 	return drill.Verdict{
-		Outcome: drill.Damaged, RestorePoint: 1032, FindingCount: 3,
+		Outcome:      drill.Damaged,
+		RestorePoint: 1032,
+		FindingCount: 3,
 		Findings: []drill.Finding{
 			{Kind: drill.Missing, Outcome: drill.Damaged, Key: "/w01/k000002", Text: "acknowledged at revision 7 and not there"},
 			{Kind: drill.Diverged, Outcome: drill.Damaged, Member: "m2", Text: "its HashKV differs"},
@@ -127,10 +138,10 @@ func TestFailureMessages(t *testing.T) {
 			"the quorum is kept: m2 answered a linearizable read 12ms after",
 		}},
 		"kept but lost": {matchers.HaveKeptQuorum().FailureMessage(lostOutage()), []string{
-			"Expected the quorum to be kept.", "victims    m1 m2", "no leader for 3.011s, 4 linearizable reads unanswered",
+			"Expected the quorum to be kept.", "victims    m1 m2", "no leader for 3.011s, 4 linearizable reads without a response",
 		}},
 		"kept but nobody is left": {matchers.HaveKeptQuorum().FailureMessage(silentOutage()), []string{
-			"survivors  none", "nobody is left to answer",
+			"survivors  none", "no member is running",
 		}},
 		"not lost but lost": {matchers.HaveLostQuorum().NegatedFailureMessage(lostOutage()), []string{
 			"Expected the quorum not to be lost.",

@@ -10,17 +10,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
-// BeIntact succeeds on a drill.Verdict that proves the recovered cluster to hold what it must.
+// BeIntact succeeds for a drill.Verdict whose outcome is Intact.
 func BeIntact() types.GomegaMatcher { return verdict{name: "BeIntact", outcome: drill.Intact} }
 
-// BeDamaged succeeds on a drill.Verdict that is damaged and has every finding that is asked for. Other findings may stand
-// beside them.
+// BeDamaged succeeds for a drill.Verdict whose outcome is Damaged and that contains all wanted findings. It may contain others.
 func BeDamaged(wanted ...FindingWanted) types.GomegaMatcher {
 	return verdict{name: "BeDamaged", outcome: drill.Damaged, wanted: wanted}
 }
 
-// BeInconclusive succeeds on a drill.Verdict that is inconclusive and has every finding that is asked for. Other findings
-// may stand beside them.
+// BeInconclusive succeeds for a drill.Verdict whose outcome is Inconclusive and that contains all wanted findings. It may contain others.
 func BeInconclusive(wanted ...FindingWanted) types.GomegaMatcher {
 	return verdict{name: "BeInconclusive", outcome: drill.Inconclusive, wanted: wanted}
 }
@@ -31,7 +29,7 @@ type FindingWanted struct {
 	key  string
 }
 
-// WithFinding asks for a finding of this kind about this key; an empty key is any, or none.
+// WithFinding requires a finding of the given kind for the given key. An empty key matches any finding of that kind.
 func WithFinding(kind drill.FindingKind, key string) FindingWanted {
 	return FindingWanted{kind: kind, key: key}
 }
@@ -64,7 +62,7 @@ func (m verdict) Match(actual any) (bool, error) {
 	return v.Outcome == m.outcome && len(m.absent(v)) == 0, nil
 }
 
-// absent returns the findings that are asked for and that the verdict does not have.
+// absent returns the wanted findings that the verdict does not contain.
 func (m verdict) absent(v drill.Verdict) []string {
 	var absent []string
 	for _, w := range m.wanted {
@@ -89,19 +87,19 @@ func (m verdict) FailureMessage(actual any) string {
 func (m verdict) NegatedFailureMessage(actual any) string {
 	wanted := fmt.Sprintf("Expected the verdict not to be %s", m.outcome)
 	if len(m.wanted) > 0 {
-		var all []string
+		var descriptions []string
 		for _, w := range m.wanted {
-			all = append(all, w.String())
+			descriptions = append(descriptions, w.String())
 		}
-		wanted += " with the findings: " + strings.Join(all, ", ")
+		wanted += " with the findings: " + strings.Join(descriptions, ", ")
 	}
 	return wanted + ".\n" + indent(Explain(actual.(drill.Verdict)))
 }
 
-// shownFindings bounds how many findings a message lists.
-const shownFindings = 20
+// maxListedFindings is the maximum number of findings in a failure message.
+const maxListedFindings = 20
 
-// Explain puts a verdict into lines for people: outcome and loss, what was compared, every claim, and the first findings.
+// Explain formats a verdict as readable lines: the outcome, the data loss, the amount of data compared, every claim and the first findings.
 func Explain(v drill.Verdict) string {
 	outcome := string(v.Outcome)
 	if outcome == "" {
@@ -119,10 +117,10 @@ func Explain(v drill.Verdict) string {
 		return strings.Join(append(lines, "findings   none"), "\n")
 	}
 	lines = append(lines, fmt.Sprintf("findings   %d", v.FindingCount))
-	for _, f := range v.Findings[:min(len(v.Findings), shownFindings)] {
+	for _, f := range v.Findings[:min(len(v.Findings), maxListedFindings)] {
 		lines = append(lines, "  "+findingLine(f))
 	}
-	if more := v.FindingCount - min(len(v.Findings), shownFindings); more > 0 {
+	if more := v.FindingCount - min(len(v.Findings), maxListedFindings); more > 0 {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
 	}
 	return strings.Join(lines, "\n")

@@ -13,14 +13,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// Outage is the report of a fault, with the cluster that it hit.
+// Outage describes the effect of a fault on a cluster.
 type Outage struct {
 	*faults.Outage
 	cluster   *harness.Cluster
-	savedData *oldData // nil unless it was copied
+	savedData *oldData // a copy of one data directory for the fencing check, or nil
 }
 
-// members returns the victims or survivors of these names, in the same order. The fault has taken the names from the cluster.
+// members returns the named victims or survivors, in the same order.
 func (o *Outage) members(names []string) (members []*harness.Member) {
 	for _, name := range names {
 		if m, err := o.cluster.Member(name); err == nil {
@@ -30,47 +30,47 @@ func (o *Outage) members(names []string) (members []*harness.Member) {
 	return members
 }
 
-// oldData is a member's data directory or a copy of it, for the old member that comes back beside the restored cluster.
+// oldData is a member's data directory, or a copy of it, on which the fencing check starts an old member.
 type oldData struct {
 	member *harness.Member
 	disk   harness.Disk
 }
 
-// Inject injects the fault, with victims that the seed chooses. It returns when the effect was observed, and the quorum was proved lost or
-// alive. If a wipe hits all members, or a runbook will change the others, one data
-// directory is copied before, for the fence.
+// Inject injects the fault into victims that the seed selects. It returns when it has observed the fault's effect and whether the cluster
+// lost quorum. If the fault wipes all members, or a runbook may modify the remaining ones, one data directory is first copied for the
+// fencing check.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
-	var logged error
+	var logErr error
 	scene.Signalled = func(at time.Time, victims []string) {
-		logged = d.events.EmitAt(at, EventSignalled, "%s %s", fault.Name(), strings.Join(victims, " "))
+		logErr = d.events.EmitAt(at, EventSignalled, "%s %s", fault.Name(), strings.Join(victims, " "))
 	}
 	var old *oldData
-	hit, err := fault.Target().Size(cluster.Size())
-	if fault.Traits().Destroys && (err == nil && hit == cluster.Size() || d.policy.externalRecovery) {
-		var first sync.Once
+	victimCount, err := fault.Target().Size(cluster.Size())
+	if fault.Traits().Destroys && (err == nil && victimCount == cluster.Size() || d.policy.externalRecovery) {
+		var once sync.Once
 		scene.BeforeErase = func(ctx context.Context, m *harness.Member) (err error) {
-			first.Do(func() { old, err = d.copyDataDir(ctx, m) })
+			once.Do(func() { old, err = d.copyDataDir(ctx, m) })
 			return err
 		}
 	}
-	var running sync.WaitGroup
-	moment, end := context.WithCancel(ctx)
-	defer running.Wait()
-	defer end()
+	var wg sync.WaitGroup
+	operationCtx, cancel := context.WithCancel(ctx)
+	defer wg.Wait()
+	defer cancel()
 	if d.spec.During != AnyMoment && d.spec.During != Restoring {
-		scene.Begin = func(context.Context) error { return d.enter(moment, cluster, d.spec.During, &running) }
+		scene.Begin = func(context.Context) error { return d.startOperation(operationCtx, cluster, d.spec.During, &wg) }
 	}
 	outage, err := fault.Inject(ctx, scene)
-	if err := errors.Join(err, logged); err != nil {
+	if err := errors.Join(err, logErr); err != nil {
 		return nil, err
 	}
 	if err := d.events.EmitAt(outage.EffectAt, EventStruck, "%s", strings.Join(outage.Victims, " ")); err != nil {
 		return nil, err
 	}
-	text := fmt.Sprintf("quorum lost, proved for %s", outage.Proof.Observed().Round(time.Millisecond))
+	text := fmt.Sprintf("quorum lost, observed for %s", outage.Proof.Observed().Round(time.Millisecond))
 	if len(outage.Survivors) == 0 {
-		text = "quorum lost, nobody answers"
+		text = "quorum lost, no member responds"
 	}
 	if !outage.LostQuorum() {
 		text = "quorum kept: " + outage.Proof.Reason
@@ -78,7 +78,7 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 	return &Outage{Outage: outage, cluster: cluster, savedData: old}, d.events.Emit(EventObserved, "%s", text)
 }
 
-// Heal undoes the outage, if that is possible, and waits until every member answers.
+// Heal reverts the fault, if possible, and waits until every member responds.
 func (d *Drill) Heal(ctx context.Context, outage *Outage) error {
 	if err := outage.Heal(ctx); err != nil {
 		return err
@@ -86,9 +86,9 @@ func (d *Drill) Heal(ctx context.Context, outage *Outage) error {
 	return d.events.Emit(EventHealed, "")
 }
 
-// copyOldData copies the data directory of a member to a disk of its own.
+// copyDataDir copies a member's data directory to a new disk.
 func (d *Drill) copyDataDir(ctx context.Context, m *harness.Member) (*oldData, error) {
-	if err := d.events.Emit(EventPreparingFence, "directory of %s", m.Name()); err != nil {
+	if err := d.events.Emit(EventPreparingFence, "data directory of %s", m.Name()); err != nil {
 		return nil, err
 	}
 	disk, err := d.site.NewDisk(ctx, m.NodeName()+"-aside")

@@ -8,37 +8,38 @@ import (
 )
 
 type (
-	// Event is one line of events.jsonl.
+	// Event is one line of events.jsonl. It has a time (At), a Name and an optional Text. The first event also has the run ID (Run).
 	Event = artifacts.Event
-	// EventName names an event of a drill.
+	// EventName identifies the kind of an Event.
 	EventName = artifacts.EventName
-	// Judgement is a stored drill that was judged again.
+	// Judgement is the result of JudgeAgain. Report is the stored report with the new verdict. Before and Reported are the outcomes stored in
+	// verdict.json and report.json. Early is set if the run has no evidence to verify, and Older if its evidence predates format 3.
 	Judgement = artifacts.Judgement
-	// Pruned is what Prune removed.
+	// Pruned is the result of Prune: the number of run directories (Folders) and of Bytes removed.
 	Pruned = artifacts.Pruned
 )
 
-// ErrNoDrill marks a folder that holds no drill, or one that ended before there was anything to judge.
+// ErrNoDrill means that a directory does not contain a run, or that the run stopped before it had any evidence.
 var ErrNoDrill = artifacts.ErrNoDrill
 
-// Judge judges the stored drill in this folder from its evidence alone, and changes nothing. A folder without the evidence of a member is
-// an error that wraps ErrNoDrill.
+// Judge computes the verdict of the run in the given directory from its stored evidence. It does not modify the directory. If there is no
+// evidence, the error wraps ErrNoDrill.
 func Judge(path string) (Verdict, error) { return artifacts.Judge(path) }
 
-// JudgeAgain judges the stored drill in this folder again and returns its report with the new verdict and its own targets. It changes
-// nothing.
+// JudgeAgain verifies the run in the given directory again, and returns its report with the new verdict and the run's original targets. It
+// does not modify the directory.
 func JudgeAgain(path string) (Judgement, error) { return artifacts.JudgeAgain(path) }
 
-// ReadEvents reads an event log, the file events.jsonl of a drill folder. A missing log is empty, and one that was cut is read up to there.
+// ReadEvents reads a run's events.jsonl file. A missing file yields no events, and a truncated file yields the events up to that point.
 func ReadEvents(path string) ([]Event, error) { return artifacts.ReadEvents(path) }
 
-// Prune removes the folders in dir of runs that ended before this time, with their evidence. It skips folders that no run wrote or that
-// were renamed. A dry run removes nothing.
+// Prune removes the evidence of the runs in dir that finished before the given time, and keeps their results. It skips directories that
+// were renamed or not written by a run. A dry run removes nothing.
 func Prune(dir string, before time.Time, dryRun bool) (Pruned, error) {
 	return artifacts.Prune(dir, before, dryRun)
 }
 
-// KeptData lists the data directories and copies of a backup that stay in the folder of a drill or a comparison; see Keep.
+// KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison. See Keep.
 func KeptData(path string) []report.Kept { return artifacts.KeptData(path) }
 
 // The events of a drill, in their usual order.

@@ -7,7 +7,7 @@ import (
 	"testing"
 )
 
-func TestReservedSpaceOfALogIsNotKept(t *testing.T) {
+func TestTrimZerosRemovesPreallocatedSpace(t *testing.T) {
 	log := append(bytes.Repeat([]byte("entry"), 50_000), 0, 0, 0)
 	for name, reserved := range map[string]int{"reserved": 10 << 20, "nothing reserved": 0} {
 		path := filepath.Join(t.TempDir(), "0.wal")
@@ -18,7 +18,7 @@ func TestReservedSpaceOfALogIsNotKept(t *testing.T) {
 			t.Fatal(err)
 		}
 		kept, err := os.ReadFile(path)
-		if err != nil || !bytes.HasPrefix(kept, log) || len(kept) > len(log)+2*reservedBlock {
+		if err != nil || !bytes.HasPrefix(kept, log) || len(kept) > len(log)+2*trimBlockSize {
 			t.Errorf("%s: %d of %d bytes are kept, %v", name, len(kept), len(log), err)
 		}
 	}

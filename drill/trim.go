@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// trimKept makes the data that stays smaller: copies of what is elsewhere in the folder go, and the space that etcd has reserved in its
-// write-ahead logs for later writes.
+// trimKept shrinks the data that is kept after a run. It removes redundant database copies and the space that etcd preallocated in its WAL
+// files.
 func (d *Drill) trimKept() error {
 	work := d.run.WorkDir()
 	copies, err := filepath.Glob(filepath.Join(work, remainsPrefix+"*"))
@@ -22,31 +22,32 @@ func (d *Drill) trimKept() error {
 		switch {
 		case err != nil || filepath.Base(filepath.Dir(path)) != "wal" || !entry.Type().IsRegular():
 			return err
-		case strings.HasSuffix(path, ".tmp"): // the next segment
+		case strings.HasSuffix(path, ".tmp"): // the preallocated next segment
 			return os.Remove(path)
 		}
 		return trimZeros(path)
 	}))
 }
 
-// reservedBlock is the unit in which reserved space is looked for.
-const reservedBlock = 64 << 10
+// trimBlockSize is the granularity with which trimZeros looks for preallocated space.
+const trimBlockSize = 64 << 10
 
-// trimZeros cuts a file after its last block with data. One block of zeros stays, which is how etcd knows the end of a log.
+// trimZeros truncates a file after its last block with data. It leaves one block of zeros, which marks the end of a WAL for etcd.
 func trimZeros(path string) error {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
-	defer file.Close() //nolint:errcheck // nothing was written
-	block, end := make([]byte, reservedBlock), int64(0)
-	for at := int64(0); ; at += reservedBlock {
-		n, err := file.ReadAt(block, at)
+	defer file.Close() //nolint:errcheck // there is no buffered data
+	block := make([]byte, trimBlockSize)
+	end := int64(0)
+	for offset := int64(0); ; offset += trimBlockSize {
+		n, err := file.ReadAt(block, offset)
 		if len(bytes.Trim(block[:n], "\x00")) > 0 {
-			end = at + reservedBlock
+			end = offset + trimBlockSize
 		}
 		if errors.Is(err, io.EOF) {
-			return file.Truncate(min(end+reservedBlock, at+int64(n)))
+			return file.Truncate(min(end+trimBlockSize, offset+int64(n)))
 		}
 		if err != nil {
 			return err

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-func TestAllMissingOptionsAreNamedAtOnce(t *testing.T) {
+func TestOpenListsAllMissingOptions(t *testing.T) {
 	d, err := Open(t.Context(), DefaultSpec(), Options{})
 	if d != nil || !errors.Is(err, ErrUsage) {
 		t.Fatalf("got %v, %v", d, err)

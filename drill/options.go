@@ -1,0 +1,103 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// Options configure where and how a drill runs. Runtime, Folder and StateDir are required, and so is Worker if a backup is involved.
+type Options struct {
+	// Runtime runs the members. See harness/host.Open.
+	Runtime harness.Runtime
+	// Worker is the command that reads and restores untrusted database files. See offline.Worker.
+	Worker offline.Worker
+	// EtcdArgs are additional etcd flags for every member of the original and the recovered cluster.
+	EtcdArgs []string
+	// Login holds the credentials of the drill's clients, if any. Authentication may be enabled later.
+	Login harness.Login
+	// Folder is the run directory, which receives the evidence. It must be empty or not exist.
+	Folder string
+	// StateDir holds the records that allow later runs to clean up after this one.
+	StateDir string
+	// RunID identifies the run. The default is random.
+	RunID string
+	// Keep specifies when data directories and backup copies are kept.
+	Keep Keep
+	// People hands the cluster over to the players of a game day, and returns when they have finished. It is called if Spec.Runbook is
+	// ByPeople.
+	People func(context.Context, Game) error
+	// Verify, if set, runs a custom check on the recovered cluster after its data has been verified. An error fails the drill. See
+	// OwnCheckError.
+	Verify func(context.Context, Recovered) error
+	// VerifyWithin is the timeout for Verify. The default is 5 minutes.
+	VerifyWithin time.Duration
+	// Notify, if set, is called with every event, in order.
+	Notify func(Event)
+	// Progress, if set, is called with a function that briefly describes the progress of the current phase, and with nil when the phase ends.
+	// That function is safe for concurrent use.
+	Progress func(live func() string)
+	// Chosen tells the report why Runtime was selected. It is empty if the user specified the runtime.
+	Chosen string
+	// Goals are the recovery targets. The report states whether each was met.
+	Goals Goals
+	// Tool is the version of the calling program, for the report.
+	Tool string
+	// Number and Of give the drill's position in a series, for the report.
+	Number, Of int
+	// ReadyWithin is the timeout for all members of a cluster to become ready. The default is 90 seconds.
+	ReadyWithin time.Duration
+
+	// overloaded describes the CPU load of the members' machine if it is too high. It is nil if that load is unknown.
+	overloaded func() string
+}
+
+// Keep specifies when data directories and backup copies are kept in the run directory. The evidence is always kept.
+type Keep string
+
+// The values of Keep.
+const (
+	KeepFailed Keep = "failed" // if the drill did not pass, unless it was interrupted
+	KeepAll    Keep = "all"
+	KeepNone   Keep = "none"
+)
+
+// checkRequired returns one error that lists all options that the spec requires but are not set.
+func (o Options) checkRequired(s Spec) error {
+	var missing []string
+	if o.Runtime == nil {
+		missing = append(missing, "Runtime (from harness/host.Open, whose Config needs a CacheDir)")
+	}
+	if o.Folder == "" {
+		missing = append(missing, "Folder (an empty directory for the evidence)")
+	}
+	if o.StateDir == "" {
+		missing = append(missing, "StateDir (a directory for run records)")
+	}
+	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource()) {
+		missing = append(missing, "Worker (a command that calls recovery/offline.Serve)")
+	}
+	if missing == nil {
+		return nil
+	}
+	return fmt.Errorf("%w: drill.Options is missing %s. In a test, drilltest.Run sets them all. See docs/go.md",
+		ErrUsage, strings.Join(missing, ", "))
+}
+
+// withDefaults returns the options with their defaults filled in.
+func (o Options) withDefaults() Options {
+	o.ReadyWithin = cmp.Or(o.ReadyWithin, 90*time.Second)
+	if o.Runtime.Name() != "kube" { // pods do not run on this machine
+		o.overloaded = exitcause.Overloaded
+	}
+	if o.Progress == nil {
+		o.Progress = func(func() string) {}
+	}
+	return o
+}
