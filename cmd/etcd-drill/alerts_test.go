@@ -68,7 +68,7 @@ func TestAlertTestsUseRealSeries(t *testing.T) {
 	d.check(err)
 	d.check(yaml.Unmarshal(text, &unit))
 	if len(unit.Tests) != len(situations) {
-		t.Errorf("%d rule tests for %d situations", len(unit.Tests), len(situations))
+		t.Errorf("%d rule tests for %d situations, want %v", len(unit.Tests), len(situations), len(situations))
 	}
 	for _, test := range unit.Tests {
 		tested := map[string]string{}

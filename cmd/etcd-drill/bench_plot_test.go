@@ -42,6 +42,6 @@ func TestBenchChartShowsMedians(t *testing.T) {
 		}
 	}
 	if len(picture.Marks) != 5+5+2 || picture.Marks[4] != "80" || picture.Marks[9] != "4" {
-		t.Errorf("the axes have %q", picture.Marks)
+		t.Errorf("the axes have %q, want %v and %q and %q", picture.Marks, 5+5+2, "80", "4")
 	}
 }

@@ -102,7 +102,7 @@ func TestCleanCacheFailsWhileLocked(t *testing.T) {
 				t.Errorf("got %v", err)
 			}
 			if got := len(filesIn(t, dir)); got != len(ours())+len(locks()) {
-				t.Errorf("%d files are left", got)
+				t.Errorf("%d files are left, want %v", got, len(ours())+len(locks()))
 			}
 		})
 	}
@@ -110,6 +110,6 @@ func TestCleanCacheFailsWhileLocked(t *testing.T) {
 
 func TestCleanMissingCache(t *testing.T) {
 	if removed, err := cleanCache(filepath.Join(t.TempDir(), "none"), false); err != nil || removed != 0 {
-		t.Errorf("%d removed, %v", removed, err)
+		t.Errorf("%d removed, %v, want 0", removed, err)
 	}
 }

@@ -15,7 +15,7 @@ func TestEtcdctlVariablesSetTLSDefaults(t *testing.T) {
 	for flag, variable := range map[string]string{"cacert": "ETCDCTL_CACERT", "cert": "ETCDCTL_CERT", "key": "ETCDCTL_KEY"} {
 		t.Setenv(variable, flag+".pem")
 		if got := newCheck().Flag(flag).Value.String(); got != flag+".pem" {
-			t.Errorf("--%s is %q", flag, got)
+			t.Errorf("--%s is %q, want %v", flag, got, flag+".pem")
 		}
 	}
 }
@@ -71,7 +71,7 @@ func TestUnusableTLSVariablesOnlyBreakHTTPS(t *testing.T) {
 			}
 			for _, urls := range []string{"https://127.0.0.1:1", "http://127.0.0.1:1,https://127.0.0.1:2"} {
 				if _, err := c.runningCluster(urls); err == nil || !strings.Contains(err.Error(), variable) {
-					t.Errorf("%v, %s: the error does not mention %s: %v", env, urls, variable, err)
+					t.Errorf("%v, %s: the error does not mention %s: %v, want %q", env, urls, variable, err, variable)
 				}
 			}
 		}

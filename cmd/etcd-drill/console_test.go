@@ -31,7 +31,7 @@ taking down members: kill m1 m2
 		c.event(drill.Event{Name: drill.EventStruck})
 		c.close()
 		if text, err := os.ReadFile(file.Name()); err != nil || string(text) != want {
-			t.Errorf("%v\n%s", err, text)
+			t.Errorf("got %v\n%s\nwant %v", err, text, want)
 		}
 	}
 }

@@ -14,7 +14,7 @@ func TestDurationFlag(t *testing.T) {
 	} {
 		var got duration
 		if err := got.Set(text); err != nil || time.Duration(got) != want {
-			t.Errorf("%q: got %s, %v", text, &got, err)
+			t.Errorf("%q: got %s, %v, want %v", text, &got, err, want)
 		}
 	}
 	for text, hint := range map[string]string{
@@ -23,7 +23,7 @@ func TestDurationFlag(t *testing.T) {
 	} {
 		var got duration
 		if err := got.Set(text); err == nil || !strings.Contains(err.Error(), hint) {
-			t.Errorf("%q: got %s, %v", text, &got, err)
+			t.Errorf("%q: got %s, %v, want %q", text, &got, err, hint)
 		}
 	}
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
@@ -31,6 +31,6 @@ func TestDurationFlag(t *testing.T) {
 	durationVar(flags, &none, "none", 0, "a time")
 	durationVar(flags, &some, "some", time.Minute, "a time")
 	if usage := flags.FlagUsages(); some != time.Minute || strings.Count(usage, "default") != 1 || !strings.Contains(usage, "default 1m0s") {
-		t.Errorf("got %s and %q", some, usage)
+		t.Errorf("got %s and %q, want %v and %q", some, usage, time.Minute, "default 1m0s")
 	}
 }

@@ -31,10 +31,10 @@ func TestErrorsBecomeTheDocumentedExitCodes(t *testing.T) {
 		"proved bad, beside the verdict of the drill that it ended": {
 			errors.Join(source(recovery.ErrBadHash), errorForResult(report.Unproved)), exitDamaged,
 		},
-		"unreadable":       {source(recovery.ErrUnreadable), exitCannotRun},
-		"no space":         {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitCannotRun},
-		"impossible":       {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
-		"folder not empty": {fmt.Errorf("open drill: %w", drill.ErrNotEmpty), exitUsage},
+		"unreadable":          {source(recovery.ErrUnreadable), exitCannotRun},
+		"no space":            {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitCannotRun},
+		"impossible":          {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
+		"directory not empty": {fmt.Errorf("open drill: %w", drill.ErrNotEmpty), exitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := exitCode(context.Background(), c.err); got != c.want {
@@ -65,7 +65,7 @@ func TestAlreadyReported(t *testing.T) {
 		"nothing at all": {nil, true},
 	} {
 		if got := alreadyReported(c.err); got != c.want {
-			t.Errorf("%s: %v for %v", name, got, c.err)
+			t.Errorf("%s: %v for %v, want %v", name, got, c.err, c.want)
 		}
 	}
 }

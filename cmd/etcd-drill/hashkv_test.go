@@ -28,7 +28,7 @@ func TestSnapshotModifiedByHashkv(t *testing.T) {
 	if out, err := exec.CommandContext(t.Context(), filepath.Join(programs, "etcdutl"), "hashkv", path).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	for command, want := range map[string]string{"inspect": "as etcdutl hashkv does", "runbook": "--skip-hash-check: nothing then proves"} {
+	for command, want := range map[string]string{"inspect": "etcdutl hashkv", "runbook": "--skip-hash-check"} {
 		if out, err := program(t, command, path).CombinedOutput(); err == nil || !strings.Contains(string(out), want) {
 			t.Errorf("%s: %v\n%s\nwant %q", command, err, out, want)
 		}

@@ -57,7 +57,7 @@ func TestInspectFindsTheNewestBeyondItsLimit(t *testing.T) {
 		backup{name: fmt.Sprintf("copy%d.db", i), values: "abc"}.write(t, cmd.Dir)
 	}
 	if found := runInspectJSON(t, cmd); found.Restore != "newest.db" || found.Older != 1 {
-		t.Errorf("restore %q, %d older", found.Restore, found.Older)
+		t.Errorf("restore %q, %d older, want %q and 1", found.Restore, found.Older, "newest.db")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestInspectHintJoinsASplitBackup(t *testing.T) {
 	_, hint, _ := strings.Cut(string(out), "Join the parts first: ")
 	hint, _, _ = strings.Cut(hint, "\n")
 	if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(hint, "etcd-drill inspect") {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("got %v\n%s\nwant %v and %q", err, out, exitCannotRun, "etcd-drill inspect")
 	}
 	for range 2 {
 		shell(strings.Replace(hint, "etcd-drill inspect", "cmp whole.tmp", 1))

@@ -23,9 +23,9 @@ func TestInspectIgnoresOtherFiles(t *testing.T) {
 		}
 	}
 	out, err := cmd.Output()
-	said := string(out)
-	if err != nil || strings.Count(said, "\n") != 4 || !strings.Contains(said, "Restore every member from ./tuesday.db. ") {
-		t.Errorf("%v\n%s", err, said)
+	output := string(out)
+	if err != nil || strings.Count(output, "\n") != 4 || !strings.Contains(output, "Restore every member from ./tuesday.db. ") {
+		t.Errorf("got %v\n%s\nwant %q", err, output, "Restore every member from ./tuesday.db. ")
 	}
 }
 

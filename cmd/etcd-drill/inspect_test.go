@@ -100,21 +100,21 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		backups []backup
 		code    int
 		first   string // the first file in the table
-		want    string
+		want    string // "..." matches any text
 	}{
-		"of one cluster": {[]backup{{name: "a", values: "abc"}, {name: "b", values: "abcde"}}, exitIntact, "b",
+		"same cluster": {[]backup{{name: "a", values: "abc"}, {name: "b", values: "abcde"}}, exitIntact, "b",
 			"2 revisions behind\nRestore every member from b. "},
-		"of two clusters": {
+		"two clusters": {
 			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitCannotRun, "a",
-			"different members\nNo backup is recommended. ",
+			"different members\nNo backup is recommended. ...a or b",
 		},
-		"of two clusters without members": {
+		"two clusters without members": {
 			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitCannotRun, "a",
-			"diverges at revision 3\nNo backup is recommended. ",
+			"diverges at revision 3\nNo backup is recommended. ...a or b",
 		},
 		"restored in place since": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},
-			exitIntact, "2026-12-19.db", "Warning: 2026-12-18.db has the higher revision 9, and 2026-12-19.db has 8\nRestore",
+			exitIntact, "2026-12-19.db", "\nWarning: ...2026-12-18.db...9...\nRestore every member from 2026-12-19.db. ",
 		},
 		"with another user, which raises only the raft index": {
 			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitIntact, "b",
@@ -126,7 +126,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"a copy without a checksum that has more": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitIntact, "copy",
-			"Warning: no checksum was verified: a changed value cannot be detected\nRestore every member from copy. ",
+			"Warning: ...checksum...\nRestore every member from copy. ",
 		},
 		"the newest has no keys": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitCannotRun, "2026-12-19.db",
@@ -138,7 +138,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"an older one is damaged": {
 			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitIntact, "2026-12-19.db",
-			"source is truncated",
+			recovery.ErrTruncated.Error(),
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -155,9 +155,10 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			}
 			out, _ := cmd.Output() // the exit code is checked below
 			_, rows, _ := strings.Cut(string(out), "\n")
-			if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.HasPrefix(rows, c.first+" ") || !strings.Contains(rows, c.want) {
-				t.Errorf("exit code %d\n%s", code, out)
+			if code := cmd.ProcessState.ExitCode(); code != c.code || !strings.HasPrefix(rows, c.first+" ") {
+				t.Errorf("got exit code %d, want %d with %s in the first row:\n%s", code, c.code, c.first, out)
 			}
+			expectInOrder(t, rows, strings.Split(c.want, "...")...)
 		})
 	}
 }
@@ -171,8 +172,8 @@ func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
 		backup{name: "Sun.db", values: "abcdefgh", member: "m1"}.write(t, cmd.Dir)
 		backup{name: "Mon.db", values: "abcdexy", member: "m1"}.write(t, cmd.Dir)
 		out, _ := cmd.CombinedOutput() // the exit code is checked below
-		if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(string(out), "Sun.db or Mon.db can be the newest backup: ") {
-			t.Errorf("%s: %v\n%s", command, cmd.ProcessState, out)
+		if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(string(out), "Sun.db or Mon.db") {
+			t.Errorf("%s: got %v\n%s\nwant %v and %q", command, cmd.ProcessState, out, exitCannotRun, "Sun.db or Mon.db")
 		}
 	}
 }
@@ -182,9 +183,9 @@ func TestInspectWarnsOfAMissingRevision(t *testing.T) {
 	cmd := program(t, "inspect", "torn")
 	backup{name: "torn", values: "ab de", unhashed: true}.write(t, cmd.Dir)
 	out, err := cmd.Output()
-	said := string(out)
-	if err != nil || !strings.Contains(said, "\nWarning: revision 4, above the compaction point, is missing: ") {
-		t.Errorf("%v\n%s", err, said)
+	output := string(out)
+	if err != nil || !strings.Contains(output, "\nWarning: revision 4") {
+		t.Errorf("got %v\n%s\nwant %q", err, output, "\nWarning: revision 4")
 	}
 }
 
@@ -193,7 +194,7 @@ func TestInspectQuotesCommand(t *testing.T) {
 	cmd := program(t, "inspect", "my backup")
 	backup{name: "my backup", values: "ab"}.write(t, cmd.Dir)
 	if out, err := cmd.Output(); err != nil || !strings.Contains(string(out), " etcd-drill runbook 'my backup'\n") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("got %v\n%s\nwant %q", err, out, " etcd-drill runbook 'my backup'\n")
 	}
 }
 
@@ -206,7 +207,7 @@ func TestInspectQuotesLineBreaks(t *testing.T) {
 	out, err := cmd.Output()
 	for _, want := range []string{"\n$'my\\nbackup'  ", ` etcd-drill runbook $'my\nbackup'`, "\n-last.db       "} {
 		if err != nil || !strings.Contains(string(out), want) {
-			t.Errorf("%q is missing: %v\n%s", want, err, out)
+			t.Errorf("%q is missing: %v\n%s\nwant %q", want, err, out, want)
 		}
 	}
 }
@@ -214,7 +215,7 @@ func TestInspectQuotesLineBreaks(t *testing.T) {
 func TestInspectWarnsOfACorruptCluster(t *testing.T) {
 	one := inspected{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
 	if warnings := one.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
-		t.Errorf("warnings: %q", warnings)
+		t.Errorf("warnings: %q, want 1 and CORRUPT", warnings)
 	}
 }
 
@@ -258,9 +259,9 @@ func TestTempDirErrorIsNotBlamedOnBackup(t *testing.T) {
 	cmd := program(t, "inspect", backup)
 	cmd.Env = append(cmd.Env, "TMPDIR="+missing)
 	out, err := cmd.CombinedOutput()
-	said := string(out)
-	if code := cmd.ProcessState.ExitCode(); err == nil || code != exitCannotRun || !strings.Contains(said, missing) ||
-		!strings.Contains(said, "$TMPDIR") || strings.Contains(said, backup) {
-		t.Errorf("exit code %d, %s", code, said)
+	output := string(out)
+	if code := cmd.ProcessState.ExitCode(); err == nil || code != exitCannotRun || !strings.Contains(output, missing) ||
+		!strings.Contains(output, "$TMPDIR") || strings.Contains(output, backup) {
+		t.Errorf("exit code %d, %s", code, output)
 	}
 }

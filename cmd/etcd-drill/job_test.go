@@ -64,13 +64,13 @@ func TestFileCreatedDuringTheTestIsNotOverwritten(t *testing.T) {
 		return nil
 	}))
 	if code != exitCannotRun || !errors.Is(err, errNotMetrics) || d.read("m.prom") != "precious" {
-		t.Errorf("exit code %d (%v), file %q", code, err, d.read("m.prom"))
+		t.Errorf("exit code %d (%v), file %q, want %v and %q", code, err, d.read("m.prom"), exitCannotRun, "precious")
 	}
 }
 
 func TestNameLabelOfNonUTF8File(t *testing.T) {
 	name, err := metricsName(commandLine{flags: map[string]string{metricsFlag: "/prom/m\xe4rz-ü.prom"}})
 	if got := labelValue(name); err != nil || got != "m%E4rz-ü" {
-		t.Errorf("got %q, %v", got, err)
+		t.Errorf("got %q, %v, want %q", got, err, "m%E4rz-ü")
 	}
 }

@@ -1,10 +1,13 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/k8s/apiserver"
 )
 
 func TestMissingAPIServerFailsEarly(t *testing.T) {
@@ -17,17 +20,17 @@ func TestMissingAPIServerFailsEarly(t *testing.T) {
 	t.Setenv(envAPIServer, "")
 	backup{name: "a.db", values: "abc"}.write(t, ".")
 	for line, want := range map[string]string{
-		"open a.db":                           "download https://dl.k8s.io/VERSION/bin/linux/",
-		"open a.db --kube-apiserver 1.36":     "version 1.36 is needed, and not in $PATH; download https://dl.k8s.io/v1.36.0/bin/linux/",
-		"open a.db --kube-apiserver " + other: "is another program",
-		"rehearse --kubernetes":               "download https://dl.k8s.io/VERSION/bin/linux/",
+		"open a.db":                           "https://dl.k8s.io/VERSION/bin/linux/",
+		"open a.db --kube-apiserver 1.36":     "https://dl.k8s.io/v1.36.0/bin/linux/",
+		"open a.db --kube-apiserver " + other: other,
+		"rehearse --kubernetes":               "https://dl.k8s.io/VERSION/bin/linux/",
 	} {
 		err := execute(line)
-		if err == nil || !strings.Contains(err.Error(), want) || exitCode(t.Context(), err) != exitCannotRun {
+		if !errors.Is(err, apiserver.ErrNoBinary) || !strings.Contains(err.Error(), want) || exitCode(t.Context(), err) != exitCannotRun {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
 	}
 	if left, err := filepath.Glob(drillsDir); err != nil || left != nil {
-		t.Errorf("a run has begun: %v", err)
+		t.Errorf("got %q, %v; want no run directory", left, err)
 	}
 }

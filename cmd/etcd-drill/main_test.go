@@ -27,7 +27,7 @@ func TestRepeatedSignalsAreDebounced(t *testing.T) {
 				signals <- syscall.SIGTERM
 				synctest.Wait()
 				if interrupted != 1 || (left == 1) != c.leave {
-					t.Errorf("interrupted %d times, left %d times", interrupted, left)
+					t.Errorf("interrupted %d times, left %d times, want 1", interrupted, left)
 				}
 				if !c.leave {
 					close(signals)

@@ -65,7 +65,7 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 		}
 		for _, line := range c.want {
 			if !strings.Contains(string(text), line+"\n") {
-				t.Errorf("%s: no %s in\n%s", name, line, text)
+				t.Errorf("%s: no %s in\n%s\nwant %q", name, line, text, line+"\n")
 			}
 		}
 		if problems, err := promlint.New(bytes.NewReader(text)).Lint(); err != nil || len(problems) > 0 {

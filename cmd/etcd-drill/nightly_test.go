@@ -135,7 +135,7 @@ func TestEveryFailureReplacesTheMetrics(t *testing.T) {
 			}
 			d.expectSeries("m.prom", `etcd_drill_passed{command="`+command+`",name="m"} 0`)
 			if info, err := os.Stat(d.join("m.prom")); err != nil || info.Mode().Perm() != 0o644 {
-				t.Errorf("node exporter cannot read the file: %v, %v", info, err)
+				t.Errorf("node exporter cannot read the file: %v, %v, want %v", info, err, 0o644)
 			}
 		})
 	}
@@ -188,7 +188,7 @@ func TestHelpAndDryRunsLeaveTheMetrics(t *testing.T) {
 		d.write("m.prom", lastNight)
 		d.run(line, code)
 		if d.read("m.prom") != lastNight || len(d.names()) != 1 {
-			t.Errorf("%s changed the directory: %q\n%s", line, d.names(), d.read("m.prom"))
+			t.Errorf("%s changed the directory: %q\n%s\nwant %v and 1", line, d.names(), d.read("m.prom"), lastNight)
 		}
 	}
 }
@@ -226,7 +226,7 @@ func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
 		d.run(line, exitUsage)
 		for name, text := range files {
 			if d.read(name) != text {
-				t.Fatalf("%s overwrote %s", line, name)
+				t.Fatalf("%s overwrote %s, want %v", line, name, text)
 			}
 		}
 		if after := d.names(); !slices.Equal(after, before) {
@@ -253,7 +253,7 @@ func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
 		"check missing.db --metrics missing/m.prom": exitUsage,
 	} {
 		if out := d.run(line, code); !strings.Contains(out, "write --metrics") {
-			t.Errorf("%s does not report the file:\n%s", line, out)
+			t.Errorf("%s does not report the file:\n%s\nwant %q", line, out, "write --metrics")
 		}
 	}
 }
@@ -307,7 +307,7 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 		}
 		last := runs[rows-1]
 		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitIntact), c.reason) {
-			t.Errorf("%s: %+v", c.line, last)
+			t.Errorf("%s: got %+v, want %q", c.line, last, c.reason)
 		}
 		d.run("report "+runs[0].Folder, exitCannotRun)
 	}
@@ -316,7 +316,7 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 	}
 	d.run("check missing.db --metrics m.prom --out runs/1", exitUsage)
 	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.Unproved {
-		t.Errorf("history of --out: %+v", runs)
+		t.Errorf("history of --out: %+v, want 1 and %v", runs, report.Unproved)
 	}
 }
 

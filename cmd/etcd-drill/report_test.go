@@ -44,7 +44,7 @@ func TestLatestRunIsByStartTime(t *testing.T) {
 			}
 		}
 		if err := execute("report"); err == nil || !strings.Contains(err.Error(), c.want) {
-			t.Errorf("%s: got %v", name, err)
+			t.Errorf("%s: got %v, want %q", name, err, c.want)
 		}
 	}
 }

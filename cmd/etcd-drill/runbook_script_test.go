@@ -206,7 +206,7 @@ func TestRunbookShowsWarningsBeforeAnyCommand(t *testing.T) {
 	h := newTestHost(t)
 	backup{name: "torn", values: "ab de", unhashed: true}.write(t, h.dir)
 	if header, _, _ := strings.Cut(h.runbook("torn"), "\n{\n"); !strings.Contains(header, "\n# Warning: revision 4") {
-		t.Errorf("the header lacks the warning:\n%s", header)
+		t.Errorf("the header lacks the warning:\n%s\nwant %q", header, "\n# Warning: revision 4")
 	}
 }
 
@@ -219,6 +219,6 @@ func TestPastedDryRunDoesNothing(t *testing.T) {
 	}
 	// Without a PATH, any command that the shell tried to run would only print an error.
 	if out := h.mustRun("PATH=/nonexistent\n" + string(printed)); out != "" {
-		t.Errorf("the shell ran commands:\n%s", out)
+		t.Errorf("the shell ran commands:\n%s\nwant %q", out, "")
 	}
 }

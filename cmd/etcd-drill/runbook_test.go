@@ -51,7 +51,7 @@ func TestRunbookCancelsDowngrade(t *testing.T) {
 	cmd := program(t, "runbook", "backup.db")
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil || !strings.Contains(string(out), "\netcdctl downgrade cancel\n") {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("got %v\n%s\nwant %q", err, out, "\netcdctl downgrade cancel\n")
 	}
 }
 

@@ -12,7 +12,7 @@ func TestLegacyVariablesSelectEtcd(t *testing.T) {
 		t.Setenv(envBinary, c.binary)
 		h := hostFlags{runtime: c.runtime}
 		if _, _, err := h.parse(); err != nil || h.etcd != c.want {
-			t.Errorf("%+v: %q, %v", c, h.etcd, err)
+			t.Errorf("got %+v: %q, %v, want %v", c, h.etcd, err, c.want)
 		}
 	}
 }

@@ -151,7 +151,7 @@ func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
 	}
 	for _, entry := range entries {
 		if info, err := entry.Info(); err != nil || info.Mode()&fs.ModePerm&0o077 != 0 {
-			t.Errorf("other users can access %s (%v)", entry.Name(), err)
+			t.Errorf("other users can access %s (%v), want 0", entry.Name(), err)
 		}
 	}
 }

@@ -24,10 +24,10 @@ func TestResultStatesTheAgeSource(t *testing.T) {
 			}
 			var text, page strings.Builder
 			if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), want) {
-				t.Errorf("%s: %v\n%s", source, err, text.String())
+				t.Errorf("%s: got %v\n%s\nwant %q", source, err, text.String(), want)
 			}
 			if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), want) {
-				t.Errorf("%s is missing in the HTML report: %v", source, err)
+				t.Errorf("%s is missing in the HTML report: %v, want %q", source, err, want)
 			}
 		}
 	}
@@ -41,6 +41,6 @@ func TestStoredRunKeepsItsAge(t *testing.T) {
 	r.Backup.Modified = begin().Add(-time.Minute)
 	r.Backup.Saved = r.Backup.Modified
 	if age, unknown := r.backupAge(); age != time.Minute || unknown != "" {
-		t.Errorf("got %s, %q", age, unknown)
+		t.Errorf("got %s, %q, want %v and %q", age, unknown, time.Minute, "")
 	}
 }

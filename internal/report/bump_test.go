@@ -13,10 +13,10 @@ func TestSmallBumpIsNotCorruption(t *testing.T) {
 		Findings: []verify.Finding{{Kind: verify.Rewound, Outcome: verify.Damaged, Text: "revisions are given a second time"}},
 	}}
 	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "a second time") {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want PARTLY and %q", a, "a second time")
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged})
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("with a key that is missing: %+v", a)
+		t.Errorf("with a key that is missing: %+v, want CORRUPT", a)
 	}
 }

@@ -32,7 +32,7 @@ func TestDifferenceAnswer(t *testing.T) {
 		r := backupSample()
 		r.Backup.Against = &c.difference
 		if a := r.lossAnswer(); a.Short != c.short || a.Text != c.text {
-			t.Errorf("%s: %s, %s", name, a.Short, a.Text)
+			t.Errorf("%s: got %s, %s, want %v and %v", name, a.Short, a.Text, c.short, c.text)
 		}
 	}
 }

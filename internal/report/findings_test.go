@@ -31,7 +31,7 @@ func TestCausesAppearInResult(t *testing.T) {
 	r := Report{Runbook: &run, Verdict: dead.WithCauses(&run)}
 	first := r.Verdict.Findings[0]
 	if a := r.recoveryAnswer(); a.Short != "NO" || a.Text != first.Text || !slices.Contains(r.advice(), first.Do) {
-		t.Errorf("%+v, %q", a, r.advice())
+		t.Errorf("got %+v, %q, want NO and %v", a, r.advice(), first.Text)
 	}
 	var text, page strings.Builder
 	if err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r})); err != nil {
@@ -58,23 +58,23 @@ func TestCorruptionTakesPrecedence(t *testing.T) {
 		t.Error(err, text.String())
 	}
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want CORRUPT", a)
 	}
 	r.Verdict.Findings = r.Verdict.Findings[1:]
 	r.Verdict.FindingCount = 1
 	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no answer from m3") {
-		t.Errorf("with all data: %+v", a)
+		t.Errorf("with all data: %+v, want PARTLY and %q", a, "no answer from m3")
 	}
 }
 
 func TestMemberExitIsNotCorruption(t *testing.T) {
 	r := Report{Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.Ended}}, FindingCount: 1}}
 	if a := r.recoveryAnswer(); a.Short != "NO" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want NO", a)
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged})
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("with a key that is missing: %+v", a)
+		t.Errorf("with a key that is missing: %+v, want CORRUPT", a)
 	}
 }
 
@@ -100,6 +100,6 @@ func TestClientsAreNotRestartedOnAClusterWithoutTheData(t *testing.T) {
 	}
 	r.Verdict = verify.Verdict{Outcome: verify.Intact}
 	if got := r.nextSteps(); len(got) != 1 {
-		t.Errorf("after a good restore: %q", got)
+		t.Errorf("after a good restore: %q, want 1", got)
 	}
 }

@@ -50,7 +50,7 @@ func TestGitHubOutputIsEscaped(t *testing.T) {
 	run := hostileRun()
 	annotations := render(t, func(w io.Writer) error { return report.WriteAnnotations(w, run) })
 	if lines := strings.Count(annotations, "\n"); lines != 3 {
-		t.Errorf("%d lines for a drill and two warnings: %q", lines, annotations)
+		t.Errorf("%d lines for a drill and two warnings: %q, want 3", lines, annotations)
 	}
 	if strings.Contains(annotations, "%0A") {
 		t.Errorf("a line break is made: %q", annotations)

@@ -16,6 +16,6 @@ func TestLossIsUnknownForEmptyCluster(t *testing.T) {
 	var text strings.Builder
 	err := report.WriteText(&text, r, report.Style{})
 	if err != nil || !strings.Contains(text.String(), "no member has all of the backup's data") {
-		t.Errorf("%v\n%s", err, text.String())
+		t.Errorf("got %v\n%s\nwant %q", err, text.String(), "no member has all of the backup's data")
 	}
 }

@@ -11,12 +11,12 @@ import (
 // TestPartialRecoveryDoesNotPass covers backups that restore intact but must not pass.
 func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	if got := backupSample().Result(); got != Passed {
-		t.Fatalf("the sample is %s", got)
+		t.Fatalf("the sample is %s, want %v", got, Passed)
 	}
 	partly := backupSample()
 	partly.Backup.V2Keys = 40
 	if got := partly.Result(); got != Failed {
-		t.Errorf("keys of the v2 API would be lost: %s", got)
+		t.Errorf("keys of the v2 API would be lost: %s, want %v", got, Failed)
 	}
 	other := backupSample()
 	allowed := 100 * time.Hour
@@ -24,7 +24,7 @@ func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	other.Phases = []Phase{{Name: PhaseTake, StartedAt: begin()}}
 	other.Backup.Heartbeat = begin().Add(-time.Hour)
 	if got := other.Result(); got != Unproved {
-		t.Errorf("the backup of another cluster: %s", got)
+		t.Errorf("the backup of another cluster: %s, want %v", got, Unproved)
 	}
 	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
 		t.Errorf("the backup of another cluster: %s", got.text())
@@ -35,7 +35,7 @@ func TestDrillThatDidNotStart(t *testing.T) {
 	r := Report{Failure: "there is no file"}
 	for _, a := range r.answers()[1:] {
 		if a.Text != reasonNotStarted {
-			t.Errorf("%s %s", a.Question, a.Text)
+			t.Errorf("got %s %s, want %v", a.Question, a.Text, reasonNotStarted)
 		}
 	}
 }
@@ -49,12 +49,12 @@ func TestEachKindOfFindingHasOneLine(t *testing.T) {
 	}
 	want := "  missing: a reason (and 99 more)\n  torn: a reason (and 99 more)\n  and 1800 more (see verdict.json)"
 	if got := strings.Join(r.findingLines(), "\n"); got != want {
-		t.Errorf("%s", got)
+		t.Errorf("got %s, want %v", got, want)
 	}
 	for _, kind := range strings.Fields("a b c d e f g h i j k") {
 		r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Kind(kind), Outcome: verify.Damaged})
 	}
 	if got := r.findingLines(); len(got) != maxShownFindings {
-		t.Errorf("%d lines", len(got))
+		t.Errorf("%d lines, want %v", len(got), maxShownFindings)
 	}
 }

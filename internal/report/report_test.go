@@ -76,7 +76,7 @@ func TestJoinedErrorsAreSeparated(t *testing.T) {
 	r := damagedDrill()
 	r.Verdict.Findings[0].Text = errors.Join(errors.New("m1 is dead"), errors.New("m2 is dead")).Error()
 	if got := text(t, r, report.Style{}); !strings.Contains(got, "m1 is dead | m2 is dead") {
-		t.Errorf("%s", got)
+		t.Errorf("got %s, want %q", got, "m1 is dead | m2 is dead")
 	}
 }
 
@@ -131,7 +131,7 @@ func TestEveryFieldHasAStableName(t *testing.T) {
 		for i := range typ.NumField() {
 			name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")
 			if name == "" || strings.ToLower(name[:1]) != name[:1] {
-				t.Errorf("%s.%s has the JSON name %q", typ.Name(), typ.Field(i).Name, name)
+				t.Errorf("%s.%s has the JSON name %q, want %v", typ.Name(), typ.Field(i).Name, name, name[:1])
 			}
 		}
 	}

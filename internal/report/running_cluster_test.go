@@ -30,7 +30,7 @@ func TestInconsistentClusterHeadline(t *testing.T) {
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged, Text: "lost"})
 	r.Verdict.FindingCount = 2
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("%+v", a)
+		t.Errorf("got %+v, want CORRUPT", a)
 	}
 }
 

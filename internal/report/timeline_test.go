@@ -51,7 +51,7 @@ func TestClientStates(t *testing.T) {
 	writes := histogramOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0))
 	parts := timeline{span: whole()}.clients(writes)
 	if len(parts) != 1 || parts[0].X != percent(100)/buckets || parts[0].Width != percent(400)/buckets {
-		t.Errorf("equal neighbours are not one part: %+v", parts)
+		t.Errorf("equal neighbours are not one part: %+v, want 1 and %v and %v", parts, percent(100)/buckets, percent(400)/buckets)
 	}
 }
 
@@ -86,11 +86,11 @@ func TestLostWritesHaveLowestRevisions(t *testing.T) {
 	borrowed.Owns, borrowed.Worker = false, 77 // a no-op delete reports the revision of an earlier write
 	lost := histogramOf(r, whole(), append(entries, borrowed)...).lost
 	if len(lost) != maxShownLost {
-		t.Fatalf("%d listed", len(lost))
+		t.Fatalf("%d listed, want %v", len(lost), maxShownLost)
 	}
 	for i, e := range lost {
 		if e.Revision != int64(101+i) || e.Worker == 77 {
-			t.Errorf("place %d holds revision %d of worker %d", i, e.Revision, e.Worker)
+			t.Errorf("place %d holds revision %d of worker %d, want %v", i, e.Revision, e.Worker, int64(101+i))
 		}
 	}
 }
@@ -213,6 +213,6 @@ func TestTimelineStartsAfterPreparation(t *testing.T) {
 		t.Errorf("it covers %v, want %v", line.span, want)
 	}
 	if lanes := line.phases(r); len(lanes) != 1 || lanes[0].Name != PhaseRecover {
-		t.Errorf("its phases are %+v", lanes)
+		t.Errorf("its phases are %+v, want 1 and %v", lanes, PhaseRecover)
 	}
 }
