@@ -96,7 +96,7 @@ func (i *inspection) advise(doubt string) {
 	index := slices.IndexFunc(i.Backups, hasKeys)
 	switch {
 	case doubt != "":
-		i.advice = "No backup is recommended. " + doubt + ". Choose one, then run `etcd-drill runbook FILE` to print the restore commands."
+		i.advice = "No backup is recommended, because " + doubt + ". Choose one, then run `etcd-drill runbook FILE` for the commands."
 		i.outcome = errNewestUncertain
 		return
 	case newest.Damaged:

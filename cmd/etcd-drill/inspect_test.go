@@ -106,11 +106,11 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			"2 revisions behind\nRestore every member from b. "},
 		"two clusters": {
 			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitCannotRun, "a",
-			"different members\nNo backup is recommended. ...a or b",
+			"different members\nNo backup is recommended...a or b",
 		},
 		"two clusters without members": {
 			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitCannotRun, "a",
-			"diverges at revision 3\nNo backup is recommended. ...a or b",
+			"diverges at revision 3\nNo backup is recommended...a or b",
 		},
 		"restored in place since": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},

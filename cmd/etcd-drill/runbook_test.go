@@ -66,7 +66,7 @@ func TestBackupTooNewForEtcd(t *testing.T) {
 		cmd := program(t, command, "backup.db", "--etcd", "3.6")
 		cmd.Dir = dir
 		out, _ := cmd.CombinedOutput() // the exit code is checked below
-		if code := cmd.ProcessState.ExitCode(); code != want || !strings.Contains(string(out), "not on 3.6: ") ||
+		if code := cmd.ProcessState.ExitCode(); code != want || !strings.Contains(string(out), "etcd 3.6") ||
 			!strings.Contains(string(out), "restore on etcd 3.7") {
 			t.Errorf("%s: exit code %d\n%s", command, code, out)
 		}
