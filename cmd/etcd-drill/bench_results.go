@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"runtime"
@@ -21,8 +22,11 @@ type benchResults struct {
 // newBenchResults prints the benchmark header to out.
 func newBenchResults(out io.Writer) (*benchResults, error) {
 	processors, err := cpu.Info()
-	if err != nil || len(processors) == 0 {
+	if err != nil {
 		return nil, fmt.Errorf("read CPU model: %w", err)
+	}
+	if len(processors) == 0 {
+		return nil, errors.New("read CPU model: no CPUs reported")
 	}
 	_, err = fmt.Fprintf(out, "goos: %s\ngoarch: %s\ncpu: %s\n", runtime.GOOS, runtime.GOARCH, processors[0].ModelName)
 	return &benchResults{out: out, times: map[string]map[byteSize][]time.Duration{}}, err

@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// drillFlags holds the flags that the commands check, rehearse and gameday share.
+// drillFlags holds the flags shared by the check, rehearse and gameday commands.
 type drillFlags struct {
 	hostFlags
 	verifyFlags

@@ -125,13 +125,16 @@ func addLegacyBackupFlags(flags *pflag.FlagSet) {
 // explicit.
 func translateCheck(flags *pflag.FlagSet) ([]string, error) {
 	etcd, err := translateEtcdFlags(flags)
-	backup, _ := flags.GetString("snapshot")
-	endpoints, _ := flags.GetStringSlice("endpoints")
-	if err == nil && (backup == "") == (len(endpoints) == 0) {
-		err = errors.New("specify exactly one of --snapshot and --endpoints")
+	if err != nil {
+		return nil, err
 	}
-	if name := firstGiven(flags, "source", "backup", "route"); err == nil && name != "" {
-		err = fmt.Errorf("--%s applies only to rehearsals. Remove it to check a backup", name)
+	backup := stringFlag(flags, "snapshot")
+	endpoints, _ := flags.GetStringSlice("endpoints")
+	if (backup == "") == (len(endpoints) == 0) {
+		return nil, errors.New("specify exactly one of --snapshot and --endpoints")
+	}
+	if name := firstGiven(flags, "source", "backup", "route"); name != "" {
+		return nil, fmt.Errorf("--%s applies only to rehearsals. Remove it to check a backup", name)
 	}
 	for i, endpoint := range endpoints { // add a missing scheme, as etcdctl does
 		switch {
@@ -146,7 +149,7 @@ func translateCheck(flags *pflag.FlagSet) ([]string, error) {
 	if originalSize, _ := flags.GetBool("original-size"); !originalSize && !flags.Changed("members") {
 		words = append(words, "--members=3")
 	}
-	return words, err
+	return words, nil
 }
 
 // translateRehearse translates the flags to a rehearse command.
