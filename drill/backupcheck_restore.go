@@ -87,7 +87,8 @@ func availableEtcd(ctx context.Context, runtime harness.Runtime, version string)
 	if err != nil {
 		return "", "", fmt.Errorf("%w: %w; the default etcd is not available either: %w", ErrNoEtcd, prepareErr, err)
 	}
-	warning = fmt.Sprintf("tested on etcd %s, but etcd %s wrote the backup. Use --etcd %[2]s to test on that version", fallback.Version, version)
+	warning = fmt.Sprintf("tested on etcd %s, but etcd %s wrote the backup. Use --etcd %[2]s to test on that version",
+		fallback.Version, version)
 	if !errors.Is(prepareErr, harness.ErrNotAtHand) {
 		reason, _, _ := strings.Cut(prepareErr.Error(), "\n")
 		warning += " (" + strings.TrimSuffix(reason, ": ") + ")"

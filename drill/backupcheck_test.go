@@ -70,7 +70,10 @@ func TestInconsistentClusterIsAlwaysReported(t *testing.T) {
 	if !found {
 		t.Fatal("got no incident, want one for members with different revisions")
 	}
-	for name, earlier := range map[string][]verify.Incident{"not judged": nil, "refused": {{Kind: verify.IncidentBadBackup, Text: "corrupt"}}} {
+	for name, earlier := range map[string][]verify.Incident{
+		"not judged": nil,
+		"refused":    {{Kind: verify.IncidentBadBackup, Text: "corrupt"}},
+	} {
 		verdict, err := verify.Judge(verify.Evidence{Incomplete: true, Incidents: append(earlier, incident)}, verify.Output{})
 		if err != nil {
 			t.Fatal(err)

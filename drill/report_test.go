@@ -43,7 +43,11 @@ func TestKeptData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := []report.Kept{{Path: f.Work(), SizeBytes: 1 << 20}, {Path: f.Backup(), SizeBytes: 1 << 20}, {Path: methodBackup, SizeBytes: 1 << 20}}
+	want := []report.Kept{
+		{Path: f.Work(), SizeBytes: 1 << 20},
+		{Path: f.Backup(), SizeBytes: 1 << 20},
+		{Path: methodBackup, SizeBytes: 1 << 20},
+	}
 	if got := KeptData(string(f)); !slices.Equal(got, want) {
 		t.Errorf("%+v, want %+v", got, want)
 	}

@@ -56,7 +56,8 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	if r.result.People {
 		firstStep = report.PartPeople
 	}
-	if err := errors.Join(d.events.Emit(EventPlanned, "by %s", r.result.Program), d.events.Emit(EventHandedOver, "%s", firstStep)); err != nil {
+	err := errors.Join(d.events.Emit(EventPlanned, "by %s", r.result.Program), d.events.Emit(EventHandedOver, "%s", firstStep))
+	if err != nil {
 		return err
 	}
 	expected, err := r.expectedMembers()

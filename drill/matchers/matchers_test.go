@@ -112,7 +112,7 @@ func TestMatchRefusesWhatItCannotJudge(t *testing.T) {
 		actual  any
 		want    []string
 	}{
-		"nil outage":           {matchers.HaveLostQuorum(), (*drill.Outage)(nil), []string{"HaveLostQuorum", "Strike", "*drill.Outage"}},
+		"nil outage":           {matchers.HaveLostQuorum(), (*drill.Outage)(nil), []string{"HaveLostQuorum", "Inject", "*drill.Outage"}},
 		"outage of nothing":    {matchers.HaveKeptQuorum(), &drill.Outage{}, []string{"HaveKeptQuorum", "*drill.Outage"}},
 		"a number":             {matchers.HaveLostQuorum(), 3, []string{"a int: 3"}},
 		"nothing":              {matchers.BeIntact(), nil, []string{"BeIntact", "drill.Verdict", "nil"}},
