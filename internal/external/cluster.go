@@ -1,5 +1,5 @@
-// Package external reads the running clusters of the user, and changes nothing there. It describes each member as it was seen, chooses the
-// member to read, and counts what a cluster has changed since a backup.
+// Package external inspects the user's running clusters without modifying them. It reports the status of each member, chooses the member to
+// read from, and counts the changes since a backup.
 package external
 
 import (
@@ -17,15 +17,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Cluster is a running cluster of the user. Nil stands for none, and only ChangesSince needs one.
+// Cluster is one of the user's running clusters. A nil *Cluster means that there is none, and is valid for the methods that only describe
+// it.
 type Cluster struct {
 	fetch.Living
-	Members []fetch.MemberStatus // those that were named, and the others of the member list
+	Members []fetch.MemberStatus // the specified members, and the others in the member list
 	From    fetch.MemberStatus   // the member to read
 	hashes  map[identity.MemberID]uint32
 }
 
-// Choose asks the members of a running cluster, and chooses the one to read. Beside a *fetch.SeparateError it returns the members.
+// Choose surveys the members of a running cluster and chooses the member to read from. If the error is a *fetch.SeparateError, the cluster
+// is returned as well.
 func Choose(ctx context.Context, living fetch.Living) (*Cluster, error) {
 	members, err := survey(ctx, living, discoverByID)
 	if errors.Is(err, fetch.ErrOtherCluster) {
@@ -34,46 +36,50 @@ func Choose(ctx context.Context, living fetch.Living) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	named := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool {
+	specified := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool {
 		return !slices.Contains(living.Endpoints, m.Endpoint)
 	})
-	from, err := fetch.Choose(named)
+	from, err := fetch.Choose(specified)
 	if err != nil {
 		return nil, err
 	}
 	return &Cluster{Living: living, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}, nil
 }
 
-// HashesAt asks the members for their HashKV at the revision of the snapshot.
+// HashesAt requests each member's HashKV at the given revision, and remembers the results for Taken.
 func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberHash {
 	if c == nil {
 		return nil
 	}
-	said := []verify.MemberHash{}
+	hashes := []verify.MemberHash{}
 	for _, s := range c.Hashes(ctx, c.Members, revision) {
-		one := saidBy(s.Member)
-		one.HashKV, one.From, one.Fault = s.HashKV, s.From, s.Fault
-		said, c.hashes[s.Member.Member] = append(said, one), s.HashKV
+		hash := positionOf(s.Member)
+		hash.HashKV = s.HashKV
+		hash.From = s.From
+		hash.Fault = s.Fault
+		hashes = append(hashes, hash)
+		c.hashes[s.Member.Member] = s.HashKV
 	}
-	return said
+	return hashes
 }
 
-// saidBy returns the raft index and revision of a member, without a HashKV.
-func saidBy(v fetch.MemberStatus) verify.MemberHash {
-	said := verify.MemberHash{Member: cmp.Or(v.Name, v.Endpoint), Fault: "it was not asked"}
-	if v.Settled {
-		said.Applied, said.Revision = v.Applied, v.Revision
+// positionOf returns a member's Raft index and revision, without a HashKV.
+func positionOf(m fetch.MemberStatus) verify.MemberHash {
+	position := verify.MemberHash{Member: cmp.Or(m.Name, m.Endpoint), Fault: "its hash was not requested"}
+	if m.Settled {
+		position.Applied = m.Applied
+		position.Revision = m.Revision
 	}
-	return said
+	return position
 }
 
-// inconsistent returns the finding that members hold different data; found is false for none.
+// inconsistent returns a finding if the members hold different data.
 func (c *Cluster) inconsistent() (f verify.Finding, found bool) {
-	var said []verify.MemberHash
+	var hashes []verify.MemberHash
 	for _, member := range c.Members {
-		said = append(said, saidBy(member))
+		hashes = append(hashes, positionOf(member))
 	}
-	return verify.CompareLiving(said)
+	return verify.CompareLiving(hashes)
 }
 
 // Inconsistency returns an incident if the members hold different data, or if runErr shows that they form separate clusters. The cluster
@@ -103,12 +109,17 @@ func (c *Cluster) Taken() *report.Taken {
 		members[i].Hash = c.hashes[members[i].Member]
 	}
 	return &report.Taken{
-		Endpoint: c.From.Endpoint, Member: c.From.Name, MemberID: c.From.Member, Cluster: c.From.Cluster, Version: c.From.Version,
-		Halted: c.halted(), Members: members,
+		Endpoint: c.From.Endpoint,
+		Member:   c.From.Name,
+		MemberID: c.From.Member,
+		Cluster:  c.From.Cluster,
+		Version:  c.From.Version,
+		Halted:   c.halted(),
+		Members:  members,
 	}
 }
 
-// halted says that the cluster takes no writes; it is empty if it does.
+// halted explains why the cluster does not accept writes. It returns "" if it does.
 func (c *Cluster) halted() string {
 	alarms := ""
 	for _, m := range c.Members {
@@ -116,51 +127,51 @@ func (c *Cluster) halted() string {
 	}
 	switch {
 	case !slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool { return m.Leader != 0 }):
-		return "Your running cluster takes no writes: it has no leader. Act on this first."
+		return "Your running cluster does not accept writes because it has no leader. Fix this first."
 	case strings.Contains(alarms, "CORRUPT"):
-		return "Your running cluster refuses writes: the alarm CORRUPT is raised, because its members hold different data. Act on this first: " +
-			"save a snapshot of every member."
+		return "Your running cluster rejects writes because of a CORRUPT alarm: its members hold different data. Fix this first, and " +
+			"start by saving a snapshot of every member."
 	case strings.Contains(alarms, "NOSPACE"):
-		return "Your running cluster refuses writes: the alarm NOSPACE is raised. Act on this first: compact and defragment every member, or " +
-			"raise --quota-backend-bytes; then run etcdctl alarm disarm."
+		return "Your running cluster rejects writes because of a NOSPACE alarm. Fix this first: compact and defragment every member, or " +
+			"raise --quota-backend-bytes, and then run etcdctl alarm disarm."
 	}
 	return ""
 }
 
-// Warnings name the members that do not answer.
-func (c *Cluster) Warnings() (all []string) {
+// Warnings returns a warning for each member that does not respond.
+func (c *Cluster) Warnings() (warnings []string) {
 	if c == nil {
 		return nil
 	}
 	for _, m := range c.Members {
 		if m.Fault != "" {
-			all = append(all, fmt.Sprintf("%s of the running cluster was not compared: %s", cmp.Or(m.Name, m.Endpoint), m.Fault))
+			warnings = append(warnings, fmt.Sprintf("%s of the running cluster was not compared: %s", cmp.Or(m.Name, m.Endpoint), m.Fault))
 		}
 	}
-	return all
+	return warnings
 }
 
-// WarningsBeside are all warnings about a cluster that a backup is compared with, from which no snapshot is saved.
-func (c *Cluster) WarningsBeside() (all []string) {
+// WarningsBeside returns all warnings about a cluster that is only compared with a backup, and is not the source of it.
+func (c *Cluster) WarningsBeside() (warnings []string) {
 	if c == nil {
 		return nil
 	}
 	if halted := c.halted(); halted != "" {
-		all = append(all, halted)
+		warnings = append(warnings, halted)
 	}
 	if f, found := c.inconsistent(); found {
-		all = append(all, f.Text)
+		warnings = append(warnings, f.Text)
 	}
-	return append(all, c.Warnings()...)
+	return append(warnings, c.Warnings()...)
 }
 
-// Beyond returns how many revisions after this one a member had.
+// Beyond returns how many revisions the most advanced member has after the given one.
 func (c *Cluster) Beyond(revision int64) int64 {
-	var most int64
+	var highest int64
 	if c != nil {
-		for _, v := range c.Members {
-			most = max(most, v.Revision)
+		for _, m := range c.Members {
+			highest = max(highest, m.Revision)
 		}
 	}
-	return max(most-revision, 0)
+	return max(highest-revision, 0)
 }

@@ -13,18 +13,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-var errOnlyLearners = errors.New("only learners answer, and their data cannot be compared; name a voting member")
+var errOnlyLearners = errors.New("only learners respond, and their data cannot be compared. Specify a voting member")
 
-// Restored is a cluster that somebody else has restored.
+// Restored is a cluster that was restored externally.
 type Restored struct {
-	Cluster *harness.Cluster // its voting members that answer
-	// Run describes the members. It is also set beside an error.
+	Cluster *harness.Cluster // the voting members that respond
+	// Run describes the members. It is set even if an error is returned.
 	Run *verify.ExternalRecovery
-	// Now is the same cluster, to read the keys that it has now.
+	// Now is the same cluster, for reading its current keys.
 	Now *Cluster
 }
 
-// InspectRestored describes a cluster that somebody else has restored from this source. It only reads.
+// InspectRestored describes a cluster that was restored externally from the given backup. It does not modify the cluster.
 func InspectRestored(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
 	members, err := survey(ctx, living, discoverByID)
 	restored, err := describe(ctx, living, source, members, err)
@@ -33,49 +33,50 @@ func InspectRestored(ctx context.Context, living fetch.Living, source recovery.S
 	return restored, err
 }
 
-// describe converts the results of survey.
+// describe converts the members and the error that survey returned.
 func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
 	run := &verify.ExternalRecovery{}
-	found := Restored{Run: run}
+	restored := Restored{Run: run}
 	run.Members = seen(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
-		return found, fmt.Errorf("%w; a restore brings back the passwords of the time of the backup", err)
+		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", err)
 	}
 	if err != nil {
-		return found, err
+		return restored, err
 	}
 	voters := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool { return m.Fault != "" || m.Learner })
 	if len(voters) == 0 {
-		return found, errOnlyLearners
+		return restored, errOnlyLearners
 	}
-	// The first one is compared with the backup. Others may not have its revision, if they were not restored alike.
+	// The first member is compared with the backup. The others may lack its revision if they were restored from different data.
 	slices.SortStableFunc(voters, func(a, b fetch.MemberStatus) int { return cmp.Compare(b.Revision, a.Revision) })
-	run.Ahead, run.Old = ahead(voters), isOwn(voters, source)
+	run.Ahead = ahead(voters)
+	run.Old = isOwn(voters, source)
 	if !run.Old {
 		run.Warnings = TokenWarnings(voters[0].Cluster, voters[0].List)
 	}
-	found.Now = &Cluster{Living: living, Members: members, From: voters[0]}
+	restored.Now = &Cluster{Living: living, Members: members, From: voters[0]}
 	run.Note(run.Members)
-	found.Now.noteSilent(ctx, run)
-	found.Cluster = harness.Attach(voters[0].Cluster, startedOf(voters), harness.Access{Login: living.Login, TLS: living.TLS})
-	return found, nil
+	restored.Now.classifyUnresponsive(ctx, run)
+	restored.Cluster = harness.Attach(voters[0].Cluster, startedOf(voters), harness.Access{Login: living.Login, TLS: living.TLS})
+	return restored, nil
 }
 
-// noteSilent notes the voting members that were not compared. Such a member is missing if the others have no connection with it, either.
-// Otherwise it may run, and only not answer here.
-func (c *Cluster) noteSilent(ctx context.Context, run *verify.ExternalRecovery) {
+// classifyUnresponsive records the voting members that cannot be compared. Such a member is missing if its peers have no connection to it
+// either. Otherwise it may be running and merely unreachable from here.
+func (c *Cluster) classifyUnresponsive(ctx context.Context, run *verify.ExternalRecovery) {
 	run.Missing = nil
-	silent := slices.DeleteFunc(slices.Clone(c.Members), func(m fetch.MemberStatus) bool { return m.Fault == "" || m.Learner })
-	if len(silent) == 0 {
+	unresponsive := slices.DeleteFunc(slices.Clone(c.Members), func(m fetch.MemberStatus) bool { return m.Fault == "" || m.Learner })
+	if len(unresponsive) == 0 {
 		return
 	}
-	links := c.connected(ctx)
-	for _, m := range silent {
+	connected := c.connected(ctx)
+	for _, m := range unresponsive {
 		name := cmp.Or(m.Name, m.Endpoint)
 		switch {
 		case m.Refused:
 			run.Refused = append(run.Refused, m.Fault)
-		case links != nil && m.Member != 0 && !links[m.Member]:
+		case connected != nil && m.Member != 0 && !connected[m.Member]:
 			run.Missing = append(run.Missing, name)
 		default:
 			run.Unreached = append(run.Unreached, name)
@@ -83,7 +84,8 @@ func (c *Cluster) noteSilent(ctx context.Context, run *verify.ExternalRecovery) 
 	}
 }
 
-// ahead returns the members with a higher revision than the last one has after the same raft entries. The first has the highest revision.
+// ahead returns the members whose revision is higher than that of the last member at the same Raft index. The members must be sorted by
+// descending revision.
 func ahead(members []fetch.MemberStatus) (names []string) {
 	last := members[len(members)-1]
 	for _, m := range members {
@@ -94,17 +96,17 @@ func ahead(members []fetch.MemberStatus) (names []string) {
 	return names
 }
 
-// startedOf returns the members with their names and peer URLs.
+// startedOf converts the statuses to the form that harness.Attach takes.
 func startedOf(members []fetch.MemberStatus) (started []harness.Started) {
 	for i, m := range members {
-		one := harness.Started{Seat: harness.Seat{Name: m.Name}, ID: m.Member, Endpoint: harness.Endpoint{Client: m.Endpoint}}
-		if !harness.ValidName(m.Name) { // a folder is named after it
-			one.Seat.Name = fmt.Sprintf("member-%d", i+1)
+		member := harness.Started{Seat: harness.Seat{Name: m.Name}, ID: m.Member, Endpoint: harness.Endpoint{Client: m.Endpoint}}
+		if !harness.ValidName(m.Name) { // the name is used for a directory
+			member.Seat.Name = fmt.Sprintf("member-%d", i+1)
 		}
 		if urls := fetch.Listed(m.List, m.Member).GetPeerURLs(); len(urls) > 0 {
-			one.Seat.PeerURL = urls[0]
+			member.Seat.PeerURL = urls[0]
 		}
-		started = append(started, one)
+		started = append(started, member)
 	}
 	return started
 }

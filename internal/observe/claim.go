@@ -14,32 +14,32 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Prefix is that of the keys of all observers. Below it, each run has a prefix of its own.
+// Prefix is the key prefix of all observers. Each run uses its own prefix under it.
 const Prefix = "etcd-drill/observe/"
 
-// marker is the key of the observer that writes now. It ends with its lease, markerTTL after the observer was killed.
-const marker = "etcd-drill/observer"
+// lockKey is held by the observer that is currently writing. If that observer is killed, the key expires after lockTTL.
+const lockKey = "etcd-drill/observer"
 
-const markerTTL = 10 * time.Second
+const lockTTL = 10 * time.Second
 
-// leaseMark is the upper half of the IDs of the leases of all observers. A lease without keys has no other trace of its owner.
+// leaseMark is the upper half of every observer's lease IDs. It is the only way to recognize such a lease once it has no keys.
 const leaseMark = 0x6472696c // "dril"
 
-// claim waits until no other observer writes to the cluster, and removes what dead ones have left.
+// claim waits until no other observer is writing to the cluster, takes the lock, and removes the keys of observers that were killed.
 func (o *Observer) claim(ctx context.Context) error {
 	var lease clientv3.LeaseID
-	err := await.Until(ctx, await.Condition{Name: "the end of another observer", Interval: time.Second, Timeout: 2 * markerTTL},
+	err := await.Until(ctx, await.Condition{Name: "another observer to exit", Interval: time.Second, Timeout: 2 * lockTTL},
 		func(ctx context.Context) error {
-			return o.any(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
+			return o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				lease = leaseMark<<32 | clientv3.LeaseID(rand.Uint32())
-				grant := &pb.LeaseGrantRequest{ID: int64(lease), TTL: int64(markerTTL / time.Second)}
+				grant := &pb.LeaseGrantRequest{ID: int64(lease), TTL: int64(lockTTL / time.Second)}
 				if _, err := clientv3.RetryLeaseClient(client).LeaseGrant(ctx, grant); err != nil {
 					return err
 				}
-				free := clientv3.Compare(clientv3.CreateRevision(marker), "=", 0)
-				claimed, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(marker, o.opts.RunID, clientv3.WithLease(lease))).Commit()
+				free := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
+				claimed, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
 				if err == nil && !claimed.Succeeded {
-					err = fmt.Errorf("another etcd-drill observe writes to this cluster, or was killed less than %s ago", markerTTL)
+					err = fmt.Errorf("another etcd-drill observe is writing to this cluster, or was killed less than %s ago", lockTTL)
 				}
 				return err
 			})
@@ -47,11 +47,13 @@ func (o *Observer) claim(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	alive, end := context.WithCancel(context.WithoutCancel(ctx))
-	o.alive = end
-	o.keeping.Go(func() {
-		_ = await.Until(alive, await.Condition{Name: "the end of the observer", Interval: markerTTL / 4}, func(ctx context.Context) error {
-			return errors.Join(errors.New("it goes on"), o.any(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
+	keepAliveCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	o.stopKeepAlive = cancel
+	o.keepAlive.Go(func() {
+		// The condition is never met, so the lease is renewed until Close cancels the context.
+		closed := await.Condition{Name: "the observer to close", Interval: lockTTL / 4}
+		_ = await.Until(keepAliveCtx, closed, func(ctx context.Context) error {
+			return errors.Join(errors.New("still running"), o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				_, err := client.KeepAliveOnce(ctx, lease)
 				return err
 			}))
@@ -60,42 +62,43 @@ func (o *Observer) claim(ctx context.Context) error {
 	return o.remove(ctx, o.opts.Endpoints)
 }
 
-// Close ends the load, and removes its keys and leases from the cluster.
+// Close stops the workload and removes its keys and leases from the cluster.
 func (o *Observer) Close(ctx context.Context) (err error) {
 	if o.running != nil {
 		err = o.Stop(ctx)
 	}
-	o.closeLinks()
-	o.alive()
-	o.keeping.Wait()
-	return errors.Join(err, o.remove(ctx, o.opts.After, marker))
+	o.closeMonitors()
+	o.stopKeepAlive()
+	o.keepAlive.Wait()
+	return errors.Join(err, o.remove(ctx, o.opts.After, lockKey))
 }
 
-// remove removes the keys of all observers with their leases, and further keys.
-func (o *Observer) remove(ctx context.Context, endpoints []string, further ...string) error {
-	err := o.any(ctx, endpoints, func(ctx context.Context, client *clientv3.Client) error {
-		all := []clientv3.Op{clientv3.OpDelete(Prefix, clientv3.WithPrefix())}
-		for _, key := range further {
-			all = append(all, clientv3.OpDelete(key))
+// remove deletes the keys and leases of all observers, and the extra keys.
+func (o *Observer) remove(ctx context.Context, endpoints []string, extraKeys ...string) error {
+	err := o.tryEach(ctx, endpoints, func(ctx context.Context, client *clientv3.Client) error {
+		ops := []clientv3.Op{clientv3.OpDelete(Prefix, clientv3.WithPrefix())}
+		for _, key := range extraKeys {
+			ops = append(ops, clientv3.OpDelete(key))
 		}
-		if _, err := client.Txn(ctx).Then(all...).Commit(); err != nil {
+		if _, err := client.Txn(ctx).Then(ops...).Commit(); err != nil {
 			return err
 		}
 		return revokeUnused(ctx, client)
 	})
 	if err != nil {
-		return fmt.Errorf("remove the keys %s…: %w", Prefix, err)
+		return fmt.Errorf("remove the keys under %s: %w", Prefix, err)
 	}
 	return nil
 }
 
-// revokeUnused revokes the leases of observers. It leaves each lease that has a key, so it deletes no key of others whatever IDs they use.
+// revokeUnused revokes the observers' leases. It skips leases that have keys, so it never deletes another client's keys, even if that
+// client uses a matching lease ID.
 func revokeUnused(ctx context.Context, client *clientv3.Client) error {
-	all, err := client.Leases(ctx)
+	resp, err := client.Leases(ctx)
 	if err != nil {
 		return err
 	}
-	for _, lease := range all.Leases {
+	for _, lease := range resp.Leases {
 		if lease.ID>>32 != leaseMark {
 			continue
 		}

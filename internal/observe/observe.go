@@ -1,7 +1,7 @@
-// Package observe writes to a cluster that others run, break and restore, and notices when clients can no longer write and when they can
-// again.
+// Package observe runs a light workload on a cluster that is taken down and recovered externally. It detects when clients stop being able
+// to write, and when they can write again.
 //
-// It only puts, deletes and reads keys below its own prefixes, and attaches them to leases of its own. So others may use the cluster, too.
+// It only puts, deletes and reads keys under its own prefix, and uses its own leases, so other clients can keep using the cluster.
 package observe
 
 import (
@@ -28,22 +28,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// The load is small, so that it can run beside the tests of others: at most 40 writes each second.
+// The workload makes at most 40 writes per second, so that it can run alongside other tests.
 const (
-	workers    = 8
-	pause      = 200 * time.Millisecond
-	valueBytes = 64
-	firstKeys  = 200 // writes before the cluster may be broken
+	workers       = 8
+	writeInterval = 200 * time.Millisecond
+	valueBytes    = 64
+	initialWrites = 200 // writes before the outage may start
 )
 
-// quiet is how long no write may be acknowledged until the cluster counts as lost. An election takes less. After the time of brief, it
-// also counts as lost if most members are down, so that a fast restart of all members is noticed.
 const (
-	quiet = 3 * time.Second
-	brief = 300 * time.Millisecond
+	// outageAfter is how long no write must be acknowledged before the cluster counts as down. An election takes less time.
+	outageAfter = 3 * time.Second
+	// briefOutageAfter applies instead if a majority is down, so that a quick restart of all members is detected.
+	briefOutageAfter = 300 * time.Millisecond
 )
 
-// Options say what to observe.
+// Options configure an Observer.
 type Options struct {
 	Endpoints []string // client URLs to write to
 	After     []string // client URLs of the restored cluster
@@ -54,58 +54,68 @@ type Options struct {
 	Ledger    io.Writer
 }
 
-// Observer is a small load on the cluster of somebody else.
+// Observer is a light workload on an external cluster.
 type Observer struct {
-	opts    Options
-	running *load.Load
-	ledger  *restoreDetector
-	links   []*clientv3.Client   // one to each monitored URL, see isDown
-	closed  atomic.Bool          // nothing may be written until it is known which cluster answers
-	last    atomic.Pointer[View] // before the loss
-	down    bool                 // most members were down since
-	alive   context.CancelFunc
-	keeping sync.WaitGroup
+	opts          Options
+	running       *load.Load
+	ledger        *restoreDetector
+	monitors      []*clientv3.Client   // one per monitored URL; see isDown
+	paused        atomic.Bool          // writes are blocked until it is known which cluster responds
+	last          atomic.Pointer[View] // the latest view before the outage
+	down          bool                 // a majority was down during this outage
+	stopKeepAlive context.CancelFunc
+	keepAlive     sync.WaitGroup
 }
 
-// View is how a member with a leader describes its cluster.
+// View is a cluster's state as reported by a member that has a leader.
 type View struct {
 	Cluster identity.ClusterID
-	Term    uint64 // of raft; each election raises it
-	Applied uint64 // raft entries
+	Term    uint64 // the Raft term, which each election increments
+	Applied uint64 // the applied index
 }
 
 func (v View) position() verify.LogPosition {
 	return verify.LogPosition{Cluster: v.Cluster, Applied: v.Applied}
 }
 
-// Access is that of the clients that see the keys of this run only.
+// Access returns the settings for clients that see only this run's keys.
 func (o Options) Access() harness.Access {
 	return harness.Access{TLS: o.TLS, Login: o.Login, Prefix: Prefix + o.RunID + "/"}
 }
 
-// Start removes what dead observers have left, and starts to write. An error means that nothing is left to close.
+// Start removes the keys of observers that were killed, and starts writing. After an error, there is nothing to close.
 func Start(ctx context.Context, opts Options) (*Observer, error) {
 	o := &Observer{opts: opts, ledger: &restoreDetector{Ledger: ledger.NewWriter(opts.Ledger)}}
-	now, err := o.look(ctx, opts.Endpoints)
+	current, err := o.status(ctx, opts.Endpoints)
 	if err != nil {
 		return nil, err
 	}
-	o.last.Store(&now)
+	o.last.Store(&current)
 	if err := o.claim(ctx); err != nil {
 		return nil, err
 	}
 	access := opts.Access()
-	access.Cluster = now.Cluster
+	access.Cluster = current.Cluster
 	targets := make([]load.Target, 0, len(opts.Endpoints))
 	for _, endpoint := range opts.Endpoints {
 		targets = append(targets, target(endpoint))
 	}
-	if err := o.dialLinks(ctx, opts.Endpoints); err != nil {
+	if err := o.dialMonitors(ctx, opts.Endpoints); err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
 	}
 	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
-		Targets: targets, Access: access, Ledger: o.ledger, Keys: firstKeys, ValueBytes: valueBytes, Workers: workers, Pause: pause,
-		Distinct: true, Seed: uint64(time.Now().UnixNano()), DigestKey: opts.DigestKey, Admit: o.admit, LeaseMark: leaseMark,
+		Targets:    targets,
+		Access:     access,
+		Ledger:     o.ledger,
+		Keys:       initialWrites,
+		ValueBytes: valueBytes,
+		Workers:    workers,
+		Pause:      writeInterval,
+		Distinct:   true,
+		Seed:       uint64(time.Now().UnixNano()),
+		DigestKey:  opts.DigestKey,
+		Admit:      o.admit,
+		LeaseMark:  leaseMark,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
@@ -116,14 +126,14 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 // Monitor replaces the URLs whose connections show whether a majority of the members is down. No request is sent to them. It must be called
 // before AwaitLost.
 func (o *Observer) Monitor(ctx context.Context, urls []string) error {
-	if err := o.dialLinks(ctx, urls); err != nil {
+	if err := o.dialMonitors(ctx, urls); err != nil {
 		return err
 	}
 	return await.Until(ctx, await.Condition{Name: "connections to all members", Timeout: time.Minute}, func(context.Context) error {
-		for _, link := range o.links {
-			link.ActiveConnection().Connect()
-			if state := link.ActiveConnection().GetState(); state != connectivity.Ready {
-				return fmt.Errorf("the connection to %s is in state %s", link.Endpoints()[0], state)
+		for _, monitor := range o.monitors {
+			monitor.ActiveConnection().Connect()
+			if state := monitor.ActiveConnection().GetState(); state != connectivity.Ready {
+				return fmt.Errorf("the connection to %s is in state %s", monitor.Endpoints()[0], state)
 			}
 		}
 		return nil
@@ -131,29 +141,29 @@ func (o *Observer) Monitor(ctx context.Context, urls []string) error {
 }
 
 // dialLinks replaces the monitoring connections. They do not log in.
-func (o *Observer) dialLinks(ctx context.Context, urls []string) error {
-	o.closeLinks()
+func (o *Observer) dialMonitors(ctx context.Context, urls []string) error {
+	o.closeMonitors()
 	for _, endpoint := range urls {
-		link, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS})
+		monitor, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS})
 		if err != nil {
 			return err
 		}
-		o.links = append(o.links, link)
+		o.monitors = append(o.monitors, monitor)
 	}
 	return nil
 }
 
-func (o *Observer) closeLinks() {
-	for _, link := range o.links {
-		_ = link.Close() // nothing was sent
+func (o *Observer) closeMonitors() {
+	for _, monitor := range o.monitors {
+		_ = monitor.Close() // nothing was sent
 	}
-	o.links = nil
+	o.monitors = nil
 }
 
 // target is a client URL.
 type target string
 
-// Name is the host, which its certificate names.
+// Name returns the host name, which the member's certificate must contain.
 func (t target) Name() string {
 	parsed, err := url.Parse(string(t))
 	if err != nil {
@@ -167,8 +177,8 @@ func (t target) Endpoint(context.Context) (harness.Endpoint, error) {
 	return harness.Endpoint{Client: string(t)}, nil
 }
 
-// admit returns nil if the old cluster answers the client. It is asked before each write, because gRPC connects again by itself. A restored
-// cluster can have the same ID, but its raft log begins again.
+// admit returns nil if the client is connected to the original cluster. It is called before each write, because gRPC reconnects
+// automatically. A restored cluster can have the same ID, but it starts a new Raft log.
 func (o *Observer) admit(ctx context.Context, client *clientv3.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
@@ -177,78 +187,78 @@ func (o *Observer) admit(ctx context.Context, client *clientv3.Client) error {
 	if errors.Is(err, harness.ErrForeignCluster) {
 		o.ledger.replace()
 	}
-	if err == nil && (o.closed.Load() || status.RaftAppliedIndex < last.Applied) {
-		return errors.New("it is not known which cluster answers")
+	if err == nil && (o.paused.Load() || status.RaftAppliedIndex < last.Applied) {
+		return errors.New("it is not yet known which cluster responds")
 	}
 	return err
 }
 
-// AwaitReady returns when the cluster may be broken.
+// AwaitReady waits until enough data has been written for the outage to start.
 func (o *Observer) AwaitReady(ctx context.Context) error {
 	if err := o.running.AwaitFilled(ctx); err != nil {
 		return err
 	}
-	now, err := o.look(ctx, o.opts.Endpoints) // by now its raft log is longer than that of any restored cluster
+	current, err := o.status(ctx, o.opts.Endpoints) // the Raft log is longer than a restored cluster's at this point
 	if err == nil {
-		o.last.Store(&now)
+		o.last.Store(&current)
 	}
 	return err
 }
 
-// AwaitLost returns the time of the last acknowledged write when clients can no longer write, or another cluster answers them.
+// AwaitLost waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged write.
 func (o *Observer) AwaitLost(ctx context.Context) (time.Time, error) {
-	looked := time.Now()
+	refreshed := time.Now()
 	o.down = false
 	err := await.Until(ctx, await.Condition{Name: "an outage", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
-		for _, link := range o.links {
-			link.ActiveConnection().Connect() // gRPC closes an idle connection
+		for _, monitor := range o.monitors {
+			monitor.ActiveConnection().Connect() // gRPC closes an idle connection
 		}
 		last, replaced := o.ledger.state()
-		if replaced || time.Since(last) > quiet || time.Since(last) > brief && o.mostAreDown(ctx) {
-			o.closed.Store(true)
+		if replaced || time.Since(last) > outageAfter || time.Since(last) > briefOutageAfter && o.majorityDown(ctx) {
+			o.paused.Store(true)
 			return nil
 		}
-		if time.Since(looked) > time.Second && time.Since(last) < brief {
-			ctx, cancel := context.WithTimeout(ctx, brief) // the members may be down already, and only for a moment
+		if time.Since(refreshed) > time.Second && time.Since(last) < briefOutageAfter {
+			ctx, cancel := context.WithTimeout(ctx, briefOutageAfter) // a slow request could hide a brief outage
 			defer cancel()
-			now, err := o.look(ctx, o.opts.Endpoints)
-			if last := o.last.Load(); err == nil && now.Cluster == last.Cluster && now.Applied > last.Applied {
-				o.last.Store(&now)
+			current, err := o.status(ctx, o.opts.Endpoints)
+			if last := o.last.Load(); err == nil && current.Cluster == last.Cluster && current.Applied > last.Applied {
+				o.last.Store(&current)
 			}
-			looked = time.Now()
+			refreshed = time.Now()
 		}
-		return errors.New("clients can write all the time")
+		return errors.New("clients can still write")
 	})
 	last, _ := o.ledger.state()
 	return last, err
 }
 
-// mostAreDown reports whether so many members were down at once since the loss that the others had no quorum.
-func (o *Observer) mostAreDown(ctx context.Context) bool {
+// majorityDown reports whether, at any point in this outage, so many members were down that the others had no quorum.
+func (o *Observer) majorityDown(ctx context.Context) bool {
 	if o.down {
 		return true
 	}
 	var down atomic.Int32
-	var asking sync.WaitGroup
-	for _, link := range o.links {
-		asking.Go(func() {
-			if isDown(ctx, link) {
+	var wg sync.WaitGroup
+	for _, monitor := range o.monitors {
+		wg.Go(func() {
+			if isDown(ctx, monitor) {
 				down.Add(1)
 			}
 		})
 	}
-	asking.Wait()
-	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.links)
+	wg.Wait()
+	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.monitors)
 	return o.down
 }
 
-// isDown reports whether the connection to a member is broken, or a new one fails. A member that was started again accepts connections at
-// once, long before it serves them. A machine without power breaks none.
-func isDown(ctx context.Context, link *clientv3.Client) bool {
-	if link.ActiveConnection().GetState() != connectivity.Ready {
+// isDown reports whether the existing connection to a member is broken or a new one fails. Both checks are needed: a restarted member
+// accepts connections long before it serves them, and a host that loses power does not close its connections.
+func isDown(ctx context.Context, monitor *clientv3.Client) bool {
+	if monitor.ActiveConnection().GetState() != connectivity.Ready {
 		return true
 	}
-	parsed, err := url.Parse(link.Endpoints()[0])
+	parsed, err := url.Parse(monitor.Endpoints()[0])
 	if err != nil {
 		return false
 	}
@@ -259,27 +269,27 @@ func isDown(ctx context.Context, link *clientv3.Client) bool {
 	return err != nil
 }
 
-// AwaitBack returns when a member has a leader again. stalled is set if most members were up all the time, or only out of reach; then the
-// load goes on.
+// AwaitBack waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable. The
+// workload resumes after a stall, and is stopped otherwise.
 func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
-	led := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
-	err = await.Until(ctx, led, func(ctx context.Context) error {
-		o.mostAreDown(ctx)
-		now, err := o.look(ctx, o.opts.After)
+	hasLeader := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
+	err = await.Until(ctx, hasLeader, func(ctx context.Context) error {
+		o.majorityDown(ctx)
+		current, err := o.status(ctx, o.opts.After)
 		if err != nil {
 			return err
 		}
 		_, replaced := o.ledger.state()
 		last := o.last.Load()
-		stalled = !replaced && now.position().Continues(last.position()) && (!o.down || now.Term == last.Term)
+		stalled = !replaced && current.position().Continues(last.position()) && (!o.down || current.Term == last.Term)
 		if !stalled {
 			return nil
 		}
-		o.last.Store(&now)
-		ctx, cancel := context.WithTimeout(ctx, time.Second) // a member names its leader for a while after it has died
+		o.last.Store(&current)
+		ctx, cancel := context.WithTimeout(ctx, time.Second) // a member keeps reporting a dead leader for a while
 		defer cancel()
-		return o.any(ctx, o.opts.After, func(ctx context.Context, client *clientv3.Client) error {
-			_, err := client.Get(ctx, marker)
+		return o.tryEach(ctx, o.opts.After, func(ctx context.Context, client *clientv3.Client) error {
+			_, err := client.Get(ctx, lockKey)
 			return err
 		})
 	})
@@ -290,7 +300,7 @@ func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
 		return false, o.Stop(ctx)
 	}
 	o.ledger.resume()
-	o.closed.Store(false)
+	o.paused.Store(false)
 	return true, nil
 }
 
@@ -302,40 +312,40 @@ func (o *Observer) Continued(cluster identity.ClusterID, revision int64, applied
 	return !replaced && position.Continues(o.last.Load().position()) && revision > o.ledger.newest.Revision
 }
 
-// Stop ends the load and its ledger.
+// Stop stops the workload and completes its ledger.
 func (o *Observer) Stop(ctx context.Context) error {
 	_, err := o.running.Stop(ctx)
 	return err
 }
 
-// lookFor is how long look waits for further members when one has answered.
-const lookFor = 300 * time.Millisecond
+// statusGrace is how long status waits for further members after the first has responded.
+const statusGrace = 300 * time.Millisecond
 
-// look returns how the cluster is described by the member with a leader that has applied most.
-func (o *Observer) look(ctx context.Context, endpoints []string) (best View, err error) {
-	type answer struct {
+// status returns the view of the member that has a leader and the highest applied index.
+func (o *Observer) status(ctx context.Context, endpoints []string) (best View, err error) {
+	type response struct {
 		View
 		err error
 	}
-	answers := make(chan answer, len(endpoints))
+	responses := make(chan response, len(endpoints))
 	for _, endpoint := range endpoints {
 		go func() {
-			view, err := o.ask(ctx, endpoint)
-			answers <- answer{view, err}
+			view, err := o.memberStatus(ctx, endpoint)
+			responses <- response{view, err}
 		}()
 	}
-	var enough <-chan time.Time
+	var graceOver <-chan time.Time
 	for range endpoints {
 		select {
-		case one := <-answers:
-			err = errors.Join(err, one.err)
-			if one.err == nil && enough == nil {
-				enough = time.After(lookFor)
+		case resp := <-responses:
+			err = errors.Join(err, resp.err)
+			if resp.err == nil && graceOver == nil {
+				graceOver = time.After(statusGrace)
 			}
-			if one.Applied > best.Applied {
-				best = one.View
+			if resp.Applied > best.Applied {
+				best = resp.View
 			}
-		case <-enough:
+		case <-graceOver:
 			return best, nil
 		}
 	}
@@ -345,17 +355,17 @@ func (o *Observer) look(ctx context.Context, endpoints []string) (best View, err
 	return best, err
 }
 
-func (o *Observer) ask(ctx context.Context, endpoint string) (View, error) {
+func (o *Observer) memberStatus(ctx context.Context, endpoint string) (View, error) {
 	client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
 	if err != nil {
 		return View{}, fmt.Errorf("%s: %w", endpoint, err)
 	}
-	defer client.Close() //nolint:errcheck // nothing is lost by closing
+	defer client.Close() //nolint:errcheck // every request has completed
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	status, err := client.Status(ctx, endpoint)
 	if err == nil && status.Leader == 0 {
-		err = errors.New("it has no leader")
+		err = errors.New("the member has no leader")
 	}
 	if err != nil {
 		return View{}, fmt.Errorf("%s: %w", endpoint, err)
@@ -363,26 +373,27 @@ func (o *Observer) ask(ctx context.Context, endpoint string) (View, error) {
 	return View{identity.ClusterID(status.Header.ClusterId), status.RaftTerm, status.RaftAppliedIndex}, nil
 }
 
-// any calls do with a client of one endpoint after the other until it succeeds.
-func (o *Observer) any(ctx context.Context, endpoints []string, do func(context.Context, *clientv3.Client) error) error {
-	var reasons []error
+// tryEach calls request with a client for each endpoint in turn, until it succeeds.
+func (o *Observer) tryEach(ctx context.Context, endpoints []string, request func(context.Context, *clientv3.Client) error) error {
+	var errs []error
 	for _, endpoint := range endpoints {
 		err := func() error {
 			client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
 			if err != nil {
 				return err
 			}
-			defer client.Close() //nolint:errcheck // nothing is lost by closing
-			ctx, cancel := context.WithTimeout(ctx, callWithin)
+			defer client.Close() //nolint:errcheck // every request has completed
+			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
-			return do(ctx, client)
+			return request(ctx, client)
 		}()
 		if err == nil {
 			return nil
 		}
-		reasons = append(reasons, fmt.Errorf("%s: %w", endpoint, err))
+		errs = append(errs, fmt.Errorf("%s: %w", endpoint, err))
 	}
-	return errors.Join(reasons...)
+	return errors.Join(errs...)
 }
 
-const callWithin = 5 * time.Second
+// requestTimeout limits each attempt of tryEach.
+const requestTimeout = 5 * time.Second

@@ -6,60 +6,79 @@ import (
 	"strings"
 )
 
-// restoreAgain is the cure for most findings. It ends in one cluster with the data of one backup, whatever their reason is, and destroys
+// restoreAgain is the remedy for most findings. Whatever their cause, it yields one cluster with the data of one backup, and it destroys
 // nothing.
-const restoreAgain = "Stop etcd on every machine. Restore every member from one file, with one new --initial-cluster-token, into a new " +
-	"data directory, and start etcd on it: etcd-drill runbook BACKUP prints the commands. Keep the old directories."
+const restoreAgain = "Stop etcd on every host. Restore every member from the same file into a new data directory, with the same new " +
+	"--initial-cluster-token, and start etcd on it. `etcd-drill runbook BACKUP` prints the commands. Keep the old data directories."
 
-// again returns the cure for this cluster. One that was restored before the check can hold what is in no backup.
-func (r ExternalRecovery) again() string {
+// restoreAdvice returns the advice to repeat the restore. A cluster that was restored before the check may hold data that no backup has.
+func (r ExternalRecovery) restoreAdvice() string {
 	if r.ReadOnly {
-		return "If another backup was restored on purpose, name that one. If not, first save a snapshot of every member that answers: it can " +
-			"hold more than the backup. " + restoreAgain
+		return "If you restored a different backup on purpose, specify that backup. Otherwise, first save a snapshot of every member that " +
+			"responds, because it may hold newer data. " + restoreAgain
 	}
 	return restoreAgain
 }
 
-// Causes is the table of causes: what was seen after a recovery by a runbook or by people, beside the data. The rows do not know each
-// other. The text of a row stays true whatever its reason is, and a row names a reason only if no other is possible.
-//
-// The findings, the advice and the headline of a report are these rows.
-func (r ExternalRecovery) Causes() (found []Finding) {
-	again := r.again()
-	for _, row := range []struct {
-		seen    []string // in place of %s; there is no finding without
-		fact    string
-		do      string
-		kind    Kind
-		outcome Outcome
-	}{
-		{when(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s ended with code %d", r.ExitCode), "Read runbook.log.", BadRunbook, Damaged},
-		{r.StillOld, "still running on data of the old cluster: %s", "Stop every old member before the restore.", BadRunbook, Damaged},
-		{r.Elsewhere, "another cluster ID than the other members: %s", again, Split, Damaged},
-		{slices.Concat(r.Alone, r.Apart), "clusters of their own, beside the one that was compared: %s", again, Split, Damaged},
-		{r.Restarted, "on data of the old cluster: %s", again, BadRunbook, Damaged},
-		{r.Unlinked, "the old process still runs, and its database file was deleted: %s",
-			"Stop every old member before the restore. At its next start it has other data.", BadRunbook, Damaged},
-		{r.StillListed, "the database still lists members of the old cluster: %s", again, BadRunbook, Damaged},
-		{when(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd ignores the next %s entries of its raft log", again, BadRunbook, Damaged},
-		{r.Ahead, "a higher revision than the others have after the same raft entries: %s", again, Diverged, Damaged},
-		{when(r.Other != "", string(r.Other)), "restored from another backup, which is %s", again, NotRestored, Damaged},
+// cause is one row in the table of causes. It yields a finding unless subjects is empty.
+type cause struct {
+	subjects []string // joined and substituted for the %s in format
+	format   string
+	remedy   string
+	kind     Kind
+	outcome  Outcome
+}
+
+// causeTable lists the possible observations. The rows are independent. A row's text must be true regardless of the reason, and may state a
+// reason only if no other is possible.
+func (r ExternalRecovery) causeTable() []cause {
+	const (
+		stopOld = "Stop every old member before the restore."
+		disarm  = "For NOSPACE, compact and defragment, or raise --quota-backend-bytes, and then run etcdctl alarm disarm. " +
+			"For CORRUPT, restore every member from the same file."
+	)
+	restore := r.restoreAdvice()
+	return []cause{
+		{onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode), "Read runbook.log.", BadRunbook, Damaged},
+		{r.StillOld, "still running on the old cluster's data: %s", stopOld, BadRunbook, Damaged},
+		{r.Elsewhere, "a different cluster ID than the other members: %s", restore, Split, Damaged},
+		{slices.Concat(r.Alone, r.Apart), "separate from the cluster that was compared: %s", restore, Split, Damaged},
+		{r.Restarted, "started on the old cluster's data: %s", restore, BadRunbook, Damaged},
+		{r.Unlinked, "the old process is still running on a deleted database file: %s",
+			stopOld + " This member will have different data after its next restart.", BadRunbook, Damaged},
+		{r.StillListed, "the database still lists members of the old cluster: %s", restore, BadRunbook, Damaged},
+		{onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log", restore, BadRunbook, Damaged},
+		{r.Ahead, "a higher revision than the other members at the same Raft index: %s", restore, Diverged, Damaged},
+		{onlyIf(r.Other != "", string(r.Other)), "restored from a different, %s backup", restore, NotRestored, Damaged},
 		{r.Misplaced, "not at their peer URLs: %s", "Start each member on the data directory for its peer URL.", BadRunbook, Damaged},
-		{r.Missing, "no answer from %s", "Start every member. If it ends, the last lines of its log say why.", BadRunbook, Damaged},
-		{r.Gone, "the cluster has 1 member, and there is no answer from %s", "Add the others: etcdctl member add.", BadRunbook, Damaged},
-		{r.Leaderless, "no leader, and so no writes: %s", "Start every member, and check that they reach each other.", BadRunbook, Damaged},
-		{r.Alarms, "an alarm is raised: %s", "After NOSPACE, compact and defragment, or raise --quota-backend-bytes, and run etcdctl alarm " +
-			"disarm. After CORRUPT, restore every member from one file.", BadRunbook, Damaged},
-		{when(r.Old, "this very cluster"), "the backup was saved from %s, so it proves no restore",
-			"Name the backup from which the cluster was restored. A cluster that works needs no restore.", NoEvidence, Inconclusive},
-		{r.Unreached, "not compared, as there is no answer from %s", "Start these members, or name their addresses.", NoEvidence, Inconclusive},
+		{r.Missing, "no answer from %s", "Start every member. If one exits, check the last lines of its log.", BadRunbook, Damaged},
+		{r.Gone, "the cluster has 1 member, and there is no answer from %s", "Add the others with etcdctl member add.", BadRunbook, Damaged},
+		{r.Leaderless, "no leader, so writes are rejected: %s",
+			"Start every member, and check that they can reach each other.", BadRunbook, Damaged},
+		{r.Alarms, "an alarm is active: %s", disarm, BadRunbook, Damaged},
+		{onlyIf(r.Old, "this same cluster"), "the backup was taken from %s, so the comparison does not test a restore",
+			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore.", NoEvidence, Inconclusive},
+		{r.Unreached, "not compared, because there is no answer from %s",
+			"Start these members, or specify their addresses.", NoEvidence, Inconclusive},
 		{r.Refused, "not compared: %s", "", NoEvidence, Inconclusive},
 		{r.Better.text(), "%s more than the restored backup", "", Hazard, Intact},
-	} {
-		if len(row.seen) > 0 {
-			text := fmt.Sprintf(row.fact, strings.Join(slices.Compact(slices.Sorted(slices.Values(row.seen))), ", "))
-			found = append(found, Finding{Kind: row.kind, Outcome: row.outcome, Text: text, Do: row.do})
+	}
+}
+
+// Causes returns the findings about an external recovery that do not depend on the data, followed by its warnings as hazards. A report's
+// headline and advice are based on them.
+func (r ExternalRecovery) Causes() (found []Finding) {
+	for _, c := range r.causeTable() {
+		if len(c.subjects) == 0 {
+			continue
 		}
+		subjects := slices.Compact(slices.Sorted(slices.Values(c.subjects)))
+		found = append(found, Finding{
+			Kind:    c.kind,
+			Outcome: c.outcome,
+			Text:    fmt.Sprintf(c.format, strings.Join(subjects, ", ")),
+			Do:      c.remedy,
+		})
 	}
 	for _, warning := range r.Warnings {
 		found = append(found, Finding{Kind: Hazard, Outcome: Intact, Text: warning})
@@ -67,26 +86,27 @@ func (r ExternalRecovery) Causes() (found []Finding) {
 	return found
 }
 
-func when(holds bool, seen string) []string {
-	if holds {
-		return []string{seen}
+// onlyIf returns a list with the subject if the condition holds, and nil otherwise.
+func onlyIf(condition bool, subject string) []string {
+	if condition {
+		return []string{subject}
 	}
 	return nil
 }
 
-// cure returns what to do about a finding on data or IDs after such a recovery; empty if the finding alone does not tell.
-func (r ExternalRecovery) cure(kind Kind) string {
+// remedy returns the advice for a finding about data or IDs after an external recovery, or "" if the kind alone does not determine any.
+func (r ExternalRecovery) remedy(kind Kind) string {
 	switch kind {
 	case Missing, Undeleted, Changed, Torn, Phantom, Diverged, NotRestored, StaleID, WrongID:
-		return r.again()
+		return r.restoreAdvice()
 	case Rewound:
 		return "Restore with --bump-revision 1000000000 --mark-compacted."
 	case Foreign:
-		return "Save the cluster at DRILL_ENDPOINTS, and restore the backup in DRILL_STORE."
+		return "Back up the cluster at DRILL_ENDPOINTS, and restore the backup in DRILL_STORE."
 	case Twice:
-		return "Begin each increment after the last revision of the one before it."
+		return "Start each incremental backup after the last revision of the previous one."
 	case Outdated:
-		return "End the backup command when everything is saved, and restore the newest whole backup."
+		return "Let the backup command exit only after everything is saved, and restore the newest complete backup."
 	}
 	return ""
 }

@@ -6,66 +6,66 @@ import (
 	"slices"
 )
 
-// Interruption is a recovery that was broken off at its operations, one after the other. Members were started on what was left each time.
+// Interruption holds the results of interrupting a recovery at each of its file operations, and starting members on the partial data.
 type Interruption struct {
-	// Beside is the number of other members that were recovered before.
+	// Beside is the number of other members that had already been recovered.
 	Beside int `json:"beside"`
-	// PowerLoss is set if what was not synced was gone as well.
+	// PowerLoss is set if unsynced data was discarded as well.
 	PowerLoss bool       `json:"powerLoss,omitempty"`
 	Leftovers []Leftover `json:"leftovers"`
 }
 
-// Leftover is what a broken recovery has left, and what became of it.
+// Leftover is the result for one partial data directory.
 type Leftover struct {
-	Number int    `json:"number"`          // of the last operation, from 1; 0 for a recovery that was not begun
-	After  string `json:"after,omitempty"` // that operation
-	Start  Ending `json:"start"`           // of members that were started on the leftover
-	// Again is the ending of members that were started after the recovery was run again; nil if that refused and changed nothing.
+	Number int    `json:"number"`          // of the last file operation, from 1; 0 if the recovery never started
+	After  string `json:"after,omitempty"` // a description of that operation
+	Start  Ending `json:"start"`           // the result of starting the members
+	// Again is the result of starting the members after the recovery was rerun. It is nil if the rerun failed without changing anything.
 	Again *Ending `json:"again,omitempty"`
 }
 
-// Ending tells how members ended up that were started.
+// Ending describes the state that members reached after they were started.
 type Ending struct {
 	Kind   EndingKind `json:"kind"`
-	Member string     `json:"member,omitempty"` // the member that ended up like this
-	Text   string     `json:"text,omitempty"`   // what it said, or how much it has
+	Member string     `json:"member,omitempty"` // the member that is in this state
+	Text   string     `json:"text,omitempty"`   // its error message, or the amount of data that it has
 }
 
 // EndingKind classifies an Ending.
 type EndingKind string
 
-// The kinds. All but the first three are traps, because no error tells what is wrong.
+// The kinds of Ending. All but the first three are unsafe, because etcd reports no error.
 const (
-	Refused  EndingKind = "refused"  // a member ends
-	Complete EndingKind = "complete" // every member has all data and takes writes
-	Waits    EndingKind = "waits"    // a member has no leader, and others of its cluster are not recovered yet
-	Empty    EndingKind = "empty"    // a member serves clients and has no key of the backup
-	Partial  EndingKind = "partial"  // a member serves clients and has other keys than the backup
-	Mute     EndingKind = "mute"     // a member has a leader and never takes a write
-	Idle     EndingKind = "idle"     // a member never has a leader, although it has all others that it needs
+	Refused  EndingKind = "refused"  // a member exits
+	Complete EndingKind = "complete" // every member has all data and accepts writes
+	Waits    EndingKind = "waits"    // a member has no leader, because its peers have not been recovered yet
+	Empty    EndingKind = "empty"    // a member serves clients but has none of the backup's keys
+	Partial  EndingKind = "partial"  // a member serves clients but its keys differ from the backup's
+	Mute     EndingKind = "mute"     // a member has a leader and never accepts a write
+	Idle     EndingKind = "idle"     // a member never has a leader, although enough peers are running
 )
 
-// The kinds of findings about traps.
+// The kinds of findings about unsafe states.
 const (
-	StartsEmpty  Kind = "starts-empty"  // without the data of the backup, as a new cluster
-	JoinsEmpty   Kind = "joins-empty"   // without the data of the backup, beside members that have it
-	StartsPartly Kind = "starts-partly" // with a part of the data
-	NeverWrites  Kind = "never-writes"  // with a leader, and without ever taking a write
-	NeverLed     Kind = "never-led"     // without ever having a leader
+	StartsEmpty  Kind = "starts-empty"  // etcd starts as a new, empty cluster
+	JoinsEmpty   Kind = "joins-empty"   // etcd joins the restored members without the data
+	StartsPartly Kind = "starts-partly" // etcd starts with part of the data
+	NeverWrites  Kind = "never-writes"  // etcd has a leader but never accepts a write
+	NeverLed     Kind = "never-led"     // etcd never has a leader
 )
 
-// trap returns the kind of the finding and what etcd does; an empty kind for what is no trap.
-func (e Ending) trap(beside int) (kind Kind, does string) {
+// trap returns the kind of finding for an unsafe state and a description of it. The kind is empty if the state is safe.
+func (e Ending) trap(beside int) (kind Kind, description string) {
 	switch e.Kind {
 	case Empty:
 		if beside > 0 {
 			return JoinsEmpty, "etcd joins the restored members without the old keys, and all report healthy"
 		}
-		return StartsEmpty, "etcd starts empty and takes writes"
+		return StartsEmpty, "etcd starts empty and accepts writes"
 	case Partial:
-		return StartsPartly, "etcd starts and takes writes with " + e.Text
+		return StartsPartly, "etcd starts and accepts writes with " + e.Text
 	case Mute:
-		return NeverWrites, "etcd starts, has a leader and never takes a write"
+		return NeverWrites, "etcd starts, has a leader and never accepts a write"
 	case Idle:
 		return NeverLed, "etcd starts and never has a leader"
 	}
@@ -74,41 +74,44 @@ func (e Ending) trap(beside int) (kind Kind, does string) {
 
 // OrWorse returns the worse of two endings.
 func (e Ending) OrWorse(other Ending) Ending {
-	best := []EndingKind{"", Complete, Waits, Refused, Idle, Mute, Partial, Empty}
-	if slices.Index(best, other.Kind) > slices.Index(best, e.Kind) {
+	bestFirst := []EndingKind{"", Complete, Waits, Refused, Idle, Mute, Partial, Empty}
+	if slices.Index(bestFirst, other.Kind) > slices.Index(bestFirst, e.Kind) {
 		return other
 	}
 	return e
 }
 
-// IsTrap tells whether members run on without an error, and do not work.
+// IsTrap reports whether the state is unsafe: members keep running without an error, but do not work or lack data.
 func (e Ending) IsTrap() bool {
 	kind, _ := e.trap(0)
 	return kind != ""
 }
 
-// IsTrap tells whether members run on without an error on what is left, or after the recovery was run again, and do not work.
+// IsTrap reports whether the partial data directory leads to an unsafe state, either directly or after the recovery is rerun.
 func (l Leftover) IsTrap() bool { return l.Start.IsTrap() || l.Again != nil && l.Again.IsTrap() }
 
 // claimInterrupted is the name of the check.
 const claimInterrupted = "interrupted"
 
-// judgeInterruptions returns the verdict on a recovery: damaged if any of its leftovers is a trap.
-func judgeInterruptions(all []Interruption) Verdict {
+// judgeInterruptions returns the verdict for an interrupted recovery. It is Damaged if any partial data directory leads to an unsafe state.
+func judgeInterruptions(interruptions []Interruption) Verdict {
 	v := Verdict{Outcome: Intact}
-	tried, traps, kinds := 0, 0, map[EndingKind]int{}
-	for _, one := range all {
-		for _, left := range one.tellingFirst() {
+	tried := 0
+	traps := 0
+	kinds := map[EndingKind]int{}
+	for _, interruption := range interruptions {
+		for _, leftover := range interruption.reportOrder() {
 			tried++
-			if left.IsTrap() {
+			if leftover.IsTrap() {
 				traps++
 			}
-			kinds[left.Start.Kind]++
-			v.Findings = append(v.Findings, left.findings(one)...)
+			kinds[leftover.Start.Kind]++
+			v.Findings = append(v.Findings, leftover.findings(interruption)...)
 		}
 	}
 	claim := Claim{Name: claimInterrupted, State: Proved}
-	claim.Text = fmt.Sprintf("of %d leftovers, etcd refused to start on %d and had all data on %d", tried, kinds[Refused], kinds[Complete])
+	claim.Text = fmt.Sprintf("of %d partial data directories, etcd refused to start on %d and had all data on %d",
+		tried, kinds[Refused], kinds[Complete])
 	if kinds[Waits] > 0 {
 		claim.Text += fmt.Sprintf("; on %d it waited for members that were not restored yet", kinds[Waits])
 	}
@@ -116,53 +119,56 @@ func judgeInterruptions(all []Interruption) Verdict {
 	case tried == 0:
 		v.Outcome = Inconclusive
 		v.Findings = []Finding{{Kind: NoEvidence, Outcome: Inconclusive, Text: "nothing was interrupted"}}
-		claim.State, claim.Text = LeftOut, v.Findings[0].Text
+		claim.State = LeftOut
+		claim.Text = v.Findings[0].Text
 	case traps > 0:
 		v.Outcome = Damaged
-		claim.State, claim.Text = Disproved, fmt.Sprintf("%d of %d leftovers let etcd start, and it does not work or lacks data", traps, tried)
+		claim.State = Disproved
+		claim.Text = fmt.Sprintf("etcd starts on %d of %d partial data directories, but does not work or lacks data", traps, tried)
 	}
-	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(rankOfTrap(a.Kind), rankOfTrap(b.Kind)) })
-	v.FindingCount, v.Claims = len(v.Findings), []Claim{claim}
+	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(trapRank(a.Kind), trapRank(b.Kind)) })
+	v.FindingCount = len(v.Findings)
+	v.Claims = []Claim{claim}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	return v
 }
 
-// tellingFirst returns the leftovers with the one of a restore that was not begun at the end, unless others were restored: everybody knows
-// that an etcd without data starts empty.
-func (i Interruption) tellingFirst() []Leftover {
+// reportOrder returns the results in the order in which they are reported. For a single member, the case in which the recovery never
+// started comes last, because it is no surprise that etcd starts empty without data.
+func (i Interruption) reportOrder() []Leftover {
 	if i.Beside > 0 || len(i.Leftovers) == 0 {
 		return i.Leftovers
 	}
 	return append(slices.Clone(i.Leftovers[1:]), i.Leftovers[0])
 }
 
-// rankOfTrap sorts traps: data that is silently gone is worse than a member that does not work.
-func rankOfTrap(kind Kind) int {
+// trapRank returns the sort key of an unsafe state. Silent data loss is worse than a member that does not work.
+func trapRank(kind Kind) int {
 	return slices.Index([]Kind{JoinsEmpty, StartsEmpty, StartsPartly, NeverWrites, NeverLed}, kind)
 }
 
-func (l Leftover) findings(of Interruption) (found []Finding) {
+func (l Leftover) findings(interruption Interruption) (found []Finding) {
 	when := "killed after " + l.After
 	switch {
 	case l.Number == 0:
-		when = "not begun at all"
-	case of.PowerLoss:
-		when = "without power after " + l.After
+		when = "never started"
+	case interruption.PowerLoss:
+		when = "power lost after " + l.After
 	}
 	add := func(e Ending, when string) {
-		kind, does := e.trap(of.Beside)
+		kind, description := e.trap(interruption.Beside)
 		if kind == "" {
 			return
 		}
-		f := Finding{Kind: kind, Outcome: Damaged, Text: when + ": " + does}
+		f := Finding{Kind: kind, Outcome: Damaged, Text: when + ": " + description}
 		if e.Kind == Empty {
-			f.Do = "Start etcd with --initial-cluster-state=existing: without data it then ends, or copies the data of the restored members."
+			f.Do = "Start etcd with --initial-cluster-state=existing. Without data, it then exits or copies the data from its peers."
 		}
 		found = append(found, f)
 	}
 	add(l.Start, when)
 	if l.Again != nil {
-		add(*l.Again, when+", and run again")
+		add(*l.Again, when+", then rerun")
 	}
 	return found
 }

@@ -4,22 +4,24 @@ import (
 	"fmt"
 )
 
-// Witness says what the data of the members is compared with.
+// Witness specifies what the members' data is compared with.
 type Witness string
 
 const (
-	// ByLedger is for a drill that recorded every write in a ledger.
+	// ByLedger is for a run that recorded every write in a ledger.
 	ByLedger Witness = ""
-	// BySource is for the test of an existing backup. Judge proves that the backup is consistent and that the members hold its data. It cannot
-	// count data loss, because there is no record of the writes. There was no disaster, and there is no old member to fence.
+	// BySource is for a check of an existing backup. Judge verifies that the backup is consistent and that the members hold its data. It
+	// cannot count lost writes, because there is no ledger. There is also no outage and no fencing check.
 	BySource Witness = "source"
 )
 
-// Refuse returns the verdict on a backup that was not restored for the given reason.
+// Refuse returns the verdict for a backup that was rejected for the given reason. Judge uses it for an IncidentBadBackup.
 func Refuse(reason string) Verdict {
 	return Verdict{
-		Outcome: Damaged, Witness: BySource, FindingCount: 1,
-		Findings: []Finding{{Kind: BadSource, Outcome: Damaged, Text: reason}},
+		Outcome:      Damaged,
+		Witness:      BySource,
+		FindingCount: 1,
+		Findings:     []Finding{{Kind: BadSource, Outcome: Damaged, Text: reason}},
 		Claims: []Claim{
 			{Name: claimSource, State: Disproved, Text: reason},
 			{Name: claimMembers, State: LeftOut, Text: "nothing was restored"},
@@ -29,13 +31,14 @@ func Refuse(reason string) Verdict {
 
 func (j *judge) bySource() bool { return j.ev.Witness == BySource }
 
-// sourceClaims returns the claims of a drill without a ledger that come before the claim on the members.
+// sourceClaims returns the claims of a run without a ledger that precede the claim about the members.
 func (j *judge) sourceClaims() []Claim {
 	claims := []Claim{
-		{Name: claimOutage, State: LeftOut, Text: "only the backup is tested, no cluster was lost"},
+		{Name: claimOutage, State: LeftOut, Text: "only the backup was tested, without an outage"},
 		{
-			Name: claimPrefix, State: LeftOut,
-			Text: "data loss cannot be counted: there is no record of the writes of the cluster",
+			Name:  claimPrefix,
+			State: LeftOut,
+			Text:  "data loss cannot be counted, because there is no record of the cluster's writes",
 		},
 		j.sourceClaim(),
 	}
@@ -52,7 +55,7 @@ func (j *judge) sourceClaim() Claim {
 	}
 	c := j.notes.claim(claimPrefix, text+"; the keys match the history")
 	if c.State == Disproved {
-		c.Text = "the backup contradicts itself: see the findings"
+		c.Text = "the backup is inconsistent; see the findings"
 	}
 	c.Name = claimSource
 	return c

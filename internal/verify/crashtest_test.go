@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestAVerdictIsNoBetterThanThatOnTheUse(t *testing.T) {
+func TestCrashTestCanOnlyWorsenVerdict(t *testing.T) {
 	found := func(outcome Outcome) Verdict {
 		return Verdict{Outcome: outcome, FindingCount: 1, Findings: []Finding{{Kind: Lost, Outcome: outcome, Text: "a write is gone"}}}
 	}
@@ -17,18 +17,18 @@ func TestAVerdictIsNoBetterThanThatOnTheUse(t *testing.T) {
 	}{
 		{"nothing is wrong", Verdict{Outcome: Intact}, Verdict{Outcome: Intact}, Intact, Proved},
 		{"a write was lost in the kill", Verdict{Outcome: Intact}, found(Damaged), Damaged, Disproved},
-		{"the use proved nothing", Verdict{Outcome: Intact}, found(Inconclusive), Inconclusive, LeftOut},
-		{"a doubt after damage", found(Damaged), found(Inconclusive), Damaged, LeftOut},
+		{"the crash test is inconclusive", Verdict{Outcome: Intact}, found(Inconclusive), Inconclusive, LeftOut},
+		{"an inconclusive crash test after a failure", found(Damaged), found(Inconclusive), Damaged, LeftOut},
 	} {
 		v := c.before.With(Afterwards{Verdict: c.after})
 		claim := v.Claims[len(v.Claims)-1]
 		if v.Outcome != c.want || claim.Name != claimUse || claim.State != c.state {
-			t.Errorf("%s: %s, %+v", c.name, v.Outcome, claim)
+			t.Errorf("%s: got %s with claim %+v, want %s with state %s", c.name, v.Outcome, claim, c.want, c.state)
 		}
 		if n := len(c.before.Findings) + len(c.after.Findings); len(v.Findings) != n || v.FindingCount != n {
 			t.Errorf("%s: %d findings, counted %d", c.name, len(v.Findings), v.FindingCount)
 		}
-		const when = "when the recovered cluster was used and killed: "
+		const when = "in the crash test after the recovery: "
 		if c.after.FindingCount > 0 && !strings.HasPrefix(v.Findings[len(v.Findings)-1].Text, when) {
 			t.Errorf("%s: %+v", c.name, v.Findings)
 		}

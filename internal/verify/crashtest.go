@@ -5,18 +5,20 @@ import (
 	"strings"
 )
 
-// Use is how the cluster was used beside the load.
+// Use holds the results of the probes that ran alongside the workload.
 type Use struct {
-	Done []string `json:"done"` // what was checked, in a few words each
-	// Undone says what could not be checked, and why; empty if nothing.
+	Done []string `json:"done"` // a short description of each probe that ran
+	// Undone describes the probes that could not run, and why.
 	Undone   string      `json:"undone,omitempty"`
 	Breaches []Violation `json:"breaches,omitempty"`
 }
 
-// And returns both uses as one.
+// And returns the combined results of u and v.
 func (u Use) And(v Use) *Use {
 	return &Use{
-		Done: append(u.Done, v.Done...), Undone: strings.TrimSpace(u.Undone + " " + v.Undone), Breaches: append(u.Breaches, v.Breaches...),
+		Done:     append(u.Done, v.Done...),
+		Undone:   strings.TrimSpace(u.Undone + " " + v.Undone),
+		Breaches: append(u.Breaches, v.Breaches...),
 	}
 }
 
@@ -32,24 +34,30 @@ func (j *judge) checkUse() {
 	}
 }
 
-// Afterwards is a verdict on the use of a recovered cluster, after which all of its members were killed and started again.
+// Afterwards is the verdict of a crash test, in which the recovered cluster is put under load, killed and restarted.
 type Afterwards struct{ Verdict }
 
-// With returns the verdict on a recovery together with that on the use of the recovered cluster.
+// With returns the recovery's verdict combined with the verdict of the crash test.
 func (v Verdict) With(after Afterwards) Verdict {
 	for _, f := range after.Findings {
-		f.Text = "when the recovered cluster was used and killed: " + f.Text
+		f.Text = "in the crash test after the recovery: " + f.Text
 		v.Findings = append(v.Findings, f)
 	}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount
-	claim := Claim{Name: claimUse, State: Proved, Text: fmt.Sprintf("%d writes acknowledged after the recovery; all members were killed, "+
-		"started again, and have them", after.Tally.Acknowledged)}
+	claim := Claim{
+		Name:  claimUse,
+		State: Proved,
+		Text:  fmt.Sprintf("%d writes acknowledged after the recovery survived a kill and restart of all members", after.Tally.Acknowledged),
+	}
 	switch after.Outcome {
 	case Damaged:
-		v.Outcome, claim.State, claim.Text = Damaged, Disproved, "it failed when it was used, or after a kill of all members: see the findings"
+		v.Outcome = Damaged
+		claim.State = Disproved
+		claim.Text = "the cluster failed under load or after all members were killed; see the findings"
 	case Inconclusive:
-		claim.State, claim.Text = LeftOut, "the crash test did not finish"
+		claim.State = LeftOut
+		claim.Text = "the crash test did not finish"
 		if len(after.Findings) > 0 {
 			claim.Text = after.Findings[0].Text
 		}
@@ -61,7 +69,7 @@ func (v Verdict) With(after Afterwards) Verdict {
 	return v
 }
 
-// Unused returns the verdict on a recovery whose cluster was not used, for this reason.
+// Unused returns the verdict with a claim that the crash test was skipped for the given reason.
 func (v Verdict) Unused(reason string) Verdict {
 	v.Claims = append(v.Claims, Claim{Name: claimUse, State: LeftOut, Text: reason})
 	return v

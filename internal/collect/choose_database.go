@@ -1,0 +1,72 @@
+package collect
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// candidate is the database of a member that is down.
+type candidate struct {
+	offline.Digested
+	member *harness.Member
+}
+
+// WholeDatabase returns the member whose database should be restored, and the names of the members whose databases are corrupt. Like an
+// operator, it examines only the databases and does not know which disks failed. If two databases pass their checks but contain different
+// values, it returns a *DifferentError, because neither can be shown to be right.
+func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (best *harness.Member, corrupt []string, err error) {
+	dir := filepath.Join(r.Scratch, "databases")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		return nil, nil, fmt.Errorf("compare databases: %w", err)
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	var intact []candidate
+	for _, m := range cluster.Members() {
+		path := filepath.Join(dir, m.Name())
+		if err := fetch.Copy(ctx, m.Disk(), path); err != nil {
+			return nil, nil, fmt.Errorf("compare databases: %w", err)
+		}
+		database := candidate{member: m, Digested: offline.Digested{Digests: path + ".digests"}}
+		database.Source, err = offline.Check(ctx, r.Worker, recovery.DBCopy, path, offline.WithDigests(database.Digests))
+		switch {
+		case recovery.ProvedBad(err):
+			corrupt = append(corrupt, m.Name())
+		case err != nil:
+			return nil, nil, err
+		default:
+			intact = append(intact, database)
+		}
+	}
+	if len(intact) == 0 {
+		return nil, nil, errors.New("the database of every member is corrupt. Use --recovery snapshot-before")
+	}
+	slices.SortStableFunc(intact, func(a, b candidate) int { return recovery.Better(a.Source, b.Source) })
+	for _, other := range intact[1:] {
+		common, err := offline.Compare(intact[0].Digested, other.Digested)
+		if err == nil && !common.OneHistory() {
+			err = &DifferentError{intact[0].member.Name(), other.member.Name()}
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+	}
+	return intact[0].member, corrupt, nil
+}
+
+// DifferentError holds the names of two members whose databases contain different values.
+type DifferentError [2]string
+
+// Error implements error.
+func (e *DifferentError) Error() string {
+	return fmt.Sprintf("the databases of %s and %s contain different values, and there is no checksum that shows which is right. "+
+		"Restore a snapshot instead", e[0], e[1])
+}
