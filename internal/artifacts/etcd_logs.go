@@ -9,22 +9,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// KeepLogs keeps the logs of all members of these clusters.
+// KeepLogs saves the logs of all members of the clusters to the run directory.
 func (f Folder) KeepLogs(ctx context.Context, clusters []*harness.Cluster) error {
-	var failures []error
-	saved := map[string]bool{} // a member can be in several clusters, if others joined or left
+	var errs []error
+	saved := map[string]bool{} // after a membership change, a member belongs to several Cluster values
 	for _, cluster := range clusters {
 		for _, m := range cluster.Members() {
 			if !saved[m.NodeName()] {
-				failures = append(failures, f.KeepLog(ctx, m))
+				errs = append(errs, f.KeepLog(ctx, m))
 			}
 			saved[m.NodeName()] = true
 		}
 	}
-	return errors.Join(failures...)
+	return errors.Join(errs...)
 }
 
-// KeepLog keeps the log of a member, if it was ever started.
+// KeepLog saves a member's log to the run directory. It does nothing if the member was never started.
 func (f Folder) KeepLog(ctx context.Context, m *harness.Member) (err error) {
 	name := m.NodeName()
 	logs, err := m.Logs(ctx)
@@ -32,16 +32,16 @@ func (f Folder) KeepLog(ctx context.Context, m *harness.Member) (err error) {
 		return nil
 	}
 	if err != nil {
-		return fmt.Errorf("keep log: %w", err)
+		return fmt.Errorf("save log: %w", err)
 	}
-	defer logs.Close() //nolint:errcheck // reading is all that was wanted
+	defer logs.Close() //nolint:errcheck // read-only
 	file, err := Create(f.EtcdLog(name))
 	if err != nil {
-		return fmt.Errorf("keep log of %s: %w", name, err)
+		return fmt.Errorf("save log of %s: %w", name, err)
 	}
 	_, err = io.Copy(file, logs)
 	if err := errors.Join(err, file.Close()); err != nil {
-		return fmt.Errorf("keep log of %s: %w", name, err)
+		return fmt.Errorf("save log of %s: %w", name, err)
 	}
 	return nil
 }

@@ -8,91 +8,93 @@ import (
 	"time"
 )
 
-// EventName names an event of a drill. Phases lie between two events, so that their times add up.
+// EventName identifies the kind of an Event. Each phase is the interval between two events, so the phases add up without gaps.
 type EventName string
 
 // The events of a drill, in their usual order.
 const (
-	EventOpened             EventName = "opened"
-	EventSwept              EventName = "swept"               // dead runs were cleaned up
+	EventOpened             EventName = "opened"              // the run was registered
+	EventSwept              EventName = "swept"               // the resources of killed runs were removed
 	EventPrepared           EventName = "prepared"            // etcd is available
-	EventStarting           EventName = "starting"            // the first cluster's members are being started
-	EventReady              EventName = "ready"               // every member answers
-	EventLoading            EventName = "loading"             // the load began
-	EventWatching           EventName = "watching"            // clients watch that will live through the disaster
-	EventFilled             EventName = "filled"              // as many writes as asked for were acknowledged
-	EventBackupCommand      EventName = "backup-command"      // the backup command of the user was started
-	EventChoosing           EventName = "choosing"            // the newest backup in a folder is being looked for
-	EventSaving             EventName = "saving"              // a snapshot or copy is being fetched
-	EventFetched            EventName = "fetched"             // the source lies in the drill folder
-	EventChecked            EventName = "checked"             // the source was read offline
-	EventEntered            EventName = "entered"             // members do what Spec.During names
-	EventSignalled          EventName = "signalled"           // the first victim is about to be hit
-	EventStruck             EventName = "struck"              // the effect was seen on every victim
-	EventObserved           EventName = "observed"            // the loss of quorum was proved, or disproved
+	EventStarting           EventName = "starting"            // the original cluster is starting
+	EventReady              EventName = "ready"               // every member responds
+	EventLoading            EventName = "loading"             // the workload started
+	EventWatching           EventName = "watching"            // the clients that watch during the outage started
+	EventFilled             EventName = "filled"              // the requested number of writes was acknowledged
+	EventBackupCommand      EventName = "backup-command"      // the user's backup command started
+	EventChoosing           EventName = "choosing"            // the search for the newest backup in a directory started
+	EventSaving             EventName = "saving"              // a snapshot or database copy is being fetched
+	EventFetched            EventName = "fetched"             // the backup is in the run directory
+	EventChecked            EventName = "checked"             // the backup was checked offline
+	EventEntered            EventName = "entered"             // the operation in Spec.During is running
+	EventSignalled          EventName = "signalled"           // the fault is about to be injected
+	EventStruck             EventName = "struck"              // the fault's effect was observed on every victim
+	EventObserved           EventName = "observed"            // it is known whether quorum was lost
 	EventLoadStopped        EventName = "load-stopped"        // the ledger is closed
 	EventStopping           EventName = "stopping"            // survivors are being stopped
-	EventAllDown            EventName = "all-down"            // no member of the old cluster runs
-	EventPlanned            EventName = "planned"             // the plan exists; nothing was restored yet
-	EventHandedOver         EventName = "handed-over"         // the runbook of the user was started
-	EventStep               EventName = "step"                // the runbook named a step; the text is its name
-	EventRunbookEnded       EventName = "runbook-ended"       // with its exit code
-	EventRestored           EventName = "restored"            // every member's directory is prepared
-	EventStarted            EventName = "started"             // the new cluster's processes run
-	EventElected            EventName = "elected"             // a member of the new cluster knows a leader
+	EventAllDown            EventName = "all-down"            // no member of the old cluster is running
+	EventPlanned            EventName = "planned"             // the recovery was planned but has not started
+	EventHandedOver         EventName = "handed-over"         // the user's runbook started
+	EventStep               EventName = "step"                // the runbook started a step; the text is its name
+	EventRunbookEnded       EventName = "runbook-ended"       // the runbook exited; the text has its exit code
+	EventRestored           EventName = "restored"            // every member's data directory was restored
+	EventStarted            EventName = "started"             // the new cluster's processes are running
+	EventElected            EventName = "elected"             // a member of the new cluster has a leader
 	EventRead               EventName = "first-read"          // first linearizable read
-	EventDisarmed           EventName = "disarmed"            // alarms that the source carried were ended on the new cluster
+	EventDisarmed           EventName = "disarmed"            // the alarms from the backup were disarmed
 	EventWritten            EventName = "first-write"         // first acknowledged write
-	EventAgreed             EventName = "agreed"              // every member shows that write
-	EventWatched            EventName = "watched"             // what the watching clients were told of is known
-	EventFencing            EventName = "fencing"             // the old member is being started beside the new cluster
-	EventFenced             EventName = "fenced"              // the observation of the fence ended
+	EventAgreed             EventName = "agreed"              // every member has that write
+	EventWatched            EventName = "watched"             // the watching clients' events were collected
+	EventFencing            EventName = "fencing"             // an old member is starting next to the new cluster
+	EventFenced             EventName = "fenced"              // the fencing check finished
 	EventReadBack           EventName = "read-back"           // every member's history and keyspace were read
-	EventAskingKubernetes   EventName = "asking-kubernetes"   // a kube-apiserver is being started on the restored backup
-	EventKubernetesAnswered EventName = "kubernetes-answered" // it has ended
-	EventOwnCheck           EventName = "own-check"           // the user's own check of the recovered cluster begins
-	EventUsing              EventName = "using"               // the recovered cluster is used, and will be killed
-	EventUsed               EventName = "used"                // it was started again and read
-	EventJudged             EventName = "judged"              // the verdict is written
-	EventJoined             EventName = "joined"              // a learner joined a living cluster, or was promoted
-	EventCaughtUp           EventName = "caught-up"           // a member that was added is ready; the text is its name
-	EventReplaced           EventName = "replaced"            // the lost members were replaced in the living cluster
-	EventHealed             EventName = "healed"              // an outage was undone without a restore
-	EventInterrupting       EventName = "interrupting"        // a recovery is interrupted again and again
-	EventGaveUp             EventName = "gave-up"             // the time limit or the user ended the run
-	EventClosed             EventName = "closed"              // nothing of the drill is left outside its folder
-	EventPreparingFence     EventName = "setting-aside"       // a directory is copied before its owner is wiped
+	EventAskingKubernetes   EventName = "asking-kubernetes"   // a kube-apiserver is starting
+	EventKubernetesAnswered EventName = "kubernetes-answered" // the kube-apiserver check finished
+	EventOwnCheck           EventName = "own-check"           // the user's custom check started
+	EventUsing              EventName = "using"               // the crash test started
+	EventUsed               EventName = "used"                // the crash test finished
+	EventJudged             EventName = "judged"              // the verdict was written
+	EventJoined             EventName = "joined"              // a learner joined a running cluster, or was promoted
+	EventCaughtUp           EventName = "caught-up"           // an added member is ready; the text is its name
+	EventReplaced           EventName = "replaced"            // the lost members were replaced in the running cluster
+	EventHealed             EventName = "healed"              // the fault was reverted without a restore
+	EventInterrupting       EventName = "interrupting"        // the series of interrupted recoveries started
+	EventGaveUp             EventName = "gave-up"             // a timeout or the user stopped the run
+	EventClosed             EventName = "closed"              // the cleanup finished
+	EventPreparingFence     EventName = "setting-aside"       // a data directory is being copied for the fencing check
 )
 
 // Event is one line of events.jsonl.
 type Event struct {
 	At   time.Time `json:"at"`
 	Name EventName `json:"event"`
-	// Run is the ID of the run; only the first event has it.
+	// Run is the run ID. Only the first event has it.
 	Run string `json:"run,omitempty"`
-	// Branch names the recovery of a comparison that the event belongs to.
+	// Branch is the name of the recovery method in a comparison.
 	//
-	// Deprecated: each recovery is a drill with a folder and an event log of its own.
+	// Deprecated: each recovery method is a separate run with its own directory and event log.
 	Branch string `json:"branch,omitempty"`
-	// Text describes the event for people; it may be empty.
+	// Text is an optional human-readable description.
 	Text string `json:"text,omitempty"`
 }
 
-// Events is the event log. Every event is written to the file at once, so that the log of a killed drill shows its last phase.
+// Events is a run's event log. It is safe for concurrent use. Events are written unbuffered, so the log of a killed run shows its last
+// phase.
 type Events struct {
-	Run    string // its ID
+	Run    string      // the run ID
+	Out    io.Writer   // receives one JSON line per event
+	Notify func(Event) // optional; called with every event
+
 	mu     sync.Mutex
-	Out    io.Writer
-	Notify func(Event)
-	all    []Event
+	logged []Event
 }
 
-// Emit logs an event that happens now.
+// Emit logs an event with the current time.
 func (e *Events) Emit(name EventName, format string, args ...any) error {
 	return e.EmitAt(time.Now(), name, format, args...)
 }
 
-// EmitAt logs an event that happened at this time.
+// EmitAt logs an event with the given time.
 func (e *Events) EmitAt(at time.Time, name EventName, format string, args ...any) error {
 	event := Event{At: at, Name: name, Text: fmt.Sprintf(format, args...)}
 	if name == EventOpened {
@@ -107,18 +109,18 @@ func (e *Events) EmitAt(at time.Time, name EventName, format string, args ...any
 	if _, err := e.Out.Write(append(line, '\n')); err != nil {
 		return fmt.Errorf("log event %s: %w", name, err)
 	}
-	e.all = append(e.all, event)
+	e.logged = append(e.logged, event)
 	if e.Notify != nil {
 		e.Notify(event)
 	}
 	return nil
 }
 
-// At returns when the event first happened, or the zero time.
+// At returns the time of the event's first occurrence, or the zero time if it has not occurred.
 func (e *Events) At(name EventName) time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	for _, event := range e.all {
+	for _, event := range e.logged {
 		if event.Name == name {
 			return event.At
 		}

@@ -8,9 +8,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TestOnlyTheSameBytesCountAsTheSame is about a shortcut that must never hide anything: what differs in one byte, or cannot be read,
-// or was not read of the member, is left to the judge.
-func TestOnlyTheSameBytesCountAsTheSame(t *testing.T) {
+// The shortcut must never hide a difference. A file that differs, is unreadable or was not collected must be left to verify.Judge.
+func TestMarkIdentical(t *testing.T) {
 	for name, c := range map[string]struct {
 		source            bool // there is one
 		member            string
@@ -28,8 +27,8 @@ func TestOnlyTheSameBytesCountAsTheSame(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := Folder(t.TempDir())
-			write := func(who, text string) {
-				history, keyspace := f.Shows(who)
+			write := func(member, text string) {
+				history, keyspace := f.Shows(member)
 				for _, path := range []string{history, keyspace} {
 					if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 						t.Fatal(err)
@@ -53,10 +52,10 @@ func TestOnlyTheSameBytesCountAsTheSame(t *testing.T) {
 			f.addStreams(&ev)
 			last := ev.Restored[len(ev.Restored)-1]
 			if last.SameHistory != c.history || last.SameKeyspace != c.keyspace {
-				t.Errorf("same history %v, same keyspace %v", last.SameHistory, last.SameKeyspace)
+				t.Errorf("got SameHistory %t and SameKeyspace %t, want %t and %t", last.SameHistory, last.SameKeyspace, c.history, c.keyspace)
 			}
 			if first := ev.Restored[0]; !c.source && (first.SameHistory || first.SameKeyspace) {
-				t.Error("the reference counts as the same as itself, so that nobody would read it")
+				t.Error("the reference is marked as identical to itself, so it would never be read")
 			}
 		})
 	}

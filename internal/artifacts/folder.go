@@ -1,4 +1,4 @@
-// Package artifacts reads and writes the folder that a run leaves: its event log, its evidence and its report.
+// Package artifacts reads and writes the run directory, which holds a run's event log, evidence, verdict and report.
 package artifacts
 
 import (
@@ -12,13 +12,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// Folder is a drill folder. Its methods return the paths of its files. Folders are 0700 and files 0600.
+// Folder is the path of a run directory. Directories in it have mode 0700, and files 0600.
 type Folder string
 
-// ErrNotEmpty marks a drill folder that contains something.
-var ErrNotEmpty = errors.New("the folder is not empty")
+// ErrNotEmpty means that the directory for a new run is not empty.
+var ErrNotEmpty = errors.New("the directory is not empty")
 
-// Make makes the folder of a new run and its event log. notify, if set, is called with every event.
+// Make creates a run directory and its event log. If notify is not nil, it is called with every event.
 func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	folder := Folder(path)
 	entries, err := os.ReadDir(path)
@@ -26,7 +26,8 @@ func Make(path string, notify func(Event)) (Folder, *Events, error) {
 		return folder, nil, err
 	}
 	if len(entries) > 0 {
-		return folder, nil, fmt.Errorf("%w: %s contains %q; name another folder with --out, or empty it", ErrNotEmpty, folder, entries[0].Name())
+		return folder, nil, fmt.Errorf("%w: %s contains %q. Empty it, or specify a different directory with --out",
+			ErrNotEmpty, folder, entries[0].Name())
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return folder, nil, err
@@ -38,113 +39,115 @@ func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	return folder, &Events{Out: log, Notify: notify}, nil
 }
 
-// Manifest is the spec and the software of the drill.
+// Manifest returns the path of the run's spec and software versions.
 func (f Folder) Manifest() string { return filepath.Join(string(f), "drill.json") }
 
-// Events is the event log.
+// Events returns the path of the event log.
 func (f Folder) Events() string { return filepath.Join(string(f), "events.jsonl") }
 
-// Ledger is the ledger of the load.
+// Ledger returns the path of the workload's ledger.
 func (f Folder) Ledger() string { return filepath.Join(string(f), "ledger.jsonl") }
 
-// RunbookLog is what the runbook of the user printed.
+// RunbookLog returns the path of the output of the user's runbook.
 func (f Folder) RunbookLog() string { return filepath.Join(string(f), "runbook.log") }
 
-// BackupLog is what the backup command of the user printed.
+// BackupLog returns the path of the output of the user's backup command.
 func (f Folder) BackupLog() string { return filepath.Join(string(f), "backup.log") }
-func (f Folder) lost() string      { return filepath.Join(string(f), "lost.jsonl") }
 
-// Plan is the commands of the restore.
+func (f Folder) lost() string { return filepath.Join(string(f), "lost.jsonl") }
+
+// Plan returns the path of the commands of the recovery plan.
 func (f Folder) Plan() string { return filepath.Join(string(f), "plan.txt") }
 
-// Interrupted is what became of each leftover of an interrupted recovery.
+// Interrupted returns the path of the results of an interrupted recovery.
 func (f Folder) Interrupted() string { return filepath.Join(string(f), "interrupted.json") }
 
-// Evidence is the evidence that is judged.
+// Evidence returns the path of the evidence.
 func (f Folder) Evidence() string { return filepath.Join(string(f), "evidence.json") }
-func (f Folder) verdict() string  { return filepath.Join(string(f), "verdict.json") }
-func (f Folder) report() string   { return filepath.Join(string(f), "report.json") }
 
-// APIServerLog is what a kube-apiserver printed.
+func (f Folder) verdict() string { return filepath.Join(string(f), "verdict.json") }
+func (f Folder) report() string  { return filepath.Join(string(f), "report.json") }
+
+// APIServerLog returns the path of the kube-apiserver's output.
 func (f Folder) APIServerLog() string { return filepath.Join(string(f), "kube-apiserver.log") }
 
-// junit is the report for pipelines.
+// junit returns the path of the JUnit report.
 func (f Folder) junit() string { return filepath.Join(string(f), "junit.xml") }
 
-// page is the report for people.
+// page returns the path of the HTML report.
 func (f Folder) page() string { return filepath.Join(string(f), "report.html") }
 
-// Comparison is the result of a comparison.
+// Comparison returns the path of the result of a comparison.
 func (f Folder) Comparison() string { return filepath.Join(string(f), "comparison.json") }
 
-// Source describes the backup.
+// Source returns the path of the backup's description.
 func (f Folder) Source() string { return filepath.Join(string(f), "source", "source.json") }
 
-// Backup is the backup file; it goes with the drill unless it is to be kept.
+// Backup returns the path of the backup file, which is removed after the run unless the data is kept.
 func (f Folder) Backup() string { return filepath.Join(string(f), "source", "backup.db") }
 
-// Shows returns the files with the history and keyspace of a member, or of the source.
-func (f Folder) Shows(who string) (history, keyspace string) {
-	return f.fileOf(who, "history.jsonl"), f.fileOf(who, "keyspace.jsonl")
+// Shows returns the paths of the history and keyspace files of a member or the backup.
+func (f Folder) Shows(member string) (history, keyspace string) {
+	return f.memberFile(member, "history.jsonl"), f.memberFile(member, "keyspace.jsonl")
 }
 
-// fileOf is a file about a member, or about the source.
-func (f Folder) fileOf(who, name string) string {
-	if who == SourceName {
+// memberFile returns the path of a file about a member, or about the backup if member is SourceName.
+func (f Folder) memberFile(member, name string) string {
+	if member == SourceName {
 		return filepath.Join(string(f), "source", name)
 	}
-	return filepath.Join(string(f), "members", who, name)
+	return filepath.Join(string(f), "members", member, name)
 }
 
-// LeasesOf is the leases of a member or of the source.
-func (f Folder) LeasesOf(who string) string { return f.fileOf(who, "leases.jsonl") }
+// LeasesOf returns the path of the leases of a member or the backup.
+func (f Folder) LeasesOf(member string) string { return f.memberFile(member, "leases.jsonl") }
 
-// State is the other data of a member.
-func (f Folder) State(who string) string { return f.fileOf(who, "state.json") }
+// State returns the path of a member's state other than keys and leases.
+func (f Folder) State(member string) string { return f.memberFile(member, "state.json") }
 
-// EtcdLog is the log of a member.
-func (f Folder) EtcdLog(node string) string { return f.fileOf(node, "etcd.log") }
+// EtcdLog returns the path of a member's etcd log.
+func (f Folder) EtcdLog(node string) string { return f.memberFile(node, "etcd.log") }
 
-// Routes holds a folder for each recovery of a comparison.
+// Routes returns the path of the directory with one run per recovery method of a comparison.
 func (f Folder) Routes() string { return filepath.Join(string(f), "routes") }
 
-// Route is the folder of one recovery of a comparison.
+// Route returns the run directory for one recovery method of a comparison.
 func (f Folder) Route(name string) Folder { return Folder(filepath.Join(f.Routes(), name)) }
 
-// Used holds the evidence of the use of the recovered cluster.
+// Used returns the subdirectory with the crash test's evidence.
 func (f Folder) Used() Folder { return Folder(filepath.Join(string(f), "used")) }
 
-// Work is the folder of the run, with data directories. It goes with the drill unless it is to be kept.
+// Work returns the path of the work directory with the data directories, which is removed after the run unless the data is kept.
 func (f Folder) Work() string { return filepath.Join(string(f), "work") }
 
-// SourceName stands for the source where a member is named, and BaseName for what the cluster held before the load.
+// In place of a member name, SourceName selects the backup, and BaseName the cluster's data before the workload started.
 const (
 	SourceName = ""
 	BaseName   = "before"
 )
 
-// Opener returns a function that opens the file for every reading of a stream.
+// Opener returns a function that opens the file anew each time a stream is read.
 func Opener(path string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return os.Open(path) }
 }
 
-// History returns the stored history of a member, or of the source.
-func (f Folder) History(who string) ledger.Stream[ledger.Record] {
-	history, _ := f.Shows(who)
+// History returns the stored history of a member or the backup.
+func (f Folder) History(member string) ledger.Stream[ledger.Record] {
+	history, _ := f.Shows(member)
 	return ledger.ReadRecords(Opener(history))
 }
 
-func (f Folder) leases(who string) ledger.Stream[ledger.Lease] {
-	return ledger.ReadLeases(Opener(f.LeasesOf(who)))
+func (f Folder) leases(member string) ledger.Stream[ledger.Lease] {
+	return ledger.ReadLeases(Opener(f.LeasesOf(member)))
 }
 
-// Keyspace returns the stored keys of a member, or of the source.
-func (f Folder) Keyspace(who string) ledger.Stream[ledger.KeyValue] {
-	_, keyspace := f.Shows(who)
+// Keyspace returns the stored keys of a member or the backup.
+func (f Folder) Keyspace(member string) ledger.Stream[ledger.KeyValue] {
+	_, keyspace := f.Shows(member)
 	return ledger.ReadPairs(Opener(keyspace))
 }
 
-// Create makes a file of the drill folder, and the folder it lies in.
+// Create creates or truncates a file in the run directory, creating its parent directories as needed.
 func Create(path string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// History reads the results of all runs below a folder. A file that is no result is passed over.
+// History reads the results of all runs under a directory. Subdirectories without a readable result are skipped.
 func History(dir string) (report.History, error) {
 	var runs []report.RunSummary
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -18,26 +18,26 @@ func History(dir string) (report.History, error) {
 			return err
 		}
 		f := Folder(path)
-		var past report.RunSummary
-		var compared report.Comparison
+		var summary report.RunSummary
+		var comparison report.Comparison
 		if r, err := f.readReport(); err == nil {
-			past = r.Past()
-		} else if ReadJSON(f.Comparison(), &compared) == nil {
-			past = compared.Past()
+			summary = r.Past()
+		} else if ReadJSON(f.Comparison(), &comparison) == nil {
+			summary = comparison.Past()
 		} else {
 			return nil
 		}
-		past.Folder = path
-		if events, err := ReadEvents(f.Events()); past.At.IsZero() && err == nil && len(events) > 0 {
-			past.At = events[0].At
+		summary.Folder = path
+		if events, err := ReadEvents(f.Events()); summary.At.IsZero() && err == nil && len(events) > 0 {
+			summary.At = events[0].At
 		}
-		runs = append(runs, past)
+		runs = append(runs, summary)
 		return fs.SkipDir
 	})
 	return report.NewHistory(dir, Size(dir), runs), err
 }
 
-// KeepHistory writes the page of all runs below a folder to a file; with an empty name to history.html in the folder.
+// KeepHistory writes an HTML page that lists all runs under a directory. If file is empty, it writes to HistoryPage(dir).
 func KeepHistory(dir, file string) (report.History, error) {
 	history, err := History(dir)
 	if err == nil {
@@ -46,10 +46,10 @@ func KeepHistory(dir, file string) (report.History, error) {
 	return history, err
 }
 
-// HistoryPage is the page of all runs below a folder.
+// HistoryPage returns the default path of the page that KeepHistory writes.
 func HistoryPage(dir string) string { return filepath.Join(dir, "history.html") }
 
-// IsRun tells whether the folder is that of a run, with or without a result.
+// IsRun reports whether dir is a run directory, with or without a result.
 func IsRun(dir string) bool {
 	for _, name := range []string{Folder(dir).Events(), Folder(dir).report(), Folder(dir).Evidence(), Folder(dir).Comparison()} {
 		if _, err := os.Stat(name); err == nil {

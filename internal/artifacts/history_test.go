@@ -14,7 +14,7 @@ import (
 func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
 	dir := t.TempDir()
 	for _, release := range []string{"0efc070", "c787beb", "a24684d"} {
-		if err := os.Rename(unpack(t, release), filepath.Join(dir, release)); err != nil {
+		if err := os.Rename(extract(t, release), filepath.Join(dir, release)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -36,7 +36,7 @@ func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
 
 func TestAHistoryOutlivesItsEvidence(t *testing.T) {
 	dir := t.TempDir()
-	own := filepath.Join(unpack(t, "a24684d"), "own")
+	own := filepath.Join(extract(t, "a24684d"), "own")
 	stored, err := Folder(own).readReport()
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// WriteJSON writes a value to a new file.
+// WriteJSON writes a value as indented JSON, replacing the file if it exists.
 func WriteJSON(path string, value any) error {
 	text, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
@@ -19,7 +19,7 @@ func WriteJSON(path string, value any) error {
 	return nil
 }
 
-// ReadJSON reads a file into the value.
+// ReadJSON decodes a JSON file into value.
 func ReadJSON(path string, value any) error {
 	text, err := os.ReadFile(path)
 	if err != nil {

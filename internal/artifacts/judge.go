@@ -77,7 +77,7 @@ func (f Folder) RecordIncident(incident verify.Incident, spillDir string) (verif
 	return f.updateEvidence(ev, spillDir)
 }
 
-// RecordCrashTest notes in the stored evidence that the subdirectory Used contains a finished crash test, then computes and stores the new
+// RecordCrashTest notes in the stored evidence that the crash test has finished, then computes and stores the new
 // verdict.
 func (f Folder) RecordCrashTest(spillDir string) (verify.Verdict, error) {
 	stored, err := f.readEvidence()

@@ -7,14 +7,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Phase is the time between two events.
+// Phase is the interval between two events.
 type Phase struct {
 	name string
 	from EventName
 	to   EventName
 }
 
-// Phases are the phases of a drill in its report. Those with both events are shown.
+// Phases returns the phases that a run's report can show.
 func Phases() []Phase {
 	return []Phase{
 		{report.PhaseStart, EventStarting, EventReady},
@@ -27,7 +27,7 @@ func Phases() []Phase {
 	}
 }
 
-// BackupPhases are the phases before the proof when a backup is tested.
+// BackupPhases returns the additional phases of a backup check, which precede the verification.
 func BackupPhases() []Phase {
 	return []Phase{
 		{report.PhaseTake, EventSaving, EventChecked},
@@ -36,7 +36,7 @@ func BackupPhases() []Phase {
 	}
 }
 
-// recoveryParts are the parts of the recovery time.
+// recoveryParts returns the components of the recovery time.
 func recoveryParts() []Phase {
 	return []Phase{
 		{report.PartDetect, EventSignalled, EventObserved},
@@ -52,23 +52,24 @@ func recoveryParts() []Phase {
 	}
 }
 
-// Took returns the phases that began and ended.
+// Took returns the timing of the phases for which both events have occurred.
 func (e *Events) Took(phases []Phase) []report.Phase {
-	took := []report.Phase{}
+	completed := []report.Phase{}
 	for _, p := range phases {
-		from, to := e.At(p.from), e.At(p.to)
+		from := e.At(p.from)
+		to := e.At(p.to)
 		if !from.IsZero() && !to.IsZero() {
-			took = append(took, report.Phase{Name: p.name, StartedAt: from, Duration: to.Sub(from)})
+			completed = append(completed, report.Phase{Name: p.name, StartedAt: from, Duration: to.Sub(from)})
 		}
 	}
-	return took
+	return completed
 }
 
-// Recovery returns how long the recovery from a disaster took, and each part of it. A snapshot is fetched before the survivors are
-// stopped, a copy of a database after that, so the parts are sorted by time.
+// Recovery returns the recovery time after an outage, and its components in chronological order. That order varies: a snapshot is saved
+// before the survivors are stopped, and a database is copied afterwards.
 func (e *Events) Recovery() report.RTO {
 	if !e.At(EventHandedOver).IsZero() {
-		return e.runbookRecovery()
+		return e.externalRecovery()
 	}
 	signal := e.At(EventSignalled)
 	if signal.IsZero() {
@@ -76,9 +77,10 @@ func (e *Events) Recovery() report.RTO {
 	}
 	var steps []report.Timed
 	for _, part := range recoveryParts() {
-		from, to := e.At(part.from), e.At(part.to)
+		from := e.At(part.from)
+		to := e.At(part.to)
 		if part.name == report.PartStart && from.IsZero() {
-			from = e.At(EventPlanned) // a route without a restore
+			from = e.At(EventPlanned) // a recovery method without a restore
 		}
 		if !from.Before(signal) && !to.IsZero() {
 			steps = append(steps, report.Timed{Name: part.name, From: from, To: to})
@@ -89,11 +91,11 @@ func (e *Events) Recovery() report.RTO {
 	if e.At(EventObserved).IsZero() {
 		return rto
 	}
-	return e.bounded(rto)
+	return e.withLowerBound(rto)
 }
 
-// bounded returns the recovery time with its lower bound if the drill was given up.
-func (e *Events) bounded(rto report.RTO) report.RTO {
+// withLowerBound sets RTO.AtLeast if the run was stopped before it finished.
+func (e *Events) withLowerBound(rto report.RTO) report.RTO {
 	switch end := e.At(EventGaveUp); {
 	case end.IsZero():
 	case rto.Complete:
@@ -104,56 +106,61 @@ func (e *Events) bounded(rto report.RTO) report.RTO {
 	return rto
 }
 
-// BackupRecovery returns how long the recovery from a backup took, from opening it. A snapshot of a running cluster counts from when it is
-// saved, because after a disaster there is none to save. Making etcd available is not part of the recovery, but happens after the check of
-// the backup, which decides the version. So the parts before it are moved up to those after it.
-func (e *Events) BackupRecovery(living bool) report.RTO {
+// BackupRecovery returns the recovery time of a backup check, counted from opening the backup. For a snapshot of a running cluster, it
+// counts from the end of the save, because in a real disaster the snapshot would already exist.
+//
+// Preparing etcd is not part of the recovery, but it has to follow the backup's check, which determines the version. The earlier components
+// are therefore shifted forward to close that gap.
+func (e *Events) BackupRecovery(fromRunningCluster bool) report.RTO {
 	if !e.At(EventHandedOver).IsZero() {
-		return e.runbookRecovery()
+		return e.externalRecovery()
 	}
-	there := EventSaving
-	if living {
-		there = EventFetched
+	startEvent := EventSaving
+	if fromRunningCluster {
+		startEvent = EventFetched
 	}
-	began, planned := e.At(there), e.At(EventPlanned)
-	if began.IsZero() || planned.IsZero() {
+	start := e.At(startEvent)
+	planned := e.At(EventPlanned)
+	if start.IsZero() || planned.IsZero() {
 		return report.RTO{}
 	}
-	prepared := planned.Sub(e.At(EventChecked))
+	preparation := planned.Sub(e.At(EventChecked))
 	var steps []report.Timed
 	for _, part := range e.Took(recoveryParts()) {
 		from := part.StartedAt
-		if from.Before(began) {
+		if from.Before(start) {
 			continue
 		}
 		if from.Before(planned) {
-			from = from.Add(prepared)
+			from = from.Add(preparation)
 		}
 		steps = append(steps, report.Timed{Name: part.Name, From: from, To: from.Add(part.Duration)})
 	}
-	return e.bounded(report.NewRTO(began.Add(prepared), steps))
+	return e.withLowerBound(report.NewRTO(start.Add(preparation), steps))
 }
 
-// runbookRecovery returns how long the runbook of the user took, by its steps. The work of the drill between the disaster and the runbook
-// does not count.
-func (e *Events) runbookRecovery() report.RTO {
-	began, tried, written := e.At(EventHandedOver), e.At(EventRead), e.At(EventWritten)
+// externalRecovery returns the recovery time of an external recovery, divided into the runbook's steps. The drill's own work between the
+// outage and the start of the runbook is excluded.
+func (e *Events) externalRecovery() report.RTO {
+	start := e.At(EventHandedOver)
+	writeSent := e.At(EventRead)
+	written := e.At(EventWritten)
 	signal := e.Disaster()
 	var steps []report.Timed
-	if signal.Before(began) {
-		steps = append(steps, report.Timed{Name: report.PartDetect, From: signal, To: began})
+	if signal.Before(start) {
+		steps = append(steps, report.Timed{Name: report.PartDetect, From: signal, To: start})
 	}
-	end := tried
+	end := writeSent
 	if end.IsZero() {
 		end = e.At(EventRunbookEnded)
 	}
 	var marks []Event
-	for _, event := range e.events() {
+	for _, event := range e.snapshot() {
 		if (event.Name == EventHandedOver || event.Name == EventStep) && event.At.Before(end) { // a second restore is not timed
 			marks = append(marks, event)
 		}
 	}
-	slices.SortStableFunc(marks, func(a, b Event) int { return a.At.Compare(b.At) }) // the commands of people are logged at the end
+	slices.SortStableFunc(marks, func(a, b Event) int { return a.At.Compare(b.At) }) // a game day's commands are logged afterwards
 	for i, mark := range marks {
 		to := end
 		if i+1 < len(marks) {
@@ -164,19 +171,19 @@ func (e *Events) runbookRecovery() report.RTO {
 		}
 	}
 	if !written.IsZero() {
-		steps = append(steps, report.Timed{Name: report.PartFirstWrite, From: tried, To: written})
+		steps = append(steps, report.Timed{Name: report.PartFirstWrite, From: writeSent, To: written})
 	}
-	return e.bounded(report.NewRTO(signal, steps))
+	return e.withLowerBound(report.NewRTO(signal, steps))
 }
 
-// Disaster returns the start of a recovery by a runbook: the start of the runbook, less the time in which the disaster was detected.
+// Disaster returns the time from which an external recovery is measured: the runbook's start minus the time taken to detect the outage.
 func (e *Events) Disaster() time.Time {
 	return e.At(EventHandedOver).Add(-e.At(EventObserved).Sub(e.At(EventSignalled)))
 }
 
-// events returns what happened so far.
-func (e *Events) events() []Event {
+// snapshot returns a copy of the events logged so far.
+func (e *Events) snapshot() []Event {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return slices.Clone(e.all)
+	return slices.Clone(e.logged)
 }

@@ -13,14 +13,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Pruned is what Prune removed, or would remove.
+// Pruned counts the run directories and bytes that Prune removed, or would remove.
 type Pruned struct {
 	Folders int
 	Bytes   int64
 }
 
-// Prune removes the evidence in dir of runs that ended before this time, and keeps their results for a history. It skips folders that no
-// run wrote or that were renamed. A dry run removes nothing.
+// Prune removes the evidence of the runs in dir that finished before the given time, and keeps their results for History. It skips
+// directories that were renamed or not written by a run. A dry run removes nothing.
 func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -28,10 +28,10 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	}
 	for _, entry := range entries {
 		f := Folder(filepath.Join(dir, entry.Name()))
-		if !entry.IsDir() || !f.isOf(entry.Name()) || !f.endedBefore(before) {
+		if !entry.IsDir() || !f.belongsTo(entry.Name()) || !f.finishedBefore(before) {
 			continue
 		}
-		size, err := f.dropEvidence(dryRun)
+		size, err := f.removeEvidence(dryRun)
 		if err != nil {
 			return pruned, fmt.Errorf("remove old runs: %w", err)
 		}
@@ -41,8 +41,9 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	return pruned, nil
 }
 
-// dropEvidence removes all but the result, and returns the size of what it removed. Without a result the folder goes, too.
-func (f Folder) dropEvidence(dryRun bool) (size int64, err error) {
+// removeEvidence removes everything except the result, and returns the number of bytes removed. If there is no result, it removes the
+// directory as well.
+func (f Folder) removeEvidence(dryRun bool) (size int64, err error) {
 	entries, err := os.ReadDir(string(f))
 	if err != nil {
 		return 0, err
@@ -65,8 +66,8 @@ func (f Folder) dropEvidence(dryRun bool) (size int64, err error) {
 	return size, err
 }
 
-// isOf tells whether the run with this ID wrote the folder: its event log begins with the ID.
-func (f Folder) isOf(runID string) bool {
+// belongsTo reports whether the run with the given ID wrote the directory, based on the first event in its log.
+func (f Folder) belongsTo(runID string) bool {
 	events, err := ReadEvents(f.Events())
 	if err != nil || len(events) == 0 || events[0].Name != EventOpened {
 		return false
@@ -75,37 +76,37 @@ func (f Folder) isOf(runID string) bool {
 	return first.Run == runID || first.Run == "" && strings.HasPrefix(first.Text, "run "+runID+",") // before format 3
 }
 
-func (f Folder) endedBefore(at time.Time) bool {
+func (f Folder) finishedBefore(at time.Time) bool {
 	info, err := os.Stat(f.Events())
 	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()
 }
 
-// Size returns the size of all files below a path, without those that cannot be read.
+// Size returns the total size of the files under a path. Unreadable files are ignored.
 func Size(path string) (total int64) {
 	_ = filepath.WalkDir(path, func(_ string, entry fs.DirEntry, err error) error {
 		if err != nil {
-			return nil //nolint:nilerr // the rest counts still
+			return nil //nolint:nilerr // count the remaining files
 		}
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() {
 			total += info.Size()
 		}
 		return nil
-	}) // which never fails, because the function does not
+	}) // the callback never returns an error
 	return total
 }
 
-// KeptData lists the data directories and copies of a backup that stay in the folder of a drill or a comparison.
+// KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison.
 func KeptData(path string) []report.Kept {
 	f := Folder(path)
-	var all []report.Kept
-	for _, place := range []string{f.Work(), f.Backup()} {
-		if _, err := os.Lstat(place); err == nil {
-			all = append(all, report.Kept{Path: place, SizeBytes: Size(place)})
+	var data []report.Kept
+	for _, location := range []string{f.Work(), f.Backup()} {
+		if _, err := os.Lstat(location); err == nil {
+			data = append(data, report.Kept{Path: location, SizeBytes: Size(location)})
 		}
 	}
-	ways, _ := os.ReadDir(f.Routes()) // only a comparison has them
-	for _, way := range ways {
-		all = append(all, KeptData(string(f.Route(way.Name())))...)
+	methods, _ := os.ReadDir(f.Routes()) // only a comparison has them
+	for _, method := range methods {
+		data = append(data, KeptData(string(f.Route(method.Name())))...)
 	}
-	return all
+	return data
 }

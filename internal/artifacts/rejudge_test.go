@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TestAStoredVerdictIsHeldAgainstTheNewOne is about a drill that shows too little to be anything but inconclusive.
-func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
+// The run is in format 3, and its evidence is inconclusive.
+func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 	now := verify.Inconclusive
 	for name, c := range map[string]struct {
 		verdict, report verify.Outcome // empty for no file
@@ -42,15 +42,15 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 			if c.report != "" {
 				put(f.report(), report.Report{Verdict: verify.Verdict{Outcome: c.report}})
 			}
-			again, err := JudgeAgain(string(f))
+			result, err := JudgeAgain(string(f))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := again.Agreement(); got != c.want {
+			if got := result.Agreement(); got != c.want {
 				t.Errorf("%q, want %q", got, c.want)
 			}
-			if got := again.Report.Verdict.Outcome; got == verify.Damaged != (c.verdict == verify.Damaged) {
-				t.Errorf("the report is %s", got)
+			if got := result.Report.Verdict.Outcome; got == verify.Damaged != (c.verdict == verify.Damaged) {
+				t.Errorf("got outcome %s, want damaged only if the stored verdict is", got)
 			}
 		})
 	}
@@ -61,7 +61,7 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "evidence.json is missing") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error that mentions the file", err)
 		}
 	})
 	t.Run("no JSON", func(t *testing.T) {
@@ -70,12 +70,12 @@ func TestAStoredVerdictIsHeldAgainstTheNewOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "verdict.json") {
-			t.Errorf("%v", err)
+			t.Errorf("got %v, want an error that mentions the file", err)
 		}
 	})
 }
 
-// minimalRun is a folder with as little as can be judged.
+// minimalRun returns a run directory with the least evidence that can be judged.
 func minimalRun(t *testing.T) Folder {
 	t.Helper()
 	f := Folder(t.TempDir())

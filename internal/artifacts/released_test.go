@@ -18,7 +18,7 @@ import (
 
 // testdata contains runs stored by each release, without etcd's logs. The first two releases also stored a comparison of six recoveries.
 
-func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
+func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 	for release, runs := range map[string]map[string]report.Result{
 		"0efc070": {
 			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.Unproved,
@@ -33,9 +33,9 @@ func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
 			"refused":  report.Failed,
 		},
 	} {
-		dir := unpack(t, release)
+		dir := extract(t, release)
 		for run, want := range runs {
-			t.Run(release+" "+run, func(t *testing.T) { opensWhole(t, filepath.Join(dir, run), want) })
+			t.Run(release+" "+run, func(t *testing.T) { expectRunOpens(t, filepath.Join(dir, run), want) })
 		}
 		recoveries, err := filepath.Glob(filepath.Join(dir, "compare/routes/*"))
 		hasComparison := release == "0efc070" || release == "c787beb"
@@ -43,49 +43,49 @@ func TestStoredRunsAreJudgedAsTheyWere(t *testing.T) {
 			t.Errorf("%s: recoveries %q, %v", release, recoveries, err)
 		}
 		for _, run := range recoveries {
-			if again, err := JudgeAgain(run); err != nil || again.Before != verify.Intact || again.Report.Verdict.Outcome != verify.Intact {
-				t.Errorf("%s: %v, %s, %+v", run, err, again.Agreement(), again.Report.Verdict.Findings)
+			if result, err := JudgeAgain(run); err != nil || result.Before != verify.Intact || result.Report.Verdict.Outcome != verify.Intact {
+				t.Errorf("%s: %v, %s, %+v", run, err, result.Agreement(), result.Report.Verdict.Findings)
 			}
 		}
 	}
 }
 
-// opensWhole wants a run with this result and the verdict that is stored in it, as text, JSON and page.
-func opensWhole(t *testing.T, run string, want report.Result) {
+// expectRunOpens checks that a stored run keeps its verdict and result, and can be written as text, JSON and HTML.
+func expectRunOpens(t *testing.T, run string, want report.Result) {
 	t.Helper()
-	again, err := JudgeAgain(run)
+	result, err := JudgeAgain(run)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := again.Report.Result(); got != want || !again.Early && again.computed != again.Before {
-		t.Errorf("result %s, want %s; %s: %+v", got, want, again.Agreement(), again.Report.Verdict.Findings)
+	if got := result.Report.Result(); got != want || !result.Early && result.computed != result.Before {
+		t.Errorf("result %s, want %s; %s: %+v", got, want, result.Agreement(), result.Report.Verdict.Findings)
 	}
 	var page, text strings.Builder
-	document, err := json.Marshal(again.Report)
-	if err := errors.Join(err, again.RenderTo(&page), report.WriteText(&text, again.Report, report.Style{})); err != nil {
+	document, err := json.Marshal(result.Report)
+	if err := errors.Join(err, result.RenderTo(&page), report.WriteText(&text, result.Report, report.Style{})); err != nil {
 		t.Error(err)
 	}
 	for _, out := range []string{page.String(), text.String(), string(document)} {
-		if !strings.Contains(out, again.Report.Title) {
-			t.Errorf("the title %q is not in:\n%.500s", again.Report.Title, out)
+		if !strings.Contains(out, result.Report.Title) {
+			t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, out)
 		}
 	}
 	old := Folder(run).page()
-	if err := errors.Join(os.WriteFile(old, []byte("the page of that release"), 0o600), again.Render("")); err != nil {
+	if err := errors.Join(os.WriteFile(old, []byte("the page of that release"), 0o600), result.Render("")); err != nil {
 		t.Fatal(err)
 	}
-	if left, err := os.ReadFile(old); err != nil || again.Older && string(left) != "the page of that release" {
+	if left, err := os.ReadFile(old); err != nil || result.Older && string(left) != "the page of that release" {
 		t.Errorf("the old page was replaced, although it shows more: %v", err)
 	}
 }
 
-func unpack(t *testing.T, release string) string {
+func extract(t *testing.T, release string) string {
 	t.Helper()
 	packed, err := os.Open(filepath.Join("testdata", release+".tar.zst"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer packed.Close() //nolint:errcheck // only read
+	defer packed.Close() //nolint:errcheck // read-only
 	plain, err := zstd.NewReader(packed)
 	if err != nil {
 		t.Fatal(err)
@@ -100,12 +100,12 @@ func unpack(t *testing.T, release string) string {
 	return filepath.Join(dir, release)
 }
 
-func TestARunOfANewerReleaseIsRefused(t *testing.T) {
+func TestNewerFormatIsRejected(t *testing.T) {
 	f := minimalRun(t)
 	if err := WriteJSON(f.Evidence(), verify.Evidence{Format: verify.Format + 1, Members: 3}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := JudgeAgain(string(f)); err == nil || !strings.Contains(err.Error(), "newer etcd-drill") {
-		t.Errorf("%v", err)
+		t.Errorf("got %v, want an error about the newer format", err)
 	}
 }

@@ -15,9 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Render writes the report as one HTML page to this file; with an empty name to report.html in the folder of the drill. An existing file is
-// replaced, and stays after an error; in the folder, the page of an older release stays, and that of a run that is not judged again.
-// Evidence without a stored report has no page: the error then wraps ErrNoDrill.
+// Render writes the HTML report to the file, replacing it atomically. If file is empty, it writes report.html in the run directory, but
+// keeps an existing one if Older or Early is set. If the run has no report.json, the error wraps ErrNoDrill.
 func (j Judgement) Render(file string) error {
 	f := Folder(j.Report.Folder)
 	if _, err := f.readReport(); err != nil {
@@ -35,7 +34,7 @@ func (j Judgement) Render(file string) error {
 	return f.render(j.Report, file)
 }
 
-// RenderTo is Render to a writer.
+// RenderTo is like Render, but writes to w.
 func (j Judgement) RenderTo(w io.Writer) error {
 	f := Folder(j.Report.Folder)
 	if _, err := f.readReport(); err != nil {
@@ -47,12 +46,12 @@ func (j Judgement) RenderTo(w io.Writer) error {
 func (f Folder) readReport() (report.Report, error) {
 	file, err := os.Open(f.report())
 	if errors.Is(err, fs.ErrNotExist) {
-		return report.Report{}, fmt.Errorf("%w: %s has no report.json; name the folder of a run", ErrNoDrill, f)
+		return report.Report{}, fmt.Errorf("%w: %s has no report.json. Specify a run directory", ErrNoDrill, f)
 	}
 	if err != nil {
 		return report.Report{}, fmt.Errorf("read report: %w", err)
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	stored, err := report.Read(file)
 	if err != nil {
 		return report.Report{}, fmt.Errorf("%s: %w", f.report(), err)
@@ -61,8 +60,8 @@ func (f Folder) readReport() (report.Report, error) {
 	return stored, nil
 }
 
-// KeepReport writes the report as JSON, HTML and JUnit XML. The page shows the report as it is read again, because times in memory have a
-// monotonic clock that a file cannot hold, and would differ a little.
+// KeepReport writes the report as JSON, HTML and JUnit XML. The last two are generated from the stored JSON, so that they match a later
+// Render: times in memory carry a monotonic clock reading and would differ slightly.
 func (f Folder) KeepReport(r report.Report) error {
 	var stored report.Report
 	if err := errors.Join(WriteJSON(f.report(), r), ReadJSON(f.report(), &stored)); err != nil {
@@ -71,7 +70,7 @@ func (f Folder) KeepReport(r report.Report) error {
 	return errors.Join(f.render(stored, f.page()), replace(f.junit(), func(w io.Writer) error { return report.WriteJUnit(w, stored) }))
 }
 
-// render writes the page to a file.
+// render writes the HTML report to a file.
 func (f Folder) render(r report.Report, file string) error {
 	return replace(file, func(w io.Writer) error { return f.writePage(w, r) })
 }
@@ -91,10 +90,10 @@ func (f Folder) writePage(w io.Writer, r report.Report) error {
 	return report.WriteHTML(w, page)
 }
 
-// replace writes a new file and then moves it over the old one, which stays after an error.
+// replace writes a file atomically. After an error, an existing file is unchanged.
 func replace(path string, write func(io.Writer) error) (err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return &fs.PathError{Op: "write", Path: path, Err: errors.New("it exists and is no regular file")}
+		return &fs.PathError{Op: "write", Path: path, Err: errors.New("it exists and is not a regular file")}
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-") // 0600
 	if err != nil {
@@ -112,8 +111,8 @@ func replace(path string, write func(io.Writer) error) (err error) {
 	return os.Rename(file.Name(), path)
 }
 
-// ReadEvents reads an event log, the file events.jsonl of a drill folder. A missing log is empty. A log that was cut is read up to there,
-// because it shows the last phase of a killed drill.
+// ReadEvents reads a run's events.jsonl file. A missing file yields no events. A truncated file yields the events up to that point, which
+// show the last phase of a killed run.
 func ReadEvents(path string) ([]Event, error) {
 	file, err := os.Open(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -122,24 +121,29 @@ func ReadEvents(path string) ([]Event, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read event log: %w", err)
 	}
-	defer file.Close() //nolint:errcheck // it was only read
+	defer file.Close() //nolint:errcheck // read-only
 	var events []Event
-	for lines := json.NewDecoder(file); ; {
+	for decoder := json.NewDecoder(file); ; {
 		var e Event
-		if err := lines.Decode(&e); err != nil {
-			return events, nil // the end, or a line that was cut
+		if err := decoder.Decode(&e); err != nil {
+			return events, nil // the end of the file, or a truncated line
 		}
 		events = append(events, e)
 	}
 }
 
-func turnsOf(all []Event) report.Turns {
-	log := Events{all: all}
+// turnsOf returns the times at which the members' state changed, for the report's chart.
+func turnsOf(events []Event) report.Turns {
+	log := Events{logged: events}
 	turns := report.Turns{
-		Healed: log.At(EventHealed), AllDown: log.At(EventAllDown), Started: log.At(EventStarted),
-		Fencing: log.At(EventFencing), Fenced: log.At(EventFenced), Joined: map[string]time.Time{},
+		Healed:  log.At(EventHealed),
+		AllDown: log.At(EventAllDown),
+		Started: log.At(EventStarted),
+		Fencing: log.At(EventFencing),
+		Fenced:  log.At(EventFenced),
+		Joined:  map[string]time.Time{},
 	}
-	for _, e := range all {
+	for _, e := range events {
 		if e.Name == EventCaughtUp {
 			turns.Joined[e.Text] = e.At
 		}
