@@ -79,7 +79,8 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 func minimalRun(t *testing.T) Folder {
 	t.Helper()
 	f := Folder(t.TempDir())
-	if err := errors.Join(WriteJSON(f.Evidence(), verify.Evidence{Format: thirdFormat, Members: 3}), os.WriteFile(f.Ledger(), nil, 0o600)); err != nil {
+	evidence := verify.Evidence{Format: thirdFormat, Members: 3}
+	if err := errors.Join(WriteJSON(f.Evidence(), evidence), os.WriteFile(f.Ledger(), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	return f

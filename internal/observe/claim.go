@@ -53,10 +53,11 @@ func (o *Observer) claim(ctx context.Context) error {
 		// The condition is never met, so the lease is renewed until Close cancels the context.
 		closed := await.Condition{Name: "the observer to close", Interval: lockTTL / 4}
 		_ = await.Until(keepAliveCtx, closed, func(ctx context.Context) error {
-			return errors.Join(errors.New("still running"), o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
+			err := o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				_, err := client.KeepAliveOnce(ctx, lease)
 				return err
-			}))
+			})
+			return errors.Join(errors.New("still running"), err)
 		})
 	})
 	return o.remove(ctx, o.opts.Endpoints)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestALeftoverOnWhichEtcdStartsWithoutAllDataIsATrap(t *testing.T) {
+func TestJudgeInterruptionsReportsUnsafeStates(t *testing.T) {
 	fine := []Leftover{
 		{Start: Ending{Kind: Refused}, Again: &Ending{Kind: Complete}},
 		{Number: 1, After: "mkdir member", Start: Ending{Kind: Complete}},
@@ -29,10 +29,10 @@ func TestALeftoverOnWhichEtcdStartsWithoutAllDataIsATrap(t *testing.T) {
 		texts = append(texts, string(f.Kind)+": "+f.Text)
 	}
 	want := []string{
-		"joins-empty: not begun at all: etcd joins the restored members without the old keys, and all report healthy",
-		"starts-empty: killed after mkdir member/wal, and run again: etcd starts empty and takes writes",
-		"never-writes: killed after write member/snap/db: etcd starts, has a leader and never takes a write",
-		"never-led: without power after sync member: etcd starts and never has a leader",
+		"joins-empty: never started: etcd joins the restored members without the old keys, and all report healthy",
+		"starts-empty: killed after mkdir member/wal, then rerun: etcd starts empty and accepts writes",
+		"never-writes: killed after write member/snap/db: etcd starts, has a leader and never accepts a write",
+		"never-led: power lost after sync member: etcd starts and never has a leader",
 	}
 	if v.Outcome != Damaged || !slices.Equal(texts, want) {
 		t.Errorf("%s, findings %q", v.Outcome, texts)
