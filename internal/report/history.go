@@ -142,17 +142,23 @@ func (entry RunSummary) cells() []string {
 
 // Details returns why the run did not pass, followed by the first few counts that dropped since the previous backup.
 func (entry RunSummary) Details() string {
-	const shown = 5
 	var details []string
 	if entry.Reason != "" {
 		details = append(details, entry.Reason)
 	}
-	if more := len(entry.Fell) - shown; more > 0 {
-		details = append(details, fmt.Sprintf("%s and %d more", strings.Join(entry.Fell[:shown], ", "), more))
-	} else if len(entry.Fell) > 0 {
-		details = append(details, strings.Join(entry.Fell, ", "))
+	if len(entry.Fell) > 0 {
+		details = append(details, entry.Fewer())
 	}
 	return printable(strings.Join(details, "; "))
+}
+
+// Fewer returns the first few counts that dropped since the previous backup.
+func (entry RunSummary) Fewer() string {
+	const shown = 5
+	if more := len(entry.Fell) - shown; more > 0 {
+		return printable(fmt.Sprintf("%s and %d more", strings.Join(entry.Fell[:shown], ", "), more))
+	}
+	return printable(strings.Join(entry.Fell, ", "))
 }
 
 // WriteHistory writes the history as a text table with one row per run.

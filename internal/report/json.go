@@ -29,7 +29,7 @@ func (r Report) MarshalJSON() ([]byte, error) {
 	r.Skipped = nonNil(r.Skipped)
 	r.Assumed = nonNil(r.Assumed)
 	r.RTO.Parts = nonNil(r.RTO.Parts)
-	r.Verdict = WithArrays(r.Verdict)
+	r.Verdict = verify.WithArrays(r.Verdict)
 	r.Outage = outageWithArrays(r.Outage)
 	if r.Plan != nil {
 		plan := *r.Plan
@@ -65,16 +65,9 @@ func (c Comparison) MarshalJSON() ([]byte, error) {
 	c.Outage = outageWithArrays(c.Outage)
 	c.Ways = slices.Clone(nonNil(c.Ways))
 	for i := range c.Ways {
-		c.Ways[i].Verdict = WithArrays(c.Ways[i].Verdict)
+		c.Ways[i].Verdict = verify.WithArrays(c.Ways[i].Verdict)
 	}
 	return marshal(fields(c))
-}
-
-// WithArrays returns the verdict with nil slices replaced by empty ones, so that they are encoded as JSON arrays instead of null.
-func WithArrays(v verify.Verdict) verify.Verdict {
-	v.Findings = nonNil(v.Findings)
-	v.Claims = nonNil(v.Claims)
-	return v
 }
 
 func outageWithArrays(o *verify.Outage) *verify.Outage {

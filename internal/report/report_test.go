@@ -113,7 +113,7 @@ func TestJSONArraysAreNeverNull(t *testing.T) {
 	for name, value := range map[string]any{
 		"report": bare, "no report": report.Report{}, "summary": report.Summary{}, "drills": report.Summary{Drills: []report.Report{bare}},
 		"comparison": report.Comparison{Outage: &verify.Outage{}, Ways: []report.Way{{}}}, "no comparison": report.Comparison{},
-		"verdict": report.WithArrays(verify.Verdict{}),
+		"verdict": verify.WithArrays(verify.Verdict{}),
 	} {
 		encoded, err := json.Marshal(value)
 		if err != nil {

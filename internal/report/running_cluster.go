@@ -1,8 +1,6 @@
 package report
 
 import (
-	"slices"
-
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -28,18 +26,6 @@ func (r Report) haltedNotice() string {
 // withoutInconsistency returns a copy of the report without the finding that the running cluster is inconsistent, so that its outcome
 // describes the backup alone.
 func (r Report) withoutInconsistency() Report {
-	if r.inconsistencyNotice() == "" {
-		return r
-	}
-	v := &r.Verdict
-	v.Findings = slices.DeleteFunc(slices.Clone(v.Findings), func(f verify.Finding) bool { return f.Kind == verify.Inconsistent })
-	v.FindingCount--
-	v.Outcome = verify.Intact
-	for _, f := range v.Findings {
-		v.Outcome = f.Outcome
-		if v.Outcome == verify.Damaged {
-			break
-		}
-	}
+	r.Verdict = verify.WithoutInconsistency(r.Verdict)
 	return r
 }

@@ -1,0 +1,142 @@
+package etcddrill_test
+
+import (
+	"go/ast"
+	"go/importer"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+const verifyPackage = module + "/internal/verify"
+
+// TestOnlyVerifyProducesVerdicts enforces that verdicts come from stored evidence. Other packages may pass a verdict on and return the zero
+// value with an error, but they may not construct or change one.
+func TestOnlyVerifyProducesVerdicts(t *testing.T) {
+	checker := newTypeChecker(t)
+	checked := 0
+	for _, p := range list(t) {
+		if !slices.Contains(p.Deps, verifyPackage) {
+			continue
+		}
+		var files []*ast.File
+		for _, name := range p.GoFiles {
+			files = append(files, checker.parse(filepath.Join(p.Dir, name), nil))
+		}
+		for _, at := range checker.verdictAuthors(p.ImportPath, files) {
+			t.Errorf("%s constructs or changes a verdict; record evidence for verify.Judge instead", at)
+		}
+		checked++
+	}
+	if checked == 0 {
+		t.Error("no package depends on internal/verify, so nothing was checked")
+	}
+}
+
+func TestVerdictAuthorsAreDetected(t *testing.T) {
+	checker := newTypeChecker(t)
+	for statement, want := range map[string]int{
+		"v = verify.Verdict{}":                       0,
+		"_ = v.Outcome":                              0,
+		"v = verify.Verdict{Outcome: verify.Intact}": 1,
+		"_ = []alias{{Outcome: verify.Intact}}":      1,
+		"(&v).Outcome = verify.Intact":               1,
+		"v.Loss.Writes++":                            1,
+		`v.Findings[0].Text = ""`:                    1,
+		"v = v.WithFirst(verify.Finding{})":          1,
+	} {
+		source := `package p; import "` + verifyPackage + `"; type alias = verify.Verdict; func f(v verify.Verdict) { ` + statement + " }"
+		if got := checker.verdictAuthors("p", []*ast.File{checker.parse("p.go", []byte(source))}); len(got) != want {
+			t.Errorf("%s: got %d violations, want %d", statement, len(got), want)
+		}
+	}
+}
+
+// typeChecker type-checks source files against the compiled packages of the module.
+type typeChecker struct {
+	t       *testing.T
+	files   *token.FileSet
+	imports types.Importer
+}
+
+func newTypeChecker(t *testing.T) typeChecker {
+	exportFiles := map[string]string{}
+	for _, p := range list(t, "-export", "-deps") {
+		exportFiles[p.ImportPath] = p.Export
+	}
+	files := token.NewFileSet()
+	open := func(path string) (io.ReadCloser, error) { return os.Open(exportFiles[path]) }
+	return typeChecker{t: t, files: files, imports: importer.ForCompiler(files, "gc", open)}
+}
+
+// parse parses source, or the file at path if source is nil.
+func (c typeChecker) parse(path string, source []byte) *ast.File {
+	c.t.Helper()
+	var err error
+	if source == nil {
+		if source, err = os.ReadFile(path); err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	file, err := parser.ParseFile(c.files, path, source, parser.SkipObjectResolution)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return file
+}
+
+// verdictAuthors returns the positions at which a package constructs or changes a verdict.
+func (c typeChecker) verdictAuthors(path string, files []*ast.File) []token.Position {
+	c.t.Helper()
+	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
+	if _, err := (&types.Config{Importer: c.imports}).Check(path, c.files, files, info); err != nil {
+		c.t.Fatal(err)
+	}
+	var found []token.Position
+	for _, file := range files {
+		for node := range ast.Preorder(file) {
+			if writesVerdict(info, node) {
+				found = append(found, c.files.Position(node.Pos()))
+			}
+		}
+	}
+	return found
+}
+
+func writesVerdict(info *types.Info, node ast.Node) bool {
+	switch node := node.(type) {
+	case *ast.CompositeLit:
+		return len(node.Elts) > 0 && isVerdict(info, node)
+	case *ast.AssignStmt:
+		return slices.ContainsFunc(node.Lhs, func(target ast.Expr) bool { return isPartOfVerdict(info, target) })
+	case *ast.IncDecStmt:
+		return isPartOfVerdict(info, node.X)
+	case *ast.CallExpr: // a method that derives one verdict from another
+		method, ok := node.Fun.(*ast.SelectorExpr)
+		return ok && isVerdict(info, method.X) && isVerdict(info, node)
+	}
+	return false
+}
+
+func isPartOfVerdict(info *types.Info, expr ast.Expr) bool {
+	switch expr := expr.(type) {
+	case *ast.SelectorExpr:
+		return isVerdict(info, expr.X) || isPartOfVerdict(info, expr.X)
+	case *ast.IndexExpr:
+		return isPartOfVerdict(info, expr.X)
+	}
+	return false
+}
+
+func isVerdict(info *types.Info, expr ast.Expr) bool {
+	typ := types.Unalias(info.Types[expr].Type)
+	if pointer, ok := typ.(*types.Pointer); ok {
+		typ = types.Unalias(pointer.Elem())
+	}
+	return typ != nil && typ.String() == verifyPackage+".Verdict"
+}
