@@ -83,6 +83,9 @@ func TestInspectHintJoinsASplitBackup(t *testing.T) {
 	if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(hint, "etcd-drill inspect") {
 		t.Fatalf("got %v\n%s\nwant %v and %q", err, out, exitCannotRun, "etcd-drill inspect")
 	}
+	if advice := string(out[strings.LastIndex(strings.TrimSpace(string(out)), "\n"):]); !strings.Contains(advice, hint) {
+		t.Errorf("got the advice %q, want the command that joins the parts", advice)
+	}
 	for range 2 {
 		shell(strings.Replace(hint, "etcd-drill inspect", "cmp whole.tmp", 1))
 	}

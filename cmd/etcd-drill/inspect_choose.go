@@ -104,14 +104,22 @@ func (i *inspection) advise(doubt string) {
 	case !hasKeys(newest):
 		i.outcome = errNewestUncertain
 	}
-	if index < 0 {
+	name := intake.DisplayName(newest.Path)
+	switch {
+	case newest.Problem != "" && !newest.Damaged: // it may be intact, for example if it is split or encrypted
+		i.advice = name + " is the newest backup, but it could not be checked: " + shell.Escape(newest.Problem)
+		if index > 0 {
+			i.advice += "\nResolve that first. Restoring an older backup loses more data.\n"
+		}
+	case index < 0:
 		i.advice = "None of the backups can be restored."
+	case index > 0:
+		i.advice = name + " is the newest backup, but it cannot be restored.\n"
+	}
+	if index < 0 {
 		return
 	}
 	i.Restore = i.Backups[index].Path
-	if index > 0 {
-		i.advice = intake.DisplayName(newest.Path) + " is the newest backup, but it cannot be restored.\n"
-	}
 	i.advice += fmt.Sprintf("Restore every member from %s. To print the commands, run: etcd-drill runbook %s",
 		intake.DisplayName(i.Restore), recovery.QuotePath(i.Restore))
 }

@@ -28,15 +28,17 @@ const minDatabaseBytes = 16 << 10
 var (
 	// A part's name is a prefix, a counter and an optional extension: etcd.db.gz.001, etcd.part1.rar, etcd.z01, xaa.
 	numberedPart = regexp.MustCompile(`(?is)^(.*part)(\d{1,4})(\.[a-z0-9.]+)$|^(.*\D)?(\d{1,5})()$`)
-	letteredPart = regexp.MustCompile(`(?s)^(.*)([a-z]{2})$`)
+	letteredPart = regexp.MustCompile(`(?s)^(.*)([a-z]{2})()$`)
+	// suffixedPart matches the names that split --additional-suffix writes: etcd-aa.tar, etcd.00.db.gz.
+	suffixedPart = regexp.MustCompile(`(?s)^(.*?[-._]|x)([a-z]{2}|\d{2,3})((?:\.(?:db|snap|tar|tgz|zip|gz|zst|xz|bz2|lz4|bin))+)$`)
 	// certainPart matches names that only a splitting tool writes. Log rotation also writes etcd.db.1, so that name is not enough.
 	certainPart = regexp.MustCompile(`(?i)(?:^x|[-._]|part)a{1,4}[a-z]$|part[-._]?\d+(?:\.[a-z0-9.]+)?$|\.z\d\d$|(?:^x|\D\.)0\d{1,3}$`)
 )
 
 // splitFile is a backup that was split into several files.
 type splitFile struct {
-	prefix     string   // of the paths of all parts
-	parts      []string // common prefix of the parts' paths
+	prefix     string   // common prefix of the parts' paths
+	parts      []string // in order
 	incomplete bool     // at least one part is missing
 }
 
@@ -59,10 +61,19 @@ func parsePart(file string) (partSeries, part, bool) {
 	if m := numberedPart.FindStringSubmatch(name); m != nil {
 		return partSeries{prefix: dir + m[1] + m[4], extension: m[3]}, part{file, number(m[2] + m[5])}, true
 	}
-	if m := letteredPart.FindStringSubmatch(name); m != nil {
-		return partSeries{prefix: dir + m[1], lettered: true}, part{file, int(m[2][0]-'a')*26 + int(m[2][1]-'a') + 1}, true
+	m := suffixedPart.FindStringSubmatch(name)
+	if m == nil {
+		m = letteredPart.FindStringSubmatch(name)
 	}
-	return partSeries{}, part{}, false
+	if m == nil {
+		return partSeries{}, part{}, false
+	}
+	counter := m[2]
+	series := partSeries{prefix: dir + m[1], extension: m[3], lettered: counter[0] >= 'a'}
+	if series.lettered {
+		return series, part{file, int(counter[0]-'a')*26 + int(counter[1]-'a') + 1}, true
+	}
+	return series, part{file, number(counter)}, true
 }
 
 // findSplit returns the split files among the paths. Candidates are selected by name and confirmed by content: the first part must start a

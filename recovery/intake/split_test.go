@@ -56,6 +56,7 @@ func TestSplitBackupGetsAJoinCommand(t *testing.T) {
 		for _, names := range [][]string{
 			{"etcd.db.gz.aa", "etcd.db.gz.ab", "etcd.db.gz.ac"}, {"my etcd.00", "my etcd.01"}, {"etcd.001", "etcd.002", "etcd.003"},
 			{"xaa", "xab", "xac", "xad", "xae"}, {"etcd-2025-12-20.part-aa", "etcd-2025-12-20.part-ab"}, {"etcd.db.1", "etcd.db.2"}, numbered,
+			{"etcd-aa.tar", "etcd-ab.tar", "etcd-ac.tar"}, {"etcd.00.db.gz", "etcd.01.db.gz"},
 		} {
 			t.Run(format+" "+names[0], func(t *testing.T) {
 				dir := t.TempDir()
