@@ -7,6 +7,8 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gexec"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // rehearseWithMistake runs a rehearsal that backs up with save.sh and restores with testdata/restore.sh, which makes the given mistake.
@@ -43,13 +45,13 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "clusters of their own"),
+		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "separate from"),
 		Entry("one token for every restore", Label("full"), "same-token", "same cluster ID as before", "--disaster", "second-restore"),
 		Entry("no restore where a directory exists", Label("full"), "keep-directory", "nothing restored", "--disaster", "second-restore"),
-		Entry("an ignored checksum", Label("full"), "no-checksum", "damaged backup accepted", "--disaster", "damaged-backup"),
+		Entry("an ignored checksum", Label("full"), "no-checksum", "corrupt backup accepted", "--disaster", "damaged-backup"),
 		Entry("the oldest backup", Label("full"), "oldest", "writes before the backup are missing", "--disaster", "cut-backup"),
 		Entry("no restore at all", "nothing", "nothing restored"),
-		Entry("old members that keep running", Label("full"), "old-runs", "another cluster ID", "--disaster", "old-returns"),
+		Entry("old members that keep running", Label("full"), "old-runs", "different cluster ID", "--disaster", "old-returns"),
 	)
 
 	Describe("with increments", Label("full"), func() {
@@ -74,8 +76,8 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 				p.expectExit(ctx, 1)
 				Expect(p.report().Mistake()).To(MatchRegexp(wantMistake))
 			},
-			Entry("increments that overlap", "overlap", "quorum-killed", `^\d+ writes applied twice$`),
-			Entry("ignored checksums", "unchecked", "damaged-backup", "^damaged backup accepted$"),
+			Entry("increments that overlap", "overlap", "quorum-killed", `applied \d+ writes twice$`),
+			Entry("ignored checksums", "unchecked", "damaged-backup", "^corrupt backup accepted$"),
 		)
 	})
 
@@ -86,7 +88,8 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		Expect(os.Chmod(save, 0o700)).To(Succeed())
 		p := u.run("rehearse", "--keys", "300", "--backup-command", save, "--runbook", absolute("testdata/restore.sh"))
 		p.expectExit(ctx, 1)
-		Expect(p.report().Mistake()).To(Equal("backup of another cluster"))
+		Expect(p.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Foreign)))
+		Expect(p.report().Mistake()).To(ContainSubstring("different cluster"))
 		p.expectNothingLeft(ctx)
 	})
 
@@ -101,9 +104,9 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("because it failed", "setsid sleep 1000 & exit 3", "save.sh ended with code 3"),
-		Entry("because nothing was written", Label("full"), "true", "wrote nothing to DRILL_STORE"),
-		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "save.sh did not end within", "--timeout", "60s"),
+		Entry("because it failed", "setsid sleep 1000 & exit 3", "code 3"),
+		Entry("because nothing was written", Label("full"), "true", "nothing to DRILL_STORE"),
+		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "did not finish", "--timeout", "60s"),
 	)
 
 	It("do not leak passwords or keys into the run's logs", Label("full"), func(ctx SpecContext) {

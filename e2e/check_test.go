@@ -21,6 +21,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // kubernetesBackup is a snapshot of the one-member etcd cluster of a real Kubernetes 1.36 API server.
@@ -43,16 +44,14 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 		Expect(string(p.Out.Contents())).To(And(
 			ContainSubstring("\nPASSED\n"),
 			MatchRegexp(`(?m)^Would it come back\? +YES +547 keys on 3 of 3 members`),
-			MatchRegexp(
-				`(?m)^How long\? +[0-9.]+s `,
-			),
+			MatchRegexp(`(?m)^How long\? +[0-9.]+s `),
 			MatchRegexp(`(?m)^How much is lost\? +[0-9]+ days +since .*, 22 November 2026 10:01:13 UTC$`),
 			ContainSubstring("\nReport: "+filepath.Join(p.out, "report.html")+"\n"),
 		))
 		stored := p.report()
 		Expect(stored.Runtime.EtcdVersion).To(Or(HavePrefix("3.6."), Equal(release.Default)))
 		if stored.Runtime.EtcdVersion == release.Default { // etcd 3.6, which wrote the backup, is not installed
-			Expect(string(p.Out.Contents())).To(ContainSubstring("--etcd 3.6 tests it there"))
+			Expect(string(p.Out.Contents())).To(ContainSubstring("--etcd 3.6"))
 		}
 	})
 
@@ -83,10 +82,11 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 		p := u.run("check", snapshot, "--members", "3")
 		p.expectExit(ctx, 0)
 		const disarm = "etcdctl --cacert CA --cert CERT --key KEY --user root alarm disarm"
-		Expect(string(p.Out.Contents())).To(MatchRegexp(`Would it come back\? +YES +after 1 more step: ` + disarm))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`Would it come back\? +YES +after 1 extra step: ` + disarm))
 		Expect(string(must(os.ReadFile(filepath.Join(p.out, "plan.txt"))))).To(ContainSubstring("\n" + disarm))
 		Expect(string(must(os.ReadFile(filepath.Join(p.out, "report.html"))))).To(ContainSubstring(disarm))
 		Expect(p.report().Backup.ExtraSteps).To(ContainElement(HaveField("Run", disarm)))
+		Expect(p.report().Backup.ExtraSteps).To(needRootLogin())
 		Expect(p.report().Verdict.Compared.Leases).To(BeEquivalentTo(1))
 		runbook := u.call("runbook", snapshot)
 		runbook.expectExit(ctx, 0)
@@ -109,12 +109,12 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 
 	It("rejects an empty database, and the database of a running member", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
-		u.run("check", cluster.endpoints(ctx)[0]).expectRejected(ctx, 2, "there is no key to compare")
+		u.run("check", cluster.endpoints(ctx)[0]).expectRejected(ctx, 2, "no keys to compare")
 		runbook := u.call("runbook", cluster.snapshot(ctx))
 		runbook.expectExit(ctx, 2)
-		Expect(string(runbook.Err.Contents())).To(ContainSubstring("the backup holds no key"))
+		Expect(string(runbook.Err.Contents())).To(ContainSubstring("no keys"))
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		u.run("check", databaseIn(cluster.drill.Folder())).expectRejected(ctx, 2, "source is being written to")
+		u.run("check", databaseIn(cluster.drill.Folder())).expectRejected(ctx, 2, recovery.ErrInUse.Error())
 	})
 
 	DescribeTable(
@@ -127,28 +127,28 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 			Expect(digest(file)).To(Equal(before))
 			Expect(filepath.Join(p.out, "members")).NotTo(BeADirectory(), "a member was started")
 		},
-		Entry("one bit of a value is flipped", 1, "integrity hash does not match", func() []byte {
+		Entry("one bit of a value is flipped", 1, recovery.ErrBadHash.Error(), func() []byte {
 			good[bytes.Index(good, []byte("kube-system"))] ^= 1
 			return good
 		}),
-		Entry("half of it is missing", 1, "source is truncated", func() []byte { return good[:len(good)/2] }),
-		Entry("it exceeds the extraction limit", 2, "allow more with --max-unpacked", func() []byte {
+		Entry("half of it is missing", 1, recovery.ErrTruncated.Error(), func() []byte { return good[:len(good)/2] }),
+		Entry("it exceeds the extraction limit", 2, "--max-unpacked", func() []byte {
 			return gzipped(make([]byte, 8<<20))
 		}),
-		Entry("it is encrypted", 2, "is encrypted with age; decrypt it first: age -d -i KEY ", func() []byte {
+		Entry("it is encrypted", 2, "age -d -i KEY ", func() []byte {
 			return append([]byte("age-encryption.org/v1\n"), good...)
 		}),
-		Entry("it is a text file", 2, "is not an etcd backup: its content looks like text/plain", func() []byte {
+		Entry("it is a text file", 2, recovery.ErrNotBackup.Error()+".*text/plain", func() []byte {
 			return []byte("root:x:0:0:root:/root:/bin/sh\n")
 		}),
-		Entry("its line endings were converted", 1, "source has the wrong size", func() []byte {
+		Entry("its line endings were converted", 1, recovery.ErrMisaligned.Error(), func() []byte {
 			return bytes.ReplaceAll(good, []byte("\n"), []byte("\r\n"))
 		}),
 	)
 
 	It("gives no verdict on a backup that was truncated in a pipe", func(ctx SpecContext) {
 		u.stdin = bytes.NewReader(good[:100_000])
-		u.run("check", "-").expectRejected(ctx, 2, "standard input: input ended early")
+		u.run("check", "-").expectRejected(ctx, 2, "standard input: "+recovery.ErrEndedEarly.Error())
 	})
 })
 
@@ -166,6 +166,11 @@ func (p *invocation) expectRejected(ctx context.Context, code int, reason string
 	again := p.user.call("report", p.out)
 	again.expectExit(ctx, code)
 	Expect(string(again.Out.Contents())).To(Equal(stdout))
+}
+
+// needRootLogin matches extra steps that ask for the root user's credentials.
+func needRootLogin() OmegaMatcher {
+	return ContainElement(HaveField("Have", ContainSubstring("root")))
 }
 
 // databaseIn returns the path of an etcd database below the directory.

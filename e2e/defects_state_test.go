@@ -12,13 +12,13 @@ func stateDefects() []TableEntry {
 	full := Label("full")
 	return []TableEntry{
 		Entry("leases that are older than the leader", full, survivorSnapshot, map[string]wantFinding{
-			"lease-forgotten-by-leader": {verify.LeaseLate, "still has /use/held/"},
+			"lease-forgotten-by-leader": {verify.LeaseLate, "/use/held/"},
 		}),
-		Entry("permissions after a restart", full, withUsers, map[string]wantFinding{"roles-not-loaded": {verify.Denied, "its roles allow it"}}),
+		Entry("permissions after a restart", full, withUsers, map[string]wantFinding{"roles-not-loaded": {verify.Denied, "roles allow it"}}),
 		Entry("a defragmentation of many records", full, largeWorkload, map[string]wantFinding{"defrag-loses-records": {verify.Missing, ""}}),
 		Entry("an alarm that was disarmed", full, survivorSnapshot, map[string]wantFinding{"disarmed-alarm-returns": {verify.Dead, "alarm"}}),
 		Entry("a password that was changed", full, withUsers, map[string]wantFinding{
-			"password-not-changed": {verify.Unprotected, "the password before"},
+			"password-not-changed": {verify.Unprotected, "previous password"},
 		}),
 	}
 }

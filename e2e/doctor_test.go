@@ -38,7 +38,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		Expect(found.Runtime).To(Equal("process"))
 		Expect(found.Findings).To(ContainElement(And(
 			HaveField("What", "container engine"), HaveField("State", doctor.No), HaveField("Fatal", false),
-			HaveField("Seen", "no container engine answers at unix:///nobody.sock"), HaveField("Do", ContainSubstring("start the engine")))))
+			HaveField("Seen", ContainSubstring("unix:///nobody.sock")), HaveField("Do", ContainSubstring("DOCKER_HOST")))))
 
 		u.choice = host.Docker
 		found = u.runDoctor(ctx, 2)
@@ -51,7 +51,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		u.env = []string{"PATH=/nowhere", "ETCD_DRILL_CACHE_DIR=" + filepath.Join(u.home, "cache"), envEtcd + "=3.6"}
 		found := u.runDoctor(ctx, 2)
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", HavePrefix("etcd ")), HaveField("State", doctor.No),
-			HaveField("Fatal", true), HaveField("Do", ContainSubstring("install Go 1.26")))))
+			HaveField("Fatal", true), HaveField("Do", ContainSubstring("Go 1.26")))))
 	})
 })
 

@@ -12,7 +12,7 @@ var _ = Describe("a player's shell", Label("cli", "etcd"), func() {
 	It("exits when the game day ends, and leaves no stopped job in the terminal", Label("full"), func(ctx SpecContext) {
 		u := processUser()
 		game := u.run("gameday", "--within", "1s")
-		Eventually(ctx, game.Err).Should(gbytes.Say("Something is wrong"))
+		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))
 		go func() {
 			defer GinkgoRecover()
 			Eventually(ctx, filepath.Join(game.out, "work", "commands.log")).Should(BeARegularFile(), "the shell should show a prompt")

@@ -18,6 +18,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 )
 
+// outageAnnouncement is the start of the message that tells the players to begin the recovery.
+const outageAnnouncement = "Outage:"
+
 var _ = Describe("gameday", Label("cli", "etcd"), func() {
 	DescribeTable("measures the players' recovery time and records their commands", func(
 		ctx SpecContext, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, lost int64,
@@ -27,7 +30,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		u.stdin = stdin
 		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", "kill")
 		DeferCleanup(enter.Close) // the game day ends when its input is closed
-		Eventually(ctx, game.Err).Should(gbytes.Say("Something is wrong"))
+		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))
 		briefing := string(game.Err.Contents())
 		Expect(briefing).NotTo(MatchRegexp(`taking down|quorum`), "the briefing must not reveal the fault")
 
@@ -50,7 +53,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		By("joining after the game day has ended")
 		late := u.call("gameday", "join")
 		late.expectExit(ctx, 2)
-		Expect(string(late.Err.Contents())).To(ContainSubstring("start with etcd-drill gameday"))
+		Expect(string(late.Err.Contents())).To(ContainSubstring("no game"))
 	},
 		Entry("a script", func(context.Context, user) string {
 			return absolute(filepath.Join(runbooks, "restore.sh")) + "\n"
@@ -136,7 +139,7 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		must(client.Compact(ctx, must(client.Put(ctx, "/d", "later")).Header.Revision))
 		p := processUser().run("check", backup, "--restored", restored.endpoints(ctx)[0])
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("2 of the 3 keys of the backup are unchanged in it; changed: 0; missing: 1"))
+		Expect(string(p.Out.Contents())).To(ContainSubstring("2 of 3 unchanged, 0 changed, 1 missing"))
 	})
 
 	It("passes a cluster that was compacted at the restored revision", Label("full"), func(ctx SpecContext) {
@@ -162,10 +165,10 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		url := cluster.endpoints(ctx)[0]
 		p := processUser().run("check", cluster.snapshot(ctx), "--restored", url)
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring("it had the same data: 2 keys on 1 of 1 members"),
-			ContainSubstring("Name the backup from which the cluster was restored")))
+		Expect(string(p.Out.Contents())).To(ContainSubstring("2 keys on 1 of 1 members"))
+		Expect(p.report().Runbook.Old).To(BeTrue(), "the backup should be attributed to this cluster")
 		p = processUser().run("check", url, "--restored", url)
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("saved from this very cluster"))
+		Expect(p.report().Runbook.Old).To(BeTrue(), "the snapshot should be attributed to this cluster")
 	})
 })

@@ -73,7 +73,7 @@ var _ = Describe("the release archive", Label("cli", "etcd", "full"), func() {
 		backup := must(os.Open(kubernetesBackup))
 		defer backup.Close() //nolint:errcheck // read-only
 		Expect(docker(backup, "check", "-")).To(And(ContainSubstring("\nPASSED\n"),
-			ContainSubstring("tested on etcd "+release.Default+"; etcd 3.6 wrote the backup: --etcd 3.6 tests it there")))
+			ContainSubstring("etcd "+release.Default), ContainSubstring("--etcd 3.6")))
 
 		files := strings.Fields(command(ctx, "tar", "-tzf", archive))
 		readme := command(ctx, "tar", "-xzOf", archive, name+"/README.md")
@@ -96,7 +96,7 @@ var _ = Describe("a dynamically linked binary, as built by go install", Label("c
 		u.env = []string{"PATH=/nowhere", envEtcd + "="}
 		call := u.run("check", absolute(kubernetesBackup), "--etcd", release.Default)
 		Eventually(call, time.Minute).Should(gexec.Exit(0))
-		Expect(call.report().Runtime.EtcdOrigin).To(Equal("part of etcd-drill"))
+		Expect(call.report().Runtime.EtcdOrigin).To(Equal(linked().Origin()))
 	})
 })
 

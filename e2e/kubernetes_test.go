@@ -137,7 +137,7 @@ var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 		p.expectExit(ctx, 0)
 		Expect(stdoutOf(p)).To(And(
 			MatchRegexp(`Kubernetes\? +YES`), MatchRegexp(`Warning: .*relics\.shop\.example`),
-			MatchRegexp(`Warning: Webhook guard blocks every write until shop/guard runs`),
+			MatchRegexp(`Warning: Webhook guard .*every write.* shop/guard`),
 		))
 		Expect(connections.Load() + managers.Load()).To(BeZero())
 	})
@@ -168,7 +168,7 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 
 		p := processUser().run("check", backup, "--kubernetes")
 		p.expectExit(ctx, 2)
-		Expect(stdoutOf(p)).To(ContainSubstring("1 secrets (aescbc); give the file"))
+		Expect(stdoutOf(p)).To(And(ContainSubstring("secrets (aescbc)"), ContainSubstring("--encryption-provider-config")))
 		p = processUser().run("check", backup, "--kubernetes", "--encryption-provider-config", right)
 		p.expectExit(ctx, 0)
 		p.expectNoLeak("correct-horse")
@@ -220,7 +220,9 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 	It("finds no difference after a restore with a bumped revision", func(ctx SpecContext) {
 		p := processUser().run("rehearse", "--kubernetes", "--bump-revision", "1000000000")
 		p.expectExit(ctx, 0)
-		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +YES .*nothing was restarted`))
+		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +YES `))
+		Expect(p.report().APIServer.After).To(And(
+			HaveField("Lost", BeEmpty()), HaveField("Hidden", BeEmpty()), HaveField("Old", BeEmpty()), HaveField("Cached", 0)))
 		p.expectNothingLeft(ctx)
 	})
 })

@@ -140,7 +140,7 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "
 		restored := tempPath("restored")
 		Expect(os.MkdirAll(filepath.Join(copied, "member", "snap"), 0o700)).To(Succeed())
 		Expect(os.WriteFile(filepath.Join(copied, "member", "snap", "db"), must(os.ReadFile(backup)), 0o600)).To(Succeed())
-		compare(newStandalone(ctx, "copied"), copied, 1, "the database still lists")
+		compare(newStandalone(ctx, "copied"), copied, 1, "still lists")
 
 		a := newStandalone(ctx, "restored")
 		command(ctx, filepath.Join(binDir, "etcdutl"),
@@ -164,7 +164,7 @@ var _ = Describe("a member that was killed before etcd first wrote to its databa
 			p := processUser().call(command, killed)
 			p.expectExit(ctx, 2)
 			output := string(p.Out.Contents()) + string(p.Err.Contents())
-			Expect(output).To(ContainSubstring("a restore loses 3 writes that are only in the write-ahead log"))
+			Expect(output).To(MatchRegexp(`loses 3 writes .*WAL`))
 		}
 	})
 })

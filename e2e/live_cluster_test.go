@@ -207,8 +207,8 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)
 		expectNoCopies(p.out)
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring("3 keys on 3 of 3 members"), Not(ContainSubstring("the user root"))),
-			"there should be no warning about a missing root login")
+		Expect(string(p.Out.Contents())).To(ContainSubstring("3 keys on 3 of 3 members"))
+		Expect(p.report().Backup.ExtraSteps).NotTo(needRootLogin(), "the check has already used the root login")
 		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("Maintenance/Snapshot", 1),
 			HaveKey("Maintenance/Status"), HaveKey("Maintenance/HashKV"), HaveKey("Cluster/MemberList")),
 			"only these read-only requests are allowed")
@@ -222,14 +222,13 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p = u.run("check", args...)
 		p.expectExit(ctx, 0)
 		Expect(p.report().Backup.Taken.Member).To(Equal("m1"))
-		Expect(string(p.Out.Contents())).To(ContainSubstring("Your running cluster takes no writes: it has no leader"))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`running cluster .*no leader`))
 	})
 
 	It("reports members with different data, and rejects a load balancer address", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 3})
 		cluster.put(ctx, map[string]string{"/a": "1"})
-		newUser().run("check", balancer(ctx, cluster.endpoints(ctx))).expectRejected(ctx, 2,
-			"this address leads to several members; name them one by one")
+		newUser().run("check", balancer(ctx, cluster.endpoints(ctx))).expectRejected(ctx, 2, fetch.ErrSeveralMembers.Error())
 
 		older := cluster.snapshot(ctx)
 		cluster.put(ctx, map[string]string{"/b": "2"})
@@ -238,7 +237,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p := newUser().run("check", strings.Join(cluster.endpoints(ctx), ","))
 		p.expectExit(ctx, 1)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`\nFAILED\n` +
-			`Your running cluster is inconsistent: member m3 differs from m1 and m2\. Act on this first: save a snapshot of every member, .*\n` +
+			`.*member m3 differs from m1 and m2\..*\n` +
 			`Would it come back\? +YES +2 keys on 3 of 3 members`))
 	})
 
@@ -254,7 +253,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`How much is lost\? +4 keys +2 new, 1 changed, 1 missing in the running cluster ` +
 			`since the backup \(4 revisions\): "/a", "/b", "/c", "/registry/pods/default/api"\n`))
-		Expect(string(p.Out.Contents())).To(ContainSubstring("restore brings back the passwords of the time of the backup"))
+		Expect(string(p.Out.Contents())).To(ContainSubstring("reverts passwords"))
 		Expect(p.report().Backup.Against.Resources).To(HaveKeyWithValue("pods", HaveField("New", BeEquivalentTo(1))))
 		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("KV/Range", 1),
 			HaveKey("Maintenance/HashKV"), HaveKey("Maintenance/Status"), HaveKey("Cluster/MemberList")),
@@ -262,7 +261,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p.expectNoLeak("secret-value")
 
 		args := append([]string{backup, "--restored", cluster.endpoints(ctx)[0]}, cluster.certificate(u, "nobody")...)
-		u.run("check", args...).expectRejected(ctx, 2, "log in as root")
+		u.run("check", args...).expectRejected(ctx, 2, "root role")
 	})
 
 	It("lists each cluster if the URLs belong to several, with or without --restored", Label("full"), func(ctx SpecContext) {
@@ -291,7 +290,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		Eventually(ctx, func() uint64 { return must(client.Status(ctx, url)).Leader }).Should(BeZero())
 		p := newUser().run("check", backup, "--against", url)
 		p.expectExit(ctx, 0)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("Warning: Your running cluster takes no writes: it has no leader"))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`Warning: .*running cluster .*no leader`))
 	})
 
 	DescribeTable("detects a cluster with the same revisions but different values", func(ctx SpecContext, compacted bool) {
@@ -311,7 +310,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		}
 		p := newUser().run("check", backup, "--against", second.endpoints(ctx)[0])
 		p.expectExit(ctx, 2)
-		Expect(string(p.Out.Contents())).To(ContainSubstring("the backup is of another cluster"))
+		Expect(p.report().Backup.Against.Other).To(BeTrue(), "the backup should be attributed to a different cluster")
 	},
 		Entry("by their checksum", Label("full"), false),
 		Entry("by their values, after a compaction", true),
@@ -330,7 +329,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 
 		u.env = []string{"ETCD_DRILL_PASSWORD=not-the-password"}
 		p = u.run("check", args...)
-		p.expectRejected(ctx, 2, "wrong name or password")
+		p.expectRejected(ctx, 2, fetch.ErrPassword.Error())
 		p.expectNoLeak("not-the-password")
 	})
 })

@@ -97,10 +97,12 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), f.urls())
 		f.sh(ctx, `kill -STOP $(cat a.pid b.pid)`)
-		Eventually(ctx, p.Err).Should(gbytes.Say("no client can write"))
+		Eventually(ctx, p.Err).Should(gbytes.Say("clients cannot write"))
 		f.sh(ctx, `kill -CONT $(cat a.pid b.pid)`)
-		Eventually(ctx, p.Err).Should(gbytes.Say("the same cluster went on; still waiting"))
-		f.sh(ctx, correctRestore)
+		Eventually(ctx, p.Err).Should(gbytes.Say("same cluster.*still waiting"))
+		// Wait for writes after the snapshot, so that the restore is certain to lose some.
+		f.sh(ctx, `on b snapshot save snapshot.db; on b watch --prefix "" | head -n 60 >/dev/null
+stop a b c; token=new; restore snapshot.db a b c; start a b c`)
 		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)acknowledged in the last.*Warning: no client could write for \d+s at`))
 	})

@@ -9,7 +9,12 @@ import (
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gbytes"
 	"github.com/onsi/gomega/gexec"
+
+	"github.com/etcd-drill/etcd-drill/drill"
 )
+
+// noLoss matches the result line of a recovery that lost no acknowledged write.
+const noLoss = `How much is lost\? +none `
 
 // procedure is an external way to break and recover a cluster, as operators and distributions do it, with the expected result.
 type procedure struct {
@@ -36,34 +41,34 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 		Entry("restores the snapshot of a survivor with a bump", Label("full"), procedure{
 			script: `stop a b; on c snapshot save snapshot.db; stop c; token=new flags="--bump-revision 1000000000 --mark-compacted"
 				restore snapshot.db a b c; start a b c`,
-			wantOutput: "PASSED(?s:.*)no acknowledged write",
+			wantOutput: "PASSED(?s:.*)" + noLoss,
 		}),
 		Entry("immediately restarts the members on their data", Label("full"), procedure{
 			script:     "kill -9 $(cat *.pid); stop a b c; start a b c",
-			wantOutput: "PASSED(?s:.*)no acknowledged write",
+			wantOutput: "PASSED(?s:.*)" + noLoss,
 		}),
 		Entry("restores one member under its old ID and adds the others as new members", Label("full"), procedure{
 			before:     "stop a b c; rm -r *.etcd; members=a; start a; add b c; put c /mine",
 			script:     "on a snapshot save snapshot.db; stop a b c; members=a; restore snapshot.db a; start a; add b c",
-			wantOutput: "PASSED(?s:.*)Warning: .*erase the old data of the other members",
+			wantOutput: "PASSED(?s:.*)Warning: .*restored with its old ID",
 		}),
 		Entry("restores with the old token", procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b c; start a b c",
-			code:   1, wantOutput: "FAILED\n.*the data is right, but: .*an old member could join it",
+			code:   1, wantOutput: "FAILED\n.*data is intact.*old cluster ID",
 		}),
 		Entry("restores with the old token while a host is off, which joins later", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b; start a b; put a /mine; start c",
 			args:   []string{"--complete-within", "8s"},
-			code:   1, wantOutput: "FAILED(?s:.*)an old member could join it",
+			code:   1, wantOutput: "FAILED(?s:.*)old cluster ID",
 		}),
 		Entry("restarts the cluster without data", procedure{
 			script: "stop a b c; rm -r *.etcd; start a b c",
-			code:   1, wantOutput: `FAILED\n.*the cluster came back empty: all \d+ writes are lost`,
+			code:   1, wantOutput: `FAILED\n.*cluster is empty: .*\d+ writes`,
 		}),
 		Entry("restores one member from an older snapshot", Label("full"), procedure{
 			script: `on a snapshot save older.db; on a watch --prefix "" | head -n 60 >/dev/null; on a snapshot save snapshot.db
 				stop a b c; token=new; restore older.db a; restore snapshot.db b c; start a b c`,
-			code: 1, wantOutput: "FAILED\n.*a higher revision than the others have after the same raft entries: b, c",
+			code: 1, wantOutput: "FAILED\n.*higher revision.*: b, c",
 		}),
 		Entry("restores the keys without their leases", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; members=x; restore snapshot.db x; start x
@@ -84,7 +89,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			script: `on a snapshot save snapshot.db; stop a b c; token=new
 				for members in a b c; do restore snapshot.db $members; done; start a b c`,
 			args: []string{"--complete-within", "8s"},
-			code: 1, wantOutput: "FAILED\n.*another cluster ID",
+			code: 1, wantOutput: "FAILED\n.*different cluster ID",
 		}),
 		Entry("leaves a member out", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b; start a b",
@@ -97,10 +102,10 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 		}),
 		Entry("restores a snapshot from before the workload", Label("full"), procedure{
 			before: "on a snapshot save early.db", script: "stop a b c; token=new; restore early.db a b c; start a b c",
-			code: 2, wantOutput: "NO VERDICT\n.*save the backup when the load is ready",
+			code: 2, wantOutput: "NO VERDICT\n.*after the workload is ready",
 		}),
 		Entry("has nothing to recover from", Label("full"), procedure{
-			args: []string{"--timeout", "25s"}, code: 2, wantOutput: "NO VERDICT\n.*there was no outage",
+			args: []string{"--timeout", "25s"}, code: 2, wantOutput: "NO VERDICT\n.*" + drill.ErrNoOutage.Error(),
 		}),
 	)
 

@@ -34,7 +34,7 @@ var _ = Describe("report", Label("cli", "etcd"), func() {
 		pageless := u.call("report")
 		pageless.expectExit(ctx, 1)
 		Expect(string(pageless.Out.Contents())).To(Equal(string(latest.Out.Contents())))
-		Expect(string(pageless.Err.Contents())).To(ContainSubstring("write it elsewhere with -o FILE"))
+		Expect(string(pageless.Err.Contents())).To(ContainSubstring("-o FILE"))
 
 		id := filepath.Base(filepath.Dir(reportPath(first)))
 		page := filepath.Join(u.home, "page.html")

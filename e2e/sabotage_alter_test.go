@@ -47,19 +47,19 @@ func alterations() []alteration {
 		{
 			name: "a key is dropped", kind: verify.Missing, choose: (*candidates).plainPut,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
-			inSource: "has no record of its put of", onMember: "does not show the put of",
+			inSource: "has no record of its put of", onMember: "missing the put",
 		},
 		{
 			name: "a value is changed", kind: verify.Changed, choose: (*candidates).plainPut,
 			apply: rewrite(func(kv *mvccpb.KeyValue) {
 				kv.Value[len(kv.Value)-1] ^= 1
 			}),
-			inSource: "with the value digest", onMember: "value digest",
+			inSource: "value digest", onMember: "value digest",
 		},
 		{
 			name: "a key is undeleted", kind: verify.Undeleted, choose: (*candidates).lastDelete,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
-			inSource: "has no record of its delete of", onMember: "does not show the delete of",
+			inSource: "has no record of its delete of", onMember: "missing the delete",
 		},
 		{
 			// Back by more than one, so that a watch shows it behind later revisions.
@@ -70,11 +70,11 @@ func alterations() []alteration {
 		{
 			name: "a transaction is torn", kind: verify.Torn, choose: (*candidates).partOfTransaction,
 			apply:    func(records *bolt.Bucket, t target) error { return records.Delete(t.record) },
-			inSource: "is torn: of its", onMember: "without its change of",
+			inSource: "partly applied", onMember: "only part of revision",
 		},
 		{
 			name: "an unexpected key is added", kind: verify.Phantom, choose: (*candidates).nextToPlainPut, apply: addKey,
-			inSource: "it asked for no such change", onMember: "shows a change of",
+			inSource: "did not change it", onMember: "has a change to",
 		},
 	}
 }

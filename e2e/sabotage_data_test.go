@@ -50,7 +50,7 @@ var _ = Describe("an altered database", Label("etcd", "sabotage"), func() {
 			Expect(verdict).To(haveFinding(verify.Damaged,
 				finding{kind: a.kind, member: victim, key: targets[a.name].key, reason: a.onMember}), a.name)
 		}
-		Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.Diverged, member: victim, reason: "gives HashKV"}))
+		Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.Diverged, member: victim, reason: "has HashKV"}))
 		Expect(verdict.Findings).To(HaveEach(HaveField("Member", victim)))
 		expectNoOtherKey(verdict, targets)
 	})

@@ -114,32 +114,32 @@ func (e *evidence) empty() (verify.Outcome, finding) {
 
 func (e *evidence) cut() (verify.Outcome, finding) {
 	e.cutBytes = 150 // more than the closing line, less than two entries
-	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "the ledger has no end"}
+	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "truncated"}
 }
 
 func (e *evidence) removeWrite() (verify.Outcome, finding) {
 	i := e.put(e.kept)
 	key := string(e.entries[i].Changes[0].Key)
 	e.entries = slices.Delete(e.entries, i, i+1)
-	return verify.Damaged, finding{kind: verify.Phantom, key: key, reason: "which no write in the ledger explains"}
+	return verify.Damaged, finding{kind: verify.Phantom, key: key, reason: "no write in the ledger"}
 }
 
 func (e *evidence) removeLost() (verify.Outcome, finding) {
 	i := e.put(e.lost)
 	e.entries = slices.Delete(e.entries, i, i+1)
-	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "entries of the ledger are missing or repeated"}
+	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "entries are missing or"}
 }
 
 func (e *evidence) changeDigest() (verify.Outcome, finding) {
 	change := &e.entries[e.put(e.kept)].Changes[0]
 	change.Digest = ledger.Digest([]byte("another"), []byte("value"))
-	return verify.Damaged, finding{kind: verify.Changed, key: string(change.Key), reason: "with the value digest " + change.Digest}
+	return verify.Damaged, finding{kind: verify.Changed, key: string(change.Key), reason: "value digest " + change.Digest}
 }
 
 func (e *evidence) staleCluster() (verify.Outcome, finding) {
 	member := e.member(1)
 	member["clusterID"] = e.document["identity"].(map[string]any)["oldCluster"]
-	return verify.Damaged, finding{kind: verify.StaleID, member: member["name"].(string), reason: "which is the old cluster's"}
+	return verify.Damaged, finding{kind: verify.StaleID, member: member["name"].(string), reason: "old cluster ID"}
 }
 
 func (e *evidence) dropLease() (verify.Outcome, finding) {
@@ -149,7 +149,7 @@ func (e *evidence) dropLease() (verify.Outcome, finding) {
 	_, rest, found := bytes.Cut(must(os.ReadFile(path)), []byte("\n"))
 	Expect(found).To(BeTrue())
 	Expect(os.WriteFile(path, rest, 0o600)).To(Succeed())
-	return verify.Damaged, finding{kind: verify.Missing, member: name, reason: "does not have lease"}
+	return verify.Damaged, finding{kind: verify.Missing, member: name, reason: "missing lease"}
 }
 
 func (e *evidence) unreadState() (verify.Outcome, finding) {

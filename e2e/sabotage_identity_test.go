@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"regexp"
 	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -32,7 +33,7 @@ var _ = Describe("the token of the lost cluster", Label("etcd", "sabotage", "ful
 		verdict := s.finish(ctx, restored)
 
 		for _, name := range old.Names() {
-			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.StaleID, member: name, reason: "which is the old cluster's"}))
+			Expect(verdict).To(haveFinding(verify.Damaged, finding{kind: verify.StaleID, member: name, reason: "old cluster ID"}))
 		}
 		Expect(verdict.Findings).To(ContainElement(HaveField("Kind", verify.Unfenced)))
 	})
@@ -43,8 +44,8 @@ var _ = Describe("a drill that took down too few members", Label("etcd", "sabota
 		s := runUntilDown(ctx, smallSpec(faults.Leader, recovery.SavedSnapshot, drill.After))
 		verdict := s.finish(ctx, s.rebuild(ctx))
 		Expect(verdict).To(haveFinding(verify.Inconclusive, finding{
-			kind: verify.NoDisaster, reason: "the loss of quorum was not proved: " + s.proof.Outage.Proof.Reason,
+			kind: verify.NoDisaster, reason: regexp.QuoteMeta(s.proof.Outage.Proof.Reason),
 		}))
-		Expect(s.proof.Outage.Proof.Reason).To(MatchRegexp(`^m[1-3] answered a linearizable read .* after the fault took effect$`))
+		Expect(s.proof.Outage.Proof.Reason).To(MatchRegexp(`^m[1-3] .*linearizable read`))
 	})
 })

@@ -73,7 +73,7 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 				Ledger: written, Source: snapshot, Outage: outage, Down: down, Plan: plan, Restored: newCluster,
 			}))
 			Expect(verdict).To(BeIntact())
-			Expect(verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("refuses writes until the alarm is disarmed"))))
+			Expect(verdict.Hazards).To(ContainElement(HaveField("Text", ContainSubstring("alarm is disarmed"))))
 		},
 		Entry("NOSPACE, restored with a larger quota",
 			Label("via:larger-quota", "issue:etcd#9992", "issue:etcd#17318"), alarm{

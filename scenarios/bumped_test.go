@@ -28,7 +28,7 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 			Expect(newCluster.Canary.Revision).To(Equal(plan.Revision()+1), "the canary should be the first write")
 			Expect(plan.Revision()).To(Equal(verdict.RestorePoint + 1_000_000_000))
 			Expect(verdict.Claims).To(ContainElement(And(
-				HaveField("Name", "bump"), HaveField("State", "proved"), HaveField("Text", ContainSubstring("members refuse reads")),
+				HaveField("Name", "bump"), HaveField("State", "proved"), HaveField("Text", ContainSubstring("reject reads")),
 			)))
 		},
 		Entry("3 members from a snapshot", Label("via:snapshot", "size:3", "short"),

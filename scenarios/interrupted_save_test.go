@@ -46,7 +46,7 @@ var _ = Describe("an interrupted save", Label("etcd", "disaster:interrupted-save
 			err := interruptedSave(ctx, client, func() { Expect(m.Signal(ctx, harness.Freeze)).To(Succeed()) },
 				fetch.WithStallLimit(time.Second))
 			Expect(err).To(MatchError(fetch.ErrStalled))
-			Expect(err).To(MatchError(ContainSubstring("member")), "the error should suggest a different member")
+			Expect(err).To(MatchError(ContainSubstring("different member")), "the error should suggest a different member")
 		})
 })
 

@@ -5,6 +5,7 @@ import (
 	"go/token"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,12 @@ import (
 // public lists the packages that external programs may import. Never remove a package from this list.
 var public = strings.Fields(`drill drill/drilltest drill/matchers faults harness harness/host harness/identity harness/linked
 	harness/release recovery recovery/offline`)
+
+// Each importable package's documentation must match one of these notices.
+var (
+	publicNotice      = regexp.MustCompile(`This package is public|API of this package stays compatible`)
+	unsupportedNotice = regexp.MustCompile(`not part of the supported API|not intended for use outside|will not be extended`)
+)
 
 func TestEachPackageSaysWhetherItIsPublic(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if ne .Name \"main\"}}{{.Dir}}{{end}}", "../../...").Output()
@@ -33,13 +40,13 @@ func TestEachPackageSaysWhetherItIsPublic(t *testing.T) {
 		if strings.Contains("/"+name, "/internal") || !slices.Contains([]string{"drill", "faults", "harness", "recovery"}, first) {
 			continue
 		}
-		want := "nothing new is promised"
+		want := unsupportedNotice
 		if slices.Contains(public, name) {
-			want = "This package is public: what it offers works in every later release."
+			want = publicNotice
 			seen++
 		}
-		if doc := docOf(t, dir); !strings.Contains(doc, want) {
-			t.Errorf("the documentation of %s does not say %q", name, want)
+		if doc := docOf(t, dir); !want.MatchString(doc) {
+			t.Errorf("the documentation of %s does not match %q", name, want)
 		}
 	}
 	if seen != len(public) {
