@@ -40,7 +40,7 @@ func Prune(dir string, before time.Time, dryRun bool) (Pruned, error) {
 }
 
 // KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison. See Keep.
-func KeptData(path string) []report.Kept { return artifacts.KeptData(path) }
+func KeptData(path string) []report.KeptDir { return artifacts.KeptData(path) }
 
 // The events of a drill, in their usual order.
 const (

@@ -18,12 +18,12 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	d := c.drill
 	rec := &c.recovery
 	inspected, err := external.InspectRestored(ctx, *d.spec.UserBackup.Restored, c.source)
-	rec.runbook = inspected.Run
+	rec.runbook = inspected.Recovery
 	rec.Source = c.source
 	if err != nil {
 		return err
 	}
-	c.restored = inspected.Now
+	c.restored = inspected.Current
 	rec.Restored = &RestoredCluster{Cluster: inspected.Cluster}
 	plan, matched, err := d.reader().PlanOf(ctx, []recovery.Source{c.source}, inspected.Cluster, inspected.Cluster.Layout())
 	if err != nil {
@@ -47,7 +47,7 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 
 // expectedSize returns the number of voting members of an externally restored cluster, including those that cannot be read.
 func expectedSize(restored external.Restored) int {
-	return restored.Cluster.Size() + len(restored.Run.Missing) + len(restored.Run.Unreached) + len(restored.Run.Refused)
+	return restored.Cluster.Size() + len(restored.Recovery.Missing) + len(restored.Recovery.Unreached) + len(restored.Recovery.Refused)
 }
 
 // compareCurrentKeys compares the backup with the current keys of a cluster that was compacted after its restore. It returns nil if they
@@ -57,7 +57,7 @@ func (c *backupCheck) compareCurrentKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.restored.ComparePresent(ctx, c.forComparison(contents))
+	return c.restored.CompareCurrentKeys(ctx, c.forComparison(contents))
 }
 
 // compareRunningClusters compares the backup with the current data of the user's running clusters.
@@ -84,7 +84,7 @@ func (c *backupCheck) forComparison(contents recovery.Contents) external.Backup 
 	return external.Backup{
 		Source:    c.source,
 		Contents:  contents,
-		Keys:      c.drill.folder.Keyspace(artifacts.SourceName),
+		Keys:      c.drill.folder.Keyspace(artifacts.BackupName),
 		DigestKey: c.drill.digestKey,
 	}
 }

@@ -27,7 +27,7 @@ func (c *backupCheck) report(runErr error) Report {
 		Route:        string(d.spec.RouteOrDefault()),
 		BumpRevision: out.Spec.BumpRevision,
 	}
-	out.Phases = append(d.events.Took(artifacts.BackupPhases()), out.Phases...)
+	out.Phases = append(d.events.Durations(artifacts.BackupPhases()), out.Phases...)
 	out.TellAge(d.opts.Goals.RPO != nil)
 	return c.finishReport(out, runErr)
 }
@@ -60,7 +60,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		V2Keys:         c.source.V2Keys,
 		StorageVersion: c.source.StorageVersion,
 		HashKV:         c.contents.HashKV,
-		Warnings:       slices.Concat(c.source.Warnings, c.origin.Warnings(), c.against.WarningsBeside(), c.exposureWarnings()),
+		Warnings:       slices.Concat(c.source.Warnings, c.origin.Warnings(), c.against.ComparisonWarnings(), c.exposureWarnings()),
 		Taken:          c.origin.Taken(),
 		ExtraSteps:     c.extraSteps(),
 		Against:        c.difference,
@@ -74,7 +74,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		out.AgeSource = string(since.Source)
 	}
 	if !d.events.At(EventPlanned).IsZero() { // otherwise nothing was restored
-		out.NotCarried = spec.NotCarried(c.source, c.contents, d.spec.Members, c.origin.Beyond(c.source.RestorePoint))
+		out.NotCarried = spec.NotRestored(c.source, c.contents, d.spec.Members, c.origin.RevisionsAfter(c.source.RestorePoint))
 	}
 	if c.contents.Kubernetes != nil {
 		var revisionsAhead int64
@@ -92,11 +92,11 @@ func (c *backupCheck) extraSteps() []report.ExtraStep {
 	switch {
 	case c.drill.spec.UserBackup.Restored != nil:
 		inspected := c.recovery.runbook // nil if the check ended before the cluster was inspected
-		return spec.StepsLeft(c.source, inspected != nil && len(inspected.Alarms) > 0)
+		return spec.RemainingManualSteps(c.source, inspected != nil && len(inspected.Alarms) > 0)
 	case c.origin != nil:
-		return spec.StepsLeft(c.source, true)
+		return spec.RemainingManualSteps(c.source, true)
 	}
-	return spec.StepsByHand(c.source)
+	return spec.ManualSteps(c.source)
 }
 
 // exposureWarnings returns a warning if the user's backup was restored into a test cluster without TLS.

@@ -119,7 +119,7 @@ func (c *backupCheck) openSite(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := spec.CheckBackupRoom(string(d.folder), d.spec.Members, c.source, abilities); err != nil {
+	if err := spec.CheckBackupResources(string(d.folder), d.spec.Members, c.source, abilities); err != nil {
 		return err
 	}
 	return d.openSite(ctx)
@@ -158,7 +158,7 @@ func (c *backupCheck) restoreCheckedCopy(ctx context.Context, plan recovery.Plan
 func (c *backupCheck) restoreWithRunbook(ctx context.Context) error {
 	d := c.drill
 	rec := &c.recovery
-	layout, err := harness.NewLayout(d.places(), d.spec.Members, external.UsualToken)
+	layout, err := harness.NewLayout(d.places(), d.spec.Members, external.DefaultToken)
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
 		return fmt.Errorf("crash test: %w", err)
 	}
 	err = test.run(ctx)
-	if exits := readiness.Endings(ctx, d.clusters); err != nil && ctx.Err() == nil && len(exits) > 0 {
+	if exits := readiness.UnexpectedExits(ctx, d.clusters); err != nil && ctx.Err() == nil && len(exits) > 0 {
 		err = test.record(readiness.ExitIncident(exits, err))
 	}
 	if errors.Is(err, ErrNotServing) {
@@ -80,7 +80,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.UserBackup = nil
 	d.policy = policy{}
 	d.opts.Notify = nil // the parent's events describe the progress
-	d.opts.Folder = string(parent.folder.Used())
+	d.opts.Folder = string(parent.folder.CrashTest())
 	d.prepared = parent.restoring
 	d.fault = faults.Kill(faults.All)
 	if origin == userData {
@@ -123,7 +123,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err := c.workload.running.StopWriting(ctx); err != nil {
 		return err
 	}
-	after, err := c.probe(ctx, load.Held(), load.Leases())
+	after, err := c.probe(ctx, load.HeldLeases(), load.Leases())
 	if err != nil {
 		return err
 	}
@@ -155,7 +155,7 @@ func (c *crashTest) exercise(ctx context.Context) (*verify.Use, error) {
 	var result *verify.Use
 	group, groupCtx := errgroup.WithContext(ctx)
 	group.Go(func() (err error) {
-		result, err = c.probe(groupCtx, load.Held(), load.Compaction())
+		result, err = c.probe(groupCtx, load.HeldLeases(), load.Compaction())
 		return err
 	})
 	if c.origin == generatedData { // a user's database can be too large to defragment
@@ -178,7 +178,7 @@ func (c *crashTest) killAndRestart(ctx context.Context) (*Outage, error) {
 		return nil, err
 	}
 	if err := d.classifyFailure(ctx, d.Heal(ctx, outage)); err != nil {
-		err = readiness.OrLostLog(ctx, c.cluster, outage.SignalAt, c.workload.Tally().Acknowledged, err)
+		err = readiness.DiagnoseLostWAL(ctx, c.cluster, outage.SignalAt, c.workload.Tally().Acknowledged, err)
 		return nil, fmt.Errorf("restart the killed members: %w", err)
 	}
 	return outage, nil
@@ -237,10 +237,10 @@ func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Us
 			}
 		})
 	}
-	probed := c.workload.running.Use(ctx, client, m.Name(), probes...)
-	result := verify.Use{Done: probed.Done, Breaches: probed.Breaches}
-	if probed.Undone != nil {
-		result.Undone = probed.Undone.Error()
+	probed := c.workload.running.RunProbes(ctx, client, m.Name(), probes...)
+	result := verify.Use{Done: probed.Completed, Breaches: probed.Violations}
+	if probed.Err != nil {
+		result.Undone = probed.Err.Error()
 	}
 	wg.Wait()
 	return result.And(logins), ctx.Err()

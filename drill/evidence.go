@@ -23,7 +23,7 @@ import (
 type reading struct {
 	reader  collect.Reader
 	cluster *harness.Cluster
-	at      collect.At
+	at      collect.ReadPoint
 	// extent returns how much to read from the member with the given index. If it is nil, everything is read.
 	extent func(member int) verify.Extent
 	// backup is read offline if the evidence has a Source.
@@ -66,10 +66,10 @@ func storeAndJudge(dir artifacts.Folder, events *artifacts.Events, evidence veri
 	if err := events.Emit(EventReadBack, "%s", count(len(evidence.Restored), "member")); err != nil {
 		return verify.Verdict{}, err
 	}
-	if err := dir.KeepEvidence(evidence); err != nil {
+	if err := dir.WriteEvidence(evidence); err != nil {
 		return verify.Verdict{}, err
 	}
-	verdict, err := dir.JudgeAndKeep(spillDir)
+	verdict, err := dir.JudgeAndStore(spillDir)
 	if err != nil {
 		return verdict, err
 	}
@@ -101,11 +101,11 @@ func (d *Drill) judge(evidence verify.Evidence, written Ledger) (_ verify.Verdic
 // reader returns a reader that stores its results in the run directory.
 func (d *Drill) reader() collect.Reader {
 	return collect.Reader{
-		Folder:    d.folder,
-		Scratch:   d.run.WorkDir(),
+		Dir:       d.folder,
+		TempDir:   d.run.WorkDir(),
 		Worker:    d.opts.Worker,
 		DigestKey: d.digestKey,
-		FirstKey:  readiness.Key(d.run.ID()),
+		FirstKey:  readiness.CanaryKey(d.run.ID()),
 	}
 }
 
@@ -120,8 +120,8 @@ func (d *Drill) restoreReading(r Recovery) reading {
 }
 
 // readAt returns the revision at which the restored members are read.
-func (r Recovery) readAt() collect.At {
-	at := collect.AtStart(r.Plan)
+func (r Recovery) readAt() collect.ReadPoint {
+	at := collect.ReadPointAfterRestore(r.Plan)
 	if r.runbook != nil {
 		at = at.AfterCompaction(r.runbook.CompactedTo)
 	}
@@ -150,7 +150,7 @@ func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
 		Runbook:  r.runbook,
 	}
 	if evidence.Members == r.Restored.Size() { // the IDs of missing members are unknown
-		evidence.Roster = collect.Roster(r.Restored.Cluster)
+		evidence.Roster = collect.ExpectedMembers(r.Restored.Cluster)
 	}
 	if r.Watching != nil {
 		evidence.Watches = r.Watching.Seen

@@ -101,10 +101,10 @@ func (w *interruption) openFinder(ctx context.Context) error {
 	}
 	w.finder = &interrupt.Finder{
 		Site:      site,
-		Programs:  binaries,
+		BinDir:    binaries,
 		Keys:      w.recovery.Source.Keys,
 		PowerLoss: d.spec.Fault == "lose-power",
-		Work:      d.run.WorkDir(),
+		WorkDir:   d.run.WorkDir(),
 	}
 	return w.finder.Open(ctx, d.opts.Worker.Path, subprocess.Name(d.run.ID(), "disks")) // a Sweeper finds the mount by this name
 }
@@ -132,7 +132,7 @@ func (w *interruption) interruptRecovery(ctx context.Context, size int) (verify.
 	if err := d.events.Emit(EventInterrupting, "%s", count(size, "member")); err != nil {
 		return verify.Interruption{}, err
 	}
-	w.finder.Logs = filepath.Join(string(d.folder), "interrupted", fmt.Sprintf("%d-members", size))
+	w.finder.LogDir = filepath.Join(string(d.folder), "interrupted", fmt.Sprintf("%d-members", size))
 	token := d.newToken()
 	var lanes []interrupt.Recovery
 	for number := range laneCount(size) {
@@ -148,7 +148,7 @@ func (w *interruption) interruptRecovery(ctx context.Context, size int) (verify.
 		lanes = append(lanes, lane)
 	}
 	d.opts.Progress(func() string {
-		done, total := w.finder.Tried()
+		done, total := w.finder.Progress()
 		return fmt.Sprintf("%d of %d interruption points tested", done, total)
 	})
 	defer d.opts.Progress(nil)
@@ -164,31 +164,31 @@ func (w *interruption) newRecovery(ctx context.Context, cluster interrupt.Cluste
 		return w.newRunbookRecovery(ctx, cluster)
 	case d.spec.Route == recovery.RouteForce:
 		old, _ := w.recovery.Down.Cluster.Members()[0].Local() // openFinder has checked that members are local processes
-		return w.finder.Force(cluster, old.DataDir)
+		return w.finder.ForceRecovery(cluster, old.DataDir)
 	}
 	backup := w.recovery.Source
 	commands, flags, err := d.spec.InterruptedCommands(ctx, d.opts.Worker, backup, cluster.Layout, interrupt.DataDir, d.restoring.Version)
 	if err != nil {
 		return interrupt.Recovery{}, err
 	}
-	return w.finder.Restore(cluster, commands, flags)
+	return w.finder.RestoreRecovery(cluster, commands, flags)
 }
 
 func (w *interruption) newRunbookRecovery(ctx context.Context, cluster interrupt.Cluster) (_ interrupt.Recovery, err error) {
 	d := w.drill
 	runbook := interrupt.Runbook{Cluster: cluster, Log: d.folder.RunbookLog()}
-	if runbook.Command, err = spec.RunbookProgram(d.spec.Runbook); err != nil {
+	if runbook.Command, err = spec.ResolveRunbook(d.spec.Runbook); err != nil {
 		return interrupt.Recovery{}, err
 	}
 	if runbook.Dir, err = spec.WorkingDir(d.spec.Runbook, ""); err != nil {
 		return interrupt.Recovery{}, err
 	}
-	handover, err := userscript.New(cluster.Places, cluster.Layout, w.recovery.Source.Path)
+	handover, err := userscript.NewHandover(cluster.Places, cluster.Layout, w.recovery.Source.Path)
 	if err != nil {
 		return interrupt.Recovery{}, err
 	}
 	runbook.Environment = func(dir string, dataDir func(member string) string) ([]string, error) {
-		return userscript.WithData(handover, dataDir).Write(dir, w.finder.Programs)
+		return userscript.WithDataDirs(handover, dataDir).Write(dir, w.finder.BinDir)
 	}
-	return w.finder.Runbook(ctx, runbook)
+	return w.finder.RunbookRecovery(ctx, runbook)
 }

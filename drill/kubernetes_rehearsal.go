@@ -92,7 +92,7 @@ func (k *kubernetesRehearsal) backUpAndChange(ctx context.Context, cluster *harn
 	}
 	return errors.Join(
 		configMaps.Create(ctx, "created", configMapsPerChange),
-		configMaps.Change(ctx, "changed", configMapsPerChange),
+		configMaps.Update(ctx, "changed", configMapsPerChange),
 		configMaps.Delete(ctx, "deleted", configMapsPerChange),
 	)
 }

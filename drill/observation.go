@@ -141,14 +141,14 @@ func (o *Observation) run(ctx context.Context) (err error) {
 	close(o.ready)
 	for stalled := true; stalled; {
 		o.inOutage = false
-		if o.lastWrite, err = o.observer.AwaitLost(ctx); err != nil {
+		if o.lastWrite, err = o.observer.WaitForOutage(ctx); err != nil {
 			return err
 		}
 		o.inOutage = true
 		if err := o.events.EmitAt(o.lastWrite, EventStruck, "no client can write"); err != nil {
 			return err
 		}
-		if stalled, err = o.observer.AwaitBack(ctx); err != nil {
+		if stalled, err = o.observer.WaitForLeader(ctx); err != nil {
 			return err
 		}
 		if stalled {
@@ -159,7 +159,7 @@ func (o *Observation) run(ctx context.Context) (err error) {
 			}
 		}
 	}
-	o.first, err = readiness.AwaitComeback(ctx, o.config.After, o.options().Access(), o.runID)
+	o.first, err = readiness.WaitFirstWrite(ctx, o.config.After, o.options().Access(), o.runID)
 	return err
 }
 

@@ -34,12 +34,12 @@ func (o *Observation) findMembers(ctx context.Context) error {
 	if len(o.config.Endpoints) > 1 {
 		return nil
 	}
-	surveyed, err := external.Marker{Prefix: o.options().Access().Prefix}.LookAt(ctx, o.connection(o.config.Endpoints))
+	surveyed, err := external.Marker{Prefix: o.options().Access().Prefix}.Inspect(ctx, o.connection(o.config.Endpoints))
 	if err != nil {
 		return fmt.Errorf("find the cluster's members: %w", err)
 	}
 	var urls []string
-	for _, m := range surveyed.Now.Members {
+	for _, m := range surveyed.Current.Members {
 		if m.Fault != "" {
 			return nil
 		}
@@ -54,7 +54,7 @@ func (o *Observation) findMembers(ctx context.Context) error {
 // surveyRecovered describes the cluster that acknowledged the first write after the outage.
 func (o *Observation) surveyRecovered(ctx context.Context) (external.Restored, error) {
 	marker := external.Marker{Prefix: o.options().Access().Prefix + string(o.first.Canary.Key), Known: o.memberURLs}
-	return marker.LookAt(ctx, o.connection(o.config.After))
+	return marker.Inspect(ctx, o.connection(o.config.After))
 }
 
 // awaitMembers returns the recovered cluster when all members have joined it, or its state after Observed.CompleteWithin.
@@ -62,18 +62,18 @@ func (o *Observation) awaitMembers(ctx context.Context) (recovered external.Rest
 	complete := await.Condition{Name: "all members", Interval: time.Second, Timeout: o.config.CompleteWithin}
 	_ = await.Until(ctx, complete, func(ctx context.Context) error { // after a timeout, the last survey shows what is missing
 		latest, surveyErr := o.surveyRecovered(ctx)
-		if ctx.Err() != nil && recovered.Run != nil {
+		if ctx.Err() != nil && recovered.Recovery != nil {
 			return ctx.Err() // keep the previous survey, because this one was cut short
 		}
 		recovered = latest
 		err = surveyErr
-		r := recovered.Run
+		r := recovered.Recovery
 		if err != nil || len(slices.Concat(r.Missing, r.Unreached, r.Refused, r.Leaderless, r.Apart, r.Elsewhere)) > 0 {
 			return errors.New("not all members have joined")
 		}
 		return nil
 	})
-	resolveUnresponsive(recovered.Run)
+	resolveUnresponsive(recovered.Recovery)
 	return recovered, err
 }
 

@@ -57,9 +57,9 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 	if err != nil {
 		out.Failure = err.Error()
 	}
-	out.Phases = o.events.Took(artifacts.Phases())
+	out.Phases = o.events.Durations(artifacts.Phases())
 	out.RTO = o.events.Recovery()
-	return out, errors.Join(err, o.folder.KeepReport(out))
+	return out, errors.Join(err, o.folder.WriteReport(out))
 }
 
 // newReport returns the part of the report that describes the original cluster.
@@ -128,7 +128,7 @@ func (o *Observation) logOutage(ctx context.Context) error {
 func (o *Observation) judge(ctx context.Context, out *Report) error {
 	recovered, err := o.awaitMembers(ctx)
 	o.continued = err == nil && o.observer.Continued(recovered.Cluster.ID(), o.first.Canary.Revision, o.first.Applied)
-	out.Runbook = o.describeRecovery(recovered.Run)
+	out.Runbook = o.describeRecovery(recovered.Recovery)
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		out.Runbook.Note(out.Runbook.Members)
 		out.Verdict, err = o.conclude(verify.Incident{Kind: verify.IncidentSplit, Recovery: out.Runbook})
@@ -142,9 +142,9 @@ func (o *Observation) judge(ctx context.Context, out *Report) error {
 		Outage:   *out.Outage,
 		Members:  expectedSize(recovered),
 		Canary:   o.first.Canary,
-		Identity: o.identity(recovered.Now.From.List),
+		Identity: o.identity(recovered.Current.From.List),
 		Runbook:  out.Runbook,
-		Origin:   &verify.Origin{Shared: true, Least: o.old.From.Revision},
+		Origin:   &verify.Origin{Shared: true, MinRevision: o.old.From.Revision},
 	}
 	evidence.Demands.NoLoss = o.continued && len(evidence.Identity.PlannedMembers) == 0
 	if err := o.readMembers(ctx, cluster, &evidence); err != nil {
@@ -171,18 +171,18 @@ func (o *Observation) describeRecovery(survey *verify.ExternalRecovery) *verify.
 // readMembers waits for the first write to reach all members, and adds their keys and the restore point to the evidence.
 func (o *Observation) readMembers(ctx context.Context, cluster *harness.Cluster, evidence *verify.Evidence) error {
 	// The verdict reports the members that never receive the write.
-	evidence.Canary.SeenBy, _ = readiness.AwaitShown(ctx, cluster, evidence.Canary, o.config.CompleteWithin)
+	evidence.Canary.SeenBy, _ = readiness.WaitReplicated(ctx, cluster, evidence.Canary, o.config.CompleteWithin)
 	if err := o.events.Emit(EventAgreed, "%s", count(len(evidence.Canary.SeenBy), "member")); err != nil {
 		return err
 	}
-	revision, err := collect.LeastRevision(ctx, cluster)
+	revision, err := collect.MinRevision(ctx, cluster)
 	if err != nil {
 		return err
 	}
 	read := reading{
-		reader:  collect.Reader{Folder: o.folder, DigestKey: o.digestKey, FirstKey: readiness.Key(o.runID)},
+		reader:  collect.Reader{Dir: o.folder, DigestKey: o.digestKey, FirstKey: readiness.CanaryKey(o.runID)},
 		cluster: cluster,
-		at:      collect.At{Revision: max(revision, evidence.Canary.Revision)},
+		at:      collect.ReadPoint{Revision: max(revision, evidence.Canary.Revision)},
 		extent:  func(int) verify.Extent { return verify.KeysOnly },
 	}
 	if _, err := read.into(ctx, evidence); err != nil {
@@ -226,13 +226,13 @@ func (o *Observation) findOrigin(evidence *verify.Evidence) error {
 	scratch := &ledgerfile.Spill{}
 	defer scratch.Close() //nolint:errcheck // temporary files
 	entries := ledger.ReadEntries(artifacts.Opener(o.folder.Ledger()))
-	origin, err := verify.FindOriginOfLoad(entries, o.folder.Keyspace(evidence.Restored[i].Name), evidence.Canary.Revision, scratch.File)
+	origin, err := verify.FindWorkloadOrigin(entries, o.folder.Keyspace(evidence.Restored[i].Name), evidence.Canary.Revision, scratch.File)
 	if err != nil {
 		return fmt.Errorf("find the restored revision: %w", err)
 	}
 	origin.Shared = true
-	origin.Least = evidence.Origin.Least
-	origin.Empty = o.first.WasEmpty(origin.Least)
+	origin.MinRevision = evidence.Origin.MinRevision
+	origin.Empty = o.first.WasEmpty(origin.MinRevision)
 	if o.continued { // nothing was restored
 		origin.Revision = evidence.Canary.Revision - 1
 		origin.Renumbered = false

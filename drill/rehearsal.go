@@ -213,7 +213,7 @@ func (r *rehearsal) restartMembers(ctx context.Context) (err error) {
 		return err
 	}
 	rec.Restored, err = r.drill.Follow(ctx, rec.Plan, rec.Outage.cluster)
-	return readiness.OrLostLog(ctx, rec.Outage.cluster, rec.Outage.SignalAt, rec.Ledger.Tally.Acknowledged, err)
+	return readiness.DiagnoseLostWAL(ctx, rec.Outage.cluster, rec.Outage.SignalAt, rec.Ledger.Tally.Acknowledged, err)
 }
 
 // healFault reverts a fault that its victims survive, while the workload keeps running.

@@ -43,7 +43,7 @@ func TestKeptData(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	want := []report.Kept{
+	want := []report.KeptDir{
 		{Path: f.Work(), SizeBytes: 1 << 20},
 		{Path: f.Backup(), SizeBytes: 1 << 20},
 		{Path: methodBackup, SizeBytes: 1 << 20},

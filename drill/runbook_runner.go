@@ -54,7 +54,7 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	d := r.drill
 	firstStep := report.PartRunbook
 	if r.result.People {
-		firstStep = report.PartPeople
+		firstStep = report.PartOperator
 	}
 	err := errors.Join(d.events.Emit(EventPlanned, "by %s", r.result.Program), d.events.Emit(EventHandedOver, "%s", firstStep))
 	if err != nil {
@@ -74,7 +74,7 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	statuses := readiness.AwaitJoined(ctx, expected, string(outcome.Canary.Key), d.opts.ReadyWithin)
+	statuses := readiness.WaitJoined(ctx, expected, string(outcome.Canary.Key), d.opts.ReadyWithin)
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
@@ -117,7 +117,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 	if !r.result.People {
 		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 } // the runbook itself is one
 		go func() {
-			idle <- userscript.AwaitLingering(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)
+			idle <- userscript.WaitForeground(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)
 		}()
 	}
 	var err error
@@ -175,7 +175,7 @@ func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (
 
 // awaitFirstWrite writes to all endpoints until one acknowledges the write.
 func (r *runbookRunner) awaitFirstWrite(ctx context.Context, access harness.Access) (readiness.FirstWrite, error) {
-	first, err := readiness.AwaitComeback(ctx, r.handover.Endpoints, access, r.drill.run.ID())
+	first, err := readiness.WaitFirstWrite(ctx, r.handover.Endpoints, access, r.drill.run.ID())
 	if err != nil {
 		return first, err
 	}
@@ -198,7 +198,7 @@ func (r *runbookRunner) inferPlan(ctx context.Context, backups []recovery.Source
 	rec := r.recovery
 	cluster := rec.Restored.Cluster
 	compaction := collect.Compaction{First: rec.Restored.Canary.Revision}
-	if compaction.To, err = collect.CompactedBy(ctx, cluster); err != nil {
+	if compaction.To, err = collect.MaxCompactRevision(ctx, cluster); err != nil {
 		return err
 	}
 	if compaction.To < compaction.First {
@@ -206,7 +206,7 @@ func (r *runbookRunner) inferPlan(ctx context.Context, backups []recovery.Source
 		return err
 	}
 	r.result.CompactedTo = compaction.To
-	rec.Plan = collect.PlanOfOthers(cluster, layout)
+	rec.Plan = collect.ExternalPlan(cluster, layout)
 	rec.Plan.Source, rec.Plan.BumpRevision, err = r.drill.reader().PlanOfCompacted(ctx, backups, cluster, compaction)
 	return err
 }

@@ -123,7 +123,7 @@ func (r *runbookRunner) recordOldProcesses() {
 		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil {
 			continue
 		}
-		if userscript.RunsOnDeleted(m.PID) {
+		if userscript.HasDeletedDatabase(m.PID) {
 			result.Unlinked = append(result.Unlinked, m.Name)
 		}
 		status := result.Members[i]

@@ -102,13 +102,13 @@ func (t *runbookTest) recoverCluster(ctx context.Context) error {
 	}
 	if d.spec.Runbook == ByPeople {
 		solution := userscript.Solution{
-			Handover: handover,
-			Outage:   outage.Outage,
-			Seed:     d.spec.Seed,
-			Source:   t.recovery.Source,
-			Remains:  t.candidates,
-			Old:      outage.cluster.Layout(),
-			Places:   d.places(),
+			Handover:  handover,
+			Outage:    outage.Outage,
+			Seed:      d.spec.Seed,
+			Source:    t.recovery.Source,
+			Databases: t.candidates,
+			Old:       outage.cluster.Layout(),
+			Places:    d.places(),
 		}
 		if err := solution.Write(string(d.folder), d.run.WorkDir()); err != nil {
 			return err

@@ -25,7 +25,7 @@ var errNoSecondBackup = &backupCommandError{"the second run of the backup comman
 // runBackupCommand runs the user's backup command while the workload is running. Processes that the command starts keep running.
 func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Cluster) error {
 	d := t.drill
-	name := spec.BackupName(d.spec.BackupCommand)
+	name := spec.CommandName(d.spec.BackupCommand)
 	if err := os.Mkdir(d.storeDir(), 0o700); err != nil {
 		return fmt.Errorf("create backup store: %w", err)
 	}
@@ -49,7 +49,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 		runs = 2 // so that restoring the oldest backup differs from restoring the newest complete one
 	}
 	for range runs {
-		if t.minBackupRevision, err = collect.LeastRevision(ctx, cluster); err != nil {
+		if t.minBackupRevision, err = collect.MinRevision(ctx, cluster); err != nil {
 			return err
 		}
 		if err := t.takeBackup(ctx, script, name); err != nil {
@@ -60,7 +60,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 }
 
 // takeBackup runs the backup command once, and checks that it succeeded and that the store is not empty.
-func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Program, name string) error {
+func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, name string) error {
 	code, err := script.Run(ctx)
 	if err != nil {
 		return err
@@ -82,11 +82,11 @@ func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Program,
 }
 
 // addUnusableBackup takes a newer backup and truncates or corrupts it, if the disaster calls for that.
-func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Program) error {
+func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Script) error {
 	store := userscript.Store(t.drill.storeDir())
 	switch t.drill.spec.Variation() {
 	case spec.CutBackup:
-		wrote, err := script.RunCut(ctx, store)
+		wrote, err := script.RunTruncated(ctx, store)
 		if err != nil || wrote { // the command does not have to notice that it was cut short
 			return err
 		}

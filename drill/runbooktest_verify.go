@@ -33,7 +33,7 @@ func (t *runbookTest) verifyContinued(ctx context.Context) (verify.Verdict, erro
 	rec := &t.recovery
 	rec.runbook.WentOn = true
 	rec.Plan.Route = recovery.RouteRestart
-	if rec.Restored.Size() > 0 && len(collect.KeptIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {
+	if rec.Restored.Size() > 0 && len(collect.ContinuedIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {
 		rec.Plan.Route = recovery.RouteForce
 	}
 	return t.drill.VerifyHealed(ctx, rec.Healed())
@@ -67,7 +67,7 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	cluster := rec.Restored.Cluster
 	rec.Source = recovery.Source{}
 	rec.Down = &Down{Cluster: rec.Outage.cluster}
-	rec.Plan = collect.PlanOfOthers(cluster, t.layout)
+	rec.Plan = collect.ExternalPlan(cluster, t.layout)
 
 	read := reading{reader: d.reader(), cluster: cluster}
 	if read.at, err = collect.BeforeFirstWrite(ctx, cluster, rec.Restored.Canary, rec.runbook); err != nil {
@@ -76,11 +76,11 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	lastRestored := rec.Restored.Canary.Revision - 1 // the highest revision that can stem from the restore
 	bumped := read.at.Compacted >= lastRestored && lastRestored > newest.RestorePoint
 	if bumped {
-		read.at.Source = t.minBackupRevision
+		read.at.BackupRevision = t.minBackupRevision
 	}
 	evidence := d.outageRestoreEvidence(*rec)
 	evidence.Source = nil
-	evidence.Origin = &verify.Origin{Least: t.minBackupRevision, Auth: d.spec.Auth}
+	evidence.Origin = &verify.Origin{MinRevision: t.minBackupRevision, Auth: d.spec.Auth}
 	read.concurrently = func(ctx context.Context) error { return d.checkFence(ctx, *rec, &evidence) }
 	if _, err := read.into(ctx, &evidence); err != nil {
 		return verify.Verdict{}, err

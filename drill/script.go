@@ -26,7 +26,7 @@ func (d *Drill) credentials() userscript.Credentials {
 
 // newHandover describes the layout that a user's script must recover. The layout starts with the cluster's members and may have more.
 func (d *Drill) newHandover(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (Handover, error) {
-	handover, err := userscript.New(d.credentials().Places(d.places()), layout, d.checkedCopy())
+	handover, err := userscript.NewHandover(d.credentials().Places(d.places()), layout, d.checkedCopy())
 	if err != nil {
 		return Handover{}, err
 	}
@@ -69,18 +69,18 @@ func (d *Drill) newDataDir(ctx context.Context, member string) (string, error) {
 
 // newScript prepares a user's script to run with the handover in its environment. The commandLine is the text that the user specified, and
 // argv is its parsed form. The caller sets the log file.
-func (d *Drill) newScript(ctx context.Context, commandLine string, argv []string, handover Handover) (userscript.Program, error) {
+func (d *Drill) newScript(ctx context.Context, commandLine string, argv []string, handover Handover) (userscript.Script, error) {
 	site, ok := d.site.(harness.Workplace)
 	if !ok {
-		return userscript.Program{}, userscript.ErrNotLocal
+		return userscript.Script{}, userscript.ErrNotLocal
 	}
 	binaries, err := site.Programs(ctx, d.spec.Etcd)
 	if err != nil {
-		return userscript.Program{}, err
+		return userscript.Script{}, err
 	}
 	env, err := handover.Write(d.run.WorkDir(), binaries)
 	if err != nil {
-		return userscript.Program{}, err
+		return userscript.Script{}, err
 	}
 	seats := make([]harness.Seat, 0, len(handover.Members))
 	for _, m := range handover.Members {
@@ -89,14 +89,14 @@ func (d *Drill) newScript(ctx context.Context, commandLine string, argv []string
 	credentials := d.credentials()
 	credentialsEnv, err := credentials.Write(d.places(), seats)
 	if err != nil {
-		return userscript.Program{}, err
+		return userscript.Script{}, err
 	}
 	dir, err := spec.WorkingDir(commandLine, d.run.WorkDir())
 	if err != nil {
-		return userscript.Program{}, err
+		return userscript.Script{}, err
 	}
 	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
-	return userscript.Program{
+	return userscript.Script{
 		Site:    site,
 		Command: argv,
 		Env:     append(env, credentialsEnv...),
@@ -117,7 +117,7 @@ func (d *Drill) externalAccess() (access harness.Access, err error) {
 // scriptProcesses lists the running processes, other than etcd, that belong to the user's scripts.
 func (d *Drill) scriptProcesses(ctx context.Context) []string {
 	if site, ok := d.site.(harness.Workplace); ok {
-		return userscript.Left(ctx, site.Environment()[0])
+		return userscript.RunningCommands(ctx, site.Environment()[0])
 	}
 	return nil
 }

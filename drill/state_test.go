@@ -29,7 +29,7 @@ func TestUnreadableStateMentionsSlowDisk(t *testing.T) {
 		members := []verify.Member{{Name: "m1"}}
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel() // no response arrives in time
-		collect.Reader{Folder: artifacts.Folder(t.TempDir())}.States(ctx, cluster, members, time.Now())
+		collect.Reader{Dir: artifacts.Folder(t.TempDir())}.States(ctx, cluster, members, time.Now())
 		if members[0].Unread == "" || strings.Contains(members[0].Unread, "slow disk") != want {
 			t.Errorf("log %q: got reason %q, want it to mention a slow disk: %t", logs, members[0].Unread, want)
 		}

@@ -82,7 +82,7 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 	if errors.Is(err, ErrNotServing) {
 		err = s.recordNotServing(ctx, err, verifyData)
 	}
-	var different *collect.DifferentError
+	var different *collect.DatabasesDifferError
 	if errors.As(err, &different) {
 		err = s.record(verify.Incident{Kind: verify.IncidentDatabasesDiffer, Text: different.Error()})
 	}
@@ -97,13 +97,13 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 // attributed to a resource limit if a member's log shows one.
 func (s *runState) recordExits(ctx context.Context, err error) error {
 	d := s.drill
-	if exits := readiness.Endings(ctx, d.clusters); ctx.Err() == nil && len(exits) > 0 && !d.events.At(EventReady).IsZero() {
+	if exits := readiness.UnexpectedExits(ctx, d.clusters); ctx.Err() == nil && len(exits) > 0 && !d.events.At(EventReady).IsZero() {
 		err = s.record(readiness.ExitIncident(exits, err))
 	}
 	if err == nil {
 		return nil
 	}
-	return explainByLimit(err, readiness.Endings(context.WithoutCancel(ctx), d.clusters))
+	return explainByLimit(err, readiness.UnexpectedExits(context.WithoutCancel(ctx), d.clusters))
 }
 
 // recordNotServing judges a recovered cluster that does not serve clients. If its members can be read, their data is verified instead,

@@ -21,7 +21,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", "container engine"),
 			HaveField("State", map[bool]doctor.State{true: doctor.Yes, false: doctor.No}[suite.runtime.Why == "" || u.choice == host.Docker]))))
 		for _, f := range found.Findings {
-			Expect([]string{f.What, f.Seen, f.Means}).To(HaveEach(Not(BeEmpty())))
+			Expect([]string{f.What, f.Detail, f.Impact}).To(HaveEach(Not(BeEmpty())))
 			Expect(f.Fatal).To(BeFalse(), f.What)
 		}
 		for _, entry := range must(os.ReadDir(u.home)) {
@@ -38,7 +38,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		Expect(found.Runtime).To(Equal("process"))
 		Expect(found.Findings).To(ContainElement(And(
 			HaveField("What", "container engine"), HaveField("State", doctor.No), HaveField("Fatal", false),
-			HaveField("Seen", ContainSubstring("unix:///nobody.sock")), HaveField("Do", ContainSubstring("DOCKER_HOST")))))
+			HaveField("Detail", ContainSubstring("unix:///nobody.sock")), HaveField("Remedy", ContainSubstring("DOCKER_HOST")))))
 
 		u.choice = host.Docker
 		found = u.runDoctor(ctx, 2)
@@ -51,7 +51,7 @@ var _ = Describe("doctor", Label("cli"), func() {
 		u.env = []string{"PATH=/nowhere", "ETCD_DRILL_CACHE_DIR=" + filepath.Join(u.home, "cache"), envEtcd + "=3.6"}
 		found := u.runDoctor(ctx, 2)
 		Expect(found.Findings).To(ContainElement(And(HaveField("What", HavePrefix("etcd ")), HaveField("State", doctor.No),
-			HaveField("Fatal", true), HaveField("Do", ContainSubstring("Go 1.26")))))
+			HaveField("Fatal", true), HaveField("Remedy", ContainSubstring("Go 1.26")))))
 	})
 })
 

@@ -43,13 +43,13 @@ func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	k.etcd = k.client(ctx)
 	dir := tempPath("apiserver")
 	server := must(apiserver.Start(ctx, apiserver.Config{
-		Program: os.Getenv(envAPIServer), RunID: harness.NewRunID(), Dir: dir, Log: dir + ".log", Encryption: encryption, Writable: true,
+		Binary: os.Getenv(envAPIServer), RunID: harness.NewRunID(), Dir: dir, Log: dir + ".log", Encryption: encryption, Writable: true,
 		Etcd: apiserver.Etcd{URLs: k.endpoints(ctx), Prefix: apiserver.DefaultPrefix},
 	}))
 	DeferCleanup(server.Stop)
-	Expect(server.AwaitReady(ctx, apiserver.ReadyWithin)).To(Succeed())
+	Expect(server.WaitReady(ctx, apiserver.ReadyTimeout)).To(Succeed())
 	k.Client = server.Client
-	Expect(apiserver.ConfigMaps{Client: k.Client}.AwaitNamespace(ctx)).To(Succeed())
+	Expect(apiserver.ConfigMaps{Client: k.Client}.WaitNamespace(ctx)).To(Succeed())
 	return k
 }
 

@@ -90,7 +90,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 			stop a; rm -r a.etcd; mv new/a.etcd .; export ETCD_HEARTBEAT_INTERVAL=5 ETCD_ELECTION_TIMEOUT=25; start a`)
 		p.expectExit(ctx, 0)
 		first := <-f.dial(ctx).Watch(ctx, "", clientv3.WithPrefix(), clientv3.WithRev(p.report().Verdict.RestorePoint+1))
-		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(readiness.Key(p.report().RunID)))
+		Expect(string(first.Events[0].Kv.Key)).To(HaveSuffix(readiness.CanaryKey(p.report().RunID)))
 	})
 
 	It("keeps waiting after an outage from which the cluster recovers by itself", Label("full"), func(ctx SpecContext) {
@@ -110,7 +110,7 @@ stop a b c; token=new; restore snapshot.db a b c; start a b c`)
 	It("does not mistake its own network outage for a cluster outage", Label("full"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		members := []string{"a", "b", "c"}
-		var proxies []*tcpproxy.Relay
+		var proxies []*tcpproxy.Proxy
 		var urls []string
 		for _, member := range members {
 			listener := must(net.Listen("tcp", must(loopback.FreeAddress(ctx))))

@@ -45,7 +45,7 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 
 		By("copying a member's database")
 		_, err := l.CopyDB(ctx, l.down, l.outage)
-		var different *collect.DifferentError
+		var different *collect.DatabasesDifferError
 		Expect(errors.As(err, &different)).To(BeTrue(), "%v", err)
 		Expect(different[:]).To(ContainElement(BeElementOf(l.outage.Victims)))
 

@@ -20,7 +20,7 @@ var _ = knownBug{
 }.reproducedBy(func(t *trial) {
 	last := t.fill(3000) // more than etcd sends in one response
 	watch := t.watch(t.member(0), 1)
-	Expect(watch.AskProgress(t.ctx)).To(Succeed())
+	Expect(watch.RequestProgress(t.ctx)).To(Succeed())
 	t.await(watch, last)
 })
 

@@ -234,7 +234,7 @@ func (t *trial) write(ops ...clientv3.Op) int64 {
 		e.Changes = append(e.Changes, change)
 	}
 	t.writes = append(t.writes, e)
-	t.recorder.Acknowledged(e.Revision)
+	t.recorder.RecordRevision(e.Revision)
 	return e.Revision
 }
 
@@ -317,8 +317,8 @@ func (t *trial) checkResponses() {
 			}
 		}
 	}
-	result := must(model.Judge(entries, t.recorder.Answers(), t.scratch))
-	for _, b := range result.Breaches {
+	result := must(model.Judge(entries, t.recorder.History(), t.scratch))
+	for _, b := range result.Violations {
 		t.find(b.Kind, b.Member, "%s", b.Text)
 	}
 	for _, f := range t.found[:min(len(t.found), 5)] {

@@ -95,12 +95,12 @@ func runWorkload(b *testing.B, cluster *harness.Cluster, recorder *load.Recorder
 	if recorder == nil {
 		return measured
 	}
-	history := recorder.Answers()
+	history := recorder.History()
 	entries := ledger.ReadEntries(func() (io.ReadCloser, error) { return os.Open(file.Name()) })
 	result, err := model.Judge(entries, history, func() (ledger.Spill, error) { return os.CreateTemp(b.TempDir(), "judge-") })
 	check(b, err)
-	if result.Reads == 0 || len(result.Breaches) > 0 {
-		b.Errorf("got %d reads and violations %v, want some reads and no violations", result.Reads, result.Breaches)
+	if result.Reads == 0 || len(result.Violations) > 0 {
+		b.Errorf("got %d reads and violations %v, want some reads and no violations", result.Reads, result.Violations)
 	}
 	return measured
 }

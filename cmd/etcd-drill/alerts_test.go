@@ -50,17 +50,17 @@ func TestAlertTestsUseRealSeries(t *testing.T) {
 		d.run(line+" --rpo 25h --metrics "+file, code)
 		return d.read(file)
 	}
-	passed := metrics("check good.db --rto 5m", "main.prom", exitIntact)
+	passed := metrics("check good.db --rto 5m", "main.prom", exitPassed)
 	situations := map[string][]string{
 		"passed":                 {passed},
-		"corrupt backup":         {metrics("check bad.db --rto 5m", "main.prom", exitDamaged)},
-		"backup too old":         {metrics("check old.db --rto 5m", "main.prom", exitDamaged)},
-		"restore too slow":       {metrics("check good.db --rto 1ns", "main.prom", exitDamaged)},
+		"corrupt backup":         {metrics("check bad.db --rto 5m", "main.prom", exitFailed)},
+		"backup too old":         {metrics("check old.db --rto 5m", "main.prom", exitFailed)},
+		"restore too slow":       {metrics("check good.db --rto 1ns", "main.prom", exitFailed)},
 		"missing backup":         {metrics("check missing.db --rto 5m", "main.prom", exitUsage)},
-		"timeout":                {metrics("check good.db --rto 5m --timeout 1ns", "main.prom", exitCannotRun)},
+		"timeout":                {metrics("check good.db --rto 5m --timeout 1ns", "main.prom", exitNoVerdict)},
 		"job stopped running":    {passed},
 		"never ran":              {},
-		"one of two jobs failed": {passed, metrics("check bad.db --rto 5m", "events.prom", exitDamaged)},
+		"one of two jobs failed": {passed, metrics("check bad.db --rto 5m", "events.prom", exitFailed)},
 		"rehearsal did not pass": {passed, metrics("rehearse --members 10", "events.prom", exitUsage)},
 	}
 	var unit alertTests
@@ -129,7 +129,7 @@ func TestDocumentedCronLine(t *testing.T) {
 		d.expectExit(cmd, code)
 		d.expectSeries(collector+"/etcd_drill.prom", `etcd_drill_passed{command="check",name="etcd_drill"} `+passed)
 	}
-	night(exitIntact, "1")
+	night(exitPassed, "1")
 	d.check(os.RemoveAll(d.join(backups)))
 	night(exitUsage, "0")
 	if runs := d.history(drillsDir); len(runs) != 2 {

@@ -36,7 +36,7 @@ func (r *rehearseCommand) runDisasters(ctx context.Context, flags *pflag.FlagSet
 	for _, disaster := range chosen {
 		s := disaster.In(r.spec)
 		if reason := disaster.Skip(s); reason != "" {
-			r.skipped = append(r.skipped, report.Skipped{Disaster: disaster.Name, Why: reason})
+			r.skipped = append(r.skipped, report.Skipped{Disaster: disaster.Name, Reason: reason})
 			continue
 		}
 		if err := s.Check(); err != nil {
@@ -57,7 +57,7 @@ func (d *drillBatch) skipUnsupported(ctx context.Context) error {
 	var specs []drill.Spec
 	for _, s := range d.specs {
 		if reason := s.FaultTraits().Unable(abilities); reason != nil {
-			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Why: reason.Error()})
+			d.flags.skipped = append(d.flags.skipped, report.Skipped{Disaster: s.Disaster, Reason: reason.Error()})
 			continue
 		}
 		specs = append(specs, s)

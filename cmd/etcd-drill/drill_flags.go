@@ -102,7 +102,7 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 // validateRunbook checks that the runbook can be executed and selects the process runtime, because a runbook needs direct access to the
 // members. It returns an error if --runtime explicitly selects docker or kube.
 func (d *drillFlags) validateRunbook(runtimeGiven bool) error {
-	_, err := spec.RunbookProgram(d.spec.Runbook)
+	_, err := spec.ResolveRunbook(d.spec.Runbook)
 	switch {
 	case err != nil:
 		return usage(err)

@@ -19,20 +19,20 @@ func TestErrorsBecomeTheDocumentedExitCodes(t *testing.T) {
 		err  error
 		want int
 	}{
-		"nothing wrong":        {nil, exitIntact},
-		"target missed":        {errorForResult(report.Failed), exitDamaged},
-		"target not measured":  {errorForResult(report.Unproved), exitCannotRun},
-		"targets met":          {errorForResult(report.Passed), exitIntact},
-		"hash does not match":  {source(recovery.ErrBadHash), exitDamaged},
-		"structure is damaged": {source(recovery.ErrBadStructure), exitDamaged},
-		"truncated":            {source(recovery.ErrTruncated), exitDamaged},
-		"empty":                {source(recovery.ErrEmpty), exitDamaged},
-		"not a database":       {source(recovery.ErrNotBolt), exitDamaged},
+		"nothing wrong":        {nil, exitPassed},
+		"target missed":        {errorForResult(report.Failed), exitFailed},
+		"target not measured":  {errorForResult(report.NoVerdict), exitNoVerdict},
+		"targets met":          {errorForResult(report.Passed), exitPassed},
+		"hash does not match":  {source(recovery.ErrBadHash), exitFailed},
+		"structure is damaged": {source(recovery.ErrBadStructure), exitFailed},
+		"truncated":            {source(recovery.ErrTruncated), exitFailed},
+		"empty":                {source(recovery.ErrEmpty), exitFailed},
+		"not a database":       {source(recovery.ErrNotBolt), exitFailed},
 		"proved bad, beside the verdict of the drill that it ended": {
-			errors.Join(source(recovery.ErrBadHash), errorForResult(report.Unproved)), exitDamaged,
+			errors.Join(source(recovery.ErrBadHash), errorForResult(report.NoVerdict)), exitFailed,
 		},
-		"unreadable":          {source(recovery.ErrUnreadable), exitCannotRun},
-		"no space":            {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitCannotRun},
+		"unreadable":          {source(recovery.ErrUnreadable), exitNoVerdict},
+		"no space":            {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitNoVerdict},
 		"impossible":          {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
 		"directory not empty": {fmt.Errorf("open drill: %w", drill.ErrNotEmpty), exitUsage},
 	} {
@@ -52,9 +52,9 @@ func TestAlreadyReported(t *testing.T) {
 		want bool
 	}{
 		"a result":                {errors.Join(nil, errorForResult(report.Failed)), true},
-		"a failure in the report": {errors.Join(markReported(failure, failure.Error()), errorForResult(report.Unproved)), true},
+		"a failure in the report": {errors.Join(markReported(failure, failure.Error()), errorForResult(report.NoVerdict)), true},
 		"more than the failure in the report": {
-			errors.Join(markReported(errors.Join(failure, noSpace), failure.Error()), errorForResult(report.Unproved)), false,
+			errors.Join(markReported(errors.Join(failure, noSpace), failure.Error()), errorForResult(report.NoVerdict)), false,
 		},
 		"no report, beside a result": {errors.Join(noSpace, errorForResult(report.Failed)), false},
 		"no report, beside a result, joined twice": {

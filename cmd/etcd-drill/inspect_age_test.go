@@ -80,8 +80,8 @@ func TestInspectHintJoinsASplitBackup(t *testing.T) {
 	out, err := cmd.Output()
 	_, hint, _ := strings.Cut(string(out), "Join the parts first: ")
 	hint, _, _ = strings.Cut(hint, "\n")
-	if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(hint, "etcd-drill inspect") {
-		t.Fatalf("got %v\n%s\nwant %v and %q", err, out, exitCannotRun, "etcd-drill inspect")
+	if cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(hint, "etcd-drill inspect") {
+		t.Fatalf("got %v\n%s\nwant %v and %q", err, out, exitNoVerdict, "etcd-drill inspect")
 	}
 	if advice := string(out[strings.LastIndex(strings.TrimSpace(string(out)), "\n"):]); !strings.Contains(advice, hint) {
 		t.Errorf("got the advice %q, want the command that joins the parts", advice)

@@ -102,42 +102,42 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		first   string // the first file in the table
 		want    string // "..." matches any text
 	}{
-		"same cluster": {[]backup{{name: "a", values: "abc"}, {name: "b", values: "abcde"}}, exitIntact, "b",
+		"same cluster": {[]backup{{name: "a", values: "abc"}, {name: "b", values: "abcde"}}, exitPassed, "b",
 			"2 revisions behind\nRestore every member from b. "},
 		"two clusters": {
-			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitCannotRun, "a",
+			[]backup{{name: "a", values: "abcdefgh", member: "m1"}, {name: "b", values: "auvwx", member: "other"}}, exitNoVerdict, "a",
 			"different members\nNo backup is recommended...a or b",
 		},
 		"two clusters without members": {
-			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitCannotRun, "a",
+			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitNoVerdict, "a",
 			"diverges at revision 3\nNo backup is recommended...a or b",
 		},
 		"restored in place since": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},
-			exitIntact, "2026-12-19.db", "\nWarning: ...2026-12-18.db...9...\nRestore every member from 2026-12-19.db. ",
+			exitPassed, "2026-12-19.db", "\nWarning: ...2026-12-18.db...9...\nRestore every member from 2026-12-19.db. ",
 		},
 		"with another user, which raises only the raft index": {
-			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitIntact, "b",
+			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitPassed, "b",
 			"no difference\nRestore every member from b. ",
 		},
 		"after a compaction": {
-			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitIntact, "b",
+			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitPassed, "b",
 			"no records in common\nRestore every member from b. ",
 		},
 		"a copy without a checksum that has more": {
-			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitIntact, "copy",
+			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitPassed, "copy",
 			"Warning: ...checksum...\nRestore every member from copy. ",
 		},
 		"the newest has no keys": {
-			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitCannotRun, "2026-12-19.db",
+			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitNoVerdict, "2026-12-19.db",
 			"Restore every member from 2026-12-18.db. ",
 		},
 		"the newest is damaged": {
-			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: "cut"}}, exitDamaged, "2026-12-19.db",
+			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: "cut"}}, exitFailed, "2026-12-19.db",
 			"2026-12-19.db is the newest backup, but it cannot be restored.\nRestore every member from 2026-12-18.db. ",
 		},
 		"an older one is damaged": {
-			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitIntact, "2026-12-19.db",
+			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitPassed, "2026-12-19.db",
 			recovery.ErrTruncated.Error(),
 		},
 	} {
@@ -172,8 +172,8 @@ func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
 		backup{name: "Sun.db", values: "abcdefgh", member: "m1"}.write(t, cmd.Dir)
 		backup{name: "Mon.db", values: "abcdexy", member: "m1"}.write(t, cmd.Dir)
 		out, _ := cmd.CombinedOutput() // the exit code is checked below
-		if cmd.ProcessState.ExitCode() != exitCannotRun || !strings.Contains(string(out), "Sun.db or Mon.db") {
-			t.Errorf("%s: got %v\n%s\nwant %v and %q", command, cmd.ProcessState, out, exitCannotRun, "Sun.db or Mon.db")
+		if cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(string(out), "Sun.db or Mon.db") {
+			t.Errorf("%s: got %v\n%s\nwant %v and %q", command, cmd.ProcessState, out, exitNoVerdict, "Sun.db or Mon.db")
 		}
 	}
 }
@@ -260,7 +260,7 @@ func TestTempDirErrorIsNotBlamedOnBackup(t *testing.T) {
 	cmd.Env = append(cmd.Env, "TMPDIR="+missing)
 	out, err := cmd.CombinedOutput()
 	output := string(out)
-	if code := cmd.ProcessState.ExitCode(); err == nil || code != exitCannotRun || !strings.Contains(output, missing) ||
+	if code := cmd.ProcessState.ExitCode(); err == nil || code != exitNoVerdict || !strings.Contains(output, missing) ||
 		!strings.Contains(output, "$TMPDIR") || strings.Contains(output, backup) {
 		t.Errorf("exit code %d, %s", code, output)
 	}

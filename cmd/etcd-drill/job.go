@@ -68,12 +68,12 @@ func (j *job) run(ctx context.Context, execute func(context.Context) error) (int
 	}
 	code := exitCode(ctx, err)
 	var recordErr error
-	if code != exitIntact && j.line.runsTest() && !j.line.informational() {
+	if code != exitPassed && j.line.runsTest() && !j.line.informational() {
 		recordErr = j.recordUnstarted(code, errors.Join(context.Cause(ctx), err))
 	}
 	writeErr := j.finish(code)
-	if writeErr != nil && code == exitIntact {
-		code = exitCannotRun
+	if writeErr != nil && code == exitPassed {
+		code = exitNoVerdict
 	}
 	return code, errors.Join(err, recordErr, writeErr)
 }
@@ -83,7 +83,7 @@ func (j *job) finish(code int) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.finished = true
-	if j.metrics == nil || j.summary == nil && code == exitIntact { // such as --version
+	if j.metrics == nil || j.summary == nil && code == exitPassed { // such as --version
 		return nil
 	}
 	var summary report.Summary
@@ -92,7 +92,7 @@ func (j *job) finish(code int) error {
 	}
 	// The exit code can be worse than the reports, for example if the cleanup failed.
 	switch {
-	case code == exitDamaged && summary.Result() != report.Failed:
+	case code == exitFailed && summary.Result() != report.Failed:
 		// Without a failed report, this exit code means that the command rejected a backup before it could start a run.
 		rejected := verify.Evidence{Incomplete: true, Incidents: []verify.Incident{{Kind: verify.IncidentBadBackup}}}
 		verdict, err := verify.Judge(rejected, verify.Output{})
@@ -100,7 +100,7 @@ func (j *job) finish(code int) error {
 			return err
 		}
 		summary.Drills = append(summary.Drills, report.Report{Verdict: verdict})
-	case code != exitIntact && summary.Result() == report.Passed:
+	case code != exitPassed && summary.Result() == report.Passed:
 		summary.Drills = append(summary.Drills, report.Report{})
 	}
 	return j.metrics.write(summary.Metrics(time.Now()))
@@ -123,7 +123,7 @@ func (j *job) catchFatalSignals() {
 	if j.metrics == nil {
 		return
 	}
-	outliveReaders()
+	catchSIGPIPE()
 	fatal := make(chan os.Signal, 1)
 	signal.Notify(fatal, syscall.SIGQUIT, syscall.SIGABRT)
 	go func() {

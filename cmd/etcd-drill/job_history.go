@@ -37,19 +37,19 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		Failure:       redactURLs(reason.Error()),
 	}
 	if j.summary == nil {
-		publishToGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Left{}))
+		publishToGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Leftovers{}))
 	}
 	id := harness.NewRunID()
 	dir := j.unstartedDir(id, code == exitUsage && !j.missingPath(reason))
 	if dir == "" {
 		return nil
 	}
-	err := artifacts.KeepUnstarted(dir, id, unstarted)
+	err := artifacts.WriteUnstarted(dir, id, unstarted)
 	if errors.Is(err, artifacts.ErrNotEmpty) {
 		return nil // --out holds an earlier result, which must not be replaced
 	}
 	if err == nil && !j.line.has("out") {
-		_, err = artifacts.KeepHistory(drillsDir, "")
+		_, err = artifacts.WriteHistory(drillsDir, "")
 	}
 	if err != nil {
 		return fmt.Errorf("record the failure in the history: %w", err)

@@ -30,9 +30,9 @@ func TestMetricsFollowTheExitCode(t *testing.T) {
 		code   int
 		series string
 	}{
-		{nil, exitIntact, `etcd_drill_passed{command="check",name="m"} 1`},
-		{errors.New("cleanup failed"), exitCannotRun, `etcd_drill_passed{command="check",name="m"} 0`},
-		{recovery.ErrBadHash, exitDamaged, `etcd_drill_failure{command="check",name="m",reason="verification"} 1`},
+		{nil, exitPassed, `etcd_drill_passed{command="check",name="m"} 1`},
+		{errors.New("cleanup failed"), exitNoVerdict, `etcd_drill_passed{command="check",name="m"} 0`},
+		{recovery.ErrBadHash, exitFailed, `etcd_drill_failure{command="check",name="m",reason="verification"} 1`},
 	} {
 		d := newJobDir(t)
 		j := jobIn(d, "m.prom")
@@ -63,8 +63,8 @@ func TestFileCreatedDuringTheTestIsNotOverwritten(t *testing.T) {
 		d.write("m.prom", "precious")
 		return nil
 	}))
-	if code != exitCannotRun || !errors.Is(err, errNotMetrics) || d.read("m.prom") != "precious" {
-		t.Errorf("exit code %d (%v), file %q, want %v and %q", code, err, d.read("m.prom"), exitCannotRun, "precious")
+	if code != exitNoVerdict || !errors.Is(err, errNotMetrics) || d.read("m.prom") != "precious" {
+		t.Errorf("exit code %d (%v), file %q, want %v and %q", code, err, d.read("m.prom"), exitNoVerdict, "precious")
 	}
 }
 

@@ -26,7 +26,7 @@ func TestMissingAPIServerFailsEarly(t *testing.T) {
 		"rehearse --kubernetes":               "https://dl.k8s.io/VERSION/bin/linux/",
 	} {
 		err := execute(line)
-		if !errors.Is(err, apiserver.ErrNoBinary) || !strings.Contains(err.Error(), want) || exitCode(t.Context(), err) != exitCannotRun {
+		if !errors.Is(err, apiserver.ErrNoBinary) || !strings.Contains(err.Error(), want) || exitCode(t.Context(), err) != exitNoVerdict {
 			t.Errorf("%s: %v, want %q", line, err, want)
 		}
 	}

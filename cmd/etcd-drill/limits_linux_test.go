@@ -33,7 +33,7 @@ func TestResourceLimitGivesNoVerdict(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			cmd := userCommand(t, append([]string{"check", realSnapshot(t), "--members", "1"}, c.args...)...)
-			output := requireExit(t, withLimit(cmd, c.limit), exitCannotRun)
+			output := requireExit(t, withLimit(cmd, c.limit), exitNoVerdict)
 			requireContains(t, strings.Join(strings.Fields(output), " "), "ulimit "+c.limit[:2])
 		})
 	}
@@ -48,7 +48,7 @@ func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
 		t.Fatal(err)
 	}
 	// The newer database cannot be mapped. That is no reason to fall back to the older one.
-	output := requireExit(t, withLimit(userCommand(t, "runbook", dir), "-v 4194304"), exitCannotRun)
+	output := requireExit(t, withLimit(userCommand(t, "runbook", dir), "-v 4194304"), exitNoVerdict)
 	requireContains(t, output, "ulimit -v")
 }
 
@@ -63,6 +63,6 @@ func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	requireExit(t, userCommand(t, "check", path), exitDamaged)
-	requireExit(t, withLimit(userCommand(t, "check", path), "-v 8388608"), exitDamaged)
+	requireExit(t, userCommand(t, "check", path), exitFailed)
+	requireExit(t, withLimit(userCommand(t, "check", path), "-v 8388608"), exitFailed)
 }

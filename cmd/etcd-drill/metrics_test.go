@@ -55,7 +55,7 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 	} {
 		file := filepath.Join(t.TempDir(), "etcd_drill.prom")
-		summary := report.NewSummary(c.drillBatch, 0, report.Left{})
+		summary := report.NewSummary(c.drillBatch, 0, report.Leftovers{})
 		if err := (metricsFile{path: file, command: "check", name: "m"}).write(summary.Metrics(time.Unix(1000, 0))); err != nil {
 			t.Fatal(err)
 		}

@@ -93,7 +93,7 @@ func (d jobDir) expectSeries(file, want string) {
 func (d jobDir) history(dir string) []report.RunSummary {
 	d.t.Helper()
 	var history report.History
-	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, exitIntact)), &history))
+	d.check(json.Unmarshal([]byte(d.run("report -w json "+dir, exitPassed)), &history))
 	return history.Runs
 }
 
@@ -119,10 +119,10 @@ func TestEveryFailureReplacesTheMetrics(t *testing.T) {
 		"run --snapshot missing.db --metrics m.prom":                      exitUsage,
 		"rehearse --members 10 --metrics m.prom":                          exitUsage,
 		"rehearse --dry-run=false --recovery all --metrics m.prom":        exitUsage,
-		"check https://127.0.0.1:23999 --cacert no.crt --metrics m.prom":  exitCannotRun,
-		"check bad.db --metrics m.prom --timeout 1ns":                     exitCannotRun,
-		"check bad.db --metrics m.prom --verify ./missing.sh --members 1": exitCannotRun,
-		"check bad.db --metrics m.prom":                                   exitDamaged,
+		"check https://127.0.0.1:23999 --cacert no.crt --metrics m.prom":  exitNoVerdict,
+		"check bad.db --metrics m.prom --timeout 1ns":                     exitNoVerdict,
+		"check bad.db --metrics m.prom --verify ./missing.sh --members 1": exitNoVerdict,
+		"check bad.db --metrics m.prom":                                   exitFailed,
 	} {
 		t.Run(line, func(t *testing.T) {
 			d := newJobDir(t)
@@ -156,7 +156,7 @@ func corruptBackup(d jobDir) string {
 }
 
 func TestSignalsReplaceTheMetrics(t *testing.T) {
-	for signal, code := range map[syscall.Signal]int{syscall.SIGTERM: exitInterrupted, syscall.SIGQUIT: exitCannotRun} {
+	for signal, code := range map[syscall.Signal]int{syscall.SIGTERM: exitInterrupted, syscall.SIGQUIT: exitNoVerdict} {
 		d := newJobDir(t)
 		d.write("m.prom", lastNight)
 		cmd := d.command("check - --metrics m.prom")
@@ -175,11 +175,11 @@ func TestSignalsReplaceTheMetrics(t *testing.T) {
 
 func TestHelpAndDryRunsLeaveTheMetrics(t *testing.T) {
 	for line, code := range map[string]int{
-		"check missing.db --metrics m.prom --help":         exitIntact,
-		"check -h --metrics m.prom":                        exitIntact,
-		"check --metrics m.prom --help-all":                exitIntact,
-		"__complete check --metrics m.prom":                exitIntact,
-		"rehearse --dry-run --metrics m.prom":              exitIntact,
+		"check missing.db --metrics m.prom --help":         exitPassed,
+		"check -h --metrics m.prom":                        exitPassed,
+		"check --metrics m.prom --help-all":                exitPassed,
+		"__complete check --metrics m.prom":                exitPassed,
+		"rehearse --dry-run --metrics m.prom":              exitPassed,
 		"rehearse --dry-run --members 10 --metrics m.prom": exitUsage,
 		"plan --members 10 --metrics m.prom":               exitUsage,
 		"check -- --metrics m.prom":                        exitUsage,
@@ -248,8 +248,8 @@ func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
 	d := newJobDir(t)
 	d.write("bad.db", corruptBackup(d))
 	for line, code := range map[string]int{
-		"check bad.db --metrics missing/m.prom":     exitDamaged,
-		"check bad.db --metrics .":                  exitDamaged,
+		"check bad.db --metrics missing/m.prom":     exitFailed,
+		"check bad.db --metrics .":                  exitFailed,
 		"check missing.db --metrics missing/m.prom": exitUsage,
 	} {
 		if out := d.run(line, code); !strings.Contains(out, "write --metrics") {
@@ -270,7 +270,7 @@ func TestEachJobHasItsOwnSeries(t *testing.T) {
 		{"check missing.db --metrics-name=prod", "main.prom", "prod"},
 		{"run --snapshot bad.db --metrics-name old", "main.prom", "old"},
 	} {
-		code := exitDamaged
+		code := exitFailed
 		if strings.Contains(c.line, "missing") {
 			code = exitUsage
 		}
@@ -290,12 +290,12 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 	}{
 		{"check missing.db --metrics m.prom", exitUsage, "missing.db"},
 		{"check unmounted/backups", exitUsage, "unmounted/backups"},
-		{"check https://127.0.0.1:23999 --cacert missing.crt", exitCannotRun, "missing.crt"},
-		{"check bad.db --verify ./missing.sh", exitCannotRun, "missing.sh"},
+		{"check https://127.0.0.1:23999 --cacert missing.crt", exitNoVerdict, "missing.crt"},
+		{"check bad.db --verify ./missing.sh", exitNoVerdict, "missing.sh"},
 		{"check bad.db --typo --metrics m.prom", exitUsage, "--typo"},
 		{"check bad.db --typo", exitUsage, ""},
 		{"check missing.db --out elsewhere", exitUsage, ""},
-		{"check bad.db --metrics m.prom", exitDamaged, " "},
+		{"check bad.db --metrics m.prom", exitFailed, " "},
 	} {
 		d.run(c.line, c.code)
 		if c.reason != "" {
@@ -306,17 +306,17 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 			t.Fatalf("%s: %d rows, want %d", c.line, len(runs), rows)
 		}
 		last := runs[rows-1]
-		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitIntact), c.reason) {
+		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitPassed), c.reason) {
 			t.Errorf("%s: got %+v, want %q", c.line, last, c.reason)
 		}
-		d.run("report "+runs[0].Folder, exitCannotRun)
+		d.run("report "+runs[0].Folder, exitNoVerdict)
 	}
 	if !strings.Contains(d.read(".drill/history.html"), "missing.crt") {
 		t.Error("the history page does not show the reason")
 	}
 	d.run("check missing.db --metrics m.prom --out runs/1", exitUsage)
-	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.Unproved {
-		t.Errorf("history of --out: %+v, want 1 and %v", runs, report.Unproved)
+	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.NoVerdict {
+		t.Errorf("history of --out: %+v, want 1 and %v", runs, report.NoVerdict)
 	}
 }
 

@@ -81,7 +81,7 @@ func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) 
 			return err
 		}
 	}
-	outliveReaders()
+	catchSIGPIPE()
 	console := newConsole(os.Stderr)
 	console.quiet = o.quiet
 	defer console.close()

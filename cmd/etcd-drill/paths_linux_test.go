@@ -42,6 +42,6 @@ func TestPathsNeedNotBeUTF8(t *testing.T) {
 		cmd := userCommand(t, args...)
 		cmd.Dir = dir
 		cmd.Env = append(cmd.Env, "TMPDIR="+dir, "ETCD_DRILL_STATE_DIR="+filepath.Join(dir, "state"))
-		requireExit(t, cmd, exitIntact)
+		requireExit(t, cmd, exitPassed)
 	}
 }

@@ -72,12 +72,12 @@ func TestRunbookDetectsTheDistribution(t *testing.T) {
 
 func TestRunbookWithADatabaseCopy(t *testing.T) {
 	t.Parallel()
-	for distribution, want := range map[string]int{"k3s": exitCannotRun, "openshift": exitCannotRun, "talos": exitIntact} {
+	for distribution, want := range map[string]int{"k3s": exitNoVerdict, "openshift": exitNoVerdict, "talos": exitPassed} {
 		cmd := program(t, "runbook", "copy.db", "--for", distribution)
 		backup{name: "copy.db", values: "abc", unhashed: true}.write(t, cmd.Dir)
 		out, _ := cmd.Output() // the exit code is checked
 		code := cmd.ProcessState.ExitCode()
-		if code != want || (want == exitIntact) != strings.Contains(string(out), " --recover-skip-hash-check") {
+		if code != want || (want == exitPassed) != strings.Contains(string(out), " --recover-skip-hash-check") {
 			t.Errorf("%s: got exit code %d, want %d, with steps only if they skip the hash check\n%s", distribution, code, want, out)
 		}
 	}

@@ -33,7 +33,7 @@ func TestRunbookRequiresMemberNames(t *testing.T) {
 	cmd := program(t, "runbook", "backup.db")
 	cmd.Dir = dir
 	out, _ := cmd.CombinedOutput() // the exit code is checked below
-	if code := cmd.ProcessState.ExitCode(); code != exitCannotRun || strings.Contains(string(out), "snapshot restore") ||
+	if code := cmd.ProcessState.ExitCode(); code != exitNoVerdict || strings.Contains(string(out), "snapshot restore") ||
 		!strings.Contains(string(out), ": --member NAME=http://m2:2380 --member m1=http://m1:2380\n") {
 		t.Errorf("exit code %d\n%s", code, out)
 	}
@@ -62,7 +62,7 @@ func TestBackupTooNewForEtcd(t *testing.T) {
 	change(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("meta")).Put([]byte("storageVersion"), []byte("3.7.0"))
 	})
-	for command, want := range map[string]int{"runbook": exitCannotRun, "check": exitDamaged} {
+	for command, want := range map[string]int{"runbook": exitNoVerdict, "check": exitFailed} {
 		cmd := program(t, command, "backup.db", "--etcd", "3.6")
 		cmd.Dir = dir
 		out, _ := cmd.CombinedOutput() // the exit code is checked below

@@ -45,7 +45,9 @@ func (v *verifyFlags) apply(opts *drill.Options) {
 }
 
 // scriptCommand returns the script's path and arguments.
-func (v *verifyFlags) scriptCommand() ([]string, error) { return spec.ProgramOf("--verify", v.script) }
+func (v *verifyFlags) scriptCommand() ([]string, error) {
+	return spec.ResolveCommand("--verify", v.script)
+}
 
 // run runs the script. The embedded etcdctl is appended to its $PATH, so an installed one takes precedence.
 func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userscript.CheckResult, error) {
@@ -91,7 +93,7 @@ func withoutClusterVariables(env []string) []string {
 
 // judge converts the outcome of run to the result of drill.Options.Verify.
 func (v *verifyFlags) judge(ctx context.Context, result userscript.CheckResult, err error) error {
-	name := spec.BackupName(v.script)
+	name := spec.CommandName(v.script)
 	checkErr := &drill.OwnCheckError{Output: result.Output, Undecided: true}
 	switch {
 	case err != nil:

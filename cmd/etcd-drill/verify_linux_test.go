@@ -94,7 +94,7 @@ func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
 	_ = check.Wait() // it was killed
 	clean := userCommand(t, "clean")
 	clean.Env = check.Env
-	requireExit(t, clean, exitIntact)
+	requireExit(t, clean, exitPassed)
 	l.requireAllExited(t)
 	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
 		t.Errorf("TMPDIR contains %v (%v)", left, err)
@@ -144,7 +144,7 @@ func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
 	cmd := userCommand(t, "check", realSnapshot(t), "--members", "1", "--keep", "all", "--out", "run")
 	cmd.Path = "/bin/sh"
 	cmd.Args = append([]string{"sh", "-c", `umask 0 && mkdir run && exec "$@"`, "sh"}, cmd.Args...)
-	requireExit(t, cmd, exitIntact)
+	requireExit(t, cmd, exitPassed)
 	entries, err := os.ReadDir(filepath.Join(cmd.Dir, "run"))
 	if err != nil {
 		t.Fatal(err)

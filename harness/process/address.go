@@ -22,7 +22,7 @@ var ErrNoLoopback = errors.New("no usable IPv4 loopback address")
 type memberPorts struct {
 	client    netip.AddrPort
 	peer      netip.AddrPort
-	relay     *tcpproxy.Relay // proxy in front of the peer port; nil unless RunConfig.SlowNetwork is set
+	relay     *tcpproxy.Proxy // proxy in front of the peer port; nil unless RunConfig.SlowNetwork is set
 	relayAddr net.Addr        // the proxy's address
 	release   func() error    // releases both ports
 }

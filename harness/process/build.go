@@ -46,7 +46,7 @@ func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
 		return etcdBuild{}, fmt.Errorf("%s is neither a version nor a directory. If it is an image, use --runtime docker", etcd)
 	}
 	version, err := release.AskVersion(func(binary, arg string) (string, error) {
-		return subprocess.Ask(ctx, environment(), filepath.Join(dir, binary), arg)
+		return subprocess.Output(ctx, environment(), filepath.Join(dir, binary), arg)
 	})
 	if err != nil {
 		return etcdBuild{}, fmt.Errorf("%w. Specify a directory that contains etcd, etcdutl and etcdctl from one build for this platform", err)

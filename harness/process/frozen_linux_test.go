@@ -19,7 +19,7 @@ import (
 func TestFreezeStopsEveryThread(t *testing.T) {
 	spinner := exec.Command(os.Args[0])
 	spinner.Env = append(os.Environ(), asSpinner+"=1", "GOMAXPROCS=8")
-	subprocess.OwnGroup(spinner)
+	subprocess.SetProcessGroup(spinner)
 	check(t, spinner.Start())
 	pid := spinner.Process.Pid
 	defer func() {

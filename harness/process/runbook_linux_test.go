@@ -19,7 +19,7 @@ func startWithoutEnv(t *testing.T, binary string, args ...string) (pid int, path
 	check(t, os.Symlink(shell, path))
 	cmd := exec.Command(path, append([]string{"-c", "echo; read line"}, args...)...)
 	cmd.Env = []string{}
-	subprocess.OwnGroup(cmd)
+	subprocess.SetProcessGroup(cmd)
 	_, err = cmd.StdinPipe() // it stays open
 	check(t, err)
 	stdout, err := cmd.StdoutPipe()

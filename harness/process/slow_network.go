@@ -24,7 +24,7 @@ func (p *memberPorts) addRelay() error {
 }
 
 // relay returns the proxy in front of the node's peer port.
-func (n *node) relay() (*tcpproxy.Relay, error) {
+func (n *node) relay() (*tcpproxy.Proxy, error) {
 	_, peerAddr, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Peer, "://")
 	n.site.mu.Lock()
 	defer n.site.mu.Unlock()
@@ -40,7 +40,7 @@ func (n *node) relay() (*tcpproxy.Relay, error) {
 func (n *node) Delay(_ context.Context, minDelay, maxDelay time.Duration) error {
 	relay, err := n.relay()
 	if err == nil {
-		relay.Set(tcpproxy.Delay{Min: minDelay, Max: maxDelay})
+		relay.SetDelay(tcpproxy.Delay{Min: minDelay, Max: maxDelay})
 	}
 	return err
 }

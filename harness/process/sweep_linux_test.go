@@ -19,7 +19,7 @@ func TestSweepKillsChildOfWrapper(t *testing.T) {
 	name := subprocess.Name(run, "m1")
 	wrapper := exec.Command("sh", "-c", "sleep 1000 & echo $!; wait")
 	wrapper.Env = append(os.Environ(), subprocess.NameVariable+"="+name)
-	subprocess.OwnGroup(wrapper)
+	subprocess.SetProcessGroup(wrapper)
 	stdout, err := wrapper.StdoutPipe()
 	check(t, err)
 	check(t, wrapper.Start())

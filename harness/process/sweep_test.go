@@ -20,7 +20,7 @@ func sleeper(t *testing.T, name string) (pid int) {
 	t.Helper()
 	cmd := exec.Command("sleep", "1000")
 	cmd.Args[0] = name
-	subprocess.OwnGroup(cmd)
+	subprocess.SetProcessGroup(cmd)
 	check(t, cmd.Start())
 	t.Cleanup(func() {
 		_ = cmd.Process.Kill() // it may have been swept

@@ -19,7 +19,7 @@ import (
 // binary that is specified on its own, for example with ETCD_DRILL_BINARY, may have no etcdutl next to it. In that case, the tools are
 // taken from the matching release.
 func (r *Runtime) withTools(ctx context.Context, etcd string) (dir, origin string, err error) {
-	output, runErr := subprocess.Ask(ctx, environment(), etcd, "--version")
+	output, runErr := subprocess.Output(ctx, environment(), etcd, "--version")
 	version, err := release.ParseVersion(output)
 	if err := cmp.Or(runErr, err); err != nil {
 		return "", "", fmt.Errorf("run %s --version: %w", etcd, err)

@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// KeepLogs saves the logs of all members of the clusters to the run directory.
-func (f Folder) KeepLogs(ctx context.Context, clusters []*harness.Cluster) error {
+// SaveLogs saves the logs of all members of the clusters to the run directory.
+func (f Folder) SaveLogs(ctx context.Context, clusters []*harness.Cluster) error {
 	var errs []error
 	saved := map[string]bool{} // after a membership change, a member belongs to several Cluster values
 	for _, cluster := range clusters {
 		for _, m := range cluster.Members() {
 			if !saved[m.NodeName()] {
-				errs = append(errs, f.KeepLog(ctx, m))
+				errs = append(errs, f.SaveLog(ctx, m))
 			}
 			saved[m.NodeName()] = true
 		}
@@ -24,8 +24,8 @@ func (f Folder) KeepLogs(ctx context.Context, clusters []*harness.Cluster) error
 	return errors.Join(errs...)
 }
 
-// KeepLog saves a member's log to the run directory. It does nothing if the member was never started.
-func (f Folder) KeepLog(ctx context.Context, m *harness.Member) (err error) {
+// SaveLog saves a member's log to the run directory. It does nothing if the member was never started.
+func (f Folder) SaveLog(ctx context.Context, m *harness.Member) (err error) {
 	name := m.NodeName()
 	logs, err := m.Logs(ctx)
 	if errors.Is(err, harness.ErrNeverStarted) {

@@ -20,15 +20,15 @@ func (f Folder) attachFiles(ev *verify.Evidence) error {
 		return ReadJSON(f.Interrupted(), &ev.Interruptions)
 	}
 	f.addStreams(ev)
-	if !ev.CrashTested && !exists(f.Used().Evidence()) { // formats before 4 do not set CrashTested
+	if !ev.CrashTested && !exists(f.CrashTest().Evidence()) { // formats before 4 do not set CrashTested
 		return nil
 	}
-	crashTest, err := f.Used().readEvidence()
+	crashTest, err := f.CrashTest().readEvidence()
 	if err != nil {
 		return fmt.Errorf("read the evidence of the crash test: %w", err)
 	}
 	ev.CrashTest = &crashTest.Evidence
-	return f.Used().attachFiles(ev.CrashTest)
+	return f.CrashTest().attachFiles(ev.CrashTest)
 }
 
 // addStreams adds the run's ledger, history, keyspace and lease files to the evidence.
@@ -41,9 +41,9 @@ func (f Folder) addStreams(ev *verify.Evidence) {
 		ev.Base.Leases = f.leases(BaseName)
 	}
 	if ev.Source != nil {
-		ev.Source.History = f.History(SourceName)
-		ev.Source.Keyspace = f.Keyspace(SourceName)
-		ev.Source.Leases = f.leases(SourceName) // read only if Source.State is set
+		ev.Source.History = f.History(BackupName)
+		ev.Source.Keyspace = f.Keyspace(BackupName)
+		ev.Source.Leases = f.leases(BackupName) // read only if Source.State is set
 	}
 	for i := range ev.Restored {
 		m := &ev.Restored[i]
@@ -64,8 +64,8 @@ func (f Folder) addStreams(ev *verify.Evidence) {
 // markIdentical marks each member history and keyspace that is byte-for-byte identical to the reference's, which is the usual case.
 // verify.Judge skips the record-by-record comparison of those.
 func (f Folder) markIdentical(ev *verify.Evidence) {
-	reference := cmp.Or(ev.Reference(), SourceName)
-	history, keyspace := f.Shows(reference)
+	reference := cmp.Or(ev.Reference(), BackupName)
+	history, keyspace := f.DataFiles(reference)
 	wantHistory := fileDigest(history)
 	wantKeyspace := fileDigest(keyspace)
 	for i := range ev.Restored {
@@ -73,7 +73,7 @@ func (f Folder) markIdentical(ev *verify.Evidence) {
 		if m.Name == reference {
 			continue
 		}
-		history, keyspace := f.Shows(m.Name)
+		history, keyspace := f.DataFiles(m.Name)
 		m.SameHistory = m.History != nil && wantHistory != "" && fileDigest(history) == wantHistory
 		m.SameKeyspace = m.Keyspace != nil && wantKeyspace != "" && fileDigest(keyspace) == wantKeyspace
 	}

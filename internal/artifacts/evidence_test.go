@@ -28,7 +28,7 @@ func TestMarkIdentical(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			f := Folder(t.TempDir())
 			write := func(member, text string) {
-				history, keyspace := f.Shows(member)
+				history, keyspace := f.DataFiles(member)
 				for _, path := range []string{history, keyspace} {
 					if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 						t.Fatal(err)
@@ -41,7 +41,7 @@ func TestMarkIdentical(t *testing.T) {
 			ev := verify.Evidence{Restored: []verify.Member{{Name: "m1", ReadAt: 9, Extent: c.extent}}}
 			if reference := "m0"; c.source {
 				ev.Source = &verify.Source{}
-				write(SourceName, "content")
+				write(BackupName, "content")
 			} else {
 				ev.Restored = append([]verify.Member{{Name: reference, ReadAt: 9}}, ev.Restored...)
 				write(reference, "content")

@@ -86,14 +86,14 @@ func (f Folder) Source() string { return filepath.Join(string(f), "source", "sou
 // Backup returns the path of the backup file, which is removed after the run unless the data is kept.
 func (f Folder) Backup() string { return filepath.Join(string(f), "source", "backup.db") }
 
-// Shows returns the paths of the history and keyspace files of a member or the backup.
-func (f Folder) Shows(member string) (history, keyspace string) {
+// DataFiles returns the paths of the history and keyspace files of a member or the backup.
+func (f Folder) DataFiles(member string) (history, keyspace string) {
 	return f.memberFile(member, "history.jsonl"), f.memberFile(member, "keyspace.jsonl")
 }
 
-// memberFile returns the path of a file about a member, or about the backup if member is SourceName.
+// memberFile returns the path of a file about a member, or about the backup if member is BackupName.
 func (f Folder) memberFile(member, name string) string {
-	if member == SourceName {
+	if member == BackupName {
 		return filepath.Join(string(f), "source", name)
 	}
 	return filepath.Join(string(f), "members", member, name)
@@ -114,15 +114,15 @@ func (f Folder) Routes() string { return filepath.Join(string(f), "routes") }
 // Route returns the run directory for one recovery method of a comparison.
 func (f Folder) Route(name string) Folder { return Folder(filepath.Join(f.Routes(), name)) }
 
-// Used returns the subdirectory with the crash test's evidence.
-func (f Folder) Used() Folder { return Folder(filepath.Join(string(f), "used")) }
+// CrashTest returns the subdirectory with the crash test's evidence.
+func (f Folder) CrashTest() Folder { return Folder(filepath.Join(string(f), "used")) }
 
 // Work returns the path of the work directory with the data directories, which is removed after the run unless the data is kept.
 func (f Folder) Work() string { return filepath.Join(string(f), "work") }
 
-// In place of a member name, SourceName selects the backup, and BaseName the cluster's data before the workload started.
+// In place of a member name, BackupName selects the backup, and BaseName the cluster's data before the workload started.
 const (
-	SourceName = ""
+	BackupName = ""
 	BaseName   = "before"
 )
 
@@ -133,7 +133,7 @@ func Opener(path string) func() (io.ReadCloser, error) {
 
 // History returns the stored history of a member or the backup.
 func (f Folder) History(member string) ledger.Stream[ledger.Record] {
-	history, _ := f.Shows(member)
+	history, _ := f.DataFiles(member)
 	return ledger.ReadRecords(Opener(history))
 }
 
@@ -143,8 +143,8 @@ func (f Folder) leases(member string) ledger.Stream[ledger.Lease] {
 
 // Keyspace returns the stored keys of a member or the backup.
 func (f Folder) Keyspace(member string) ledger.Stream[ledger.KeyValue] {
-	_, keyspace := f.Shows(member)
-	return ledger.ReadPairs(Opener(keyspace))
+	_, keyspace := f.DataFiles(member)
+	return ledger.ReadKeyValues(Opener(keyspace))
 }
 
 // Create creates or truncates a file in the run directory, creating its parent directories as needed.

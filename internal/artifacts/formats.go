@@ -29,8 +29,8 @@ type storedEvidence struct {
 	} `json:"freshness,omitempty"`
 }
 
-// KeepEvidence writes evidence.json in the current format.
-func (f Folder) KeepEvidence(ev verify.Evidence) error {
+// WriteEvidence writes evidence.json in the current format.
+func (f Folder) WriteEvidence(ev verify.Evidence) error {
 	ev.Format = verify.Format
 	return WriteJSON(f.Evidence(), ev)
 }

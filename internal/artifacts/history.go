@@ -37,8 +37,8 @@ func History(dir string) (report.History, error) {
 	return report.NewHistory(dir, Size(dir), runs), err
 }
 
-// KeepHistory writes an HTML page that lists all runs under a directory. If file is empty, it writes to HistoryPage(dir).
-func KeepHistory(dir, file string) (report.History, error) {
+// WriteHistory writes an HTML page that lists all runs under a directory. If file is empty, it writes to HistoryPage(dir).
+func WriteHistory(dir, file string) (report.History, error) {
 	history, err := History(dir)
 	if err == nil {
 		err = replace(cmp.Or(file, HistoryPage(dir)), func(w io.Writer) error { return report.WriteHistoryHTML(w, history) })
@@ -46,7 +46,7 @@ func KeepHistory(dir, file string) (report.History, error) {
 	return history, err
 }
 
-// HistoryPage returns the default path of the page that KeepHistory writes.
+// HistoryPage returns the default path of the page that WriteHistory writes.
 func HistoryPage(dir string) string { return filepath.Join(dir, "history.html") }
 
 // IsRun reports whether dir is a run directory, with or without a result.

@@ -29,7 +29,7 @@ func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
 			t.Errorf("%+v", run)
 		}
 	}
-	if want := map[report.Result]int{report.Passed: 6, report.Failed: 7, report.Unproved: 1}; !reflect.DeepEqual(results, want) {
+	if want := map[report.Result]int{report.Passed: 6, report.Failed: 7, report.NoVerdict: 1}; !reflect.DeepEqual(results, want) {
 		t.Errorf("got %v, want %v", results, want)
 	}
 }

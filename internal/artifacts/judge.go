@@ -44,8 +44,8 @@ func (f Folder) judge(ev verify.Evidence, lost func(ledger.Entry) error, spillDi
 	return verdict, nil
 }
 
-// JudgeAndKeep judges the stored evidence and writes verdict.json and lost.jsonl.
-func (f Folder) JudgeAndKeep(spillDir string) (verify.Verdict, error) {
+// JudgeAndStore judges the stored evidence and writes verdict.json and lost.jsonl.
+func (f Folder) JudgeAndStore(spillDir string) (verify.Verdict, error) {
 	stored, err := f.readEvidence()
 	if err != nil {
 		return verify.Verdict{}, err

@@ -62,7 +62,7 @@ func TestIncidentsAreReproducedFromEvidence(t *testing.T) {
 
 func TestIncidentAfterComparisonKeepsItsFindings(t *testing.T) {
 	f := minimalRun(t)
-	before, err := f.JudgeAndKeep("")
+	before, err := f.JudgeAndStore("")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,11 +80,11 @@ func TestIncidentAfterComparisonKeepsItsFindings(t *testing.T) {
 
 func TestCrashTestIncidentIsReproduced(t *testing.T) {
 	f := minimalRun(t)
-	if err := os.Mkdir(string(f.Used()), 0o700); err != nil {
+	if err := os.Mkdir(string(f.CrashTest()), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	lost := verify.Incident{Kind: verify.IncidentNotServing, Findings: []verify.Finding{{Kind: verify.Lost, Outcome: verify.Damaged}}}
-	if _, err := f.Used().RecordIncident(lost, ""); err != nil {
+	if _, err := f.CrashTest().RecordIncident(lost, ""); err != nil {
 		t.Fatal(err)
 	}
 	verdict, err := f.RecordCrashTest("")
@@ -93,7 +93,7 @@ func TestCrashTestIncidentIsReproduced(t *testing.T) {
 	}
 	expectReproduced(t, f, verdict)
 
-	if err := os.RemoveAll(string(f.Used())); err != nil {
+	if err := os.RemoveAll(string(f.CrashTest())); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := JudgeAgain(string(f)); !errors.Is(err, ErrNoDrill) {
@@ -119,7 +119,7 @@ func TestInterruptionsAreReproduced(t *testing.T) {
 
 func TestStoredVerdictIsIgnoredSinceFormat4(t *testing.T) {
 	f := minimalRun(t)
-	if err := errors.Join(f.KeepEvidence(verify.Evidence{Members: 3}), f.writeVerdict(verify.Verdict{Outcome: verify.Damaged})); err != nil {
+	if err := errors.Join(f.WriteEvidence(verify.Evidence{Members: 3}), f.writeVerdict(verify.Verdict{Outcome: verify.Damaged})); err != nil {
 		t.Fatal(err)
 	}
 	if result, err := JudgeAgain(string(f)); err != nil || result.Report.Verdict.Outcome != verify.Inconclusive {

@@ -52,8 +52,8 @@ func recoveryParts() []Phase {
 	}
 }
 
-// Took returns the timing of the phases for which both events have occurred.
-func (e *Events) Took(phases []Phase) []report.Phase {
+// Durations returns the timing of the phases for which both events have occurred.
+func (e *Events) Durations(phases []Phase) []report.Phase {
 	completed := []report.Phase{}
 	for _, p := range phases {
 		from := e.At(p.from)
@@ -75,7 +75,7 @@ func (e *Events) Recovery() report.RTO {
 	if signal.IsZero() {
 		return report.RTO{}
 	}
-	var steps []report.Timed
+	var steps []report.TimedStep
 	for _, part := range recoveryParts() {
 		from := e.At(part.from)
 		to := e.At(part.to)
@@ -83,10 +83,10 @@ func (e *Events) Recovery() report.RTO {
 			from = e.At(EventPlanned) // a recovery method without a restore
 		}
 		if !from.Before(signal) && !to.IsZero() {
-			steps = append(steps, report.Timed{Name: part.name, From: from, To: to})
+			steps = append(steps, report.TimedStep{Name: part.name, From: from, To: to})
 		}
 	}
-	slices.SortStableFunc(steps, func(a, b report.Timed) int { return a.From.Compare(b.From) })
+	slices.SortStableFunc(steps, func(a, b report.TimedStep) int { return a.From.Compare(b.From) })
 	rto := report.NewRTO(signal, steps)
 	if e.At(EventObserved).IsZero() {
 		return rto
@@ -125,8 +125,8 @@ func (e *Events) BackupRecovery(fromRunningCluster bool) report.RTO {
 		return report.RTO{}
 	}
 	preparation := planned.Sub(e.At(EventChecked))
-	var steps []report.Timed
-	for _, part := range e.Took(recoveryParts()) {
+	var steps []report.TimedStep
+	for _, part := range e.Durations(recoveryParts()) {
 		from := part.StartedAt
 		if from.Before(start) {
 			continue
@@ -134,7 +134,7 @@ func (e *Events) BackupRecovery(fromRunningCluster bool) report.RTO {
 		if from.Before(planned) {
 			from = from.Add(preparation)
 		}
-		steps = append(steps, report.Timed{Name: part.Name, From: from, To: from.Add(part.Duration)})
+		steps = append(steps, report.TimedStep{Name: part.Name, From: from, To: from.Add(part.Duration)})
 	}
 	return e.withLowerBound(report.NewRTO(start.Add(preparation), steps))
 }
@@ -145,10 +145,10 @@ func (e *Events) externalRecovery() report.RTO {
 	start := e.At(EventHandedOver)
 	writeSent := e.At(EventRead)
 	written := e.At(EventWritten)
-	signal := e.Disaster()
-	var steps []report.Timed
+	signal := e.OutageStart()
+	var steps []report.TimedStep
 	if signal.Before(start) {
-		steps = append(steps, report.Timed{Name: report.PartDetect, From: signal, To: start})
+		steps = append(steps, report.TimedStep{Name: report.PartDetect, From: signal, To: start})
 	}
 	end := writeSent
 	if end.IsZero() {
@@ -167,17 +167,17 @@ func (e *Events) externalRecovery() report.RTO {
 			to = marks[i+1].At
 		}
 		if to.After(mark.At) {
-			steps = append(steps, report.Timed{Name: mark.Text, From: mark.At, To: to})
+			steps = append(steps, report.TimedStep{Name: mark.Text, From: mark.At, To: to})
 		}
 	}
 	if !written.IsZero() {
-		steps = append(steps, report.Timed{Name: report.PartFirstWrite, From: writeSent, To: written})
+		steps = append(steps, report.TimedStep{Name: report.PartFirstWrite, From: writeSent, To: written})
 	}
 	return e.withLowerBound(report.NewRTO(signal, steps))
 }
 
-// Disaster returns the time from which an external recovery is measured: the runbook's start minus the time taken to detect the outage.
-func (e *Events) Disaster() time.Time {
+// OutageStart returns the time from which an external recovery is measured: the runbook's start minus the time taken to detect the outage.
+func (e *Events) OutageStart() time.Time {
 	return e.At(EventHandedOver).Add(-e.At(EventObserved).Sub(e.At(EventSignalled)))
 }
 

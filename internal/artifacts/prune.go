@@ -96,12 +96,12 @@ func Size(path string) (total int64) {
 }
 
 // KeptData lists the data directories and backup copies that remain in the directory of a run or a comparison.
-func KeptData(path string) []report.Kept {
+func KeptData(path string) []report.KeptDir {
 	f := Folder(path)
-	var data []report.Kept
+	var data []report.KeptDir
 	for _, location := range []string{f.Work(), f.Backup()} {
 		if _, err := os.Lstat(location); err == nil {
-			data = append(data, report.Kept{Path: location, SizeBytes: Size(location)})
+			data = append(data, report.KeptDir{Path: location, SizeBytes: Size(location)})
 		}
 	}
 	methods, _ := os.ReadDir(f.Routes()) // only a comparison has them

@@ -21,7 +21,7 @@ import (
 func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 	for release, runs := range map[string]map[string]report.Result{
 		"0efc070": {
-			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.Unproved,
+			"passed": report.Passed, "late": report.Failed, "canary": report.Failed, "refused": report.Failed, "interrupted": report.NoVerdict,
 		},
 		"c787beb": {"passed": report.Passed, "late": report.Failed, "own": report.Passed, "refused": report.Failed},
 		"a24684d": {"lost": report.Failed, "own": report.Passed, "refused": report.Failed},

@@ -60,9 +60,9 @@ func (f Folder) readReport() (report.Report, error) {
 	return stored, nil
 }
 
-// KeepReport writes the report as JSON, HTML and JUnit XML. The last two are generated from the stored JSON, so that they match a later
+// WriteReport writes the report as JSON, HTML and JUnit XML. The last two are generated from the stored JSON, so that they match a later
 // Render: times in memory carry a monotonic clock reading and would differ slightly.
-func (f Folder) KeepReport(r report.Report) error {
+func (f Folder) WriteReport(r report.Report) error {
 	var stored report.Report
 	if err := errors.Join(WriteJSON(f.report(), r), ReadJSON(f.report(), &stored)); err != nil {
 		return err
@@ -80,9 +80,9 @@ func (f Folder) writePage(w io.Writer, r report.Report) error {
 	if err != nil {
 		return err
 	}
-	page := report.Page{Report: r, Turns: turnsOf(events)}
+	page := report.Page{Report: r, Transitions: turnsOf(events)}
 	for _, e := range events {
-		page.Moments = append(page.Moments, report.LogLine{At: e.At, Name: string(e.Name), Text: e.Text})
+		page.Events = append(page.Events, report.LogLine{At: e.At, Name: string(e.Name), Text: e.Text})
 	}
 	if _, err := os.Stat(f.Ledger()); err == nil {
 		page.Ledger = ledger.ReadEntries(Opener(f.Ledger()))
@@ -133,9 +133,9 @@ func ReadEvents(path string) ([]Event, error) {
 }
 
 // turnsOf returns the times at which the members' state changed, for the report's chart.
-func turnsOf(events []Event) report.Turns {
+func turnsOf(events []Event) report.Transitions {
 	log := Events{logged: events}
-	turns := report.Turns{
+	turns := report.Transitions{
 		Healed:  log.At(EventHealed),
 		AllDown: log.At(EventAllDown),
 		Started: log.At(EventStarted),

@@ -18,10 +18,10 @@ func TestUnstartedRunStaysInTheHistoryAfterPruning(t *testing.T) {
 		Phases:        []report.Phase{{Name: report.PhasePrepare, StartedAt: at}},
 		Failure:       "missing backup",
 	}
-	if err := KeepUnstarted(filepath.Join(dir, id), id, unstarted); err != nil {
+	if err := WriteUnstarted(filepath.Join(dir, id), id, unstarted); err != nil {
 		t.Fatal(err)
 	}
-	if err := KeepUnstarted(filepath.Join(dir, id), id, report.Report{}); !errors.Is(err, ErrNotEmpty) {
+	if err := WriteUnstarted(filepath.Join(dir, id), id, report.Report{}); !errors.Is(err, ErrNotEmpty) {
 		t.Errorf("storing a second report: got %v, want ErrNotEmpty", err)
 	}
 	if pruned, err := Prune(dir, time.Now().Add(time.Hour), false); err != nil || pruned.Folders != 1 {
@@ -31,7 +31,7 @@ func TestUnstartedRunStaysInTheHistoryAfterPruning(t *testing.T) {
 	if err != nil || len(history.Runs) != 1 {
 		t.Fatalf("%+v, %v", history, err)
 	}
-	if run := history.Runs[0]; !run.At.Equal(at) || run.Result != report.Unproved || run.Reason != unstarted.Failure {
+	if run := history.Runs[0]; !run.At.Equal(at) || run.Result != report.NoVerdict || run.Reason != unstarted.Failure {
 		t.Errorf("%+v", run)
 	}
 }

@@ -20,11 +20,11 @@ type candidate struct {
 	member *harness.Member
 }
 
-// WholeDatabase returns the member whose database should be restored, and the names of the members whose databases are corrupt. Like an
+// ChooseDatabase returns the member whose database should be restored, and the names of the members whose databases are corrupt. Like an
 // operator, it examines only the databases and does not know which disks failed. If two databases pass their checks but contain different
-// values, it returns a *DifferentError, because neither can be shown to be right.
-func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (best *harness.Member, corrupt []string, err error) {
-	dir := filepath.Join(r.Scratch, "databases")
+// values, it returns a *DatabasesDifferError, because neither can be shown to be right.
+func (r Reader) ChooseDatabase(ctx context.Context, cluster *harness.Cluster) (best *harness.Member, corrupt []string, err error) {
+	dir := filepath.Join(r.TempDir, "databases")
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, nil, fmt.Errorf("compare databases: %w", err)
 	}
@@ -53,7 +53,7 @@ func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (be
 	for _, other := range intact[1:] {
 		common, err := offline.Compare(intact[0].Digested, other.Digested)
 		if err == nil && !common.OneHistory() {
-			err = &DifferentError{intact[0].member.Name(), other.member.Name()}
+			err = &DatabasesDifferError{intact[0].member.Name(), other.member.Name()}
 		}
 		if err != nil {
 			return nil, nil, err
@@ -62,11 +62,11 @@ func (r Reader) WholeDatabase(ctx context.Context, cluster *harness.Cluster) (be
 	return intact[0].member, corrupt, nil
 }
 
-// DifferentError holds the names of two members whose databases contain different values.
-type DifferentError [2]string
+// DatabasesDifferError holds the names of two members whose databases contain different values.
+type DatabasesDifferError [2]string
 
 // Error implements error.
-func (e *DifferentError) Error() string {
+func (e *DatabasesDifferError) Error() string {
 	return fmt.Sprintf("the databases of %s and %s contain different values, and there is no checksum that shows which is right. "+
 		"Restore a snapshot instead", e[0], e[1])
 }

@@ -25,9 +25,9 @@ func SourceOf(plan recovery.Plan) *verify.Source {
 	return source
 }
 
-// KeptIdentity returns the expected identity of a cluster that recovered under its old cluster ID. The planned members are the members of
+// ContinuedIdentity returns the expected identity of a cluster that recovered under its old cluster ID. The planned members are the members of
 // current that were not part of old.
-func KeptIdentity(old, current *harness.Cluster) verify.Identity {
+func ContinuedIdentity(old, current *harness.Cluster) verify.Identity {
 	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old), PlannedMembers: IDsByName(current)}
 	maps.DeleteFunc(id.PlannedMembers, func(_ string, member identity.MemberID) bool { return slices.Contains(id.OldMembers, member) })
 	return id
@@ -51,8 +51,8 @@ func IDsByName(cluster *harness.Cluster) map[string]identity.MemberID {
 	return ids
 }
 
-// Roster returns the expected member list of the cluster.
-func Roster(cluster *harness.Cluster) []ledger.MemberSeat {
+// ExpectedMembers returns the expected member list of the cluster.
+func ExpectedMembers(cluster *harness.Cluster) []ledger.MemberSeat {
 	var roster []ledger.MemberSeat
 	for _, m := range cluster.Members() {
 		seat := m.Seat()

@@ -32,44 +32,44 @@ const (
 
 // Reader reads backups and members, and stores their contents in the run directory.
 type Reader struct {
-	Folder    artifacts.Folder // the run directory
-	Scratch   string           // directory for temporary files
+	Dir       artifacts.Folder // the run directory
+	TempDir   string           // directory for temporary files
 	Worker    offline.Worker   // reads backup files
 	DigestKey []byte           // key for value digests; see ledger.Digest
 	// FirstKey is the key of the first write to the recovered cluster. That write follows the revision at which members are read.
 	FirstKey string
 }
 
-// At specifies the revision at which members are read.
-type At struct {
-	Revision  int64
-	Compacted int64 // the members' compaction revision
-	Source    int64 // the backup's revision if the restore bumped the revision, and otherwise 0
-	keysOnly  bool  // the history has been compacted away; see AfterCompaction
+// ReadPoint specifies the revision at which members are read.
+type ReadPoint struct {
+	Revision       int64
+	Compacted      int64 // the members' compaction revision
+	BackupRevision int64 // the backup's revision if the restore bumped the revision, and otherwise 0
+	keysOnly       bool  // the history has been compacted away; see AfterCompaction
 }
 
-// AtStart returns the revisions that members have immediately after they are restored according to plan.
-func AtStart(plan recovery.Plan) At {
-	at := At{Revision: plan.Revision(), Compacted: plan.Compacted()}
+// ReadPointAfterRestore returns the revisions that members have immediately after they are restored according to plan.
+func ReadPointAfterRestore(plan recovery.Plan) ReadPoint {
+	at := ReadPoint{Revision: plan.Revision(), Compacted: plan.Compacted()}
 	if plan.BumpRevision > 0 {
-		at.Source = plan.Source.RestorePoint
+		at.BackupRevision = plan.Source.RestorePoint
 	}
 	return at
 }
 
 // gapSpec returns requests that a member must reject after a revision bump: reads at the backup's revision and at the last revision before
 // the bump target, and a watch that resumes where the backup ends.
-func (at At) gapSpec() GapSpec {
+func (at ReadPoint) gapSpec() GapSpec {
 	lastSkipped := at.Revision - 1
-	spec := GapSpec{Ranges: []int64{at.Source}, Watch: min(at.Source+1, lastSkipped)}
-	if lastSkipped > at.Source {
+	spec := GapSpec{Ranges: []int64{at.BackupRevision}, Watch: min(at.BackupRevision+1, lastSkipped)}
+	if lastSkipped > at.BackupRevision {
 		spec.Ranges = append(spec.Ranges, lastSkipped)
 	}
 	return spec
 }
 
 // limitExtent reduces the requested extent to the keys if the members have no history to read.
-func (at At) limitExtent(requested verify.Extent) verify.Extent {
+func (at ReadPoint) limitExtent(requested verify.Extent) verify.Extent {
 	if at.keysOnly && requested == verify.Everything {
 		return verify.KeysOnly
 	}
@@ -78,7 +78,7 @@ func (at At) limitExtent(requested verify.Extent) verify.Extent {
 
 // Members reads all members concurrently. The extent function returns how much to read from the member with the given index.
 func (r Reader) Members(
-	ctx context.Context, cluster *harness.Cluster, at At, extent func(member int) verify.Extent,
+	ctx context.Context, cluster *harness.Cluster, at ReadPoint, extent func(member int) verify.Extent,
 ) ([]verify.Member, error) {
 	ctx, cancel := context.WithTimeout(ctx, readMembersTimeout)
 	defer cancel()
@@ -124,7 +124,7 @@ func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []v
 
 // readMember reads one member into the run directory. If the member has not reached the revision, that is evidence rather than an error,
 // and the result's ReadAt is 0.
-func (r Reader) readMember(ctx context.Context, m *harness.Member, at At, extent verify.Extent) (verify.Member, error) {
+func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint, extent verify.Extent) (verify.Member, error) {
 	member := verify.Member{Name: m.Name(), Extent: extent, Compacted: at.Compacted}
 	client, err := m.DialAny(ctx) // the verifier checks the cluster ID
 	if err != nil {
@@ -141,17 +141,17 @@ func (r Reader) readMember(ctx context.Context, m *harness.Member, at At, extent
 	member.ID = result.MemberID
 	member.ClusterID = result.ClusterID
 	member.Revision = result.Revision
-	historyPath, keyspacePath := r.Folder.Shows(m.Name())
+	historyPath, keyspacePath := r.Dir.DataFiles(m.Name())
 	if errors.Is(err, ErrBehind) {
 		return member, errors.Join(os.RemoveAll(historyPath), os.RemoveAll(keyspacePath))
 	}
 	if err == nil && result.OutOfOrder {
-		err = sortHistory(historyPath, r.Scratch)
+		err = sortHistory(historyPath, r.TempDir)
 	}
 	member.ReadAt = at.Revision
 	member.HashKV = result.HashKV
 	member.HashFrom = result.HashFrom
-	if err == nil && at.Source > 0 {
+	if err == nil && at.BackupRevision > 0 {
 		member.Gap, err = gapEvidence(ctx, client, at.gapSpec())
 	}
 	return member, err
@@ -164,7 +164,7 @@ func (r Reader) readToFiles(
 	if extent == verify.HashOnly {
 		return ReadBack(ctx, client, spec)
 	}
-	historyPath, keyspacePath := r.Folder.Shows(name)
+	historyPath, keyspacePath := r.Dir.DataFiles(name)
 	if extent == verify.KeysOnly {
 		return r.readToKeyspaceFile(ctx, client, spec, keyspacePath)
 	}
@@ -205,8 +205,8 @@ func gapEvidence(ctx context.Context, client *clientv3.Client, spec GapSpec) (*v
 	}, err
 }
 
-// CompactedBy returns the highest compaction revision among the cluster's members.
-func CompactedBy(ctx context.Context, cluster *harness.Cluster) (int64, error) {
+// MaxCompactRevision returns the highest compaction revision among the cluster's members.
+func MaxCompactRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	var highest int64
 	for _, m := range cluster.Members() {
 		probe, err := m.Probe(ctx)
@@ -223,8 +223,8 @@ func CompactedBy(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	return highest, nil
 }
 
-// LeastRevision returns the lowest revision among the cluster's members. A backup taken from any member afterwards contains that revision.
-func LeastRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
+// MinRevision returns the lowest revision among the cluster's members. A backup taken from any member afterwards contains that revision.
+func MinRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	lowest := int64(math.MaxInt64)
 	for _, m := range cluster.Members() {
 		revision, err := m.Revision(ctx)

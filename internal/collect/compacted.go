@@ -24,7 +24,7 @@ type Compaction struct {
 
 // AfterCompaction adjusts at for members that were compacted up to revision to. If that is past at.Revision, only the keys can be read, at
 // the compaction revision.
-func (at At) AfterCompaction(to int64) At {
+func (at ReadPoint) AfterCompaction(to int64) ReadPoint {
 	if to > at.Revision {
 		at.Revision = to
 		at.Compacted = to
@@ -36,9 +36,9 @@ func (at At) AfterCompaction(to int64) At {
 // BeforeFirstWrite returns the revision just before the first write, which is the last revision that can come from the workload or the
 // restore. If a runbook has compacted the cluster past that revision, BeforeFirstWrite returns the compaction revision instead and records
 // it in run. The run argument is nil if there is no runbook.
-func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.ExternalRecovery) (At, error) {
-	compacted, err := CompactedBy(ctx, cluster)
-	at := At{Revision: first.Revision - 1, Compacted: compacted}
+func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.ExternalRecovery) (ReadPoint, error) {
+	compacted, err := MaxCompactRevision(ctx, cluster)
+	at := ReadPoint{Revision: first.Revision - 1, Compacted: compacted}
 	if run != nil && compacted > at.Revision {
 		run.CompactedTo = compacted
 		at = at.AfterCompaction(compacted)
@@ -79,7 +79,7 @@ func (r Reader) PlanOfCompacted(
 func (r Reader) closestBackup(
 	ctx context.Context, sources []recovery.Source, m *harness.Member, c Compaction,
 ) (best recovery.Source, err error) {
-	dir, err := os.MkdirTemp(r.Scratch, "compare-")
+	dir, err := os.MkdirTemp(r.TempDir, "compare-")
 	if err != nil {
 		return best, err
 	}
@@ -113,7 +113,7 @@ func (r Reader) closestBackup(
 			return best, err
 		}
 		matches := 0
-		for kv, err := range ledger.ReadPairs(artifacts.Opener(extraction.Keyspace)) {
+		for kv, err := range ledger.ReadKeyValues(artifacts.Opener(extraction.Keyspace)) {
 			if err != nil {
 				return best, err
 			}

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// PlanOfOthers returns a recovery plan that lists the members of an externally restored cluster. The plan has no backup.
-func PlanOfOthers(restored *harness.Cluster, layout harness.Layout) recovery.Plan {
+// ExternalPlan returns a recovery plan that lists the members of an externally restored cluster. The plan has no backup.
+func ExternalPlan(restored *harness.Cluster, layout harness.Layout) recovery.Plan {
 	plan := recovery.Plan{Route: recovery.RouteRestore, Layout: layout, ClusterID: restored.ID()}
 	for _, seat := range layout.Seats {
 		member := recovery.MemberPlan{Name: seat.Name, PeerURL: seat.PeerURL}
@@ -32,7 +32,7 @@ func PlanOfOthers(restored *harness.Cluster, layout harness.Layout) recovery.Pla
 func (r Reader) PlanOf(
 	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
-	plan = PlanOfOthers(restored, layout)
+	plan = ExternalPlan(restored, layout)
 	client, err := restored.Members()[0].Dial(ctx)
 	if err != nil {
 		return plan, false, err
@@ -75,7 +75,7 @@ func (r Reader) matchBackup(
 	if hash, err = client.HashKV(ctx, client.Endpoints()[0], hashRevision); err != nil {
 		return source, bump, false, nil // the member never had this revision
 	}
-	dir, err := os.MkdirTemp(r.Scratch, "compare-")
+	dir, err := os.MkdirTemp(r.TempDir, "compare-")
 	if err != nil {
 		return source, bump, false, err
 	}

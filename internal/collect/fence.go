@@ -24,15 +24,15 @@ const (
 // FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
 // neither join the new cluster nor change it. It is started without a network name.
 type FenceCheck struct {
-	Site    harness.Site
-	Old     *harness.Cluster
-	Member  *harness.Member // the member of Old to restart
-	Disk    harness.Disk    // holds Member's old data
-	New     *harness.Cluster
-	Version string        // etcd version of both clusters, which is sent in peer requests
-	Within  time.Duration // timeout for starting the old member
-	// Ending is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a revision.
-	Ending int64
+	Site         harness.Site
+	Old          *harness.Cluster
+	Member       *harness.Member // the member of Old to restart
+	Disk         harness.Disk    // holds Member's old data
+	New          *harness.Cluster
+	Version      string        // etcd version of both clusters, which is sent in peer requests
+	StartTimeout time.Duration // timeout for starting the old member
+	// MaxLeaseExpiries is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a revision.
+	MaxLeaseExpiries int64
 	// Removed indicates that Member was removed from a cluster that continues under its old ID.
 	Removed bool
 }
@@ -56,7 +56,7 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 	}
 	after := fingerprintCluster(ctx, c.New, before)
 	for i, m := range c.New.Members() {
-		change := describeChange(before[i], after[i], c.Ending)
+		change := describeChange(before[i], after[i], c.MaxLeaseExpiries)
 		result := verify.FenceAnswer{Member: m.Name(), Unchanged: change == "", Change: change}
 		if !c.Removed {
 			c.sendPeerRequests(ctx, m, &result)
@@ -144,7 +144,7 @@ func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int6
 // for fenceWindow. The member of a single-member cluster elects itself and serves clients, so it is only required to keep the old cluster
 // ID.
 func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
-	started := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.Within}
+	started := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.StartTimeout}
 	err := await.Until(ctx, started, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -157,7 +157,7 @@ func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fen
 	}
 	fence.SizeOne = c.Old.Size() == 1
 	if fence.SizeOne {
-		if err := m.AwaitReady(ctx, c.Old.ID(), c.Within); err != nil {
+		if err := m.AwaitReady(ctx, c.Old.ID(), c.StartTimeout); err != nil {
 			return fmt.Errorf("check fencing: %w", err)
 		}
 	}

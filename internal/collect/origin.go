@@ -20,19 +20,19 @@ import (
 // If the restore bumped or renumbered the revisions, Origin also sets evidence.Source and stores the old cluster's data at the origin in
 // place of a backup. Otherwise, the ledger determines the expected contents of each revision.
 func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
-	dir, err := os.MkdirTemp(r.Scratch, "known-")
+	dir, err := os.MkdirTemp(r.TempDir, "known-")
 	if err != nil {
 		return err
 	}
 	spill := &ledgerfile.Spill{Dir: dir}
 	defer func() { err = errors.Join(err, spill.Close(), os.RemoveAll(dir)) }()
 	extracted := artifacts.Folder(dir)
-	historyPath, keyspacePath := extracted.Shows(artifacts.SourceName)
+	historyPath, keyspacePath := extracted.DataFiles(artifacts.BackupName)
 	extraction := offline.Extraction{DigestKey: r.DigestKey, History: historyPath, Keyspace: keyspacePath}
 	if _, err := offline.Extract(ctx, r.Worker, reference, extraction); err != nil {
 		return err
 	}
-	oldHistory := extracted.History(artifacts.SourceName)
+	oldHistory := extracted.History(artifacts.BackupName)
 
 	origin := evidence.Origin
 	preset := *origin
@@ -40,16 +40,16 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 		if m.ReadAt == 0 {
 			continue // the member never reached the revision, so it was not read
 		}
-		data := verify.Shown{Keyspace: r.Folder.Keyspace(m.Name)}
+		data := verify.RestoredData{Keyspace: r.Dir.Keyspace(m.Name)}
 		if m.Extent == verify.Everything {
-			data.History = r.Folder.History(m.Name)
+			data.History = r.Dir.History(m.Name)
 		}
 		if *origin, err = verify.FindOrigin(oldHistory, data, spill.File); err != nil {
 			return err
 		}
 		break
 	}
-	origin.Least = preset.Least
+	origin.MinRevision = preset.MinRevision
 	origin.Auth = preset.Auth
 	if !bumped && !origin.Renumbered {
 		return nil
@@ -63,7 +63,7 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 
 // storeAsBackup writes the history up to revision, and the keyspace at that revision, to the files that normally hold a backup's contents.
 func (r Reader) storeAsBackup(history ledger.Stream[ledger.Record], revision int64, spill *ledgerfile.Spill) error {
-	historyPath, keyspacePath := r.Folder.Shows(artifacts.SourceName)
+	historyPath, keyspacePath := r.Dir.DataFiles(artifacts.BackupName)
 	if err := writeWhile(historyPath, history, func(record ledger.Record) bool { return record.Rev <= revision }); err != nil {
 		return err
 	}

@@ -19,14 +19,14 @@ import (
 
 // Source extracts the contents of a backup into the run directory, and adds the backup's hash and state to evidence.
 func (r Reader) Source(ctx context.Context, src recovery.Source, evidence *verify.Source) (recovery.Contents, error) {
-	history, keyspace := r.Folder.Shows(artifacts.SourceName)
+	history, keyspace := r.Dir.DataFiles(artifacts.BackupName)
 	contents, err := offline.Extract(ctx, r.Worker, src, offline.Extraction{
 		DigestKey: r.DigestKey,
 		History:   history,
 		Keyspace:  keyspace,
 		BumpedTo:  evidence.BumpedTo,
-		Leases:    r.Folder.LeasesOf(artifacts.SourceName),
-		State:     r.Folder.State(artifacts.SourceName),
+		Leases:    r.Dir.LeasesOf(artifacts.BackupName),
+		State:     r.Dir.State(artifacts.BackupName),
 	})
 	if err != nil {
 		return contents, err
@@ -34,7 +34,7 @@ func (r Reader) Source(ctx context.Context, src recovery.Source, evidence *verif
 	evidence.HashKV = contents.HashKV
 	evidence.HashFrom = contents.CompactRevision
 	evidence.State = &ledger.State{}
-	return contents, artifacts.ReadJSON(r.Folder.State(artifacts.SourceName), evidence.State)
+	return contents, artifacts.ReadJSON(r.Dir.State(artifacts.BackupName), evidence.State)
 }
 
 // Base stores the member's current leases and keys in the run directory, as the baseline for later writes, and then compacts the cluster at
@@ -47,7 +47,7 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	base := &verify.Base{At: time.Now()}
 	// Read the leases before the keys, so that a lease that expires in between is on record to explain its deleted keys.
-	err = ledgerfile.Write(r.Folder.LeasesOf(artifacts.BaseName), func(write func(ledger.Lease) error) error {
+	err = ledgerfile.Write(r.Dir.LeasesOf(artifacts.BaseName), func(write func(ledger.Lease) error) error {
 		_, err := ReadState(ctx, client, write)
 		return err
 	})

@@ -17,9 +17,9 @@ func Versions(ctx context.Context, cluster *harness.Cluster, requested string) (
 	for _, m := range cluster.Members() {
 		if health, err := m.Health(ctx); err == nil {
 			versions = append(versions, verify.MemberVersion{
-				Member:  m.NodeName(),
-				Version: health.Version,
-				Asked:   strings.TrimPrefix(requested, "v"),
+				Member:    m.NodeName(),
+				Version:   health.Version,
+				Requested: strings.TrimPrefix(requested, "v"),
 			})
 		}
 	}

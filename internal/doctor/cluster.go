@@ -15,19 +15,19 @@ const clusterTimeout = 3 * time.Minute
 func examineCluster(ctx context.Context, cfg host.Config) []Finding {
 	ctx, cancel := context.WithTimeout(ctx, clusterTimeout)
 	defer cancel()
-	cluster := Finding{What: "Kubernetes cluster", State: Yes, Means: "this user can run drills on the cluster"}
-	etcd := Finding{What: "etcd", State: Yes, Means: "members can run"}
+	cluster := Finding{What: "Kubernetes cluster", State: Yes, Impact: "this user can run drills on the cluster"}
+	etcd := Finding{What: "etcd", State: Yes, Impact: "members can run"}
 	runtime, err := host.Open(ctx, cfg)
 	if err != nil {
 		return []Finding{fatalFinding(cluster.What, err, "nothing can run with --runtime kube")}
 	}
 	defer runtime.Close() //nolint:errcheck // there is no buffered data to lose
-	cluster.Seen = "reachable at " + runtime.Engine().Host
+	cluster.Detail = "reachable at " + runtime.Engine().Host
 	prepared, err := runtime.Prepare(ctx, "")
 	if err != nil {
 		return []Finding{cluster, fatalFinding(etcd.What, err, "nothing can run with --runtime kube")}
 	}
-	cluster.Seen = prepared.Engine + " is reachable at " + runtime.Engine().Host
-	etcd.Seen = fmt.Sprintf("a pod ran etcd %s from %s", prepared.Version, prepared.Origin)
+	cluster.Detail = prepared.Engine + " is reachable at " + runtime.Engine().Host
+	etcd.Detail = fmt.Sprintf("a pod ran etcd %s from %s", prepared.Version, prepared.Origin)
 	return []Finding{cluster, etcd}
 }

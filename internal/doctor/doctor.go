@@ -25,12 +25,12 @@ const (
 
 // Finding describes one check and its result.
 type Finding struct {
-	What  string `json:"what"` // name of the check; scripts select findings by it
-	State State  `json:"state"`
-	Seen  string `json:"seen"`            // the observation, or the error
-	Means string `json:"meansForDrills"`  // the consequence for drills
-	Do    string `json:"do,omitempty"`    // the remedy, if one is needed
-	Fatal bool   `json:"fatal,omitempty"` // whether the problem prevents a default drill
+	What   string `json:"what"` // name of the check; scripts select findings by it
+	State  State  `json:"state"`
+	Detail string `json:"seen"`            // the observation, or the error
+	Impact string `json:"meansForDrills"`  // the consequence for drills
+	Remedy string `json:"do,omitempty"`    // the remedy, if one is needed
+	Fatal  bool   `json:"fatal,omitempty"` // whether the problem prevents a default drill
 }
 
 // Diagnosis holds the results of all checks.

@@ -47,10 +47,10 @@ func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
 		return withoutEngine(requested, err), nil
 	}
 	result.finding = Finding{
-		What:  "container engine",
-		State: Yes,
-		Means: "members can run in containers",
-		Seen: fmt.Sprintf("%s, API %s, %s/%s, cgroup version %s, at %s",
+		What:   "container engine",
+		State:  Yes,
+		Impact: "members can run in containers",
+		Detail: fmt.Sprintf("%s, API %s, %s/%s, cgroup version %s, at %s",
 			facts.Name, facts.API, facts.OS, facts.Arch, facts.Cgroup, facts.Host),
 	}
 	if result.image, err = rt.Present(ctx); err != nil {
@@ -62,22 +62,22 @@ func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
 // withoutEngine returns the result for an unavailable engine, which is fatal only if the user requested the Docker runtime.
 func withoutEngine(requested host.Choice, reason error) engine {
 	f := Finding{
-		What:  "container engine",
-		State: No,
-		Seen:  oneLine(reason),
-		Means: "members run as local processes",
-		Do:    "to use containers, start a container engine or set DOCKER_HOST",
+		What:   "container engine",
+		State:  No,
+		Detail: oneLine(reason),
+		Impact: "members run as local processes",
+		Remedy: "to use containers, start a container engine or set DOCKER_HOST",
 	}
 	var connectErr *docker.ConnectError
 	if errors.As(reason, &connectErr) && connectErr.Kind != nil {
-		f.Seen = fmt.Sprintf("%v at %s", connectErr.Kind, connectErr.Host)
-		f.Do = connectErr.Hint
+		f.Detail = fmt.Sprintf("%v at %s", connectErr.Kind, connectErr.Host)
+		f.Remedy = connectErr.Hint
 	}
 	result := engine{runtime: host.Process}
 	if requested == host.Docker {
 		result.runtime = host.Docker
 		f.Fatal = true
-		f.Means = "nothing can run with --runtime docker"
+		f.Impact = "nothing can run with --runtime docker"
 	}
 	result.finding = f
 	return result
@@ -86,11 +86,11 @@ func withoutEngine(requested host.Choice, reason error) engine {
 // fatalFinding returns the finding for a check whose error prevents drills from running.
 func fatalFinding(check string, err error, consequence string) Finding {
 	return Finding{
-		What:  check,
-		State: No,
-		Seen:  oneLine(err),
-		Means: consequence,
-		Fatal: true,
+		What:   check,
+		State:  No,
+		Detail: oneLine(err),
+		Impact: consequence,
+		Fatal:  true,
 	}
 }
 

@@ -10,16 +10,16 @@ import (
 
 func diskFinding(r spec.Room, dir string) Finding {
 	disk := Finding{
-		What:  "free disk",
-		State: Yes,
-		Means: "enough for a default rehearsal",
-		Seen:  fmt.Sprintf("%s in %s; a default rehearsal needs up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
+		What:   "free disk",
+		State:  Yes,
+		Impact: "enough for a default rehearsal",
+		Detail: fmt.Sprintf("%s in %s; a default rehearsal needs up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
 	}
 	if r.DiskFreeBytes < r.DiskNeedBytes {
 		disk.State = No
 		disk.Fatal = true
-		disk.Means = "a default rehearsal cannot run"
-		disk.Do = "free up disk space, use --out to specify a directory on a different file system, or reduce --members or --keys"
+		disk.Impact = "a default rehearsal cannot run"
+		disk.Remedy = "free up disk space, use --out to specify a directory on a different file system, or reduce --members or --keys"
 	}
 	return disk
 }
@@ -27,18 +27,18 @@ func diskFinding(r spec.Room, dir string) Finding {
 // memoryFinding checks this machine's free memory. A shortage is fatal only if the members run as local processes.
 func memoryFinding(r spec.Room, local bool) Finding {
 	memory := Finding{
-		What:  "free memory",
-		State: Yes,
-		Means: "enough for a default rehearsal",
-		Seen:  fmt.Sprintf("%s on this machine; a default rehearsal needs up to %s", mebibytes(r.MemoryFreeBytes), mebibytes(r.MemoryNeedBytes)),
+		What:   "free memory",
+		State:  Yes,
+		Impact: "enough for a default rehearsal",
+		Detail: fmt.Sprintf("%s on this machine; a default rehearsal needs up to %s", mebibytes(r.MemoryFreeBytes), mebibytes(r.MemoryNeedBytes)),
 	}
 	if r.MemoryFreeBytes < r.MemoryNeedBytes {
 		memory.State = No
-		memory.Means = "containers use the memory of the engine's host, which was not checked"
-		memory.Do = "free up memory, or reduce --members or --keys"
+		memory.Impact = "containers use the memory of the engine's host, which was not checked"
+		memory.Remedy = "free up memory, or reduce --members or --keys"
 		if local {
 			memory.Fatal = true
-			memory.Means = "a default rehearsal cannot run, because the kernel would kill members"
+			memory.Impact = "a default rehearsal cannot run, because the kernel would kill members"
 		}
 	}
 	return memory
@@ -46,13 +46,13 @@ func memoryFinding(r spec.Room, local bool) Finding {
 
 // runsDirFinding checks that run directories can be created in dir.
 func runsDirFinding(dir string) Finding {
-	f := Finding{What: "folder of drills", State: Yes, Seen: "writable: " + dir, Means: "results can be stored"}
+	f := Finding{What: "folder of drills", State: Yes, Detail: "writable: " + dir, Impact: "results can be stored"}
 	if err := tryToWrite(dir); err != nil {
 		f.State = No
 		f.Fatal = true
-		f.Seen = err.Error()
-		f.Means = "results cannot be stored"
-		f.Do = "change to a writable directory, or specify one with --out"
+		f.Detail = err.Error()
+		f.Impact = "results cannot be stored"
+		f.Remedy = "change to a writable directory, or specify one with --out"
 	}
 	return f
 }
@@ -74,12 +74,12 @@ func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
 // leftoversFinding reports the dead runs, given their IDs.
 func leftoversFinding(dead []string) Finding {
-	f := Finding{What: "no leftovers", State: Yes, Seen: "no interrupted run left resources behind", Means: "nothing to clean up"}
+	f := Finding{What: "no leftovers", State: Yes, Detail: "no interrupted run left resources behind", Impact: "nothing to clean up"}
 	if len(dead) > 0 {
 		f.State = No
-		f.Seen = "resources remain from interrupted runs: " + strings.Join(dead, " ")
-		f.Means = "they use space until the next run on the same runtime removes them"
-		f.Do = "etcd-drill clean"
+		f.Detail = "resources remain from interrupted runs: " + strings.Join(dead, " ")
+		f.Impact = "they use space until the next run on the same runtime removes them"
+		f.Remedy = "etcd-drill clean"
 	}
 	return f
 }

@@ -79,7 +79,7 @@ func (c *Cluster) inconsistent() (f verify.Finding, found bool) {
 	for _, member := range c.Members {
 		hashes = append(hashes, positionOf(member))
 	}
-	return verify.CompareLiving(hashes)
+	return verify.CompareRunning(hashes)
 }
 
 // Inconsistency returns an incident if the members hold different data, or if runErr shows that they form separate clusters. The cluster
@@ -88,7 +88,7 @@ func (c *Cluster) Inconsistency(runErr error) (incident verify.Incident, found b
 	var finding verify.Finding
 	var separate *fetch.SeparateError
 	if errors.As(runErr, &separate) {
-		finding = verify.Separate(separate.Names())
+		finding = verify.SeparateClusters(separate.Names())
 		found = true
 	} else if c != nil {
 		finding, found = c.inconsistent()
@@ -100,15 +100,15 @@ func (c *Cluster) Inconsistency(runErr error) (incident verify.Incident, found b
 }
 
 // Taken describes the member that the snapshot was saved from.
-func (c *Cluster) Taken() *report.Taken {
+func (c *Cluster) Taken() *report.SnapshotOrigin {
 	if c == nil {
 		return nil
 	}
-	members := seen(c.Members, recovery.Source{})
+	members := evidenceStatuses(c.Members, recovery.Source{})
 	for i := range members {
 		members[i].Hash = c.hashes[members[i].Member]
 	}
-	return &report.Taken{
+	return &report.SnapshotOrigin{
 		Endpoint: c.From.Endpoint,
 		Member:   c.From.Name,
 		MemberID: c.From.Member,
@@ -151,8 +151,8 @@ func (c *Cluster) Warnings() (warnings []string) {
 	return warnings
 }
 
-// WarningsBeside returns all warnings about a cluster that is only compared with a backup, and is not the source of it.
-func (c *Cluster) WarningsBeside() (warnings []string) {
+// ComparisonWarnings returns all warnings about a cluster that is only compared with a backup, and is not the source of it.
+func (c *Cluster) ComparisonWarnings() (warnings []string) {
 	if c == nil {
 		return nil
 	}
@@ -165,8 +165,8 @@ func (c *Cluster) WarningsBeside() (warnings []string) {
 	return append(warnings, c.Warnings()...)
 }
 
-// Beyond returns how many revisions the most advanced member has after the given one.
-func (c *Cluster) Beyond(revision int64) int64 {
+// RevisionsAfter returns how many revisions the most advanced member has after the given one.
+func (c *Cluster) RevisionsAfter(revision int64) int64 {
 	var highest int64
 	if c != nil {
 		for _, m := range c.Members {

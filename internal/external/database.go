@@ -25,7 +25,7 @@ import (
 func (r Restored) ReadDatabase(
 	ctx context.Context, source recovery.Source, worker offline.Worker, dir string, compacted bool,
 ) (_ bool, err error) {
-	m := r.Now.From
+	m := r.Current.From
 	absent := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(m.List, id) != nil })
 	// Each revision takes at least one Raft entry, and a restore resets the Raft log.
 	bumped := m.Revision-int64(m.Applied) > source.RestorePoint
@@ -38,7 +38,7 @@ func (r Restored) ReadDatabase(
 		return compacted, nil
 	}
 	path := filepath.Join(dir, "restored.db")
-	if err := r.Now.Save(ctx, m, path); err != nil {
+	if err := r.Current.Save(ctx, m, path); err != nil {
 		return compacted, err
 	}
 	defer func() { err = errors.Join(err, os.Remove(path)) }()
@@ -48,7 +48,7 @@ func (r Restored) ReadDatabase(
 	}
 	for _, old := range database.Members {
 		if slices.Contains(absent, old.ID) && database.StorageVersion != "" { // a stale list is harmless before etcd 3.6
-			r.Run.StillListed = append(r.Run.StillListed, cmp.Or(old.Name, old.ID.String()))
+			r.Recovery.StillListed = append(r.Recovery.StillListed, cmp.Or(old.Name, old.ID.String()))
 		}
 	}
 	return compacted && database.BumpedTo != database.Compacted, nil

@@ -24,8 +24,8 @@ type Marker struct {
 	Known []string
 }
 
-// LookAt is like InspectRestored, but uses an advertised URL only after confirming that it leads to the marked cluster.
-func (m Marker) LookAt(ctx context.Context, target fetch.Living) (Restored, error) {
+// Inspect is like InspectRestored, but uses an advertised URL only after confirming that it leads to the marked cluster.
+func (m Marker) Inspect(ctx context.Context, target fetch.Living) (Restored, error) {
 	members, err := survey(ctx, target, m.discover)
 	return describe(ctx, target, recovery.Source{}, members, err)
 }

@@ -96,12 +96,12 @@ func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			target, second, _ := pair(t, c.auth, c.header, c.keys)
-			restored, err := Marker{Prefix: "run/"}.LookAt(t.Context(), target)
+			restored, err := Marker{Prefix: "run/"}.Inspect(t.Context(), target)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if used := restored.Cluster.Size() == 2; used != c.used || slices.Contains(restored.Run.Unreached, "b") == c.used {
-				t.Errorf("got members %+v, want b to be used: %t", restored.Run.Members, c.used)
+			if used := restored.Cluster.Size() == 2; used != c.used || slices.Contains(restored.Recovery.Unreached, "b") == c.used {
+				t.Errorf("got members %+v, want b to be used: %t", restored.Recovery.Members, c.used)
 			}
 			if !c.used && second.logins.Load() > 0 {
 				t.Error("the password was sent to a different cluster")
@@ -113,23 +113,23 @@ func TestMarkerUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
 func TestMarkerAtKnownURL(t *testing.T) {
 	t.Run("a member with different data is still compared", func(t *testing.T) {
 		target, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
-		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.LookAt(t.Context(), target)
+		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.Inspect(t.Context(), target)
 		if err != nil || restored.Cluster.Size() != 2 {
-			t.Errorf("got members %+v and error %v, want both members", restored.Run.Members, err)
+			t.Errorf("got members %+v and error %v, want both members", restored.Recovery.Members, err)
 		}
 	})
 	t.Run("a member that has not rejoined is still expected", func(t *testing.T) {
 		target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
 		gone := closed(t)
 		second.list[1].IsLearner = true
-		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], gone}}.LookAt(t.Context(), target)
-		if err != nil || !slices.Equal(restored.Run.Unreached, []string{gone}) {
-			t.Errorf("got members %+v and error %v, want %s to be unreached next to the learner at %s", restored.Run.Members, err, gone, url)
+		restored, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], gone}}.Inspect(t.Context(), target)
+		if err != nil || !slices.Equal(restored.Recovery.Unreached, []string{gone}) {
+			t.Errorf("got members %+v and error %v, want %s to be unreached next to the learner at %s", restored.Recovery.Members, err, gone, url)
 		}
 	})
 	t.Run("a separate cluster is reported without a login", func(t *testing.T) {
 		target, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
-		_, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.LookAt(t.Context(), target)
+		_, err := Marker{Prefix: "run/", Known: []string{target.Endpoints[0], url}}.Inspect(t.Context(), target)
 		if !errors.Is(err, fetch.ErrOtherCluster) || second.logins.Load() > 0 {
 			t.Errorf("got error %v after %d logins, want ErrOtherCluster and no login", err, second.logins.Load())
 		}

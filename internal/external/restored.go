@@ -18,26 +18,26 @@ var errOnlyLearners = errors.New("only learners respond, and their data cannot b
 // Restored is a cluster that was restored externally.
 type Restored struct {
 	Cluster *harness.Cluster // the voting members that respond
-	// Run describes the members. It is set even if an error is returned.
-	Run *verify.ExternalRecovery
-	// Now is the same cluster, for reading its current keys.
-	Now *Cluster
+	// Recovery describes the members. It is set even if an error is returned.
+	Recovery *verify.ExternalRecovery
+	// Current is the same cluster, for reading its current keys.
+	Current *Cluster
 }
 
 // InspectRestored describes a cluster that was restored externally from the given backup. It does not modify the cluster.
 func InspectRestored(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
 	members, err := survey(ctx, living, discoverByID)
 	restored, err := describe(ctx, living, source, members, err)
-	restored.Run.Program = "the restore"
-	restored.Run.ReadOnly = true
+	restored.Recovery.Program = "the restore"
+	restored.Recovery.ReadOnly = true
 	return restored, err
 }
 
 // describe converts the members and the error that survey returned.
 func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
 	run := &verify.ExternalRecovery{}
-	restored := Restored{Run: run}
-	run.Members = seen(members, source)
+	restored := Restored{Recovery: run}
+	run.Members = evidenceStatuses(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
 		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", err)
 	}
@@ -51,13 +51,13 @@ func describe(ctx context.Context, living fetch.Living, source recovery.Source, 
 	// The first member is compared with the backup. The others may lack its revision if they were restored from different data.
 	slices.SortStableFunc(voters, func(a, b fetch.MemberStatus) int { return cmp.Compare(b.Revision, a.Revision) })
 	run.Ahead = ahead(voters)
-	run.Old = isOwn(voters, source)
+	run.Old = isBackupOrigin(voters, source)
 	if !run.Old {
 		run.Warnings = TokenWarnings(voters[0].Cluster, voters[0].List)
 	}
-	restored.Now = &Cluster{Living: living, Members: members, From: voters[0]}
+	restored.Current = &Cluster{Living: living, Members: members, From: voters[0]}
 	run.Note(run.Members)
-	restored.Now.classifyUnresponsive(ctx, run)
+	restored.Current.classifyUnresponsive(ctx, run)
 	restored.Cluster = harness.Attach(voters[0].Cluster, startedOf(voters), harness.Access{Login: living.Login, TLS: living.TLS})
 	return restored, nil
 }
@@ -70,7 +70,7 @@ func (c *Cluster) classifyUnresponsive(ctx context.Context, run *verify.External
 	if len(unresponsive) == 0 {
 		return
 	}
-	connected := c.connected(ctx)
+	connected := c.connectedPeers(ctx)
 	for _, m := range unresponsive {
 		name := cmp.Or(m.Name, m.Endpoint)
 		switch {
@@ -111,9 +111,9 @@ func startedOf(members []fetch.MemberStatus) (started []harness.Started) {
 	return started
 }
 
-// isOwn reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue the
+// isBackupOrigin reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue the
 // backup's Raft log.
-func isOwn(members []fetch.MemberStatus, source recovery.Source) bool {
+func isBackupOrigin(members []fetch.MemberStatus, source recovery.Source) bool {
 	listed := false
 	for _, m := range members {
 		newRevisions := m.Revision - source.RestorePoint

@@ -30,8 +30,8 @@ func TestTheClusterOfTheBackupItself(t *testing.T) {
 			m.header.Revision, m.applied = end+2, c.applied[i]
 			i++
 		})
-		if seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Run.Old != c.own {
-			t.Errorf("%s: %+v, %v", name, seen.Run, err)
+		if seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Recovery.Old != c.own {
+			t.Errorf("%s: %+v, %v", name, seen.Recovery, err)
 		}
 	}
 }
@@ -50,8 +50,8 @@ func TestNoLeaderAndAlarms(t *testing.T) {
 		_, urls := cluster(t, 1, []int64{9}, func(m *member) { m.leader, m.errors = c.leader, c.errors })
 		living := fetch.Living{Endpoints: urls}
 		seen, err := InspectRestored(t.Context(), living, recovery.Source{})
-		if err != nil || (len(seen.Run.Leaderless) > 0) != (c.leader == 0) || (len(seen.Run.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
-			t.Errorf("%s: %+v, %v", name, seen.Run, err)
+		if err != nil || (len(seen.Recovery.Leaderless) > 0) != (c.leader == 0) || (len(seen.Recovery.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
+			t.Errorf("%s: %+v, %v", name, seen.Recovery, err)
 		}
 		running, err := Choose(t.Context(), living)
 		if err != nil {
@@ -92,7 +92,7 @@ func TestAVotingMemberThatNeverStartedIsMissing(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	*list[1] = pb.Member{ID: 2, PeerURLs: []string{"http://b:2380"}}
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
-	if err != nil || !slices.Equal(seen.Run.Missing, []string{"http://b:2380"}) {
-		t.Errorf("%+v, %v", seen.Run, err)
+	if err != nil || !slices.Equal(seen.Recovery.Missing, []string{"http://b:2380"}) {
+		t.Errorf("%+v, %v", seen.Recovery, err)
 	}
 }

@@ -105,9 +105,9 @@ func oncePerMember(statuses []fetch.MemberStatus) (unique []fetch.MemberStatus) 
 	return unique
 }
 
-// connected returns the IDs of the members that have an active peer connection to a responding member, according to the metrics. It
+// connectedPeers returns the IDs of the members that have an active peer connection to a responding member, according to the metrics. It
 // returns nil if no member serves metrics.
-func (c *Cluster) connected(ctx context.Context) (peers map[identity.MemberID]bool) {
+func (c *Cluster) connectedPeers(ctx context.Context) (peers map[identity.MemberID]bool) {
 	for _, m := range c.Members {
 		if m.Fault != "" {
 			continue
@@ -124,8 +124,8 @@ func (c *Cluster) connected(ctx context.Context) (peers map[identity.MemberID]bo
 	return peers
 }
 
-// seen converts the statuses to the form that is stored as evidence and shown in the report.
-func seen(members []fetch.MemberStatus, backup recovery.Source) (statuses []verify.MemberStatus) {
+// evidenceStatuses converts the statuses to the form that is stored as evidence and shown in the report.
+func evidenceStatuses(members []fetch.MemberStatus, backup recovery.Source) (statuses []verify.MemberStatus) {
 	for _, m := range members {
 		statuses = append(statuses, verify.MemberStatus{
 			Name:     cmp.Or(m.Name, m.Endpoint),

@@ -46,8 +46,8 @@ func closed(t *testing.T) string {
 func TestSurveyIncludesAdvertisedMembers(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20, 20, 17}, nil)
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{Members: []ledger.MemberSeat{{ID: 3}}})
-	if err != nil || len(seen.Run.Members) != 3 || seen.Cluster.Size() != 3 {
-		t.Fatalf("got %+v, %v; want 3 members", seen.Run, err)
+	if err != nil || len(seen.Recovery.Members) != 3 || seen.Cluster.Size() != 3 {
+		t.Fatalf("got %+v, %v; want 3 members", seen.Recovery, err)
 	}
 	want := verify.MemberStatus{
 		Name:     "c",
@@ -59,11 +59,11 @@ func TestSurveyIncludesAdvertisedMembers(t *testing.T) {
 		Applied:  30,
 		InBackup: true,
 	}
-	if got := seen.Run.Members[2]; !reflect.DeepEqual(got, want) {
+	if got := seen.Recovery.Members[2]; !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if !slices.Equal(seen.Run.Ahead, []string{"a", "b"}) {
-		t.Errorf("got %q ahead at the same Raft index, want a and b", seen.Run.Ahead)
+	if !slices.Equal(seen.Recovery.Ahead, []string{"a", "b"}) {
+		t.Errorf("got %q ahead at the same Raft index, want a and b", seen.Recovery.Ahead)
 	}
 	running, err := Choose(t.Context(), fetch.Living{Endpoints: urls[:1]})
 	if err != nil {
@@ -91,13 +91,13 @@ func TestUnresponsiveMember(t *testing.T) {
 			for n := 1; n <= len(urls); n++ {
 				target := fetch.Living{Endpoints: urls[:n]}
 				seen, err := InspectRestored(t.Context(), target, recovery.Source{})
-				if err != nil || len(seen.Run.Members) != 3 || seen.Run.Members[2].Fault == "" {
-					t.Fatalf("%d URLs: got %+v, %v; want 3 members and a fault for c", n, seen.Run, err)
+				if err != nil || len(seen.Recovery.Members) != 3 || seen.Recovery.Members[2].Fault == "" {
+					t.Fatalf("%d URLs: got %+v, %v; want 3 members and a fault for c", n, seen.Recovery, err)
 				}
-				missing := slices.Equal(seen.Run.Missing, []string{"c"})
-				unreached := slices.Equal(seen.Run.Unreached, []string{"c"})
+				missing := slices.Equal(seen.Recovery.Missing, []string{"c"})
+				unreached := slices.Equal(seen.Recovery.Unreached, []string{"c"})
 				if missing != c.missing || unreached == c.missing {
-					t.Errorf("%d URLs: got missing %q and unreached %q, want c missing: %t", n, seen.Run.Missing, seen.Run.Unreached, c.missing)
+					t.Errorf("%d URLs: got missing %q and unreached %q, want c missing: %t", n, seen.Recovery.Missing, seen.Recovery.Unreached, c.missing)
 				}
 				running, err := Choose(t.Context(), target)
 				if err != nil || len(running.Warnings()) != 1 || !strings.HasPrefix(running.Warnings()[0], "c of the running cluster") {
@@ -113,8 +113,8 @@ func TestEndpointOutsideMemberList(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20}, func(m *member) { m.links = []uint64{} })
 	stray := closed(t)
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: append(urls, stray)}, recovery.Source{})
-	if err != nil || !slices.Equal(seen.Run.Unreached, []string{stray}) || len(seen.Run.Missing) > 0 {
-		t.Errorf("got %+v, %v; want the endpoint to be unreached, not missing", seen.Run, err)
+	if err != nil || !slices.Equal(seen.Recovery.Unreached, []string{stray}) || len(seen.Recovery.Missing) > 0 {
+		t.Errorf("got %+v, %v; want the endpoint to be unreached, not missing", seen.Recovery, err)
 	}
 }
 
@@ -127,8 +127,8 @@ func TestMemberWithUntrustedCertificate(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	list[1].ClientURLs = []string{other.URL}
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
-	if err != nil || len(seen.Run.Refused) != 1 || len(seen.Run.Missing)+len(seen.Run.Unreached) > 0 {
-		t.Errorf("got %+v, %v; want one refused member", seen.Run, err)
+	if err != nil || len(seen.Recovery.Refused) != 1 || len(seen.Recovery.Missing)+len(seen.Recovery.Unreached) > 0 {
+		t.Errorf("got %+v, %v; want one refused member", seen.Recovery, err)
 	}
 }
 
@@ -137,9 +137,9 @@ func TestDifferentMemberAtAdvertisedURL(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	list[1].ClientURLs = old
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
-	if err != nil || !slices.Equal(seen.Run.Missing, []string{"b"}) ||
-		!strings.Contains(seen.Run.Members[1].Fault, "member 1 of cluster 8") {
-		t.Errorf("got %+v, %v; want b to be missing, with the IDs that responded instead", seen.Run, err)
+	if err != nil || !slices.Equal(seen.Recovery.Missing, []string{"b"}) ||
+		!strings.Contains(seen.Recovery.Members[1].Fault, "member 1 of cluster 8") {
+		t.Errorf("got %+v, %v; want b to be missing, with the IDs that responded instead", seen.Recovery, err)
 	}
 }
 
@@ -148,8 +148,8 @@ func TestSeparateClustersFail(t *testing.T) {
 	_, other := cluster(t, 9, []int64{20, 20}, nil)
 	target := fetch.Living{Endpoints: append(one, other...)}
 	seen, restored := InspectRestored(t.Context(), target, recovery.Source{})
-	if len(seen.Run.Members) != 3 {
-		t.Errorf("got %+v, want 3 members", seen.Run)
+	if len(seen.Recovery.Members) != 3 {
+		t.Errorf("got %+v, want 3 members", seen.Recovery)
 	}
 	chosen, running := Choose(t.Context(), target)
 	want := "2 separate clusters: a (" + one[0] + ") with cluster ID 8; a (" + other[0] + ") and b"

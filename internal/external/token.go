@@ -9,14 +9,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// UsualToken is the default cluster token of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters use it, so a restore
+// DefaultToken is the default cluster token of etcd and etcdutl (server/embed/config.go, NewConfig). Most clusters use it, so a restore
 // without a new token reproduces the old cluster ID.
-const UsualToken identity.Token = "etcd-cluster"
+const DefaultToken identity.Token = "etcd-cluster"
 
 // TokenWarnings returns a warning if the cluster ID was derived from the member list and the default token. It cannot detect this after a
 // membership change.
 func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
-	layout := harness.Layout{Token: UsualToken}
+	layout := harness.Layout{Token: DefaultToken}
 	for _, m := range list {
 		layout.Seats = append(layout.Seats, harness.Seat{Name: m.Name, PeerURL: strings.Join(m.PeerURLs, ",")})
 	}

@@ -15,7 +15,7 @@ import (
 
 func TestTokenWarnings(t *testing.T) {
 	list := []*pb.Member{{ID: 5, Name: "default", PeerURLs: []string{"http://localhost:2380"}}}
-	usual := harness.Layout{Token: UsualToken, Seats: []harness.Seat{{Name: "default", PeerURL: "http://localhost:2380"}}}
+	usual := harness.Layout{Token: DefaultToken, Seats: []harness.Seat{{Name: "default", PeerURL: "http://localhost:2380"}}}
 	for cluster, want := range map[identity.ClusterID]int{usual.ClusterID(): 1, 7: 0} {
 		if got := TokenWarnings(cluster, list); len(got) != want {
 			t.Errorf("cluster %s: got %q, want %d warnings", cluster, got, want)
@@ -46,7 +46,7 @@ func TestOriginalClusterIsRecognizedByRaftIndex(t *testing.T) {
 		"restored with a new token":   {fetch.MemberStatus{Member: 8, Revision: 110, Applied: 140}, false},
 		"started empty":               {fetch.MemberStatus{Member: 7, Revision: 3, Applied: 9}, false},
 	} {
-		if got := isOwn([]fetch.MemberStatus{c.member}, source); got != c.old {
+		if got := isBackupOrigin([]fetch.MemberStatus{c.member}, source); got != c.old {
 			t.Errorf("%s: got %t, want %t", name, got, c.old)
 		}
 	}

@@ -46,7 +46,7 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 				return err
 			}
 			worst = worst.OrWorse(ending)
-			if ending.Kind != verify.Refused && !m.Finished {
+			if ending.Kind != verify.Refused && !m.Restored {
 				running = true
 			}
 		}
@@ -134,7 +134,7 @@ func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
 		return verify.Ending{Kind: verify.Mute, Member: m.Name}
 	}
 	for _, other := range members {
-		if (other != m && !other.Finished) || m.Lost {
+		if (other != m && !other.Restored) || m.PeersLost {
 			return verify.Ending{Kind: verify.Waits, Member: m.Name}
 		}
 	}

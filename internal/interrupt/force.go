@@ -18,21 +18,21 @@ done
 exit 1
 `
 
-// Force returns a recovery that starts the cluster's only member with --force-new-cluster on a copy of dataDir.
-func (f *Finder) Force(cluster Cluster, dataDir string) (Recovery, error) {
+// ForceRecovery returns a recovery that starts the cluster's only member with --force-new-cluster on a copy of dataDir.
+func (f *Finder) ForceRecovery(cluster Cluster, dataDir string) (Recovery, error) {
 	members, err := cluster.members()
 	if err != nil {
 		return Recovery{}, err
 	}
 	m := &members[0]
-	m.Lost = true
+	m.PeersLost = true
 	return Recovery{
 		Members: members,
-		Before: func(ctx context.Context, dir string) error {
-			return f.shell(ctx, dir, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, shell.Path(dataDir), m.Data))
+		Prepare: func(ctx context.Context, dir string) error {
+			return f.shell(ctx, dir, fmt.Sprintf("mkdir %s && cp -a %s %s", m.Name, shell.Path(dataDir), m.DataDir))
 		},
 		Run: func(ctx context.Context, dir string) error {
-			return f.shell(ctx, dir, fmt.Sprintf(forceScript, shell.Join(m.Flags...), m.Data, m.ClientURL, canaryKey))
+			return f.shell(ctx, dir, fmt.Sprintf(forceScript, shell.Join(m.Flags...), m.DataDir, m.ClientURL, canaryKey))
 		},
 	}, nil
 }

@@ -23,8 +23,8 @@ import (
 
 // Recovery is a procedure that creates the members' data directories under a given directory.
 type Recovery struct {
-	// Before prepares the directory before the recovery starts. It may be nil.
-	Before func(ctx context.Context, dir string) error
+	// Prepare prepares the directory before the recovery starts. It may be nil.
+	Prepare func(ctx context.Context, dir string) error
 	// Run runs the recovery. It must not leave behind a process that still modifies the directory.
 	Run func(ctx context.Context, dir string) error
 	// Members are started after Run has returned.
@@ -35,12 +35,12 @@ type Recovery struct {
 type Member struct {
 	Name      string
 	ClientURL string
-	Data      string   // the data directory, relative to the recovery's directory
+	DataDir   string   // the data directory, relative to the recovery's directory
 	Flags     []string // etcd's flags, without --data-dir
-	// Finished is set if the member is restored before the interrupted recovery starts.
-	Finished bool
-	// Lost is set if the member's peers are lost. It has no leader until the recovery has removed them.
-	Lost bool
+	// Restored is set if the member is restored before the interrupted recovery starts.
+	Restored bool
+	// PeersLost is set if the member's peers are lost. It has no leader until the recovery has removed them.
+	PeersLost bool
 }
 
 // lastOperation describes the operation after which the recovery was killed, or returns "" if the recovery never started. If the recovery
@@ -51,8 +51,8 @@ func (r Recovery) lastOperation(a attempt) string {
 	}
 	op := a.operations[len(a.operations)-1]
 	if members := r.unfinished(); len(members) == 1 {
-		op.Path = relativePath(op.Path, members[0].Data)
-		op.To = relativePath(op.To, members[0].Data)
+		op.Path = relativePath(op.Path, members[0].DataDir)
+		op.To = relativePath(op.To, members[0].DataDir)
 	}
 	return op.String()
 }
@@ -67,18 +67,18 @@ func relativePath(path, dataDir string) string {
 
 // unfinished returns the members whose data directories the recovery creates.
 func (r Recovery) unfinished() []Member {
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Finished })
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Restored })
 }
 
 // Finder finds the unsafe states that an interrupted recovery can leave behind. Call Open before Find, and Close afterwards.
 type Finder struct {
 	Site harness.Workplace
-	// Programs is the directory that contains the etcd binaries under test.
-	Programs string
-	// Work is the directory for simulated disks and temporary files. It is removed with the run.
-	Work string
-	// Logs receives one subdirectory with the members' logs for each unsafe state.
-	Logs string
+	// BinDir is the directory that contains the etcd binaries under test.
+	BinDir string
+	// WorkDir is the directory for simulated disks and temporary files. It is removed with the run.
+	WorkDir string
+	// LogDir receives one subdirectory with the members' logs for each unsafe state.
+	LogDir string
 	// PowerLoss discards everything that the recovery had not synced when it was killed.
 	PowerLoss bool
 	// Keys is the number of keys in the backup.
@@ -96,8 +96,8 @@ type Finder struct {
 
 // Open mounts the simulated disks. The binary and name arguments are passed to faultydisk.Open.
 func (f *Finder) Open(ctx context.Context, binary, name string) (err error) {
-	f.backingDir = filepath.Join(f.Work, "interrupted")
-	f.mountPoint = filepath.Join(f.Work, "interrupting")
+	f.backingDir = filepath.Join(f.WorkDir, "interrupted")
+	f.mountPoint = filepath.Join(f.WorkDir, "interrupting")
 	if err := errors.Join(os.Mkdir(f.backingDir, 0o700), os.Mkdir(f.mountPoint, 0o700)); err != nil {
 		return err
 	}
@@ -108,8 +108,8 @@ func (f *Finder) Open(ctx context.Context, binary, name string) (err error) {
 // Close unmounts the simulated disks.
 func (f *Finder) Close() error { return f.mount.Close() }
 
-// ErrNoRecovery indicates that the recovery fails even when it is not interrupted.
-var ErrNoRecovery = errors.New("the recovery fails even without an interruption")
+// ErrRecoveryFails indicates that the recovery fails even when it is not interrupted.
+var ErrRecoveryFails = errors.New("the recovery fails even without an interruption")
 
 // Find interrupts a recovery after every operation that leaves a new state on disk, and returns the results. Each lane is the same recovery
 // with different member addresses. The lanes run in parallel.
@@ -144,8 +144,8 @@ func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interrupti
 	return result, err
 }
 
-// Tried reports the progress of a running Find: the number of interruption points tested so far, and their total number.
-func (f *Finder) Tried() (done, total int64) { return f.done.Load(), f.total.Load() }
+// Progress reports the progress of a running Find: the number of interruption points tested so far, and their total number.
+func (f *Finder) Progress() (done, total int64) { return f.done.Load(), f.total.Load() }
 
 // uninterrupted runs the recovery to completion, checks that it restores all data, and returns its file operations.
 func (f *Finder) uninterrupted(ctx context.Context, r Recovery) ([]faultydisk.Operation, error) {
@@ -154,11 +154,11 @@ func (f *Finder) uninterrupted(ctx context.Context, r Recovery) ([]faultydisk.Op
 		return nil, err
 	}
 	if complete.runErr != nil {
-		return nil, fmt.Errorf("%w: %w", ErrNoRecovery, complete.runErr)
+		return nil, fmt.Errorf("%w: %w", ErrRecoveryFails, complete.runErr)
 	}
 	ending, err := f.start(ctx, r, complete, "uninterrupted")
 	if err == nil && ending.Kind != verify.Complete {
-		err = fmt.Errorf("%w: starting the members had the result %s", ErrNoRecovery, strings.TrimSpace(string(ending.Kind)+" "+ending.Text))
+		err = fmt.Errorf("%w: starting the members had the result %s", ErrRecoveryFails, strings.TrimSpace(string(ending.Kind)+" "+ending.Text))
 	}
 	return complete.operations, err
 }
@@ -209,8 +209,8 @@ func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return attempt{}, err
 	}
-	if r.Before != nil {
-		if err := r.Before(ctx, dir); err != nil {
+	if r.Prepare != nil {
+		if err := r.Prepare(ctx, dir); err != nil {
 			return attempt{}, fmt.Errorf("prepare the recovery: %w", err)
 		}
 	}

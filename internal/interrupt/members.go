@@ -38,7 +38,7 @@ func (c Cluster) members(extraFlags ...string) (members []Member, err error) {
 		members = append(members, Member{
 			Name:      seat.Name,
 			ClientURL: place.ClientURL,
-			Data:      filepath.Join(seat.Name, DataDir),
+			DataDir:   filepath.Join(seat.Name, DataDir),
 			Flags:     append(harness.Flags(c.Layout, seat, place), extraFlags...),
 		})
 	}

@@ -12,22 +12,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Restore returns a recovery that restores the first member after all other members have been restored. commands holds one shell command
+// RestoreRecovery returns a recovery that restores the first member after all other members have been restored. commands holds one shell command
 // per member, which runs in that member's host directory and restores into DataDir. flags are additional flags for etcd.
-func (f *Finder) Restore(cluster Cluster, commands, flags []string) (Recovery, error) {
+func (f *Finder) RestoreRecovery(cluster Cluster, commands, flags []string) (Recovery, error) {
 	members, err := cluster.members(flags...)
 	if err != nil {
 		return Recovery{}, err
 	}
 	for i := range members {
-		members[i].Finished = i > 0
+		members[i].Restored = i > 0
 	}
 	restoreMember := func(ctx context.Context, dir string, i int) error {
 		return f.shell(ctx, filepath.Join(dir, members[i].Name), commands[i])
 	}
 	return Recovery{
 		Members: members,
-		Before: func(ctx context.Context, dir string) error {
+		Prepare: func(ctx context.Context, dir string) error {
 			if err := createHostDirs(dir, members); err != nil {
 				return err
 			}
@@ -49,7 +49,7 @@ func (f *Finder) shell(ctx context.Context, dir, script string) error {
 	command.Dir = dir
 	command.Stdout = &output
 	command.Stderr = &output
-	command.Env = []string{"PATH=" + f.Programs + string(os.PathListSeparator) + os.Getenv("PATH")}
+	command.Env = []string{"PATH=" + f.BinDir + string(os.PathListSeparator) + os.Getenv("PATH")}
 	err := f.Site.RunProgram(ctx, command)
 	if errors.As(err, new(*harness.ExitError)) {
 		return fmt.Errorf("%w: %s", err, output.String())

@@ -39,9 +39,9 @@ type Runbook struct {
 	Log string
 }
 
-// Runbook returns a recovery that runs the user's runbook. It runs the runbook once to find out which flags it passes to etcd, so that the
+// RunbookRecovery returns a recovery that runs the user's runbook. It runs the runbook once to find out which flags it passes to etcd, so that the
 // members can later be started the same way.
-func (f *Finder) Runbook(ctx context.Context, runbook Runbook) (Recovery, error) {
+func (f *Finder) RunbookRecovery(ctx context.Context, runbook Runbook) (Recovery, error) {
 	members, err := runbook.members()
 	if err != nil {
 		return Recovery{}, err
@@ -51,14 +51,14 @@ func (f *Finder) Runbook(ctx context.Context, runbook Runbook) (Recovery, error)
 	}
 	return Recovery{
 		Members: members,
-		Before:  func(_ context.Context, dir string) error { return createHostDirs(dir, members) },
+		Prepare: func(_ context.Context, dir string) error { return createHostDirs(dir, members) },
 		Run:     func(ctx context.Context, dir string) error { return f.runScript(ctx, runbook, dir, nil) },
 	}, nil
 }
 
 // detectFlags runs the runbook without interruption and updates members with the flags and data directories that it starts etcd with.
 func (f *Finder) detectFlags(ctx context.Context, runbook Runbook, members []Member) (err error) {
-	dir, err := os.MkdirTemp(f.Work, "whole-")
+	dir, err := os.MkdirTemp(f.WorkDir, "whole-")
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (f *Finder) detectFlags(ctx context.Context, runbook Runbook, members []Mem
 // runScript runs the runbook on the host directories under dir, and then kills every process that it started. If the runbook succeeds and
 // inspect is not nil, inspect is called before the processes are killed.
 func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, inspect func(processSet)) (err error) {
-	tempDir, err := os.MkdirTemp(f.Work, "runbook-")
+	tempDir, err := os.MkdirTemp(f.WorkDir, "runbook-")
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, ins
 	timeoutErr := fmt.Errorf("the runbook is still running after %s; make it start etcd in the background and then exit", runbookTimeout)
 	runCtx, cancel := context.WithTimeoutCause(ctx, runbookTimeout, timeoutErr)
 	defer cancel()
-	script := userscript.Program{
+	script := userscript.Script{
 		Site:    f.Site,
 		Command: runbook.Command,
 		Env:     env,
@@ -139,7 +139,7 @@ func (s processSet) copyFlags(ctx context.Context, members []Member, dir string)
 			args, _ := p.CmdlineSliceWithContext(ctx) // the process may have exited
 			for i := range members {
 				if m := &members[i]; isEtcdCommand(args, m.Name) {
-					m.Data, m.Flags = splitDataDir(args[1:], dir, m.Data)
+					m.DataDir, m.Flags = splitDataDir(args[1:], dir, m.DataDir)
 					missing--
 				}
 			}

@@ -39,7 +39,7 @@ func (m *memberProcess) hasExited() bool {
 // the members' logs are kept in the named subdirectory of f.Logs.
 func (f *Finder) start(ctx context.Context, r Recovery, a attempt, name string) (ending verify.Ending, err error) {
 	dir := filepath.Join(f.backingDir, a.disk)
-	logDir := filepath.Join(f.Logs, name)
+	logDir := filepath.Join(f.LogDir, name)
 	if err := os.MkdirAll(logDir, 0o700); err != nil {
 		return ending, err
 	}
@@ -81,8 +81,8 @@ func (f *Finder) startMember(ctx context.Context, member Member, dir, logDir str
 	if err != nil {
 		return nil, errors.Join(err, client.Close())
 	}
-	flags := append(slices.Clone(member.Flags), "--data-dir="+filepath.Join(dir, member.Data)) // if a flag is repeated, the last value wins
-	command := exec.CommandContext(ctx, filepath.Join(f.Programs, "etcd"), flags...)
+	flags := append(slices.Clone(member.Flags), "--data-dir="+filepath.Join(dir, member.DataDir)) // if a flag is repeated, the last value wins
+	command := exec.CommandContext(ctx, filepath.Join(f.BinDir, "etcd"), flags...)
 	command.Dir = dir
 	command.Stdout = log
 	command.Stderr = log

@@ -26,12 +26,12 @@ type Read struct {
 	Streamed bool
 	// Serializable is set if the member may respond without consulting the others, so that the response may be stale.
 	Serializable bool
-	// Within is set if the read is part of the transaction that created the revision.
-	Within bool
+	// InTxn is set if the read is part of the transaction that created the revision.
+	InTxn bool
 	// Previous is set if Pairs holds the previous values returned by a put or delete.
 	Previous bool
-	// Later lists the keys that the transaction changed after the read. The read returns their earlier state.
-	Later []Key
+	// ChangedLater lists the keys that the transaction changed after the read. The read returns their earlier state.
+	ChangedLater []Key
 	// Floor is the highest revision that any client had seen when the read was sent.
 	Floor int64
 
@@ -53,8 +53,8 @@ type Bounds struct {
 	Max int64
 }
 
-// Have reports whether the revision is within the bounds.
-func (b Bounds) Have(revision int64) bool {
+// Contains reports whether the revision is within the bounds.
+func (b Bounds) Contains(revision int64) bool {
 	return revision >= b.Min && (b.Max == 0 || revision <= b.Max)
 }
 
@@ -71,8 +71,8 @@ type WatchEvent struct {
 	Watch    int // the Watch.ID
 	Record   Record
 	Received int64 // in nanoseconds since 1970
-	// Before is the key's previous value if the watch requested it. It is zero if the key did not exist.
-	Before KeyValue
+	// PrevKV is the key's previous value if the watch requested it. It is zero if the key did not exist.
+	PrevKV KeyValue
 }
 
 // Watch describes a watch after it has stopped.
@@ -86,17 +86,17 @@ type Watch struct {
 	// Last is the revision up to which the watch should have received every event: the revision of its last event or progress notification.
 	Last int64
 
-	Before    bool // previous values were requested
+	PrevKV    bool // previous values were requested
 	NoPuts    bool // puts are filtered out
 	NoDeletes bool // deletes are filtered out
 	Fragments bool // large responses may be fragmented
 	Progress  bool // progress notifications were requested
 
-	// Wrong describes a violation of the watch stream protocol. It is empty if there was none.
-	Wrong string
-	// Disorder describes the first out-of-order event and counts the rest.
-	Disorder Disorder
-	Silence  Silence
+	// ProtocolError describes a violation of the watch stream protocol. It is empty if there was none.
+	ProtocolError string
+	// OutOfOrder describes the first out-of-order event and counts the rest.
+	OutOfOrder OutOfOrder
+	Stall      Stall
 }
 
 // Wants reports whether the watch should receive a put or delete of the key.
@@ -111,30 +111,30 @@ func (w Watch) Wants(key Key, isDelete bool) bool {
 	return !w.NoPuts
 }
 
-// Disorder describes a watch event that was duplicated, arrived late, or predates the watch's start revision.
-type Disorder struct {
-	Revision int64
-	After    int64 // the revision that the watch had received before; 0 if Revision predates the watch's start
-	Covered  bool  // After came from a progress notification, which promises that all events up to it have been delivered
-	Others   int   // the number of further out-of-order events
+// OutOfOrder describes a watch event that was duplicated, arrived late, or predates the watch's start revision.
+type OutOfOrder struct {
+	Revision      int64
+	After         int64 // the revision that the watch had received before; 0 if Revision predates the watch's start
+	AfterProgress bool  // After came from a progress notification, which promises that all events up to it have been delivered
+	Others        int   // the number of further out-of-order events
 }
 
-// Silence records that a watch did not receive a revision that its member had applied.
-type Silence struct {
-	Due int64         // the revision that the member had applied
-	For time.Duration // how long the client waited for it
+// Stall records that a watch did not receive a revision that its member had applied.
+type Stall struct {
+	Revision int64         // the revision that the member had applied
+	Waited   time.Duration // how long the client waited for it
 }
 
-// Begin is the state of the shared keys when the clients started.
-type Begin struct {
+// InitialState is the state of the shared keys when the clients started.
+type InitialState struct {
 	Revision int64 // 0 if no member responded
 	Pairs    []KeyValue
 }
 
 // ClientHistory holds the responses that readers and watchers received while a workload ran.
 type ClientHistory struct {
-	Begin   Begin
+	Initial InitialState
 	Reads   Stream[Read]       // sorted by At
-	Told    Stream[WatchEvent] // sorted by revision, then by watch, then in order of arrival
+	Events  Stream[WatchEvent] // sorted by revision, then by watch, then in order of arrival
 	Watches []Watch            // sorted by From
 }

@@ -60,8 +60,8 @@ const (
 	FieldLease    = "lease" // not a sort field
 )
 
-// ValueHead returns the prefix of every value that the given write puts. It determines the order of two values, which digests do not.
-func ValueHead(worker int, seq int64) string { return fmt.Sprintf("w%02d s%06d ", worker, seq) }
+// ValuePrefix returns the prefix of every value that the given write puts. It determines the order of two values, which digests do not.
+func ValuePrefix(worker int, seq int64) string { return fmt.Sprintf("w%02d s%06d ", worker, seq) }
 
 // Change is the effect of a write on one key.
 type Change struct {

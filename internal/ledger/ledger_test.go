@@ -108,8 +108,8 @@ func TestTruncatedLedgerIsUnended(t *testing.T) {
 	}
 	whole := out.String()
 	for at := range len(whole) {
-		if _, err := collect(ledger.ReadEntries(opened(whole[:at]))); !errors.Is(err, ledger.ErrUnended) {
-			t.Fatalf("truncated at byte %d of %d: got error %v, want ErrUnended", at, len(whole), err)
+		if _, err := collect(ledger.ReadEntries(opened(whole[:at]))); !errors.Is(err, ledger.ErrIncomplete) {
+			t.Fatalf("truncated at byte %d of %d: got error %v, want ErrIncomplete", at, len(whole), err)
 		}
 	}
 }
@@ -158,7 +158,7 @@ func TestRecordsAndKeyValuesRoundTrip(t *testing.T) {
 		if err != nil || !slices.Equal(gotRecords, records) {
 			t.Fatalf("error %v: got %+v, want %+v", err, gotRecords, records)
 		}
-		gotPairs, err := collect(ledger.ReadPairs(opened(keyspace.String())))
+		gotPairs, err := collect(ledger.ReadKeyValues(opened(keyspace.String())))
 		if err != nil || !slices.Equal(gotPairs, pairs) {
 			t.Fatalf("error %v: got %+v, want %+v", err, gotPairs, pairs)
 		}

@@ -11,7 +11,7 @@ import (
 )
 
 // ReadEntries returns a stream of the entries that a Writer wrote. Each iteration opens and closes the ledger. If the closing line is
-// missing or a line is truncated, the stream ends with an error wrapping ErrUnended. Errors include the line number.
+// missing or a line is truncated, the stream ends with an error wrapping ErrIncomplete. Errors include the line number.
 func ReadEntries(open func() (io.ReadCloser, error)) Stream[Entry] {
 	return readAll[Entry]("ledger", open)
 }
@@ -21,8 +21,8 @@ func ReadRecords(open func() (io.ReadCloser, error)) Stream[Record] {
 	return readAll[Record]("history", open)
 }
 
-// ReadPairs is like ReadEntries, but reads a keyspace written by a LineWriter.
-func ReadPairs(open func() (io.ReadCloser, error)) Stream[KeyValue] {
+// ReadKeyValues is like ReadEntries, but reads a keyspace written by a LineWriter.
+func ReadKeyValues(open func() (io.ReadCloser, error)) Stream[KeyValue] {
 	return readAll[KeyValue]("keyspace", open)
 }
 
@@ -52,7 +52,7 @@ func decodeLines[T any](r io.Reader, yield func(T, error) bool) (stopped bool, e
 	for number := 1; ; number++ {
 		line, err := lines.ReadBytes('\n')
 		if errors.Is(err, io.EOF) { // includes a truncated last line
-			err = ErrUnended
+			err = ErrIncomplete
 		}
 		if err != nil {
 			return false, fmt.Errorf("line %d: %w", number, err)

@@ -8,5 +8,5 @@ import (
 // Stream yields values in order and stops after the first error. It can be iterated repeatedly, each time from the start.
 type Stream[T any] = iter.Seq2[T, error]
 
-// ErrUnended indicates that a ledger has no closing line, because the drill crashed or the file was truncated. Entries may be missing.
-var ErrUnended = errors.New("the ledger has no closing line")
+// ErrIncomplete indicates that a ledger has no closing line, because the drill crashed or the file was truncated. Entries may be missing.
+var ErrIncomplete = errors.New("the ledger has no closing line")

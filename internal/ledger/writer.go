@@ -40,7 +40,7 @@ func (w *LineWriter[T]) Append(value T) error {
 	return nil
 }
 
-// End writes the closing line and flushes. Reading a stream without that line returns ErrUnended.
+// End writes the closing line and flushes. Reading a stream without that line returns ErrIncomplete.
 func (w *LineWriter[T]) End() error {
 	_, err := w.out.WriteString(closingLine + "\n")
 	if err = errors.Join(err, w.out.Flush()); err != nil {

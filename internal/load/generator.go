@@ -75,7 +75,7 @@ func (g *generator) single(e edit) operation {
 // grant returns a lease grant. The client chooses the lease ID, so that the ID is known even if the response is lost.
 func (g *generator) grant() operation {
 	id := int64(g.random.Uint64N(math.MaxInt64)) + 1
-	if mark := g.options.LeaseMark; mark != 0 {
+	if mark := g.options.LeaseIDPrefix; mark != 0 {
 		id = int64(mark)<<32 | id>>31
 	}
 	return operation{seq: g.seq, kind: ledger.OpGrant, lease: id, ttl: int64(g.options.LeaseTTL / time.Second)}
@@ -106,7 +106,7 @@ func (g *generator) txn() operation {
 
 // fieldToPreserve chooses whether a put keeps the key's value or its lease. It never keeps the value if values must be unique.
 func (g *generator) fieldToPreserve() preservedField {
-	if oneIn(g.random, 2) || g.options.Distinct {
+	if oneIn(g.random, 2) || g.options.UniqueValues {
 		return keepLease
 	}
 	return keepValue
@@ -163,7 +163,7 @@ func (g *generator) privateKey(n int) string { return fmt.Sprintf("/w%02d/k%06d"
 
 // value returns a random value that starts with the worker and sequence numbers of the write.
 func (g *generator) value() string {
-	value := []byte(ledger.ValueHead(g.worker, g.seq))
+	value := []byte(ledger.ValuePrefix(g.worker, g.seq))
 	for len(value) < g.options.ValueBytes {
 		value = binary.LittleEndian.AppendUint64(value, g.random.Uint64())
 	}

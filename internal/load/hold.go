@@ -87,7 +87,7 @@ func (h *lockHolder) run(ctx context.Context, connections []*connection) {
 	defer closeAll(connections)
 	for n := 0; ctx.Err() == nil; n++ {
 		c := connections[n%len(connections)]
-		if client, err := c.ready(ctx, h.load.options.CallTimeout); err == nil {
+		if client, err := c.ready(ctx, h.load.options.RequestTimeout); err == nil {
 			h.client = client
 			h.member = c.target.Name()
 			h.keepAlive(ctx)
@@ -101,7 +101,7 @@ func (h *lockHolder) run(ctx context.Context, connections []*connection) {
 // never has two locks.
 func (h *lockHolder) keepAlive(ctx context.Context) {
 	for {
-		renewCtx, cancel := context.WithTimeout(ctx, h.load.options.CallTimeout)
+		renewCtx, cancel := context.WithTimeout(ctx, h.load.options.RequestTimeout)
 		_, err := h.client.KeepAliveOnce(renewCtx, h.lockLease)
 		cancel()
 		if errors.Is(err, rpctypes.ErrLeaseNotFound) {

@@ -144,8 +144,8 @@ func (l *Load) Tally() Tally {
 	return Tally{Acknowledged: l.acknowledged.Load(), Refused: l.refused.Load(), Unknown: l.unknown.Load()}
 }
 
-// Owning returns the number of acknowledged writes that have created a revision. A write that changes nothing creates no revision.
-func (l *Load) Owning() int64 { return l.revisions.Load() }
+// RevisionsCreated returns the number of acknowledged writes that have created a revision. A write that changes nothing creates no revision.
+func (l *Load) RevisionsCreated() int64 { return l.revisions.Load() }
 
 // Stop stops the workload and finalizes the ledger. It waits for in-flight requests until Options.DrainGrace has elapsed or ctx is done,
 // and then cancels them, which makes their outcome unknown. If the ledger could not be written or a worker does not return, Stop returns an
@@ -203,7 +203,7 @@ func (l *Load) execute(
 	entry.Prefix = ledger.Key(op.prefix)
 	entry.Lease = op.lease
 	entry.TTLSeconds = op.ttl
-	entry.Floor = l.recorder.Newest()
+	entry.Floor = l.recorder.LatestRevision()
 	entry.Call = time.Now().UTC()
 	result, err := op.send(ctx, client, compares)
 	entry.Return = time.Now().UTC()
@@ -221,7 +221,7 @@ func (l *Load) execute(
 	for i := range entry.Changes {
 		entry.Changes[i].Void = entry.Changes[i].Delete && result.deleted[i] == 0
 	}
-	l.recorder.Acknowledged(entry.Revision)
+	l.recorder.RecordRevision(entry.Revision)
 	return result, nil
 }
 

@@ -27,13 +27,13 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	m := loadtest.StartMember(t)
 	b := newMemLedger()
 	l, err := Start(ctx, Options{
-		Targets:     []Target{m},
-		Ledger:      b,
-		Keys:        3000,
-		Seed:        7,
-		DigestKey:   digestKey(),
-		CallTimeout: time.Hour,
-		DrainGrace:  time.Hour, // so that a slow machine causes no unknown outcomes
+		Targets:        []Target{m},
+		Ledger:         b,
+		Keys:           3000,
+		Seed:           7,
+		DigestKey:      digestKey(),
+		RequestTimeout: time.Hour,
+		DrainGrace:     time.Hour, // so that a slow machine causes no unknown outcomes
 	})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
@@ -56,7 +56,7 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 			t.Errorf("no write owns revision %d, and no lease was revoked there", rev)
 		}
 	}
-	if owning := l.Owning(); owning+int64(len(unowned)) != revision-1 { // a new store starts at revision 1
+	if owning := l.RevisionsCreated(); owning+int64(len(unowned)) != revision-1 { // a new store starts at revision 1
 		t.Errorf("%d writes own a revision, %d belong to leases, but the store is at %d", owning, len(unowned), revision)
 	}
 	for rev := int64(2); rev <= revision; rev++ { // a new store starts at revision 1
@@ -136,7 +136,7 @@ func TestFailedCompareCreatesNoRevision(t *testing.T) {
 		guards: []guard{alwaysFalse("/w00/k000001")},
 		edits:  []edit{{key: "/w00/k000001", value: "v"}, {key: "/w00/k000002", remove: true}},
 	}
-	l := &Load{options: Options{CallTimeout: time.Hour}, recorder: NewRecorder(digestKey(), nil)}
+	l := &Load{options: Options{RequestTimeout: time.Hour}, recorder: NewRecorder(digestKey(), nil)}
 	entry := (&worker{load: l, digest: ledger.Digester(digestKey())}).write(ctx, client, o)
 	if entry.Outcome != ledger.Acknowledged || entry.Owns || entry.Revision != before {
 		t.Errorf("got %+v, want an acknowledged entry at revision %d that owns no revision", entry, before)
@@ -276,7 +276,7 @@ func TestLedgerIsFlushedWithoutStop(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "ledger.jsonl"))
 	check(t, err)
 	defer file.Close() //nolint:errcheck // the test is over by then
-	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: ledger.NewWriter(file), Keys: 1, Workers: 1, CallTimeout: time.Hour})
+	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: ledger.NewWriter(file), Keys: 1, Workers: 1, RequestTimeout: time.Hour})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	m.Signal(t, syscall.SIGSTOP) // otherwise, further entries would fill the buffer and flush it
@@ -289,7 +289,7 @@ func TestLedgerIsFlushedWithoutStop(t *testing.T) {
 				found++
 			}
 		}
-		if want := l.Tally().Acknowledged; found != want || !errors.Is(end, ledger.ErrUnended) {
+		if want := l.Tally().Acknowledged; found != want || !errors.Is(end, ledger.ErrIncomplete) {
 			return fmt.Errorf("%d of %d entries, %w", found, want, end)
 		}
 		return nil

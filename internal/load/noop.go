@@ -31,11 +31,11 @@ func (r *Recorder) sendNoOps(ctx context.Context, client *clientv3.Client, membe
 		}
 		switch {
 		case op.IsDelete():
-			r.Acknowledged(resp.Del().Header.GetRevision())
+			r.RecordRevision(resp.Del().Header.GetRevision())
 		case op.IsGet():
-			r.Acknowledged(resp.Get().Header.GetRevision())
+			r.RecordRevision(resp.Get().Header.GetRevision())
 		default:
-			r.Acknowledged(resp.Txn().Header.GetRevision())
+			r.RecordRevision(resp.Txn().Header.GetRevision())
 		}
 	}
 	return r.Read(ctx, client, ledger.Read{Member: member, Key: ledger.SharedPrefix, End: prefixEnd(ledger.SharedPrefix)})

@@ -54,22 +54,22 @@ type Options struct {
 	Keys       int
 	ValueBytes int // value length, at least MinValueBytes; defaults to 256
 	Workers    int // number of concurrent writers; defaults to 64
-	// Distinct makes every put write a unique value, so that the revision of a restored cluster can be derived from its keys (see
+	// UniqueValues makes every put write a unique value, so that the revision of a restored cluster can be derived from its keys (see
 	// verify.FindOrigin). Otherwise, some puts keep the key's current value.
-	Distinct bool
+	UniqueValues bool
 	// Seed determines each worker's sequence of operations, but not how the workers interleave.
-	Seed        uint64
-	DigestKey   []byte        // key for value digests; see ledger.Digest
-	CallTimeout time.Duration // timeout for one request; defaults to 1s
-	LeaseTTL    time.Duration // TTL of the workers' leases, in whole seconds; defaults to 1h, so that they outlast the drill
+	Seed           uint64
+	DigestKey      []byte        // key for value digests; see ledger.Digest
+	RequestTimeout time.Duration // timeout for one request; defaults to 1s
+	LeaseTTL       time.Duration // TTL of the workers' leases, in whole seconds; defaults to 1h, so that they outlast the drill
 	// Recorder, if set, enables readers and watchers and records the responses that they receive.
 	Recorder *Recorder
 	// Admit, if set, is called before each write. If it returns an error, the worker switches to the next member.
 	Admit func(context.Context, *clientv3.Client) error
-	// LeaseMark, if not 0, is used as the upper 32 bits of the ID of each lease that a worker grants.
-	LeaseMark int32
-	// Pause is the delay after each of a worker's acknowledged writes.
-	Pause time.Duration
+	// LeaseIDPrefix, if not 0, is used as the upper 32 bits of the ID of each lease that a worker grants.
+	LeaseIDPrefix int32
+	// WriteInterval is the delay after each of a worker's acknowledged writes.
+	WriteInterval time.Duration
 	// DrainGrace is how long Stop waits for in-flight requests before it cancels them. It defaults to 250ms.
 	DrainGrace time.Duration
 }
@@ -78,7 +78,7 @@ func (o Options) withDefaults() Options {
 	o.Profile = cmp.Or(o.Profile, Mixed)
 	o.ValueBytes = cmp.Or(o.ValueBytes, 256)
 	o.Workers = cmp.Or(o.Workers, 64)
-	o.CallTimeout = cmp.Or(o.CallTimeout, time.Second)
+	o.RequestTimeout = cmp.Or(o.RequestTimeout, time.Second)
 	o.LeaseTTL = cmp.Or(o.LeaseTTL, time.Hour)
 	o.DrainGrace = cmp.Or(o.DrainGrace, 250*time.Millisecond)
 	return o
@@ -92,7 +92,7 @@ func (o Options) validate() error {
 		return errors.New("a ledger is required")
 	case o.Profile != Mixed && o.Profile != Puts:
 		return fmt.Errorf("unknown profile %q: must be %q or %q", o.Profile, Mixed, Puts)
-	case o.Keys < 0 || o.Workers < 0 || o.CallTimeout < 0 || o.DrainGrace < 0:
+	case o.Keys < 0 || o.Workers < 0 || o.RequestTimeout < 0 || o.DrainGrace < 0:
 		return errors.New("keys, workers, call timeout and drain grace must not be negative")
 	case o.ValueBytes < MinValueBytes:
 		return fmt.Errorf("invalid value size %d: must be at least %d bytes", o.ValueBytes, MinValueBytes)

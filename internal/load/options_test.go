@@ -36,8 +36,8 @@ func TestAllRequestOptionsAreCovered(t *testing.T) {
 		Recorder:  recorder,
 	})
 	check(t, err)
-	result := l.Use(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
-	check(t, result.Undone)
+	result := l.RunProbes(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
+	check(t, result.Err)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)
 	check(t, err)

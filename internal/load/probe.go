@@ -24,17 +24,17 @@ type Probe struct {
 
 // ProbeResult is the combined result of several probes.
 type ProbeResult struct {
-	// Done lists the names of the probes that completed.
-	Done []string
-	// Breaches lists the incorrect behavior that the probes found.
-	Breaches []verify.Violation
-	// Undone joins the errors of the probes that could not be completed.
-	Undone error
+	// Completed lists the names of the probes that completed.
+	Completed []string
+	// Violations lists the incorrect behavior that the probes found.
+	Violations []verify.Violation
+	// Err joins the errors of the probes that could not be completed.
+	Err error
 }
 
-// Use runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running. The
+// RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running. The
 // client must not retry requests.
-func (l *Load) Use(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
+func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
 	probers := make([]*prober, len(probes))
 	errs := make([]error, len(probes))
 	var wg sync.WaitGroup
@@ -45,12 +45,12 @@ func (l *Load) Use(ctx context.Context, client *clientv3.Client, member string, 
 	wg.Wait()
 	var result ProbeResult
 	for i, probe := range probes {
-		result.Breaches = append(result.Breaches, probers[i].violations...)
+		result.Violations = append(result.Violations, probers[i].violations...)
 		if errs[i] != nil {
-			result.Undone = errors.Join(result.Undone, fmt.Errorf("%s: %w", probe.name, errs[i]))
+			result.Err = errors.Join(result.Err, fmt.Errorf("%s: %w", probe.name, errs[i]))
 			continue
 		}
-		result.Done = append(result.Done, probe.name)
+		result.Completed = append(result.Completed, probe.name)
 	}
 	return result
 }

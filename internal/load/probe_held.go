@@ -16,7 +16,7 @@ import (
 // errLockHeld is the reason to keep waiting for a lock key to be deleted.
 var errLockHeld = errors.New("the lock is still held")
 
-// Held returns a probe that checks leases that were granted before an outage.
+// HeldLeases returns a probe that checks leases that were granted before an outage.
 //
 // It relies on Load.Hold, whose client leaves behind a short lock lease, a long session lease and four keys: one on each lease, one that
 // was moved from the lock lease to the session lease, and one that was detached from the lock lease. No client has used these leases since
@@ -25,7 +25,7 @@ var errLockHeld = errors.New("the lock is still held")
 //  1. The session lease still exists, and renewing it restores its full TTL.
 //  2. The lock lease expires, which deletes the lock key but not the two keys that were moved off that lease.
 //  3. Revoking the session lease deletes its two keys but not the detached key.
-func Held() Probe { return Probe{name: "leases granted before the outage", run: probeHeldLeases} }
+func HeldLeases() Probe { return Probe{name: "leases granted before the outage", run: probeHeldLeases} }
 
 // probeHeldLeases finds the keys of each completed lock acquisition and checks them.
 func probeHeldLeases(ctx context.Context, p *prober) error {

@@ -36,10 +36,10 @@ func TestHeldProbeAfterRestart(t *testing.T) {
 	m.Start(t)
 	client := m.Dial(t)
 	client.Lease = &laggingLeaseClient{Lease: client.Lease}
-	result := workload.Use(t.Context(), client, m.Name(), Held())
-	check(t, result.Undone)
-	if len(result.Breaches) > 0 {
-		t.Errorf("got violations %+v, want none", result.Breaches)
+	result := workload.RunProbes(t.Context(), client, m.Name(), HeldLeases())
+	check(t, result.Err)
+	if len(result.Violations) > 0 {
+		t.Errorf("got violations %+v, want none", result.Violations)
 	}
 	remaining, err := client.Get(t.Context(), lockKeyRoot, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	check(t, err)

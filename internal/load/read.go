@@ -27,7 +27,7 @@ func (r *Recorder) randomRead(random *rand.Rand) ledger.Read {
 		return read
 	case n < 7:
 		read.Key = ledger.Key(pick(random, sharedDirectories()...))
-	case n < 8 && r.Newest() < maxOpenRangeRevision:
+	case n < 8 && r.LatestRevision() < maxOpenRangeRevision:
 		read.Key = ledger.Key(key)
 		read.End = ledger.FromKey
 		read.Limit = 1 + random.Int64N(4)

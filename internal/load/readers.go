@@ -163,7 +163,7 @@ func (r *readers) randomRequest(random *rand.Rand, member string) []ledger.Read 
 		read.Serializable = serializable
 		streamable := read.SortBy == "" && !read.Descending && !read.Bounded() // etcd cannot stream sorted or filtered ranges
 		read.Streamed = streamable && oneIn(random, 8)
-		latest := r.recorder.Newest()
+		latest := r.recorder.LatestRevision()
 		oldest := max(latest-maxRevisionOffset, r.recorder.baseline.Revision)
 		if oneIn(random, 8) && latest > oldest {
 			read.At = oldest + 1 + random.Int64N(latest-oldest)

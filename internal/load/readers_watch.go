@@ -36,7 +36,7 @@ func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 		w, err := r.startWatcher(ctx, c, last+1)
 		if err == nil {
 			await.Sleep(ctx, watchDuration)
-			err = w.Await(ctx, r.recorder.Newest()) // if the member withholds events, the summary records it
+			err = w.Await(ctx, r.recorder.LatestRevision()) // if the member withholds events, the summary records it
 			summary := r.recorder.End(w)
 			// After a compaction, resume at the compaction revision.
 			last = max(last, summary.Last, w.State().CompactRevision-1)
@@ -68,7 +68,7 @@ func (r *readers) startWatcher(ctx context.Context, c *connection, from int64) (
 func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection, random *rand.Rand) {
 	baseline := r.recorder.baselineRevision()
 	for n := 0; ctx.Err() == nil; n++ {
-		latest := r.recorder.Newest()
+		latest := r.recorder.LatestRevision()
 		var from int64 // 0 starts at the current revision
 		switch random.IntN(3) {
 		case 0:
@@ -93,7 +93,7 @@ func (r *readers) runWatchStream(ctx context.Context, client *clientv3.Client, m
 		Key:    ledger.SharedPrefix,
 		End:    prefixEnd(ledger.SharedPrefix),
 		From:   from,
-		Before: true,
+		PrevKV: true,
 	}
 	streamCtx := ctx
 	if oneIn(random, 2) {
@@ -112,7 +112,7 @@ func (r *readers) runWatchStream(ctx context.Context, client *clientv3.Client, m
 
 // randomWatch returns a copy of w with random options. It may narrow the range to one shared key or one shared directory.
 func randomWatch(w ledger.Watch, random *rand.Rand) ledger.Watch {
-	w.Before = oneIn(random, 2)
+	w.PrevKV = oneIn(random, 2)
 	w.Fragments = oneIn(random, 2)
 	w.Progress = oneIn(random, 2)
 	w.NoPuts = oneIn(random, 4)
@@ -137,7 +137,7 @@ func (r *readers) waitForWatches(ctx context.Context) {
 	default:
 		return // no member has responded yet, so there are no watches
 	}
-	revision := r.recorder.Newest()
+	revision := r.recorder.LatestRevision()
 	condition := await.Condition{Name: "the watches to catch up", Interval: 20 * time.Millisecond, Timeout: 2 * silenceTimeout}
 	// The error is not needed, because a watch that misses events records that in its summary.
 	_ = await.Until(ctx, condition, func(context.Context) error {

@@ -23,7 +23,7 @@ type Recorder struct {
 	latestSharedPut atomic.Int64 // highest revision of an acknowledged put of a shared key
 
 	mu          sync.Mutex
-	baseline    ledger.Begin
+	baseline    ledger.InitialState
 	reads       *ledger.Sorter[ledger.Read]
 	events      *ledger.Sorter[ledger.WatchEvent]
 	watches     []ledger.Watch // finished watches
@@ -52,7 +52,7 @@ func (r *Recorder) Begin(ctx context.Context, client *clientv3.Client) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	r.baseline = ledger.Begin{Revision: resp.Header.Revision}
+	r.baseline = ledger.InitialState{Revision: resp.Header.Revision}
 	for _, kv := range resp.Kvs {
 		r.baseline.Pairs = append(r.baseline.Pairs, ledger.KeyValueOf(kv, ledger.Digest(r.digestKey, kv.Value)))
 	}
@@ -66,11 +66,11 @@ func (r *Recorder) baselineRevision() int64 {
 	return r.baseline.Revision
 }
 
-// Acknowledged records the revision in a write response. Later linearizable reads must not return an older revision.
-func (r *Recorder) Acknowledged(revision int64) { storeMax(&r.latest, revision) }
+// RecordRevision records the revision in a write response. Later linearizable reads must not return an older revision.
+func (r *Recorder) RecordRevision(revision int64) { storeMax(&r.latest, revision) }
 
-// Newest returns the highest revision that any client has seen.
-func (r *Recorder) Newest() int64 { return r.latest.Load() }
+// LatestRevision returns the highest revision that any client has seen.
+func (r *Recorder) LatestRevision() int64 { return r.latest.Load() }
 
 // Read sends reads of the shared keys and records the responses. Several reads are sent as one transaction, and must either all be
 // serializable or all be linearizable. The caller fills in the request fields, including At to read an older revision.
@@ -103,15 +103,15 @@ func (r *Recorder) End(w *Watcher) ledger.Watch {
 	return summary
 }
 
-// Answers returns everything that was recorded. Call it after all clients have stopped.
-func (r *Recorder) Answers() ledger.ClientHistory {
+// History returns everything that was recorded. Call it after all clients have stopped.
+func (r *Recorder) History() ledger.ClientHistory {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	slices.SortFunc(r.watches, func(a, b ledger.Watch) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.ID, b.ID)) })
 	return ledger.ClientHistory{
-		Begin:   r.baseline,
+		Initial: r.baseline,
 		Reads:   r.reads.Sorted(),
-		Told:    r.events.Sorted(),
+		Events:  r.events.Sorted(),
 		Watches: r.watches,
 	}
 }

@@ -56,16 +56,16 @@ func (o operation) parseResponse(steps []step, resp clientv3.OpResponse) writeRe
 		if s.read.Key != "" {
 			s.read.Previous = s.end > s.start
 			for _, e := range o.edits[s.start:] {
-				s.read.Later = append(s.read.Later, ledger.Key(e.key))
+				s.read.ChangedLater = append(s.read.ChangedLater, ledger.Key(e.key))
 			}
 			result.reads = append(result.reads, readResult{request: s.read, response: returned})
 		}
 	}
 	for i := range result.reads {
 		request := &result.reads[i].request
-		request.Within = result.createdRevision
+		request.InTxn = result.createdRevision
 		if !result.createdRevision {
-			request.Later = nil
+			request.ChangedLater = nil
 		}
 	}
 	return result

@@ -9,7 +9,7 @@ type orderChecker struct {
 	last      int64 // highest event revision so far
 	completed int64 // highest event revision in earlier responses; etcd must not send more events for it
 	progress  int64 // highest revision in a progress notification
-	violation ledger.Disorder
+	violation ledger.OutOfOrder
 }
 
 // startResponse must be called before the events of a response are checked, unless the response continues a fragment.
@@ -25,19 +25,19 @@ func (c *orderChecker) reached() int64 { return max(c.last, c.progress, c.start-
 func (c *orderChecker) checkEvent(revision int64) bool {
 	switch {
 	case revision < c.start:
-		c.recordViolation(ledger.Disorder{Revision: revision})
+		c.recordViolation(ledger.OutOfOrder{Revision: revision})
 		return false
 	case revision < c.last, revision == c.completed && c.completed > 0:
-		c.recordViolation(ledger.Disorder{Revision: revision, After: c.last})
+		c.recordViolation(ledger.OutOfOrder{Revision: revision, After: c.last})
 	case revision <= c.progress:
-		c.recordViolation(ledger.Disorder{Revision: revision, After: c.progress, Covered: true})
+		c.recordViolation(ledger.OutOfOrder{Revision: revision, After: c.progress, AfterProgress: true})
 	}
 	c.last = max(c.last, revision)
 	return true
 }
 
 // recordViolation keeps the first violation and counts the rest.
-func (c *orderChecker) recordViolation(d ledger.Disorder) {
+func (c *orderChecker) recordViolation(d ledger.OutOfOrder) {
 	if c.violation.Revision == 0 {
 		c.violation = d
 		return

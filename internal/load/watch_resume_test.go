@@ -62,13 +62,13 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 	check(t, work.Wait())
 	_, err = l.Stop(t.Context())
 	check(t, err)
-	history := recorder.Answers()
+	history := recorder.History()
 	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
 	result, err := model.Judge(ledger.ReadEntries(open), history, scratch)
 	check(t, err)
-	if result.Watches < count || result.Events == 0 || len(result.Breaches) > 0 {
+	if result.Watches < count || result.Events == 0 || len(result.Violations) > 0 {
 		t.Errorf("got %d watches, %d events and violations %+v, want at least %d watches, some events and no violations",
-			result.Watches, result.Events, result.Breaches, count)
+			result.Watches, result.Events, result.Violations, count)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.Member, from int64) (last int64, err error) {
 	server := strings.TrimPrefix(m.URL(), "http://")
 	address := "127.0.0.1:0"
-	connect := func() (*tcpproxy.Relay, error) {
+	connect := func() (*tcpproxy.Proxy, error) {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err != nil {
 			return nil, err
@@ -109,6 +109,6 @@ func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.M
 		}
 		front = again
 	}
-	err = w.Await(ctx, recorder.Newest())
+	err = w.Await(ctx, recorder.LatestRevision())
 	return recorder.End(w).Last, err
 }

@@ -82,7 +82,7 @@ func createRequest(w ledger.Watch, id int64) *pb.WatchCreateRequest {
 		Key:            []byte(w.Key),
 		RangeEnd:       []byte(w.End),
 		StartRevision:  w.From,
-		PrevKv:         w.Before,
+		PrevKv:         w.PrevKV,
 		Fragment:       w.Fragments,
 		ProgressNotify: w.Progress,
 		WatchId:        id,
@@ -217,8 +217,8 @@ func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccp
 
 // recordViolation records a violation of the watch protocol. Only the first one is kept.
 func (w *streamWatch) recordViolation(format string, args ...any) {
-	if w.Wrong == "" {
-		w.Wrong = fmt.Sprintf(format, args...)
+	if w.ProtocolError == "" {
+		w.ProtocolError = fmt.Sprintf(format, args...)
 	}
 }
 
@@ -237,7 +237,7 @@ func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
 	defer s.mu.Unlock()
 	for _, w := range s.watches {
 		if w.order.reached() < revision {
-			w.Silence = silence
+			w.Stall = silence
 		}
 	}
 }
@@ -267,7 +267,7 @@ func (s *watchStream) close(ctx context.Context) error {
 	for _, w := range s.watches {
 		if w.created {
 			w.Last = max(w.order.last, w.order.progress)
-			w.Disorder = w.order.violation
+			w.OutOfOrder = w.order.violation
 			s.recorder.recordWatch(w.Watch)
 		}
 	}

@@ -19,7 +19,7 @@ func TestWatchStreamFiltersEventsPerWatch(t *testing.T) {
 	check(t, err)
 	from := first.Header.Revision
 	watches := []ledger.Watch{
-		{Key: "a", End: "c", From: from, Before: true, Progress: true},
+		{Key: "a", End: "c", From: from, PrevKV: true, Progress: true},
 		{Key: "a", From: from, NoDeletes: true, Fragments: true},
 		{Key: "a", End: "c", NoPuts: true},
 		{Key: "a", End: "c", NoPuts: true, NoDeletes: true},
@@ -33,9 +33,9 @@ func TestWatchStreamFiltersEventsPerWatch(t *testing.T) {
 	s.waitForRevision(ctx, last.Header.Revision)
 	check(t, s.close(ctx))
 
-	history := recorder.Answers()
+	history := recorder.History()
 	got := map[int][]ledger.Key{}
-	for event, err := range history.Told {
+	for event, err := range history.Events {
 		check(t, err)
 		got[event.Watch] = append(got[event.Watch], event.Record.Key)
 	}
@@ -45,7 +45,7 @@ func TestWatchStreamFiltersEventsPerWatch(t *testing.T) {
 		}
 	}
 	for _, w := range history.Watches {
-		if w.Wrong != "" || w.Disorder.Revision != 0 || w.Silence.Due != 0 || w.Last != last.Header.Revision {
+		if w.ProtocolError != "" || w.OutOfOrder.Revision != 0 || w.Stall.Revision != 0 || w.Last != last.Header.Revision {
 			t.Errorf("got %+v, want a watch without violations that reached revision %d", w, last.Header.Revision)
 		}
 	}

@@ -31,7 +31,7 @@ var errUnreachable = errors.New("the member is not responding")
 // waitForEvents returns a non-zero Silence together with an error.
 func waitForEvents(
 	ctx context.Context, client *clientv3.Client, member string, revision int64, position func() (int64, error),
-) (silence ledger.Silence, err error) {
+) (silence ledger.Stall, err error) {
 	lastResponse := time.Now()
 	var silentFor time.Duration // how long the member has continuously reported that it has the revision
 	condition := await.Condition{Name: fmt.Sprintf("a watch on %s to receive revision %d", member, revision)}
@@ -59,7 +59,7 @@ func waitForEvents(
 			silentFor += min(now.Sub(lastResponse), time.Second) // capped, so that a stall of this process or machine does not count
 		}
 		if silentFor > silenceTimeout {
-			silence = ledger.Silence{Due: revision, For: silenceTimeout}
+			silence = ledger.Stall{Revision: revision, Waited: silenceTimeout}
 			return await.Permanent(fmt.Errorf("the watch is at revision %d, although the member has had revision %d for %s",
 				reached, revision, silenceTimeout))
 		}

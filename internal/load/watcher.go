@@ -30,7 +30,7 @@ type Watcher struct {
 	mu      sync.Mutex
 	state   WatchState
 	order   orderChecker
-	silence ledger.Silence
+	silence ledger.Stall
 	cache   watchCache // nil unless WatchSpec.Caches is set
 }
 
@@ -133,9 +133,9 @@ func (w *Watcher) State() WatchState {
 // Done returns a channel that is closed when the watcher has stopped permanently.
 func (w *Watcher) Done() <-chan struct{} { return w.done }
 
-// AskProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client must
+// RequestProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client must
 // have no other watches, because the notification goes to all of them.
-func (w *Watcher) AskProgress(ctx context.Context) error { return w.client.RequestProgress(ctx) }
+func (w *Watcher) RequestProgress(ctx context.Context) error { return w.client.RequestProgress(ctx) }
 
 // Await waits until the watcher has reached revision. It fails if the watch ends, ctx is done or the member is unreachable. It also fails
 // if the member keeps reporting that it has the revision without delivering it; the summary that Recorder.End returns records that case.
@@ -165,12 +165,12 @@ func (w *Watcher) summary() ledger.Watch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return ledger.Watch{
-		ID:       w.spec.ID,
-		Member:   w.spec.Member,
-		From:     w.order.start,
-		Last:     w.order.last,
-		Disorder: w.order.violation,
-		Silence:  w.silence,
+		ID:         w.spec.ID,
+		Member:     w.spec.Member,
+		From:       w.order.start,
+		Last:       w.order.last,
+		OutOfOrder: w.order.violation,
+		Stall:      w.silence,
 	}
 }
 
@@ -285,7 +285,7 @@ func newWatchEvent(watchID int, event *clientv3.Event, digest func([]byte) strin
 		Record:   ledger.RecordOf(event.Kv, event.Type == clientv3.EventTypeDelete, digest),
 	}
 	if event.PrevKv != nil {
-		converted.Before = ledger.KeyValueOf(event.PrevKv, digest(event.PrevKv.Value))
+		converted.PrevKV = ledger.KeyValueOf(event.PrevKv, digest(event.PrevKv.Value))
 	}
 	return converted
 }

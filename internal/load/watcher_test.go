@@ -177,7 +177,7 @@ func TestWatchAtFutureRevisionIsNotSilent(t *testing.T) {
 	check(t, err)
 	defer w.Close()
 	check(t, w.Await(t.Context(), last))
-	if silence := w.summary().Silence; silence.Due != 0 {
+	if silence := w.summary().Stall; silence.Revision != 0 {
 		t.Errorf("got %+v, want no silence", silence)
 	}
 }

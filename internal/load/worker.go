@@ -54,7 +54,7 @@ func newWorker(l *Load, index int, connections []*connection) *worker {
 func (w *worker) run(runCtx, requestCtx context.Context) {
 	for runCtx.Err() == nil {
 		// Skip an unreachable member before sending, because a write that was never sent needs no ledger entry.
-		client, err := w.connections[w.current].ready(runCtx, w.load.options.CallTimeout)
+		client, err := w.connections[w.current].ready(runCtx, w.load.options.RequestTimeout)
 		if admit := w.load.options.Admit; err == nil && admit != nil {
 			err = admit(runCtx, client)
 		}
@@ -69,7 +69,7 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 		}
 		if entry.Outcome == ledger.Acknowledged {
 			w.backoff = 0
-			if pause := w.load.options.Pause; pause > 0 {
+			if pause := w.load.options.WriteInterval; pause > 0 {
 				await.Sleep(runCtx, pause)
 			}
 			continue
@@ -81,7 +81,7 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 
 // write sends one operation and returns its ledger entry.
 func (w *worker) write(ctx context.Context, client *clientv3.Client, op operation) ledger.Entry {
-	ctx, cancel := context.WithTimeout(ctx, w.load.options.CallTimeout)
+	ctx, cancel := context.WithTimeout(ctx, w.load.options.RequestTimeout)
 	defer cancel()
 	entry := ledger.Entry{Worker: w.index}
 	var compares []clientv3.Cmp

@@ -18,7 +18,7 @@ func TestWriteTimeoutAndCancellation(t *testing.T) {
 	check(t, err)
 	m.Signal(t, syscall.SIGSTOP)
 	newTestWorker := func(timeout time.Duration) *worker {
-		l := &Load{options: Options{CallTimeout: timeout}, recorder: NewRecorder(digestKey(), nil)}
+		l := &Load{options: Options{RequestTimeout: timeout}, recorder: NewRecorder(digestKey(), nil)}
 		return &worker{load: l, digest: ledger.Digester(digestKey())}
 	}
 	shortTimeout := newTestWorker(300 * time.Millisecond)

@@ -25,6 +25,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -104,18 +105,18 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 		return nil, errors.Join(err, o.Close(ctx))
 	}
 	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
-		Targets:    targets,
-		Access:     access,
-		Ledger:     o.ledger,
-		Keys:       initialWrites,
-		ValueBytes: valueBytes,
-		Workers:    workers,
-		Pause:      writeInterval,
-		Distinct:   true,
-		Seed:       uint64(time.Now().UnixNano()),
-		DigestKey:  opts.DigestKey,
-		Admit:      o.admit,
-		LeaseMark:  leaseMark,
+		Targets:       targets,
+		Access:        access,
+		Ledger:        o.ledger,
+		Keys:          initialWrites,
+		ValueBytes:    valueBytes,
+		Workers:       workers,
+		WriteInterval: writeInterval,
+		UniqueValues:  true,
+		Seed:          uint64(time.Now().UnixNano()),
+		DigestKey:     opts.DigestKey,
+		Admit:         o.admit,
+		LeaseIDPrefix: leaseMark,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
@@ -124,7 +125,7 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 }
 
 // Monitor replaces the URLs whose connections show whether a majority of the members is down. No request is sent to them. It must be called
-// before AwaitLost.
+// before WaitForOutage.
 func (o *Observer) Monitor(ctx context.Context, urls []string) error {
 	if err := o.dialMonitors(ctx, urls); err != nil {
 		return err
@@ -205,8 +206,8 @@ func (o *Observer) AwaitReady(ctx context.Context) error {
 	return err
 }
 
-// AwaitLost waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged write.
-func (o *Observer) AwaitLost(ctx context.Context) (time.Time, error) {
+// WaitForOutage waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged write.
+func (o *Observer) WaitForOutage(ctx context.Context) (time.Time, error) {
 	refreshed := time.Now()
 	o.down = false
 	err := await.Until(ctx, await.Condition{Name: "an outage", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
@@ -269,9 +270,9 @@ func isDown(ctx context.Context, monitor *clientv3.Client) bool {
 	return err != nil
 }
 
-// AwaitBack waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable. The
+// WaitForLeader waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable. The
 // workload resumes after a stall, and is stopped otherwise.
-func (o *Observer) AwaitBack(ctx context.Context) (stalled bool, err error) {
+func (o *Observer) WaitForLeader(ctx context.Context) (stalled bool, err error) {
 	hasLeader := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
 	err = await.Until(ctx, hasLeader, func(ctx context.Context) error {
 		o.majorityDown(ctx)
@@ -363,14 +364,14 @@ func (o *Observer) memberStatus(ctx context.Context, endpoint string) (View, err
 	defer client.Close() //nolint:errcheck // every request has completed
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	status, err := client.Status(ctx, endpoint)
+	status, err := memberstatus.Read(ctx, client, endpoint)
 	if err == nil && status.Leader == 0 {
 		err = errors.New("the member has no leader")
 	}
 	if err != nil {
 		return View{}, fmt.Errorf("%s: %w", endpoint, err)
 	}
-	return View{identity.ClusterID(status.Header.ClusterId), status.RaftTerm, status.RaftAppliedIndex}, nil
+	return View{Cluster: status.Cluster, Term: status.Term, Applied: status.Applied}, nil
 }
 
 // tryEach calls request with a client for each endpoint in turn, until it succeeds.

@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Endings returns the unexpected exits in the clusters: those of members that the drill neither stopped nor killed.
-func Endings(ctx context.Context, clusters []*harness.Cluster) (exits []harness.Ending) {
+// UnexpectedExits returns the unexpected exits in the clusters: those of members that the drill neither stopped nor killed.
+func UnexpectedExits(ctx context.Context, clusters []*harness.Cluster) (exits []harness.Ending) {
 	seen := map[*harness.Member]bool{} // after a membership change, a member appears in several clusters
 	for _, cluster := range clusters {
 		for _, m := range cluster.Members() {
@@ -26,8 +26,8 @@ func Endings(ctx context.Context, clusters []*harness.Cluster) (exits []harness.
 	return exits
 }
 
-// AwaitEnds waits until all members have exited. It always returns an error, which includes the last lines of their logs.
-func AwaitEnds(ctx context.Context, cluster *harness.Cluster) error {
+// WaitAllExited waits until all members have exited. It always returns an error, which includes the last lines of their logs.
+func WaitAllExited(ctx context.Context, cluster *harness.Cluster) error {
 	members := cluster.Members()
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup

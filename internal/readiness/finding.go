@@ -21,9 +21,9 @@ func Finding(reason error) verify.Finding {
 	switch {
 	case errors.Is(reason, harness.ErrDiverged):
 		finding.Kind = verify.Diverged
-	case errors.Is(reason, ErrLostLog):
+	case errors.Is(reason, ErrLostWAL):
 		finding.Kind = verify.Lost
-	case errors.Is(reason, ErrStrangers):
+	case errors.Is(reason, ErrForeignMembers):
 		finding.Kind = verify.Stray
 	case errors.Is(reason, rpctypes.ErrPermissionDenied):
 		finding.Kind = verify.Missing
@@ -32,13 +32,13 @@ func Finding(reason error) verify.Finding {
 	return finding
 }
 
-// ExitIncident returns the incident for members that exited unexpectedly. If runErr wraps ErrLostLog, the loss of acknowledged writes is
+// ExitIncident returns the incident for members that exited unexpectedly. If runErr wraps ErrLostWAL, the loss of acknowledged writes is
 // its first finding.
 //
 // If one member exited for a reason outside etcd, the same cause is assumed for the members whose logs show no error.
 func ExitIncident(exits []harness.Ending, runErr error) verify.Incident {
 	var findings []verify.Finding
-	if errors.Is(runErr, ErrLostLog) {
+	if errors.Is(runErr, ErrLostWAL) {
 		findings = append(findings, Finding(runErr))
 	}
 	external := slices.IndexFunc(exits, func(exit harness.Ending) bool { return exit.Outside != "" })

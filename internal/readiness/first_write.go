@@ -32,8 +32,8 @@ func (w FirstWrite) WasEmpty(oldRevision int64) bool {
 	return (initialRevision == 1 && oldRevision > 1) || (initialRevision <= entries && oldRevision > entries)
 }
 
-// AwaitComeback tries to write the canary key at all endpoints concurrently, until one of them acknowledges it.
-func AwaitComeback(ctx context.Context, endpoints []string, access harness.Access, runID string) (FirstWrite, error) {
+// WaitFirstWrite tries to write the canary key at all endpoints concurrently, until one of them acknowledges it.
+func WaitFirstWrite(ctx context.Context, endpoints []string, access harness.Access, runID string) (FirstWrite, error) {
 	writes, err := race(ctx, endpoints, func(ctx context.Context, endpoint string) (FirstWrite, error) {
 		return writeCanaryOnce(ctx, endpoint, access, runID)
 	})
@@ -51,7 +51,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 		return first, err
 	}
 	defer client.Close() //nolint:errcheck // there is no buffered data to lose
-	key := Key(runID)
+	key := CanaryKey(runID)
 	missing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	err = await.Until(ctx, await.Condition{Name: "a write at " + endpoint}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// ErrStrangers indicates that a cluster's member list contains members that the drill did not start as part of it.
-var ErrStrangers = errors.New("the member list contains members of a different cluster, which count toward quorum")
+// ErrForeignMembers indicates that a cluster's member list contains members that the drill did not start as part of it.
+var ErrForeignMembers = errors.New("the member list contains members of a different cluster, which count toward quorum")
 
 // memberListDelay is how long a cluster may lack a leader before its member list is checked.
 const memberListDelay = 5 * time.Second
@@ -29,7 +29,7 @@ func cancelOnForeignMembers(ctx context.Context, cluster *harness.Cluster, cance
 				return err
 			}
 			if len(foreign) > 0 {
-				cancel(fmt.Errorf("%w: %s lists %s", ErrStrangers, m.Name(), strings.Join(foreign, ", ")))
+				cancel(fmt.Errorf("%w: %s lists %s", ErrForeignMembers, m.Name(), strings.Join(foreign, ", ")))
 			}
 		}
 		return nil

@@ -11,16 +11,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// ErrLostLog indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
-var ErrLostLog = fmt.Errorf("acknowledged writes were lost in the restart: %w", ErrNotServing)
+// ErrLostWAL indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
+var ErrLostWAL = fmt.Errorf("acknowledged writes were lost in the restart: %w", ErrNotServing)
 
-// OrLostLog diagnoses err, a failure to restart the cluster after an outage that began at since. It returns an error that wraps
-// ErrLostLog if a majority of the members restarted with fewer WAL entries than half the number of acknowledged writes. Otherwise it
+// DiagnoseLostWAL diagnoses err, a failure to restart the cluster after an outage that began at since. It returns an error that wraps
+// ErrLostWAL if a majority of the members restarted with fewer WAL entries than half the number of acknowledged writes. Otherwise it
 // returns err.
 //
 // Each write is a separate entry, and is acknowledged only once a majority has it in the WAL. The threshold is one half because the
 // commit index that a member logs can lag behind its WAL.
-func OrLostLog(ctx context.Context, cluster *harness.Cluster, since time.Time, acknowledged int64, err error) error {
+func DiagnoseLostWAL(ctx context.Context, cluster *harness.Cluster, since time.Time, acknowledged int64, err error) error {
 	if err == nil || ctx.Err() != nil {
 		return err
 	}
@@ -34,7 +34,7 @@ func OrLostLog(ctx context.Context, cluster *harness.Cluster, since time.Time, a
 		return err
 	}
 	return fmt.Errorf("%w: %d writes were acknowledged, but the WALs end earlier (%s)",
-		ErrLostLog, acknowledged, strings.Join(walEnds, ", "))
+		ErrLostWAL, acknowledged, strings.Join(walEnds, ", "))
 }
 
 // readRestartIndex reads the member's log and returns the result of lastRestartIndex.

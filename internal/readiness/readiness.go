@@ -61,8 +61,8 @@ func race[T, R any](ctx context.Context, items []T, try func(context.Context, T)
 	return results, errors.Join(errs...)
 }
 
-// AwaitRead waits until a linearizable read succeeds.
-func AwaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration) error {
+// WaitRead waits until a linearizable read succeeds.
+func WaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration) error {
 	return await.Until(ctx, await.Condition{Name: "first linearizable read", Interval: 10 * time.Millisecond, Timeout: timeout},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
@@ -75,12 +75,12 @@ func AwaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration)
 		})
 }
 
-// Key returns the canary key, which is the first key that a run writes to a recovered cluster.
-func Key(runID string) string { return "etcd-drill/canary/" + runID }
+// CanaryKey returns the canary key, which is the first key that a run writes to a recovered cluster.
+func CanaryKey(runID string) string { return "etcd-drill/canary/" + runID }
 
-// Write writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
-func Write(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
-	canary := verify.Canary{Key: ledger.Key(Key(runID))}
+// WriteCanary writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
+func WriteCanary(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
+	canary := verify.Canary{Key: ledger.Key(CanaryKey(runID))}
 	err := await.Until(ctx, await.Condition{Name: "first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
@@ -101,9 +101,9 @@ func Write(ctx context.Context, probe *harness.Probe, runID string) (verify.Cana
 	return canary, err
 }
 
-// AwaitShown waits until a serializable read returns the canary key on every member. It returns the names of the members that have the
+// WaitReplicated waits until a serializable read returns the canary key on every member. It returns the names of the members that have the
 // key, and the joined errors of the other members.
-func AwaitShown(ctx context.Context, cluster *harness.Cluster, canary verify.Canary, timeout time.Duration) ([]string, error) {
+func WaitReplicated(ctx context.Context, cluster *harness.Cluster, canary verify.Canary, timeout time.Duration) ([]string, error) {
 	members := cluster.Members()
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup

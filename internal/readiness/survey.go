@@ -89,9 +89,9 @@ func readStatus(ctx context.Context, m *harness.Member, key string, result *veri
 	return err
 }
 
-// AwaitJoined waits until all members have the key and form one cluster, and returns their latest statuses. It returns before the timeout
+// WaitJoined waits until all members have the key and form one cluster, and returns their latest statuses. It returns before the timeout
 // if the members have settled into separate clusters.
-func AwaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
+func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
 	since := time.Now()
 	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
 	_ = await.Until(ctx, condition, func(ctx context.Context) error {

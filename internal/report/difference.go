@@ -52,7 +52,7 @@ const maxShownResources = 5
 func (d Difference) answer(a answer) answer {
 	if d.Other {
 		a.Short = "UNKNOWN"
-		a.Class = Unproved
+		a.Class = NoVerdict
 		a.Text = "the backup is from a different cluster, or the running cluster has since been restored; they differ in at least " +
 			pluralize(d.total(), "key")
 		return a
@@ -64,7 +64,7 @@ func (d Difference) answer(a answer) answer {
 		return a
 	}
 	a.Short = pluralize(d.total(), "key")
-	a.Class = Unproved
+	a.Class = NoVerdict
 	a.Text = fmt.Sprintf("%d new, %d changed, %d missing in the running cluster since the backup (%s): %s",
 		d.New, d.Changed, d.Deleted, pluralize(d.Revisions, "revision"), oneLine(strings.Join(d.names(), ", ")))
 	return a

@@ -13,7 +13,7 @@ import (
 // Skipped is a disaster that was not tested, with the reason.
 type Skipped struct {
 	Disaster string
-	Why      string
+	Reason   string
 }
 
 // WriteDisasters writes a table with the result of each disaster and a short reason for each one that did not pass.
@@ -32,7 +32,7 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 		rows = append(rows, []string{r.Spec.Disaster, r.Result().label(), lost, duration, printable(note)})
 	}
 	for _, disaster := range skipped {
-		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Why)})
+		rows = append(rows, []string{disaster.Disaster, "not tested", "", "", printable(disaster.Reason)})
 	}
 	lines := Aligned(rows)
 	for _, r := range s.Drills {

@@ -31,7 +31,7 @@ func TestDisasterTable(t *testing.T) {
 		{Spec: Spec{Disaster: "all-stopped"}, Folder: "run/all-stopped", Failure: "no space left"},
 	}
 	var text strings.Builder
-	if err := WriteDisasters(&text, NewSummary(drills, time.Second, Left{}), []Skipped{{"power-lost", "needs root"}}); err != nil {
+	if err := WriteDisasters(&text, NewSummary(drills, time.Second, Leftovers{}), []Skipped{{"power-lost", "needs root"}}); err != nil {
 		t.Fatal(err)
 	}
 	for _, want := range []string{

@@ -17,7 +17,7 @@ func pipelineRun() report.Summary {
 	unmeasured := loneDrill().Hold(report.Goals{RTO: ptr(time.Minute)})
 	unmeasured.Verdict.Compared.Members = 1
 	drills := []report.Report{intactDrill(), missed, damagedDrill(), failedDrill(), unmeasured}
-	return report.NewSummary(drills, 0, report.Left{Names: []string{}})
+	return report.NewSummary(drills, 0, report.Leftovers{Names: []string{}})
 }
 
 func TestGitHubGoldenFiles(t *testing.T) {
@@ -32,7 +32,7 @@ func TestOutputsReportWorstDrill(t *testing.T) {
 		"verdict=intact\nresult=failed\nrto=5.3s\nrpo=0s\nlost=0\n":    {intactDrill().Hold(goals(1, 0, 0))},
 		"verdict=damaged\nresult=failed\nrto=5.3s\nrpo=0s\nlost=0\n":   {damagedDrill()},
 	} {
-		s := report.NewSummary(drills, 0, report.Left{})
+		s := report.NewSummary(drills, 0, report.Leftovers{})
 		if got := render(t, func(w io.Writer) error { return report.WriteOutputs(w, s) }); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
@@ -43,7 +43,7 @@ func TestOutputsReportWorstDrill(t *testing.T) {
 func hostileRun() report.Summary {
 	p := withText("x\n::error::y%0A]]>&<b>|@all`*[a](b)\x1b\xff")
 	p.Report.Verdict.Findings[0].Key = ledger.Key("<script>\x00")
-	return report.NewSummary([]report.Report{p.Report}, 0, report.Left{})
+	return report.NewSummary([]report.Report{p.Report}, 0, report.Leftovers{})
 }
 
 func TestGitHubOutputIsEscaped(t *testing.T) {

@@ -89,7 +89,7 @@ func (r Report) whyNotPassed() string {
 		}
 	}
 	for _, target := range r.Targets {
-		if target.result() == Failed || target.result() == Unproved && len(reasons) == 0 {
+		if target.result() == Failed || target.result() == NoVerdict && len(reasons) == 0 {
 			reasons = append(reasons, target.text())
 		}
 	}

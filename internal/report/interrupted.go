@@ -10,7 +10,7 @@ type Interrupted struct {
 
 // interruptionAnswer answers "If interrupted?", the only question in the result of an interruption test.
 func (r Report) interruptionAnswer() answer {
-	a := answer{Question: "If interrupted?", Short: "UNKNOWN", Class: Unproved}
+	a := answer{Question: "If interrupted?", Short: "UNKNOWN", Class: NoVerdict}
 	switch r.outcome() {
 	case verify.Intact:
 		a.Short = "SAFE"

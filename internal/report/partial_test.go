@@ -23,8 +23,8 @@ func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	other.Backup.Against = &Difference{Other: true}
 	other.Phases = []Phase{{Name: PhaseTake, StartedAt: begin()}}
 	other.Backup.Heartbeat = begin().Add(-time.Hour)
-	if got := other.Result(); got != Unproved {
-		t.Errorf("the backup of another cluster: %s, want %v", got, Unproved)
+	if got := other.Result(); got != NoVerdict {
+		t.Errorf("the backup of another cluster: %s, want %v", got, NoVerdict)
 	}
 	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
 		t.Errorf("the backup of another cluster: %s", got.text())

@@ -11,7 +11,7 @@ import (
 // WriteLine writes a one-line result for a repeated drill, including the seed that reproduces it.
 func WriteLine(w io.Writer, r Report, elapsed time.Duration, s Style) error {
 	label := r.Result().label()
-	padding := strings.Repeat(" ", len(Unproved.label())-len(label))
+	padding := strings.Repeat(" ", len(NoVerdict.label())-len(label))
 	if s.Color {
 		label = colorize(label, r.Result())
 	}
@@ -28,7 +28,7 @@ func WriteCount(w io.Writer, s Summary, planned int) error {
 		results[r.Result()]++
 	}
 	text := fmt.Sprintf("%d of %d rehearsals in %s: %d PASSED", len(s.Drills), planned, s.Elapsed.Round(time.Second), results[Passed])
-	for _, result := range []Result{Failed, Unproved} {
+	for _, result := range []Result{Failed, NoVerdict} {
 		if results[result] > 0 {
 			text += fmt.Sprintf(", %d %s", results[result], result.label())
 		}

@@ -53,7 +53,7 @@ func text(t *testing.T, r report.Report, s report.Style) string {
 
 func TestRunGoldenFiles(t *testing.T) {
 	drills := []report.Report{intactDrill(), lossyDrill()}
-	summary := report.NewSummary(drills, 28*time.Second, report.Left{})
+	summary := report.NewSummary(drills, 28*time.Second, report.Leftovers{})
 	golden(t, "run.txt", render(t, func(w io.Writer) error {
 		var err error
 		for _, drill := range drills {
@@ -112,7 +112,7 @@ func TestJSONArraysAreNeverNull(t *testing.T) {
 	}
 	for name, value := range map[string]any{
 		"report": bare, "no report": report.Report{}, "summary": report.Summary{}, "drills": report.Summary{Drills: []report.Report{bare}},
-		"comparison": report.Comparison{Outage: &verify.Outage{}, Ways: []report.Way{{}}}, "no comparison": report.Comparison{},
+		"comparison": report.Comparison{Outage: &verify.Outage{}, Ways: []report.MethodResult{{}}}, "no comparison": report.Comparison{},
 		"verdict": verify.WithArrays(verify.Verdict{}),
 	} {
 		encoded, err := json.Marshal(value)
@@ -174,7 +174,7 @@ func TestSummaryOutcome(t *testing.T) {
 		{[]report.Report{intactDrill(), inconclusive}, verify.Inconclusive},
 		{[]report.Report{inconclusive, damaged, intactDrill()}, verify.Damaged},
 	} {
-		if got := report.NewSummary(c.drills, time.Second, report.Left{}).Outcome(); got != c.want {
+		if got := report.NewSummary(c.drills, time.Second, report.Leftovers{}).Outcome(); got != c.want {
 			t.Errorf("%d drills: got %s, want %s", len(c.drills), got, c.want)
 		}
 	}
@@ -189,7 +189,7 @@ func TestWriteErrors(t *testing.T) {
 	for name, err := range map[string]error{
 		"text":    report.WriteText(full{}, intactDrill(), report.Style{}),
 		"json":    report.WriteJSON(full{}, report.Summary{}),
-		"summary": report.WriteSummary(full{}, report.Summary{Left: report.Left{Unchecked: "no answer"}}),
+		"summary": report.WriteSummary(full{}, report.Summary{Left: report.Leftovers{Unchecked: "no answer"}}),
 	} {
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: got %v, want %v", name, err, io.ErrShortWrite)

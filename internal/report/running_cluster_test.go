@@ -36,7 +36,7 @@ func TestInconsistentClusterHeadline(t *testing.T) {
 
 func TestLostQuorumHeadline(t *testing.T) {
 	r := backupSample()
-	r.Backup.Taken = &Taken{Halted: "Your running cluster takes no writes: b does not answer."}
+	r.Backup.Taken = &SnapshotOrigin{Halted: "Your running cluster takes no writes: b does not answer."}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "\nPASSED\n"+r.Backup.Taken.Halted+"\n") {
 		t.Error(err, text.String())

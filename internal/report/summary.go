@@ -14,30 +14,30 @@ import (
 type Summary struct {
 	SchemaVersion int           `json:"schemaVersion"`
 	Elapsed       time.Duration `json:"elapsedNanoseconds"` // duration of the whole run
-	Left          Left          `json:"left"`
+	Left          Leftovers     `json:"left"`
 	Drills        []Report      `json:"drills"`
 }
 
-// Left lists the resources and data that remain after a run has cleaned up.
-type Left struct {
+// Leftovers lists the resources and data that remain after a run has cleaned up.
+type Leftovers struct {
 	// Names lists the remaining resources. It is valid only if Unchecked is empty.
 	Names []string `json:"names"`
 	// Unchecked is the reason why the remaining resources could not be listed, if they could not.
 	Unchecked string `json:"unchecked,omitempty"`
 	// Kept lists the data that was deliberately kept in the run directories.
-	Kept []Kept `json:"kept,omitempty"`
+	Kept []KeptDir `json:"kept,omitempty"`
 	// Runs is the directory that contains this run and possibly others, with its total size.
-	Runs Kept `json:"-"`
+	Runs KeptDir `json:"-"`
 }
 
-// Kept is a directory that was kept after a run, with its size.
-type Kept struct {
+// KeptDir is a directory that was kept after a run, with its size.
+type KeptDir struct {
 	Path      string `json:"path"`
 	SizeBytes int64  `json:"sizeBytes"`
 }
 
 // NewSummary returns the summary of these drills.
-func NewSummary(drills []Report, elapsed time.Duration, left Left) Summary {
+func NewSummary(drills []Report, elapsed time.Duration, left Leftovers) Summary {
 	return Summary{SchemaVersion: SchemaVersion, Elapsed: elapsed, Left: left, Drills: drills}
 }
 
@@ -65,7 +65,7 @@ func (s Summary) lines() (lines []string) {
 	return append(lines, mapSlice(s.Left.texts(), printable)...)
 }
 
-func (l Left) texts() []string {
+func (l Leftovers) texts() []string {
 	var texts []string
 	if l.Unchecked != "" {
 		texts = append(texts, "Could not check for remaining resources: "+l.Unchecked)

@@ -8,8 +8,8 @@ import (
 )
 
 func TestSummaryExplainsKeptData(t *testing.T) {
-	left := report.Left{Runs: report.Kept{Path: ".drill", SizeBytes: 1300 << 20}}
-	for want, kept := range map[string][]report.Kept{
+	left := report.Leftovers{Runs: report.KeptDir{Path: ".drill", SizeBytes: 1300 << 20}}
+	for want, kept := range map[string][]report.KeptDir{
 		"": nil,
 		".drill uses 1300 MiB. To delete it, run `rm -r .drill` while no test is running.\n": {
 			{Path: ".drill/1/work"}, {Path: ".drill/2/work"},

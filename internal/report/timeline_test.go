@@ -96,7 +96,7 @@ func TestLostWritesHaveLowestRevisions(t *testing.T) {
 }
 
 // drillOf returns a drill of 3 members that lose quorum at second 50.
-func drillOf() (Report, Turns) {
+func drillOf() (Report, Transitions) {
 	ids := map[string]identity.MemberID{"m1": 1, "m2": 2, "m3": 3}
 	return Report{
 		Spec:   Spec{Members: 3},
@@ -106,7 +106,7 @@ func drillOf() (Report, Turns) {
 			{Name: PhaseProof, StartedAt: second(100), Duration: 60 * time.Second},
 		},
 		Identity: Identity{OldCluster: 1, NewCluster: 2, OldMembers: ids, NewMembers: map[string]identity.MemberID{"m1": 4, "m2": 5, "m10": 6}},
-	}, Turns{AllDown: second(60), Started: second(80)}
+	}, Transitions{AllDown: second(60), Started: second(80)}
 }
 
 func TestMemberLanes(t *testing.T) {
@@ -116,16 +116,16 @@ func TestMemberLanes(t *testing.T) {
 	keptTurns.AllDown = time.Time{}
 	kept.Identity.NewMembers = map[string]identity.MemberID{"m1": 9, "m2": 2, "m3": 3}
 	healed := kept
-	healedTurns := Turns{Healed: second(70)}
+	healedTurns := Transitions{Healed: second(70)}
 	joining := fresh
 	joiningTurns := turns
 	joiningTurns.Joined = map[string]time.Time{"m10": second(120), "m2": second(100)}
 	ended := fresh
-	endedTurns := Turns{AllDown: second(60)}
+	endedTurns := Transitions{AllDown: second(60)}
 	ended.Identity.NewMembers = nil
 	for name, c := range map[string]struct {
 		report Report
-		turns  Turns
+		turns  Transitions
 		want   []string
 	}{
 		"restored": {fresh, turns, []string{
@@ -208,7 +208,7 @@ func TestTimelineStartsAfterPreparation(t *testing.T) {
 		{Name: PhasePrepare, StartedAt: second(1), Duration: 300 * time.Second},
 		{Name: PhaseRecover, StartedAt: second(301), Duration: 3 * time.Second},
 	}}
-	line := newTimeline(r, Turns{Started: second(302)})
+	line := newTimeline(r, Transitions{Started: second(302)})
 	if want := (span{second(301), second(304)}); line.span != want {
 		t.Errorf("it covers %v, want %v", line.span, want)
 	}

@@ -17,7 +17,7 @@ func (c *OwnCheck) result() Result {
 	case c == nil || c.Passed:
 		return Passed
 	case c.Undecided != "":
-		return Unproved
+		return NoVerdict
 	}
 	return Failed
 }
@@ -34,7 +34,7 @@ func (c *OwnCheck) answer() answer {
 	case Failed:
 		a.Short = "NO"
 		a.Text = c.Failure
-	case Unproved:
+	case NoVerdict:
 		a.Short = "UNKNOWN"
 		a.Text = c.Undecided
 	}

@@ -26,9 +26,9 @@ func KubernetesAdvice(bump uint64, done bool, ahead int64) []string {
 	return []string{fmt.Sprintf("%s. Pass --bump-revision %d --mark-compacted to etcdutl snapshot restore.", risk, recommended)}
 }
 
-// NotCarried lists the old cluster's data that restoring the backup does not recover. members is the size of the restored cluster.
+// NotRestored lists the old cluster's data that restoring the backup does not recover. members is the size of the restored cluster.
 // revisionsBehind is the number of revisions that another member of the running cluster had and the backup lacks.
-func NotCarried(s recovery.Source, c recovery.Contents, members int, revisionsBehind int64) []string {
+func NotRestored(s recovery.Source, c recovery.Contents, members int, revisionsBehind int64) []string {
 	var items []string
 	add := func(format string, args ...any) { items = append(items, fmt.Sprintf(format, args...)) }
 	add("writes after the backup")

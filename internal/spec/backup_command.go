@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// BackupName returns the short name of a user's command, for messages.
-func BackupName(command string) string {
+// CommandName returns the short name of a user's command, for messages.
+func CommandName(command string) string {
 	if words := strings.Fields(command); len(words) > 1 {
 		command = words[0]
 	}

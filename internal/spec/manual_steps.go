@@ -10,9 +10,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// StepsByHand returns the manual steps that restoring the backup requires in addition to the restore commands and starting etcd. A drill
+// ManualSteps returns the manual steps that restoring the backup requires in addition to the restore commands and starting etcd. A drill
 // sets the quota and disarms alarms itself, so its result applies only to a restore that does the same.
-func StepsByHand(source recovery.Source) []report.ExtraStep {
+func ManualSteps(source recovery.Source) []report.ExtraStep {
 	var steps []report.ExtraStep
 	switch {
 	case source.ServerToken: // the token also protects the EncryptionConfiguration's keys
@@ -58,10 +58,10 @@ func StepsByHand(source recovery.Source) []report.ExtraStep {
 	return append(steps, disarm)
 }
 
-// StepsLeft returns the manual steps that still apply to a restored cluster that was read successfully. Reading it has already
+// RemainingManualSteps returns the manual steps that still apply to a restored cluster that was read successfully. Reading it has already
 // proved that the login works. alarmed reports whether the cluster has an active alarm.
-func StepsLeft(source recovery.Source, alarmed bool) []report.ExtraStep {
-	return slices.DeleteFunc(StepsByHand(source), func(step report.ExtraStep) bool {
+func RemainingManualSteps(source recovery.Source, alarmed bool) []report.ExtraStep {
+	return slices.DeleteFunc(ManualSteps(source), func(step report.ExtraStep) bool {
 		return step.Have == rootLogin || !alarmed && step.Run == ctl(source, disarmAlarms)
 	})
 }

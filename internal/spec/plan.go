@@ -31,8 +31,8 @@ func RestoreOptions(spec Spec, places harness.Placer, version string) ([]recover
 	return append(opts, recovery.WithSeats(layout.Seats...)), nil
 }
 
-// CommandsOf returns the plan's commands, followed by any that are needed after etcd has started.
-func CommandsOf(plan recovery.Plan) []string {
+// PlanCommands returns the plan's commands, followed by any that are needed after etcd has started.
+func PlanCommands(plan recovery.Plan) []string {
 	return append(plan.Commands(), commandsAfterStart(plan.Source)...)
 }
 
@@ -40,7 +40,7 @@ func CommandsOf(plan recovery.Plan) []string {
 // command that would affect an etcd on the same host.
 func PlanText(plan recovery.Plan) string {
 	var lines []string
-	ignored := CommandsOf(plan)
+	ignored := PlanCommands(plan)
 	if plan.Route == recovery.RouteRestore {
 		lines = plan.Commands()
 		ignored = commandsAfterStart(plan.Source)
@@ -53,7 +53,7 @@ func PlanText(plan recovery.Plan) string {
 
 func commandsAfterStart(source recovery.Source) []string {
 	var lines []string
-	for _, step := range StepsByHand(source) {
+	for _, step := range ManualSteps(source) {
 		if step.Run != "" {
 			lines = append(lines, step.Run+"  # when etcd runs")
 		}
@@ -68,8 +68,8 @@ func RestoredDir(member string) string { return member + "-restored.etcd" }
 // restoredWAL returns the separate WAL directory of a restored member.
 func restoredWAL(member string) string { return harness.Place{DataDir: RestoredDir(member)}.WALDir() }
 
-// StorageOf returns the storage version of an etcd release, or "" for releases before 3.6.
-func StorageOf(version string) string {
+// StorageVersion returns the storage version of an etcd release, or "" for releases before 3.6.
+func StorageVersion(version string) string {
 	minor := semver.MajorMinor("v" + version)
 	if minor == "" || semver.Compare(minor, "v3.6") < 0 {
 		return ""

@@ -81,7 +81,7 @@ func (p procedure) notes() []string {
 			"directory as "+p.source.Path+".")
 	}
 	notes = append(notes, p.bumpNotes()...)
-	for _, extra := range StepsByHand(p.source) {
+	for _, extra := range ManualSteps(p.source) {
 		if extra.Run == "" {
 			notes = append(notes, extra.String())
 		}
@@ -119,7 +119,7 @@ func (p procedure) steps() []step {
 	distribution := distributionOf(p.source)
 	placeholders := p.placeholders()
 	steps := loadSteps(distribution.Name, placeholders)
-	for _, extra := range StepsByHand(p.source) {
+	for _, extra := range ManualSteps(p.source) {
 		if extra.Run != "" {
 			steps = append(steps, step{Command: Command{Title: extra.Why, Commands: []string{extra.Run}}})
 		}

@@ -44,7 +44,7 @@ func TestScriptsAreCheckedBeforeTheyRun(t *testing.T) {
 			t.Fatal(err)
 		}
 		for _, command := range []string{path, "A=b " + path + " --fast"} {
-			_, err := ProgramOf("--verify", command)
+			_, err := ResolveCommand("--verify", command)
 			if (err == nil) != accepted || err != nil && !strings.HasPrefix(err.Error(), "--verify") {
 				t.Errorf("%q: got %v, want accepted = %t", text, err, accepted)
 			}

@@ -31,7 +31,7 @@ func TestCheckRoomReportsInsufficientSpace(t *testing.T) {
 	spec := DefaultSpec()
 	spec.Keys = 1 << 30 // a petabyte
 	spec.ValueBytes = 1 << 20
-	err := CheckRoom(dir, spec, harness.Abilities{})
+	err := CheckResources(dir, spec, harness.Abilities{})
 	if !errors.Is(err, ErrNoSpace) {
 		t.Fatalf("got %v, want ErrNoSpace", err)
 	}
@@ -40,13 +40,13 @@ func TestCheckRoomReportsInsufficientSpace(t *testing.T) {
 			t.Errorf("%q does not contain %q", err, part)
 		}
 	}
-	if err := CheckRoom(dir, Spec{Members: 0}, harness.Abilities{}); err != nil {
+	if err := CheckResources(dir, Spec{Members: 0}, harness.Abilities{}); err != nil {
 		t.Errorf("got %v for an empty spec, want no error", err)
 	}
 }
 
 func TestCheckRoomFailsForMissingDirectory(t *testing.T) {
-	if err := CheckRoom(t.TempDir()+"/none", DefaultSpec(), harness.Abilities{}); err == nil || errors.Is(err, ErrNoSpace) {
+	if err := CheckResources(t.TempDir()+"/none", DefaultSpec(), harness.Abilities{}); err == nil || errors.Is(err, ErrNoSpace) {
 		t.Errorf("got %v, want an error other than ErrNoSpace", err)
 	}
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// RunbookProgram returns the executable and the arguments that the --runbook flag specifies.
-func RunbookProgram(runbook string) ([]string, error) { return ProgramOf("--runbook", runbook) }
+// ResolveRunbook returns the executable and the arguments that the --runbook flag specifies.
+func ResolveRunbook(runbook string) ([]string, error) { return ResolveCommand("--runbook", runbook) }
 
-// ProgramOf returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
+// ResolveCommand returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
 // arguments. If it cannot be run, the error states the problem and the remedy.
-func ProgramOf(flag, command string) ([]string, error) {
+func ResolveCommand(flag, command string) ([]string, error) {
 	words, err := resolveCommand(command)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)

@@ -46,7 +46,7 @@ func TestRunbookProgram(t *testing.T) {
 		"no such program":    {runbook: "no-such-program restore.yml", refused: "no-such-program"},
 		"quotes":             {runbook: `sh -c "exit 0"`, refused: "put quotes"},
 	} {
-		got, err := RunbookProgram(c.runbook)
+		got, err := ResolveRunbook(c.runbook)
 		switch {
 		case c.refused != "":
 			if err == nil || !strings.Contains(err.Error(), c.refused) {
@@ -56,7 +56,7 @@ func TestRunbookProgram(t *testing.T) {
 			t.Errorf("%s: got %q, %v; want an absolute path and %q", name, got, err, c.args)
 		}
 	}
-	if got, err := RunbookProgram("good.sh"); err != nil || got[0] != good {
+	if got, err := ResolveRunbook("good.sh"); err != nil || got[0] != good {
 		t.Errorf("got %q, %v; want %s", got, err, good)
 	}
 }

@@ -2,8 +2,8 @@ package spec
 
 import "github.com/etcd-drill/etcd-drill/recovery"
 
-// Way is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to "snapshot".
-type Way struct {
+// RecoveryMethod is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to "snapshot".
+type RecoveryMethod struct {
 	Name   string
 	Route  recovery.Route
 	Source recovery.Kind
@@ -11,9 +11,9 @@ type Way struct {
 	Text   string
 }
 
-// Ways returns the recovery methods that a comparison tries.
-func Ways() []Way {
-	return []Way{
+// RecoveryMethods returns the recovery methods that a comparison tries.
+func RecoveryMethods() []RecoveryMethod {
+	return []RecoveryMethod{
 		{"restart", recovery.RouteRestart, recovery.SavedSnapshot, Before, recovery.RouteRestart.Text()},
 		{"snapshot-after", recovery.RouteRestore, recovery.SavedSnapshot, After, "restore all members from a survivor's snapshot"},
 		{"db", recovery.RouteRestore, recovery.DBCopy, After, "restore all members from a database copy, without a checksum"},
@@ -24,8 +24,8 @@ func Ways() []Way {
 	}
 }
 
-// In returns a copy of spec that uses this recovery method.
-func (w Way) In(spec Spec) Spec {
+// Apply returns a copy of spec that uses this recovery method.
+func (w RecoveryMethod) Apply(spec Spec) Spec {
 	spec.Route = w.Route
 	spec.Source = w.Source
 	spec.Backup = w.Backup

@@ -24,8 +24,8 @@ func TestPossibleRecoveryMethods(t *testing.T) {
 		spec.Fault = c.fault
 		spec.Lose = c.lose
 		var possible []string
-		for _, w := range Ways() {
-			reason := w.In(spec).Impossible()
+		for _, w := range RecoveryMethods() {
+			reason := w.Apply(spec).Impossible()
 			if reason == "" {
 				possible = append(possible, w.Name)
 			}

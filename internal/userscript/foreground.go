@@ -14,13 +14,13 @@ import (
 // foregroundGrace is how long a runbook may keep running after all members are listening and the cluster has accepted a write.
 const foregroundGrace = 30 * time.Second
 
-// AwaitLingering detects a runbook that does not exit because it runs etcd in the foreground.
+// WaitForeground detects a runbook that does not exit because it runs etcd in the foreground.
 //
 // It returns nil once the cluster has accepted a write and the runbook has stopped making progress. It returns an error if ctx is done, or
 // if the runbook has started a member but the cluster accepts no write for twice readyTimeout.
 //
 // The caller closes writable at the first acknowledged write. busy reports whether the runbook is running a command other than etcd.
-func AwaitLingering(
+func WaitForeground(
 	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, busy func(context.Context) bool,
 ) error {
 	wasDown := map[string]bool{}

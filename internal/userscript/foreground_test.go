@@ -18,7 +18,7 @@ func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 6*time.Second, errTimeout)
 			defer cancel()
 			endpoints := []string{startsAfter(t, 1500*time.Millisecond), startsAfter(t, time.Hour), startsAfter(t, time.Hour)}
-			err := AwaitLingering(ctx, endpoints, make(chan struct{}), ready, func(context.Context) bool { return true })
+			err := WaitForeground(ctx, endpoints, make(chan struct{}), ready, func(context.Context) bool { return true })
 			if err == nil || !strings.Contains(err.Error(), "1 of 3 members") || !strings.Contains(err.Error(), "start all members") ||
 				errors.Is(err, errTimeout) != (name == "timeout") {
 				t.Errorf("got %v, want advice to start all members, and the context's cause only after a timeout", err)
@@ -53,12 +53,12 @@ func TestRunbookThatKeepsEtcdInForeground(t *testing.T) {
 	writable := make(chan struct{})
 	idle := func(context.Context) bool { return false }
 	lingering := make(chan error, 1)
-	go func() { lingering <- AwaitLingering(t.Context(), []string{endpoint}, writable, time.Second, idle) }()
+	go func() { lingering <- WaitForeground(t.Context(), []string{endpoint}, writable, time.Second, idle) }()
 	if err := <-lingering; err == nil || !strings.Contains(err.Error(), "1 of 1 members") {
 		t.Errorf("without a write: got %v, want an error about 1 of 1 members", err)
 	}
 	close(writable)
-	if err := AwaitLingering(t.Context(), []string{endpoint}, writable, time.Second, idle); err != nil {
+	if err := WaitForeground(t.Context(), []string{endpoint}, writable, time.Second, idle); err != nil {
 		t.Errorf("after a write: got %v, want nil", err)
 	}
 }

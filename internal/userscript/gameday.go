@@ -40,8 +40,8 @@ func WriteEnvironment(gameDir string, env []string) error {
 	return nil
 }
 
-// KeepCommands copies the players' command log from the game directory to the run directory, and returns the commands.
-func KeepCommands(gameDir, runDir string) ([]Typed, error) {
+// SaveCommands copies the players' command log from the game directory to the run directory, and returns the commands.
+func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
 	history, err := os.ReadFile(filepath.Join(gameDir, commandsFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil // no player has joined
@@ -96,15 +96,15 @@ func NextHint(dir string) (hint string, more bool, err error) {
 	return hints[0], true, artifacts.WriteJSON(path, hints[1:])
 }
 
-// Typed is a command that a player ran.
-type Typed struct {
+// PlayerCommand is a command that a player ran.
+type PlayerCommand struct {
 	At time.Time
 	// Text is the command in abbreviated form: at most three words, without flags or the binary's directory.
 	Text string
 }
 
 // parseCommands parses the command log and drops duplicate entries.
-func parseCommands(history string) (commands []Typed) {
+func parseCommands(history string) (commands []PlayerCommand) {
 	last := ""
 	for line := range strings.Lines(history) {
 		number, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
@@ -114,7 +114,7 @@ func parseCommands(history string) (commands []Typed) {
 			continue
 		}
 		last = number + seconds
-		commands = append(commands, Typed{At: time.Unix(at, 0), Text: abbreviate(command)})
+		commands = append(commands, PlayerCommand{At: time.Unix(at, 0), Text: abbreviate(command)})
 	}
 	return commands
 }

@@ -41,8 +41,8 @@ type Member struct {
 // ErrNotLocal indicates that the runtime does not run members as local processes, so a runbook cannot reach them.
 var ErrNotLocal = errors.New("a runbook requires members that run as local processes; use --runtime process")
 
-// New returns a Handover with the addresses and flags of the layout's members.
-func New(places harness.Placer, layout harness.Layout, backup string) (Handover, error) {
+// NewHandover returns a Handover with the addresses and flags of the layout's members.
+func NewHandover(places harness.Placer, layout harness.Layout, backup string) (Handover, error) {
 	h := Handover{Backup: backup, InitialCluster: layout.InitialCluster()}
 	for _, seat := range layout.Seats {
 		place, err := places.Place(seat.Name)
@@ -56,8 +56,8 @@ func New(places harness.Placer, layout harness.Layout, backup string) (Handover,
 	return h, nil
 }
 
-// WithData returns a copy of h in which each member's DataDir is the result of dataDir.
-func WithData(h Handover, dataDir func(member string) string) Handover {
+// WithDataDirs returns a copy of h in which each member's DataDir is the result of dataDir.
+func WithDataDirs(h Handover, dataDir func(member string) string) Handover {
 	h.Members = slices.Clone(h.Members)
 	for i := range h.Members {
 		h.Members[i].DataDir = dataDir(h.Members[i].Name)

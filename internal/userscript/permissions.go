@@ -8,9 +8,9 @@ import (
 // runsDir is the name of the default parent of all run directories. An earlier run may have created it with owner-only permissions.
 const runsDir = ".drill"
 
-// MakeAbove creates the missing parents of a run directory with search permission for all users, which GrantAccess relies on. Existing
+// MakeParents creates the missing parents of a run directory with search permission for all users, which GrantAccess relies on. Existing
 // directories keep their mode.
-func MakeAbove(runDir string) error { return os.MkdirAll(filepath.Dir(runDir), 0o711) }
+func MakeParents(runDir string) error { return os.MkdirAll(filepath.Dir(runDir), 0o711) }
 
 // GrantAccess gives all users search permission on each directory from runDir down to each of dirs, because a runbook that runs as root
 // may start etcd as a different user. Other users still cannot list these directories or enter the run's other directories.

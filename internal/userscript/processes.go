@@ -16,11 +16,11 @@ import (
 // etcdName is the process name of an etcd server.
 const etcdName = "etcd"
 
-// Left returns the sorted, distinct names of the running processes that the user's scripts started, except etcd.
+// RunningCommands returns the sorted, distinct names of the running processes that the user's scripts started, except etcd.
 //
 // mark is a NAME=VALUE environment entry that all such processes inherit; see harness.Workplace. The result is empty on systems that do
 // not expose the environment of a process.
-func Left(ctx context.Context, mark string) (names []string) {
+func RunningCommands(ctx context.Context, mark string) (names []string) {
 	for name := range markedByName(ctx, mark) {
 		if name != etcdName {
 			names = append(names, name)

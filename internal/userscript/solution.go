@@ -23,8 +23,8 @@ type Solution struct {
 	Seed     uint64
 	// Source is the latest backup.
 	Source recovery.Source
-	// Remains are the members' databases after the disaster.
-	Remains []recovery.Source
+	// Databases are the members' databases after the disaster.
+	Databases []recovery.Source
 	// Old is the cluster's layout before the disaster.
 	Old    harness.Layout
 	Places harness.Placer
@@ -110,7 +110,7 @@ func (s Solution) commands() ([]string, error) {
 
 // survivors returns the databases of the members that are still running.
 func (s Solution) survivors() []recovery.Source {
-	return slices.DeleteFunc(slices.Clone(s.Remains), func(db recovery.Source) bool {
+	return slices.DeleteFunc(slices.Clone(s.Databases), func(db recovery.Source) bool {
 		return !slices.Contains(s.Outage.Survivors, db.Member)
 	})
 }

@@ -13,22 +13,22 @@ import (
 // Store is the directory to which the user's backup command writes its backups.
 type Store string
 
-// State is a file's size and modification time, which reveal whether the file was written to.
-type State struct {
+// FileState is a file's size and modification time, which reveal whether the file was written to.
+type FileState struct {
 	size    int64
 	modTime time.Time
 }
 
 // Files returns the current state of each regular file in the store, by path. Pass the result to Damage after the next backup.
-func (s Store) Files() (map[string]State, error) {
-	files := map[string]State{}
+func (s Store) Files() (map[string]FileState, error) {
+	files := map[string]FileState{}
 	err := filepath.WalkDir(string(s), func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return ignoreNotExist(err)
 		}
 		info, err := entry.Info()
 		if err == nil {
-			files[path] = State{size: info.Size(), modTime: info.ModTime()}
+			files[path] = FileState{size: info.Size(), modTime: info.ModTime()}
 		}
 		return ignoreNotExist(err)
 	})
@@ -52,7 +52,7 @@ const corruptEvery = 5
 // latestFiles returns the files of the backup that was taken since before. These are the new files or, if there are none because the
 // backup replaced an earlier one, the modified files. Otherwise modified files are ignored, because a backup tool can keep appending to
 // the files of earlier backups, for example with increments.
-func (s Store) latestFiles(before map[string]State) (added []string, err error) {
+func (s Store) latestFiles(before map[string]FileState) (added []string, err error) {
 	current, err := s.Files()
 	var changed []string
 	for path, state := range current {
@@ -70,7 +70,7 @@ func (s Store) latestFiles(before map[string]State) (added []string, err error) 
 
 // Damage corrupts the backup that was taken since before, and returns the number of files that it changed. It flips a bit in some of the
 // workload's values. In a file without recognizable values, such as a compressed file, it flips a bit in the middle.
-func (s Store) Damage(before map[string]State) (damaged int, err error) {
+func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 	paths, err := s.latestFiles(before)
 	if err != nil {
 		return 0, err
@@ -98,14 +98,14 @@ func (s Store) Damage(before map[string]State) (damaged int, err error) {
 	return damaged, nil
 }
 
-// RunCut runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without
+// RunTruncated runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without
 // writing to the store. A failed command always counts as an attempt, because it may have removed its partial output.
-func (p Program) RunCut(ctx context.Context, store Store) (tried bool, err error) {
+func (p Script) RunTruncated(ctx context.Context, store Store) (tried bool, err error) {
 	before, err := store.Files()
 	if err != nil {
 		return false, err
 	}
-	p.Command = Cut(p.Command)
+	p.Command = WithFileSizeLimit(p.Command)
 	code, err := p.Run(ctx)
 	if err != nil || code != 0 {
 		return true, err
@@ -117,7 +117,7 @@ func (p Program) RunCut(ctx context.Context, store Store) (tried bool, err error
 // truncateBlocks is the file size limit for a truncated backup, in 512-byte blocks. It is smaller than any etcd database.
 const truncateBlocks = "32"
 
-// Cut wraps a command with a file size limit, so that the files that it writes are truncated, as on a full disk.
-func Cut(command []string) []string {
+// WithFileSizeLimit wraps a command with a file size limit, so that the files that it writes are truncated, as on a full disk.
+func WithFileSizeLimit(command []string) []string {
 	return append([]string{"/bin/sh", "-c", `ulimit -f "$0" && exec "$@"`, truncateBlocks}, command...)
 }

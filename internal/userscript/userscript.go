@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// Program is a runbook or a backup command, with its environment.
-type Program struct {
+// Script is a runbook or a backup command, with its environment.
+type Script struct {
 	Site    harness.Workplace
 	Command []string // the executable and its arguments
 	Env     []string
@@ -42,7 +42,7 @@ const (
 
 // Run runs the script and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
 // the context is done, the script is killed and the error is the context's cause.
-func (p Program) Run(ctx context.Context) (code int, err error) {
+func (p Script) Run(ctx context.Context) (code int, err error) {
 	output, logged, err := p.readOutput()
 	if err != nil {
 		return 0, err
@@ -69,7 +69,7 @@ func (p Program) Run(ctx context.Context) (code int, err error) {
 
 // readOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
 // started in the background also write to it, and would die without a reader. logged is closed after the endMark.
-func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err error) {
+func (p Script) readOutput() (output *os.File, logged <-chan struct{}, err error) {
 	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, nil, err
@@ -90,7 +90,7 @@ func (p Program) readOutput() (output *os.File, logged <-chan struct{}, err erro
 }
 
 // copyLines copies the output to the log until EOF. It reports steps, and calls mark at the endMark.
-func (p Program) copyLines(log *os.File, output *bufio.Reader, mark func()) {
+func (p Script) copyLines(log *os.File, output *bufio.Reader, mark func()) {
 	mask := masker(p.Secrets)
 	for steps := 0; ; {
 		line, truncated, marked, err := readLine(output)

@@ -28,10 +28,10 @@ func (localSite) RunProgram(_ context.Context, command *exec.Cmd) error {
 	return nil
 }
 
-func program(t *testing.T, lines string) Program {
+func program(t *testing.T, lines string) Script {
 	t.Helper()
 	dir := t.TempDir()
-	return Program{Site: localSite{}, Command: []string{"/bin/sh", "-c", lines}, Dir: dir, Log: filepath.Join(dir, "log")}
+	return Script{Site: localSite{}, Command: []string{"/bin/sh", "-c", lines}, Dir: dir, Log: filepath.Join(dir, "log")}
 }
 
 func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
@@ -56,7 +56,7 @@ func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 
 func TestCutTruncatesFiles(t *testing.T) {
 	p := program(t, "head -c 100000 /dev/zero >backup.db")
-	p.Command = Cut(p.Command)
+	p.Command = WithFileSizeLimit(p.Command)
 	if code, err := p.Run(t.Context()); code == 0 || err != nil {
 		t.Errorf("got exit code %d, %v; want a non-zero code", code, err)
 	}
@@ -77,7 +77,7 @@ func TestRunCutDetectsSkippedBackup(t *testing.T) {
 			t.Fatal(err)
 		}
 		p.Dir = string(store)
-		if tried, err := p.RunCut(t.Context(), store); tried != want || err != nil {
+		if tried, err := p.RunTruncated(t.Context(), store); tried != want || err != nil {
 			t.Errorf("%s: got %t, %v; want %t", lines, tried, err, want)
 		}
 	}
@@ -131,11 +131,11 @@ func TestRunningProcessesAreListed(t *testing.T) {
 	if err := command.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if names := Left(t.Context(), mark); len(names) != 1 || names[0] != "sleep" {
+	if names := RunningCommands(t.Context(), mark); len(names) != 1 || names[0] != "sleep" {
 		t.Errorf("got %q, want only sleep", names)
 	}
 	_ = errors.Join(command.Process.Kill(), command.Wait())
-	if names := Left(t.Context(), mark); len(names) != 0 {
+	if names := RunningCommands(t.Context(), mark); len(names) != 0 {
 		t.Errorf("got %q after the process exited, want none", names)
 	}
 }

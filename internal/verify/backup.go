@@ -36,7 +36,7 @@ func (j *judge) checkOutdated(e ledger.Entry) {
 		f.Key = changes[0].Key
 	}
 	taken := j.ev.Source.Taken
-	j.notes.damaged(claimPrefix, f,
+	j.findings.fail(claimPrefix, f,
 		"the snapshot ends at revision %d and is missing a %s that %s acknowledged at revision %d, %s before the snapshot was taken",
 		j.ref.revision, operation, taken.Name, e.Revision, taken.At.Sub(e.Return).Round(time.Millisecond))
 }
@@ -54,13 +54,13 @@ const leaseExpiryMargin = time.Minute
 // (server/etcdserver/apply/backend.go, LeaseGrant). A missing lease is therefore corruption only if the backup contains a later revision.
 // Otherwise the backup may have been taken before the grant, which is then a lost write.
 func (j *judge) checkBackupGrants(want *baseline) error {
-	if j.ev.Source.Taken.At.IsZero() || !j.book.usable() {
+	if j.ev.Source.Taken.At.IsZero() || !j.index.usable() {
 		return nil
 	}
 	leases := ledger.NewCursor(inOrder(orEmpty(want.leases), byLease, "leases of "+want.name))
 	defer leases.Stop()
 	revoked := int64(0)
-	for e, err := range j.book.leaseEntries.Sorted() {
+	for e, err := range j.index.leaseEntries.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -77,7 +77,7 @@ func (j *judge) checkBackupGrants(want *baseline) error {
 			continue
 		}
 		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant
-			j.notes.damaged(claimState, Finding{Kind: Missing, Revision: e.Revision},
+			j.findings.fail(claimState, Finding{Kind: Missing, Revision: e.Revision},
 				"%s ends at revision %d and does not have lease %s, which was granted at revision %d. "+
 					"Its TTL had not passed, and the ledger records no revocation",
 				want.name, j.ref.revision, leaseID(e.Lease), e.Revision)

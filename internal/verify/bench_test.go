@@ -86,7 +86,7 @@ func benchEvidence(b *testing.B) Evidence {
 		}
 		return lines.End()
 	}))
-	ev.Source.Keyspace = ledger.ReadPairs(onDisk(b, dir, "keyspace", func(out io.Writer) error {
+	ev.Source.Keyspace = ledger.ReadKeyValues(onDisk(b, dir, "keyspace", func(out io.Writer) error {
 		last := make([]int, benchKeys)
 		for i := range inHistory {
 			last[(i*7919)%benchKeys] = i

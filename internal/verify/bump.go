@@ -16,8 +16,8 @@ func (j *judge) checkBump() {
 // checkMonotonic checks that the bump is large enough for etcd to cancel a watch that resumes after the old cluster's last revision. etcd
 // cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
 func (j *judge) checkMonotonic() {
-	if seen := j.book.maxRevision; seen+1 >= j.ref.shown {
-		j.notes.damaged(claimBump, Finding{Kind: Rewound, Revision: seen},
+	if seen := j.index.maxRevision; seen+1 >= j.ref.shown {
+		j.findings.fail(claimBump, Finding{Kind: Rewound, Revision: seen},
 			"the revision bump is too small: the old cluster acknowledged revision %d, and the restored members start at %d", seen, j.ref.shown)
 	}
 }
@@ -26,22 +26,22 @@ func (j *judge) checkMonotonic() {
 func (j *judge) checkGap(m Member) {
 	f := Finding{Kind: Uncompacted, Member: m.Name}
 	if m.Gap == nil || len(m.Gap.Asked) == 0 || m.Gap.WatchFrom == 0 {
-		j.notes.doubted(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.shown)
+		j.findings.skip(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.shown)
 		return
 	}
 	for _, rev := range m.Gap.Answered {
 		f.Revision = rev
-		j.notes.damaged(claimBump, f, "member %s serves a read at revision %d, but revisions below %d should be compacted",
+		j.findings.fail(claimBump, f, "member %s serves a read at revision %d, but revisions below %d should be compacted",
 			m.Name, rev, j.ref.readAt())
 	}
 	f.Revision = m.Gap.WatchFrom
 	switch m.Gap.WatchCompacted {
 	case j.ref.readAt():
 	case 0:
-		j.notes.damaged(claimBump, f, "member %s does not cancel a watch from revision %d, but revisions below %d should be compacted",
+		j.findings.fail(claimBump, f, "member %s does not cancel a watch from revision %d, but revisions below %d should be compacted",
 			m.Name, m.Gap.WatchFrom, j.ref.readAt())
 	default:
-		j.notes.damaged(claimBump, f, "member %s cancels a watch from revision %d with compact revision %d instead of %d",
+		j.findings.fail(claimBump, f, "member %s cancels a watch from revision %d with compact revision %d instead of %d",
 			m.Name, m.Gap.WatchFrom, m.Gap.WatchCompacted, j.ref.readAt())
 	}
 }
@@ -55,11 +55,11 @@ func (j *judge) bumpClaim() Claim {
 			requested = m.Gap.Asked
 		}
 	}
-	last := fmt.Sprintf("the last acknowledged revision was %d", j.book.maxRevision)
+	last := fmt.Sprintf("the last acknowledged revision was %d", j.index.maxRevision)
 	if j.bySource() {
 		last = "the last revision seen by clients is unknown"
 	}
-	return j.notes.claim(claimBump, fmt.Sprintf("starts at revision %d, %d above the backup (%s); "+
+	return j.findings.claim(claimBump, fmt.Sprintf("starts at revision %d, %d above the backup (%s); "+
 		"%d/%d members reject reads at revisions %v and cancel a watch there as compacted", j.ref.shown, j.ref.shown-j.ref.revision,
 		last, rejecting, j.ev.Members, requested))
 }

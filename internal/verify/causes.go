@@ -123,11 +123,11 @@ func (j *judge) checkRunbook() {
 	for _, f := range j.ev.Runbook.Causes() {
 		switch f.Outcome {
 		case Damaged:
-			j.notes.damaged(claims[f.Kind], f, "%s", f.Text)
+			j.findings.fail(claims[f.Kind], f, "%s", f.Text)
 		case Inconclusive:
-			j.notes.doubted(claims[f.Kind], f, "%s", f.Text)
+			j.findings.skip(claims[f.Kind], f, "%s", f.Text)
 		default:
-			j.notes.hazards = append(j.notes.hazards, f)
+			j.findings.hazards = append(j.findings.hazards, f)
 		}
 	}
 }

@@ -8,7 +8,7 @@ func TestClientViolationFailsVerdict(t *testing.T) {
 	if v, err := Judge(ev, Output{Scratch: inMemory}); err != nil || v.Outcome != Intact {
 		t.Fatalf("got findings %+v and error %v, want none", v.Findings, err)
 	}
-	ev.Clients.Breaches = []Violation{{Kind: WatchGap, Member: "m1", Revision: 7, Text: "a gap"}}
+	ev.Clients.Violations = []Violation{{Kind: WatchGap, Member: "m1", Revision: 7, Text: "a gap"}}
 	v, err := Judge(ev, Output{Scratch: inMemory})
 	if err != nil || v.Outcome != Damaged || len(v.Findings) != 1 || v.Findings[0].Kind != WatchGap || v.Findings[0].Member != "m1" {
 		t.Errorf("got %s, findings %+v, error %v; want the watch gap to fail the verdict", v.Outcome, v.Findings, err)

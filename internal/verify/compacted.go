@@ -55,10 +55,10 @@ func (j *judge) countUnverifiable(member string, v keyView) {
 	}
 }
 
-// checkChangedSince makes the verdict inconclusive if some of the backup's keys cannot be compared.
-func (j *judge) checkChangedSince() {
+// checkUnverifiableKeys makes the verdict inconclusive if some of the backup's keys cannot be compared.
+func (j *judge) checkUnverifiableKeys() {
 	if j.unsure > 0 {
-		j.notes.doubted(claimMembers, Finding{Kind: NoEvidence},
+		j.findings.skip(claimMembers, Finding{Kind: NoEvidence},
 			"%s of the backup either changed after the restore or did not get restored. %s compacted the history that would show which. "+
 				"Run the compaction after the rehearsal instead", plural(j.unsure, "key"), j.ev.Runbook.Program)
 	}

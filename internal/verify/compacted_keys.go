@@ -81,29 +81,29 @@ func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, k comp
 		j.checkRenumbered(key, *found, k)
 	case found.Mod > j.ref.compacted && j.ref.shared && k.maybePut: // written by a workload request that reached the restored cluster
 	case found.Mod > j.ref.compacted:
-		j.notes.damaged(claimPrefix, f.with(Phantom), "%q is in the keyspace of %s with mod revision %d, but its history has no such put",
+		j.findings.fail(claimPrefix, f.with(Phantom), "%q is in the keyspace of %s with mod revision %d, but its history has no such put",
 			key, j.ref.name(), found.Mod)
 	case k.last != nil && k.last.Rev >= found.Mod && k.last.Change.Delete:
 		f.Revision = k.last.Rev
-		j.notes.damaged(claimPrefix, f.with(Undeleted), "%q was deleted at revision %d, but is still in the keyspace of %s",
+		j.findings.fail(claimPrefix, f.with(Undeleted), "%q was deleted at revision %d, but is still in the keyspace of %s",
 			key, k.last.Rev, j.ref.name())
 	case k.last != nil && k.last.Rev > found.Mod:
 		f.Revision = k.last.Rev
-		j.notes.damaged(claimPrefix, f.with(Changed), "%q was last put at revision %d, but the keyspace of %s has the value from revision %d",
+		j.findings.fail(claimPrefix, f.with(Changed), "%q was last put at revision %d, but the keyspace of %s has the value from revision %d",
 			key, k.last.Rev, j.ref.name(), found.Mod)
 	case k.atMod != nil:
 		if k.atMod.Change.Digest != found.Digest || k.atMod.Change.Lease != found.Lease {
-			j.notes.damaged(claimPrefix, f.with(Changed),
+			j.findings.fail(claimPrefix, f.with(Changed),
 				"%q was put at revision %d with value digest %s and lease %x, but the keyspace of %s has digest %s and lease %x",
 				key, found.Mod, k.atMod.Change.Digest, k.atMod.Change.Lease, j.ref.name(), found.Digest, found.Lease)
 		}
 		if !k.uncertain && (k.create != found.Create || k.version != found.Version) {
-			j.notes.damaged(claimPrefix, f.with(Changed),
+			j.findings.fail(claimPrefix, f.with(Changed),
 				"%q in the keyspace of %s has create revision %d and version %d, but the acknowledged writes imply %d and %d",
 				key, j.ref.name(), found.Create, found.Version, k.create, k.version)
 		}
 	case !k.maybePut:
-		j.notes.damaged(claimPrefix, f.with(Phantom),
+		j.findings.fail(claimPrefix, f.with(Phantom),
 			"%q is in the keyspace of %s with mod revision %d, but no write in the ledger explains it",
 			key, j.ref.name(), found.Mod)
 	}
@@ -118,7 +118,7 @@ func (j *judge) checkAbsentKey(key ledger.Key, k compactedKey) {
 	case j.ref.compactedSince():
 		j.unsure++
 	default:
-		j.notes.damaged(claimPrefix, Finding{Kind: Missing, Key: key, Revision: k.last.Rev},
+		j.findings.fail(claimPrefix, Finding{Kind: Missing, Key: key, Revision: k.last.Rev},
 			"%q was put at revision %d and never deleted, but is missing from the keyspace of %s", key, k.last.Rev, j.ref.name())
 	}
 }

@@ -27,10 +27,10 @@ func (j *judge) checkUse() {
 		return
 	}
 	for _, b := range j.ev.Use.Breaches {
-		j.notes.damaged(claimClients, Finding{Kind: b.Kind, Member: b.Member, Revision: b.Revision}, "%s", b.Text)
+		j.findings.fail(claimClients, Finding{Kind: b.Kind, Member: b.Member, Revision: b.Revision}, "%s", b.Text)
 	}
 	if j.ev.Use.Undone != "" {
-		j.notes.doubted(claimClients, Finding{Kind: NoEvidence}, "not checked: %s", j.ev.Use.Undone)
+		j.findings.skip(claimClients, Finding{Kind: NoEvidence}, "not checked: %s", j.ev.Use.Undone)
 	}
 }
 

@@ -176,7 +176,7 @@ func TestLossIsUnknownForIncompleteLedger(t *testing.T) {
 					return
 				}
 			}
-			yield(ledger.Entry{}, ledger.ErrUnended)
+			yield(ledger.Entry{}, ledger.ErrIncomplete)
 		}
 		v, err := Judge(ev, Output{Scratch: inMemory})
 		if err != nil || v.Loss.Unknown == "" {

@@ -41,7 +41,7 @@ type unexplained struct {
 	residue    *ledger.Sorter[unmatched] // no explanation is left to try
 }
 
-func newRest(scratch ledger.Scratch) *unexplained {
+func newUnexplained(scratch ledger.Scratch) *unexplained {
 	return &unexplained{
 		puts:       ledger.NewSorter(unmatchedByAnchor, scratch),
 		tombstones: ledger.NewSorter(func(a, b unmatched) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
@@ -58,8 +58,8 @@ func (r *unexplained) add(u unmatched) {
 	r.tombstones.Add(u)
 }
 
-// explainRest explains the unmatched revisions by writes with unknown outcome and by expired leases, and reports those that remain.
-func (j *judge) explainRest() error {
+// explainUnmatched explains the unmatched revisions by writes with unknown outcome and by expired leases, and reports those that remain.
+func (j *judge) explainUnmatched() error {
 	for _, step := range []func() error{j.explainByExpiry, j.explainByPuts, j.explainByDeletes, j.reportResidue} {
 		if err := step(); err != nil {
 			return err
@@ -71,11 +71,11 @@ func (j *judge) explainRest() error {
 // explainByPuts matches revisions with unknown writes that put the same values. The workload writes each value only once, so at most one
 // write should match, but the merge does not rely on that.
 func (j *judge) explainByPuts() error {
-	unknown := ledger.NewCursor(j.book.puts.Sorted())
+	unknown := ledger.NewCursor(j.index.puts.Sorted())
 	defer unknown.Stop()
 	var candidates []write // unused unknown writes with the same anchor as the current revision
 	var currentAnchor ledger.Record
-	for u, err := range j.rest.puts.Sorted() {
+	for u, err := range j.unexplained.puts.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ func (j *judge) explainByPuts() error {
 		}
 		found := firstMatch(candidates, u)
 		if found < 0 {
-			j.rest.residue.Add(u)
+			j.unexplained.residue.Add(u)
 			continue
 		}
 		candidates = append(candidates[:found], candidates[found+1:]...)
@@ -128,7 +128,7 @@ func (j *judge) explainedByUnknown(u unmatched) {
 // checkSubRevisions reports a revision from which a record is missing. No other check notices this if the record was a delete.
 func (j *judge) checkSubRevisions(u unmatched) {
 	if u.Gap {
-		j.notes.damaged(claimPrefix, Finding{Kind: Torn, Key: u.Records[0].Key, Revision: u.Rev},
+		j.findings.fail(claimPrefix, Finding{Kind: Torn, Key: u.Records[0].Key, Revision: u.Rev},
 			"revision %d is missing a record: its sub-revisions have a gap", u.Rev)
 	}
 }
@@ -136,10 +136,10 @@ func (j *judge) checkSubRevisions(u unmatched) {
 // explainByDeletes matches delete-only revisions with delete-only unknown writes. A tombstone does not identify its write, so they are
 // matched by key and count. A write can only explain revisions above those that its worker had seen before sending it.
 func (j *judge) explainByDeletes() error {
-	unknown := ledger.NewCursor(j.book.deletes.Sorted())
+	unknown := ledger.NewCursor(j.index.deletes.Sorted())
 	defer unknown.Stop()
 	pool := deletePool{used: make(map[writeID]alternatives)}
-	for u, err := range j.rest.deletes.Sorted() {
+	for u, err := range j.unexplained.deletes.Sorted() {
 		if err != nil {
 			return err
 		}
@@ -148,7 +148,7 @@ func (j *judge) explainByDeletes() error {
 			j.explainedByUnknown(u)
 			continue
 		}
-		j.rest.residue.Add(u)
+		j.unexplained.residue.Add(u)
 	}
 	return unknown.Err
 }

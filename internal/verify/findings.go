@@ -58,7 +58,7 @@ type claimKind struct {
 	kind  Kind
 }
 
-func newNotes(format int) *findings {
+func newFindings(format int) *findings {
 	return &findings{
 		format:        format,
 		failures:      make(map[string]int),
@@ -70,8 +70,8 @@ func newNotes(format int) *findings {
 	}
 }
 
-// damaged records a finding that fails the claim. The text should state what was expected and what was found.
-func (n *findings) damaged(claim string, f Finding, format string, args ...any) {
+// fail records a finding that fails the claim. The text should state what was expected and what was found.
+func (n *findings) fail(claim string, f Finding, format string, args ...any) {
 	if n.format < firstFormat(claim) {
 		return
 	}
@@ -86,12 +86,12 @@ func (n *findings) damaged(claim string, f Finding, format string, args ...any) 
 // memberReporter returns a function that records failures of the claim for one member. It prefixes each text with "member NAME".
 func (j *judge) memberReporter(claim string, m Member) func(kind Kind, format string, args ...any) {
 	return func(kind Kind, format string, args ...any) {
-		j.notes.damaged(claim, Finding{Kind: kind, Member: m.Name}, "member %s "+format, append([]any{m.Name}, args...)...)
+		j.findings.fail(claim, Finding{Kind: kind, Member: m.Name}, "member %s "+format, append([]any{m.Name}, args...)...)
 	}
 }
 
-// doubted records a reason why the claim cannot be judged.
-func (n *findings) doubted(claim string, f Finding, format string, args ...any) {
+// skip records a reason why the claim cannot be judged.
+func (n *findings) skip(claim string, f Finding, format string, args ...any) {
 	if n.format < firstFormat(claim) {
 		return
 	}

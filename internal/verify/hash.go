@@ -10,7 +10,7 @@ func (j *judge) memberDiffers(f Finding, format string, args ...any) {
 	if j.ev.Origin == nil && j.sameHash(f.Member) { // with an Origin, the old cluster's hash is unknown
 		format += ", although both have the same HashKV"
 	}
-	j.notes.damaged(claimMembers, f, format, args...)
+	j.findings.fail(claimMembers, f, format, args...)
 }
 
 // hashDiffers records that a member's HashKV differs from the reference's. If the keys and history are the same, HashKV itself is broken
@@ -23,7 +23,7 @@ func (j *judge) hashDiffers(m Member) {
 		f.Kind = WrongHash
 		text += ", although their keys and history are the same"
 	}
-	j.notes.damaged(claimMembers, f, "%s", text)
+	j.findings.fail(claimMembers, f, "%s", text)
 }
 
 // hashRangeDiffers reports whether a member's HashKV covers different revisions than the backup's. For a compacted revision, etcd returns
@@ -50,6 +50,6 @@ func (j *judge) sameHash(name string) bool {
 
 // sameData reports whether all data that HashKV covers was read from the member and equals the reference.
 func (j *judge) sameData(m Member) bool {
-	return !j.notes.failedMembers[m.Name] && m.Name != j.ref.member && j.ref.complete && m.Extent == Everything &&
+	return !j.findings.failedMembers[m.Name] && m.Name != j.ref.member && j.ref.complete && m.Extent == Everything &&
 		m.ReadAt == j.ref.readAt() && m.Keyspace != nil && (m.History != nil || j.ref.bumped())
 }

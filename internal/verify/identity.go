@@ -17,19 +17,19 @@ func (id Identity) HasOneOf(members []identity.MemberID) bool {
 func (j *judge) checkIdentity() {
 	id := j.ev.Identity
 	if !j.bySource() && (id.OldCluster == 0 || len(id.OldMembers) == 0) {
-		j.notes.doubted(claimIdentity, Finding{Kind: NoEvidence},
+		j.findings.skip(claimIdentity, Finding{Kind: NoEvidence},
 			"the old cluster's IDs are unknown, so they cannot be compared with the new IDs")
 	}
 	if len(j.ev.Restored) == 0 {
-		j.notes.doubted(claimIdentity, Finding{Kind: NoEvidence}, "no member of the recovered cluster reported its IDs")
+		j.findings.skip(claimIdentity, Finding{Kind: NoEvidence}, "no member of the recovered cluster reported its IDs")
 	}
 	if id.Rejoined && len(id.OldMembers) > 1 {
-		j.notes.hazard("one member was restored with its old ID. Delete the other members' old data before you start them")
+		j.findings.hazard("one member was restored with its old ID. Delete the other members' old data before you start them")
 	}
 	nameByID := make(map[identity.MemberID]string)
 	for _, m := range j.ev.Restored {
 		if other, taken := nameByID[m.ID]; taken {
-			j.notes.damaged(claimIdentity, Finding{Kind: WrongID, Member: m.Name}, "members %s and %s have the same ID %s", other, m.Name, m.ID)
+			j.findings.fail(claimIdentity, Finding{Kind: WrongID, Member: m.Name}, "members %s and %s have the same ID %s", other, m.Name, m.ID)
 		}
 		nameByID[m.ID] = m.Name
 		switch {

@@ -41,7 +41,7 @@ func (i Incident) apply(v Verdict) Verdict {
 	case IncidentBackupFailed:
 		return Verdict{}.prepend(Finding{Kind: BadBackup, Outcome: Damaged, Text: i.Text})
 	case IncidentBadBackup:
-		return Refuse(i.Text)
+		return RejectBackup(i.Text)
 	case IncidentDatabasesDiffer:
 		return Verdict{}.prepend(Finding{Kind: Diverged, Outcome: Inconclusive, Text: i.Text})
 	case IncidentSurvivorFailed:

@@ -13,8 +13,8 @@ import (
 // ledgerIndex holds the ledger's entries, sorted in each of the orders that the checks need.
 type ledgerIndex struct {
 	ref             reference
-	unended         bool   // the ledger has no closing line
-	skipped         string // describes the first gap or duplicate in a worker's sequence numbers; empty if there is none
+	incomplete      bool   // the ledger has no closing line
+	sequenceError   string // describes the first gap or duplicate in a worker's sequence numbers; empty if there is none
 	entries         int64
 	tally           Tally
 	maxRevision     int64 // the highest revision in an acknowledged response
@@ -113,23 +113,23 @@ func writesByAnchor(a, b write) int {
 	return cmp.Or(cmp.Compare(left.Key, right.Key), cmp.Compare(left.Digest, right.Digest), cmp.Compare(a.Rev, b.Rev))
 }
 
-// openBook reads the ledger once and returns its index.
-func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex, error) {
+// indexLedger reads the ledger once and returns its index.
+func indexLedger(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex, error) {
 	b := newLedgerIndex(ref, scratch)
 	if err := b.addBase(ev.Base); err != nil {
 		return nil, err
 	}
 	for e, err := range orEmpty(ev.Ledger) {
-		if errors.Is(err, ledger.ErrUnended) {
-			b.unended = true
+		if errors.Is(err, ledger.ErrIncomplete) {
+			b.incomplete = true
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
 		b.count(e)
-		if want := b.workerSeq[e.Worker] + 1; e.Seq != want && b.skipped == "" {
-			b.skipped = fmt.Sprintf("worker %d has entry %d where entry %d was expected", e.Worker, e.Seq, want)
+		if want := b.workerSeq[e.Worker] + 1; e.Seq != want && b.sequenceError == "" {
+			b.sequenceError = fmt.Sprintf("worker %d has entry %d where entry %d was expected", e.Worker, e.Seq, want)
 		}
 		b.workerSeq[e.Worker] = e.Seq
 		b.add(e)
@@ -138,7 +138,7 @@ func openBook(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex
 }
 
 // usable reports whether the ledger is complete and not empty. Otherwise it cannot be used to verify the data.
-func (b *ledgerIndex) usable() bool { return !b.unended && b.entries > 0 }
+func (b *ledgerIndex) usable() bool { return !b.incomplete && b.entries > 0 }
 
 // count updates the counters and timestamps for one entry.
 func (b *ledgerIndex) count(e ledger.Entry) {

@@ -47,8 +47,8 @@ func (j *judge) openKeyWalk() *keyWalk {
 	w := &keyWalk{
 		history:          ledger.NewCursor(j.history.Sorted()),
 		keyspace:         ledger.NewCursor(j.ref.keyspace),
-		compactedChanges: ledger.NewCursor(j.book.compactedChanges.Sorted()),
-		lostChanges:      ledger.NewCursor(j.book.lostChanges.Sorted()),
+		compactedChanges: ledger.NewCursor(j.index.compactedChanges.Sorted()),
+		lostChanges:      ledger.NewCursor(j.index.lostChanges.Sorted()),
 	}
 	for _, m := range j.ev.Restored {
 		if m.Name != j.ref.member && m.Keyspace != nil && m.ReadAt == j.ref.readAt() && !m.SameKeyspace {
@@ -125,7 +125,7 @@ func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledge
 		r := history.Take()
 		if r.Delete {
 			if last == nil && !startUnknown || last != nil && last.Delete {
-				j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: r.Rev},
+				j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: r.Rev},
 					"%q is deleted at revision %d of %s, but did not exist at that point", key, r.Rev, j.ref.name())
 			}
 		} else {
@@ -142,7 +142,7 @@ func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledge
 func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknown bool) {
 	f := Finding{Kind: Changed, Key: r.Key, Revision: r.Rev}
 	if r.Mod != r.Rev {
-		j.notes.damaged(claimPrefix, f,
+		j.findings.fail(claimPrefix, f,
 			"the record of %q at revision %d of %s has mod revision %d", r.Key, r.Rev, j.ref.name(), r.Mod)
 		return
 	}
@@ -156,7 +156,7 @@ func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknow
 		version = last.Version + 1
 	}
 	if r.Create != create || r.Version != version {
-		j.notes.damaged(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, but its history implies %d and %d",
+		j.findings.fail(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, but its history implies %d and %d",
 			r.Key, r.Rev, j.ref.name(), r.Create, r.Version, create, version)
 	}
 }
@@ -166,14 +166,14 @@ func (j *judge) checkLastRecord(key ledger.Key, last ledger.Record, found *ledge
 	f := Finding{Key: key, Revision: last.Rev}
 	switch {
 	case last.Delete && found != nil:
-		j.notes.damaged(claimPrefix, f.with(Undeleted),
+		j.findings.fail(claimPrefix, f.with(Undeleted),
 			"%q is in the keyspace of %s, although its history shows a delete at revision %d", key, j.ref.name(), last.Rev)
 	case !last.Delete && found == nil:
-		j.notes.damaged(claimPrefix, f.with(Missing),
+		j.findings.fail(claimPrefix, f.with(Missing),
 			"%q is missing from the keyspace of %s, although its history shows a put at revision %d", key, j.ref.name(), last.Rev)
 	case found != nil:
 		if difference := diffKeyValue(keyValueOf(last), *found); difference != "" {
-			j.notes.damaged(claimPrefix, f.with(Changed), "%q in the keyspace of %s differs from the put at revision %d in its history: %s",
+			j.findings.fail(claimPrefix, f.with(Changed), "%q in the keyspace of %s differs from the put at revision %d in its history: %s",
 				key, j.ref.name(), last.Rev, difference)
 		}
 	}

@@ -8,7 +8,7 @@ const slowElection = 30 * time.Second
 // checkLeader warns if the restored cluster took unusually long to elect a leader.
 func (j *judge) checkLeader() {
 	if took := j.ev.Leaderless; took > slowElection {
-		j.notes.hazard("the restored cluster had no leader for %s after it started. An election usually takes less than 10s",
+		j.findings.hazard("the restored cluster had no leader for %s after it started. An election usually takes less than 10s",
 			took.Round(time.Second))
 	}
 }

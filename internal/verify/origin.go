@@ -11,8 +11,8 @@ import (
 type Origin struct {
 	// Revision is the last revision at which the old cluster's keys and values best match the restored data.
 	Revision int64 `json:"revision"`
-	// Least is the minimum revision that the backup must contain: the old cluster's revision before the backup was started.
-	Least int64 `json:"least"`
+	// MinRevision is the minimum revision that the backup must contain: the old cluster's revision before the backup was started.
+	MinRevision int64 `json:"least"`
 	// Auth is set if the old cluster had authentication enabled.
 	Auth bool `json:"auth,omitempty"`
 	// Shared is set if other clients also write to the cluster, so that only the workload's keys are compared. The minimum revision is then
@@ -26,13 +26,13 @@ type Origin struct {
 	// Renumbered is set if keys have different revisions than in the old cluster, for example because the restore put them again. Only keys
 	// and values can be compared then.
 	Renumbered bool `json:"renumbered,omitempty"`
-	// Twice counts the duplicate writes in the restored history. TwiceKey is the key of the first duplicate.
-	Twice    int64      `json:"twice,omitempty"`
-	TwiceKey ledger.Key `json:"twiceKey,omitempty"`
+	// Duplicates counts the duplicate writes in the restored history. DuplicateKey is the key of the first duplicate.
+	Duplicates   int64      `json:"twice,omitempty"`
+	DuplicateKey ledger.Key `json:"twiceKey,omitempty"`
 }
 
-// Shown is the data read from a restored member. History is nil if it was removed by a compaction.
-type Shown struct {
+// RestoredData is the data read from a restored member. History is nil if it was removed by a compaction.
+type RestoredData struct {
 	History  ledger.Stream[ledger.Record]
 	Keyspace ledger.Stream[ledger.KeyValue]
 }
@@ -41,7 +41,7 @@ type Shown struct {
 // revision.
 //
 // The workload never writes the same value twice, so every revision has a different keyspace than the previous one.
-func FindOrigin(old ledger.Stream[ledger.Record], restored Shown, scratch ledger.Scratch) (Origin, error) {
+func FindOrigin(old ledger.Stream[ledger.Record], restored RestoredData, scratch ledger.Scratch) (Origin, error) {
 	var origin Origin
 	steps := ledger.NewSorter(func(a, b matchChange) int { return cmp.Compare(a.Rev, b.Rev) }, scratch)
 	byKeys := ledger.NewSorter(byKeyAndRevision, scratch)
@@ -159,9 +159,9 @@ func (o *Origin) countDuplicates(history ledger.Stream[ledger.Record], scratch l
 			return err
 		}
 		if r.Key == previous.Key && r.Digest == previous.Digest {
-			o.Twice++
-			if o.Twice == 1 {
-				o.TwiceKey = r.Key
+			o.Duplicates++
+			if o.Duplicates == 1 {
+				o.DuplicateKey = r.Key
 			}
 		}
 		previous = r
@@ -229,26 +229,26 @@ func (j *judge) checkOrigin() {
 	o := j.ev.Origin
 	switch {
 	case o == nil || o.Shared || j.ref == nil || j.ref.unknown():
-	case o.Keys == 0 && o.Least > 1:
-		j.notes.damaged(claimPrefix, Finding{Kind: NotRestored, Revision: o.Revision},
-			"the restored cluster was empty, but the old cluster was at revision %d before the backup was started", o.Least)
+	case o.Keys == 0 && o.MinRevision > 1:
+		j.findings.fail(claimPrefix, Finding{Kind: NotRestored, Revision: o.Revision},
+			"the restored cluster was empty, but the old cluster was at revision %d before the backup was started", o.MinRevision)
 	case o.Keys > 0 && o.Known == 0:
-		j.notes.damaged(claimPrefix, Finding{Kind: Foreign},
+		j.findings.fail(claimPrefix, Finding{Kind: Foreign},
 			"no restored key has a value from the old cluster (%s checked). "+
 				"Either the backup command saved a different cluster, or the runbook restored a different file", plural(o.Keys, "key"))
-	case o.Twice > 0:
-		j.notes.damaged(claimMembers, Finding{Kind: Twice, Key: o.TwiceKey},
-			"the restore applied %s twice, starting with key %q: the incremental backups overlap", plural(o.Twice, "write"), o.TwiceKey)
+	case o.Duplicates > 0:
+		j.findings.fail(claimMembers, Finding{Kind: Twice, Key: o.DuplicateKey},
+			"the restore applied %s twice, starting with key %q: the incremental backups overlap", plural(o.Duplicates, "write"), o.DuplicateKey)
 	}
 	for _, m := range j.ev.Restored {
 		if o != nil && o.Auth && m.State != nil && !m.State.Auth.Enabled {
-			j.notes.damaged(claimState, Finding{Kind: Unprotected, Member: m.Name},
+			j.findings.fail(claimState, Finding{Kind: Unprotected, Member: m.Name},
 				"member %s has authentication disabled, but the old cluster had it enabled", m.Name)
 		}
 	}
-	if o != nil && !o.Shared && o.Known > 0 && o.Revision < o.Least {
-		j.notes.damaged(claimPrefix, Finding{Kind: Outdated, Revision: o.Revision},
+	if o != nil && !o.Shared && o.Known > 0 && o.Revision < o.MinRevision {
+		j.findings.fail(claimPrefix, Finding{Kind: Outdated, Revision: o.Revision},
 			"the restored data ends at revision %d, %s behind the old cluster's revision %d from before the backup was started",
-			o.Revision, plural(o.Least-o.Revision, "revision"), o.Least)
+			o.Revision, plural(o.MinRevision-o.Revision, "revision"), o.MinRevision)
 	}
 }

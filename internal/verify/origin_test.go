@@ -39,7 +39,7 @@ func replayed(history []ledger.Record, from int64) []ledger.Record {
 
 func findOrigin(t *testing.T, old, history []ledger.Record, keys []ledger.KeyValue) Origin {
 	t.Helper()
-	found, err := FindOrigin(stream(old), Shown{History: stream(history), Keyspace: stream(keys)}, inMemory)
+	found, err := FindOrigin(stream(old), RestoredData{History: stream(history), Keyspace: stream(keys)}, inMemory)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,7 +55,7 @@ func TestFindOrigin(t *testing.T) {
 			found := findOrigin(t, old, upTo(old, revision), keys)
 			// Putting and then deleting a key leaves the keyspace unchanged.
 			same := slices.Equal(keyspaceAt(t, old, found.Revision), keys)
-			if !same || found.Revision < revision || found.Renumbered || found.Twice > 0 || found.Known != int64(len(keys)) {
+			if !same || found.Revision < revision || found.Renumbered || found.Duplicates > 0 || found.Known != int64(len(keys)) {
 				t.Fatalf("seed %d: want revision %d of %d, got %+v", seed, revision, last, found)
 			}
 			if len(keys) < 3 {
@@ -78,7 +78,7 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	rest := old[len(base):]
 	again := replayed(slices.Concat(base, rest), 1)
 	found := findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
-	if !found.Renumbered || found.Twice != 0 || found.Revision != last {
+	if !found.Renumbered || found.Duplicates != 0 || found.Revision != last {
 		t.Errorf("replayed once: got %+v, want revision %d", found, last)
 	}
 	overlap := base[len(base)-5:]
@@ -90,7 +90,7 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	}
 	again = replayed(slices.Concat(base, overlap, rest), 1)
 	found = findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
-	if !found.Renumbered || found.Twice != int64(puts) || found.TwiceKey == "" || found.Revision != last {
+	if !found.Renumbered || found.Duplicates != int64(puts) || found.DuplicateKey == "" || found.Revision != last {
 		t.Errorf("want %d duplicate puts, got %+v", puts, found)
 	}
 }

@@ -7,9 +7,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// FindOriginOfLoad determines the last acknowledged write of a workload that a restored cluster contains, based on the workload's keys in
+// FindWorkloadOrigin determines the last acknowledged write of a workload that a restored cluster contains, based on the workload's keys in
 // that cluster. first is the revision of the first write to the restored cluster.
-func FindOriginOfLoad(
+func FindWorkloadOrigin(
 	entries ledger.Stream[ledger.Entry], restored ledger.Stream[ledger.KeyValue], first int64, scratch ledger.Scratch,
 ) (Origin, error) {
 	origin := Origin{Revision: emptyStore}

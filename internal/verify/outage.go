@@ -21,13 +21,13 @@ func (j *judge) checkOutage() {
 	}
 	o := j.ev.Outage
 	if o.Wrong != "" {
-		j.notes.damaged(claimOutage, Finding{Kind: Helpless}, "%s", o.Wrong)
+		j.findings.fail(claimOutage, Finding{Kind: Helpless}, "%s", o.Wrong)
 	}
 	switch {
 	case !o.QuorumLost:
-		j.notes.doubted(claimOutage, Finding{Kind: NoDisaster}, "quorum loss was not confirmed: %s", cmp.Or(o.Reason, "no reason was recorded"))
+		j.findings.skip(claimOutage, Finding{Kind: NoDisaster}, "quorum loss was not confirmed: %s", cmp.Or(o.Reason, "no reason was recorded"))
 	case len(o.Survivors) > 0 && o.Observed < minOutage:
-		j.notes.doubted(claimOutage, Finding{Kind: NoDisaster},
+		j.findings.skip(claimOutage, Finding{Kind: NoDisaster},
 			"quorum loss was observed for only %s, and anything under %s may be an ordinary leader election", o.Observed, minOutage)
 	}
 }
@@ -40,25 +40,25 @@ func (j *judge) checkCanary() {
 	c := j.ev.Canary
 	f := Finding{Kind: Dead, Key: c.Key, Revision: c.Revision}
 	if !c.Acknowledged {
-		j.notes.damaged(claimCanary, f, "the recovered cluster did not acknowledge a write of %q", c.Key)
+		j.findings.fail(claimCanary, f, "the recovered cluster did not acknowledge a write of %q", c.Key)
 		return
 	}
 	switch {
 	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision:
 	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
-		j.notes.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but the data was at revision %d. %s",
+		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but the data was at revision %d. %s",
 			c.Revision, j.ref.revision, bumpRemedy)
 	default:
-		j.notes.damaged(claimCanary, f, "the recovered cluster assigned revision %d to a new write, which is not above the restore point %d",
+		j.findings.fail(claimCanary, f, "the recovered cluster assigned revision %d to a new write, which is not above the restore point %d",
 			c.Revision, j.ref.revision)
 	}
 	for _, m := range j.ev.Restored {
 		if !slices.Contains(c.SeenBy, m.Name) {
 			f.Member = m.Name
-			j.notes.damaged(claimCanary, f, "member %s does not have the new write of %q", m.Name, c.Key)
+			j.findings.fail(claimCanary, f, "member %s does not have the new write of %q", m.Name, c.Key)
 		}
 	}
 	if f.Member == "" && len(c.SeenBy) < j.ev.Members {
-		j.notes.damaged(claimCanary, f, "the new write of %q reached only %d of %d members", c.Key, len(c.SeenBy), j.ev.Members)
+		j.findings.fail(claimCanary, f, "the new write of %q reached only %d of %d members", c.Key, len(c.SeenBy), j.ev.Members)
 	}
 }

@@ -9,9 +9,9 @@ import (
 
 // checkPrefix checks the reference's history in a single pass. The history must contain every revision between the compaction point and
 // the restore point, each with exactly the changes of the acknowledged write that created it. Revisions without such a write are left to
-// explainRest. Without a ledger, only missing revisions and records can be detected.
+// explainUnmatched. Without a ledger, only missing revisions and records can be detected.
 func (j *judge) checkPrefix() error {
-	owned := ledger.NewCursor(j.book.owned.Sorted())
+	owned := ledger.NewCursor(j.index.owned.Sorted())
 	defer owned.Stop()
 	next := j.ref.first()
 	for g, err := range groupByRevision(j.ref.history, j.ref.compacted) {
@@ -59,7 +59,7 @@ func (j *judge) reportMissingRange(owned *ledger.Cursor[write], next, end int64)
 // were lost.
 func (j *judge) reportUnownedRange(next, end int64) {
 	if next < end {
-		j.notes.damaged(claimPrefix, Finding{Kind: Missing, Revision: next},
+		j.findings.fail(claimPrefix, Finding{Kind: Missing, Revision: next},
 			"revisions %d to %d are missing from %s, which should contain every revision up to %d", next, end-1, j.ref.name(), j.ref.revision)
 	}
 }
@@ -72,7 +72,7 @@ func (j *judge) reportMissingChange(w write, c ledger.Change) {
 		f.Kind = Undeleted
 		operation = "delete"
 	}
-	j.notes.damaged(claimPrefix, f, "%s was acknowledged at revision %d, but %s has no record of its %s of %q",
+	j.findings.fail(claimPrefix, f, "%s was acknowledged at revision %d, but %s has no record of its %s of %q",
 		w, w.Rev, j.ref.name(), operation, c.Key)
 }
 
@@ -108,7 +108,7 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 		}
 	}
 	if best < 0 {
-		j.rest.add(unmatched{Rev: g.Rev, Records: records, ExistedBy: existedBy, Gap: hasGap(g.Records)})
+		j.unexplained.add(unmatched{Rev: g.Rev, Records: records, ExistedBy: existedBy, Gap: hasGap(g.Records)})
 		return
 	}
 	j.by.acknowledged++
@@ -122,7 +122,7 @@ func (j *judge) reportReusedRevision(w write, owners []write) {
 	if len(w.Effects) > 0 {
 		f.Key = w.Effects[0].Key
 	}
-	j.notes.damaged(claimPrefix, f, "revision %d was assigned to %d acknowledged writes, including %s", w.Rev, len(owners), w)
+	j.findings.fail(claimPrefix, f, "revision %d was assigned to %d acknowledged writes, including %s", w.Rev, len(owners), w)
 }
 
 // checkWrite compares an acknowledged write with the records of its revision. Both must be sorted by key.
@@ -132,19 +132,19 @@ func (j *judge) checkWrite(w write, records []ledger.Record, gap bool) {
 		switch {
 		case r == nil:
 			clean = false
-			j.notes.damaged(claimPrefix, Finding{Kind: Torn, Key: c.Key, Revision: w.Rev},
+			j.findings.fail(claimPrefix, Finding{Kind: Torn, Key: c.Key, Revision: w.Rev},
 				"%s at revision %d was only partly applied: of its %d changes, the change to %q is missing from %s",
 				w, w.Rev, len(w.Effects), c.Key, j.ref.name())
 		case c == nil:
 			clean = false
-			j.notes.damaged(claimPrefix, Finding{Kind: Phantom, Key: r.Key, Revision: w.Rev},
+			j.findings.fail(claimPrefix, Finding{Kind: Phantom, Key: r.Key, Revision: w.Rev},
 				"%q was changed at revision %d, but %s, which created that revision, did not change it", r.Key, w.Rev, w)
 		default:
 			clean = j.checkChange(w, *c, *r) && clean
 		}
 	})
 	if clean && gap {
-		j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: records[0].Key, Revision: w.Rev},
+		j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: records[0].Key, Revision: w.Rev},
 			"the sub-revisions of revision %d have a gap", w.Rev)
 	}
 }
@@ -154,14 +154,14 @@ func (j *judge) checkChange(w write, c ledger.Change, r ledger.Record) bool {
 	f := Finding{Key: c.Key, Revision: w.Rev}
 	switch {
 	case c.Delete && !r.Delete:
-		j.notes.damaged(claimPrefix, f.with(Undeleted), "%s deleted %q at revision %d, but %s has a put instead", w, c.Key, w.Rev, j.ref.name())
+		j.findings.fail(claimPrefix, f.with(Undeleted), "%s deleted %q at revision %d, but %s has a put instead", w, c.Key, w.Rev, j.ref.name())
 	case !c.Delete && r.Delete:
-		j.notes.damaged(claimPrefix, f.with(Missing), "%s put %q at revision %d, but %s has a delete instead", w, c.Key, w.Rev, j.ref.name())
+		j.findings.fail(claimPrefix, f.with(Missing), "%s put %q at revision %d, but %s has a delete instead", w, c.Key, w.Rev, j.ref.name())
 	case c.Digest != r.Digest:
-		j.notes.damaged(claimPrefix, f.with(Changed), "%s put %q at revision %d with value digest %s, but %s has digest %s",
+		j.findings.fail(claimPrefix, f.with(Changed), "%s put %q at revision %d with value digest %s, but %s has digest %s",
 			w, c.Key, w.Rev, c.Digest, j.ref.name(), r.Digest)
 	case !c.Delete && c.Lease != r.Lease:
-		j.notes.damaged(claimPrefix, f.with(Changed),
+		j.findings.fail(claimPrefix, f.with(Changed),
 			"%s put %q at revision %d with lease %x, but %s has lease %x", w, c.Key, w.Rev, c.Lease, j.ref.name(), r.Lease)
 	default:
 		return true

@@ -10,15 +10,15 @@ import (
 func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 	for renumbered, found := range map[bool]int{true: 0, false: 1} {
 		j := judge{
-			ev:    Evidence{Canary: Canary{Key: "a", Acknowledged: true, Revision: 2272}},
-			ref:   &reference{revision: 3870, shown: 2271, renumbered: renumbered},
-			notes: newNotes(Format),
+			ev:       Evidence{Canary: Canary{Key: "a", Acknowledged: true, Revision: 2272}},
+			ref:      &reference{revision: 3870, shown: 2271, renumbered: renumbered},
+			findings: newFindings(Format),
 		}
-		if j.checkCanary(); j.notes.count != found {
-			t.Errorf("renumbered %v: %d findings", renumbered, j.notes.count)
+		if j.checkCanary(); j.findings.count != found {
+			t.Errorf("renumbered %v: %d findings", renumbered, j.findings.count)
 		}
-		if renumbered && (len(j.notes.hazards) != 1 || !strings.Contains(j.notes.hazards[0].Text, "--bump-revision")) {
-			t.Errorf("got hazards %+v, want a warning about watches", j.notes.hazards)
+		if renumbered && (len(j.findings.hazards) != 1 || !strings.Contains(j.findings.hazards[0].Text, "--bump-revision")) {
+			t.Errorf("got hazards %+v, want a warning about watches", j.findings.hazards)
 		}
 	}
 }

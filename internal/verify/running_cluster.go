@@ -61,8 +61,8 @@ func findDivergence(members []MemberHash) (differing, largest []string) {
 	return differing, largest
 }
 
-// Separate returns the finding for members that belong to separate clusters. clusters completes the sentence "The members are ...".
-func Separate(clusters string) Finding {
+// SeparateClusters returns the finding for members that belong to separate clusters. clusters completes the sentence "The members are ...".
+func SeparateClusters(clusters string) Finding {
 	return Finding{
 		Kind:    Inconsistent,
 		Outcome: Damaged,
@@ -72,8 +72,8 @@ func Separate(clusters string) Finding {
 	}
 }
 
-// CompareLiving compares the members of a running cluster with each other. found is false if no difference was detected.
-func CompareLiving(members []MemberHash) (f Finding, found bool) {
+// CompareRunning compares the members of a running cluster with each other. found is false if no difference was detected.
+func CompareRunning(members []MemberHash) (f Finding, found bool) {
 	var apart []string
 	for _, m := range members {
 		if m.Apart {
@@ -81,7 +81,7 @@ func CompareLiving(members []MemberHash) (f Finding, found bool) {
 		}
 	}
 	if len(apart) > 0 { // only in stored runs
-		return Separate("in separate clusters that share one cluster ID (separated from the others: " + joinNames(apart) + ")"), true
+		return SeparateClusters("in separate clusters that share one cluster ID (separated from the others: " + joinNames(apart) + ")"), true
 	}
 	differing, largest := findDivergence(members)
 	if len(differing) == 0 {
@@ -95,12 +95,12 @@ func CompareLiving(members []MemberHash) (f Finding, found bool) {
 	return Finding{Kind: Inconsistent, Outcome: Damaged, Text: text}, true
 }
 
-// checkLiving compares the members of the running cluster with each other and with the snapshot. It returns the number of members that
+// checkRunningCluster compares the members of the running cluster with each other and with the snapshot. It returns the number of members that
 // have the snapshot's HashKV.
-func (j *judge) checkLiving() (agreeing int) {
-	inconsistent, found := CompareLiving(j.ev.Living)
+func (j *judge) checkRunningCluster() (agreeing int) {
+	inconsistent, found := CompareRunning(j.ev.Living)
 	if found {
-		j.notes.damaged(claimLiving, inconsistent, "%s", inconsistent.Text)
+		j.findings.fail(claimLiving, inconsistent, "%s", inconsistent.Text)
 	}
 	if j.ev.Source == nil || j.ref.bumped() {
 		return 0
@@ -112,7 +112,7 @@ func (j *judge) checkLiving() (agreeing int) {
 		case s.HashKV == snapshot.HashKV:
 			agreeing++
 		case !found: // otherwise the cluster is at fault, not the snapshot
-			j.notes.damaged(claimLiving, Finding{Kind: Diverged, Member: s.Member, Revision: j.ref.revision},
+			j.findings.fail(claimLiving, Finding{Kind: Diverged, Member: s.Member, Revision: j.ref.revision},
 				"member %s of the running cluster has HashKV %d at revision %d, but the snapshot has %d",
 				s.Member, s.HashKV, j.ref.revision, snapshot.HashKV)
 		}
@@ -120,7 +120,7 @@ func (j *judge) checkLiving() (agreeing int) {
 	return agreeing
 }
 
-func (j *judge) livingClaim() Claim {
+func (j *judge) runningClusterClaim() Claim {
 	text := fmt.Sprintf("%d/%d members of the running cluster have the same HashKV as the snapshot", j.agreeing, len(j.ev.Living))
 	for _, s := range j.ev.Living {
 		switch {
@@ -130,7 +130,7 @@ func (j *judge) livingClaim() Claim {
 			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", s.Member, s.From)
 		}
 	}
-	c := j.notes.claim(claimLiving, text)
+	c := j.findings.claim(claimLiving, text)
 	if c.State != Proved || j.agreeing > 0 {
 		return c
 	}

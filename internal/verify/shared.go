@@ -24,7 +24,7 @@ func (j *judge) checkShared() {
 	if !j.isShared() {
 		return
 	}
-	j.compared.Revisions = j.book.compactedWrites // each write was checked against the keyspace
+	j.compared.Revisions = j.index.compactedWrites // each write was checked against the keyspace
 	if !j.ev.Identity.Fresh {
 		return
 	}
@@ -33,16 +33,16 @@ func (j *judge) checkShared() {
 	switch {
 	case o.Known > 0: // some of the workload's keys are present, possibly from requests that reached the restored cluster
 	case o.Empty:
-		j.notes.damaged(claimPrefix, Finding{Kind: NotRestored, Revision: first},
+		j.findings.fail(claimPrefix, Finding{Kind: NotRestored, Revision: first},
 			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
-		j.notes.doubted(claimPrefix, Finding{Kind: NoEvidence, Revision: first},
+		j.findings.skip(claimPrefix, Finding{Kind: NoEvidence, Revision: first},
 			"the recovered cluster has nothing from the workload (%s). It is either empty or was restored from an earlier backup. "+
 				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
 	}
-	if first <= j.book.maxRevision {
-		j.notes.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
-			first, j.book.maxRevision, bumpRemedy)
+	if first <= j.index.maxRevision {
+		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
+			first, j.index.maxRevision, bumpRemedy)
 	}
 }
 
@@ -56,21 +56,21 @@ func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, o compact
 	}
 	if o.last != nil && !o.last.Change.Delete && o.last.Change.Digest == found.Digest {
 		if o.last.Change.Lease != 0 && found.Lease == 0 {
-			j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
+			j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
 				"%q was put with a lease, but has no lease in the keyspace of %s, so it will never expire", key, j.ref.name())
 		}
 		return
 	}
-	j.notes.damaged(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
+	j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
 		"%q has value digest %s in the keyspace of %s, which is not the last value that was put", key, found.Digest, j.ref.name())
 }
 
 // sharedClaim returns the prefix claim for a shared cluster.
 func (j *judge) sharedClaim() Claim {
 	text := fmt.Sprintf("%s up to revision %d checked against the keyspace",
-		plural(j.book.compactedWrites, "acknowledged write"), j.ref.revision)
-	if n := j.notes.failures[claimPrefix]; n > 0 {
+		plural(j.index.compactedWrites, "acknowledged write"), j.ref.revision)
+	if n := j.findings.failures[claimPrefix]; n > 0 {
 		text += ", " + plural(n, "finding")
 	}
-	return j.notes.claim(claimPrefix, text)
+	return j.findings.claim(claimPrefix, text)
 }

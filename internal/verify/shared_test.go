@@ -38,12 +38,12 @@ func judgeShared(t *testing.T, w *world, change func(*Evidence)) Verdict {
 		m.ReadAt = ev.Canary.Revision
 		m.Revision = ev.Canary.Revision + int64(i)
 	}
-	found, err := FindOriginOfLoad(ev.Ledger, ev.Restored[0].Keyspace, ev.Canary.Revision, inMemory)
+	found, err := FindWorkloadOrigin(ev.Ledger, ev.Restored[0].Keyspace, ev.Canary.Revision, inMemory)
 	if err != nil {
 		t.Fatal(err)
 	}
 	found.Shared = true
-	found.Least = 1
+	found.MinRevision = 1
 	ev.Origin = &found
 	if change != nil {
 		change(&ev)

@@ -18,8 +18,8 @@ type baseline struct {
 	leases ledger.Stream[ledger.Lease]
 }
 
-// sideCount holds the counts that the state claim reports.
-type sideCount struct {
+// stateCounts holds the counts that the state claim reports.
+type stateCounts struct {
 	members int   // members whose state was compared
 	leases  int64 // leases in the baseline
 	keys    int64 // keys attached to those leases
@@ -50,7 +50,7 @@ func (j *judge) checkState() error {
 			j.reportUnreadState(m)
 			continue
 		case want.state == nil:
-			j.notes.doubted(claimState, Finding{Kind: NoEvidence}, "leases, users and alarms of the backup were not read")
+			j.findings.skip(claimState, Finding{Kind: NoEvidence}, "leases, users and alarms of the backup were not read")
 			continue
 		}
 		j.checkMemberList(m)
@@ -66,7 +66,7 @@ func (j *judge) checkState() error {
 }
 
 func (j *judge) reportUnreadState(m Member) {
-	j.notes.doubted(claimState, Finding{Kind: NoEvidence, Member: m.Name},
+	j.findings.skip(claimState, Finding{Kind: NoEvidence, Member: m.Name},
 		"leases, users and alarms of member %s were not read: %s", m.Name, cmp.Or(m.Unread, "the run stopped early"))
 }
 
@@ -89,11 +89,11 @@ func (j *judge) reportInheritedState(want *baseline) {
 		if j.bySource() {
 			break // the report already lists disarming the alarm as a restore step
 		}
-		j.notes.hazard("%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
+		j.findings.hazard("%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
 			want.name, a.Type, a.Member)
 	}
 	if to := want.state.DowngradeTo; to != "" {
-		j.notes.hazard("%s has an unfinished downgrade to %s, which a restored cluster inherits. Cancel or finish the downgrade", want.name, to)
+		j.findings.hazard("%s has an unfinished downgrade to %s, which a restored cluster inherits. Cancel or finish the downgrade", want.name, to)
 	}
 }
 
@@ -106,7 +106,7 @@ func (j *judge) checkMemberList(m Member) {
 	byID := func(a, b ledger.MemberSeat) int { return cmp.Compare(a.ID, b.ID) }
 	planned := slices.SortedFunc(slices.Values(j.ev.Roster), byID)
 	report := func(kind Kind, problem string) {
-		j.notes.damaged(claimState, Finding{Kind: kind, Member: m.Name}, "the member list of %s %s", m.Name, problem)
+		j.findings.fail(claimState, Finding{Kind: kind, Member: m.Name}, "the member list of %s %s", m.Name, problem)
 	}
 	mergeJoin(planned, m.State.Members, byID, func(want, got *ledger.MemberSeat) {
 		switch {
@@ -225,16 +225,16 @@ func onOff(on bool) string {
 func (j *judge) stateClaim() Claim {
 	want := j.stateBaseline()
 	switch {
-	case want == nil && j.notes.skipReason[claimState] == "":
+	case want == nil && j.findings.skipReason[claimState] == "":
 		return skippedClaim(claimState, "leases, users and alarms were not read")
 	case want == nil, want.state == nil:
-		return j.notes.claim(claimState, "")
+		return j.findings.claim(claimState, "")
 	}
 	text := "leases, users, alarms or the member list differ (see the findings)"
-	if j.notes.failures[claimState] == 0 {
+	if j.findings.failures[claimState] == 0 {
 		text = j.stateSummary(want)
 	}
-	claim := j.notes.claim(claimState, fmt.Sprintf("%d/%d members: %s", j.sides.members, j.ev.Members, text))
+	claim := j.findings.claim(claimState, fmt.Sprintf("%d/%d members: %s", j.sides.members, j.ev.Members, text))
 	return sampledIf(want.state.Auth.Cut, claim)
 }
 

@@ -44,7 +44,7 @@ func (j *judge) checkVanished() error {
 		leases = inOrder(orEmpty(want.leases), byLease, "leases of "+want.name)
 	}
 	existing := ledger.NewCursor(leases)
-	grants := ledger.NewCursor(j.book.grants.Sorted())
+	grants := ledger.NewCursor(j.index.grants.Sorted())
 	defer existing.Stop()
 	defer grants.Stop()
 	var current grant
@@ -67,7 +67,7 @@ func (j *judge) checkVanished() error {
 		default:
 			continue
 		}
-		j.notes.damaged(claimPrefix, Finding{Kind: Missing, Key: v.Key, Revision: v.Rev},
+		j.findings.fail(claimPrefix, Finding{Kind: Missing, Key: v.Key, Revision: v.Rev},
 			"%q is missing from the keyspace of %s. It was put at revision %d and never deleted, and its lease %s %s",
 			v.Key, j.ref.name(), v.Rev, leaseID(v.Lease), reason)
 	}

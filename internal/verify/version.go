@@ -7,17 +7,17 @@ import (
 
 // MemberVersion is the etcd version that a member reported.
 type MemberVersion struct {
-	Member  string `json:"member"`
-	Version string `json:"version"`
-	Asked   string `json:"asked,omitempty"` // the version that the drill meant to start; empty if unknown
+	Member    string `json:"member"`
+	Version   string `json:"version"`
+	Requested string `json:"asked,omitempty"` // the version that the drill meant to start; empty if unknown
 }
 
-// checkVersionsRun checks that each member ran the requested etcd version.
-func (j *judge) checkVersionsRun() {
+// checkEtcdVersions checks that each member ran the requested etcd version.
+func (j *judge) checkEtcdVersions() {
 	for _, r := range j.ev.Ran {
-		if r.Asked != "" && r.Version != r.Asked {
-			j.notes.damaged(claimVersion, Finding{Kind: WrongVersion, Member: r.Member},
-				"member %s reports etcd version %s, but was started as version %s", r.Member, r.Version, r.Asked)
+		if r.Requested != "" && r.Version != r.Requested {
+			j.findings.fail(claimVersion, Finding{Kind: WrongVersion, Member: r.Member},
+				"member %s reports etcd version %s, but was started as version %s", r.Member, r.Version, r.Requested)
 		}
 	}
 }
@@ -28,5 +28,5 @@ func (j *judge) versionClaim() Claim {
 		versions = append(versions, r.Version)
 	}
 	slices.Sort(versions)
-	return j.notes.claim(claimVersion, "the members reported running etcd "+strings.Join(slices.Compact(versions), " and "))
+	return j.findings.claim(claimVersion, "the members reported running etcd "+strings.Join(slices.Compact(versions), " and "))
 }

@@ -15,8 +15,8 @@ const (
 	BySource Witness = "source"
 )
 
-// Refuse returns the verdict for a backup that was rejected for the given reason. Judge uses it for an IncidentBadBackup.
-func Refuse(reason string) Verdict {
+// RejectBackup returns the verdict for a backup that was rejected for the given reason. Judge uses it for an IncidentBadBackup.
+func RejectBackup(reason string) Verdict {
 	return Verdict{
 		Outcome:      Damaged,
 		Witness:      BySource,
@@ -43,7 +43,7 @@ func (j *judge) sourceClaims() []Claim {
 		j.sourceClaim(),
 	}
 	if j.ev.Living != nil {
-		claims = append(claims, j.livingClaim())
+		claims = append(claims, j.runningClusterClaim())
 	}
 	return claims
 }
@@ -53,7 +53,7 @@ func (j *judge) sourceClaim() Claim {
 	if j.ref != nil && j.ref.compacted > 0 {
 		text += fmt.Sprintf(" above the compaction point %d", j.ref.compacted)
 	}
-	c := j.notes.claim(claimPrefix, text+"; the keys match the history")
+	c := j.findings.claim(claimPrefix, text+"; the keys match the history")
 	if c.State == Disproved {
 		c.Text = "the backup is inconsistent; see the findings"
 	}

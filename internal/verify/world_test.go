@@ -265,7 +265,7 @@ func (w *world) evidence() Evidence {
 					return
 				}
 			}
-			yield(ledger.Entry{}, fmt.Errorf("read ledger: %w", ledger.ErrUnended))
+			yield(ledger.Entry{}, fmt.Errorf("read ledger: %w", ledger.ErrIncomplete))
 		}
 	}
 	if ev.Source != nil {

@@ -56,7 +56,7 @@ func TestSurveySaveAndHashes(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, layout := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 60)
-	live := recoverytest.LookAt(t, ctx, server.Client)
+	live := recoverytest.ReadView(t, ctx, server.Client)
 	l := Living{Endpoints: server.Client.Endpoints(), RateBytes: 4 << 20}
 	members, err := l.Survey(ctx)
 	if err != nil {

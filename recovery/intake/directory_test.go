@@ -223,7 +223,7 @@ func putFiles(t *testing.T, dir string, files []packedFile) {
 }
 
 func TestIncompleteCopy(t *testing.T) {
-	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	dir := t.TempDir()
 	cutShort := good[:400_000]
 	whole := "a whole file"
@@ -248,7 +248,7 @@ func TestIncompleteCopy(t *testing.T) {
 func TestUnreadablePathDoesNotFailReceive(t *testing.T) {
 	dir := t.TempDir()
 	putFiles(t, dir, []packedFile{
-		{"a.db", recoverytest.ReadAll(t, recoverytest.Kubernetes), "", monday()}, {name: "round", link: "round"},
+		{"a.db", recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot), "", monday()}, {name: "round", link: "round"},
 	})
 	if err := os.Mkdir(filepath.Join(dir, "lost+found"), 0); err != nil {
 		t.Fatal(err)
@@ -280,7 +280,7 @@ func asNobody(t *testing.T) {
 }
 
 func TestRunningMemberIsSkipped(t *testing.T) {
-	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	dir := t.TempDir()
 	putFiles(t, dir, []packedFile{{"etcd.db", good, "", monday()}, {"member/snap/db", good, "", monday().AddDate(0, 0, 1)}})
 	used, err := os.Open(filepath.Join(dir, "member/snap/db"))
@@ -304,7 +304,7 @@ func TestRunningMemberIsSkipped(t *testing.T) {
 }
 
 func TestBackupsAreListed(t *testing.T) {
-	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	dir := t.TempDir()
 	file := func(name string, data []byte, days int) packedFile {
 		return packedFile{name, data, "", monday().AddDate(0, 0, days)}

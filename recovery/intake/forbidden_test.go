@@ -16,7 +16,7 @@ func TestPermissionErrorProvesNothing(t *testing.T) {
 	dir := t.TempDir()
 	scratch := t.TempDir()
 	putFiles(t, dir, []packedFile{
-		{"member/snap/db", recoverytest.ReadAll(t, recoverytest.Kubernetes), "", monday()}, {"member/wal/0.wal", nil, "", monday()},
+		{"member/snap/db", recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot), "", monday()}, {"member/wal/0.wal", nil, "", monday()},
 		{"member_id", nil, "", monday()},
 	})
 	for _, path := range []string{filepath.Dir(dir), dir, scratch, dir + "/member", dir + "/member/snap"} {

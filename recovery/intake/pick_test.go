@@ -25,7 +25,7 @@ func monday() time.Time { return time.Date(2026, 12, 14, 3, 0, 0, 0, time.UTC) }
 
 func db(t *testing.T, name string, days int) packedFile {
 	t.Helper()
-	return packedFile{name, recoverytest.ReadAll(t, recoverytest.Kubernetes), "", monday().AddDate(0, 0, days)}
+	return packedFile{name, recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot), "", monday().AddDate(0, 0, days)}
 }
 
 func other(name string) packedFile { return packedFile{name, []byte("some text\n"), "", monday()} }
@@ -104,7 +104,7 @@ func checkReceived(t *testing.T, cases map[string]receiveCase) {
 		file := filepath.Join(t.TempDir(), "backup")
 		for _, f := range c.files {
 			path := filepath.Join(dir, f.name)
-			recoverytest.PutFile(t, recoverytest.Kubernetes, path)
+			recoverytest.PutFile(t, recoverytest.KubernetesSnapshot, path)
 			if err := os.WriteFile(path, f.data, 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -133,7 +133,7 @@ func checkReceived(t *testing.T, cases map[string]receiveCase) {
 }
 
 func TestIncrementalTar(t *testing.T) {
-	file := packedFile{name: "etcd/a.db", data: recoverytest.ReadAll(t, recoverytest.Kubernetes)}
+	file := packedFile{name: "etcd/a.db", data: recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)}
 	names := tarred(t, packedFile{name: "etcd_", data: []byte("Ya.db\x00\x00")}) // GNU tar lists the files in the directory "etcd/"
 	names[4] = '/'
 	names[156] = 'D'
@@ -149,7 +149,7 @@ func TestIncrementalTar(t *testing.T) {
 
 func TestSparseTarEntry(t *testing.T) {
 	const size = 1 << 20
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	kilobyte := data[:1024]
 	given := filepath.Join(t.TempDir(), "backup.tar")
 	if err := os.WriteFile(given, sparseTar(t, "copy.db", kilobyte, size), 0o600); err != nil {

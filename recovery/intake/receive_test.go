@@ -21,7 +21,7 @@ import (
 const kubernetesSHA256 = "9b0ba313f8118a9b16e366a321f09ab86c685abf3b7198ac61d887b0ca440c83"
 
 func TestCompressedBackupIsExtracted(t *testing.T) {
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	file := packedFile{name: "backups/etcd-snapshot-1784", data: data}
 	archive := tarred(t, file)
 	skipped := []byte("\x5e\x2a\x4d\x18\x04\x00\x00\x00skip") // a frame that pzstd writes first
@@ -99,7 +99,7 @@ func TestXzAndBzip2(t *testing.T) {
 }
 
 func TestADataDirectoryThatWasZippedOnWindowsIsFound(t *testing.T) {
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	archive := zipped(t, other(`etcd\member\wal\0.wal`), packedFile{name: `etcd\member\snap\db`, data: data})
 	received, err := Receive(t.Context(), Offer{Path: "-", Stream: bytes.NewReader(archive), Dir: t.TempDir()})
 	if err != nil || received.Form != FormDirectory || received.Inside != "etcd/member/snap/db" {
@@ -144,7 +144,7 @@ func flipped(b []byte, at int) []byte {
 }
 
 func TestCorruptBackupIsProvedBad(t *testing.T) {
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...) // as tar writes for tapes
 	checkRejected(t, map[string]refusal{
@@ -169,7 +169,7 @@ func TestCorruptBackupIsProvedBad(t *testing.T) {
 }
 
 func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...)
 	text := bytes.Repeat([]byte("not a backup\n"), 1000)
@@ -190,7 +190,7 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 }
 
 func TestUnsupportedFormatIsIdentified(t *testing.T) {
-	one := packedFile{name: "one.db", data: recoverytest.ReadAll(t, recoverytest.Kubernetes)}
+	one := packedFile{name: "one.db", data: recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)}
 	checkRejected(t, map[string]refusal{
 		"age":           {[]byte("age-encryption.org/v1\n"), "is encrypted with age; decrypt it first: age -d -i KEY FILE | ", "", false},
 		"gpg":           {[]byte("\x85\x02\x0c\x03\x01"), "is encrypted with gpg; decrypt it first: gpg -d FILE | ", "", false},
@@ -249,7 +249,7 @@ func receiveAndCheck(t *testing.T, in Offer) error {
 
 func TestConcurrentWriteIsDetected(t *testing.T) {
 	ctx := recoverytest.Context(t)
-	data := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	for name, c := range map[string]struct {
 		given    []byte
 		sameTime bool // the file system's clock is too coarse to show it
@@ -304,7 +304,7 @@ func TestConcurrentWriteIsDetected(t *testing.T) {
 }
 
 func TestCopyInProgressIsNotCorrupt(t *testing.T) {
-	good := recoverytest.ReadAll(t, recoverytest.Kubernetes)
+	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	for name, c := range map[string]struct {
 		copied []byte
 		fault  error // the expected error once the copy has stopped
@@ -350,7 +350,7 @@ func TestReceiveDataDirectory(t *testing.T) {
 	if _, err := Receive(ctx, Offer{Path: server.Dir, Dir: t.TempDir()}); !errors.Is(err, recovery.ErrInUse) {
 		t.Errorf("running member: got %v, want ErrInUse", err)
 	}
-	revision := recoverytest.LookAt(t, ctx, server.Client).Revision
+	revision := recoverytest.ReadView(t, ctx, server.Client).Revision
 	server.Stop()
 	db, err := os.ReadFile(filepath.Join(server.Dir, blob.DBFile))
 	if err != nil {

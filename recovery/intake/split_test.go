@@ -78,7 +78,7 @@ func TestSplitZipArchiveCanBeJoined(t *testing.T) {
 	}
 	for _, level := range []string{"-0", "-1"} {
 		dir := t.TempDir()
-		zip := exec.CommandContext(t.Context(), "zip", "-qj", level, "-s", "64k", dir+"/etcd.zip", "split.go", recoverytest.Kubernetes)
+		zip := exec.CommandContext(t.Context(), "zip", "-qj", level, "-s", "64k", dir+"/etcd.zip", "split.go", recoverytest.KubernetesSnapshot)
 		if out, err := zip.CombinedOutput(); err != nil {
 			t.Fatalf("%v: %s", err, out)
 		}

@@ -19,7 +19,7 @@ type Extraction struct {
 	DigestKey []byte
 	// History is the path of a new file for the ledger.Record stream. Read it with ledger.ReadRecords.
 	History string
-	// Keyspace is the path of a new file for the ledger.KeyValue stream. Read it with ledger.ReadPairs.
+	// Keyspace is the path of a new file for the ledger.KeyValue stream. Read it with ledger.ReadKeyValues.
 	Keyspace string
 	// Leases is the path of a new file for the ledger.Lease stream. Read it with ledger.ReadLeases.
 	Leases string

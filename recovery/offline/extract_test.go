@@ -49,7 +49,7 @@ func TestExtractMatchesServer(t *testing.T) {
 					b.Live.Hash.Hash, b.Live.Hash.CompactRevision)
 			}
 			sameLines(t, collect(t, ledger.ReadRecords(openerOf(x.History))), b.Live.History)
-			sameLines(t, collect(t, ledger.ReadPairs(openerOf(x.Keyspace))), b.Live.Keyspace)
+			sameLines(t, collect(t, ledger.ReadKeyValues(openerOf(x.Keyspace))), b.Live.Keyspace)
 			if contents.Records != int64(len(b.Live.History)) || contents.Keys != int64(len(b.Live.Keyspace)) {
 				t.Errorf("got %+v, want %d records and %d keys", contents, len(b.Live.History), len(b.Live.Keyspace))
 			}
@@ -93,7 +93,7 @@ func TestKubernetesSnapshotIsRecognized(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	worker := testWorker(t, "serve")
 	dir := t.TempDir()
-	source, err := Check(ctx, worker, recovery.SavedSnapshot, recoverytest.Kubernetes)
+	source, err := Check(ctx, worker, recovery.SavedSnapshot, recoverytest.KubernetesSnapshot)
 	if want := time.Date(2026, 11, 22, 10, 1, 13, 0, time.UTC); !source.Heartbeat.Equal(want) {
 		t.Errorf("newest heartbeat %s, want %s", source.Heartbeat, want)
 	}
@@ -126,7 +126,7 @@ func TestDistributionBackupsAreRecognized(t *testing.T) {
 		clusters    int
 		objects     int64
 	}{"k3s-snapshot": {true, 0, 30}, "kamaji.db": {false, 2, 60}} {
-		source, err := Check(ctx, worker, recovery.SavedSnapshot, filepath.Join(filepath.Dir(recoverytest.Kubernetes), file))
+		source, err := Check(ctx, worker, recovery.SavedSnapshot, filepath.Join(filepath.Dir(recoverytest.KubernetesSnapshot), file))
 		if err != nil || !source.Kubernetes || source.ServerToken != want.serverToken {
 			t.Errorf("%s: got %+v, %v; want Kubernetes with ServerToken = %t", file, source, err, want.serverToken)
 		}

@@ -32,7 +32,7 @@ func makeBackups(t *testing.T, ctx context.Context, keys int) bothKinds {
 		Member: layout.MemberID(layout.Seats[0]),
 	}
 	recoverytest.SaveSnapshot(t, ctx, server.Client, b.Snapshot)
-	b.Live = recoverytest.LookAt(t, ctx, server.Client)
+	b.Live = recoverytest.ReadView(t, ctx, server.Client)
 	server.Stop()
 	recoverytest.PutFile(t, filepath.Join(server.Dir, "member", "snap", "db"), b.DB)
 	return b

@@ -55,7 +55,7 @@ func (e *etcd) start(args []string) error {
 	if err := cmd.Start(); err != nil {
 		return err
 	}
-	e.proc = subprocess.Follow(cmd)
+	e.proc = subprocess.Track(cmd)
 	e.oomKills = oomKills
 	return nil
 }
@@ -96,7 +96,7 @@ func (e *etcd) stop(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		<-e.proc.Ended
+		<-e.proc.Exited
 	}
 	return err
 }
@@ -119,8 +119,8 @@ func (s *server) exit(w http.ResponseWriter, r *http.Request) error {
 		return errors.New("etcd was never started")
 	}
 	select {
-	case <-proc.Ended:
-		exit := Exit{Code: subprocess.ExitCode(proc.State), At: proc.At}
+	case <-proc.Exited:
+		exit := Exit{Code: subprocess.ExitCode(proc.State), At: proc.ExitTime}
 		exit.OOM = exit.Code == 128+int(syscall.SIGKILL) && oomKillCount() > oomKills
 		return json.NewEncoder(w).Encode(exit)
 	case <-r.Context().Done():

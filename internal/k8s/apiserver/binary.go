@@ -69,9 +69,9 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 	return Binary{}, notInPathError(version, s.Facts.Image)
 }
 
-// CheckAsked validates a --kube-apiserver value before the backup is read. It returns an error if Find would fail for every backup. It
+// CheckRequested validates a --kube-apiserver value before the backup is read. It returns an error if Find would fail for every backup. It
 // does not check images.
-func CheckAsked(ctx context.Context, requested string) error {
+func CheckRequested(ctx context.Context, requested string) error {
 	switch {
 	case requested == "" || versionPattern.MatchString(requested):
 		if _, err := exec.LookPath(binaryName); err != nil {
@@ -143,7 +143,7 @@ func inspectBinary(ctx context.Context, path string) (Binary, error) {
 	if err != nil {
 		return Binary{}, err
 	}
-	output, err := subprocess.Ask(ctx, []string{}, path, "--version")
+	output, err := subprocess.Output(ctx, []string{}, path, "--version")
 	match := versionOutput.FindStringSubmatch(output)
 	switch {
 	case err != nil:

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
-// Checked is the result of reading all objects in etcd through a kube-apiserver.
-type Checked struct {
+// CheckResult is the result of reading all objects in etcd through a kube-apiserver.
+type CheckResult struct {
 	Ready   time.Duration // how long the server took to become ready
 	Objects int           // number of objects that were read with the same revision and UID as in etcd
 	Unread  []Unread      // objects that could not be read
@@ -22,12 +22,12 @@ type Checked struct {
 	Hazards []string
 }
 
-// ReadyWithin is how long a kube-apiserver may take to become ready. It allows for a server that cannot read an object, which abandons
+// ReadyTimeout is how long a kube-apiserver may take to become ready. It allows for a server that cannot read an object, which abandons
 // the corresponding readiness check after a minute.
-const ReadyWithin = 80 * time.Second
+const ReadyTimeout = 80 * time.Second
 
 // Check starts a kube-apiserver, reads every object through it, compares the objects with etcd, and stops the server.
-func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked, err error) {
+func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked CheckResult, err error) {
 	start := time.Now()
 	server, err := Start(ctx, cfg)
 	if err != nil {
@@ -38,7 +38,7 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked Checked
 	if err != nil {
 		return checked, err
 	}
-	err = server.AwaitReady(ctx, ReadyWithin, func(ctx context.Context, notReady *NotReadyError) error {
+	err = server.WaitReady(ctx, ReadyTimeout, func(ctx context.Context, notReady *NotReadyError) error {
 		return server.findUnreadable(ctx, before, notReady)
 	})
 	if unreadableErr := new(unreadableError); errors.As(err, &unreadableErr) && (!unreadableErr.Encrypted || cfg.Encryption != "") {
@@ -80,9 +80,9 @@ type unreadableError struct{ Unread }
 func (e *unreadableError) Error() string {
 	if e.Encrypted {
 		return fmt.Sprintf("%s cannot be decrypted: %s; specify the cluster's EncryptionConfiguration with --encryption-provider-config",
-			e.Path, e.Why)
+			e.Path, e.Reason)
 	}
-	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Why)
+	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Reason)
 }
 
 // maxSuspects limits how many objects findUnreadable requests.
@@ -90,10 +90,10 @@ const maxSuspects = 10
 
 // findUnreadable requests the first few objects whose stored values look unreadable. It returns an *unreadableError for the first one
 // that the server fails to read.
-func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Reading, notReady *NotReadyError) error {
+func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Keyspace, notReady *NotReadyError) error {
 	var suspects []kubediff.Key
 	for _, key := range stored.Keys {
-		if (key.Encrypted || (key.Foreign && notReady.onlyCaches())) && key.Shown() && len(suspects) < maxSuspects {
+		if (key.Encrypted || (key.UnknownEncoding && notReady.onlyCaches())) && key.IsExposed() && len(suspects) < maxSuspects {
 			suspects = append(suspects, key)
 		}
 	}

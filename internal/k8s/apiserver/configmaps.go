@@ -15,8 +15,8 @@ type ConfigMaps struct{ *Client }
 
 const configMapsPath = "/api/v1/namespaces/default/configmaps"
 
-// AwaitNamespace waits until the "default" namespace exists. The server creates it only after becoming ready.
-func (c ConfigMaps) AwaitNamespace(ctx context.Context) error {
+// WaitNamespace waits until the "default" namespace exists. The server creates it only after becoming ready.
+func (c ConfigMaps) WaitNamespace(ctx context.Context) error {
 	condition := await.Condition{Name: "namespace default", Timeout: time.Minute}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		_, err := c.Send(ctx, http.MethodGet, "/api/v1/namespaces/default", "", nil)
@@ -31,8 +31,8 @@ func (c ConfigMaps) Create(ctx context.Context, prefix string, n int) error {
 	})
 }
 
-// Change updates the ConfigMaps prefix-1 to prefix-n.
-func (c ConfigMaps) Change(ctx context.Context, prefix string, n int) error {
+// Update updates the ConfigMaps prefix-1 to prefix-n.
+func (c ConfigMaps) Update(ctx context.Context, prefix string, n int) error {
 	return c.each(ctx, http.MethodPatch, prefix, n, func(name string) (path, body string) {
 		return configMapsPath + "/" + name, `{"data":{"state":"new"}}`
 	})

@@ -74,7 +74,7 @@ func startupFailure(t *testing.T, program, config string) (files string, failure
 	}
 	dir := t.TempDir()
 	server, failure := Start(t.Context(), Config{
-		Program:    program,
+		Binary:     program,
 		RunID:      harness.NewRunID(),
 		Dir:        dir,
 		Log:        filepath.Join(dir, "log"),
@@ -82,7 +82,7 @@ func startupFailure(t *testing.T, program, config string) (files string, failure
 		Encryption: path,
 	})
 	if failure == nil {
-		failure = errors.Join(server.AwaitReady(t.Context(), ReadyWithin), server.Stop())
+		failure = errors.Join(server.WaitReady(t.Context(), ReadyTimeout), server.Stop())
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || failure == nil {

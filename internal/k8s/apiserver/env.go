@@ -86,14 +86,14 @@ func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options)
 	if err == nil {
 		err = facts.CheckVersion(binary)
 	}
-	cfg.Program = binary.Path
+	cfg.Binary = binary.Path
 	cfg.ServiceRange = facts.ServiceRange
 	return cfg, binary.Version, err
 }
 
 // fillReport adds the outcome of Check to result. An object causes only a warning if this kube-apiserver does not serve its resource, or
 // needs a conversion webhook to read it.
-func fillReport(checked Checked, result *report.APIServer) {
+func fillReport(checked CheckResult, result *report.APIServer) {
 	result.Ready = checked.Ready
 	result.Objects = checked.Objects
 	result.Warnings = checked.Hazards
@@ -109,12 +109,12 @@ func fillReport(checked Checked, result *report.APIServer) {
 		switch {
 		case unread.Resource == "":
 			unserved[unread.Key.Resource()]++
-		case strings.Contains(unread.Why, "conversion webhook for"):
+		case strings.Contains(unread.Reason, "conversion webhook for"):
 			unconverted[unread.Resource]++
 		case unread.Encrypted:
-			addUnread(unread.Path, "it cannot be decrypted with the given --encryption-provider-config: "+unread.Why)
+			addUnread(unread.Path, "it cannot be decrypted with the given --encryption-provider-config: "+unread.Reason)
 		default:
-			addUnread(unread.Path, unread.Why)
+			addUnread(unread.Path, unread.Reason)
 		}
 	}
 	for _, wrong := range checked.Wrong {

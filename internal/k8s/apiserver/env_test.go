@@ -18,17 +18,17 @@ func TestFillReportClassifiesUnreadObjects(t *testing.T) {
 		wantText  string
 	}{
 		"conversion webhook not running": {
-			Unread{Key: key("shop.example/relics/a", false), Resource: "relics", Why: "conversion webhook for x failed"}, 0,
+			Unread{Key: key("shop.example/relics/a", false), Resource: "relics", Reason: "conversion webhook for x failed"}, 0,
 			"webhook runs",
 		},
 		"API disabled": {Unread{Key: key("resourceclaims/default/a", false)}, 0, "does not serve"},
 		"wrong encryption key": {
-			Unread{Key: key("secrets/default/a", true), Resource: "secrets", Why: "invalid padding"}, 1,
+			Unread{Key: key("secrets/default/a", true), Resource: "secrets", Reason: "invalid padding"}, 1,
 			"cannot be decrypted with the given",
 		},
 	} {
 		var result report.APIServer
-		fillReport(Checked{Unread: []Unread{c.unread}}, &result)
+		fillReport(CheckResult{Unread: []Unread{c.unread}}, &result)
 		text := strings.Join(result.Warnings, "")
 		for _, u := range result.Unread {
 			text += u.Why

@@ -15,8 +15,8 @@ import (
 const keysPerRead = 500
 
 // ReadKeys reads all keys under prefix at a single revision. It keeps each object's metadata and discards the rest of the value.
-func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.Reading, error) {
-	var reading kubediff.Reading
+func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.Keyspace, error) {
+	var reading kubediff.Keyspace
 	root := prefix + "/"
 	end := clientv3.GetPrefixRangeEnd(root)
 	getPage := func(from string) (*clientv3.GetResponse, error) {
@@ -33,7 +33,7 @@ func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.
 			meta, err := kubediff.ReadMeta(kv.Value)
 			key := kubediff.Key{Path: strings.TrimPrefix(string(kv.Key), root), Revision: kv.ModRevision}
 			key.Meta = meta
-			key.Foreign = err != nil
+			key.UnknownEncoding = err != nil
 			reading.Keys = append(reading.Keys, key)
 		}
 	}

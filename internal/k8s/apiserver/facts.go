@@ -53,7 +53,7 @@ func ReadFacts(ctx context.Context, client clientv3.KV, prefix string) (Facts, e
 			return f, fmt.Errorf("read %s%s: %w", prefix, source.path, err)
 		}
 		for _, kv := range response.Kvs {
-			if object, err := kubediff.Stored(kv.Value); err == nil { // skip unreadable values
+			if object, err := kubediff.DecodeObject(kv.Value); err == nil { // skip unreadable values
 				source.read(object)
 			}
 		}

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Running is a writable kube-apiserver together with a client that caches its objects. Both keep running while a rehearsal restores etcd.
-type Running struct {
+// Session is a writable kube-apiserver together with a client that caches its objects. Both keep running while a rehearsal restores etcd.
+type Session struct {
 	*Server
 	version   string
 	ready     time.Duration
@@ -24,7 +24,7 @@ type Running struct {
 }
 
 // Stop stops the cache and the server. Call it before stopping etcd.
-func (r *Running) Stop() (err error) {
+func (r *Session) Stop() (err error) {
 	if r.cache != nil {
 		err = r.cache.Close()
 	}
@@ -32,14 +32,14 @@ func (r *Running) Stop() (err error) {
 }
 
 // Start starts a writable kube-apiserver on the cluster, waits until it is ready, and fills the client's cache.
-func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) (_ *Running, err error) {
+func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) (_ *Session, err error) {
 	cfg, version, err := e.Config(ctx, cluster, opts)
 	if err != nil {
 		return nil, err
 	}
 	cfg.Writable = true
 	start := time.Now()
-	r := &Running{version: version}
+	r := &Session{version: version}
 	if r.Server, err = Start(ctx, cfg); err != nil {
 		return nil, err
 	}
@@ -48,18 +48,18 @@ func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) 
 			err = errors.Join(err, r.Stop())
 		}
 	}()
-	if err := r.AwaitReady(ctx, ReadyWithin); err != nil {
+	if err := r.WaitReady(ctx, ReadyTimeout); err != nil {
 		return nil, err
 	}
 	r.ready = time.Since(start)
-	if err := (ConfigMaps{Client: r.Client}).AwaitNamespace(ctx); err != nil {
+	if err := (ConfigMaps{Client: r.Client}).WaitNamespace(ctx); err != nil {
 		return nil, err
 	}
 	resources, err := r.Resources(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r.resources = Steady(resources)
+	r.resources = StableResources(resources)
 	r.cache, err = r.Cache(ctx, r.resources)
 	return r, err
 }
@@ -76,7 +76,7 @@ var errDiffers = errors.New("kube-apiserver or its client has different objects 
 
 // Compare waits until the server and the client have the same objects as etcd. If they never do, it returns the last comparison and an
 // error that wraps errDiffers.
-func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (comparison Held, err error) {
+func (r *Session) Compare(ctx context.Context, cluster *harness.Cluster) (comparison Comparison, err error) {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
 		return comparison, err
@@ -102,7 +102,7 @@ func (r *Running) Compare(ctx context.Context, cluster *harness.Cluster) (compar
 }
 
 // Judge reports the objects for which the kube-apiserver or its client disagrees with the restored cluster.
-func (r *Running) Judge(ctx context.Context, cluster *harness.Cluster) (*report.APIServer, error) {
+func (r *Session) Judge(ctx context.Context, cluster *harness.Cluster) (*report.APIServer, error) {
 	comparison, err := r.Compare(ctx, cluster)
 	if err != nil && (!errors.Is(err, errDiffers) || context.Cause(ctx) != nil) {
 		return nil, err
@@ -118,7 +118,7 @@ func (r *Running) Judge(ctx context.Context, cluster *harness.Cluster) (*report.
 		},
 	}
 	for _, key := range comparison.Listed.Missing {
-		namespace, name := key.Place()
+		namespace, name := key.NamespacedName()
 		result.After.Hidden = append(result.After.Hidden, kubediff.Object{Resource: key.Resource(), Namespace: namespace, Name: name}.String())
 	}
 	slices.Sort(result.After.Hidden)

@@ -29,11 +29,11 @@ import (
 
 // Config specifies the kube-apiserver to run and the etcd that it uses.
 type Config struct {
-	Program string // path of the kube-apiserver binary
-	RunID   string // the run that the process belongs to
-	Dir     string // directory for its files, which the caller removes
-	Log     string // path of a new file for its output, without encryption keys
-	Etcd    Etcd
+	Binary string // path of the kube-apiserver binary
+	RunID  string // the run that the process belongs to
+	Dir    string // directory for its files, which the caller removes
+	Log    string // path of a new file for its output, without encryption keys
+	Etcd   Etcd
 	// ServiceRange is the cluster's --service-cluster-ip-range.
 	ServiceRange string
 	// Encryption is the path of the cluster's EncryptionConfiguration file, if it has one.
@@ -103,7 +103,7 @@ func (s *Server) start(ctx context.Context, cfg Config) (err error) {
 	defer output.Close() //nolint:errcheck // the process has its own descriptor
 	name := subprocess.Name(cfg.RunID, "kube-apiserver")
 	cmd := &exec.Cmd{
-		Path:   cfg.Program,
+		Path:   cfg.Binary,
 		Args:   append([]string{name}, args...),
 		Dir:    dir,
 		Stdout: output,
@@ -116,7 +116,7 @@ func (s *Server) start(ctx context.Context, cfg Config) (err error) {
 		s.release()
 		return err
 	}
-	s.process = subprocess.Follow(cmd)
+	s.process = subprocess.Track(cmd)
 	return nil
 }
 
@@ -173,7 +173,7 @@ func (s *Server) terminate() error {
 	for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
 		err = errors.Join(err, subprocess.SignalGroup(s.process.PID, signal))
 		select {
-		case <-s.process.Ended:
+		case <-s.process.Exited:
 			return nil
 		case <-time.After(exitTimeout):
 		}
@@ -186,14 +186,14 @@ func (s *Server) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return context.Cause(ctx)
-	case <-s.process.Ended:
+	case <-s.process.Exited:
 		return fmt.Errorf("kube-apiserver: %w", s.exitError())
 	}
 }
 
-// AwaitReady waits until the server is ready. The diagnose functions are called each time the server reports that it is not ready, and an
+// WaitReady waits until the server is ready. The diagnose functions are called each time the server reports that it is not ready, and an
 // error from one of them stops the wait.
-func (s *Server) AwaitReady(ctx context.Context, timeout time.Duration, diagnose ...func(context.Context, *NotReadyError) error) error {
+func (s *Server) WaitReady(ctx context.Context, timeout time.Duration, diagnose ...func(context.Context, *NotReadyError) error) error {
 	condition := await.Condition{Name: "kube-apiserver", Interval: 100 * time.Millisecond, Timeout: timeout}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
 		if !s.process.Running() {

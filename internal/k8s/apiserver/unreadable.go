@@ -15,7 +15,7 @@ import (
 type Unread struct {
 	kubediff.Key
 	Resource string // empty if the server has no such resource
-	Why      string
+	Reason   string
 	Failed   bool // the server found the object but failed to read it
 }
 
@@ -30,10 +30,10 @@ func (c *Client) Explain(ctx context.Context, resources []Resource, missing []ku
 func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff.Key) ([]Unread, error) {
 	i := slices.IndexFunc(resources, func(r Resource) bool { return belongsTo(key, r) })
 	if i < 0 {
-		return []Unread{{Key: key, Why: "kube-apiserver has no such resource"}}, nil
+		return []Unread{{Key: key, Reason: "kube-apiserver has no such resource"}}, nil
 	}
 	r := resources[i]
-	namespace, name := key.Place()
+	namespace, name := key.NamespacedName()
 	if !r.Namespaced {
 		namespace = ""
 	}
@@ -42,16 +42,16 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 	var status *kubeclient.StatusError
 	switch {
 	case errors.As(err, &status) && status.Code == http.StatusNotFound:
-		return []Unread{{Key: key, Resource: r.String(), Why: "kube-apiserver cannot find the object"}}, nil
+		return []Unread{{Key: key, Resource: r.String(), Reason: "kube-apiserver cannot find the object"}}, nil
 	case errors.As(err, &status):
-		return []Unread{{Key: key, Resource: r.String(), Why: status.Message, Failed: status.Code == http.StatusInternalServerError}}, nil
+		return []Unread{{Key: key, Resource: r.String(), Reason: status.Message, Failed: status.Code == http.StatusInternalServerError}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", key.Path, err)
 	}
 	object := got.object(r)
-	if object.Revision != key.Revision || (!key.Sealed && object.UID != key.UID) {
+	if object.Revision != key.Revision || (!key.Opaque && object.UID != key.UID) {
 		reason := fmt.Sprintf("kube-apiserver returns revision %d of the object, but etcd has revision %d", object.Revision, key.Revision)
-		return []Unread{{Key: key, Resource: r.String(), Why: reason}}, nil
+		return []Unread{{Key: key, Resource: r.String(), Reason: reason}}, nil
 	}
 	return nil, nil
 }

@@ -17,11 +17,11 @@ type Key struct {
 	Path     string // relative to the API server's prefix, such as "pods/shop/web-1"
 	Revision int64  // the revision of the last write
 	Meta
-	Foreign bool // the value is not in a Kubernetes encoding
+	UnknownEncoding bool // the value is not in a Kubernetes encoding
 }
 
-// Reading contains all keys at one revision.
-type Reading struct {
+// Keyspace contains all keys at one revision.
+type Keyspace struct {
 	Revision int64
 	Keys     []Key
 }
@@ -54,8 +54,8 @@ func (c Comparison) Equal() bool { return len(c.Lost)+len(c.Changed)+len(c.Missi
 // internalResources returns the resources that an API server stores in etcd but does not expose through its API.
 func internalResources() []string { return []string{"ranges", "masterleases", "peerserverleases"} }
 
-// Shown reports whether the key belongs to an object that the API exposes.
-func (k Key) Shown() bool {
+// IsExposed reports whether the key belongs to an object that the API exposes.
+func (k Key) IsExposed() bool {
 	resource, _, _ := strings.Cut(k.Path, "/")
 	return !slices.Contains(internalResources(), resource)
 }
@@ -69,9 +69,9 @@ func (k Key) Resource() string {
 	return parts[0]
 }
 
-// Place returns the object's namespace and name. If the value could not be decoded, it returns the last two elements of the path, so the
+// NamespacedName returns the object's namespace and name. If the value could not be decoded, it returns the last two elements of the path, so the
 // namespace is not empty even for a cluster-scoped object.
-func (k Key) Place() (namespace, name string) {
+func (k Key) NamespacedName() (namespace, name string) {
 	if k.Name != "" {
 		return k.Namespace, k.Name
 	}
@@ -84,7 +84,7 @@ func (k Key) Place() (namespace, name string) {
 
 // Compare compares the objects that were listed between two readings of etcd with those readings. It considers only keys that have the same
 // revision in both readings, so concurrent writes do not cause false differences.
-func Compare(before, after Reading, listed []Object) (c Comparison) {
+func Compare(before, after Keyspace, listed []Object) (c Comparison) {
 	first := map[string]int64{} // revisions in the first reading, by path
 	stable := map[string]bool{} // paths with the same revision in both readings
 	byRevision := map[int64]Key{}
@@ -124,7 +124,7 @@ func Compare(before, after Reading, listed []Object) (c Comparison) {
 		seen[object.UID] = true
 	}
 	for _, key := range after.Keys {
-		if key.Shown() && stable[key.Path] && !seen[key.Path] {
+		if key.IsExposed() && stable[key.Path] && !seen[key.Path] {
 			c.Missing = append(c.Missing, key)
 		}
 	}
@@ -151,7 +151,7 @@ func (o Object) ungroupedPath() string {
 
 // storedAt reports whether the key contains any version of the object.
 func (o Object) storedAt(key Key) bool {
-	if key.Sealed {
+	if key.Opaque {
 		return strings.HasSuffix(ungroupedPath(key.Path), "/"+o.Name)
 	}
 	return key.UID == o.UID

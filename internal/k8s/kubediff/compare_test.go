@@ -8,15 +8,15 @@ import (
 )
 
 func key(path string, revision int64, uid string) kubediff.Key {
-	return kubediff.Key{Path: path, Revision: revision, Meta: kubediff.Meta{UID: uid, Sealed: uid == ""}}
+	return kubediff.Key{Path: path, Revision: revision, Meta: kubediff.Meta{UID: uid, Opaque: uid == ""}}
 }
 
 func configMap(name string, revision int64, uid string) kubediff.Object {
 	return kubediff.Object{Resource: "configmaps", Namespace: "shop", Name: name, UID: uid, Revision: revision}
 }
 
-func reading(revision int64, keys ...kubediff.Key) kubediff.Reading {
-	return kubediff.Reading{Revision: revision, Keys: keys}
+func reading(revision int64, keys ...kubediff.Key) kubediff.Keyspace {
+	return kubediff.Keyspace{Revision: revision, Keys: keys}
 }
 
 // The possible results for one object.
@@ -42,8 +42,8 @@ func TestCompare(t *testing.T) {
 	older := secret
 	older.Revision = 4
 	for name, c := range map[string]struct {
-		before kubediff.Reading
-		after  kubediff.Reading
+		before kubediff.Keyspace
+		after  kubediff.Keyspace
 		listed []kubediff.Object
 		want   []string
 	}{

@@ -16,8 +16,8 @@ type Settings struct {
 	Namespaces []Namespace
 }
 
-// Named is the subset of an object's metadata that Settings uses.
-type Named struct {
+// ObjectMeta is the subset of an object's metadata that Settings uses.
+type ObjectMeta struct {
 	Name              string
 	Namespace         string
 	Labels            map[string]string
@@ -30,7 +30,7 @@ type Service struct{ Namespace, Name string }
 // Webhooks is a ValidatingWebhookConfiguration or a MutatingWebhookConfiguration.
 type Webhooks struct {
 	Resource string `json:"-"` // the resource name for kubectl
-	Metadata Named
+	Metadata ObjectMeta
 	Webhooks []struct {
 		FailurePolicy string
 		ClientConfig  struct{ Service *Service }
@@ -40,13 +40,13 @@ type Webhooks struct {
 
 // APIService registers an API group that an aggregated API server serves.
 type APIService struct {
-	Metadata Named
+	Metadata ObjectMeta
 	Spec     struct{ Service *Service }
 }
 
 // EndpointSlice lists endpoints of a Service.
 type EndpointSlice struct {
-	Metadata  Named
+	Metadata  ObjectMeta
 	Endpoints []struct {
 		Addresses  []string
 		Conditions struct{ Ready *bool }
@@ -54,7 +54,7 @@ type EndpointSlice struct {
 }
 
 // Namespace is a Kubernetes Namespace, which may be terminating.
-type Namespace struct{ Metadata Named }
+type Namespace struct{ Metadata ObjectMeta }
 
 // Hazards describes each problem that the objects will cause after a restore, with a command that resolves it if there is one.
 func (s Settings) Hazards() (hazards []string) {

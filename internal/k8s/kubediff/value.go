@@ -18,8 +18,8 @@ type Meta struct {
 	Namespace  string
 	Name       string
 	UID        string
-	// Sealed is set if the value is encrypted at rest or uses an encoding that this package cannot decode. The fields above are then empty.
-	Sealed bool
+	// Opaque is set if the value is encrypted at rest or uses an encoding that this package cannot decode. The fields above are then empty.
+	Opaque bool
 	// Encrypted is set for a value that is encrypted at rest.
 	Encrypted bool
 }
@@ -32,16 +32,16 @@ const (
 	cborPrefix      = "\xd9\xd9\xf7"
 )
 
-// ErrForeign is returned for a value that was not written by an API server.
-var ErrForeign = errors.New("value is not in a Kubernetes encoding")
+// ErrUnknownEncoding is returned for a value that was not written by an API server.
+var ErrUnknownEncoding = errors.New("value is not in a Kubernetes encoding")
 
 // ReadMeta reads the metadata of a stored value.
 func ReadMeta(value []byte) (Meta, error) {
 	switch {
 	case bytes.HasPrefix(value, []byte(encryptedPrefix)):
-		return Meta{Sealed: true, Encrypted: true}, nil
+		return Meta{Opaque: true, Encrypted: true}, nil
 	case bytes.HasPrefix(value, []byte(cborPrefix)):
-		return Meta{Sealed: true}, nil
+		return Meta{Opaque: true}, nil
 	case bytes.HasPrefix(value, []byte(protobufPrefix)):
 		return readProtobuf(value[len(protobufPrefix):])
 	case bytes.HasPrefix(value, []byte("{")):
@@ -51,12 +51,12 @@ func ReadMeta(value []byte) (Meta, error) {
 			Metadata   struct{ Namespace, Name, UID string }
 		}
 		if err := json.Unmarshal(value, &object); err != nil {
-			return Meta{}, errors.Join(ErrForeign, err)
+			return Meta{}, errors.Join(ErrUnknownEncoding, err)
 		}
 		m := object.Metadata
 		return Meta{APIVersion: object.APIVersion, Kind: object.Kind, Namespace: m.Namespace, Name: m.Name, UID: m.UID}, nil
 	}
-	return Meta{}, ErrForeign
+	return Meta{}, ErrUnknownEncoding
 }
 
 // readProtobuf decodes the metadata from a runtime.Unknown envelope, which has apiVersion and kind in field 1 and the object in field 2.
@@ -108,12 +108,12 @@ func (m Message) At(path ...protowire.Number) []byte {
 	return inner.At(path[1:]...)
 }
 
-// Fields decodes the length-delimited fields of a protobuf message and skips numeric fields. Errors wrap ErrForeign.
+// Fields decodes the length-delimited fields of a protobuf message and skips numeric fields. Errors wrap ErrUnknownEncoding.
 func Fields(message []byte) (Message, error) {
 	fields := Message{}
 	for field, err := range protofield.All(message) {
 		if err != nil {
-			return nil, errors.Join(ErrForeign, err)
+			return nil, errors.Join(ErrUnknownEncoding, err)
 		}
 		if field.Type == protowire.BytesType {
 			fields[field.Number] = append(fields[field.Number], field.Bytes)
@@ -122,11 +122,11 @@ func Fields(message []byte) (Message, error) {
 	return fields, nil
 }
 
-// Stored decodes the object in a stored protobuf value, without its envelope.
-func Stored(value []byte) (Message, error) {
+// DecodeObject decodes the object in a stored protobuf value, without its envelope.
+func DecodeObject(value []byte) (Message, error) {
 	envelope, found := bytes.CutPrefix(value, []byte(protobufPrefix))
 	if !found {
-		return nil, ErrForeign
+		return nil, ErrUnknownEncoding
 	}
 	outer, err := Fields(envelope)
 	if err != nil {

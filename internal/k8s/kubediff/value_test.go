@@ -27,16 +27,16 @@ func TestReadMeta(t *testing.T) {
 		`{"apiVersion":"shop.example/v1","kind":"Relic","metadata":{"name":"r1","uid":"u2"}}`: {
 			APIVersion: "shop.example/v1", Kind: "Relic", Name: "r1", UID: "u2",
 		},
-		"k8s:enc:aescbc:v1:k1:\x00\x01": {Sealed: true, Encrypted: true},
-		"\xd9\xd9\xf7\xa1":              {Sealed: true},
+		"k8s:enc:aescbc:v1:k1:\x00\x01": {Opaque: true, Encrypted: true},
+		"\xd9\xd9\xf7\xa1":              {Opaque: true},
 	} {
 		if got, err := kubediff.ReadMeta([]byte(value)); err != nil || got != want {
 			t.Errorf("%q: got %+v and %v, want %+v", value, got, err, want)
 		}
 	}
 	for _, value := range []string{"", "{", "hello", "k8s\x00\xff\xff\xff", proto[:20]} {
-		if got, err := kubediff.ReadMeta([]byte(value)); !errors.Is(err, kubediff.ErrForeign) {
-			t.Errorf("%q: got %+v and %v, want %v", value, got, err, kubediff.ErrForeign)
+		if got, err := kubediff.ReadMeta([]byte(value)); !errors.Is(err, kubediff.ErrUnknownEncoding) {
+			t.Errorf("%q: got %+v and %v, want %v", value, got, err, kubediff.ErrUnknownEncoding)
 		}
 	}
 }

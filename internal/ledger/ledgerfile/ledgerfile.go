@@ -10,7 +10,7 @@ import (
 )
 
 // Write creates the file and its parent directories, and calls produce with a function that appends one value. If produce fails, the file
-// gets no closing line, so reading it returns ledger.ErrUnended.
+// gets no closing line, so reading it returns ledger.ErrIncomplete.
 func Write[T ledger.Record | ledger.KeyValue | ledger.Lease](path string, produce func(write func(T) error) error) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -14,11 +14,11 @@ import (
 type ExitError struct {
 	Process string
 	Code    int
-	Last    string // the last lines of its output
+	Output  string // the last lines of its output
 }
 
 func (e *ExitError) Error() string {
-	return fmt.Sprintf("%s exited with code %d; last output:\n%s", e.Process, e.Code, e.Last)
+	return fmt.Sprintf("%s exited with code %d; last output:\n%s", e.Process, e.Code, e.Output)
 }
 
 // killedCode is the exit code that shells and container engines report after SIGKILL.
@@ -55,8 +55,8 @@ func Silent(output string) bool {
 func CauseOf(err error) string {
 	first := ""
 	for _, e := range exitErrors(err) {
-		cause := Cause(e.Code, e.Last)
-		if cause == "" && Silent(e.Last) {
+		cause := Cause(e.Code, e.Output)
+		if cause == "" && Silent(e.Output) {
 			continue
 		}
 		if cause == "" {

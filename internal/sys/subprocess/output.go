@@ -12,11 +12,11 @@ import (
 // outputTimeout is how long a binary may take to print its version.
 const outputTimeout = 20 * time.Second
 
-// Ask runs a binary with one argument, such as --version, and returns the beginning of its combined output.
+// Output runs a binary with one argument, such as --version, and returns the beginning of its combined output.
 //
 // The binary may not be the expected one, so it runs with no input, in an empty directory and with a timeout. When the timeout expires,
 // its whole process group is killed.
-func Ask(ctx context.Context, env []string, path, arg string) (_ string, err error) {
+func Output(ctx context.Context, env []string, path, arg string) (_ string, err error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, outputTimeout, fmt.Errorf("timed out after %s", outputTimeout))
 	defer cancel()
 	dir, err := os.MkdirTemp("", "etcd-drill-")
@@ -31,7 +31,7 @@ func Ask(ctx context.Context, env []string, path, arg string) (_ string, err err
 	cmd.WaitDelay = time.Second
 	cmd.Stdout = &output
 	cmd.Stderr = &output
-	OwnGroup(cmd)
+	SetProcessGroup(cmd)
 	switch err := cmd.Run(); {
 	case ctx.Err() != nil:
 		return "", context.Cause(ctx)

@@ -10,20 +10,20 @@ import (
 // Process tracks a child process until it exits.
 type Process struct {
 	PID int
-	// Ended is closed when the process has exited. The fields below are valid only after that.
-	Ended chan struct{}
-	State *os.ProcessState
-	At    time.Time // exit time
+	// Exited is closed when the process has exited. The fields below are valid only after that.
+	Exited   chan struct{}
+	State    *os.ProcessState
+	ExitTime time.Time // exit time
 }
 
-// Follow waits in the background for a command that has been started. The caller must not call cmd.Wait.
-func Follow(cmd *exec.Cmd) *Process {
-	p := &Process{PID: cmd.Process.Pid, Ended: make(chan struct{})}
+// Track waits in the background for a command that has been started. The caller must not call cmd.Wait.
+func Track(cmd *exec.Cmd) *Process {
+	p := &Process{PID: cmd.Process.Pid, Exited: make(chan struct{})}
 	go func() {
 		_ = cmd.Wait() // cmd.ProcessState has the outcome
 		p.State = cmd.ProcessState
-		p.At = time.Now()
-		close(p.Ended)
+		p.ExitTime = time.Now()
+		close(p.Exited)
 	}()
 	return p
 }
@@ -31,7 +31,7 @@ func Follow(cmd *exec.Cmd) *Process {
 // Running reports whether the process has not exited yet.
 func (p *Process) Running() bool {
 	select {
-	case <-p.Ended:
+	case <-p.Exited:
 		return false
 	default:
 		return true

@@ -29,7 +29,7 @@ func NewStarter() *Starter {
 
 // Start starts the command in its own process group. On Linux, the command is killed when this process exits.
 func (s *Starter) Start(cmd *exec.Cmd) error {
-	OwnGroup(cmd)
+	SetProcessGroup(cmd)
 	dieWithParent(cmd.SysProcAttr)
 	started := make(chan error, 1)
 	s.jobs <- func() { started <- cmd.Start() }
@@ -39,9 +39,9 @@ func (s *Starter) Start(cmd *exec.Cmd) error {
 // Close terminates the thread. On Linux, this kills the processes that it started.
 func (s *Starter) Close() { close(s.jobs) }
 
-// OwnGroup makes the command run in its own process group, which is killed as a whole when the command's context is done. It also shields
+// SetProcessGroup makes the command run in its own process group, which is killed as a whole when the command's context is done. It also shields
 // the command from the terminal's Ctrl-C, so that this process controls the shutdown order.
-func OwnGroup(cmd *exec.Cmd) {
+func SetProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if cmd.Cancel != nil {
 		cmd.Cancel = func() error { return SignalGroup(cmd.Process.Pid, syscall.SIGKILL) }

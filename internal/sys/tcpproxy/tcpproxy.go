@@ -14,8 +14,8 @@ import (
 	"time"
 )
 
-// Relay is a TCP proxy in front of one server. It is safe for concurrent use.
-type Relay struct {
+// Proxy is a TCP proxy in front of one server. It is safe for concurrent use.
+type Proxy struct {
 	listener net.Listener
 	server   string
 	ctx      context.Context //nolint:containedctx // Close cancels it to close all connections
@@ -29,25 +29,25 @@ type Relay struct {
 type Delay struct{ Min, Max time.Duration }
 
 // Start forwards the listener's connections to the server address. Close closes the listener and the connections.
-func Start(listener net.Listener, server string) *Relay {
-	r := &Relay{listener: listener, server: server}
+func Start(listener net.Listener, server string) *Proxy {
+	r := &Proxy{listener: listener, server: server}
 	r.ctx, r.cancel = context.WithCancel(context.Background())
 	r.delay.Store(&Delay{})
 	r.wg.Go(r.accept)
 	return r
 }
 
-// Set changes the delay for data that arrives from now on, and resets the Delayed count. The zero Delay adds no latency.
-func (r *Relay) Set(d Delay) {
+// SetDelay changes the delay for data that arrives from now on, and resets the Delayed count. The zero Delay adds no latency.
+func (r *Proxy) SetDelay(d Delay) {
 	r.delay.Store(&d)
 	r.delayed.Store(0)
 }
 
 // Delayed returns the number of chunks that were delayed since the last call to Set. A chunk is the result of one read.
-func (r *Relay) Delayed() int { return int(r.delayed.Load()) }
+func (r *Proxy) Delayed() int { return int(r.delayed.Load()) }
 
 // Close closes the listener and all connections.
-func (r *Relay) Close() error {
+func (r *Proxy) Close() error {
 	r.cancel()
 	err := r.listener.Close()
 	r.wg.Wait()
@@ -57,7 +57,7 @@ func (r *Relay) Close() error {
 	return nil
 }
 
-func (r *Relay) accept() {
+func (r *Proxy) accept() {
 	for {
 		client, err := r.listener.Accept()
 		switch {
@@ -73,7 +73,7 @@ func (r *Relay) accept() {
 
 // proxy connects a client to the server and copies data in both directions. If the server is unreachable, it resets the client's
 // connection.
-func (r *Relay) proxy(client net.Conn) {
+func (r *Proxy) proxy(client net.Conn) {
 	server, err := new(net.Dialer).DialContext(r.ctx, "tcp", r.server)
 	if err != nil {
 		_ = client.(*net.TCPConn).SetLinger(0) // makes Close send RST
@@ -99,7 +99,7 @@ type chunk struct {
 }
 
 // forward copies one direction of a connection until EOF or an error, and then closes that direction on the destination.
-func (r *Relay) forward(src, dst net.Conn) {
+func (r *Proxy) forward(src, dst net.Conn) {
 	chunks := make(chan chunk, 256)
 	var writer sync.WaitGroup
 	writer.Go(func() {
@@ -128,7 +128,7 @@ func (r *Relay) forward(src, dst net.Conn) {
 }
 
 // schedule returns the time at which to forward a chunk that has just arrived, and counts the chunk if it is delayed.
-func (r *Relay) schedule() time.Time {
+func (r *Proxy) schedule() time.Time {
 	delay := r.delay.Load()
 	if delay.Max == 0 {
 		return time.Time{}

@@ -17,7 +17,7 @@ import (
 // A revision that no acknowledged write created comes from a write with unknown outcome, an expired or revoked lease, or another client.
 // Its changes are taken from the watch events.
 func Judge(entries ledger.Stream[ledger.Entry], clients ledger.ClientHistory, scratch ledger.Scratch) (verify.Clients, error) {
-	if clients.Begin.Revision == 0 {
+	if clients.Initial.Revision == 0 {
 		return verify.Clients{}, nil
 	}
 	steps, err := sortSteps(entries, scratch)
@@ -25,13 +25,13 @@ func Judge(entries ledger.Stream[ledger.Entry], clients ledger.ClientHistory, sc
 		return verify.Clients{}, fmt.Errorf("judge clients: %w", err)
 	}
 	j := &judge{
-		model:    newModel(clients.Begin),
+		model:    newModel(clients.Initial),
 		leases:   map[int64]*lease{},
 		suspects: map[ledger.Key]suspectKey{},
 		waiting:  clients.Watches,
 	}
 	err = j.walk(newRevisionReader(steps, func(s step) int64 { return s.At }),
-		newRevisionReader(clients.Told, func(event ledger.WatchEvent) int64 { return event.Record.Rev }),
+		newRevisionReader(clients.Events, func(event ledger.WatchEvent) int64 { return event.Record.Rev }),
 		newRevisionReader(clients.Reads, func(r ledger.Read) int64 { return r.At }))
 	if err != nil {
 		return verify.Clients{}, fmt.Errorf("judge clients: %w", err)
@@ -43,7 +43,7 @@ func Judge(entries ledger.Stream[ledger.Entry], clients ledger.ClientHistory, sc
 	}
 	j.checkStalled(clients.Watches)
 	j.result.Watches = len(clients.Watches)
-	j.result.Breaches = j.violations.list()
+	j.result.Violations = j.violations.list()
 	return j.result, nil
 }
 
@@ -192,7 +192,7 @@ func (j *judge) apply(changes []ledger.Record, write ledger.Entry) []ledger.Reco
 // valuePrefixOf returns the prefix of the value that the write put for the key, or "" if it is unknown.
 func valuePrefixOf(e ledger.Entry, key ledger.Key) string {
 	if slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Key == key && !c.Kept }) {
-		return ledger.ValueHead(e.Worker, e.Seq)
+		return ledger.ValuePrefix(e.Worker, e.Seq)
 	}
 	return ""
 }
@@ -218,7 +218,7 @@ func (j *judge) checkBranch(e ledger.Entry) {
 	holds, certain := j.evaluate(guards)
 	if !certain {
 		if isShared(e.If.Key) {
-			j.result.Unjudged++
+			j.result.Unchecked++
 		}
 		return
 	}

@@ -70,8 +70,8 @@ func sound() *run {
 		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
 		all(9),
 	}
-	r.answers = ledger.ClientHistory{Begin: ledger.Begin{Revision: 1}, Watches: []ledger.Watch{
-		{ID: 1, Member: "m1", From: 2, Last: 9, Before: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
+	r.answers = ledger.ClientHistory{Initial: ledger.InitialState{Revision: 1}, Watches: []ledger.Watch{
+		{ID: 1, Member: "m1", From: 2, Last: 9, PrevKV: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
 	}}
 	return r
 }
@@ -101,7 +101,7 @@ func soundEvents(received int64) (events []ledger.WatchEvent) {
 	} {
 		for watch := 1; watch <= 2; watch++ {
 			p := c.after
-			events = append(events, ledger.WatchEvent{Watch: watch, Before: c.before, Received: received, Record: ledger.Record{
+			events = append(events, ledger.WatchEvent{Watch: watch, PrevKV: c.before, Received: received, Record: ledger.Record{
 				Rev: c.revision, Key: p.Key, Delete: p.Mod == 0, Digest: p.Digest, Create: p.Create, Mod: p.Mod, Version: p.Version, Lease: p.Lease,
 			}})
 		}
@@ -121,7 +121,7 @@ func stream[T any](values []T) ledger.Stream[T] {
 
 func (r *run) judge(t *testing.T) verify.Clients {
 	t.Helper()
-	r.answers.Reads, r.answers.Told = stream(r.reads), stream(r.events)
+	r.answers.Reads, r.answers.Events = stream(r.reads), stream(r.events)
 	result, err := Judge(stream(r.writes), r.answers, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -147,8 +147,8 @@ func TestViolationKinds(t *testing.T) {
 		r := sound()
 		c.change(r)
 		result := r.judge(t)
-		if len(result.Breaches) == 0 || slices.ContainsFunc(result.Breaches, func(b verify.Violation) bool { return b.Kind != c.rule }) {
-			t.Errorf("%s: found %v, want only %s", name, result.Breaches, c.rule)
+		if len(result.Violations) == 0 || slices.ContainsFunc(result.Violations, func(b verify.Violation) bool { return b.Kind != c.rule }) {
+			t.Errorf("%s: found %v, want only %s", name, result.Violations, c.rule)
 		}
 	}
 }
@@ -194,7 +194,7 @@ func violationCases() map[string]violationCase {
 			at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
 			for _, kept := range slices.Clone(r.events[at : at+2]) {
 				kept.Record.Key = a2
-				kept.Before = ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
+				kept.PrevKV = ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
 				r.events = slices.Insert(r.events, at, kept)
 			}
 		}},
@@ -208,19 +208,19 @@ func violationCases() map[string]violationCase {
 		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.dropEvents(5, "/w00/k") }},
 		"a watch with a wrong value":                {verify.WatchWrong, func(r *run) { r.events[0].Record.Digest = "x" }},
 		"a watch with a wrong version":              {verify.WatchWrong, func(r *run) { r.events[0].Record.Version = 2 }},
-		"a watch with a wrong previous value":       {verify.WatchWrong, func(r *run) { r.events[6].Before.Digest = "x" }},
+		"a watch with a wrong previous value":       {verify.WatchWrong, func(r *run) { r.events[6].PrevKV.Digest = "x" }},
 		"watches that get no previous values": {verify.WatchWrong, func(r *run) {
 			for i := range r.events {
-				r.events[i].Before = ledger.KeyValue{}
+				r.events[i].PrevKV = ledger.KeyValue{}
 			}
 			for id := 3; id < 30; id++ { // more identical watches
-				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, Before: true})
+				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, PrevKV: true})
 				at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
 				r.events = slices.Insert(r.events, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
 			}
 		}},
 		"a watch out of order": {verify.WatchOrder, func(r *run) {
-			r.answers.Watches[0].Disorder = ledger.Disorder{Revision: 3, After: 5}
+			r.answers.Watches[0].OutOfOrder = ledger.OutOfOrder{Revision: 3, After: 5}
 		}},
 		"a response with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
 		"a duplicate event in one revision":             {verify.WatchOrder, func(r *run) { r.events = slices.Insert(r.events, 0, r.events[0]) }},
@@ -232,9 +232,9 @@ func violationCases() map[string]violationCase {
 		"a watch of one key that misses its change": {verify.WatchGap, func(r *run) {
 			r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
 		}},
-		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].Wrong = "x" }},
+		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].ProtocolError = "x" }},
 		"a stalled watch": {verify.WatchGap, func(r *run) {
-			r.answers.Watches[1].Silence = ledger.Silence{Due: 12, For: time.Second}
+			r.answers.Watches[1].Stall = ledger.Stall{Revision: 12, Waited: time.Second}
 		}},
 		"one revision for two writes": {verify.Lost, func(r *run) {
 			again := r.writes[1]
@@ -268,8 +268,8 @@ func TestUnknownDeletesAreNotLeaseExpiry(t *testing.T) {
 		}
 	}
 	slices.SortStableFunc(r.events, func(a, b ledger.WatchEvent) int { return int(a.Record.Rev - b.Record.Rev) })
-	if result := r.judge(t); len(result.Breaches) != 0 {
-		t.Errorf("got violations %v, want none", result.Breaches)
+	if result := r.judge(t); len(result.Violations) != 0 {
+		t.Errorf("got violations %v, want none", result.Violations)
 	}
 }
 
@@ -291,16 +291,16 @@ func TestTwoRevocationsAtOneRevision(t *testing.T) {
 	for i := range r.events {
 		switch told := &r.events[i]; told.Record.Rev {
 		case 7:
-			told.Before = then
+			told.PrevKV = then
 			told.Record = ledger.Record{
 				Rev: 7, Key: b1, Digest: now.Digest, Create: now.Create, Mod: now.Mod, Version: now.Version, Lease: now.Lease,
 			}
 		case 8:
-			told.Before = now
+			told.PrevKV = now
 		}
 	}
-	if result := r.judge(t); len(result.Breaches) != 0 {
-		t.Errorf("got violations %v, want none", result.Breaches)
+	if result := r.judge(t); len(result.Violations) != 0 {
+		t.Errorf("got violations %v, want none", result.Violations)
 	}
 }
 
@@ -309,7 +309,7 @@ func TestUnknownChangesAreNotJudged(t *testing.T) {
 	r := sound()
 	r.dropEvents(8, b1)
 	result := r.judge(t)
-	if len(result.Breaches) > 0 || result.Unjudged == 0 {
+	if len(result.Violations) > 0 || result.Unchecked == 0 {
 		t.Errorf("got %+v, want unjudged responses and no violations", result)
 	}
 }
@@ -330,7 +330,7 @@ func TestSingleKeyWatchDoesNotDefineOrder(t *testing.T) {
 	r.answers.Watches[0].Last = 8
 	r.answers.Watches[1].Last = 8
 	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
-	for _, b := range r.judge(t).Breaches {
+	for _, b := range r.judge(t).Violations {
 		if b.Kind == verify.WatchOrder {
 			t.Errorf("found %+v", b)
 		}

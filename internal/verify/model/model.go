@@ -25,7 +25,7 @@ type history struct {
 type state struct {
 	from        int64
 	pair        ledger.KeyValue // Mod is 0 if the key did not exist
-	valuePrefix string          // see ledger.ValueHead; empty if unknown
+	valuePrefix string          // see ledger.ValuePrefix; empty if unknown
 	// maybeChanged is set if the key may have changed between this state and the next.
 	maybeChanged bool
 }
@@ -35,7 +35,7 @@ const maxStates = 64
 
 func isShared(key ledger.Key) bool { return strings.HasPrefix(string(key), ledger.SharedPrefix) }
 
-func newModel(begin ledger.Begin) *model {
+func newModel(begin ledger.InitialState) *model {
 	m := &model{rev: begin.Revision, keys: map[ledger.Key]*history{}}
 	for _, p := range begin.Pairs {
 		m.keys[p.Key] = &history{states: []state{{from: begin.Revision, pair: p}}}

@@ -13,10 +13,10 @@ type prevCount struct {
 
 // checkPrevious compares the previous value in a watch event with the key's state before the change.
 func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyValue, event ledger.WatchEvent) {
-	if !w.Before {
+	if !w.PrevKV {
 		return
 	}
-	received := event.Before.Mod > 0
+	received := event.PrevKV.Mod > 0
 	if want.Mod > 0 {
 		count := &j.prevOfPuts
 		if c.Delete {
@@ -27,8 +27,8 @@ func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyVa
 			count.received++
 		}
 	}
-	if received && !sameKeyValue(want, event.Before) {
-		j.reportWrongEvent(w, c.Key, "wrong previous value (mod revision %d, expected %d)", event.Before.Mod, want.Mod)
+	if received && !sameKeyValue(want, event.PrevKV) {
+		j.reportWrongEvent(w, c.Key, "wrong previous value (mod revision %d, expected %d)", event.PrevKV.Mod, want.Mod)
 	}
 }
 

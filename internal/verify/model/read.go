@@ -19,12 +19,12 @@ func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 	if !atCurrentRevision {
 		return
 	}
-	if len(r.Later) == 0 {
+	if len(r.ChangedLater) == 0 {
 		j.resolveSuspects(r)
 	}
 	want, certain := j.expectedResponse(r, j.rev)
 	if !certain {
-		j.result.Unjudged++
+		j.result.Unchecked++
 		return
 	}
 	j.result.Reads++
@@ -34,7 +34,7 @@ func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 	found := verify.Violation{Kind: verify.WrongRead, Member: r.Member, Revision: r.At}
 	rev := j.staleRevision(r)
 	switch {
-	case r.Within && !r.Previous && j.correctAt(r, r.At-1):
+	case r.InTxn && !r.Previous && j.correctAt(r, r.At-1):
 		j.violations.add(found, "%s responded to %s at revision %d with data from before the transaction", r.Member, describeRequest(r), r.At)
 	case rev > 0:
 		found.Kind = verify.StaleRead
@@ -56,7 +56,7 @@ func (m *model) expectedResponse(r ledger.Read, rev int64) (want ledger.Read, ce
 		}
 		s := h.stateAt(rev)
 		known := !h.uncertain
-		if slices.Contains(r.Later, key) {
+		if slices.Contains(r.ChangedLater, key) {
 			s = h.stateAt(rev - 1)
 			known = !s.maybeChanged && (known || s.from < h.states[len(h.states)-1].from)
 		}
@@ -66,7 +66,7 @@ func (m *model) expectedResponse(r ledger.Read, rev int64) (want ledger.Read, ce
 		}
 		want.Count++
 		certain = certain && (s.pair.Create > 0 || r.Created == ledger.Bounds{})
-		if r.Modified.Have(s.pair.Mod) && r.Created.Have(s.pair.Create) {
+		if r.Modified.Contains(s.pair.Mod) && r.Created.Contains(s.pair.Create) {
 			found = append(found, s)
 		}
 	}
@@ -151,7 +151,7 @@ func (h *history) stateAt(rev int64) state {
 
 // correctAt reports whether the response would have been correct at an older revision.
 func (j *judge) correctAt(r ledger.Read, rev int64) bool {
-	r.Later = nil
+	r.ChangedLater = nil
 	want, _ := j.expectedResponse(r, rev)
 	return sameResponse(want, r)
 }
@@ -190,7 +190,7 @@ func describeRequest(r ledger.Read) string {
 	if r.Previous {
 		return "the request for the previous value of " + describeRange(r)
 	}
-	if r.Within {
+	if r.InTxn {
 		return "a read of " + describeRange(r) + " in a transaction"
 	}
 	return "a read of " + describeRange(r)

@@ -11,7 +11,7 @@ import (
 
 // orders returns a model with three keys at revision 9. The last two have the same version and create revision.
 func orders() *model {
-	m := newModel(ledger.Begin{Revision: 1})
+	m := newModel(ledger.InitialState{Revision: 1})
 	m.rev = 9
 	for _, s := range []state{
 		{pair: ledger.KeyValue{Key: a1, Digest: "v9", Create: 2, Mod: 9, Version: 3, Lease: 7}, valuePrefix: "w02 s000001 "},
@@ -86,31 +86,31 @@ func TestExpectedResponseIsUncertain(t *testing.T) {
 func TestReadInTransactionSeesItsPuts(t *testing.T) {
 	before := ledger.KeyValue{Key: a1, Digest: "v2", Create: 2, Mod: 2, Version: 1}
 	after := ledger.KeyValue{Key: a1, Digest: "v5", Create: 2, Mod: 5, Version: 2}
-	read := ledger.Read{Member: "m1", Key: a1, Revision: 5, At: 5, Within: true, Count: 1}
+	read := ledger.Read{Member: "m1", Key: a1, Revision: 5, At: 5, InTxn: true, Count: 1}
 	first := read
 	previous := read
 	last := read
-	first.Later = []ledger.Key{a1, "/w00/k"}
+	first.ChangedLater = []ledger.Key{a1, "/w00/k"}
 	first.Pairs = []ledger.KeyValue{before}
 	previous.Previous = true
-	previous.Later = first.Later
+	previous.ChangedLater = first.ChangedLater
 	previous.Pairs = first.Pairs
 	last.Pairs = []ledger.KeyValue{after}
 	r := sound()
 	r.reads = slices.Insert(r.reads, 1, first, previous, last)
-	if result := r.judge(t); len(result.Breaches) > 0 || result.Reads != 7 {
+	if result := r.judge(t); len(result.Violations) > 0 || result.Reads != 7 {
 		t.Errorf("got %+v, want the reads checked and no violations", result)
 	}
 	r.reads[3].Pairs = first.Pairs
 	result := r.judge(t)
-	if len(result.Breaches) != 1 || result.Breaches[0].Kind != verify.WrongRead ||
-		!strings.Contains(result.Breaches[0].Text, "before the transaction") {
-		t.Errorf("got violations %v, want one about data from before the transaction", result.Breaches)
+	if len(result.Violations) != 1 || result.Violations[0].Kind != verify.WrongRead ||
+		!strings.Contains(result.Violations[0].Text, "before the transaction") {
+		t.Errorf("got violations %v, want one about data from before the transaction", result.Violations)
 	}
 	r.reads[3].Pairs = last.Pairs
 	r.reads[2].Pairs = last.Pairs
-	if result = r.judge(t); len(result.Breaches) != 1 || !strings.Contains(result.Breaches[0].Text, "the previous value") {
-		t.Errorf("got violations %v, want one about the previous value", result.Breaches)
+	if result = r.judge(t); len(result.Violations) != 1 || !strings.Contains(result.Violations[0].Text, "the previous value") {
+		t.Errorf("got violations %v, want one about the previous value", result.Violations)
 	}
 }
 

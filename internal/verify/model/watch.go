@@ -126,14 +126,14 @@ func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEv
 
 // checkOrder reports out-of-order events and violations of the watch stream protocol.
 func (j *judge) checkOrder(w ledger.Watch) {
-	if w.Wrong != "" {
+	if w.ProtocolError != "" {
 		j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member},
-			"a watch on %s from revision %d violated the watch protocol: %s", w.Member, w.From, w.Wrong)
+			"a watch on %s from revision %d violated the watch protocol: %s", w.Member, w.From, w.ProtocolError)
 	}
-	if d := w.Disorder; d.Revision > 0 {
+	if d := w.OutOfOrder; d.Revision > 0 {
 		text := fmt.Sprintf("a watch on %s that started at revision %d received revision %d", w.Member, w.From, d.Revision)
 		switch {
-		case d.Covered:
+		case d.AfterProgress:
 			text = fmt.Sprintf("a watch on %s received revision %d after a progress notification for revision %d",
 				w.Member, d.Revision, d.After)
 		case d.After > 0:
@@ -147,12 +147,12 @@ func (j *judge) checkOrder(w ledger.Watch) {
 // checkStalled reports watches that stopped receiving events.
 func (j *judge) checkStalled(watches []ledger.Watch) {
 	for _, w := range watches {
-		if w.Silence.Due == 0 {
+		if w.Stall.Revision == 0 {
 			continue
 		}
 		j.violations.add(verify.Violation{Kind: verify.WatchGap, Member: w.Member, Revision: w.Last},
 			"a watch on %s from revision %d received nothing after revision %d, although the member had been at revision %d for %s",
-			w.Member, w.From, w.Last, w.Silence.Due, w.Silence.For)
+			w.Member, w.From, w.Last, w.Stall.Revision, w.Stall.Waited)
 	}
 }
 

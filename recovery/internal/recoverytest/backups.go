@@ -73,8 +73,8 @@ func SaveSnapshot(t *testing.T, ctx context.Context, client *clientv3.Client, pa
 	Check(t, os.WriteFile(path, data, 0o600))
 }
 
-// LookAt reads a server's keys, hash and uncompacted history through its API.
-func LookAt(t *testing.T, ctx context.Context, client *clientv3.Client) View {
+// ReadView reads a server's keys, hash and uncompacted history through its API.
+func ReadView(t *testing.T, ctx context.Context, client *clientv3.Client) View {
 	t.Helper()
 	got, err := client.Get(ctx, "\x00", clientv3.WithFromKey(), clientv3.WithSerializable())
 	Check(t, err)

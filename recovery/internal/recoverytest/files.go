@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// Kubernetes is the path of a snapshot of a real Kubernetes cluster, relative to any direct subpackage of recovery.
-const Kubernetes = "../testdata/kubernetes-1.36-etcd-3.6.16.db"
+// KubernetesSnapshot is the path of a snapshot of a real Kubernetes cluster, relative to any direct subpackage of recovery.
+const KubernetesSnapshot = "../testdata/kubernetes-1.36-etcd-3.6.16.db"
 
 // Check fails the test immediately if err is not nil.
 func Check(t *testing.T, err error) {
