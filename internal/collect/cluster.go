@@ -25,8 +25,8 @@ func SourceOf(plan recovery.Plan) *verify.Source {
 	return source
 }
 
-// ContinuedIdentity returns the expected identity of a cluster that recovered under its old cluster ID. The planned members are the members of
-// current that were not part of old.
+// ContinuedIdentity returns the expected identity of a cluster that recovered under its old cluster ID. The planned members are the members
+// of current that were not part of old.
 func ContinuedIdentity(old, current *harness.Cluster) verify.Identity {
 	id := verify.Identity{OldCluster: old.ID(), OldMembers: MemberIDs(old), PlannedMembers: IDsByName(current)}
 	maps.DeleteFunc(id.PlannedMembers, func(_ string, member identity.MemberID) bool { return slices.Contains(id.OldMembers, member) })

@@ -31,7 +31,8 @@ type FenceCheck struct {
 	New          *harness.Cluster
 	Version      string        // etcd version of both clusters, which is sent in peer requests
 	StartTimeout time.Duration // timeout for starting the old member
-	// MaxLeaseExpiries is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a revision.
+	// MaxLeaseExpiries is the number of leases in the new cluster that may expire during the check. Each expiry that deletes keys adds a
+	// revision.
 	MaxLeaseExpiries int64
 	// Removed indicates that Member was removed from a cluster that continues under its old ID.
 	Removed bool

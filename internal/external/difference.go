@@ -39,9 +39,9 @@ func (c *Cluster) ChangesSince(ctx context.Context, backup Backup) (*report.Diff
 	return &diff.Difference, nil
 }
 
-// CompareCurrentKeys compares the current keys of a compacted cluster with the backup. It returns nil if the keys contradict the backup, which
-// is conclusive. Otherwise it returns an error with the key counts, because keys that were changed or deleted after the backup cannot be
-// verified.
+// CompareCurrentKeys compares the current keys of a compacted cluster with the backup. It returns nil if the keys contradict the backup,
+// which is conclusive. Otherwise it returns an error with the key counts, because keys that were changed or deleted after the backup cannot
+// be verified.
 func (c *Cluster) CompareCurrentKeys(ctx context.Context, backup Backup) error {
 	diff, err := c.ChangesSince(ctx, backup)
 	if err != nil || diff.Other {

@@ -111,8 +111,8 @@ func startedOf(members []fetch.MemberStatus) (started []harness.Started) {
 	return started
 }
 
-// isBackupOrigin reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue the
-// backup's Raft log.
+// isBackupOrigin reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue
+// the backup's Raft log.
 func isBackupOrigin(members []fetch.MemberStatus, source recovery.Source) bool {
 	listed := false
 	for _, m := range members {

@@ -50,7 +50,8 @@ func TestNoLeaderAndAlarms(t *testing.T) {
 		_, urls := cluster(t, 1, []int64{9}, func(m *member) { m.leader, m.errors = c.leader, c.errors })
 		living := fetch.Living{Endpoints: urls}
 		seen, err := InspectRestored(t.Context(), living, recovery.Source{})
-		if err != nil || (len(seen.Recovery.Leaderless) > 0) != (c.leader == 0) || (len(seen.Recovery.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
+		if err != nil || (len(seen.Recovery.Leaderless) > 0) != (c.leader == 0) ||
+			(len(seen.Recovery.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
 			t.Errorf("%s: %+v, %v", name, seen.Recovery, err)
 		}
 		running, err := Choose(t.Context(), living)

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// RestoreRecovery returns a recovery that restores the first member after all other members have been restored. commands holds one shell command
-// per member, which runs in that member's host directory and restores into DataDir. flags are additional flags for etcd.
+// RestoreRecovery returns a recovery that restores the first member after all other members have been restored. commands holds one shell
+// command per member, which runs in that member's host directory and restores into DataDir. flags are additional flags for etcd.
 func (f *Finder) RestoreRecovery(cluster Cluster, commands, flags []string) (Recovery, error) {
 	members, err := cluster.members(flags...)
 	if err != nil {

@@ -39,8 +39,8 @@ type Runbook struct {
 	Log string
 }
 
-// RunbookRecovery returns a recovery that runs the user's runbook. It runs the runbook once to find out which flags it passes to etcd, so that the
-// members can later be started the same way.
+// RunbookRecovery returns a recovery that runs the user's runbook. It runs the runbook once to find out which flags it passes to etcd, so
+// that the members can later be started the same way.
 func (f *Finder) RunbookRecovery(ctx context.Context, runbook Runbook) (Recovery, error) {
 	members, err := runbook.members()
 	if err != nil {

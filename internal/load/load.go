@@ -144,7 +144,8 @@ func (l *Load) Tally() Tally {
 	return Tally{Acknowledged: l.acknowledged.Load(), Refused: l.refused.Load(), Unknown: l.unknown.Load()}
 }
 
-// RevisionsCreated returns the number of acknowledged writes that have created a revision. A write that changes nothing creates no revision.
+// RevisionsCreated returns the number of acknowledged writes that have created a revision. A write that changes nothing creates no
+// revision.
 func (l *Load) RevisionsCreated() int64 { return l.revisions.Load() }
 
 // Stop stops the workload and finalizes the ledger. It waits for in-flight requests until Options.DrainGrace has elapsed or ctx is done,

@@ -32,8 +32,8 @@ type ProbeResult struct {
 	Err error
 }
 
-// RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running. The
-// client must not retry requests.
+// RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running.
+// The client must not retry requests.
 func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
 	probers := make([]*prober, len(probes))
 	errs := make([]error, len(probes))

@@ -133,8 +133,8 @@ func (w *Watcher) State() WatchState {
 // Done returns a channel that is closed when the watcher has stopped permanently.
 func (w *Watcher) Done() <-chan struct{} { return w.done }
 
-// RequestProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client must
-// have no other watches, because the notification goes to all of them.
+// RequestProgress requests a progress notification, which reports the revision up to which the watch has received all events. The client
+// must have no other watches, because the notification goes to all of them.
 func (w *Watcher) RequestProgress(ctx context.Context) error { return w.client.RequestProgress(ctx) }
 
 // Await waits until the watcher has reached revision. It fails if the watch ends, ctx is done or the member is unreachable. It also fails

@@ -206,7 +206,8 @@ func (o *Observer) AwaitReady(ctx context.Context) error {
 	return err
 }
 
-// WaitForOutage waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged write.
+// WaitForOutage waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged
+// write.
 func (o *Observer) WaitForOutage(ctx context.Context) (time.Time, error) {
 	refreshed := time.Now()
 	o.down = false
@@ -270,8 +271,8 @@ func isDown(ctx context.Context, monitor *clientv3.Client) bool {
 	return err != nil
 }
 
-// WaitForLeader waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable. The
-// workload resumes after a stall, and is stopped otherwise.
+// WaitForLeader waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable.
+// The workload resumes after a stall, and is stopped otherwise.
 func (o *Observer) WaitForLeader(ctx context.Context) (stalled bool, err error) {
 	hasLeader := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
 	err = await.Until(ctx, hasLeader, func(ctx context.Context) error {

@@ -18,8 +18,8 @@ import (
 // ResolveRunbook returns the executable and the arguments that the --runbook flag specifies.
 func ResolveRunbook(runbook string) ([]string, error) { return ResolveCommand("--runbook", runbook) }
 
-// ResolveCommand returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command with
-// arguments. If it cannot be run, the error states the problem and the remedy.
+// ResolveCommand returns the executable and the arguments that a flag specifies. The value is a file, the name of a command, or a command
+// with arguments. If it cannot be run, the error states the problem and the remedy.
 func ResolveCommand(flag, command string) ([]string, error) {
 	words, err := resolveCommand(command)
 	if err != nil {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// HasDeletedDatabase reports whether the process has an etcd database open that has been deleted. It returns false on systems without /proc.
+// HasDeletedDatabase reports whether the process has an etcd database open that has been deleted. It returns false on systems without
+// /proc.
 func HasDeletedDatabase(pid int) bool {
 	files, _ := filepath.Glob(fmt.Sprintf("/proc/%d/fd/*", pid)) // the pattern is valid
 	for _, file := range files {

@@ -95,8 +95,8 @@ func CompareRunning(members []MemberHash) (f Finding, found bool) {
 	return Finding{Kind: Inconsistent, Outcome: Damaged, Text: text}, true
 }
 
-// checkRunningCluster compares the members of the running cluster with each other and with the snapshot. It returns the number of members that
-// have the snapshot's HashKV.
+// checkRunningCluster compares the members of the running cluster with each other and with the snapshot. It returns the number of members
+// that have the snapshot's HashKV.
 func (j *judge) checkRunningCluster() (agreeing int) {
 	inconsistent, found := CompareRunning(j.ev.Living)
 	if found {

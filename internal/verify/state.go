@@ -93,7 +93,8 @@ func (j *judge) reportInheritedState(want *baseline) {
 			want.name, a.Type, a.Member)
 	}
 	if to := want.state.DowngradeTo; to != "" {
-		j.findings.hazard("%s has an unfinished downgrade to %s, which a restored cluster inherits. Cancel or finish the downgrade", want.name, to)
+		j.findings.hazard("%s has an unfinished downgrade to %s, which a restored cluster inherits. Cancel or finish the downgrade",
+			want.name, to)
 	}
 }
 

@@ -69,8 +69,8 @@ func (k Key) Resource() string {
 	return parts[0]
 }
 
-// NamespacedName returns the object's namespace and name. If the value could not be decoded, it returns the last two elements of the path, so the
-// namespace is not empty even for a cluster-scoped object.
+// NamespacedName returns the object's namespace and name. If the value could not be decoded, it returns the last two elements of the path,
+// so the namespace is not empty even for a cluster-scoped object.
 func (k Key) NamespacedName() (namespace, name string) {
 	if k.Name != "" {
 		return k.Namespace, k.Name

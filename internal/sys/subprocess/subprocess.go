@@ -39,8 +39,8 @@ func (s *Starter) Start(cmd *exec.Cmd) error {
 // Close terminates the thread. On Linux, this kills the processes that it started.
 func (s *Starter) Close() { close(s.jobs) }
 
-// SetProcessGroup makes the command run in its own process group, which is killed as a whole when the command's context is done. It also shields
-// the command from the terminal's Ctrl-C, so that this process controls the shutdown order.
+// SetProcessGroup makes the command run in its own process group, which is killed as a whole when the command's context is done. It also
+// shields the command from the terminal's Ctrl-C, so that this process controls the shutdown order.
 func SetProcessGroup(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if cmd.Cancel != nil {

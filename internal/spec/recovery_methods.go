@@ -2,7 +2,8 @@ package spec
 
 import "github.com/etcd-drill/etcd-drill/recovery"
 
-// RecoveryMethod is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to "snapshot".
+// RecoveryMethod is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to
+// "snapshot".
 type RecoveryMethod struct {
 	Name   string
 	Route  recovery.Route
