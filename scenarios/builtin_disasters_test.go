@@ -3,6 +3,7 @@ package scenarios_test
 import (
 	"os"
 	"path/filepath"
+	"regexp"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -43,8 +44,25 @@ func runDrill(ctx SpecContext, s drill.Spec) drill.Verdict {
 	Expect(err).NotTo(HaveOccurred())
 	if report.Verdict.Outcome == drill.Intact {
 		Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
+	} else if crashedOnClosedAuthBackend(suite.drill(id)) {
+		Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
+		Skip("etcd crashed with a known bug: an authenticated read raced with a Raft snapshot; see docs/developers/track-record.md")
 	}
 	return report.Verdict
+}
+
+// crashedOnClosedAuthBackend reports whether a member's log shows a nil dereference in a permission check, after a Raft snapshot has closed
+// the old database and before the auth store has switched to the new one (server/etcdserver/server.go, applySnapshot).
+func crashedOnClosedAuthBackend(runDir string) bool {
+	GinkgoHelper()
+	crash := regexp.MustCompile(`(?s)closing old backend file.*\npanic: runtime error: invalid memory address[^\n]*\n[^\n]*\n\n` +
+		`(?:[^\n]+\n)*?[^\n]*baseReadTx\)\.UnsafeRange(?:[^\n]+\n)*?[^\n]*auth\.\(\*authStore\)`)
+	for _, path := range must(filepath.Glob(filepath.Join(runDir, "members", "*", "etcd.log"))) {
+		if crash.Match(must(os.ReadFile(path))) {
+			return true
+		}
+	}
+	return false
 }
 
 // The example scripts from docs/authors.md back up and restore the cluster in each built-in disaster.
