@@ -48,7 +48,6 @@ func zippedWithoutZone(t *testing.T, data []byte, day, hour uint16) []byte {
 	return out.Bytes()
 }
 
-//nolint:funlen // one table
 func TestBackupTime(t *testing.T) {
 	data := recoverytest.ReadAll(t, "../testdata/k3s-snapshot")
 	copied := december(20, 15)

@@ -26,7 +26,6 @@ func withHeartbeat(t *testing.T, ctx context.Context, server *recoverytest.Serve
 	return saved(t, ctx, server, writes, at.String())
 }
 
-//nolint:funlen // one table
 func TestChoiceFollowsTheAgeRule(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, layout := recoverytest.StartSingle(t, ctx)
