@@ -119,8 +119,9 @@ func (n *node) Rename(ctx context.Context, name string, newParent fs.InodeEmbedd
 		return syscall.EXDEV
 	}
 	d, from := n.resolve(name)
-	other, to := target.resolve(newName)
-	if other != d || from == "" || to == "" { // neither across disks nor of a disk itself
+	targetDisk, to := target.resolve(newName)
+	// Each disk acts as a separate file system: entries cannot move between disks, and a disk's root (the empty path) cannot be renamed.
+	if targetDisk != d || from == "" || to == "" {
 		return syscall.EXDEV
 	}
 	return d.do(ctx, Operation{Do: Rename, Path: from, To: to}, func() syscall.Errno {

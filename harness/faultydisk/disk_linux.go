@@ -26,19 +26,23 @@ func (s *server) disk(name string) *disk {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.disks[name] == nil {
-		d := &disk{dir: filepath.Join(s.dir, name), files: map[uint64]*unsynced{}, reserved: map[*fs.Inode]int64{}}
+		d := &disk{
+			dir:          filepath.Join(s.dir, name),
+			undoLogs:     map[uint64]*undoLog{},
+			preallocated: map[*fs.Inode]int64{},
+		}
 		d.changed = sync.NewCond(&d.mu)
 		s.disks[name] = d
 	}
 	return s.disks[name]
 }
 
-// release unblocks all operations that are waiting for a disk, by making them fail.
-func (s *server) release() {
+// failAllDisks puts every disk in the Fails state, which unblocks the operations that are waiting for a hanging disk.
+func (s *server) failAllDisks() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, d := range s.disks {
-		_ = d.set(Fails) // only LostPower can return an error
+		_ = d.switchState(Fails) // only LostPower can return an error
 	}
 }
 
@@ -46,22 +50,22 @@ func (s *server) release() {
 type disk struct {
 	dir        string
 	mu         sync.Mutex
-	changed    *sync.Cond
+	changed    *sync.Cond // signaled when the state changes or a sync delay expires
 	state      State
-	files      map[uint64]*unsynced // by inode
-	dirChanges []dirChange          // directory changes since the last sync
-	watch      watch
+	undoLogs   map[uint64]*undoLog // files with unsynced writes, by inode number
+	dirChanges []dirChange         // directory changes since the last sync
+	recording  recording
 
-	hindered atomic.Int64        // operations delayed or failed since the state was set
-	room     int64               // free bytes left on a Full disk
-	reserved map[*fs.Inode]int64 // bytes preallocated for each file
-	opened   sync.Map            // set of open *file values
+	affectedOps  atomic.Int64        // operations delayed or failed since the state was set
+	freeBytes    int64               // space left while the disk is Full
+	preallocated map[*fs.Inode]int64 // offset up to which each file has been preallocated
+	openFiles    sync.Map            // set of open *file values
 }
 
-// unsynced is the undo log for the writes to a file since its last sync.
-type unsynced struct {
-	file *os.File
-	undo []undoRecord
+// undoLog holds the data needed to roll back the writes to a file since its last sync.
+type undoLog struct {
+	file    *os.File
+	records []undoRecord
 }
 
 // undoRecord holds the bytes that a write replaced and the previous size of the file.
@@ -71,12 +75,13 @@ type undoRecord struct {
 	bytes  []byte
 }
 
-// set changes the state and resets the count of affected operations.
-func (d *disk) set(state State) error {
+// switchState changes the state, resets the count of affected operations and picks a random amount of free space for the Full state. For
+// LostPower, it rolls back all unsynced changes and leaves the disk in the Works state.
+func (d *disk) switchState(state State) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.hindered.Store(0)
-	d.room = rand.Int64N(maxRoom/blockBytes) * blockBytes
+	d.affectedOps.Store(0)
+	d.freeBytes = rand.Int64N(maxFreeBytes/blockBytes) * blockBytes
 	var err error
 	d.state = state
 	if state == LostPower {
@@ -90,13 +95,13 @@ func (d *disk) set(state State) error {
 // revert rolls back all unsynced changes, newest first. File contents are reverted before directory entries, because restoring a removed
 // file copies its content.
 func (d *disk) revert() (err error) {
-	for inode, u := range d.files {
-		for _, c := range slices.Backward(u.undo) {
-			_, writeErr := u.file.WriteAt(c.bytes, c.offset)
-			err = errors.Join(err, writeErr, u.file.Truncate(c.size))
+	for inode, log := range d.undoLogs {
+		for _, record := range slices.Backward(log.records) {
+			_, writeErr := log.file.WriteAt(record.bytes, record.offset)
+			err = errors.Join(err, writeErr, log.file.Truncate(record.size))
 		}
-		err = errors.Join(err, u.file.Close())
-		delete(d.files, inode)
+		err = errors.Join(err, log.file.Close())
+		delete(d.undoLogs, inode)
 	}
 	return errors.Join(err, d.revertDirChanges())
 }

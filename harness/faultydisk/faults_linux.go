@@ -13,21 +13,21 @@ import (
 // blockBytes is the disk's allocation unit.
 const blockBytes = 4096
 
-// maxRoom is the upper limit of the random free space on a Full disk. It exceeds the size of a database commit, so that the disk can fill
-// up at any point during one.
-const maxRoom = 64 * blockBytes
+// maxFreeBytes is the upper limit of the random free space on a Full disk. It exceeds the size of a database commit, so that the disk can
+// fill up at any point during one.
+const maxFreeBytes = 64 * blockBytes
 
 // The range of sync latencies on a Slow disk.
 const (
-	minSync = 100 * time.Millisecond
-	maxSync = 2 * time.Second
+	minSyncDelay = 100 * time.Millisecond
+	maxSyncDelay = 2 * time.Second
 )
 
-// behave sets the state. For Unreadable, it also invalidates the kernel's page cache, so that reads reach this file system.
-func (d *disk) behave(state State) error {
-	err := d.set(state)
+// setState sets the state. For Unreadable, it also invalidates the kernel's page cache, so that reads reach this file system.
+func (d *disk) setState(state State) error {
+	err := d.switchState(state)
 	if state == Unreadable {
-		for open := range d.opened.Range {
+		for open := range d.openFiles.Range {
 			_ = open.(*file).inode.NotifyContent(0, 0) // fails harmlessly if the file was closed
 		}
 	}
@@ -48,15 +48,15 @@ func (d *disk) delaySync() {
 	if d.state != Slow {
 		return
 	}
-	d.hindered.Add(1)
-	ready := time.Now().Add(minSync + rand.N(maxSync-minSync))
-	wake := time.AfterFunc(time.Until(ready), func() {
+	d.affectedOps.Add(1)
+	deadline := time.Now().Add(minSyncDelay + rand.N(maxSyncDelay-minSyncDelay))
+	wake := time.AfterFunc(time.Until(deadline), func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.changed.Broadcast()
 	})
 	defer wake.Stop()
-	for d.state == Slow && time.Now().Before(ready) {
+	for d.state == Slow && time.Now().Before(deadline) {
 		d.changed.Wait()
 	}
 }
@@ -64,14 +64,14 @@ func (d *disk) delaySync() {
 // countFailure counts errno as an affected operation if it is EIO or ENOSPC, and returns it.
 func (f *file) countFailure(errno syscall.Errno) syscall.Errno {
 	if errno == syscall.EIO || errno == syscall.ENOSPC {
-		f.disk.hindered.Add(1)
+		f.disk.affectedOps.Add(1)
 	}
 	return errno
 }
 
 // Release implements fs.FileReleaser.
 func (f *file) Release(ctx context.Context) syscall.Errno {
-	f.disk.opened.Delete(f)
+	f.disk.openFiles.Delete(f)
 	return f.LoopbackFile.Release(ctx)
 }
 
@@ -88,21 +88,25 @@ func (f *file) claimSpace(offset, size int64) int64 {
 	d := f.disk
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if d.state != Full || offset+size <= d.reserved[f.inode] || !f.needsRoom(offset, offset+size) {
+	if d.state != Full {
 		return size
 	}
-	size = min(size, d.room)
-	d.room -= size
+	end := offset + size
+	if end <= d.preallocated[f.inode] || !f.needsAllocation(offset, end) { // the write goes to blocks that the file already owns
+		return size
+	}
+	size = min(size, d.freeBytes)
+	d.freeBytes -= size
 	return size
 }
 
-// needsRoom reports whether any part of the range is unallocated. If the file system does not report holes, only the part beyond the end of
-// the file counts as unallocated.
-func (f *file) needsRoom(offset, end int64) bool {
+// needsAllocation reports whether any part of the range is unallocated. If the file system does not report holes, only the part beyond the
+// end of the file counts as unallocated.
+func (f *file) needsAllocation(offset, end int64) bool {
 	fd, ok := f.LoopbackFile.PassthroughFd()
 	if !ok {
 		return true
 	}
 	hole, err := unix.Seek(fd, offset, unix.SEEK_HOLE)
-	return err != nil || hole < end // seeking beyond the end fails
+	return err != nil || hole < end // Seek fails if offset is at or beyond the end of the file
 }

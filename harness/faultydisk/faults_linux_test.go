@@ -16,14 +16,14 @@ func TestFullDiskCausesPartialWrite(t *testing.T) {
 	log, err := os.Create(filepath.Join(disk, "wal"))
 	check(t, err)
 	defer log.Close() //nolint:errcheck // test cleanup
-	check(t, syscall.Fallocate(int(log.Fd()), 0, 0, 2*maxRoom))
+	check(t, syscall.Fallocate(int(log.Fd()), 0, 0, 2*maxFreeBytes))
 	database, err := os.Create(filepath.Join(disk, "db"))
 	check(t, err)
 	defer database.Close() //nolint:errcheck // its last write fails
-	check(t, database.Truncate(2*maxRoom))
+	check(t, database.Truncate(2*maxFreeBytes))
 	check(t, m.Set("m1", Full))
-	data := bytes.Repeat([]byte("x"), 2*maxRoom)
-	if written, err := database.WriteAt(data, 0); !errors.Is(err, syscall.ENOSPC) || written >= maxRoom {
+	data := bytes.Repeat([]byte("x"), 2*maxFreeBytes)
+	if written, err := database.WriteAt(data, 0); !errors.Is(err, syscall.ENOSPC) || written >= maxFreeBytes {
 		t.Errorf("sparse file: wrote %d bytes, %v, want a partial write and ENOSPC", written, err)
 	}
 	if _, err := log.WriteAt(data, 0); err != nil {
@@ -50,8 +50,8 @@ func TestSlowAndUnreadableDisk(t *testing.T) {
 	check(t, m.Set("m1", Slow))
 	start := time.Now()
 	check(t, file.Sync())
-	if took := time.Since(start); took < minSync {
-		t.Errorf("sync took %s, want at least %s", took, minSync)
+	if took := time.Since(start); took < minSyncDelay {
+		t.Errorf("sync took %s, want at least %s", took, minSyncDelay)
 	}
 	mapped, err := syscall.Mmap(int(file.Fd()), 0, 4, syscall.PROT_READ, syscall.MAP_SHARED)
 	check(t, err)

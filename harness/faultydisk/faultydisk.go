@@ -1,6 +1,6 @@
 // Package faultydisk injects disk faults through a FUSE file system. It mounts a backing directory at a second path and treats each
-// subdirectory as a separate disk. The file system runs in its own process, because a process that may block on a disk must not also
-// serve it.
+// subdirectory as a separate disk. The file system runs in its own process, because a process that blocks on a hanging disk could
+// deadlock if it also had to serve that disk.
 //
 // This package is not part of the supported API. Its released identifiers keep working, but new code should use the public packages.
 package faultydisk
@@ -34,20 +34,26 @@ const (
 // Command is the first argument that Open passes to the server binary, which must call Serve with the remaining arguments.
 const Command = "__disks"
 
-// request is a message to the server. It starts or stops recording operations, or sets a state. If none of these fields is set, it queries
-// the number of affected operations.
+// request is a message to the server about one disk. At most one of the action fields is set. A request without an action changes
+// nothing, and is sent to read response.AffectedOps.
 type request struct {
-	Disk    string `json:"disk"`
-	State   State  `json:"state"`
-	Watch   *int   `json:"watch,omitempty"`   // see Mount.Watch
-	Watched bool   `json:"watched,omitempty"` // see Mount.Watched
+	Disk string `json:"disk"`
+
+	// SetState is the fault state to switch to.
+	SetState State `json:"state"`
+	// StartRecording starts recording operations. It points to the killAt argument of Mount.Watch.
+	StartRecording *int `json:"watch,omitempty"`
+	// StopRecording stops the recording and requests the recorded operations.
+	StopRecording bool `json:"watched,omitempty"`
 }
 
 // response is the server's reply to a request.
 type response struct {
-	Error    string      `json:"error,omitempty"`
-	Hindered int         `json:"hindered,omitempty"`
-	Made     []Operation `json:"made,omitempty"`
+	Error string `json:"error,omitempty"`
+	// AffectedOps is the number of operations that the disk has delayed or failed since its state was set.
+	AffectedOps int `json:"hindered,omitempty"`
+	// Recorded is set only in response to StopRecording.
+	Recorded []Operation `json:"made,omitempty"`
 }
 
 // Mount is a mounted fault injection file system. It is safe for concurrent use.
@@ -70,7 +76,8 @@ func Open(ctx context.Context, program, dir, path, name string) (*Mount, error) 
 	if err != nil {
 		return nil, err
 	}
-	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // ignore Ctrl-C; the server exits when its input is closed
+	// In its own process group, the server does not receive Ctrl-C. It keeps serving during cleanup and exits when its input is closed.
+	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := m.cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
@@ -84,14 +91,14 @@ func Open(ctx context.Context, program, dir, path, name string) (*Mount, error) 
 
 // Set changes the fault state of a disk.
 func (m *Mount) Set(disk string, state State) error {
-	_, err := m.send(request{Disk: disk, State: state})
+	_, err := m.send(request{Disk: disk, SetState: state})
 	return err
 }
 
 // Hindered returns the number of operations that the disk has delayed or failed since its state was set.
 func (m *Mount) Hindered(disk string) (int, error) {
 	resp, err := m.send(request{Disk: disk})
-	return resp.Hindered, err
+	return resp.AffectedOps, err
 }
 
 func (m *Mount) send(r request) (response, error) {

@@ -23,8 +23,8 @@ type file struct {
 
 // path returns the file's current path on the disk, or a placeholder if the file was removed.
 func (f *file) path() string {
-	top, path, _ := strings.Cut(filepath.ToSlash(f.inode.Path(f.inode.Root())), "/")
-	if top != filepath.Base(f.disk.dir) {
+	diskName, path, _ := strings.Cut(filepath.ToSlash(f.inode.Path(f.inode.Root())), "/")
+	if diskName != filepath.Base(f.disk.dir) {
 		return "a removed file"
 	}
 	return path
@@ -55,7 +55,7 @@ func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) s
 	return f.countFailure(f.change(ctx, Allocate, span{end, end}, func() syscall.Errno {
 		errno := f.LoopbackFile.Allocate(ctx, offset, size, mode)
 		if errno == 0 {
-			f.disk.reserved[f.inode] = max(f.disk.reserved[f.inode], end)
+			f.disk.preallocated[f.inode] = max(f.disk.preallocated[f.inode], end)
 		}
 		return errno
 	}))
@@ -79,9 +79,9 @@ func (f *file) Fsync(ctx context.Context, flags uint32) syscall.Errno {
 		if errno != 0 {
 			return errno
 		}
-		if u := d.files[f.inode.StableAttr().Ino]; u != nil {
-			_ = u.file.Close() // synced
-			delete(d.files, f.inode.StableAttr().Ino)
+		if log := d.undoLogs[f.inode.StableAttr().Ino]; log != nil {
+			_ = log.file.Close() // the writes are durable and can no longer be rolled back
+			delete(d.undoLogs, f.inode.StableAttr().Ino)
 		}
 		d.commitDirChanges()
 		return 0
@@ -98,31 +98,40 @@ type span struct {
 func (f *file) change(ctx context.Context, kind Change, affected span, write func() syscall.Errno) syscall.Errno {
 	d := f.disk
 	return d.do(ctx, Operation{Do: kind, Path: f.path()}, func() syscall.Errno {
-		u := d.files[f.inode.StableAttr().Ino]
-		if u == nil {
-			reopened, err := f.reopen()
-			if err != nil {
-				return fs.ToErrno(err)
-			}
-			u = &unsynced{file: reopened}
-			d.files[f.inode.StableAttr().Ino] = u
-		}
-		info, err := u.file.Stat()
-		if err != nil {
+		if err := f.saveUndoRecord(affected); err != nil {
 			return fs.ToErrno(err)
 		}
-		size := info.Size()
-		replaced := size
-		if affected.end > affected.begin {
-			replaced = min(affected.end, size)
-		}
-		record := undoRecord{offset: affected.begin, size: size, bytes: make([]byte, max(0, replaced-affected.begin))}
-		if _, err := u.file.ReadAt(record.bytes, affected.begin); err != nil && !errors.Is(err, io.EOF) {
-			return fs.ToErrno(err)
-		}
-		u.undo = append(u.undo, record)
 		return write()
 	})
+}
+
+// saveUndoRecord adds the file's current size and the bytes in the affected range to its undo log. The caller must hold the disk's mutex.
+func (f *file) saveUndoRecord(affected span) error {
+	inode := f.inode.StableAttr().Ino
+	log := f.disk.undoLogs[inode]
+	if log == nil {
+		reopened, err := f.reopen()
+		if err != nil {
+			return err
+		}
+		log = &undoLog{file: reopened}
+		f.disk.undoLogs[inode] = log
+	}
+	info, err := log.file.Stat()
+	if err != nil {
+		return err
+	}
+	size := info.Size()
+	end := size // an empty span may truncate the file, so everything after it must be saved
+	if affected.end > affected.begin {
+		end = min(affected.end, size)
+	}
+	record := undoRecord{offset: affected.begin, size: size, bytes: make([]byte, max(0, end-affected.begin))}
+	if _, err := log.file.ReadAt(record.bytes, affected.begin); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	log.records = append(log.records, record)
+	return nil
 }
 
 // reopen returns a new read-write handle for the file, even if it has been renamed or removed.

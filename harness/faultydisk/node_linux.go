@@ -39,15 +39,15 @@ var (
 
 // resolve returns the disk and the disk-relative path of the named child, or of the node itself if name is empty.
 func (n *node) resolve(name string) (*disk, string) {
-	top, path, _ := strings.Cut(filepath.ToSlash(filepath.Join(n.Path(n.Root()), name)), "/")
-	return n.server.disk(top), path
+	diskName, path, _ := strings.Cut(filepath.ToSlash(filepath.Join(n.Path(n.Root()), name)), "/")
+	return n.server.disk(diskName), path
 }
 
 // open adds fault injection to a loopback file handle and registers it with the disk.
 func (d *disk) open(inode *fs.Inode, handle fs.FileHandle) fs.FileHandle {
 	if loop, ok := handle.(*fs.LoopbackFile); ok {
 		f := &file{LoopbackFile: loop, disk: d, inode: inode}
-		d.opened.Store(f, nil)
+		d.openFiles.Store(f, nil)
 		return f
 	}
 	return handle
@@ -75,7 +75,8 @@ func (n *node) Create(
 	return inode, d.open(inode, handle), fuseFlags, 0
 }
 
-// Setattr implements fs.NodeSetattrer. A truncation without a handle, as for O_TRUNC, opens the file so that it can be rolled back.
+// Setattr implements fs.NodeSetattrer. Only changes made through a file handle can be rolled back, so for a truncation without a handle,
+// as with O_TRUNC, it opens the file temporarily.
 func (n *node) Setattr(ctx context.Context, handle fs.FileHandle, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	if _, resizes := in.GetSize(); !resizes || handle != nil {
 		return n.LoopbackNode.Setattr(ctx, handle, in, out)
@@ -86,7 +87,7 @@ func (n *node) Setattr(ctx context.Context, handle fs.FileHandle, in *fuse.SetAt
 	}
 	errno = n.LoopbackNode.Setattr(ctx, opened, in, out)
 	if file, ok := opened.(fs.FileReleaser); ok {
-		errno = max(errno, file.Release(ctx))
+		errno = max(errno, file.Release(ctx)) // non-zero if either call failed
 	}
 	return errno
 }

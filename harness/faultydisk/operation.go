@@ -37,12 +37,12 @@ func (o Operation) String() string {
 // Watch starts recording the disk's operations. If killAt is not 0, then after the operation with that number, counting from 1, the disk
 // enters the Fails state and kills the process group that performed the operation.
 func (m *Mount) Watch(disk string, killAt int) error {
-	_, err := m.send(request{Disk: disk, Watch: &killAt})
+	_, err := m.send(request{Disk: disk, StartRecording: &killAt})
 	return err
 }
 
 // Watched stops the recording that Watch started and returns the operations.
 func (m *Mount) Watched(disk string) ([]Operation, error) {
-	resp, err := m.send(request{Disk: disk, Watched: true})
-	return resp.Made, err
+	resp, err := m.send(request{Disk: disk, StopRecording: true})
+	return resp.Recorded, err
 }

@@ -33,37 +33,47 @@ func Serve(dir, path, name string, in io.Reader, out io.Writer) error {
 	if err != nil {
 		return errors.Join(err, responses.Encode(response{Error: err.Error()}))
 	}
-	err = responses.Encode(response{})
-	for requests := json.NewDecoder(in); err == nil; {
-		var r request
-		if err = requests.Decode(&r); err != nil {
-			break
-		}
-		err = responses.Encode(s.disk(r.Disk).handle(r))
-	}
-	if errors.Is(err, io.EOF) {
-		err = nil
-	}
-	s.release()
+	err = s.handleRequests(json.NewDecoder(in), responses)
+	s.failAllDisks()
 	err = errors.Join(err, unix.Unmount(path, unix.MNT_DETACH))
 	mounted.Wait()
 	return err
 }
 
-// handle executes one request.
-func (d *disk) handle(r request) (resp response) {
+// handleRequests sends an empty response, which tells Open that the mount is ready, and then handles requests until the input is closed.
+func (s *server) handleRequests(requests *json.Decoder, responses *json.Encoder) error {
+	if err := responses.Encode(response{}); err != nil {
+		return err
+	}
+	for {
+		var req request
+		err := requests.Decode(&req)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		if err := responses.Encode(s.disk(req.Disk).handle(req)); err != nil {
+			return err
+		}
+	}
+}
+
+// handle performs the request's action, if any. Every response includes the number of affected operations.
+func (d *disk) handle(req request) response {
+	var resp response
 	switch {
-	case r.Watch != nil:
-		d.swapWatch(watch{active: true, killAt: *r.Watch})
-	case r.Watched:
-		resp.Made = d.swapWatch(watch{})
-	case r.State == "":
-		resp.Hindered = int(d.hindered.Load())
-	default:
-		if err := d.behave(r.State); err != nil {
+	case req.StartRecording != nil:
+		d.startRecording(*req.StartRecording)
+	case req.StopRecording:
+		resp.Recorded = d.stopRecording()
+	case req.SetState != "":
+		if err := d.setState(req.SetState); err != nil {
 			resp.Error = err.Error()
 		}
 	}
+	resp.AffectedOps = int(d.affectedOps.Load())
 	return resp
 }
 
@@ -72,10 +82,11 @@ func (s *server) mount(dir, path, name string) (*fuse.Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The kernel must not cache attributes or directory entries, because a power loss changes the backing files without its knowledge.
 	var noCache time.Duration
 	mounted, err := fs.Mount(path, s.wrap(root), &fs.Options{
 		AttrTimeout:  &noCache,
-		EntryTimeout: &noCache, // a power loss changes files without the kernel's knowledge
+		EntryTimeout: &noCache,
 		MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: name, Name: "etcd-drill", DisableXAttrs: true},
 	})
 	if err != nil {
@@ -101,12 +112,14 @@ func Unmount(name string) error {
 // mountPoints returns the paths of the mounts with the given name. In a mountinfo line, the path is the fifth field, and the name follows
 // the " - " separator and the file system type (proc_pid_mountinfo(5)).
 func mountPoints(name, mountinfo string) (paths []string) {
+	// The kernel writes spaces, tabs, newlines and backslashes in a path as octal escapes.
+	unescaper := strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 	for line := range strings.Lines(mountinfo) {
 		mountPart, fsPart, _ := strings.Cut(line, " - ")
 		fields := strings.Fields(mountPart)
 		fsFields := strings.Fields(fsPart)
 		if len(fields) > 4 && len(fsFields) > 1 && fsFields[1] == name {
-			paths = append(paths, fields[4])
+			paths = append(paths, unescaper.Replace(fields[4]))
 		}
 	}
 	return paths

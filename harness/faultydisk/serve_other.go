@@ -7,13 +7,13 @@ import (
 	"io"
 )
 
-var errLinux = errors.New("faulty disks require Linux")
+var errRequiresLinux = errors.New("faulty disks require Linux")
 
 // Unable returns the reason why this machine cannot mount faulty disks.
-func Unable() error { return errLinux }
+func Unable() error { return errRequiresLinux }
 
 // Serve always fails on this platform.
-func Serve(string, string, string, io.Reader, io.Writer) error { return errLinux }
+func Serve(string, string, string, io.Reader, io.Writer) error { return errRequiresLinux }
 
 // Unmount does nothing on this platform.
 func Unmount(string) error { return nil }
