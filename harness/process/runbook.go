@@ -11,11 +11,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// nameByPath identifies an etcd that a runbook started without the name variable, for example with env -i. If the command line contains a
-// path in a run's work directory, it returns that run's name for user processes. It returns "" for any other binary, which may just be
-// reading a file there, and for an etcd that the current user cannot signal.
+// nameByPath identifies an etcd that a runbook started without subprocess.NameVariable, for example with "env -i". If an argument is a path
+// inside a run's work directory, it returns the name that this run gives to processes started by the user. Otherwise it returns "".
+//
+// Cleanup kills the processes that are identified here. Binaries other than etcd are therefore ignored, because they may only be reading a
+// file in the work directory, and so are processes that the current user is not permitted to signal.
 func nameByPath(proc *process.Process, args []string) string {
-	if name, err := proc.Name(); err != nil || name != "etcd" || syscall.Kill(int(proc.Pid), 0) != nil {
+	if name, err := proc.Name(); err != nil || name != "etcd" {
+		return ""
+	}
+	if syscall.Kill(int(proc.Pid), 0) != nil { // signal 0 only checks for permission
 		return ""
 	}
 	for _, arg := range args {

@@ -25,7 +25,9 @@ func (r *Runtime) withTools(ctx context.Context, etcd string) (dir, origin strin
 		return "", "", fmt.Errorf("run %s --version: %w", etcd, err)
 	}
 	binDir := filepath.Dir(etcd)
-	if _, err := os.Stat(filepath.Join(binDir, release.Restorer(version))); err == nil && filepath.Base(etcd) == "etcd" {
+	_, statErr := os.Stat(filepath.Join(binDir, release.Restorer(version)))
+	hasRestoreTool := statErr == nil
+	if hasRestoreTool && filepath.Base(etcd) == "etcd" { // the binary's own directory can be used as it is
 		return binDir, etcd, nil
 	}
 	etcdutl := r.cfg.Linked.Program
@@ -40,6 +42,7 @@ func (r *Runtime) withTools(ctx context.Context, etcd string) (dir, origin strin
 		etcdctl = built.Etcdctl
 		toolsOrigin = built.Origin()
 	}
+	// Link the binary and the tools into one cache directory under their standard names. The hash gives each combination its own directory.
 	sum := sha256.Sum256([]byte(etcd + etcdutl))
 	dir = filepath.Join(r.cfg.CacheDir, fmt.Sprintf("etcd-%s-%s-%s-%x", version, runtime.GOOS, runtime.GOARCH, sum[:4]))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
