@@ -57,8 +57,8 @@ func (externalNode) Logs(context.Context) (io.ReadCloser, error) { return nil, E
 // Endpoint implements Node.
 func (n externalNode) Endpoint(context.Context) (Endpoint, error) { return n.Started.Endpoint, nil }
 
-// refusalTimeout is how long a member must refuse connections before it is considered to have exited. etcd opens its ports before it reads
-// its data (server/embed/etcd.go, StartEtcd).
+// refusalTimeout is how long a member must refuse connections before it is considered to have exited. A member that is only slow to start
+// does not refuse them for that long, because etcd opens its ports before it reads its data (server/embed/etcd.go, StartEtcd).
 const refusalTimeout = 15 * time.Second
 
 // Wait blocks until nothing is listening on the member's client URL. It always returns an error, because the exit status is unknown.

@@ -44,7 +44,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	}
 	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.LastLines(context.WithoutCancel(ctx), 5)}
 	if strings.Contains(ending.Log, RemovedNotice) {
-		return Ending{}, false
+		return Ending{}, false // a member is expected to exit after it has been removed from the cluster
 	}
 	ending.Outside = exitcause.Cause(exit.Code, ending.Log)
 	if exit.OOM {

@@ -52,14 +52,14 @@ type Addition struct {
 
 // Add adds a member to the running cluster and prepares it with an empty disk, but does not start it. It returns a new Cluster that
 // includes the member and leaves c unchanged. etcd derives the member's ID from its peer URL and the current time.
-func (c *Cluster) Add(ctx context.Context, a Addition) (*Cluster, error) {
-	seat := a.Seat
-	id, err := c.register(ctx, a)
+func (c *Cluster) Add(ctx context.Context, addition Addition) (*Cluster, error) {
+	seat := addition.Seat
+	id, err := c.register(ctx, addition)
 	if err != nil {
 		return nil, fmt.Errorf("add %s: %w", seat.Name, err)
 	}
 	spec := c.spec
-	spec.Generation = a.Generation
+	spec.Generation = addition.Generation
 	spec.Disks = nil
 	spec.Kept = nil
 	spec.Layout = Layout{Token: c.layout.Token, Seats: append(slices.Clone(c.layout.Seats), seat)}
@@ -79,31 +79,33 @@ func (c *Cluster) Add(ctx context.Context, a Addition) (*Cluster, error) {
 }
 
 // register sends the member add request and returns the ID that etcd assigned.
-func (c *Cluster) register(ctx context.Context, a Addition) (id identity.MemberID, err error) {
-	client, err := c.dial(ctx, a.Via)
+func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.MemberID, err error) {
+	client, err := c.dial(ctx, addition.Via)
 	if err != nil {
 		return 0, err
 	}
 	defer client.Close() //nolint:errcheck // no requests are in flight
 	add := client.MemberAdd
-	if a.Learner {
+	if addition.Learner {
 		add = client.MemberAddAsLearner
 	}
-	err = reconfigure(ctx, "the cluster to add "+a.Seat.Name, a.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
-		response, err := add(ctx, []string{a.Seat.PeerURL})
+	goal := "the cluster to add " + addition.Seat.Name
+	err = reconfigure(ctx, goal, addition.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
+		response, err := add(ctx, []string{addition.Seat.PeerURL})
 		if err == nil {
 			id = identity.MemberID(response.Member.ID)
 		}
 		return ignoreIfAdded(err, func() error {
-			added, err := memberIDByURL(ctx, client, a.Seat.PeerURL)
-			id = added
-			return err
+			var lookupErr error
+			id, lookupErr = memberIDByURL(ctx, client, addition.Seat.PeerURL)
+			return lookupErr
 		})
 	})
 	if err != nil || id != 0 {
 		return id, err
 	}
-	return memberIDByURL(ctx, client, a.Seat.PeerURL)
+	// An attempt that appeared to fail was applied, and etcd rejected the retry as a duplicate. No response contained the ID.
+	return memberIDByURL(ctx, client, addition.Seat.PeerURL)
 }
 
 // ignoreIfAdded returns nil instead of a quorum error if lookup finds the member. etcd checks quorum before it checks for a duplicate URL
@@ -132,9 +134,11 @@ func memberIDByURL(ctx context.Context, client *clientv3.Client, peerURL string)
 	return 0, fmt.Errorf("a member with peer URL %s was added but is not in the member list", peerURL)
 }
 
-// reconfigure retries a membership change until it succeeds. A request that is rejected because the cluster is not ready has no effect. A
-// request that fails with an election or a timeout may have been applied, so from then on alreadyDone, etcd's error for a repeated change,
-// counts as success.
+// reconfigure retries a membership change until it succeeds or the timeout expires. The goal completes the phrase "wait for" in errors.
+//
+// alreadyDone is the error that etcd returns if the change has already been made. It normally counts as a failure. However, an attempt that
+// times out or is interrupted by an election may still have been applied, so after such an attempt alreadyDone counts as success. An
+// attempt that etcd rejects because the cluster is not ready has no effect and is simply retried.
 func reconfigure(ctx context.Context, goal string, timeout time.Duration, alreadyDone error, request func(context.Context) error) error {
 	maybeApplied := false
 	condition := await.Condition{Name: goal, Interval: 200 * time.Millisecond, Timeout: timeout}
@@ -249,9 +253,10 @@ const absentKey = "etcd-drill-probe"
 // AwaitJoined waits until a newly added member is ready. Meanwhile it commits Raft entries through the member named via, by deleting a key
 // that does not exist.
 //
-// In an idle cluster, the new member may never become ready: after receiving a snapshot it considers itself far behind until it applies an
-// entry, and rejects its own request to publish its attributes (server/etcdserver/server.go, where applySnapshot does not set the applied
-// index; v3_server.go, maxGapBetweenApplyAndCommitIndex).
+// Without these entries, a new member of an idle cluster may never become ready. etcd does not update its applied index when it installs a
+// snapshot (server/etcdserver/server.go, applySnapshot), so the member considers itself far behind until it applies another entry. In that
+// state it rejects all proposals (v3_server.go, maxGapBetweenApplyAndCommitIndex), including the one that publishes its own attributes,
+// which must succeed before it serves clients.
 func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, timeout time.Duration) error {
 	m, err := c.Member(name)
 	if err != nil {
@@ -267,12 +272,13 @@ func (c *Cluster) AwaitJoined(ctx context.Context, via, name string, timeout tim
 	defer wg.Wait()
 	defer stop()
 	wg.Go(func() {
+		// The check always returns an error, so the delete is repeated every second until stop is called.
 		_ = await.Until(deleteCtx, await.Condition{Name: "the member", Interval: time.Second}, func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
 			defer cancel()
 			_, err := client.Delete(ctx, absentKey)
 			return errors.Join(errors.New("still joining"), err)
-		}) // runs until stop is called
+		})
 	})
 	return m.AwaitReady(ctx, c.id, timeout)
 }

@@ -33,14 +33,16 @@ func (a Access) retryUnary(
 	var lastErr error
 	waitErr := await.Until(ctx, await.Condition{Name: "a response", Timeout: a.Patience}, func(ctx context.Context) error {
 		err := invoke(ctx, method, req, reply, conn, opts...)
-		if code := status.Code(err); lastErr != nil && (code == codes.DeadlineExceeded || code == codes.Canceled) {
-			return lastErr // more informative than the cancellation
+		code := status.Code(err)
+		interrupted := code == codes.DeadlineExceeded || code == codes.Canceled
+		if interrupted && lastErr != nil {
+			return lastErr // the previous attempt's error, such as "no leader", explains why the time ran out
 		}
 		lastErr = err
 		if isTransient(err) {
 			return err
 		}
-		return nil
+		return nil // stop retrying; a permanent error is returned through lastErr
 	})
 	if lastErr == nil {
 		return waitErr // nil on success, or the error of a context that was already done

@@ -270,7 +270,12 @@ func openDead(path string) (*DeadRun, error) {
 		path:    path,
 		Runtime: "docker", // older records have no runtime, because Docker was the only one
 	}
-	lines := bufio.NewScanner(record)
+	return run, run.readRecord()
+}
+
+// readRecord fills in d from its record, which consists of a recordHead line followed by one recordItem line per resource.
+func (d *DeadRun) readRecord() error {
+	lines := bufio.NewScanner(d.record)
 	for first := true; lines.Scan(); first = false {
 		var line struct {
 			recordHead
@@ -280,18 +285,18 @@ func openDead(path string) (*DeadRun, error) {
 			continue // the line that was being written when the run died
 		}
 		if first {
-			run.WorkDir = cmp.Or(string(line.WorkDirBytes), line.WorkDir)
-			run.Runtime = cmp.Or(line.Runtime, run.Runtime)
-			run.Engine = line.Engine
+			d.WorkDir = cmp.Or(string(line.WorkDirBytes), line.WorkDir)
+			d.Runtime = cmp.Or(line.Runtime, d.Runtime)
+			d.Engine = line.Engine
 			continue
 		}
-		run.Things = append(run.Things, line.Kind+" "+line.Name)
+		d.Things = append(d.Things, line.Kind+" "+line.Name)
 	}
-	info, err := record.Stat()
+	info, err := d.record.Stat()
 	if err == nil {
-		run.Noted = info.ModTime()
+		d.Noted = info.ModTime()
 	}
-	return run, errors.Join(lines.Err(), err)
+	return errors.Join(lines.Err(), err)
 }
 
 // Bury removes the dead run's work directory and record. Call it after all other resources of the run have been removed.

@@ -49,7 +49,7 @@ func (p Place) withTLS() Place {
 func (p Place) usesTLS() bool { return strings.HasPrefix(p.ListenClientURL, secureScheme) }
 
 // WALName is the name of the dedicated WAL directory that SeparateWAL selects. It is inside the data directory, so that it is kept, copied
-// and lost together with the data. etcd finds it only through --wal-dir, wherever it is.
+// and lost together with the data. It still behaves like a WAL on a separate disk, because etcd finds it only through --wal-dir.
 const WALName = "wal-apart"
 
 // WALDir returns the member's WAL directory if SeparateWAL is set.

@@ -63,6 +63,7 @@ func (t Trace) IsAlive() bool {
 		return !errors.Is(err, fs.ErrNotExist)
 	}
 	defer marker.Close() //nolint:errcheck // read-only
+	// An active run holds an exclusive lock on its marker, which makes this attempt fail.
 	return unix.Flock(int(marker.Fd()), unix.LOCK_SH|unix.LOCK_NB) != nil
 }
 

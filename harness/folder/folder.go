@@ -193,6 +193,7 @@ func (d *Disk) requireEmpty() error {
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
+	// Remove also fails for other reasons, such as missing permissions. Report ErrHasData only if the path is a readable directory.
 	if _, readErr := os.ReadDir(d.Data()); readErr != nil {
 		return err
 	}

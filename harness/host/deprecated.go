@@ -50,8 +50,11 @@ func absolutePath(binary string) string {
 
 // isEtcd reports whether the binary is etcd, without running it.
 func isEtcd(binary string) bool {
-	if binary == "" || filepath.Base(binary) == "etcd" {
-		return binary != ""
+	if binary == "" {
+		return false
+	}
+	if filepath.Base(binary) == "etcd" {
+		return true
 	}
 	info, err := buildinfo.ReadFile(binary)
 	return err == nil && strings.HasPrefix(info.Path, "go.etcd.io/etcd/")

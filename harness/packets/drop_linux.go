@@ -11,10 +11,10 @@ import (
 
 // Offsets of the addresses in IPv4 and IPv6 headers.
 const (
-	source4      = 12
-	destination4 = 16
-	source6      = 8
-	destination6 = 24
+	sourceOffsetIPv4      = 12
+	destinationOffsetIPv4 = 16
+	sourceOffsetIPv6      = 8
+	destinationOffsetIPv6 = 24
 )
 
 // drop atomically replaces the rules in a dedicated nftables table.
@@ -24,7 +24,8 @@ func drop(rules Rules) error {
 		return err
 	}
 	table := &nftables.Table{Name: "etcd-drill", Family: nftables.TableFamilyINet}
-	conn.AddTable(table) // deleting a missing table would fail
+	// Replace any existing table with an empty one. The table is added first because deleting a missing table would fail the whole batch.
+	conn.AddTable(table)
 	conn.DelTable(table)
 	conn.AddTable(table)
 	incoming := conn.AddChain(&nftables.Chain{
@@ -42,10 +43,12 @@ func drop(rules Rules) error {
 		Priority: nftables.ChainPriorityFilter,
 	})
 	for _, address := range rules.From {
-		conn.AddRule(&nftables.Rule{Table: table, Chain: incoming, Exprs: dropRule(address, source4, source6, rules.Percent)})
+		exprs := dropRule(address, sourceOffsetIPv4, sourceOffsetIPv6, rules.Percent)
+		conn.AddRule(&nftables.Rule{Table: table, Chain: incoming, Exprs: exprs})
 	}
 	for _, address := range rules.To {
-		conn.AddRule(&nftables.Rule{Table: table, Chain: outgoing, Exprs: dropRule(address, destination4, destination6, rules.Percent)})
+		exprs := dropRule(address, destinationOffsetIPv4, destinationOffsetIPv6, rules.Percent)
+		conn.AddRule(&nftables.Rule{Table: table, Chain: outgoing, Exprs: exprs})
 	}
 	if rules.All {
 		for _, chain := range []*nftables.Chain{incoming, outgoing} {
@@ -58,10 +61,10 @@ func drop(rules Rules) error {
 // dropRule returns the expressions that count and drop the given percentage of packets for an address; 0 means all packets. They match the
 // IP version first, because the table handles both versions.
 func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.Any {
-	version := byte(2) // NFPROTO_IPV4
+	version := byte(unix.NFPROTO_IPV4)
 	offset := offset4
 	if address.Is6() {
-		version = 10 // NFPROTO_IPV6
+		version = unix.NFPROTO_IPV6
 		offset = offset6
 	}
 	raw := address.AsSlice()
@@ -72,6 +75,7 @@ func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.A
 		&expr.Cmp{Op: expr.CmpOpEq, Register: 1, Data: raw},
 	}
 	if percent > 0 {
+		// Match if a random number in [0, 100) is less than percent. Cmp compares bytewise, so the number is converted to big-endian first.
 		match = append(match,
 			&expr.Numgen{Register: 1, Modulus: 100, Type: unix.NFT_NG_RANDOM},
 			&expr.Byteorder{
@@ -80,7 +84,7 @@ func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.A
 				Op:             expr.ByteorderHton,
 				Len:            4,
 				Size:           4,
-			}, // Cmp expects big-endian
+			},
 			&expr.Cmp{Op: expr.CmpOpLt, Register: 1, Data: binary.BigEndian.AppendUint32(nil, uint32(percent))},
 		)
 	}

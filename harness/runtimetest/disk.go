@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	backend = "member/snap/db"
-	// firstWAL is the first WAL segment (server/storage/wal, walName(0, 0)).
-	firstWAL = "member/wal/0000000000000000-0000000000000000.wal"
+	backendPath = "member/snap/db"
+	// firstWALPath is the first WAL segment (server/storage/wal, walName(0, 0)).
+	firstWALPath = "member/wal/0000000000000000-0000000000000000.wal"
 )
 
 // testDisk checks Fetch, CopyTo and Erase.
@@ -27,17 +27,18 @@ func testDisk(t *testing.T, rt harness.Runtime) {
 	m.put("key", "original")
 	m.stop(harness.Terminate)
 
-	if db := m.fetch(backend); len(db) == 0 {
-		t.Error("the backend's file is empty")
+	if db := m.fetch(backendPath); len(db) == 0 {
+		t.Error("the database file is empty")
 	}
+	// Fetch must fail for all of these paths, but may report fs.ErrNotExist only for those that are valid and missing.
 	for path, missing := range map[string]bool{
-		"member/snap/none":             true,
-		"none/at/all":                  true,
-		"../data/" + backend:           false,
-		"member/../../data/" + backend: false,
-		"/etc/passwd":                  false,
-		"":                             false,
-		"member":                       false,
+		"member/snap/none":                 true,
+		"none/at/all":                      true,
+		"../data/" + backendPath:           false,
+		"member/../../data/" + backendPath: false,
+		"/etc/passwd":                      false,
+		"":                                 false,
+		"member":                           false,
 	} {
 		var content bytes.Buffer
 		err := m.Disk().Fetch(f.ctx, path, &content)
@@ -61,7 +62,7 @@ func testDisk(t *testing.T, rt harness.Runtime) {
 	must(t, m.Disk().Erase(f.ctx))
 	must(t, m.Disk().Erase(f.ctx))
 	must(t, f.disk("untouched").Erase(f.ctx))
-	if err := m.Disk().Fetch(f.ctx, backend, &bytes.Buffer{}); !errors.Is(err, fs.ErrNotExist) {
+	if err := m.Disk().Fetch(f.ctx, backendPath, &bytes.Buffer{}); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("fetch from an erased disk: got %v, want fs.ErrNotExist", err)
 	}
 	m.startAndWait()
@@ -77,12 +78,12 @@ func testPut(t *testing.T, rt harness.Runtime) {
 	local := filepath.Join(t.TempDir(), "local")
 	target := f.disk("target")
 	must(t, os.WriteFile(local, []byte("first"), 0o600))
-	must(t, target.Put(f.ctx, backend, local))
-	for _, file := range []string{backend, firstWAL} {
+	must(t, target.Put(f.ctx, backendPath, local))
+	for _, file := range []string{backendPath, firstWALPath} {
 		must(t, os.WriteFile(local, m.fetch(file), 0o600))
 		must(t, target.Put(f.ctx, file, local))
 	}
-	wantError(t, "putting a missing file", target.Put(f.ctx, backend, local+"-none"))
+	wantError(t, "putting a missing file", target.Put(f.ctx, backendPath, local+"-none"))
 	wantError(t, "putting a file outside the data directory", target.Put(f.ctx, "../outside", local))
 	m.startOn(target).checkValue("key", "copied")
 }

@@ -60,7 +60,7 @@ func testNodeLifecycle(t *testing.T, rt harness.Runtime) {
 	if exit.OOM || exit.At.Before(before.Add(-time.Minute)) || exit.At.After(time.Now().Add(time.Minute)) {
 		t.Errorf("got exit %+v, want no OOM kill and a time near %s", exit, time.Now())
 	}
-	if db := m.fetch(backend); !strings.Contains(string(db), value) {
+	if db := m.fetch(backendPath); !strings.Contains(string(db), value) {
 		t.Error("the file of a terminated member lacks the last write")
 	}
 	if again, err := m.Wait(f.ctx); err != nil || again.Code != exit.Code || !again.At.Equal(exit.At) {

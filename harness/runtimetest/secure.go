@@ -57,7 +57,7 @@ func testFiles(t *testing.T, rt harness.Runtime) {
 		}
 		content, err := os.ReadFile(path)
 		if bytes.Contains(content, []byte("PRIVATE KEY")) {
-			t.Errorf("a key was kept: %s", path)
+			t.Errorf("%s still contains a private key after Close", path)
 		}
 		return err
 	}))

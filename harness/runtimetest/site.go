@@ -71,8 +71,8 @@ func testKeepData(t *testing.T, rt harness.Runtime) {
 	_, err := m.Endpoint(f.ctx)
 	wantError(t, "getting a node's address on a closed site", err)
 	must(t, f.site.Close(f.ctx, false))
-	if err := m.Disk().Fetch(f.ctx, backend, &bytes.Buffer{}); err == nil {
-		t.Error("data outlived its site")
+	if err := m.Disk().Fetch(f.ctx, backendPath, &bytes.Buffer{}); err == nil {
+		t.Error("Fetch succeeded after the site was closed without keeping its disks, want an error")
 	}
 }
 
@@ -86,10 +86,10 @@ func testSweep(t *testing.T, rt harness.Runtime) {
 	removed, err := rt.Sweep(dead.ctx, dead.run.ID())
 	must(t, err)
 	if removed == 0 {
-		t.Error("nothing was swept")
+		t.Error("Sweep removed 0 resources of a run with a running node, want at least 1")
 	}
 	if _, err := swept.Endpoint(dead.ctx); err == nil {
-		t.Error("a node of the swept run still runs")
+		t.Error("a node is still running after Sweep")
 	}
 	removed, err = rt.Sweep(dead.ctx, dead.run.ID())
 	must(t, err)

@@ -19,7 +19,7 @@ func testUnlink(t *testing.T, rt harness.Runtime) {
 	}
 	m.put("key", "before")
 	must(t, disk.Unlink(f.ctx))
-	if err := m.Disk().Fetch(f.ctx, backend, io.Discard); !errors.Is(err, fs.ErrNotExist) {
+	if err := m.Disk().Fetch(f.ctx, backendPath, io.Discard); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("fetching the database of a deleted directory: %v, want fs.ErrNotExist", err)
 	}
 	m.checkValue("key", "before")
