@@ -6,8 +6,8 @@ import "time"
 // them is checked in full.
 const SharedPrefix = "/hot/"
 
-// Read is a range request for shared keys together with its response. It is served at a single revision, so the correct response can be
-// computed.
+// Read is a range request for shared keys together with its response. etcd serves it at a single revision, so the expected response can be
+// computed from the writes up to that revision.
 type Read struct {
 	Member string
 	// Key and End select the range [Key, End). An empty End selects only Key, and FromKey selects all keys from Key on.
@@ -63,7 +63,10 @@ func (r Read) Bounded() bool { return r.Modified != Bounds{} || r.Created != Bou
 
 // Covers reports whether the key is in the requested range.
 func (r Read) Covers(key Key) bool {
-	return key == r.Key || key > r.Key && (key < r.End || r.End == FromKey)
+	if key <= r.Key {
+		return key == r.Key
+	}
+	return key < r.End || r.End == FromKey
 }
 
 // WatchEvent is one event received by a watch.

@@ -60,7 +60,8 @@ const (
 	FieldLease    = "lease" // not a sort field
 )
 
-// ValuePrefix returns the prefix of every value that the given write puts. It determines the order of two values, which digests do not.
+// ValuePrefix returns the prefix of every value that the given write puts. The evidence stores only digests, which
+// do not preserve the order of values, so sorted reads and value comparisons are checked with these prefixes instead.
 func ValuePrefix(worker int, seq int64) string { return fmt.Sprintf("w%02d s%06d ", worker, seq) }
 
 // Change is the effect of a write on one key.

@@ -10,6 +10,7 @@ import (
 // Key is an etcd key, which may contain arbitrary bytes. In JSON it is plain text if possible, and otherwise `\x` followed by hexadecimal.
 type Key string
 
+// hexMark is the prefix of a hex-encoded key. A key that itself starts with it is also hex-encoded, so that decoding is unambiguous.
 const hexMark = `\x`
 
 // MarshalText encodes the key so that UnmarshalText returns the same bytes.

@@ -168,6 +168,7 @@ func (s *Sorter[T]) merge(yield func(T, error) bool) {
 			readers = others
 			continue
 		}
+		// Move the reader that has advanced to its new position, so that readers stays sorted.
 		at, _ := slices.BinarySearchFunc(others, first, order)
 		copy(readers, others[:at])
 		readers[at] = first
@@ -183,15 +184,15 @@ type runReader[T any] struct {
 }
 
 // advance reads the next value; more is false at the end of the run.
-func (h *runReader[T]) advance() (more bool, err error) {
-	if h.remaining == 0 {
+func (r *runReader[T]) advance() (more bool, err error) {
+	if r.remaining == 0 {
 		return false, nil
 	}
-	h.remaining--
+	r.remaining--
 	var next T // gob leaves absent fields as they are, so each value starts empty
-	if err := h.decoder.Decode(&next); err != nil {
+	if err := r.decoder.Decode(&next); err != nil {
 		return false, fmt.Errorf("read sorted run: %w", err)
 	}
-	h.value = next
+	r.value = next
 	return true, nil
 }

@@ -9,8 +9,8 @@ import (
 	"sync"
 )
 
-// closingLine is the last line of every stream on disk. It needs no entry count: a removed entry leaves a gap in its worker's sequence
-// numbers, and no write explains its changes in the history.
+// closingLine is the last line of every stream on disk. It shows that the stream was not truncated. It needs no entry count, because a
+// missing entry is detected anyway: it leaves a gap in its worker's sequence numbers, and a revision that no write explains.
 const (
 	closingLine   = `{"end":"complete"}`
 	closingPrefix = `{"end":`
