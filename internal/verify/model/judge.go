@@ -74,7 +74,7 @@ func (s step) owns() bool { return s.Entry.Outcome == ledger.Acknowledged && s.E
 // sortSteps sorts the ledger's entries by revision, leaving out rejected writes.
 func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (ledger.Stream[step], error) {
 	sorter := ledger.NewSorter(func(a, b step) int { return cmp.Compare(a.At, b.At) }, scratch)
-	seen := map[int]int64{}
+	seen := map[int]int64{} // the highest revision that each worker has seen
 	for e, err := range entries {
 		if err != nil {
 			return nil, err
@@ -98,7 +98,7 @@ func (j *judge) walk(steps *revisionReader[step], events *revisionReader[ledger.
 		if next == math.MaxInt64 {
 			return cmp.Or(steps.Err, events.Err, reads.Err)
 		}
-		if next > j.rev+1 {
+		if next > j.rev+1 { // nothing is known about the revisions in between
 			j.markAllUncertain()
 		}
 		revSteps := steps.take(next)
@@ -131,8 +131,9 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 	owner := slices.IndexFunc(steps, step.owns)
 	var changes []ledger.Record
 	var write ledger.Entry
+	eventsAreComplete := len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, isUnfiltered)
 	switch {
-	case owner >= 0:
+	case owner >= 0: // an acknowledged write created the revision
 		write = steps[owner].Entry
 		j.checkBranch(write)
 		changes = recordsOf(write)
@@ -146,7 +147,7 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 					"%s and %s were both acknowledged at revision %d, so one of them is lost", describeWrite(write), describeWrite(s.Entry), j.rev)
 			}
 		}
-	case len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, isUnfiltered):
+	case eventsAreComplete: // the watch events show what changed
 		changes = changesOf(j.unfilteredFirst(events))
 		if id := j.checkLeaseRemoval(steps, changes, events); id != 0 {
 			keys, _ := j.attached(id)
@@ -254,6 +255,7 @@ func (j *judge) describeGuard(g ledger.Guard) string {
 	return text
 }
 
+// onlyDeletesShared reports whether every change of the entry is the delete of a shared key.
 func onlyDeletesShared(e ledger.Entry) bool {
 	return !slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return !c.Delete || !isShared(c.Key) })
 }
@@ -283,7 +285,7 @@ func (j *judge) track(s step) {
 	}
 	switch {
 	case e.Op == ledger.OpGrant:
-		j.leases[e.Lease] = &lease{granted: e.Call, seconds: e.TTLSeconds}
+		j.leases[e.Lease] = &lease{grantedAt: e.Call, ttlSeconds: e.TTLSeconds}
 	case e.Op == ledger.OpRevoke:
 		j.trackRevocation(s)
 	case e.Outcome != ledger.Acknowledged && onlyDeletesShared(e):

@@ -12,9 +12,9 @@ import (
 
 // lease is the state of a lease according to the ledger.
 type lease struct {
-	granted time.Time // when the grant was sent
-	seconds int64     // the TTL
-	revoked bool      // a revocation with unknown outcome was sent
+	grantedAt    time.Time // when the grant was sent
+	ttlSeconds   int64
+	maybeRevoked bool // a revocation with unknown outcome was sent
 }
 
 // leaseRemoval describes the expiry or revocation of a lease in a message.
@@ -38,11 +38,12 @@ func (j *judge) checkLeaseRemoval(steps []step, changes []ledger.Record, events 
 			revoked = true
 		}
 	}
+	// Without a matching revocation, assume that the lease of the first deleted key that had one has expired.
 	for _, c := range changes {
 		id = cmp.Or(id, j.keys[c.Key].current().Lease)
 	}
-	known := j.leases[id]
-	if known == nil {
+	granted := j.leases[id]
+	if granted == nil {
 		return 0
 	}
 	for _, c := range changes {
@@ -53,10 +54,10 @@ func (j *judge) checkLeaseRemoval(steps []step, changes []ledger.Record, events 
 		}
 	}
 	received := slices.MinFunc(events, func(a, b ledger.WatchEvent) int { return cmp.Compare(a.Received, b.Received) }).Received
-	early := known.granted.Add(time.Duration(known.seconds) * time.Second).Sub(time.Unix(0, received))
-	if early > 0 && !revoked && !known.revoked {
+	early := granted.grantedAt.Add(time.Duration(granted.ttlSeconds) * time.Second).Sub(time.Unix(0, received))
+	if early > 0 && !revoked && !granted.maybeRevoked {
 		j.violations.add(verify.Violation{Kind: verify.LeaseEarly, Revision: j.rev},
-			"lease %016x (TTL %ds) expired %s too early, at revision %d", id, known.seconds, early.Round(time.Second), j.rev)
+			"lease %016x (TTL %ds) expired %s too early, at revision %d", id, granted.ttlSeconds, early.Round(time.Second), j.rev)
 	}
 	return id
 }
@@ -67,18 +68,26 @@ func (j *judge) checkLeaseRemoval(steps []step, changes []ledger.Record, events 
 func (j *judge) mayHaveDeleted(id int64, changes []ledger.Record) bool {
 	return slices.ContainsFunc(changes, func(c ledger.Record) bool {
 		h := j.keys[c.Key]
-		return h.current().Lease == id || h.current().Lease == 0 && h.wasDetached(id)
+		currentLease := h.current().Lease
+		detached := currentLease == 0 && h.wasDetached(id)
+		return currentLease == id || detached
 	})
 }
 
 // explainedByUnknownDelete reports whether a write with unknown outcome may explain the deletes. It is not known which of those writes were
 // applied, so each may explain several revisions.
 func (j *judge) explainedByUnknownDelete(changes []ledger.Record) bool {
-	return slices.ContainsFunc(j.deletes, func(e ledger.Entry) bool {
-		return !slices.ContainsFunc(changes, func(c ledger.Record) bool {
-			return !slices.ContainsFunc(e.Changes, func(requested ledger.Change) bool { return requested.Key == c.Key })
-		})
-	})
+	return slices.ContainsFunc(j.deletes, func(e ledger.Entry) bool { return coversAllKeys(e, changes) })
+}
+
+// coversAllKeys reports whether the entry requested a change to every key in changes.
+func coversAllKeys(e ledger.Entry, changes []ledger.Record) bool {
+	for _, c := range changes {
+		if !slices.ContainsFunc(e.Changes, func(requested ledger.Change) bool { return requested.Key == c.Key }) {
+			return false
+		}
+	}
+	return true
 }
 
 // trackRevocation records that a lease was, or may have been, revoked. After an acknowledged revocation, its keys must be gone.
@@ -86,7 +95,7 @@ func (j *judge) trackRevocation(s step) {
 	id := s.Entry.Lease
 	if s.Entry.Outcome != ledger.Acknowledged {
 		if j.leases[id] != nil {
-			j.leases[id].revoked = true
+			j.leases[id].maybeRevoked = true
 		}
 		return
 	}

@@ -35,10 +35,10 @@ const maxStates = 64
 
 func isShared(key ledger.Key) bool { return strings.HasPrefix(string(key), ledger.SharedPrefix) }
 
-func newModel(begin ledger.InitialState) *model {
-	m := &model{rev: begin.Revision, keys: map[ledger.Key]*history{}}
-	for _, p := range begin.Pairs {
-		m.keys[p.Key] = &history{states: []state{{from: begin.Revision, pair: p}}}
+func newModel(initial ledger.InitialState) *model {
+	m := &model{rev: initial.Revision, keys: map[ledger.Key]*history{}}
+	for _, p := range initial.Pairs {
+		m.keys[p.Key] = &history{states: []state{{from: initial.Revision, pair: p}}}
 	}
 	return m
 }
@@ -73,8 +73,10 @@ func (m *model) markAllUncertain() {
 func (m *model) put(key ledger.Key, digest string, lease int64, valuePrefix string) {
 	h := m.history(key)
 	next := ledger.KeyValue{Key: key, Digest: digest, Create: m.rev, Mod: m.rev, Version: 1, Lease: lease}
-	switch kv := h.current(); {
-	case h.uncertain, kv.Mod > 0 && kv.Version == 0:
+	kv := h.current()
+	versionUnknown := kv.Mod > 0 && kv.Version == 0
+	switch {
+	case h.uncertain || versionUnknown:
 		next.Create = 0
 		next.Version = 0
 	case kv.Mod > 0:
@@ -86,6 +88,7 @@ func (m *model) put(key ledger.Key, digest string, lease int64, valuePrefix stri
 
 func (m *model) remove(key ledger.Key) { m.history(key).add(m.rev, ledger.KeyValue{}, "") }
 
+// add appends a state that starts at the given revision, which makes the key certain again.
 func (h *history) add(rev int64, pair ledger.KeyValue, valuePrefix string) {
 	h.states[len(h.states)-1].maybeChanged = h.uncertain
 	h.uncertain = false
@@ -185,7 +188,7 @@ func (m *model) compareValue(g ledger.Guard, kv ledger.KeyValue) (order int, cer
 		return 0, true
 	}
 	if g.Is == "=" || g.Is == "!=" {
-		return 1, true
+		return 1, true // the values differ, and their order does not matter
 	}
 	var keyPrefix, guardPrefix string
 	for _, h := range m.keys {

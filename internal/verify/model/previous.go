@@ -32,8 +32,8 @@ func (j *judge) checkPrevious(w ledger.Watch, c ledger.Record, want ledger.KeyVa
 	}
 }
 
-// maxMissingPrevious is the number of previous values that may all be missing by chance. A compaction can remove a previous value before
-// the event is sent.
+// maxMissingPrevious is the number of events that may lack their previous value before that counts as a violation. A few can be missing
+// legitimately, because a compaction can remove the previous value before the event is sent.
 const maxMissingPrevious = 20
 
 // reportMissingPrevious reports a violation if the watches never received a previous value for puts, or never for deletes.

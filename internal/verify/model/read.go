@@ -32,13 +32,14 @@ func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 		return
 	}
 	found := verify.Violation{Kind: verify.WrongRead, Member: r.Member, Revision: r.At}
-	rev := j.staleRevision(r)
+	staleRev := j.staleRevision(r)
 	switch {
 	case r.InTxn && !r.Previous && j.correctAt(r, r.At-1):
 		j.violations.add(found, "%s responded to %s at revision %d with data from before the transaction", r.Member, describeRequest(r), r.At)
-	case rev > 0:
+	case staleRev > 0:
 		found.Kind = verify.StaleRead
-		j.violations.add(found, "%s responded to %s at revision %d with stale data from revision %d", r.Member, describeRequest(r), r.At, rev)
+		j.violations.add(found, "%s responded to %s at revision %d with stale data from revision %d",
+			r.Member, describeRequest(r), r.At, staleRev)
 	default:
 		j.violations.add(found, "%s returned a wrong response to %s at revision %d: %s",
 			r.Member, describeRequest(r), r.At, diffResponse(want, r))
@@ -57,15 +58,20 @@ func (m *model) expectedResponse(r ledger.Read, rev int64) (want ledger.Read, ce
 		s := h.stateAt(rev)
 		known := !h.uncertain
 		if slices.Contains(r.ChangedLater, key) {
+			// The read's transaction changed the key afterwards, so the read saw the state at the previous revision. h.uncertain
+			// applies only to the newest state, and maybeChanged to the older ones.
 			s = h.stateAt(rev - 1)
-			known = !s.maybeChanged && (known || s.from < h.states[len(h.states)-1].from)
+			superseded := s.from < h.states[len(h.states)-1].from
+			known = !s.maybeChanged && (superseded || !h.uncertain)
 		}
 		certain = certain && known
 		if s.pair.Mod == 0 {
 			continue
 		}
 		want.Count++
-		certain = certain && (s.pair.Create > 0 || r.Created == ledger.Bounds{})
+		if filtersByCreate := (r.Created != ledger.Bounds{}); filtersByCreate && !s.knows(ledger.FieldCreated) {
+			certain = false
+		}
 		if r.Modified.Contains(s.pair.Mod) && r.Created.Contains(s.pair.Create) {
 			found = append(found, s)
 		}
@@ -74,7 +80,9 @@ func (m *model) expectedResponse(r ledger.Read, rev int64) (want ledger.Read, ce
 		found = nil
 	}
 	certain = certain && sortStates(found, r)
-	if r.End == ledger.FromKey { // the keys after the shared ones are not modeled
+	if r.End == ledger.FromKey {
+		// The range extends beyond the shared keys, and other keys are not modeled. The response can only be checked if the shared keys
+		// fill its limit, and its count and More flag are taken on trust.
 		certain = certain && int64(len(found)) >= r.Limit
 		want.Count = max(want.Count, r.Count)
 		want.More = r.More
@@ -156,8 +164,8 @@ func (j *judge) correctAt(r ledger.Read, rev int64) bool {
 	return sameResponse(want, r)
 }
 
-// staleRevision returns the latest older revision at which the response would have been correct, or 0. It does not try for sorted or
-// filtered reads, which can match by chance.
+// staleRevision returns the latest older revision at which the response would have been correct, or 0. It returns 0 for sorted or
+// filtered reads, because their responses can match an older revision by chance.
 func (j *judge) staleRevision(r ledger.Read) (rev int64) {
 	if r.Bounded() || r.SortBy != "" || r.Descending {
 		return 0

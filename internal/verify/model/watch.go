@@ -19,10 +19,13 @@ func (j *judge) updateActive() {
 
 // isUnfiltered reports whether the watch receives every change to the shared keys.
 func isUnfiltered(w ledger.Watch) bool {
-	return !w.NoPuts && !w.NoDeletes && (w.Key == "" || w.Key == ledger.SharedPrefix && w.End != "")
+	allKeys := w.Key == ""
+	allSharedKeys := w.Key == ledger.SharedPrefix && w.End != ""
+	return (allKeys || allSharedKeys) && !w.NoPuts && !w.NoDeletes
 }
 
-// unfilteredFirst returns the events preceded by those of an unfiltered watch, which cover all keys in transaction order.
+// unfilteredFirst returns the events of one unfiltered watch, followed by all events. changesOf keeps the first event for each key, so it
+// then yields the changes in transaction order, which only an unfiltered watch is sure to show.
 func (j *judge) unfilteredFirst(events []ledger.WatchEvent) (sorted []ledger.WatchEvent) {
 	best := j.active[slices.IndexFunc(j.active, isUnfiltered)]
 	for _, event := range events {
@@ -63,14 +66,21 @@ func (j *judge) checkWatches(changes []ledger.Record, events []ledger.WatchEvent
 				j.checkPrevious(w, c, p, received[i])
 			}
 		}
-		for _, event := range received {
-			if !slices.ContainsFunc(changes, func(c ledger.Record) bool { return c.Key == event.Record.Key }) {
-				if _, suspected := j.suspects[event.Record.Key]; !suspected {
-					j.reportWrongEvent(w, event.Record.Key, "the key did not change at that revision")
-				}
-			} else if !w.Wants(event.Record.Key, event.Record.Delete) {
-				j.reportWrongEvent(w, event.Record.Key, "the watch's range or filters exclude it")
-			}
+		j.checkUnexpectedEvents(w, changes, received)
+	}
+}
+
+// checkUnexpectedEvents reports the events that a watch should not have received at the current revision.
+func (j *judge) checkUnexpectedEvents(w ledger.Watch, changes []ledger.Record, received []ledger.WatchEvent) {
+	for _, event := range received {
+		key := event.Record.Key
+		changed := slices.ContainsFunc(changes, func(c ledger.Record) bool { return c.Key == key })
+		_, suspected := j.suspects[key]
+		switch {
+		case !changed && !suspected:
+			j.reportWrongEvent(w, key, "the key did not change at that revision")
+		case changed && !w.Wants(key, event.Record.Delete):
+			j.reportWrongEvent(w, key, "the watch's range or filters exclude it")
 		}
 	}
 }
@@ -109,16 +119,18 @@ func (j *judge) reportWrongEvent(w ledger.Watch, key ledger.Key, format string, 
 // checkEvent compares a change with the event that a watch received for it.
 func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEvent) {
 	r := event.Record
+	metadataKnown := !c.Delete && c.Version != 0
+	metadataDiffers := c.Version != r.Version || c.Create != r.Create || c.Mod != r.Mod
 	switch {
-	case c.Delete != r.Delete && c.Delete:
+	case c.Delete && !r.Delete:
 		j.reportWrongEvent(w, c.Key, "a put instead of a delete")
-	case c.Delete != r.Delete:
+	case !c.Delete && r.Delete:
 		j.reportWrongEvent(w, c.Key, "a delete instead of a put")
 	case c.Digest != r.Digest:
 		j.reportWrongEvent(w, c.Key, "a different value than was put")
 	case c.Lease != r.Lease:
 		j.reportWrongEvent(w, c.Key, "lease %016x instead of %016x", r.Lease, c.Lease)
-	case c.Version != 0 && !c.Delete && (c.Version != r.Version || c.Create != r.Create || c.Mod != r.Mod):
+	case metadataKnown && metadataDiffers:
 		j.reportWrongEvent(w, c.Key, "version %d, created at revision %d, modified at revision %d (expected %d, %d, %d)",
 			r.Version, r.Create, r.Mod, c.Version, c.Create, c.Mod)
 	}
