@@ -23,7 +23,7 @@ func (t Taken) hadAcknowledged(e ledger.Entry) bool {
 	return t.From != 0 && e.Member == t.From && e.Return.Before(t.At)
 }
 
-// checkOutdated reports a lost write that the snapshot should contain.
+// checkOutdated reports a lost write if the snapshot should contain it, because its member had acknowledged the write beforehand.
 func (j *judge) checkOutdated(e ledger.Entry) {
 	if j.ev.Source == nil || !j.ev.Source.Taken.hadAcknowledged(e) {
 		return
@@ -41,9 +41,10 @@ func (j *judge) checkOutdated(e ledger.Entry) {
 		j.ref.revision, operation, taken.Name, e.Revision, taken.At.Sub(e.Return).Round(time.Millisecond))
 }
 
-// revokedFirst sorts grants and revocations by lease. The revocations of a lease come first.
+// revokedFirst sorts grants and revocations by lease. The revocations of a lease come first, so that a single pass can skip the grant of a
+// revoked lease. Op is compared in reverse because "revoke" sorts after "grant".
 func revokedFirst(a, b ledger.Entry) int {
-	return cmp.Or(cmp.Compare(a.Lease, b.Lease), -cmp.Compare(a.Op, b.Op))
+	return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(b.Op, a.Op))
 }
 
 // leaseExpiryMargin exempts leases that were about to expire: a lease with less time left may be absent from the backup.
@@ -59,21 +60,22 @@ func (j *judge) checkBackupGrants(want *baseline) error {
 	}
 	leases := ledger.NewCursor(inOrder(orEmpty(want.leases), byLease, "leases of "+want.name))
 	defer leases.Stop()
-	revoked := int64(0)
+	var lastRevoked int64
 	for e, err := range j.index.leaseEntries.Sorted() {
 		if err != nil {
 			return err
 		}
 		if e.Op == ledger.OpRevoke {
-			revoked = e.Lease
+			lastRevoked = e.Lease
 		}
-		if e.Lease == revoked {
+		if e.Lease == lastRevoked {
 			continue
 		}
 		leases.Skip(func(l ledger.Lease) bool { return l.ID < e.Lease })
 		expires := e.Call.Add(time.Duration(e.TTLSeconds) * time.Second)
 		present := leases.OK && leases.Head.ID == e.Lease && leases.Head.TTL > 0
-		if present || expires.Before(j.ev.Source.Taken.At.Add(leaseExpiryMargin)) {
+		aboutToExpire := expires.Before(j.ev.Source.Taken.At.Add(leaseExpiryMargin))
+		if present || aboutToExpire {
 			continue
 		}
 		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant

@@ -16,9 +16,11 @@ func (j *judge) checkBump() {
 // checkMonotonic checks that the bump is large enough for etcd to cancel a watch that resumes after the old cluster's last revision. etcd
 // cancels a watch that starts below the compaction point, but not at it (server/storage/mvcc/watcher_group.go, chooseAll).
 func (j *judge) checkMonotonic() {
-	if seen := j.index.maxRevision; seen+1 >= j.ref.shown {
+	seen := j.index.maxRevision
+	if resumesAt := seen + 1; resumesAt >= j.ref.startRevision {
 		j.findings.fail(claimBump, Finding{Kind: Rewound, Revision: seen},
-			"the revision bump is too small: the old cluster acknowledged revision %d, and the restored members start at %d", seen, j.ref.shown)
+			"the revision bump is too small: the old cluster acknowledged revision %d, and the restored members start at %d",
+			seen, j.ref.startRevision)
 	}
 }
 
@@ -26,7 +28,7 @@ func (j *judge) checkMonotonic() {
 func (j *judge) checkGap(m Member) {
 	f := Finding{Kind: Uncompacted, Member: m.Name}
 	if m.Gap == nil || len(m.Gap.Asked) == 0 || m.Gap.WatchFrom == 0 {
-		j.findings.skip(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.shown)
+		j.findings.skip(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.startRevision)
 		return
 	}
 	for _, rev := range m.Gap.Answered {
@@ -36,7 +38,7 @@ func (j *judge) checkGap(m Member) {
 	}
 	f.Revision = m.Gap.WatchFrom
 	switch m.Gap.WatchCompacted {
-	case j.ref.readAt():
+	case j.ref.readAt(): // canceled as expected
 	case 0:
 		j.findings.fail(claimBump, f, "member %s does not cancel a watch from revision %d, but revisions below %d should be compacted",
 			m.Name, m.Gap.WatchFrom, j.ref.readAt())
@@ -56,10 +58,10 @@ func (j *judge) bumpClaim() Claim {
 		}
 	}
 	last := fmt.Sprintf("the last acknowledged revision was %d", j.index.maxRevision)
-	if j.bySource() {
+	if j.isBackupCheck() {
 		last = "the last revision seen by clients is unknown"
 	}
 	return j.findings.claim(claimBump, fmt.Sprintf("starts at revision %d, %d above the backup (%s); "+
-		"%d/%d members reject reads at revisions %v and cancel a watch there as compacted", j.ref.shown, j.ref.shown-j.ref.revision,
-		last, rejecting, j.ev.Members, requested))
+		"%d/%d members reject reads at revisions %v and cancel a watch there as compacted",
+		j.ref.startRevision, j.ref.startRevision-j.ref.revision, last, rejecting, j.ev.Members, requested))
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// restoreAgain is the remedy for most findings. Whatever their cause, it yields one cluster with the data of one backup, and it destroys
-// nothing.
+// restoreAgain is the remedy for most findings. It is safe whatever their cause, because it results in one cluster with the data of one
+// backup and deletes no existing data.
 const restoreAgain = "Stop etcd on every host. Restore every member from the same file into a new data directory, with the same new " +
 	"--initial-cluster-token, and start etcd on it. `etcd-drill runbook BACKUP` prints the commands. Keep the old data directories."
 
@@ -29,8 +29,8 @@ type cause struct {
 	outcome  Outcome
 }
 
-// causeTable lists the possible observations. The rows are independent. A row's text must be true regardless of the reason, and may state a
-// reason only if no other is possible.
+// causeTable returns one row for each problem that can be observed after an external recovery. Any number of rows may apply. Different
+// mistakes can lead to the same observation, so a row's text describes what was observed and does not guess which mistake was made.
 func (r ExternalRecovery) causeTable() []cause {
 	const (
 		stopOld = "Stop every old member before the restore."
@@ -61,7 +61,7 @@ func (r ExternalRecovery) causeTable() []cause {
 		{r.Unreached, "not compared, because there is no answer from %s",
 			"Start these members, or specify their addresses.", NoEvidence, Inconclusive},
 		{r.Refused, "not compared: %s", "", NoEvidence, Inconclusive},
-		{r.Better.text(), "%s more than the restored backup", "", Hazard, Intact},
+		{r.Better.subjects(), "%s more than the restored backup", "", Hazard, Intact},
 	}
 }
 
@@ -100,22 +100,23 @@ func (r ExternalRecovery) remedy(kind Kind) string {
 	case Missing, Undeleted, Changed, Torn, Phantom, Diverged, NotRestored, StaleID, WrongID:
 		return r.restoreAdvice()
 	case Rewound:
-		return "Restore with --bump-revision 1000000000 --mark-compacted."
+		return bumpRemedy + "."
 	case Foreign:
 		return "Back up the cluster at DRILL_ENDPOINTS, and restore the backup in DRILL_STORE."
 	case Twice:
 		return "Start each incremental backup after the last revision of the previous one."
 	case Outdated:
-		return "Let the backup command exit only after everything is saved, and restore the newest complete backup."
+		return "Make sure that the backup command does not exit before the backup is complete, and restore the newest complete backup."
 	}
 	return ""
 }
 
-// checkRunbook adds the causes to the findings.
+// checkRunbook records the problems of an external recovery as findings.
 func (j *judge) checkRunbook() {
 	if j.ev.Runbook == nil {
 		return
 	}
+	// Findings of all other kinds get claimNone: they affect the outcome, but no individual claim.
 	claims := map[Kind]string{Diverged: claimMembers, NotRestored: claimMembers}
 	if j.ev.Runbook.Old {
 		claims[NoEvidence] = claimIdentity

@@ -21,7 +21,7 @@ type compactedKey struct {
 // apply applies an acknowledged change.
 func (k *compactedKey) apply(c keyChange) {
 	switch {
-	case c.Version > 0:
+	case c.Version > 0: // a key from Base, whose create revision and version are known
 		k.exists = true
 		k.create = c.Create
 		k.version = c.Version
@@ -43,66 +43,73 @@ func (k *compactedKey) apply(c keyChange) {
 
 // replayCompacted consumes and summarizes a key's compacted changes. found is the key in the keyspace, or nil if it is absent.
 func replayCompacted(compactedChanges *ledger.Cursor[keyChange], key ledger.Key, found *ledger.KeyValue) compactedKey {
-	var k compactedKey
+	var summary compactedKey
 	compactedChanges.Skip(func(c keyChange) bool { return c.Key < key })
 	for compactedChanges.OK && compactedChanges.Head.Key == key {
 		c := compactedChanges.Take()
 		if c.Unknown {
-			k.uncertain = true
+			summary.uncertain = true
 			if c.Change.Delete || c.Change.Lease != 0 {
-				k.maybeDeleted = true
+				summary.maybeDeleted = true
 			}
-			if found != nil && !c.Change.Delete && c.Rev < found.Mod && c.Change.Digest == found.Digest && c.Change.Lease == found.Lease {
-				k.maybePut = true
+			if found != nil && mayHavePut(c, *found) {
+				summary.maybePut = true
 			}
 			continue
 		}
-		k.last = &c
-		k.apply(c)
+		summary.last = &c
+		summary.apply(c)
 		if found != nil && c.Rev == found.Mod {
-			k.atMod = &c
+			summary.atMod = &c
 		}
 	}
-	return k
+	return summary
+}
+
+// mayHavePut reports whether a change with unknown outcome may have produced the key-value pair.
+func mayHavePut(c keyChange, pair ledger.KeyValue) bool {
+	sameContent := c.Change.Digest == pair.Digest && c.Change.Lease == pair.Lease
+	return !c.Change.Delete && c.Rev < pair.Mod && sameContent
 }
 
 // checkCompactedKey compares a key that has no record above the compaction point with the ledger's writes at or below that point.
-func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, k compactedKey) {
-	if j.bySource() && (found == nil || found.Mod <= j.ref.compacted) {
+func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, summary compactedKey) {
+	modifiedAfterCompaction := found != nil && found.Mod > j.ref.compacted
+	if j.isBackupCheck() && !modifiedAfterCompaction {
 		return // there is no ledger to compare it with
 	}
 	if found == nil {
-		j.checkAbsentKey(key, k)
+		j.checkAbsentKey(key, summary)
 		return
 	}
 	f := Finding{Key: key, Revision: found.Mod}
 	switch {
 	case j.ref.shared && j.ref.renumbered:
-		j.checkRenumbered(key, *found, k)
-	case found.Mod > j.ref.compacted && j.ref.shared && k.maybePut: // written by a workload request that reached the restored cluster
-	case found.Mod > j.ref.compacted:
+		j.checkRenumbered(key, *found, summary)
+	case modifiedAfterCompaction && j.ref.shared && summary.maybePut: // written by a workload request that reached the restored cluster
+	case modifiedAfterCompaction:
 		j.findings.fail(claimPrefix, f.with(Phantom), "%q is in the keyspace of %s with mod revision %d, but its history has no such put",
 			key, j.ref.name(), found.Mod)
-	case k.last != nil && k.last.Rev >= found.Mod && k.last.Change.Delete:
-		f.Revision = k.last.Rev
+	case summary.last != nil && summary.last.Rev >= found.Mod && summary.last.Change.Delete:
+		f.Revision = summary.last.Rev
 		j.findings.fail(claimPrefix, f.with(Undeleted), "%q was deleted at revision %d, but is still in the keyspace of %s",
-			key, k.last.Rev, j.ref.name())
-	case k.last != nil && k.last.Rev > found.Mod:
-		f.Revision = k.last.Rev
+			key, summary.last.Rev, j.ref.name())
+	case summary.last != nil && summary.last.Rev > found.Mod:
+		f.Revision = summary.last.Rev
 		j.findings.fail(claimPrefix, f.with(Changed), "%q was last put at revision %d, but the keyspace of %s has the value from revision %d",
-			key, k.last.Rev, j.ref.name(), found.Mod)
-	case k.atMod != nil:
-		if k.atMod.Change.Digest != found.Digest || k.atMod.Change.Lease != found.Lease {
+			key, summary.last.Rev, j.ref.name(), found.Mod)
+	case summary.atMod != nil:
+		if summary.atMod.Change.Digest != found.Digest || summary.atMod.Change.Lease != found.Lease {
 			j.findings.fail(claimPrefix, f.with(Changed),
 				"%q was put at revision %d with value digest %s and lease %x, but the keyspace of %s has digest %s and lease %x",
-				key, found.Mod, k.atMod.Change.Digest, k.atMod.Change.Lease, j.ref.name(), found.Digest, found.Lease)
+				key, found.Mod, summary.atMod.Change.Digest, summary.atMod.Change.Lease, j.ref.name(), found.Digest, found.Lease)
 		}
-		if !k.uncertain && (k.create != found.Create || k.version != found.Version) {
+		if !summary.uncertain && (summary.create != found.Create || summary.version != found.Version) {
 			j.findings.fail(claimPrefix, f.with(Changed),
 				"%q in the keyspace of %s has create revision %d and version %d, but the acknowledged writes imply %d and %d",
-				key, j.ref.name(), found.Create, found.Version, k.create, k.version)
+				key, j.ref.name(), found.Create, found.Version, summary.create, summary.version)
 		}
-	case !k.maybePut:
+	case !summary.maybePut:
 		j.findings.fail(claimPrefix, f.with(Phantom),
 			"%q is in the keyspace of %s with mod revision %d, but no write in the ledger explains it",
 			key, j.ref.name(), found.Mod)
@@ -110,16 +117,16 @@ func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, k comp
 }
 
 // checkAbsentKey checks a compacted key that is not in the keyspace. An unknown delete or an expired lease may have removed it.
-func (j *judge) checkAbsentKey(key ledger.Key, k compactedKey) {
+func (j *judge) checkAbsentKey(key ledger.Key, summary compactedKey) {
 	switch {
-	case k.last == nil || k.last.Change.Delete || k.maybeDeleted:
-	case k.last.Change.Lease != 0:
-		j.vanished.Add(vanished{Lease: k.last.Change.Lease, Key: key, Rev: k.last.Rev})
-	case j.ref.compactedSince():
-		j.unsure++
+	case summary.last == nil || summary.last.Change.Delete || summary.maybeDeleted: // the key is expected, or allowed, to be absent
+	case summary.last.Change.Lease != 0:
+		j.vanished.Add(vanished{Lease: summary.last.Change.Lease, Key: key, Rev: summary.last.Rev})
+	case j.ref.compactedAfterRestore(): // it may have been deleted after the restore
+		j.unverifiableKeys++
 	default:
-		j.findings.fail(claimPrefix, Finding{Kind: Missing, Key: key, Revision: k.last.Rev},
-			"%q was put at revision %d and never deleted, but is missing from the keyspace of %s", key, k.last.Rev, j.ref.name())
+		j.findings.fail(claimPrefix, Finding{Kind: Missing, Key: key, Revision: summary.last.Rev},
+			"%q was put at revision %d and never deleted, but is missing from the keyspace of %s", key, summary.last.Rev, j.ref.name())
 	}
 }
 

@@ -1,9 +1,6 @@
 package verify
 
-import (
-	"fmt"
-	"strings"
-)
+import "strings"
 
 // Use holds the results of the probes that ran alongside the workload.
 type Use struct {
@@ -22,13 +19,12 @@ func (u Use) And(v Use) *Use {
 	}
 }
 
-func (j *judge) checkUse() {
+// checkProbes records the violations that the probes found, and the probes that could not run.
+func (j *judge) checkProbes() {
 	if j.ev.Use == nil {
 		return
 	}
-	for _, b := range j.ev.Use.Breaches {
-		j.findings.fail(claimClients, Finding{Kind: b.Kind, Member: b.Member, Revision: b.Revision}, "%s", b.Text)
-	}
+	j.reportViolations(j.ev.Use.Breaches)
 	if j.ev.Use.Undone != "" {
 		j.findings.skip(claimClients, Finding{Kind: NoEvidence}, "not checked: %s", j.ev.Use.Undone)
 	}
@@ -46,9 +42,9 @@ func (v Verdict) With(after Afterwards) Verdict {
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	v.FindingCount += after.FindingCount
 	claim := Claim{
-		Name:  claimUse,
+		Name:  claimCrashTest,
 		State: Proved,
-		Text:  fmt.Sprintf("%d writes acknowledged after the recovery survived a kill and restart of all members", after.Tally.Acknowledged),
+		Text:  plural(after.Tally.Acknowledged, "write") + " acknowledged after the recovery survived a kill and restart of all members",
 	}
 	switch after.Outcome {
 	case Damaged:
@@ -71,6 +67,6 @@ func (v Verdict) With(after Afterwards) Verdict {
 
 // Unused returns the verdict with a claim that the crash test was skipped for the given reason.
 func (v Verdict) Unused(reason string) Verdict {
-	v.Claims = append(v.Claims, Claim{Name: claimUse, State: LeftOut, Text: reason})
+	v.Claims = append(v.Claims, Claim{Name: claimCrashTest, State: LeftOut, Text: reason})
 	return v
 }

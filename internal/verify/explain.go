@@ -13,8 +13,8 @@ type unmatched struct {
 	Rev       int64
 	Records   []ledger.Record // by key
 	ExistedBy int64           // the revision existed at this time, in nanoseconds since 1970; 0 if no such time is known
-	Gap       bool            // see hasGap
-	Early     time.Duration   // if it deletes a lease's keys too early, the minimum time by which it does; otherwise 0
+	Gap       bool            // a record is missing from the revision; see hasGap
+	Early     time.Duration   // if the revision is a premature lease expiry, a lower bound on how early it was; otherwise 0
 }
 
 // anchor returns the record by which unmatched revisions are sorted: the put with the smallest key, or the first record if there is no put.
@@ -89,21 +89,22 @@ func (j *judge) explainByPuts() error {
 			continue
 		}
 		candidates = append(candidates[:found], candidates[found+1:]...)
-		j.explainedByUnknown(u)
+		j.countUnknownWrite(u)
 	}
 	return unknown.Err
 }
 
 // withAnchor advances the cursor past an anchor and returns all writes with that anchor.
 func withAnchor(unknown *ledger.Cursor[write], a ledger.Record) []write {
-	candidates := []write{}
+	candidates := []write{} // not nil, because the caller uses nil for "not loaded yet"
 	for ; unknown.OK; unknown.Advance() {
 		c, _ := anchorOf(unknown.Head.Effects)
-		switch cmp.Or(cmp.Compare(c.Key, a.Key), cmp.Compare(c.Digest, a.Digest)) {
-		case 0:
+		order := cmp.Or(cmp.Compare(c.Key, a.Key), cmp.Compare(c.Digest, a.Digest))
+		if order > 0 {
+			break
+		}
+		if order == 0 {
 			candidates = append(candidates, unknown.Head)
-		case 1:
-			return candidates
 		}
 	}
 	return candidates
@@ -119,8 +120,9 @@ func firstMatch(writes []write, u unmatched) int {
 	return -1
 }
 
-func (j *judge) explainedByUnknown(u unmatched) {
-	j.by.unknown++
+// countUnknownWrite counts a revision that a write with unknown outcome explains, and checks that the revision is complete.
+func (j *judge) countUnknownWrite(u unmatched) {
+	j.explained.unknown++
 	j.compared.Revisions++
 	j.checkSubRevisions(u)
 }
@@ -145,7 +147,7 @@ func (j *judge) explainByDeletes() error {
 		}
 		pool.moveTo(unknown, u)
 		if pool.consume(u) {
-			j.explainedByUnknown(u)
+			j.countUnknownWrite(u)
 			continue
 		}
 		j.unexplained.residue.Add(u)
@@ -162,9 +164,9 @@ type writeID struct {
 // deletePool holds the unknown deletes of one key that can explain the current revision.
 type deletePool struct {
 	key       ledger.Key
-	singleKey int     // deletes of this key alone, which are interchangeable
-	multiKey  []write // transactions that delete this key and others
-	used      map[writeID]alternatives
+	singleKey int                      // deletes of this key alone, which are interchangeable
+	multiKey  []write                  // transactions that delete this key and others
+	used      map[writeID]alternatives // for each assigned write, all alternatives of the revision that it explains
 }
 
 // alternatives lists the transactions that can explain a revision, those with the fewest changes first.
@@ -204,15 +206,16 @@ func (p *deletePool) consume(u unmatched) bool {
 }
 
 // assign assigns one of the alternatives to a revision. If all are taken, it tries to reassign an earlier revision to another of its
-// alternatives (an augmenting path in a bipartite matching), so that the order of the revisions does not matter.
+// alternatives (an augmenting path in a bipartite matching), so that the order of the revisions does not matter. For example, if revision 5
+// can be explained by write A or B and was assigned A, and revision 6 can only be explained by A, then revision 5 is moved to B.
 func (p *deletePool) assign(choices alternatives, visited map[writeID]struct{}) bool {
-	for _, s := range choices {
-		if _, ok := visited[s]; ok {
+	for _, id := range choices {
+		if _, ok := visited[id]; ok {
 			continue
 		}
-		visited[s] = struct{}{}
-		if others, used := p.used[s]; !used || p.assign(others, visited) {
-			p.used[s] = choices
+		visited[id] = struct{}{}
+		if others, used := p.used[id]; !used || p.assign(others, visited) {
+			p.used[id] = choices
 			return true
 		}
 	}

@@ -4,25 +4,25 @@ import "fmt"
 
 // Claim names, in the order in which the report lists them.
 const (
-	claimOutage   = "outage"
-	claimPrefix   = "prefix"
-	claimSource   = "source" // for a drill without a ledger; its findings are recorded under claimPrefix
-	claimLiving   = "living"
-	claimMembers  = "members"
-	claimBump     = "bump"
-	claimIdentity = "identity"
-	claimFence    = "fence"
-	claimState    = "state"
-	claimWatch    = "watch"
-	claimClients  = "clients"
-	claimCanary   = "canary"
-	claimVersion  = "version"
-	claimUse      = "use" // the recovered cluster was exercised and then killed
-	claimNone     = ""    // for findings about the drill as a whole, which affect no claim
+	claimOutage         = "outage"
+	claimPrefix         = "prefix"
+	claimBackup         = "source" // for a drill without a ledger; its findings are recorded under claimPrefix
+	claimRunningCluster = "living"
+	claimMembers        = "members"
+	claimBump           = "bump"
+	claimIdentity       = "identity"
+	claimFence          = "fence"
+	claimState          = "state"
+	claimWatch          = "watch"
+	claimClients        = "clients"
+	claimCanary         = "canary"
+	claimVersion        = "version"
+	claimCrashTest      = "use" // the crash test after the recovery
+	claimNone           = ""    // for findings about the drill as a whole, which affect no claim
 )
 
-// firstFormat returns the first evidence format that contains the data needed to judge a claim. Add each new claim here, with the current
-// Format.
+// firstFormat returns the first evidence format that contains the data needed to judge a claim. Findings for the claim are ignored in
+// older evidence, so that a stored run keeps its verdict. Add each new claim here, with the current Format.
 func firstFormat(claim string) int {
 	switch claim {
 	case claimClients:
@@ -35,10 +35,10 @@ func firstFormat(claim string) int {
 
 // findings collects the findings and their effect on each claim.
 type findings struct {
-	format        int // the evidence format
-	findings      []Finding
+	format        int       // the evidence format
+	list          []Finding // at most MaxFindings
 	hazards       []Finding
-	count         int
+	count         int                  // the number of findings, including those that did not fit in list
 	failures      map[string]int       // the number of failures per claim
 	skipReason    map[string]string    // per claim, the first reason why it could not be judged
 	kinds         map[claimKind]int    // the number of findings per claim and kind
@@ -71,16 +71,16 @@ func newFindings(format int) *findings {
 }
 
 // fail records a finding that fails the claim. The text should state what was expected and what was found.
-func (n *findings) fail(claim string, f Finding, format string, args ...any) {
-	if n.format < firstFormat(claim) {
+func (fs *findings) fail(claim string, f Finding, format string, args ...any) {
+	if fs.format < firstFormat(claim) {
 		return
 	}
 	f.Outcome = Damaged
-	n.failures[claim]++
+	fs.failures[claim]++
 	if claim == claimMembers && f.Member != "" {
-		n.failedMembers[f.Member] = true
+		fs.failedMembers[f.Member] = true
 	}
-	n.add(claim, f, format, args)
+	fs.add(claim, f, format, args)
 }
 
 // memberReporter returns a function that records failures of the claim for one member. It prefixes each text with "member NAME".
@@ -91,51 +91,51 @@ func (j *judge) memberReporter(claim string, m Member) func(kind Kind, format st
 }
 
 // skip records a reason why the claim cannot be judged.
-func (n *findings) skip(claim string, f Finding, format string, args ...any) {
-	if n.format < firstFormat(claim) {
+func (fs *findings) skip(claim string, f Finding, format string, args ...any) {
+	if fs.format < firstFormat(claim) {
 		return
 	}
 	f.Outcome = Inconclusive
-	if n.skipReason[claim] == "" {
-		n.skipReason[claim] = fmt.Sprintf(format, args...)
+	if fs.skipReason[claim] == "" {
+		fs.skipReason[claim] = fmt.Sprintf(format, args...)
 	}
-	n.add(claim, f, format, args)
+	fs.add(claim, f, format, args)
 }
 
 // hazard records a confirmed risk that does not change the verdict.
-func (n *findings) hazard(format string, args ...any) {
-	n.hazards = append(n.hazards, Finding{Kind: Hazard, Outcome: Intact, Text: fmt.Sprintf(format, args...)})
+func (fs *findings) hazard(format string, args ...any) {
+	fs.hazards = append(fs.hazards, Finding{Kind: Hazard, Outcome: Intact, Text: fmt.Sprintf(format, args...)})
 }
 
 // add counts a finding and stores it. Once MaxFindings are stored, a further finding is kept only if its kind is new. It then overwrites
 // one of the last findings.
-func (n *findings) add(claim string, f Finding, format string, args []any) {
+func (fs *findings) add(claim string, f Finding, format string, args []any) {
 	f.Text = fmt.Sprintf(format, args...)
-	n.count++
-	n.kinds[claimKind{claim, f.Kind}]++
-	n.outcomes[f.Outcome] = true
+	fs.count++
+	fs.kinds[claimKind{claim, f.Kind}]++
+	fs.outcomes[f.Outcome] = true
 	kind := outcomeKind{f.Outcome, f.Kind}
 	switch {
-	case len(n.findings) < MaxFindings:
-		n.findings = append(n.findings, f)
-	case !n.seen[kind]:
-		n.replaced++
-		n.findings[MaxFindings-n.replaced] = f
+	case len(fs.list) < MaxFindings:
+		fs.list = append(fs.list, f)
+	case !fs.seen[kind]:
+		fs.replaced++
+		fs.list[MaxFindings-fs.replaced] = f
 	}
-	n.seen[kind] = true
+	fs.seen[kind] = true
 }
 
 // countOf returns the number of findings of one kind that were recorded for the claim.
-func (n *findings) countOf(claim string, kind Kind) int { return n.kinds[claimKind{claim, kind}] }
+func (fs *findings) countOf(claim string, kind Kind) int { return fs.kinds[claimKind{claim, kind}] }
 
 // claim returns the named claim with the state that follows from the findings. If the claim could not be judged, the reason replaces the
 // text.
-func (n *findings) claim(name, text string) Claim {
+func (fs *findings) claim(name, text string) Claim {
 	switch {
-	case n.failures[name] > 0:
+	case fs.failures[name] > 0:
 		return Claim{Name: name, State: Disproved, Text: text}
-	case n.skipReason[name] != "":
-		return skippedClaim(name, n.skipReason[name])
+	case fs.skipReason[name] != "":
+		return skippedClaim(name, fs.skipReason[name])
 	default:
 		return Claim{Name: name, State: Proved, Text: text}
 	}

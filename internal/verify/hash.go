@@ -26,17 +26,22 @@ func (j *judge) hashDiffers(m Member) {
 	j.findings.fail(claimMembers, f, "%s", text)
 }
 
-// hashRangeDiffers reports whether a member's HashKV covers different revisions than the backup's. For a compacted revision, etcd returns
-// the hash from before the compaction until it is restarted. Only the user's runbook can have compacted the cluster.
+// hashRangeDiffers reports whether a member's HashKV covers different revisions than the backup's, in which case the two cannot be
+// compared. This happens only if the user's runbook compacted the restored cluster: until it is restarted, etcd responds to a request for
+// the compacted revision with the hash that it computed before the compaction.
 func (j *judge) hashRangeDiffers(m Member) bool {
-	return j.ev.Runbook != nil && j.ev.Source != nil && !j.ref.compactedSince() && m.HashFrom != 0 &&
-		max(m.HashFrom, 0) != max(j.ev.Source.HashFrom, 0)
+	comparedWithBackup := j.ev.Source != nil && !j.ref.compactedAfterRestore()
+	rangeKnown := m.HashFrom != 0
+	return j.ev.Runbook != nil && comparedWithBackup && rangeKnown && !sameCompactRevision(m.HashFrom, j.ev.Source.HashFrom)
 }
+
+// sameCompactRevision reports whether two compact revisions are equal. Both 0 and -1 mean that nothing was compacted.
+func sameCompactRevision(a, b int64) bool { return max(a, 0) == max(b, 0) }
 
 // hashReferenceName returns the name of the backup or member whose HashKV the members are compared with.
 func (j *judge) hashReferenceName() string {
-	if j.ref.compactedSince() {
-		return "member " + j.ev.Restored[j.ev.referenceAt()].Name
+	if j.ref.compactedAfterRestore() {
+		return "member " + j.ev.Restored[j.ev.referenceIndex()].Name
 	}
 	return j.ref.name()
 }
@@ -50,6 +55,10 @@ func (j *judge) sameHash(name string) bool {
 
 // sameData reports whether all data that HashKV covers was read from the member and equals the reference.
 func (j *judge) sameData(m Member) bool {
-	return !j.findings.failedMembers[m.Name] && m.Name != j.ref.member && j.ref.complete && m.Extent == Everything &&
-		m.ReadAt == j.ref.readAt() && m.Keyspace != nil && (m.History != nil || j.ref.bumped())
+	if m.Name == j.ref.member || j.findings.failedMembers[m.Name] {
+		return false
+	}
+	keysRead := m.Keyspace != nil && m.ReadAt == j.ref.readAt()
+	historyRead := m.History != nil || j.ref.bumped() // a revision bump leaves no history to read
+	return j.ref.complete && m.Extent == Everything && keysRead && historyRead
 }

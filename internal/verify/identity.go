@@ -16,7 +16,8 @@ func (id Identity) HasOneOf(members []identity.MemberID) bool {
 // continues after the outage must keep its IDs.
 func (j *judge) checkIdentity() {
 	id := j.ev.Identity
-	if !j.bySource() && (id.OldCluster == 0 || len(id.OldMembers) == 0) {
+	oldIDsUnknown := id.OldCluster == 0 || len(id.OldMembers) == 0
+	if oldIDsUnknown && !j.isBackupCheck() {
 		j.findings.skip(claimIdentity, Finding{Kind: NoEvidence},
 			"the old cluster's IDs are unknown, so they cannot be compared with the new IDs")
 	}
@@ -33,17 +34,17 @@ func (j *judge) checkIdentity() {
 		}
 		nameByID[m.ID] = m.Name
 		switch {
-		case j.ownBackup(), id.Rejoined:
+		case j.backupFromSameCluster(), id.Rejoined: // old IDs are expected
 		case id.Fresh:
-			j.checkFresh(m)
+			j.checkNewIDs(m)
 		default:
-			j.checkKept(m)
+			j.checkKeptIDs(m)
 		}
 	}
 }
 
-// checkFresh checks the IDs of a member of a new cluster. An old ID is reported as stale even if it was planned.
-func (j *judge) checkFresh(m Member) {
+// checkNewIDs checks the IDs of a member of a new cluster. An old ID is reported as stale even if it was planned.
+func (j *judge) checkNewIDs(m Member) {
 	id := j.ev.Identity
 	report := j.memberReporter(claimIdentity, m)
 	switch {
@@ -58,7 +59,7 @@ func (j *judge) checkFresh(m Member) {
 	switch {
 	case slices.Contains(id.OldMembers, m.ID):
 		report(StaleID, "reuses the ID %s of an old member", m.ID)
-	case id.Unplanned:
+	case id.Unplanned: // any new ID is accepted
 	case !known:
 		report(WrongID, "(ID %s) is not in the recovery plan", m.ID)
 	case m.ID != planned:
@@ -66,19 +67,19 @@ func (j *judge) checkFresh(m Member) {
 	}
 }
 
-// checkKept checks the IDs of a member of a cluster that continues after the outage.
-func (j *judge) checkKept(m Member) {
+// checkKeptIDs checks the IDs of a member of a cluster that continues after the outage.
+func (j *judge) checkKeptIDs(m Member) {
 	id := j.ev.Identity
 	report := j.memberReporter(claimIdentity, m)
 	if m.ClusterID != id.OldCluster {
 		report(WrongID, "has cluster ID %s, but this recovery method should keep the old cluster ID %s", m.ClusterID, id.OldCluster)
 	}
-	added, isNew := id.PlannedMembers[m.Name]
+	addedID, isNew := id.PlannedMembers[m.Name]
 	switch {
 	case isNew && slices.Contains(id.OldMembers, m.ID):
 		report(StaleID, "was added as a new member, but reuses the ID %s of an old member", m.ID)
-	case isNew && m.ID != added:
-		report(WrongID, "has ID %s, but was added with ID %s", m.ID, added)
+	case isNew && m.ID != addedID:
+		report(WrongID, "has ID %s, but was added with ID %s", m.ID, addedID)
 	case !isNew && !slices.Contains(id.OldMembers, m.ID):
 		report(WrongID, "has the new ID %s, but this recovery method should keep the old member IDs", m.ID)
 	}

@@ -50,7 +50,7 @@ type write struct {
 
 func (w write) String() string { return fmt.Sprintf("write %d of worker %d", w.Seq, w.Worker) }
 
-// candidate is an unknown write, listed under one of the keys that it may have deleted.
+// deleteCandidate is an unknown write, listed under one of the keys that it may have deleted.
 type deleteCandidate struct {
 	Key   ledger.Key
 	Write write
@@ -82,7 +82,7 @@ func byLeaseAndEarliest(a, b grant) int {
 }
 
 func newLedgerIndex(ref *reference, scratch ledger.Scratch) *ledgerIndex {
-	b := &ledgerIndex{
+	idx := &ledgerIndex{
 		ref:              reference{revision: math.MaxInt64}, // without a reference no write counts as lost
 		workerRev:        make(map[int]int64),
 		workerSeq:        make(map[int]int64),
@@ -98,9 +98,9 @@ func newLedgerIndex(ref *reference, scratch ledger.Scratch) *ledgerIndex {
 		leaseEntries: ledger.NewSorter(revokedFirst, scratch),
 	}
 	if ref != nil && !ref.unknown() {
-		b.ref = *ref
+		idx.ref = *ref
 	}
-	return b
+	return idx
 }
 
 func changesByKey(a, b keyChange) int {
@@ -115,55 +115,55 @@ func writesByAnchor(a, b write) int {
 
 // indexLedger reads the ledger once and returns its index.
 func indexLedger(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIndex, error) {
-	b := newLedgerIndex(ref, scratch)
-	if err := b.addBase(ev.Base); err != nil {
+	idx := newLedgerIndex(ref, scratch)
+	if err := idx.addBase(ev.Base); err != nil {
 		return nil, err
 	}
 	for e, err := range orEmpty(ev.Ledger) {
 		if errors.Is(err, ledger.ErrIncomplete) {
-			b.incomplete = true
+			idx.incomplete = true
 			break
 		}
 		if err != nil {
 			return nil, err
 		}
-		b.count(e)
-		if want := b.workerSeq[e.Worker] + 1; e.Seq != want && b.sequenceError == "" {
-			b.sequenceError = fmt.Sprintf("worker %d has entry %d where entry %d was expected", e.Worker, e.Seq, want)
+		idx.count(e)
+		if want := idx.workerSeq[e.Worker] + 1; e.Seq != want && idx.sequenceError == "" {
+			idx.sequenceError = fmt.Sprintf("worker %d has entry %d where entry %d was expected", e.Worker, e.Seq, want)
 		}
-		b.workerSeq[e.Worker] = e.Seq
-		b.add(e)
+		idx.workerSeq[e.Worker] = e.Seq
+		idx.add(e)
 	}
-	return b, nil
+	return idx, nil
 }
 
 // usable reports whether the ledger is complete and not empty. Otherwise it cannot be used to verify the data.
-func (b *ledgerIndex) usable() bool { return !b.incomplete && b.entries > 0 }
+func (idx *ledgerIndex) usable() bool { return !idx.incomplete && idx.entries > 0 }
 
 // count updates the counters and timestamps for one entry.
-func (b *ledgerIndex) count(e ledger.Entry) {
-	b.entries++
-	if b.entries == 1 {
-		b.lastKept = e.Call
+func (idx *ledgerIndex) count(e ledger.Entry) {
+	idx.entries++
+	if idx.entries == 1 {
+		idx.lastKept = e.Call
 	}
 	switch e.Outcome {
 	case ledger.Acknowledged:
-		b.tally.Acknowledged++
-		b.maxRevision = max(b.maxRevision, e.Revision)
-		if e.Owns && e.Revision <= b.ref.compacted {
-			b.compactedWrites++
+		idx.tally.Acknowledged++
+		idx.maxRevision = max(idx.maxRevision, e.Revision)
+		if e.Owns && e.Revision <= idx.ref.compacted {
+			idx.compactedWrites++
 		}
 		switch {
-		case !e.Owns:
-		case e.Revision > b.ref.revision:
-			b.lastLost = later(b.lastLost, e.Return)
+		case !e.Owns: // it changed no key
+		case e.Revision > idx.ref.revision:
+			idx.lastLost = later(idx.lastLost, e.Return)
 		default:
-			b.lastKept = later(b.lastKept, e.Return)
+			idx.lastKept = later(idx.lastKept, e.Return)
 		}
 	case ledger.Refused:
-		b.tally.Refused++
+		idx.tally.Refused++
 	default:
-		b.tally.Unknown++
+		idx.tally.Unknown++
 	}
 }
 
@@ -175,50 +175,53 @@ func later(a, b time.Time) time.Time {
 }
 
 // add adds an entry to the sorters that need it.
-func (b *ledgerIndex) add(e ledger.Entry) {
-	w := write{Worker: e.Worker, Seq: e.Seq, Rev: b.workerRev[e.Worker], Return: e.Return.UnixNano(), Effects: effects(e.Changes)}
+func (idx *ledgerIndex) add(e ledger.Entry) {
+	w := write{Worker: e.Worker, Seq: e.Seq, Rev: idx.workerRev[e.Worker], Return: e.Return.UnixNano(), Effects: effects(e.Changes)}
 	acknowledged := e.Outcome == ledger.Acknowledged
 	if acknowledged {
-		b.workerRev[e.Worker] = max(w.Rev, e.Revision)
+		idx.workerRev[e.Worker] = max(w.Rev, e.Revision)
 		w.Rev = e.Revision
 	}
 	switch {
-	case e.Outcome == ledger.Refused:
+	case e.Outcome == ledger.Refused: // it had no effect
 	case e.Op == ledger.OpGrant:
 		earliest := e.Call.Add(time.Duration(e.TTLSeconds) * time.Second)
 		if acknowledged {
-			b.leaseEntries.Add(e)
+			idx.leaseEntries.Add(e)
 		}
-		b.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
+		idx.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
 	case e.Op == ledger.OpRevoke:
-		b.leaseEntries.Add(e)
-		b.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
+		idx.leaseEntries.Add(e)
+		idx.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
 	case !acknowledged:
-		b.addUnknown(w)
-	case !e.Owns:
-	case w.Rev > b.ref.revision:
-		b.lost.Add(e)
-		addChanges(b.lostChanges, w, false)
-	case w.Rev <= b.ref.compacted:
-		addChanges(b.compactedChanges, w, false)
+		idx.addUnknown(w)
+	case !e.Owns: // it changed no key
+	case w.Rev > idx.ref.revision:
+		idx.lost.Add(e)
+		addChanges(idx.lostChanges, w, false)
+	case w.Rev <= idx.ref.compacted:
+		addChanges(idx.compactedChanges, w, false)
 	default:
-		b.owned.Add(w)
+		idx.owned.Add(w)
 	}
 }
 
-func (b *ledgerIndex) addUnknown(w write) {
-	if b.ref.shared {
-		w.Rev = 0 // it may have reached the restored cluster, whose revisions are lower
+// addUnknown indexes a write with unknown outcome, so that it can explain a revision that no acknowledged write created.
+func (idx *ledgerIndex) addUnknown(w write) {
+	if idx.ref.shared {
+		// The write may have reached the restored cluster, whose revisions can be lower than those that its worker had seen.
+		// It therefore has no lower bound.
+		w.Rev = 0
 	}
-	if w.Rev < b.ref.compacted {
-		addChanges(b.compactedChanges, w, true)
+	if w.Rev < idx.ref.compacted {
+		addChanges(idx.compactedChanges, w, true)
 	}
 	if _, puts := anchorOf(w.Effects); puts {
-		b.puts.Add(w)
+		idx.puts.Add(w)
 		return
 	}
 	for _, c := range w.Effects {
-		b.deletes.Add(deleteCandidate{Key: c.Key, Write: w})
+		idx.deletes.Add(deleteCandidate{Key: c.Key, Write: w})
 	}
 }
 

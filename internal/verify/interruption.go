@@ -17,7 +17,7 @@ type Interruption struct {
 
 // Leftover is the result for one partial data directory.
 type Leftover struct {
-	Number int    `json:"number"`          // of the last file operation, from 1; 0 if the recovery never started
+	Number int    `json:"number"`          // the position of the last file operation, starting at 1; 0 if the recovery never started
 	After  string `json:"after,omitempty"` // a description of that operation
 	Start  Ending `json:"start"`           // the result of starting the members
 	// Again is the result of starting the members after the recovery was rerun. It is nil if the rerun failed without changing anything.
@@ -34,7 +34,7 @@ type Ending struct {
 // EndingKind classifies an Ending.
 type EndingKind string
 
-// The kinds of Ending. All but the first three are unsafe, because etcd reports no error.
+// The kinds of Ending. Empty, Partial, Mute and Idle are unsafe, because the member keeps running and etcd reports no error.
 const (
 	Refused  EndingKind = "refused"  // a member exits
 	Complete EndingKind = "complete" // every member has all data and accepts writes
@@ -54,11 +54,16 @@ const (
 	NeverLed     Kind = "never-led"     // etcd never has a leader
 )
 
-// trap returns the kind of finding for an unsafe state and a description of it. The kind is empty if the state is safe.
-func (e Ending) trap(beside int) (kind Kind, description string) {
+// emptyStartRemedy tells the operator how to keep a member from starting with an empty database after an interrupted restore.
+const emptyStartRemedy = "To prevent this, start etcd with --initial-cluster-state=existing. If the data directory holds no restored " +
+	"data, etcd then exits or copies the data from its peers instead of starting empty."
+
+// describeUnsafe returns the kind of finding for an unsafe state and a description of it. The kind is empty if the state is safe.
+// recoveredPeers is the number of other members that had already been recovered.
+func (e Ending) describeUnsafe(recoveredPeers int) (kind Kind, description string) {
 	switch e.Kind {
 	case Empty:
-		if beside > 0 {
+		if recoveredPeers > 0 {
 			return JoinsEmpty, "etcd joins the restored members without the old keys, and all report healthy"
 		}
 		return StartsEmpty, "etcd starts empty and accepts writes"
@@ -83,27 +88,30 @@ func (e Ending) OrWorse(other Ending) Ending {
 
 // IsTrap reports whether the state is unsafe: members keep running without an error, but do not work or lack data.
 func (e Ending) IsTrap() bool {
-	kind, _ := e.trap(0)
+	kind, _ := e.describeUnsafe(0)
 	return kind != ""
 }
 
 // IsTrap reports whether the partial data directory leads to an unsafe state, either directly or after the recovery is rerun.
-func (l Leftover) IsTrap() bool { return l.Start.IsTrap() || l.Again != nil && l.Again.IsTrap() }
+func (l Leftover) IsTrap() bool {
+	unsafeAfterRerun := l.Again != nil && l.Again.IsTrap()
+	return l.Start.IsTrap() || unsafeAfterRerun
+}
 
-// claimInterrupted is the name of the check.
+// claimInterrupted is the name of the only claim in the verdict for an interrupted recovery.
 const claimInterrupted = "interrupted"
 
 // judgeInterruptions returns the verdict for an interrupted recovery. It is Damaged if any partial data directory leads to an unsafe state.
 func judgeInterruptions(interruptions []Interruption) Verdict {
 	v := Verdict{Outcome: Intact}
 	tried := 0
-	traps := 0
+	unsafe := 0
 	kinds := map[EndingKind]int{}
 	for _, interruption := range interruptions {
 		for _, leftover := range interruption.reportOrder() {
 			tried++
 			if leftover.IsTrap() {
-				traps++
+				unsafe++
 			}
 			kinds[leftover.Start.Kind]++
 			v.Findings = append(v.Findings, leftover.findings(interruption)...)
@@ -121,20 +129,20 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 		v.Findings = []Finding{{Kind: NoEvidence, Outcome: Inconclusive, Text: "nothing was interrupted"}}
 		claim.State = LeftOut
 		claim.Text = v.Findings[0].Text
-	case traps > 0:
+	case unsafe > 0:
 		v.Outcome = Damaged
 		claim.State = Disproved
-		claim.Text = fmt.Sprintf("etcd starts on %d of %d partial data directories, but does not work or lacks data", traps, tried)
+		claim.Text = fmt.Sprintf("etcd starts on %d of %d partial data directories, but does not work or lacks data", unsafe, tried)
 	}
-	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(trapRank(a.Kind), trapRank(b.Kind)) })
+	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(unsafeRank(a.Kind), unsafeRank(b.Kind)) })
 	v.FindingCount = len(v.Findings)
 	v.Claims = []Claim{claim}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	return v
 }
 
-// reportOrder returns the results in the order in which they are reported. For a single member, the case in which the recovery never
-// started comes last, because it is no surprise that etcd starts empty without data.
+// reportOrder returns the results in the order in which they are reported. The first result is the case in which the recovery never
+// started. If no other member had been recovered, it is moved to the end, because etcd is expected to start empty without any data.
 func (i Interruption) reportOrder() []Leftover {
 	if i.Beside > 0 || len(i.Leftovers) == 0 {
 		return i.Leftovers
@@ -142,11 +150,12 @@ func (i Interruption) reportOrder() []Leftover {
 	return append(slices.Clone(i.Leftovers[1:]), i.Leftovers[0])
 }
 
-// trapRank returns the sort key of an unsafe state. Silent data loss is worse than a member that does not work.
-func trapRank(kind Kind) int {
+// unsafeRank returns the sort key of an unsafe state. Silent data loss is worse than a member that does not work.
+func unsafeRank(kind Kind) int {
 	return slices.Index([]Kind{JoinsEmpty, StartsEmpty, StartsPartly, NeverWrites, NeverLed}, kind)
 }
 
+// findings returns a finding for each unsafe state that the partial data directory led to, before and after the recovery was rerun.
 func (l Leftover) findings(interruption Interruption) (found []Finding) {
 	when := "killed after " + l.After
 	switch {
@@ -156,13 +165,13 @@ func (l Leftover) findings(interruption Interruption) (found []Finding) {
 		when = "power lost after " + l.After
 	}
 	add := func(e Ending, when string) {
-		kind, description := e.trap(interruption.Beside)
+		kind, description := e.describeUnsafe(interruption.Beside)
 		if kind == "" {
 			return
 		}
 		f := Finding{Kind: kind, Outcome: Damaged, Text: when + ": " + description}
 		if e.Kind == Empty {
-			f.Do = "Start etcd with --initial-cluster-state=existing. Without data, it then exits or copies the data from its peers."
+			f.Do = emptyStartRemedy
 		}
 		found = append(found, f)
 	}

@@ -17,9 +17,9 @@ func (j *judge) checkKeyspaces() error {
 			j.compared.Keys++
 		}
 		before := replayCompacted(w.compactedChanges, key, found)
-		known := j.checkKeyHistory(w.history, key, before)
-		if known != nil {
-			j.checkLastRecord(key, *known, found)
+		lastRecord := j.checkKeyHistory(w.history, key, before)
+		if lastRecord != nil {
+			j.checkLastRecord(key, *lastRecord, found)
 		} else {
 			j.checkCompactedKey(key, found, before)
 		}
@@ -27,7 +27,7 @@ func (j *judge) checkKeyspaces() error {
 			j.countResurrected(key)
 		}
 		for i, c := range w.members {
-			j.checkMemberKey(w.names[i], key, keyView{known: known, want: found, got: takeKey(c, key)})
+			j.checkMemberKey(w.names[i], key, keyView{lastRecord: lastRecord, want: found, got: takeKey(c, key)})
 		}
 	}
 	return cmp.Or(w.err(), j.checkVanished())
@@ -39,7 +39,7 @@ type keyWalk struct {
 	keyspace         *ledger.Cursor[ledger.KeyValue]
 	compactedChanges *ledger.Cursor[keyChange]
 	lostChanges      *ledger.Cursor[keyChange]
-	names            []string
+	names            []string // the name of each entry in members
 	members          []*ledger.Cursor[ledger.KeyValue]
 }
 
@@ -116,15 +116,18 @@ func deleteWasLost(lost *ledger.Cursor[keyChange], key ledger.Key) bool {
 // checkKeyHistory consumes a key's records and returns the last one, or nil if there is none. Each record's create revision and version
 // must follow from the previous record. The first record must follow from the ledger's compacted writes, unless their result is uncertain.
 func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledger.Key, before compactedKey) *ledger.Record {
-	var last, known *ledger.Record
-	startUnknown := j.ref.compacted > 0 && (j.bySource() || before.uncertain)
+	var last *ledger.Record // the key's previous state, from the history or the ledger
+	var lastInHistory *ledger.Record
+	startUnknown := j.ref.compacted > 0 && (j.isBackupCheck() || before.uncertain)
 	if !startUnknown && before.exists {
 		last = &ledger.Record{Create: before.create, Version: before.version}
 	}
 	for history.OK && history.Head.Key == key {
 		r := history.Take()
 		if r.Delete {
-			if last == nil && !startUnknown || last != nil && last.Delete {
+			neverCreated := last == nil && !startUnknown
+			alreadyDeleted := last != nil && last.Delete
+			if neverCreated || alreadyDeleted {
 				j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: r.Rev},
 					"%q is deleted at revision %d of %s, but did not exist at that point", key, r.Rev, j.ref.name())
 			}
@@ -132,9 +135,9 @@ func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledge
 			j.checkPutRecord(last, r, startUnknown)
 		}
 		last = &r
-		known = &r
+		lastInHistory = &r
 	}
-	return known
+	return lastInHistory
 }
 
 // checkPutRecord checks the revisions and version of a put against the key's previous record, which is nil if there is none. startUnknown
@@ -148,9 +151,10 @@ func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknow
 	}
 	create := r.Rev
 	version := int64(1)
+	createdBeforeCompaction := r.Version > 1 && r.Create > 0 && r.Create <= j.ref.compacted
 	switch {
-	case last == nil && startUnknown && r.Version > 1 && r.Create > 0 && r.Create <= j.ref.compacted:
-		return // the key was created at or before the compaction point
+	case last == nil && startUnknown && createdBeforeCompaction:
+		return // the records that would determine the version were compacted
 	case last != nil && !last.Delete:
 		create = last.Create
 		version = last.Version + 1

@@ -73,6 +73,7 @@ func partOf(changes []ledger.Change, records []ledger.Record) bool {
 	return part
 }
 
+// recordMatches reports whether the record is the result of the change. Both must have the same key.
 func recordMatches(c ledger.Change, r ledger.Record) bool {
 	if c.Delete || r.Delete {
 		return c.Delete == r.Delete

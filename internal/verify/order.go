@@ -27,7 +27,8 @@ func sortedByKey(records []ledger.Record) []ledger.Record {
 	return sorted
 }
 
-// effects returns the changes that must leave a record in the history, sorted by key.
+// effects returns the changes that must leave a record in the history, sorted by key. Repeated deletes of a key are merged, because only
+// the first one finds the key.
 func effects(changes []ledger.Change) []ledger.Change {
 	if len(changes) == 1 && !changes[0].Void {
 		return changes

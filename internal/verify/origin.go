@@ -40,7 +40,8 @@ type RestoredData struct {
 // FindOrigin determines which revision of the old cluster was restored, given the old cluster's history. The caller sets the minimum
 // revision.
 //
-// The workload never writes the same value twice, so every revision has a different keyspace than the previous one.
+// It finds the revision at which the most keys had their restored value. The workload never writes the same value twice, so every
+// revision has a different keyspace than the previous one, and a correct restore matches one of them in full.
 func FindOrigin(old ledger.Stream[ledger.Record], restored RestoredData, scratch ledger.Scratch) (Origin, error) {
 	var origin Origin
 	steps := ledger.NewSorter(func(a, b matchChange) int { return cmp.Compare(a.Rev, b.Rev) }, scratch)
@@ -84,17 +85,20 @@ func (o *Origin) compareHistory(
 	defer restored.Stop()
 	for old.OK || restored.OK {
 		key := restored.Head.Key
-		if !restored.OK || old.OK && old.Head.Key < key {
+		oldIsNext := old.OK && old.Head.Key < key
+		if !restored.OK || oldIsNext {
 			key = old.Head.Key
 		}
 		pair := takeKey(restored, key)
 		if pair != nil {
 			o.Keys++
 		}
-		matched := pair == nil
+		matched := pair == nil // the old cluster started empty, which matches only an absent key
 		for old.OK && old.Head.Key == key {
 			r := old.Take()
-			matches := (r.Delete && pair == nil) || (!r.Delete && pair != nil && r.Digest == pair.Digest)
+			bothAbsent := r.Delete && pair == nil
+			sameValue := !r.Delete && pair != nil && r.Digest == pair.Digest
+			matches := bothAbsent || sameValue
 			if matches == matched {
 				continue
 			}
@@ -115,22 +119,26 @@ func (o *Origin) compareHistory(
 	return cmp.Or(old.Err, restored.Err)
 }
 
-// chooseRevision sets Revision to the last revision at which the most keys matched the restored data, and sets Known.
+// chooseRevision sets Revision to the last revision at which the most keys matched the restored data, and sets Known. last is the old
+// cluster's last revision.
 func (o *Origin) chooseRevision(steps *ledger.Sorter[matchChange], last int64) error {
-	var matches, most, known int64
-	at := int64(emptyStore)
-	for s, err := range steps.Sorted() {
+	var matches int64 // the number of matching keys, relative to the empty store
+	var most int64    // the highest value of matches at the end of any revision
+	var known int64   // the number of restored keys that have their restored value
+	current := int64(emptyStore)
+	for step, err := range steps.Sorted() {
 		if err != nil {
 			return err
 		}
-		if s.Rev != at && matches >= most {
+		// At the first step of a new revision, the counts describe every revision from current up to the one before this step.
+		if step.Rev != current && matches >= most {
 			most = matches
 			o.Known = known
-			o.Revision = s.Rev - 1
+			o.Revision = step.Rev - 1
 		}
-		at = s.Rev
-		matches += s.Match
-		known += s.Keys
+		current = step.Rev
+		matches += step.Match
+		known += step.Keys
 	}
 	if matches >= most {
 		o.Revision = max(last, emptyStore)
@@ -186,7 +194,8 @@ func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch le
 		defer records.Stop()
 		for records.OK {
 			r := records.Take()
-			if records.OK && records.Head.Key == r.Key || r.Delete {
+			superseded := records.OK && records.Head.Key == r.Key
+			if superseded || r.Delete {
 				continue
 			}
 			if !yield(keyValueOf(r), nil) {
@@ -199,17 +208,17 @@ func KeyspaceAt(history ledger.Stream[ledger.Record], revision int64, scratch le
 	}, nil
 }
 
-// fromOrigin adjusts the reference to represent the old cluster at the restored revision.
-func (r *reference) fromOrigin(ev Evidence) {
-	r.old = true
+// adjustForOrigin adjusts the reference to represent the old cluster at the restored revision.
+func (r *reference) adjustForOrigin(ev Evidence) {
+	r.oldCluster = true
 	r.renumbered = ev.Origin.Renumbered
 	if len(ev.Restored) == 0 {
 		return
 	}
-	first := ev.Restored[ev.referenceAt()]
+	first := ev.Restored[ev.referenceIndex()]
 	r.hashKV = first.HashKV // the old cluster's hash is unknown, so the members are compared with each other
 	if r.renumbered {
-		r.shown = first.ReadAt
+		r.startRevision = first.ReadAt
 	}
 }
 
@@ -227,9 +236,13 @@ func (r *reference) diffKeyValue(want, got ledger.KeyValue) string {
 // checkOrigin checks that the user's backup belongs to the old cluster and contains everything written before the backup was started.
 func (j *judge) checkOrigin() {
 	o := j.ev.Origin
+	if o == nil {
+		return
+	}
 	switch {
-	case o == nil || o.Shared || j.ref == nil || j.ref.unknown():
-	case o.Keys == 0 && o.MinRevision > 1:
+	case o.Shared: // see checkShared
+	case j.ref == nil || j.ref.unknown(): // no member could be read
+	case o.Keys == 0 && o.MinRevision > emptyStore:
 		j.findings.fail(claimPrefix, Finding{Kind: NotRestored, Revision: o.Revision},
 			"the restored cluster was empty, but the old cluster was at revision %d before the backup was started", o.MinRevision)
 	case o.Keys > 0 && o.Known == 0:
@@ -241,12 +254,12 @@ func (j *judge) checkOrigin() {
 			"the restore applied %s twice, starting with key %q: the incremental backups overlap", plural(o.Duplicates, "write"), o.DuplicateKey)
 	}
 	for _, m := range j.ev.Restored {
-		if o != nil && o.Auth && m.State != nil && !m.State.Auth.Enabled {
+		if o.Auth && m.State != nil && !m.State.Auth.Enabled {
 			j.findings.fail(claimState, Finding{Kind: Unprotected, Member: m.Name},
 				"member %s has authentication disabled, but the old cluster had it enabled", m.Name)
 		}
 	}
-	if o != nil && !o.Shared && o.Known > 0 && o.Revision < o.MinRevision {
+	if !o.Shared && o.Known > 0 && o.Revision < o.MinRevision {
 		j.findings.fail(claimPrefix, Finding{Kind: Outdated, Revision: o.Revision},
 			"the restored data ends at revision %d, %s behind the old cluster's revision %d from before the backup was started",
 			o.Revision, plural(o.MinRevision-o.Revision, "revision"), o.MinRevision)

@@ -8,9 +8,12 @@ import (
 )
 
 // FindWorkloadOrigin determines the last acknowledged write of a workload that a restored cluster contains, based on the workload's keys in
-// that cluster. first is the revision of the first write to the restored cluster.
+// that cluster. firstWrite is the revision of the first write to the restored cluster.
+//
+// For each key, it records the writes at which the key started or stopped matching the restored data. The result is the write after
+// which the most keys match.
 func FindWorkloadOrigin(
-	entries ledger.Stream[ledger.Entry], restored ledger.Stream[ledger.KeyValue], first int64, scratch ledger.Scratch,
+	entries ledger.Stream[ledger.Entry], restored ledger.Stream[ledger.KeyValue], firstWrite int64, scratch ledger.Scratch,
 ) (Origin, error) {
 	origin := Origin{Revision: emptyStore}
 	sorted := ledger.NewSorter(changesByKey, scratch)
@@ -31,7 +34,8 @@ func FindWorkloadOrigin(
 	defer keys.Stop()
 	for changes.OK || keys.OK {
 		key := keys.Head.Key
-		if !keys.OK || changes.OK && changes.Head.Key < key {
+		changeIsNext := changes.OK && changes.Head.Key < key
+		if !keys.OK || changeIsNext {
 			key = changes.Head.Key
 		}
 		var keyChanges []keyChange
@@ -45,7 +49,7 @@ func FindWorkloadOrigin(
 			transitions.Add(t)
 		}
 	}
-	return origin, cmp.Or(changes.Err, keys.Err, origin.chooseBestWrite(transitions, first))
+	return origin, cmp.Or(changes.Err, keys.Err, origin.chooseBestWrite(transitions, firstWrite))
 }
 
 // transition is the effect of an acknowledged change on whether its key matches the restored data.
@@ -83,7 +87,7 @@ func (o *Origin) countKey(changes []keyChange, restored *ledger.KeyValue, put in
 // transitionsOf returns one transition for each acknowledged change to a key. put is the result of indexOfPut.
 func transitionsOf(changes []keyChange, restored *ledger.KeyValue, put int) []transition {
 	maybeDeleted := slices.ContainsFunc(changes, func(c keyChange) bool { return c.Unknown && c.Change.Delete })
-	matched := put < 0
+	matched := put < 0 // a key with an acknowledged restored value does not match before that value is put
 	var transitions []transition
 	for i, c := range changes {
 		if c.Unknown {
@@ -92,7 +96,7 @@ func transitionsOf(changes []keyChange, restored *ledger.KeyValue, put int) []tr
 		t := transition{Rev: c.Rev}
 		var matches bool
 		switch {
-		case restored == nil:
+		case restored == nil: // the key may be absent because of a delete or an expired lease
 			matches = c.Change.Delete || c.Change.Lease != 0 || maybeDeleted
 			t.Uncertain = !c.Change.Delete
 		case put < 0: // the value comes from a write with unknown outcome
@@ -113,20 +117,24 @@ func transitionsOf(changes []keyChange, restored *ledger.KeyValue, put int) []tr
 }
 
 // chooseBestWrite sets Revision to the revision after which the most keys match. In a tie it takes the later revision, unless an uncertain
-// transition lies in between.
-func (o *Origin) chooseBestWrite(transitions *ledger.Sorter[transition], first int64) error {
+// transition lies in between, because nothing then shows that the backup contains the later writes.
+func (o *Origin) chooseBestWrite(transitions *ledger.Sorter[transition], firstWrite int64) error {
 	cursor := ledger.NewCursor(transitions.Sorted())
 	defer cursor.Stop()
 	var matching, most int
 	uncertain := false
-	for cursor.OK && (cursor.Head.Rev < first || o.Renumbered) {
+	for cursor.OK {
 		rev := cursor.Head.Rev
+		if rev >= firstWrite && !o.Renumbered {
+			break // the restore kept the revisions, so the backup ends before the restored cluster's first write
+		}
 		for cursor.OK && cursor.Head.Rev == rev {
 			t := cursor.Take()
 			matching += t.Delta
 			uncertain = uncertain || t.Uncertain
 		}
-		if matching > most || (matching == most && !uncertain) {
+		winsTie := matching == most && !uncertain
+		if matching > most || winsTie {
 			most = matching
 			o.Revision = rev
 			uncertain = false

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// minOutage is the minimum time for which the survivors must be without a leader. After the loss of only the leader, linearizable reads
-// fail for up to 1.5 s.
+// minOutage is the minimum time for which the survivors must be without a leader. A shorter outage could be an ordinary leader
+// election, during which linearizable reads fail for up to 1.5 s.
 const minOutage = 3 * time.Second
 
 // bumpRemedy tells the operator how to keep the revision from going backwards in a restore.
@@ -34,7 +34,7 @@ func (j *judge) checkOutage() {
 
 // checkCanary checks that the recovered cluster acknowledged a write above the restore point, and that every member has that write.
 func (j *judge) checkCanary() {
-	if j.onlyRead() {
+	if j.isReadOnly() {
 		return
 	}
 	c := j.ev.Canary
@@ -44,7 +44,7 @@ func (j *judge) checkCanary() {
 		return
 	}
 	switch {
-	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision:
+	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision: // nothing to compare with, or as expected
 	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
 		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but the data was at revision %d. %s",
 			c.Revision, j.ref.revision, bumpRemedy)
@@ -58,7 +58,8 @@ func (j *judge) checkCanary() {
 			j.findings.fail(claimCanary, f, "member %s does not have the new write of %q", m.Name, c.Key)
 		}
 	}
-	if f.Member == "" && len(c.SeenBy) < j.ev.Members {
+	memberReported := f.Member != ""
+	if !memberReported && len(c.SeenBy) < j.ev.Members {
 		j.findings.fail(claimCanary, f, "the new write of %q reached only %d of %d members", c.Key, len(c.SeenBy), j.ev.Members)
 	}
 }

@@ -39,7 +39,7 @@ func (j *judge) existedBy(owned *ledger.Cursor[write]) int64 {
 	if owned.OK {
 		return owned.Head.Return
 	}
-	return cmp.Or(j.lostBy, j.lastCommitBound())
+	return cmp.Or(j.firstLostAt, j.lastCommitBound())
 }
 
 // reportMissingRange reports the revisions in [next, end) as missing from the history.
@@ -83,11 +83,12 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 		j.reportPhantoms(g.Rev, records, fmt.Sprintf("which is above the restore point %d", j.ref.revision))
 		return
 	}
-	if j.bySource() {
+	if j.isBackupCheck() {
 		j.compared.Revisions++
 		j.checkSubRevisions(unmatched{Rev: g.Rev, Records: g.Records, Gap: hasGap(g.Records)})
 		return
 	}
+	// If several writes claim the revision, the one that shares the most keys with its records is taken to have created it.
 	best := -1
 	bestOverlap := 0
 	for i, w := range owners {
@@ -98,7 +99,7 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 	}
 	for i, w := range owners {
 		switch {
-		case i == best:
+		case i == best: // compared below
 		case len(owners) > 1:
 			j.reportReusedRevision(w, owners)
 		default:
@@ -111,7 +112,7 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 		j.unexplained.add(unmatched{Rev: g.Rev, Records: records, ExistedBy: existedBy, Gap: hasGap(g.Records)})
 		return
 	}
-	j.by.acknowledged++
+	j.explained.acknowledged++
 	j.compared.Revisions++
 	j.checkWrite(owners[best], records, hasGap(g.Records))
 }

@@ -11,7 +11,7 @@ func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 	for renumbered, found := range map[bool]int{true: 0, false: 1} {
 		j := judge{
 			ev:       Evidence{Canary: Canary{Key: "a", Acknowledged: true, Revision: 2272}},
-			ref:      &reference{revision: 3870, shown: 2271, renumbered: renumbered},
+			ref:      &reference{revision: 3870, startRevision: 2271, renumbered: renumbered},
 			findings: newFindings(Format),
 		}
 		if j.checkCanary(); j.findings.count != found {

@@ -1,8 +1,6 @@
 package verify
 
-import (
-	"fmt"
-)
+import "fmt"
 
 // Inconsistent is the kind of a finding about the running cluster itself, rather than the snapshot that was saved from it.
 const Inconsistent Kind = "inconsistent"
@@ -21,26 +19,29 @@ type MemberHash struct {
 	// Applied is the Raft index that the member had applied when it was at Revision; 0 if unknown.
 	Applied  uint64 `json:"applied,omitempty"`
 	Revision int64  `json:"revision,omitempty"`
-	// Apart is set if the member belongs to a separate cluster that has the same cluster ID as the other members.
+	// Apart is set if the member belongs to a separate cluster that has the same cluster ID as the other members. Only earlier releases
+	// recorded it. It is still read so that their stored runs keep their verdicts.
 	Apart bool `json:"apart,omitempty"`
 }
 
-// sameSpan reports whether both hashes cover the same revisions.
-func (s MemberHash) sameSpan(other MemberHash) bool {
-	return s.Fault == "" && other.Fault == "" && max(s.From, 0) == max(other.From, 0)
+// hasSameHashRange reports whether both hashes were computed and cover the same revisions. HashKV only covers the revisions above the
+// compact revision, so members with identical data have different hashes if they were compacted to different revisions.
+func (h MemberHash) hasSameHashRange(other MemberHash) bool {
+	return h.Fault == "" && other.Fault == "" && sameCompactRevision(h.From, other.From)
 }
 
 // compare compares the data of two members. They are comparable if they have applied the same Raft index, in which case their revisions
 // must be equal, or if their hashes cover the same revisions, in which case the hashes must be equal.
-func (s MemberHash) compare(other MemberHash) (canCompare, equal bool) {
-	sameIndex := s.Applied > 0 && s.Applied == other.Applied
-	sameSpan := s.sameSpan(other)
-	differs := (sameIndex && s.Revision != other.Revision) || (sameSpan && s.HashKV != other.HashKV)
-	return sameIndex || sameSpan, !differs
+func (h MemberHash) compare(other MemberHash) (canCompare, equal bool) {
+	sameIndex := h.Applied > 0 && h.Applied == other.Applied
+	sameRange := h.hasSameHashRange(other)
+	revisionDiffers := sameIndex && h.Revision != other.Revision
+	hashDiffers := sameRange && h.HashKV != other.HashKV
+	return sameIndex || sameRange, !revisionDiffers && !hashDiffers
 }
 
-// findDivergence returns the largest group of members with equal data, and the members that differ from it. Both are nil if no member
-// differs.
+// findDivergence returns the largest group of members with equal data, and the members that differ from it. Members that cannot be compared
+// with that group are in neither list. Both are nil if no member differs.
 func findDivergence(members []MemberHash) (differing, largest []string) {
 	for _, member := range members {
 		var different, agreeing []string
@@ -80,7 +81,7 @@ func CompareRunning(members []MemberHash) (f Finding, found bool) {
 			apart = append(apart, m.Member)
 		}
 	}
-	if len(apart) > 0 { // only in stored runs
+	if len(apart) > 0 { // evidence from an earlier release; see MemberHash.Apart
 		return SeparateClusters("in separate clusters that share one cluster ID (separated from the others: " + joinNames(apart) + ")"), true
 	}
 	differing, largest := findDivergence(members)
@@ -100,42 +101,43 @@ func CompareRunning(members []MemberHash) (f Finding, found bool) {
 func (j *judge) checkRunningCluster() (agreeing int) {
 	inconsistent, found := CompareRunning(j.ev.Living)
 	if found {
-		j.findings.fail(claimLiving, inconsistent, "%s", inconsistent.Text)
+		j.findings.fail(claimRunningCluster, inconsistent, "%s", inconsistent.Text)
 	}
 	if j.ev.Source == nil || j.ref.bumped() {
 		return 0
 	}
 	snapshot := MemberHash{HashKV: j.ev.Source.HashKV, From: j.ev.Source.HashFrom}
-	for _, s := range j.ev.Living {
+	for _, member := range j.ev.Living {
 		switch {
-		case !s.sameSpan(snapshot):
-		case s.HashKV == snapshot.HashKV:
+		case !member.hasSameHashRange(snapshot): // the hashes cannot be compared
+		case member.HashKV == snapshot.HashKV:
 			agreeing++
-		case !found: // otherwise the cluster is at fault, not the snapshot
-			j.findings.fail(claimLiving, Finding{Kind: Diverged, Member: s.Member, Revision: j.ref.revision},
+		case !found: // if the members disagree with each other, the cluster is at fault, not the snapshot
+			j.findings.fail(claimRunningCluster, Finding{Kind: Diverged, Member: member.Member, Revision: j.ref.revision},
 				"member %s of the running cluster has HashKV %d at revision %d, but the snapshot has %d",
-				s.Member, s.HashKV, j.ref.revision, snapshot.HashKV)
+				member.Member, member.HashKV, j.ref.revision, snapshot.HashKV)
 		}
 	}
 	return agreeing
 }
 
+// runningClusterClaim returns the result of checkRunningCluster. The check counts as skipped if no member's hash could be compared.
 func (j *judge) runningClusterClaim() Claim {
-	text := fmt.Sprintf("%d/%d members of the running cluster have the same HashKV as the snapshot", j.agreeing, len(j.ev.Living))
-	for _, s := range j.ev.Living {
+	text := fmt.Sprintf("%d/%d members of the running cluster have the same HashKV as the snapshot", j.matchingHashes, len(j.ev.Living))
+	for _, member := range j.ev.Living {
 		switch {
-		case s.Fault != "":
-			text += fmt.Sprintf("; %s returned no HashKV (%s)", s.Member, s.Fault)
-		case max(s.From, 0) != max(j.ev.Source.HashFrom, 0):
-			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", s.Member, s.From)
+		case member.Fault != "":
+			text += fmt.Sprintf("; %s returned no HashKV (%s)", member.Member, member.Fault)
+		case !sameCompactRevision(member.From, j.ev.Source.HashFrom):
+			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", member.Member, member.From)
 		}
 	}
-	c := j.findings.claim(claimLiving, text)
-	if c.State != Proved || j.agreeing > 0 {
-		return c
+	claim := j.findings.claim(claimRunningCluster, text)
+	if claim.State != Proved || j.matchingHashes > 0 {
+		return claim
 	}
 	if j.ref != nil && j.ref.bumped() {
 		text = "the backup's hash was computed at a bumped revision, which no member of the running cluster has"
 	}
-	return skippedClaim(claimLiving, text)
+	return skippedClaim(claimRunningCluster, text)
 }

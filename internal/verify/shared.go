@@ -6,9 +6,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// fromShared adjusts the reference for a cluster that other clients also write to. A compaction may have removed the workload's history,
-// so the ledger is the only record of the old cluster, and only the workload's keys are compared.
-func (r *reference) fromShared(o *Origin) {
+// adjustForShared adjusts the reference for a cluster that other clients also write to. A compaction may have removed the workload's
+// history, so the ledger is the only record of the old cluster, and only the workload's keys are compared.
+func (r *reference) adjustForShared(o *Origin) {
 	r.shared = true
 	r.renumbered = o.Renumbered
 	r.revision = o.Revision
@@ -29,20 +29,20 @@ func (j *judge) checkShared() {
 		return
 	}
 	o := j.ev.Origin
-	first := j.ev.Canary.Revision
+	firstWrite := j.ev.Canary.Revision
 	switch {
 	case o.Known > 0: // some of the workload's keys are present, possibly from requests that reached the restored cluster
 	case o.Empty:
-		j.findings.fail(claimPrefix, Finding{Kind: NotRestored, Revision: first},
+		j.findings.fail(claimPrefix, Finding{Kind: NotRestored, Revision: firstWrite},
 			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
-		j.findings.skip(claimPrefix, Finding{Kind: NoEvidence, Revision: first},
+		j.findings.skip(claimPrefix, Finding{Kind: NoEvidence, Revision: firstWrite},
 			"the recovered cluster has nothing from the workload (%s). It is either empty or was restored from an earlier backup. "+
 				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
 	}
-	if first <= j.index.maxRevision {
+	if firstWrite <= j.index.maxRevision {
 		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but clients had seen revision %d. %s",
-			first, j.index.maxRevision, bumpRemedy)
+			firstWrite, j.index.maxRevision, bumpRemedy)
 	}
 }
 
@@ -50,12 +50,12 @@ func (j *judge) checkShared() {
 const emptyStore = 1
 
 // checkRenumbered checks the value of a key whose revisions are unrelated to the old cluster's.
-func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, o compactedKey) {
-	if o.maybePut {
+func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, summary compactedKey) {
+	if summary.maybePut {
 		return
 	}
-	if o.last != nil && !o.last.Change.Delete && o.last.Change.Digest == found.Digest {
-		if o.last.Change.Lease != 0 && found.Lease == 0 {
+	if summary.last != nil && !summary.last.Change.Delete && summary.last.Change.Digest == found.Digest {
+		if summary.last.Change.Lease != 0 && found.Lease == 0 {
 			j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
 				"%q was put with a lease, but has no lease in the keyspace of %s, so it will never expire", key, j.ref.name())
 		}

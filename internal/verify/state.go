@@ -18,6 +18,9 @@ type baseline struct {
 	leases ledger.Stream[ledger.Lease]
 }
 
+// isBackup reports whether the baseline comes from the backup rather than from a member.
+func (b *baseline) isBackup() bool { return b.member == "" }
+
 // stateCounts holds the counts that the state claim reports.
 type stateCounts struct {
 	members int   // members whose state was compared
@@ -60,7 +63,7 @@ func (j *judge) checkState() error {
 		if err := j.checkLeases(want, m); err != nil {
 			return err
 		}
-		j.sides.members++
+		j.stateCounts.members++
 	}
 	return nil
 }
@@ -73,10 +76,14 @@ func (j *judge) reportUnreadState(m Member) {
 // stateBaseline returns the state that the members are compared with, or nil if no state was read.
 func (j *judge) stateBaseline() *baseline {
 	first := slices.IndexFunc(j.ev.Restored, func(m Member) bool { return m.State != nil })
-	if s := j.ev.Source; s != nil && j.ev.Origin == nil && (s.State != nil || first >= 0) {
-		return &baseline{name: "the backup", state: s.State, leases: s.Leases}
+	anyMemberRead := first >= 0
+	if backup := j.ev.Source; backup != nil && j.ev.Origin == nil { // with an Origin, Source is the old cluster rather than a backup
+		if backup.State == nil && !anyMemberRead {
+			return nil
+		}
+		return &baseline{name: "the backup", state: backup.State, leases: backup.Leases}
 	}
-	if j.ev.Source != nil && j.ev.Origin == nil || first < 0 {
+	if !anyMemberRead {
 		return nil
 	}
 	m := j.ev.Restored[first]
@@ -85,12 +92,11 @@ func (j *judge) stateBaseline() *baseline {
 
 // reportInheritedState warns about alarms and downgrades, which a restore carries over although operators may not expect it.
 func (j *judge) reportInheritedState(want *baseline) {
-	for _, a := range want.state.Alarms {
-		if j.bySource() {
-			break // the report already lists disarming the alarm as a restore step
+	if !j.isBackupCheck() { // the report of a backup check already lists disarming the alarm as a restore step
+		for _, a := range want.state.Alarms {
+			j.findings.hazard("%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
+				want.name, a.Type, a.Member)
 		}
-		j.findings.hazard("%s has a %s alarm from member %s. A cluster restored from it rejects writes until the alarm is disarmed",
-			want.name, a.Type, a.Member)
 	}
 	if to := want.state.DowngradeTo; to != "" {
 		j.findings.hazard("%s has an unfinished downgrade to %s, which a restored cluster inherits. Cancel or finish the downgrade",
@@ -170,7 +176,7 @@ func (j *judge) checkAuth(want *baseline, m Member) {
 func (j *judge) checkAlarms(want *baseline, m Member) {
 	report := j.memberReporter(claimState, m)
 	alarms := slices.Clone(m.State.Alarms)
-	if want.member == "" {
+	if want.isBackup() {
 		alarms = append(alarms, j.ev.Disarmed...)
 	}
 	slices.SortFunc(alarms, ledger.Alarm.Compare)
@@ -191,7 +197,7 @@ func (j *judge) checkAlarms(want *baseline, m Member) {
 func (j *judge) checkStorageVersion(want *baseline, m Member) {
 	report := j.memberReporter(claimState, m)
 	oldest := cmp.Or(want.state.DowngradeTo, want.state.StorageVersion)
-	if want.member == "" && olderVersion(m.State.StorageVersion, oldest) {
+	if want.isBackup() && olderVersion(m.State.StorageVersion, oldest) {
 		report(Changed, "has storage version %s, but %s has %s", m.State.StorageVersion, want.name, want.state.StorageVersion)
 	}
 	if to := m.State.DowngradeTo; to != "" && to != want.state.DowngradeTo {
@@ -235,16 +241,16 @@ func (j *judge) stateClaim() Claim {
 	if j.findings.failures[claimState] == 0 {
 		text = j.stateSummary(want)
 	}
-	claim := j.findings.claim(claimState, fmt.Sprintf("%d/%d members: %s", j.sides.members, j.ev.Members, text))
+	claim := j.findings.claim(claimState, fmt.Sprintf("%d/%d members: %s", j.stateCounts.members, j.ev.Members, text))
 	return sampledIf(want.state.Auth.Cut, claim)
 }
 
 // stateSummary describes the state that was compared.
 func (j *judge) stateSummary(want *baseline) string {
 	auth := want.state.Auth
-	text := plural(j.sides.leases, "lease")
-	if want.member == "" {
-		text += " with " + plural(j.sides.keys, "key")
+	text := plural(j.stateCounts.leases, "lease")
+	if want.isBackup() {
+		text += " with " + plural(j.stateCounts.keys, "key")
 	}
 	text += ", auth " + onOff(auth.Enabled)
 	if len(auth.Users)+len(auth.Roles) > 0 {
@@ -254,8 +260,8 @@ func (j *judge) stateSummary(want *baseline) string {
 		text += ", " + plural(len(want.state.Alarms), "alarm")
 	}
 	text += ", as in " + want.name
-	if j.sides.expired > 0 {
-		text += fmt.Sprintf("; %s expired", plural(j.sides.expired, "short lease"))
+	if j.stateCounts.expired > 0 {
+		text += fmt.Sprintf("; %s expired", plural(j.stateCounts.expired, "short lease"))
 	}
 	if auth.Cut {
 		text += fmt.Sprintf("; only the first %d users and roles were compared", ledger.MaxNames)

@@ -28,8 +28,8 @@ type MemberStatus struct {
 	Log []string `json:"log,omitempty"`
 }
 
-// LargestCluster returns the group with the most responding members among those that share a cluster ID and a leader and have distinct
-// member IDs.
+// LargestCluster groups the members into clusters and returns the cluster with the most responding members, or nil if no member has a
+// leader. Members belong to the same cluster if they report the same cluster ID and leader and have distinct member IDs.
 func LargestCluster(members []MemberStatus) (largest []MemberStatus) {
 	most := -1
 	for _, first := range members {
@@ -37,7 +37,8 @@ func LargestCluster(members []MemberStatus) (largest []MemberStatus) {
 		responding := 0
 		for _, m := range members {
 			duplicate := slices.ContainsFunc(cluster, func(other MemberStatus) bool { return other.Member == m.Member })
-			if m.Leader == 0 || m.Cluster != first.Cluster || m.Leader != first.Leader || duplicate {
+			sameCluster := m.Leader != 0 && m.Cluster == first.Cluster && m.Leader == first.Leader
+			if !sameCluster || duplicate {
 				continue
 			}
 			cluster = append(cluster, m)
@@ -70,10 +71,11 @@ func (r *ExternalRecovery) Note(members []MemberStatus) {
 				r.Alarms = append(r.Alarms, alarm)
 			}
 		}
+		inLargest := slices.ContainsFunc(largest, func(other MemberStatus) bool { return other.Name == m.Name })
 		switch {
 		case m.Cluster != 0 && m.Cluster != cluster:
 			r.Elsewhere = append(r.Elsewhere, m.Name)
-		case m.Leader != 0 && !slices.ContainsFunc(largest, func(other MemberStatus) bool { return other.Name == m.Name }):
+		case m.Leader != 0 && !inLargest:
 			r.Apart = append(r.Apart, m.Name)
 		case m.Fault != "":
 			r.Missing = append(r.Missing, m.Name)
@@ -100,8 +102,11 @@ func dominantClusterID(members []MemberStatus) (dominant identity.ClusterID) {
 	}
 	count := map[identity.ClusterID]int{}
 	for _, m := range members {
+		if m.Cluster == 0 {
+			continue // the member's cluster ID is unknown
+		}
 		count[m.Cluster]++
-		if m.Cluster != 0 && (dominant == 0 || count[m.Cluster] > count[dominant]) {
+		if count[m.Cluster] > count[dominant] {
 			dominant = m.Cluster
 		}
 	}

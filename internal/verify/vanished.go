@@ -27,7 +27,8 @@ const maxFaultDelay = 10 * time.Minute
 // lastCommitBound returns a time after which the backup cannot have changed, because a cluster without quorum commits nothing. It is in
 // nanoseconds since 1970, or 0 if unknown.
 func (j *judge) lastCommitBound() int64 {
-	if j.ev.Source == nil && !j.isShared() || !j.ev.Outage.QuorumLost || j.ev.Outage.SignalAt.IsZero() {
+	fromBackup := j.ev.Source != nil || j.isShared()
+	if !fromBackup || !j.ev.Outage.QuorumLost || j.ev.Outage.SignalAt.IsZero() {
 		return 0
 	}
 	return j.ev.Outage.SignalAt.Add(maxFaultDelay).UnixNano()
@@ -47,7 +48,8 @@ func (j *judge) checkVanished() error {
 	grants := ledger.NewCursor(j.index.grants.Sorted())
 	defer existing.Stop()
 	defer grants.Stop()
-	var current grant
+	lastCommit := j.lastCommitBound()
+	var current grant // the revocation of the key's lease if there is one, or else its grant
 	for v, err := range j.vanished.Sorted() {
 		if err != nil {
 			return err
@@ -62,7 +64,7 @@ func (j *judge) checkVanished() error {
 		switch {
 		case existing.OK && existing.Head.ID == v.Lease && existing.Head.TTL > 0:
 			reason = "still exists"
-		case current.Lease == v.Lease && j.lastCommitBound() > 0 && current.Earliest > j.lastCommitBound():
+		case current.Lease == v.Lease && lastCommit > 0 && current.Earliest > lastCommit:
 			reason = "cannot have expired yet"
 		default:
 			continue

@@ -32,11 +32,14 @@ type Watch struct {
 	DifferingKeys []ledger.Key `json:"differingKeys,omitempty"` // the first few
 }
 
+// missed returns the number of the recovered cluster's revisions that the client did not receive.
 func (w Watch) missed() int64 { return w.Made - w.Heard }
 
 // missedSilently reports whether the client missed the new cluster's revisions up to Last without receiving an error.
 func (w Watch) missedSilently() bool {
-	return w.Failure == "" && w.Cancelled == 0 && w.missed() > 0 && (w.FirstHeard == 0 || w.FirstHeard > w.Last)
+	noError := w.Failure == "" && w.Cancelled == 0
+	receivedNoneUpToLast := w.FirstHeard == 0 || w.FirstHeard > w.Last
+	return noError && w.missed() > 0 && receivedNoneUpToLast
 }
 
 // checkWatches checks the clients that watched throughout the outage. After a revision bump, their watches must have been cancelled.

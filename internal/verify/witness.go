@@ -1,8 +1,6 @@
 package verify
 
-import (
-	"fmt"
-)
+import "fmt"
 
 // Witness specifies what the members' data is compared with.
 type Witness string
@@ -23,16 +21,17 @@ func RejectBackup(reason string) Verdict {
 		FindingCount: 1,
 		Findings:     []Finding{{Kind: BadSource, Outcome: Damaged, Text: reason}},
 		Claims: []Claim{
-			{Name: claimSource, State: Disproved, Text: reason},
+			{Name: claimBackup, State: Disproved, Text: reason},
 			{Name: claimMembers, State: LeftOut, Text: "nothing was restored"},
 		},
 	}
 }
 
-func (j *judge) bySource() bool { return j.ev.Witness == BySource }
+// isBackupCheck reports whether the run checks an existing backup, and therefore has no ledger.
+func (j *judge) isBackupCheck() bool { return j.ev.Witness == BySource }
 
-// sourceClaims returns the claims of a run without a ledger that precede the claim about the members.
-func (j *judge) sourceClaims() []Claim {
+// backupClaims returns the claims of a run without a ledger that precede the claim about the members.
+func (j *judge) backupClaims() []Claim {
 	claims := []Claim{
 		{Name: claimOutage, State: LeftOut, Text: "only the backup was tested, without an outage"},
 		{
@@ -40,7 +39,7 @@ func (j *judge) sourceClaims() []Claim {
 			State: LeftOut,
 			Text:  "data loss cannot be counted, because there is no record of the cluster's writes",
 		},
-		j.sourceClaim(),
+		j.backupClaim(),
 	}
 	if j.ev.Living != nil {
 		claims = append(claims, j.runningClusterClaim())
@@ -48,8 +47,10 @@ func (j *judge) sourceClaims() []Claim {
 	return claims
 }
 
-func (j *judge) sourceClaim() Claim {
-	text := fmt.Sprintf("%d keys, and %d revisions without a gap", j.compared.Keys, j.compared.Revisions)
+// backupClaim returns the claim that the backup is internally consistent. Its findings are recorded under claimPrefix, because the same
+// checks produce them.
+func (j *judge) backupClaim() Claim {
+	text := fmt.Sprintf("%s, and %s without a gap", plural(j.compared.Keys, "key"), plural(j.compared.Revisions, "revision"))
 	if j.ref != nil && j.ref.compacted > 0 {
 		text += fmt.Sprintf(" above the compaction point %d", j.ref.compacted)
 	}
@@ -57,6 +58,6 @@ func (j *judge) sourceClaim() Claim {
 	if c.State == Disproved {
 		c.Text = "the backup is inconsistent; see the findings"
 	}
-	c.Name = claimSource
+	c.Name = claimBackup
 	return c
 }
