@@ -20,10 +20,41 @@ func readTemplate(path string) (template fields, err error) {
 	if err == nil {
 		err = yaml.UnmarshalStrict(text, &template)
 	}
+	if err == nil {
+		err = checkMergedLists(template)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("read pod template %s: %w", path, err)
 	}
 	return template, nil
+}
+
+// checkMergedLists returns an error if a list that is merged entry by entry contains anything other than objects. The API server cannot
+// report such an entry, because mergeList does not pass it on. The error starts with the entry's path, such as spec.containers[0].env[1].
+func checkMergedLists(object fields) error {
+	for _, name := range slices.Sorted(maps.Keys(object)) {
+		switch value := object[name].(type) {
+		case fields:
+			if err := checkMergedLists(value); err != nil {
+				return fmt.Errorf("%s.%w", name, err)
+			}
+		case []any:
+			key := mergeKeys()[name]
+			if key == "" {
+				continue
+			}
+			for i, entry := range value {
+				entryFields, ok := entry.(fields)
+				if !ok {
+					return fmt.Errorf("%s[%d] must be an object with the field %q", name, i, key)
+				}
+				if err := checkMergedLists(entryFields); err != nil {
+					return fmt.Errorf("%s[%d].%w", name, i, err)
+				}
+			}
+		}
+	}
+	return nil
 }
 
 // mergeKeys maps each pod list that is merged entry by entry to the field that identifies an entry (patchMergeKey in the Kubernetes API
@@ -66,7 +97,8 @@ func merge(object, patch fields) fields {
 	return merged
 }
 
-// mergeList merges the entries that have the same value for key. A new entry is inserted after its predecessor in patch.
+// mergeList merges the entries that have the same value for key. A new entry is inserted after its predecessor in patch, or at the front
+// if it has none. All entries must be objects (see checkMergedLists). If key is empty, patch replaces the list.
 func mergeList(list, patch []any, key string) []any {
 	if key == "" {
 		return patch
@@ -74,13 +106,13 @@ func mergeList(list, patch []any, key string) []any {
 	list = slices.Clone(list)
 	next := 0
 	for _, entry := range patch {
-		changed, _ := entry.(fields)
-		index := slices.IndexFunc(list, func(existing any) bool { return reflect.DeepEqual(existing.(fields)[key], changed[key]) })
+		entryPatch, _ := entry.(fields)
+		index := slices.IndexFunc(list, func(existing any) bool { return reflect.DeepEqual(existing.(fields)[key], entryPatch[key]) })
 		if index < 0 {
 			index = next
 			list = slices.Insert(list, index, any(fields{}))
 		}
-		list[index] = merge(list[index].(fields), changed)
+		list[index] = merge(list[index].(fields), entryPatch)
 		next = index + 1
 	}
 	return list

@@ -2,7 +2,10 @@ package kube
 
 import (
 	"encoding/json"
+	"os"
+	"path/filepath"
 	"reflect"
+	"strings"
 	"testing"
 
 	"sigs.k8s.io/yaml"
@@ -26,6 +29,27 @@ func TestMergeMatchesKubectlPatch(t *testing.T) {
 		if got := merge(parse(t, pod), parse(t, c.template)); !reflect.DeepEqual(got, parse(t, c.want)) {
 			text, _ := json.Marshal(got)
 			t.Errorf("%s\ngot %s\nwant %s", c.template, text, c.want)
+		}
+	}
+}
+
+func TestReadTemplateRejectsListEntriesThatAreNotObjects(t *testing.T) {
+	for template, wantPath := range map[string]string{
+		`{spec: {imagePullSecrets: [registry]}}`:                     "spec.imagePullSecrets[0]",
+		`{spec: {volumes: [{name: a}, null]}}`:                       "spec.volumes[1]",
+		`{spec: {containers: [{name: etcd, env: [A=b]}]}}`:           "spec.containers[0].env[0]",
+		`{spec: {containers: [{name: etcd, args: [a], ports: []}]}}`: "", // valid
+	} {
+		path := filepath.Join(t.TempDir(), "pod.yaml")
+		if err := os.WriteFile(path, []byte(template), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := readTemplate(path)
+		if wantPath == "" && err != nil {
+			t.Errorf("%s: got %v, want no error", template, err)
+		}
+		if wantPath != "" && (err == nil || !strings.Contains(err.Error(), wantPath+" must be an object")) {
+			t.Errorf("%s: got %v, want an error about %s", template, err, wantPath)
 		}
 	}
 }
