@@ -87,6 +87,7 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 // quantity matches a Kubernetes resource quantity (k8s.io/apimachinery/pkg/api/resource).
 var quantity = regexp.MustCompile(`^\+?(\d+\.?\d*|\.\d+)([KMGTPE]i|[mkMGTPE]|[eE][+-]?\d+)?$`)
 
+// open applies the defaults, validates cfg and connects to the cluster.
 func open(ctx context.Context, cfg Config) (*Runtime, error) {
 	cfg.Etcd = cmp.Or(cfg.Etcd, cfg.Linked.Version, release.Default)
 	cfg.Image = cmp.Or(cfg.Image, DefaultImage)

@@ -32,6 +32,7 @@ func (r *Runtime) checkLoseMachine(ctx context.Context) error {
 	return err
 }
 
+// canCordon reports whether the user has the permissions to cordon and uncordon Kubernetes nodes.
 func (r *Runtime) canCordon(ctx context.Context) (bool, error) {
 	for _, verb := range []string{"list", "patch"} {
 		if allowed, err := r.isAllowed(ctx, verb, "nodes", ""); err != nil || !allowed {
@@ -48,26 +49,26 @@ const nodeLossTimeout = 2 * time.Minute
 // member's volume.
 func (n *node) LoseMachine(ctx context.Context) error {
 	proc, err := n.current()
-	if err == nil {
-		err = n.site.takeDown(ctx, proc.pod.node)
+	if err != nil {
+		return err
 	}
-	if err == nil && n.site.runtime.cfg.LoseNode == "" {
-		err = n.Signal(ctx, harness.Kill)
+	if err := n.site.takeDown(ctx, proc.pod.node); err != nil {
+		return err
 	}
-	if err == nil {
-		timeoutErr := fmt.Errorf("node %s is still ready after %s", proc.pod.node, nodeLossTimeout)
-		ctx, cancel := context.WithTimeoutCause(ctx, nodeLossTimeout, timeoutErr)
-		defer cancel()
-		select {
-		case <-proc.exited:
-		case <-ctx.Done():
-			err = context.Cause(ctx)
+	if n.site.runtime.cfg.LoseNode == "" { // cordoning a node does not stop its pods
+		if err := n.Signal(ctx, harness.Kill); err != nil {
+			return err
 		}
 	}
-	if err == nil {
-		err = n.disk.Erase(ctx)
+	timeoutErr := fmt.Errorf("node %s is still ready after %s", proc.pod.node, nodeLossTimeout)
+	waitCtx, cancel := context.WithTimeoutCause(ctx, nodeLossTimeout, timeoutErr)
+	defer cancel()
+	select {
+	case <-proc.exited:
+		return n.disk.Erase(ctx)
+	case <-waitCtx.Done():
+		return context.Cause(waitCtx)
 	}
-	return err
 }
 
 // takeDown stops or cordons a Kubernetes node. It fails if more than one member runs there, because all of them would be lost.

@@ -90,9 +90,9 @@ func pathOf(namespace, kind, name string) string {
 	return path
 }
 
-// list decodes the objects that match a label selector.
-func (r *Runtime) list(ctx context.Context, namespace, kind, selector string, into any) error {
-	return r.api.Get(ctx, pathOf(namespace, kind, "")+"?"+url.Values{"labelSelector": {selector}}.Encode(), into)
+// list decodes the objects that match a label selector into result.
+func (r *Runtime) list(ctx context.Context, namespace, kind, selector string, result any) error {
+	return r.api.Get(ctx, pathOf(namespace, kind, "")+"?"+url.Values{"labelSelector": {selector}}.Encode(), result)
 }
 
 // create creates an object. The API server rejects unknown fields.

@@ -20,20 +20,20 @@ type etcdBuild struct {
 	prepared harness.Prepared
 }
 
-// Prepare makes the requested etcd available to the cluster and determines its version. The etcd is a directory of binaries, a released
+// Prepare makes the requested etcd available to the cluster and determines its version. The argument is a directory of binaries, a released
 // version, an image, or empty for the default.
 func (r *Runtime) Prepare(ctx context.Context, etcd string) (harness.Prepared, error) {
 	found, err := r.prepare(ctx, etcd)
 	return found.prepared, err
 }
 
-// AtHand implements harness.Stocked.
+// AtHand implements harness.Stocked. It is like Prepare, but returns harness.ErrNotAtHand instead of building a release from source.
 func (r *Runtime) AtHand(ctx context.Context, requested string) (harness.Prepared, error) {
 	chosen, err := r.builds.Choose(ctx, requested, r.cfg.Etcd)
 	if err != nil {
 		return harness.Prepared{}, err
 	}
-	if _, built := release.Cached(r.request(chosen)); built || r.cfg.Linked.Is(chosen) || !release.IsVersion(chosen) {
+	if _, cached := release.Cached(r.request(chosen)); cached || r.cfg.Linked.Is(chosen) || !release.IsVersion(chosen) {
 		return r.Prepare(ctx, chosen)
 	}
 	found, err := r.builds.Keep(ctx, chosen, r.pull)
@@ -43,12 +43,13 @@ func (r *Runtime) AtHand(ctx context.Context, requested string) (harness.Prepare
 	return found.prepared, err
 }
 
+// prepare returns the build for the requested etcd. Each build is prepared only once.
 func (r *Runtime) prepare(ctx context.Context, requested string) (etcdBuild, error) {
 	return r.builds.Prepare(ctx, requested, r.cfg.Etcd)
 }
 
-// find takes the embedded etcd from the etcd-drill image, and any other release from its official image. If that image cannot be pulled,
-// the release is built from source.
+// find locates and verifies an etcd build. The embedded etcd comes from the etcd-drill image, and a directory or an image is used as
+// specified. Any other release comes from its official image, or is built from source if that image cannot be pulled.
 func (r *Runtime) find(ctx context.Context, requested string) (etcdBuild, error) {
 	if r.cfg.Linked.Is(requested) {
 		return r.verify(ctx, etcdBuild{image: r.cfg.Image}, r.cfg.Linked.Origin())

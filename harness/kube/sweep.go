@@ -62,11 +62,13 @@ func (r *Runtime) remove(ctx context.Context, runID string) (removed int, err er
 		}
 		var errs []error
 		for _, res := range found {
-			if res.DeletionTimestamp == nil {
+			if res.DeletionTimestamp == nil { // otherwise, its deletion has already been requested
 				removed++
 			}
 			err := r.delete(ctx, res.Namespace, res.kind, res.Name)
-			if !isNotFound(err) && (err != nil || res.kind != namespaces) {
+			// A namespace counts as removed once its deletion is accepted. Any other object is checked again until it is gone.
+			namespaceTerminating := err == nil && res.kind == namespaces
+			if !isNotFound(err) && !namespaceTerminating {
 				errs = append(errs, errors.Join(fmt.Errorf("%s still exists", res), err))
 			}
 		}
@@ -90,7 +92,7 @@ func (r *Runtime) Sweep(ctx context.Context, id string) (int, error) {
 	return removed, nil
 }
 
-// Left lists the remaining resources of a run, each as "kind name".
+// Left lists the remaining resources of a run, each as "kind namespace/name".
 func (r *Runtime) Left(ctx context.Context, id string) ([]string, error) {
 	found, err := r.listResources(ctx, labelRun+"="+id)
 	var remaining []string

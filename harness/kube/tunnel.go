@@ -35,7 +35,7 @@ func (p *pod) dialAgent(ctx context.Context) (net.Conn, error) {
 	t := &tunnel{Conn: local, cancel: cancel}
 	go func() {
 		if err := p.relay(ctx, "", remote); err != nil {
-			t.reason.Store(new(fmt.Errorf("exec in pod %s: %w", p.name, err)))
+			t.relayErr.Store(new(fmt.Errorf("exec in pod %s: %w", p.name, err)))
 		}
 		remote.Close() //nolint:errcheck,gosec // closing a pipe never fails
 	}()
@@ -45,24 +45,24 @@ func (p *pod) dialAgent(ctx context.Context) (net.Conn, error) {
 // tunnel is a connection to the agent that reports the relay's error instead of a bare EOF.
 type tunnel struct {
 	net.Conn
-	cancel context.CancelFunc
-	reason atomic.Pointer[error] // nil unless the relay has failed
+	cancel   context.CancelFunc
+	relayErr atomic.Pointer[error] // nil unless the relay has failed
 }
 
 func (t *tunnel) Read(p []byte) (int, error) {
 	n, err := t.Conn.Read(p)
-	return n, t.explain(err)
+	return n, t.withRelayError(err)
 }
 
 func (t *tunnel) Write(p []byte) (int, error) {
 	n, err := t.Conn.Write(p)
-	return n, t.explain(err)
+	return n, t.withRelayError(err)
 }
 
-// explain replaces an EOF or closed-pipe error with the relay's error, if there is one.
-func (t *tunnel) explain(err error) error {
-	if reason := t.reason.Load(); reason != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe)) {
-		return *reason
+// withRelayError replaces an EOF or closed-pipe error with the relay's error, if there is one.
+func (t *tunnel) withRelayError(err error) error {
+	if relayErr := t.relayErr.Load(); relayErr != nil && (errors.Is(err, io.EOF) || errors.Is(err, io.ErrClosedPipe)) {
+		return *relayErr
 	}
 	return err
 }

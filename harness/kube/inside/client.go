@@ -21,7 +21,7 @@ type Client struct{ transport *http.Transport }
 
 // NewClient returns a client that connects with dial, which should run RelayCommand in the pod.
 func NewClient(dial func(ctx context.Context) (net.Conn, error)) *Client {
-	return &Client{&http.Transport{
+	return &Client{transport: &http.Transport{
 		WriteBufferSize: 256 << 10, // each write becomes a separate message in the tunnel
 		DialContext:     func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
 	}}
@@ -30,8 +30,8 @@ func NewClient(dial func(ctx context.Context) (net.Conn, error)) *Client {
 // Close closes the client's idle connections.
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
-// do sends a request and returns the response. The body is sent as JSON unless it is an io.Reader. For a missing file, the error wraps
-// fs.ErrNotExist.
+// do sends a request and returns the response. name is sent as a query parameter and is usually a file name. The body is sent as JSON
+// unless it is an io.Reader. For a missing file, the error wraps fs.ErrNotExist.
 func (c *Client) do(ctx context.Context, method, path, name string, body any) (*http.Response, error) {
 	var content io.Reader
 	if stream, ok := body.(io.Reader); ok {
@@ -143,7 +143,7 @@ func (c *Client) Run(ctx context.Context, command []string, output io.Writer) (c
 
 // Start writes the files to FilesDir and starts etcd.
 func (c *Client) Start(ctx context.Context, args []string, files map[string][]byte) error {
-	return c.send(ctx, http.MethodPost, "/start", "", startRequest{args, files})
+	return c.send(ctx, http.MethodPost, "/start", "", startRequest{Args: args, Files: files})
 }
 
 // Signal sends a signal to etcd.

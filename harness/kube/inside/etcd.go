@@ -71,8 +71,8 @@ func oomKillCount() (count int) {
 	return count
 }
 
-// send sends a signal to etcd. After SIGSTOP it waits until all threads have stopped, because on a busy machine etcd keeps responding for a
-// few milliseconds.
+// send sends a signal to etcd. After SIGSTOP it waits until all threads have stopped, because the signal is delivered asynchronously and
+// etcd can keep responding for a few milliseconds on a busy machine.
 func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -101,6 +101,7 @@ func (e *etcd) stop(ctx context.Context) error {
 	return err
 }
 
+// signal sends etcd the signal whose number is in the "name" query parameter.
 func (s *server) signal(_ http.ResponseWriter, r *http.Request) error {
 	number, err := strconv.Atoi(r.URL.Query().Get("name"))
 	if err != nil {
@@ -121,7 +122,9 @@ func (s *server) exit(w http.ResponseWriter, r *http.Request) error {
 	select {
 	case <-proc.Exited:
 		exit := Exit{Code: subprocess.ExitCode(proc.State), At: proc.ExitTime}
-		exit.OOM = exit.Code == 128+int(syscall.SIGKILL) && oomKillCount() > oomKills
+		// The drill also sends SIGKILL, so attribute it to the OOM killer only if the cgroup's counter has increased since the start.
+		killed := exit.Code == 128+int(syscall.SIGKILL)
+		exit.OOM = killed && oomKillCount() > oomKills
 		return json.NewEncoder(w).Encode(exit)
 	case <-r.Context().Done():
 		return r.Context().Err()

@@ -32,7 +32,7 @@ const (
 	ProgramDir = "/drill"              // an emptyDir volume
 	DiskDir    = "/disk"               // the member's persistent volume
 	FilesDir   = ProgramDir + "/files" // certificates and keys
-	inputDir   = DiskDir + "/input"    // input files for tools; the volume has space for them, but the node may not
+	inputDir   = DiskDir + "/input"    // input files for tools; on the volume, because the node's disk may be too small
 	binDir     = ProgramDir + "/bin"   // uploaded binaries
 	agentPath  = ProgramDir + "/etcd-drill"
 	socket     = ProgramDir + "/socket"
@@ -41,7 +41,7 @@ const (
 // Command is the first argument that makes etcd-drill run as the agent. The second argument is passed to Do.
 const Command = "__pod"
 
-// Do runs the agent. The verb is the last element of InstallArgs, ServeCommand or RelayCommand.
+// Do runs the agent. The verb is "install" (InstallArgs), "serve" (ServeCommand) or the port to relay to (RelayCommand).
 func Do(ctx context.Context, verb string, in io.Reader, out io.Writer) error {
 	switch verb {
 	case "install":
@@ -68,11 +68,11 @@ func install() error {
 	if err != nil {
 		return err
 	}
-	from, err := os.Open(self)
+	binary, err := os.Open(self)
 	if err != nil {
 		return err
 	}
-	return errors.Join(save(agentPath, 0o755, from), from.Close())
+	return errors.Join(save(agentPath, 0o755, binary), binary.Close())
 }
 
 // listenTimeout is how long a relay waits for the agent to start listening.
@@ -92,7 +92,7 @@ func relay(ctx context.Context, port string, in io.Reader, out io.Writer) error 
 		return err
 	}
 	err := dial(ctx)
-	if err != nil && port == "" { // the container is running shortly before the agent listens
+	if err != nil && port == "" { // Kubernetes can report the container as running before the agent has created its socket
 		err = await.Until(ctx, await.Condition{Name: "the agent to listen", Interval: 10 * time.Millisecond, Timeout: listenTimeout}, dial)
 	}
 	if err != nil {
