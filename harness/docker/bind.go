@@ -44,5 +44,5 @@ func (d *bindDisk) CopyTo(ctx context.Context, to harness.Disk) error {
 	if other, ok := to.(*bindDisk); ok {
 		return d.Disk.CopyTo(ctx, other.Disk)
 	}
-	return d.Disk.CopyTo(ctx, nil)
+	return d.Disk.CopyTo(ctx, nil) // rejects the target with the usual error
 }

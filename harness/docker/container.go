@@ -34,7 +34,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 	if err := s.run.Note("container", spec.name); err != nil {
 		return nil, err
 	}
-	var host *container.HostConfig
+	var host *container.HostConfig // set by HostConfigModifier for the PreCreates hook
 	request := testcontainers.ContainerRequest{
 		Image:      cmp.Or(spec.image, s.image),
 		Name:       spec.name,
@@ -56,7 +56,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 				settings[s.network.name] = s.network.settings(spec.hostname)
 			}
 		},
-		// testcontainers publishes every exposed port in its own hook, which runs before this one.
+		// testcontainers publishes every exposed port in its own hook. This hook runs afterward and replaces those bindings.
 		LifecycleHooks: []testcontainers.ContainerLifecycleHooks{{
 			PreCreates: []testcontainers.ContainerRequestHook{
 				func(context.Context, testcontainers.ContainerRequest) error {
@@ -89,7 +89,8 @@ func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
 	if !spec.offline {
 		h.NetworkMode = container.NetworkMode(s.network.name)
 	}
-	// With SELinux, containers cannot access unlabeled directories, and the user's files must not be relabeled.
+	// With SELinux, a container can access a bind mount only if its files have a container label. Disable labeling for the container
+	// instead of relabeling the user's files.
 	hasBindMount := slices.ContainsFunc(spec.mounts, func(m mount.Mount) bool { return m.Type == mount.TypeBind })
 	if hasBindMount && s.runtime.hasSecurityOption("selinux") {
 		h.SecurityOpt = []string{"label=disable"}

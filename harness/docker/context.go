@@ -27,12 +27,13 @@ func contextEngine() ([]client.Opt, error) {
 	}
 	var config struct{ CurrentContext string }
 	if text, err := os.ReadFile(filepath.Join(configDir, "config.json")); err == nil {
-		_ = json.Unmarshal(text, &config) // the Docker CLI reports a corrupt file
+		_ = json.Unmarshal(text, &config) // a corrupt file selects the default context
 	}
 	name := cmp.Or(os.Getenv("DOCKER_CONTEXT"), config.CurrentContext)
 	if name == "" || name == "default" {
 		return nil, nil
 	}
+	// The Docker CLI stores a context in directories that are named after the SHA-256 digest of the context's name.
 	sum := sha256.Sum256([]byte(name))
 	id := hex.EncodeToString(sum[:])
 	text, err := os.ReadFile(filepath.Join(configDir, "contexts", "meta", id, "meta.json"))
@@ -50,19 +51,23 @@ func contextEngine() ([]client.Opt, error) {
 			Hint:  "select a different context with docker context use, or set DOCKER_HOST",
 		}
 	}
-	options := []client.Opt{client.WithHost(meta.Endpoints.Docker.Host)}
-	tlsDir := filepath.Join(configDir, "contexts", "tls", id, "docker")
-	file := func(name string) string {
+	tlsOptions := contextTLS(filepath.Join(configDir, "contexts", "tls", id, "docker"))
+	return append([]client.Opt{client.WithHost(meta.Endpoints.Docker.Host)}, tlsOptions...), nil
+}
+
+// contextTLS returns the client options for the certificates in a Docker context's TLS directory, or nil if there are none.
+func contextTLS(tlsDir string) []client.Opt {
+	existingPath := func(name string) string {
 		if _, err := os.Stat(filepath.Join(tlsDir, name)); err != nil {
 			return ""
 		}
 		return filepath.Join(tlsDir, name)
 	}
-	ca := file("ca.pem")
-	cert := file("cert.pem")
-	key := file("key.pem")
-	if ca != "" || cert != "" || key != "" {
-		options = append(options, client.WithTLSClientConfig(ca, cert, key))
+	ca := existingPath("ca.pem")
+	cert := existingPath("cert.pem")
+	key := existingPath("key.pem")
+	if ca == "" && cert == "" && key == "" {
+		return nil
 	}
-	return options, nil
+	return []client.Opt{client.WithTLSClientConfig(ca, cert, key)}
 }

@@ -70,7 +70,7 @@ func connect(ctx context.Context) (*client.Client, error) {
 		return nil, errors.Join(connectErr, engine.Close())
 	}
 	if contextOpts == nil && os.Getenv(client.EnvOverrideHost) == "" {
-		// testcontainers also knows the sockets of rootless engines.
+		// No address was specified, so let testcontainers search for an engine. It also tries the sockets of rootless engines.
 		if found, err := testcontainers.NewDockerClientWithOpts(ctx, fixGateways()); err == nil && ping(ctx, found.Client) == nil {
 			return found.Client, engine.Close()
 		}

@@ -21,13 +21,16 @@ func fixGateways() client.Opt {
 		}
 		text, err := io.ReadAll(response.Body)
 		_ = response.Body.Close()
-		text = invalidGateway.ReplaceAll(text, []byte(`"Gateway":"$1"`))
+		text = invalidGateway.ReplaceAll(text, []byte(`"Gateway":"${address}"`))
+		// The hook cannot return an error, so a read error is passed on to the client at the end of the body.
 		response.Body = io.NopCloser(io.MultiReader(bytes.NewReader(text), errorReader{err}))
 		response.ContentLength = int64(len(text))
 	})
 }
 
-var invalidGateway = regexp.MustCompile(`"Gateway": *"(?:(?:<|\\u003c)nil(?:>|\\u003e)|([0-9a-fA-F:.]+)/[0-9]+)"`)
+// invalidGateway matches a Gateway field whose value is "<nil>", with or without JSON escapes, or an address with a prefix length, such as
+// "fd00::1/64". The address group is empty for "<nil>".
+var invalidGateway = regexp.MustCompile(`"Gateway": *"(?:(?:<|\\u003c)nil(?:>|\\u003e)|(?P<address>[0-9a-fA-F:.]+)/[0-9]+)"`)
 
 // errorReader returns err from every read, or io.EOF if err is nil.
 type errorReader struct{ err error }

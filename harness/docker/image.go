@@ -41,7 +41,7 @@ func (r *Runtime) prepare(ctx context.Context, requested string) (image, error) 
 	return r.images.Prepare(ctx, requested, r.cfg.Etcd)
 }
 
-// AtHand implements harness.Stocked.
+// AtHand implements harness.Stocked. It is like Prepare, but returns harness.ErrNotAtHand instead of building a release from source.
 func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, error) {
 	etcd, err := r.images.Choose(ctx, etcd, r.cfg.Etcd)
 	if err != nil {
@@ -53,7 +53,8 @@ func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, er
 	}
 	request := release.Request{Version: etcd, OS: r.facts.os, Arch: r.facts.arch, CacheDir: r.cfg.CacheDir}
 	_, built := release.Cached(request)
-	if ref != "" || built || !release.IsVersion(etcd) || r.hasLinked(etcd) || r.pullQuickly(ctx, etcd) {
+	available := ref != "" || built || r.hasLinked(etcd)
+	if available || !release.IsVersion(etcd) || r.pullQuickly(ctx, etcd) {
 		return r.Prepare(ctx, etcd)
 	}
 	return harness.Prepared{}, fmt.Errorf("%w: %s", harness.ErrNotAtHand, etcd)
@@ -77,9 +78,9 @@ func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) 
 	}
 	version, err := r.imageVersion(ctx, ref)
 	if err == nil && release.IsVersion(etcd) && version != etcd {
-		err = fmt.Errorf("the image contains etcd %s. Remove it from the engine", version)
+		err = fmt.Errorf("the image contains etcd %s instead of %s. Remove the image from the engine and try again", version, etcd)
 	}
-	if err != nil && strings.HasPrefix(ref, importedPrefix) {
+	if err != nil && strings.HasPrefix(ref, importedPrefix) { // do not leave an unusable imported image on the engine
 		err = errors.Join(err, r.discardImage(ctx, ref))
 	}
 	if err != nil {
@@ -144,6 +145,7 @@ func (r *Runtime) findOnEngine(ctx context.Context, etcd string) (string, error)
 	return "", nil
 }
 
+// imageNames returns the official image names if etcd is a version. Otherwise, etcd is itself an image name.
 func imageNames(etcd string) []string {
 	if release.IsVersion(etcd) {
 		return release.Images(etcd)
@@ -153,36 +155,10 @@ func imageNames(etcd string) []string {
 
 func isNotFound(err error) bool { return cerrdefs.IsNotFound(err) }
 
-// engineFacts holds the engine's name and version, and the platform of its containers.
-type engineFacts struct {
-	name   string
-	os     string
-	arch   string
-	podman bool
-}
-
-// describeEngine queries the engine for its platform, which may differ from this machine's.
-func describeEngine(ctx context.Context, engine *client.Client) (engineFacts, error) {
-	v, err := engine.ServerVersion(ctx, client.ServerVersionOptions{})
-	if err != nil {
-		return engineFacts{}, fmt.Errorf("get engine version: %w", err)
-	}
-	name := "docker"
-	podman := false
-	for _, component := range v.Components {
-		if strings.Contains(strings.ToLower(component.Name), "podman") {
-			name = "podman"
-			podman = true
-		}
-	}
-	number, _, _ := strings.Cut(v.Version, "+") // drop a distribution's suffix
-	return engineFacts{name: name + " " + number, os: v.Os, arch: v.Arch, podman: podman}, nil
-}
-
 // pullStall is how long a pull may make no progress before it is canceled. A working registry reports progress several times per second.
 const pullStall = 10 * time.Second
 
-// quickStall replaces pullStall for an image that the user did not explicitly request.
+// quickStall is the shorter stall timeout for pullQuickly, whose caller can continue without the image.
 const quickStall = 3 * time.Second
 
 var errStalled = errors.New("no response from the registry")

@@ -16,7 +16,7 @@ func (r *Runtime) hasLinked(etcd string) bool {
 	return err == nil && binary.Close() == nil
 }
 
-// loadLinked imports the embedded etcd as an image.
+// loadLinked imports the embedded etcd as an image and returns the image name.
 func (r *Runtime) loadLinked(ctx context.Context) (ref string, err error) {
 	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {

@@ -85,16 +85,16 @@ func (r *Runtime) importImage(ctx context.Context, ref, label string, write func
 // readMessages reads and closes the response to a pull or import, either of which can still fail after HTTP status 200.
 func readMessages(response io.ReadCloser, onProgress func()) error {
 	defer response.Close() //nolint:errcheck // read-only
-	for messages := json.NewDecoder(response); ; {
-		var m jsonstream.Message
-		switch err := messages.Decode(&m); {
+	for decoder := json.NewDecoder(response); ; {
+		var message jsonstream.Message
+		switch err := decoder.Decode(&message); {
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
 			return err
-		case m.Error != nil:
-			return m.Error
-		case !strings.HasPrefix(m.Status, "Retrying in"): // a retry countdown is not progress (moby's distribution/xfer/download.go)
+		case message.Error != nil:
+			return message.Error
+		case !strings.HasPrefix(message.Status, "Retrying in"): // a countdown is not progress (moby's distribution/xfer/download.go)
 			onProgress()
 		}
 	}

@@ -22,13 +22,13 @@ const versionTimeout = time.Minute
 // imageVersion returns the version of the image's etcd, which must match that of its restore tool. Image IDs are content hashes, so the
 // result is cached on disk by ID.
 func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) {
-	found, err := r.engine.ImageInspect(ctx, ref)
+	inspected, err := r.engine.ImageInspect(ctx, ref)
 	if err != nil {
 		return "", err
 	}
-	path := filepath.Join(r.cfg.CacheDir, "asked", strings.ReplaceAll(found.ID, ":", "-"))
-	if known, err := os.ReadFile(path); err == nil && len(known) > 0 {
-		return string(known), nil
+	path := filepath.Join(r.cfg.CacheDir, "asked", strings.ReplaceAll(inspected.ID, ":", "-"))
+	if cached, err := os.ReadFile(path); err == nil && len(cached) > 0 {
+		return string(cached), nil
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
 		return fmt.Sprintf("checking the image's etcd version, %s", elapsed)
@@ -36,7 +36,7 @@ func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) 
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, versionTimeout, fmt.Errorf("no response within %s", versionTimeout))
 	defer cancel()
-	version, err := release.AskVersion(func(binary, arg string) (string, error) { return r.runInImage(ctx, found.ID, binary, arg) })
+	version, err := release.AskVersion(func(binary, arg string) (string, error) { return r.runInImage(ctx, inspected.ID, binary, arg) })
 	if err != nil {
 		return "", err
 	}

@@ -12,13 +12,13 @@ import (
 
 // containerIDPattern extracts the current container's ID from its mount table. Engines mount /etc/hostname and /etc/resolv.conf from a
 // directory that is named after the ID.
-var containerIDPattern = regexp.MustCompile(`containers/([0-9a-f]{64})/`)
+var containerIDPattern = regexp.MustCompile(`containers/(?P<id>[0-9a-f]{64})/`)
 
 // currentContainerID returns the ID of the container that this process runs in, or "" if it does not run in one.
 func currentContainerID() string {
 	mounts, _ := os.ReadFile("/proc/self/mountinfo") // exists only on Linux
 	if match := containerIDPattern.FindSubmatch(mounts); match != nil {
-		return string(match[1])
+		return string(match[containerIDPattern.SubexpIndex("id")])
 	}
 	return ""
 }
@@ -34,13 +34,16 @@ func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
 		r.cfg.Log.Info("cannot connect the etcd-drill container to the members' network", "error", err)
 		return false
 	}
-	found, err := r.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	inspected, err := r.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return false
 	}
 	localAddrs, err := net.InterfaceAddrs()
-	for _, endpoint := range found.Container.NetworkSettings.Networks {
-		if err == nil && endpoint.NetworkID == network && hasIP(localAddrs, endpoint.IPAddress) {
+	if err != nil {
+		return false
+	}
+	for _, endpoint := range inspected.Container.NetworkSettings.Networks {
+		if endpoint.NetworkID == network && hasIP(localAddrs, endpoint.IPAddress) {
 			return true
 		}
 	}
@@ -49,12 +52,12 @@ func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
 
 // disconnectAll disconnects all containers from a network, including those that were added by joinNetwork.
 func (r *Runtime) disconnectAll(ctx context.Context, network string) error {
-	found, err := r.engine.NetworkInspect(ctx, network, client.NetworkInspectOptions{})
+	inspected, err := r.engine.NetworkInspect(ctx, network, client.NetworkInspectOptions{})
 	if err != nil {
 		return err
 	}
 	var errs []error
-	for id := range found.Network.Containers {
+	for id := range inspected.Network.Containers {
 		_, err := r.engine.NetworkDisconnect(ctx, network, client.NetworkDisconnectOptions{Container: id, Force: true})
 		errs = append(errs, err)
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // libraryPath matches the paths in the output of the glibc and musl dynamic loaders: "libc.so.6 => /lib/libc.so.6 (0x7f…)".
-var libraryPath = regexp.MustCompile(`(?m)(/\S+) \(0x[0-9a-f]+\)$`)
+var libraryPath = regexp.MustCompile(`(?m)(?P<path>/\S+) \(0x[0-9a-f]+\)$`)
 
 // librariesOf returns the paths of a binary's dynamic loader and shared libraries. It returns nil for a static binary.
 func librariesOf(ctx context.Context, binary string) ([]string, error) {
@@ -24,7 +24,7 @@ func librariesOf(ctx context.Context, binary string) ([]string, error) {
 		return nil, nil // not an ELF file; running it in the image gives a better error
 	}
 	defer file.Close() //nolint:errcheck // read-only
-	index := slices.IndexFunc(file.Progs, func(part *elf.Prog) bool { return part.Type == elf.PT_INTERP })
+	index := slices.IndexFunc(file.Progs, func(segment *elf.Prog) bool { return segment.Type == elf.PT_INTERP })
 	if index < 0 {
 		return nil, nil
 	}
@@ -38,11 +38,11 @@ func librariesOf(ctx context.Context, binary string) ([]string, error) {
 		return nil, fmt.Errorf("list the shared libraries of %s: %w: %s. Link it statically (CGO_ENABLED=0), or use --runtime process",
 			binary, err, bytes.TrimSpace(list))
 	}
-	found := []string{loader}
+	paths := []string{loader}
 	for _, match := range libraryPath.FindAllStringSubmatch(string(list), -1) {
-		found = append(found, match[1])
+		paths = append(paths, match[libraryPath.SubexpIndex("path")])
 	}
-	return found, nil
+	return paths, nil
 }
 
 // writeLibraries adds the binaries' loaders and shared libraries to the archive, each once and at its original path.

@@ -50,7 +50,8 @@ func (n *node) Start(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 		}
-		if err := n.copyFiles(ctx, created.GetContainerID()); err != nil { // a retry must not find an incomplete set
+		if err := n.copyFiles(ctx, created.GetContainerID()); err != nil {
+			// Remove the container, so that the next Start creates it again with all of its files.
 			return fmt.Errorf("start node %s: %w", n.spec.Name, errors.Join(err, created.Terminate(context.WithoutCancel(ctx))))
 		}
 		n.container = created
@@ -65,13 +66,13 @@ func (n *node) Start(ctx context.Context) error {
 }
 
 // Signal sends the signal through the engine. Freeze and Thaw return once they have taken effect.
-func (n *node) Signal(ctx context.Context, s harness.Signal) error {
+func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 	id, err := n.id()
 	if err != nil {
 		return err
 	}
 	engine := n.site.runtime.engine
-	switch s {
+	switch signal {
 	case harness.Terminate:
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGTERM"})
 	case harness.Kill:
@@ -98,6 +99,7 @@ func (n *node) Signal(ctx context.Context, s harness.Signal) error {
 	return err
 }
 
+// tryUnpause unpauses the container and reports whether it succeeded.
 func (n *node) tryUnpause(ctx context.Context, id string) bool {
 	_, err := n.site.runtime.engine.ContainerUnpause(ctx, id, client.ContainerUnpauseOptions{})
 	return err == nil
@@ -113,22 +115,22 @@ func (n *node) Wait(ctx context.Context) (harness.Exit, error) {
 	if err != nil {
 		return harness.Exit{}, err
 	}
-	found, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
+	inspected, err := n.site.runtime.engine.ContainerInspect(ctx, id, client.ContainerInspectOptions{})
 	if err != nil {
 		return harness.Exit{}, fmt.Errorf("inspect container: %w", err)
 	}
-	started, err := time.Parse(time.RFC3339Nano, found.Container.State.StartedAt)
+	started, err := time.Parse(time.RFC3339Nano, inspected.Container.State.StartedAt)
 	if err == nil && started.IsZero() { // the container was created, but failed to start
 		err = harness.ErrNeverStarted
 	}
 	if err != nil {
 		return harness.Exit{}, err
 	}
-	finished, err := time.Parse(time.RFC3339Nano, found.Container.State.FinishedAt)
+	finished, err := time.Parse(time.RFC3339Nano, inspected.Container.State.FinishedAt)
 	if err != nil {
 		return harness.Exit{}, fmt.Errorf("parse container exit time: %w", err)
 	}
-	return harness.Exit{Code: code, OOM: found.Container.State.OOMKilled, At: finished}, nil
+	return harness.Exit{Code: code, OOM: inspected.Container.State.OOMKilled, At: finished}, nil
 }
 
 // Endpoint queries the engine on every call, because the addresses can change.
@@ -164,6 +166,7 @@ func (n *node) tail(ctx context.Context, id string) string {
 	return ". Last log lines:\n" + strings.TrimSpace(output.String())
 }
 
+// id returns the container's ID, or harness.ErrNeverStarted if the container has not been created.
 func (n *node) id() (string, error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()

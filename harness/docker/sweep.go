@@ -129,7 +129,7 @@ func (r *Runtime) containers(filters client.Filters) resourceKind {
 			listed, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
 			for _, item := range listed.Items {
 				name := strings.TrimPrefix(strings.Join(item.Names, " "), "/")
-				items = append(items, resource{item.ID, cmp.Or(name, item.ID), item.Labels, time.Unix(item.Created, 0)})
+				items = append(items, resource{id: item.ID, name: cmp.Or(name, item.ID), labels: item.Labels, created: time.Unix(item.Created, 0)})
 			}
 			return items, err
 		},
@@ -146,13 +146,14 @@ func (r *Runtime) networks(filters client.Filters) resourceKind {
 		list: func(ctx context.Context) (items []resource, err error) {
 			listed, err := r.engine.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
 			for _, item := range listed.Items {
-				items = append(items, resource{item.ID, item.Name, item.Labels, item.Created})
+				items = append(items, resource{id: item.ID, name: item.Name, labels: item.Labels, created: item.Created})
 			}
 			return items, err
 		},
 		remove: func(ctx context.Context, id string) error {
 			if _, err := r.engine.NetworkRemove(ctx, id, client.NetworkRemoveOptions{}); err != nil {
-				return errors.Join(err, r.disconnectAll(ctx, id)) // the next attempt removes the network
+				// A network cannot be removed while containers are attached to it. Disconnect them, so that the next attempt succeeds.
+				return errors.Join(err, r.disconnectAll(ctx, id))
 			}
 			return nil
 		},
@@ -166,7 +167,7 @@ func (r *Runtime) volumes(filters client.Filters) resourceKind {
 			listed, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
 			for _, item := range listed.Items {
 				created, _ := time.Parse(time.RFC3339, item.CreatedAt) // some engines omit the time
-				items = append(items, resource{item.Name, item.Name, item.Labels, created})
+				items = append(items, resource{id: item.Name, name: item.Name, labels: item.Labels, created: created})
 			}
 			return items, err
 		},

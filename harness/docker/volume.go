@@ -92,28 +92,28 @@ func (d *volume) Run(ctx context.Context, c harness.Command) error {
 
 // CopyTo streams the data directory to another volume of the same site.
 func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
-	other, ok := to.(*volume)
-	if !ok || other.site != d.site || other == d {
+	target, ok := to.(*volume)
+	if !ok || target.site != d.site || target == d {
 		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
 	}
-	err := other.requireEmpty(ctx)
+	err := target.requireEmpty(ctx)
 	if err == nil {
-		err = d.copyTo(ctx, other)
+		err = d.copyTo(ctx, target)
 	}
 	if err != nil {
-		return fmt.Errorf("copy disk %s to %s: %w", d.name, other.name, err)
+		return fmt.Errorf("copy disk %s to %s: %w", d.name, target.name, err)
 	}
 	return nil
 }
 
 // copyTo copies the data directory, and erases the partial copy on failure.
-func (d *volume) copyTo(ctx context.Context, other *volume) error {
+func (d *volume) copyTo(ctx context.Context, target *volume) error {
 	archive, err := d.site.runtime.readArchive(ctx, d.helper, dataDir)
 	if err != nil {
 		return err
 	}
 	defer archive.Close() //nolint:errcheck // read-only
-	_, err = d.site.runtime.engine.CopyToContainer(ctx, other.helper, client.CopyToContainerOptions{
+	_, err = d.site.runtime.engine.CopyToContainer(ctx, target.helper, client.CopyToContainerOptions{
 		DestinationPath: diskMount,
 		Content:         archive,
 	})
@@ -122,7 +122,7 @@ func (d *volume) copyTo(ctx context.Context, other *volume) error {
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	return errors.Join(err, other.erase(cleanup))
+	return errors.Join(err, target.erase(cleanup))
 }
 
 // Erase replaces the data directory with an empty one.
@@ -135,13 +135,15 @@ func (d *volume) Erase(ctx context.Context) error {
 
 // Unlink replaces the data directory with an empty one. The engine allows this even while etcd is running.
 func (d *volume) Unlink(ctx context.Context) error {
-	condition := await.Condition{Name: "the data directory to be removed", Timeout: unlinkTimeout} // etcd may create files meanwhile
+	// A running etcd may create a file before erase has verified that the directory is empty, so retry.
+	condition := await.Condition{Name: "the data directory to be removed", Timeout: unlinkTimeout}
 	if err := await.Until(ctx, condition, d.erase); err != nil {
 		return fmt.Errorf("unlink disk %s: %w", d.name, err)
 	}
 	return nil
 }
 
+// unlinkTimeout limits how long Unlink retries.
 const unlinkTimeout = 30 * time.Second
 
 // erase empties the data directory without a shell, by making the engine replace it with a file and then with a new directory (Docker API,
@@ -164,7 +166,7 @@ func (d *volume) requireEmpty(ctx context.Context) error {
 	}
 	defer archive.Close() //nolint:errcheck // read-only
 	entries := tar.NewReader(archive)
-	if _, err := entries.Next(); err != nil {
+	if _, err := entries.Next(); err != nil { // the first entry is the directory itself
 		return err
 	}
 	_, err = entries.Next()
