@@ -82,8 +82,7 @@ func testConnection(ctx context.Context, endpoint string, config *tls.Config) er
 	}
 	var first [1]byte
 	_, err = conn.Read(first[:])
-	var opErr *net.OpError
-	if errors.As(err, &opErr) && opErr.Op == remoteAlert {
+	if isRemoteAlert(err) {
 		return err
 	}
 	return nil
@@ -93,12 +92,18 @@ func testConnection(ctx context.Context, endpoint string, config *tls.Config) er
 // is not exported.
 const remoteAlert = "remote error"
 
-// explain converts a connection or request error to a one-line error that wraps one of this package's sentinels and suggests a remedy.
+// isRemoteAlert reports whether err is a TLS alert from the server.
+func isRemoteAlert(err error) bool {
+	var opErr *net.OpError
+	return errors.As(err, &opErr) && opErr.Op == remoteAlert
+}
+
+// diagnose converts a connection or request error to a one-line error that wraps one of this package's sentinels and suggests a remedy.
 // Other errors keep their cause.
-func (l Living) explain(ctx context.Context, endpoint string, err error) error {
+func (l Living) diagnose(ctx context.Context, endpoint string, err error) error {
 	err = wrapEtcdError(err)
 	var verification *tls.CertificateVerificationError
-	var op *net.OpError
+	var opErr *net.OpError
 	switch {
 	case errors.As(err, new(x509.UnknownAuthorityError)):
 		return fmt.Errorf("%w: it is signed by an unknown CA; specify the cluster's CA with --cacert", ErrUntrusted)
@@ -108,8 +113,8 @@ func (l Living) explain(ctx context.Context, endpoint string, err error) error {
 		return fmt.Errorf("%s: %w", endpoint, ErrSeveralMembers)
 	case errors.Is(err, errNoTLS):
 		return fmt.Errorf("%w: %w; use http:// instead of https://", ErrUnreachable, errNoTLS)
-	case errors.As(err, &op) && op.Op == remoteAlert:
-		return fmt.Errorf("%w: %w; check --cert and --key", ErrUnwelcome, op.Err)
+	case errors.As(err, &opErr) && opErr.Op == remoteAlert:
+		return fmt.Errorf("%w: %w; check --cert and --key", ErrUnwelcome, opErr.Err)
 	case errors.Is(err, rpctypes.ErrAuthFailed):
 		return fmt.Errorf("%w for user %s", ErrPassword, l.Login.User)
 	case errors.Is(err, rpctypes.ErrUserEmpty), errors.Is(err, rpctypes.ErrInvalidAuthToken):
@@ -121,8 +126,8 @@ func (l Living) explain(ctx context.Context, endpoint string, err error) error {
 	case errors.Is(context.Cause(ctx), ErrUnreachable):
 		return fmt.Errorf("%w; check that this is a client URL, not a peer URL "+
 			"(a member that has just started responds only once it has a leader)", context.Cause(ctx))
-	case errors.As(err, &op):
-		return fmt.Errorf("%w: %w; check the endpoint and the network", ErrUnreachable, op)
+	case errors.As(err, &opErr):
+		return fmt.Errorf("%w: %w; check the endpoint and the network", ErrUnreachable, opErr)
 	case status.Code(err) == codes.Unavailable:
 		return fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
@@ -143,8 +148,7 @@ func usesTLS(ctx context.Context, endpoint string) bool {
 	defer cancel()
 	//nolint:gosec // no data is exchanged
 	err := testConnection(ctx, endpoint, &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS12})
-	var opErr *net.OpError
-	return err == nil || (errors.As(err, &opErr) && opErr.Op == remoteAlert)
+	return err == nil || isRemoteAlert(err)
 }
 
 // wrapEtcdError makes a gRPC status match the corresponding rpctypes error in errors.Is. The etcd client does not convert errors that

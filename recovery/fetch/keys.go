@@ -24,7 +24,7 @@ const keyReadTimeout = time.Minute
 func (l Living) Keys(ctx context.Context, member MemberStatus) ledger.Stream[ledger.KeyValue] {
 	return func(yield func(ledger.KeyValue, error) bool) {
 		fail := func(err error) {
-			yield(ledger.KeyValue{}, fmt.Errorf("read keys of %s: %w", member.Endpoint, l.explain(ctx, member.Endpoint, err)))
+			yield(ledger.KeyValue{}, fmt.Errorf("read keys of %s: %w", member.Endpoint, l.diagnose(ctx, member.Endpoint, err)))
 		}
 		client, err := l.dial(ctx, member)
 		if err != nil {
@@ -69,7 +69,7 @@ func (l Living) Values(
 	ctx, cancel := withKeyReadTimeout(ctx)
 	defer cancel()
 	wrap := func(err error) error {
-		return fmt.Errorf("read values of %s: %w", member.Endpoint, l.explain(ctx, member.Endpoint, err))
+		return fmt.Errorf("read values of %s: %w", member.Endpoint, l.diagnose(ctx, member.Endpoint, err))
 	}
 	client, err := l.dial(ctx, member)
 	if err != nil {

@@ -29,7 +29,7 @@ type MemberStatus struct {
 	List []*pb.Member
 	// Fault is the reason why the status could not be read. Survey then sets only Endpoint, Fault and Refused.
 	Fault string
-	// Refused is set if a server responded despite the Fault: its certificate is untrusted, or it rejected the client certificate or user.
+	// Refused is set if the Fault is not ErrUnreachable, for example because of an untrusted certificate or a rejected login.
 	Refused bool
 }
 
@@ -58,9 +58,11 @@ func Choose(members []MemberStatus) (MemberStatus, error) {
 	if len(responding) == 0 {
 		return MemberStatus{}, fmt.Errorf("choose a member: %w: no endpoint responded", ErrNoMember)
 	}
-	mostAdvanced := slices.MaxFunc(responding, func(a, b MemberStatus) int { return int(int64(a.Applied) - int64(b.Applied)) })
+	mostAdvanced := slices.MaxFunc(responding, func(a, b MemberStatus) int { return cmp.Compare(a.Applied, b.Applied) })
 	followers := rank(responding, func(m MemberStatus) bool {
-		return m.healthy() && !m.isLeader() && !m.Learner && m.Applied+maxLag >= mostAdvanced.Applied
+		isFollower := !m.isLeader() && !m.Learner
+		upToDate := m.Applied+maxLag >= mostAdvanced.Applied
+		return m.healthy() && isFollower && upToDate
 	})
 	leaders := rank(responding, func(m MemberStatus) bool { return m.healthy() && m.isLeader() })
 	if candidates := slices.Concat(followers, leaders); len(candidates) > 0 {

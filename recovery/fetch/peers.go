@@ -12,7 +12,7 @@ import (
 )
 
 // activePeer matches the metric for an active peer connection (server/etcdserver/api/rafthttp/metrics.go, activePeers).
-var activePeer = regexp.MustCompile(`(?m)^etcd_network_active_peers\{Local="([0-9a-f]+)",Remote="([0-9a-f]+)"\} [1-9]`)
+var activePeer = regexp.MustCompile(`(?m)^etcd_network_active_peers\{Local="(?P<local>[0-9a-f]+)",Remote="(?P<remote>[0-9a-f]+)"\} [1-9]`)
 
 // maxMetricsBytes limits the size of a metrics response. A busy member returns a few hundred KiB.
 const maxMetricsBytes = 16 << 20
@@ -43,8 +43,8 @@ func (l Living) Links(ctx context.Context, member MemberStatus) (map[identity.Me
 	}
 	peers := map[identity.MemberID]bool{}
 	for _, match := range activePeer.FindAllStringSubmatch(string(text), -1) {
-		local, _ := strconv.ParseUint(match[1], 16, 64) // the pattern matches only hexadecimal digits
-		remote, _ := strconv.ParseUint(match[2], 16, 64)
+		local, _ := strconv.ParseUint(match[activePeer.SubexpIndex("local")], 16, 64) // the pattern matches only hexadecimal digits
+		remote, _ := strconv.ParseUint(match[activePeer.SubexpIndex("remote")], 16, 64)
 		if identity.MemberID(local) == member.Member {
 			peers[identity.MemberID(remote)] = true
 		}

@@ -73,10 +73,13 @@ func (l Living) Survey(ctx context.Context) (statuses []MemberStatus, err error)
 
 // stillApplying reports whether all members responded, but some were applying entries or had a different applied index.
 func stillApplying(statuses []MemberStatus) bool {
-	return !slices.ContainsFunc(statuses, func(s MemberStatus) bool { return s.Fault != "" }) &&
-		slices.ContainsFunc(statuses, func(s MemberStatus) bool { return !s.Settled || s.Applied != statuses[0].Applied })
+	if slices.ContainsFunc(statuses, func(s MemberStatus) bool { return s.Fault != "" }) {
+		return false
+	}
+	return slices.ContainsFunc(statuses, func(s MemberStatus) bool { return !s.Settled || s.Applied != statuses[0].Applied })
 }
 
+// surveyOnce requests the status of every endpoint once. Its results are those of Survey.
 func (l Living) surveyOnce(ctx context.Context) ([]MemberStatus, error) {
 	statuses := make([]MemberStatus, len(l.Endpoints))
 	errs := make([]error, len(l.Endpoints))
@@ -93,10 +96,10 @@ func (l Living) surveyOnce(ctx context.Context) ([]MemberStatus, error) {
 			statuses[i] = MemberStatus{Endpoint: l.Endpoints[i], Fault: err.Error(), Refused: !errors.Is(err, ErrUnreachable)}
 		}
 	}
-	if slices.Contains(errs, nil) {
+	if slices.Contains(errs, nil) { // at least one endpoint responded
 		return statuses, CheckOne(statuses)
 	}
-	// Prefer the error from an endpoint that accepted the connection, because a server is running there.
+	// Prefer the error from an endpoint that accepted the connection, because a server is running there. If none did, use the first error.
 	connected := slices.IndexFunc(errs, func(err error) bool { return !errors.As(err, new(*net.OpError)) })
 	return statuses, fmt.Errorf("read running cluster: %w", errs[max(connected, 0)])
 }
@@ -107,7 +110,7 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 	defer cancel()
 	client, err := l.dial(ctx, MemberStatus{Endpoint: endpoint})
 	if err != nil {
-		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.explain(ctx, endpoint, err))
+		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.diagnose(ctx, endpoint, err))
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
 	// client.Status would open a new connection, which could lead to a different member.
@@ -121,8 +124,11 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 		status, err = requestStatus()
 	}
 	if err != nil {
-		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.explain(ctx, endpoint, err))
+		return MemberStatus{}, fmt.Errorf("query %s: %w", endpoint, l.diagnose(ctx, endpoint, err))
 	}
+	// etcd does not read the revision and the applied index atomically. They correspond only if every entry that was committed by the
+	// second response had already been applied by the first.
+	settled := first.Applied == status.Committed && status.Committed == status.Applied
 	member := MemberStatus{
 		Endpoint: endpoint,
 		Member:   status.Member,
@@ -134,7 +140,7 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 		Revision: status.Revision,
 		Applied:  status.Applied,
 		DBBytes:  status.DBBytes,
-		Settled:  first.Applied == status.Committed && status.Committed == status.Applied,
+		Settled:  settled,
 	}
 	// Learners reject MemberList requests.
 	if list, err := client.MemberList(ctx, clientv3.WithSerializable()); err == nil {
@@ -149,15 +155,17 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 func (l Living) Save(ctx context.Context, from MemberStatus, path string, opts ...Option) error {
 	client, err := l.dial(ctx, from)
 	if err != nil {
-		return fmt.Errorf("save snapshot from %s: %w", from.Endpoint, l.explain(ctx, from.Endpoint, err))
+		return fmt.Errorf("save snapshot from %s: %w", from.Endpoint, l.diagnose(ctx, from.Endpoint, err))
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
 	err = Save(ctx, client, path, append(opts, WithRate(l.RateBytes))...)
 	switch {
-	case recovery.ProvedBad(err): // a corrupt stream does not prove that the member's data is corrupt
+	case recovery.ProvedBad(err):
+		// A checksum error means that the transfer failed, not that the member's data is corrupt. Keep only the error's text, so that
+		// callers do not report a corrupt backup.
 		return fmt.Errorf("%w: %s", recovery.ErrEndedEarly, err.Error())
 	case err != nil:
-		return l.explain(ctx, from.Endpoint, err)
+		return l.diagnose(ctx, from.Endpoint, err)
 	}
 	return nil
 }
@@ -196,12 +204,13 @@ func (l Living) Hashes(ctx context.Context, members []MemberStatus, revision int
 // hashTimeout is the timeout for reading one member's hash.
 const hashTimeout = time.Minute
 
+// hash requests the member's HashKV at the revision and stores it in result.
 func (l Living) hash(ctx context.Context, member MemberStatus, revision int64, result *Said) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, hashTimeout, fmt.Errorf("%w within %s", ErrUnreachable, hashTimeout))
 	defer cancel()
 	client, err := l.dial(ctx, member)
 	if err != nil {
-		return l.explain(ctx, member.Endpoint, err)
+		return l.diagnose(ctx, member.Endpoint, err)
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
 	// For the revision of its last compaction, etcd returns the hash that it computed before compacting (server/storage/mvcc/hash.go), which
@@ -211,7 +220,7 @@ func (l Living) hash(ctx context.Context, member MemberStatus, revision int64, r
 		resp, err = client.HashKV(ctx, member.Endpoint, revision)
 	}
 	if err != nil {
-		return l.explain(ctx, member.Endpoint, err)
+		return l.diagnose(ctx, member.Endpoint, err)
 	}
 	result.HashKV = resp.Hash
 	result.From = resp.CompactRevision

@@ -147,6 +147,7 @@ func throttled(ctx context.Context, reader io.Reader, bytesPerSecond int64) io.R
 	return &throttle{ctx: ctx, reader: reader, limiter: rate.NewLimiter(rate.Limit(limit), burst)}
 }
 
+// throttle is a rate-limited reader. It stores a context because Read cannot take one.
 type throttle struct {
 	ctx     context.Context
 	reader  io.Reader
@@ -190,8 +191,11 @@ const deadlineSkew = time.Second
 func wrapDeadline(ctx context.Context, err error) error {
 	code := status.Code(err)
 	deadline, hasDeadline := ctx.Deadline()
-	reset := code == codes.Canceled && hasDeadline && time.Until(deadline) < deadlineSkew && !errors.Is(context.Cause(ctx), context.Canceled)
-	if (reset || code == codes.DeadlineExceeded) && !errors.Is(err, context.DeadlineExceeded) {
+	nearDeadline := hasDeadline && time.Until(deadline) < deadlineSkew
+	canceledByCaller := errors.Is(context.Cause(ctx), context.Canceled)
+	resetByServer := code == codes.Canceled && nearDeadline && !canceledByCaller
+	timedOut := resetByServer || code == codes.DeadlineExceeded
+	if timedOut && !errors.Is(err, context.DeadlineExceeded) {
 		return fmt.Errorf("%w: %w", context.DeadlineExceeded, err)
 	}
 	return err

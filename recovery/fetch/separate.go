@@ -66,15 +66,16 @@ func inSeparateClusters(a, b MemberStatus) bool {
 	switch {
 	case a.Cluster != b.Cluster:
 		return true
-	case a.List == nil || b.List == nil:
+	case a.List == nil || b.List == nil: // without both member lists, only the cluster IDs can be compared
 		return false
-	case a.Member == b.Member:
+	case a.Member == b.Member: // either one member at two endpoints, or two processes with the same member ID
 		return a.Published() != b.Published()
 	}
 	aListsB := Listed(a.List, b.Member) != nil
 	bListsA := Listed(b.List, a.Member) != nil
 	if aListsB != bListsA {
-		// A membership change may have reached only one of them so far. In that case, they cannot both be leaders.
+		// This also happens within one cluster while a membership change has reached only one of the two members. Treat them as
+		// separate clusters only if each considers itself the leader.
 		return a.Leader == a.Member && b.Leader == b.Member
 	}
 	return !aListsB
