@@ -8,10 +8,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// KubernetesAdvice returns advice for restoring a Kubernetes backup with too small a revision bump. If done is set, the restore has already
-// happened and the advice is to restart clients. ahead is the number of revisions by which the running cluster is known to be ahead of the
-// backup. The bump must exceed it.
-func KubernetesAdvice(bump uint64, done bool, ahead int64) []string {
+// KubernetesAdvice returns advice for restoring a Kubernetes backup with too small a revision bump, or nil if the bump is large enough. If
+// restored is set, the restore has already happened and the advice is to restart clients. ahead is the number of revisions by which the
+// running cluster is known to be ahead of the backup.
+func KubernetesAdvice(bump uint64, restored bool, ahead int64) []string {
+	// Recommend the smallest multiple of the usual bump that exceeds ahead.
 	recommended := uint64(recovery.UsualBump * (1 + ahead/recovery.UsualBump))
 	if bump >= recommended {
 		return nil
@@ -20,7 +21,7 @@ func KubernetesAdvice(bump uint64, done bool, ahead int64) []string {
 	if bump == 0 {
 		risk = "Kubelets and controllers silently miss changes if anything was written after the backup"
 	}
-	if done {
+	if restored {
 		return []string{risk + ". Restart the API servers, then the controller managers, schedulers, kubelets and all other watch clients."}
 	}
 	return []string{fmt.Sprintf("%s. Pass --bump-revision %d --mark-compacted to etcdutl snapshot restore.", risk, recommended)}
@@ -28,7 +29,7 @@ func KubernetesAdvice(bump uint64, done bool, ahead int64) []string {
 
 // NotRestored lists the old cluster's data that restoring the backup does not recover. members is the size of the restored cluster.
 // revisionsBehind is the number of revisions that another member of the running cluster had and the backup lacks.
-func NotRestored(s recovery.Source, c recovery.Contents, members int, revisionsBehind int64) []string {
+func NotRestored(source recovery.Source, contents recovery.Contents, members int, revisionsBehind int64) []string {
 	var items []string
 	add := func(format string, args ...any) { items = append(items, fmt.Sprintf(format, args...)) }
 	add("writes after the backup")
@@ -36,19 +37,19 @@ func NotRestored(s recovery.Source, c recovery.Contents, members int, revisionsB
 		add("%s that another member of the running cluster had, but the snapshot's member did not",
 			english.Plural(int(revisionsBehind), "revision", ""))
 	}
-	if s.V2Keys > 0 {
-		add("about %s, which snapshots do not include", english.Plural(int(s.V2Keys), "v2 API key", ""))
+	if source.V2Keys > 0 {
+		add("about %s, which snapshots do not include", english.Plural(int(source.V2Keys), "v2 API key", ""))
 	}
-	if s.Kind == recovery.DBCopy {
+	if source.Kind == recovery.DBCopy {
 		add("writes that the member had not yet flushed to its database file (the last 100 ms, or more if it was killed under load)")
 	}
-	if n := len(s.Members); n > 0 {
+	if n := len(source.Members); n > 0 {
 		add("member list: %d in the backup, %d in the restored cluster", n, members)
 	}
-	if c.Leases > 0 {
-		add("remaining time of %d %s: each restarts with its full TTL", c.Leases, english.PluralWord(int(c.Leases), "lease", ""))
+	if contents.Leases > 0 {
+		add("remaining time of %s: each restarts with its full TTL", english.Plural(int(contents.Leases), "lease", ""))
 	}
-	if s.AuthEnabled {
+	if source.AuthEnabled {
 		add("login tokens: clients must log in again")
 	}
 	return items

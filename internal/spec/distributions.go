@@ -1,9 +1,7 @@
 package spec
 
 import (
-	"cmp"
 	"embed"
-	"slices"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -17,7 +15,7 @@ type distribution struct {
 	Ctl string
 	// OwnRestore is set if the distribution's own tool restores the backup, rather than etcdutl on every member.
 	OwnRestore bool
-	// WithoutSnapshot is set if that tool rejects a database copy. It tells the user what to do instead.
+	// WithoutSnapshot is the advice for a user who has only a database copy. It is empty unless the restore tool rejects database copies.
 	WithoutSnapshot string
 }
 
@@ -30,17 +28,17 @@ type distribution struct {
 //     cluster state".
 //   - Talos: the disaster recovery guide, and siderolabs/talos#13655 for the ETCD partition.
 func distributions() []distribution {
-	const kubernetes = "/etc/kubernetes/pki/etcd/"
-	const k3s = "/var/lib/rancher/k3s/server/tls/etcd/"
+	const kubeadmPKI = "/etc/kubernetes/pki/etcd/"
+	const k3sPKI = "/var/lib/rancher/k3s/server/tls/etcd/"
 	return []distribution{
-		{Name: "plain", Ctl: "etcdctl"},
+		plainDistribution(),
 		{
 			Name: "kubeadm",
-			Ctl:  "etcdctl --cacert " + kubernetes + "ca.crt --cert " + kubernetes + "server.crt --key " + kubernetes + "server.key",
+			Ctl:  "etcdctl --cacert " + kubeadmPKI + "ca.crt --cert " + kubeadmPKI + "server.crt --key " + kubeadmPKI + "server.key",
 		},
 		{
 			Name:       "k3s",
-			Ctl:        "etcdctl --cacert " + k3s + "server-ca.crt --cert " + k3s + "client.crt --key " + k3s + "client.key",
+			Ctl:        "etcdctl --cacert " + k3sPKI + "server-ca.crt --cert " + k3sPKI + "client.crt --key " + k3sPKI + "client.key",
 			OwnRestore: true,
 			WithoutSnapshot: "Use a snapshot from k3s etcd-snapshot. If the data directory is still in place on a server, run " +
 				"`k3s server --cluster-reset` there without a restore path",
@@ -64,9 +62,19 @@ func Distributions() (names []string) {
 	return names
 }
 
-// distributionOf returns the distribution that a backup comes from.
+// distributionOf returns the distribution that a backup comes from, or the plain distribution if it is unknown.
 func distributionOf(source recovery.Source) distribution {
-	return distributions()[max(slices.Index(Distributions(), cmp.Or(source.Distribution, "plain")), 0)]
+	for _, d := range distributions() {
+		if d.Name == source.Distribution {
+			return d
+		}
+	}
+	return plainDistribution()
+}
+
+// plainDistribution returns the distribution for an etcd that is not managed by a Kubernetes distribution.
+func plainDistribution() distribution {
+	return distribution{Name: "plain", Ctl: "etcdctl"}
 }
 
 // step is one step of a runbook.
@@ -115,7 +123,8 @@ func loadSteps(name string, placeholders *strings.Replacer) []step {
 			current.Commands = append(current.Commands, strings.Split(text[2:], "\n")...)
 		case strings.HasPrefix(line, "| "):
 			code := strings.TrimLeft(text[2:], " ")
-			current.script = append(current.script, indent(text[2:len(text)-len(code)], strings.Split(code, "\n"))...)
+			indentation := strings.TrimSuffix(text[2:], code)
+			current.script = append(current.script, indent(indentation, strings.Split(code, "\n"))...)
 		case strings.HasPrefix(line, "~ "):
 			current.scriptOnly = true
 			current.Title = text[2:]

@@ -64,8 +64,8 @@ func (s Spec) InterruptedCommands(
 	return plan.Commands(), nil, err
 }
 
-// titleOfInterruption returns the title of a drill that interrupts a recovery.
-func (s Spec) titleOfInterruption() string {
+// interruptionTitle returns the title of a drill that interrupts a recovery.
+func (s Spec) interruptionTitle() string {
 	command := "etcdutl snapshot restore"
 	switch {
 	case s.Runbook != "":

@@ -15,7 +15,7 @@ import (
 func ManualSteps(source recovery.Source) []report.ExtraStep {
 	var steps []report.ExtraStep
 	switch {
-	case source.ServerToken: // the token also protects the EncryptionConfiguration's keys
+	case source.ServerToken: // the token also protects the EncryptionConfiguration's keys, so that file needs no step of its own
 		steps = append(steps, report.ExtraStep{
 			Have: "the server token",
 			Why: "k3s and RKE2 encrypt their CA keys in etcd with it. " +
@@ -62,7 +62,9 @@ func ManualSteps(source recovery.Source) []report.ExtraStep {
 // proved that the login works. alarmed reports whether the cluster has an active alarm.
 func RemainingManualSteps(source recovery.Source, alarmed bool) []report.ExtraStep {
 	return slices.DeleteFunc(ManualSteps(source), func(step report.ExtraStep) bool {
-		return step.Have == rootLogin || !alarmed && step.Run == ctl(source, disarmAlarms)
+		isLogin := step.Have == rootLogin
+		isNeedlessDisarm := !alarmed && step.Run == ctl(source, disarmAlarms)
+		return isLogin || isNeedlessDisarm
 	})
 }
 

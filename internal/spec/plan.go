@@ -36,8 +36,8 @@ func PlanCommands(plan recovery.Plan) []string {
 	return append(plan.Commands(), commandsAfterStart(plan.Source)...)
 }
 
-// PlanText returns the contents of plan.txt. A shell that runs the file only restores the backup into new directories. It ignores every
-// command that would affect an etcd on the same host.
+// PlanText returns the contents of plan.txt. The file is safe to run in a shell: only the commands that restore the backup into new
+// directories are executable. Commands that would affect an etcd on the same host are listed in a form that the shell ignores.
 func PlanText(plan recovery.Plan) string {
 	var lines []string
 	ignored := PlanCommands(plan)
@@ -51,11 +51,12 @@ func PlanText(plan recovery.Plan) string {
 	return strings.Join(lines, "\n") + "\n"
 }
 
+// commandsAfterStart returns the commands that must be run once the restored cluster has started.
 func commandsAfterStart(source recovery.Source) []string {
 	var lines []string
 	for _, step := range ManualSteps(source) {
 		if step.Run != "" {
-			lines = append(lines, step.Run+"  # when etcd runs")
+			lines = append(lines, step.Run+"  # after etcd has started")
 		}
 	}
 	return lines
@@ -70,9 +71,9 @@ func restoredWAL(member string) string { return harness.Place{DataDir: RestoredD
 
 // StorageVersion returns the storage version of an etcd release, or "" for releases before 3.6.
 func StorageVersion(version string) string {
-	minor := semver.MajorMinor("v" + version)
-	if minor == "" || semver.Compare(minor, "v3.6") < 0 {
+	majorMinor := semver.MajorMinor("v" + version)
+	if majorMinor == "" || semver.Compare(majorMinor, "v3.6") < 0 {
 		return ""
 	}
-	return minor[1:] + ".0"
+	return strings.TrimPrefix(majorMinor, "v") + ".0"
 }

@@ -9,28 +9,71 @@ type RecoveryMethod struct {
 	Route  recovery.Route
 	Source recovery.Kind
 	Backup When
-	Text   string
+	Text   string // a one-line description
 }
 
 // RecoveryMethods returns the recovery methods that a comparison tries.
 func RecoveryMethods() []RecoveryMethod {
 	return []RecoveryMethod{
-		{"restart", recovery.RouteRestart, recovery.SavedSnapshot, Before, recovery.RouteRestart.Text()},
-		{"snapshot-after", recovery.RouteRestore, recovery.SavedSnapshot, After, "restore all members from a survivor's snapshot"},
-		{"db", recovery.RouteRestore, recovery.DBCopy, After, "restore all members from a database copy, without a checksum"},
-		{"seed", recovery.RouteSeed, recovery.SavedSnapshot, After, recovery.RouteSeed.Text()},
-		{"force-new-cluster", recovery.RouteForce, recovery.SavedSnapshot, Before, recovery.RouteForce.Text()},
-		{"replace", recovery.RouteReplace, recovery.SavedSnapshot, Before, recovery.RouteReplace.Text()},
-		{"snapshot-before", recovery.RouteRestore, recovery.SavedSnapshot, Before, "restore all members from an earlier snapshot"},
+		{
+			Name:   "restart",
+			Route:  recovery.RouteRestart,
+			Source: recovery.SavedSnapshot,
+			Backup: Before,
+			Text:   recovery.RouteRestart.Text(),
+		},
+		{
+			Name:   "snapshot-after",
+			Route:  recovery.RouteRestore,
+			Source: recovery.SavedSnapshot,
+			Backup: After,
+			Text:   "restore all members from a survivor's snapshot",
+		},
+		{
+			Name:   "db",
+			Route:  recovery.RouteRestore,
+			Source: recovery.DBCopy,
+			Backup: After,
+			Text:   "restore all members from a database copy, without a checksum",
+		},
+		{
+			Name:   "seed",
+			Route:  recovery.RouteSeed,
+			Source: recovery.SavedSnapshot,
+			Backup: After,
+			Text:   recovery.RouteSeed.Text(),
+		},
+		{
+			Name:   "force-new-cluster",
+			Route:  recovery.RouteForce,
+			Source: recovery.SavedSnapshot,
+			Backup: Before,
+			Text:   recovery.RouteForce.Text(),
+		},
+		{
+			Name:   "replace",
+			Route:  recovery.RouteReplace,
+			Source: recovery.SavedSnapshot,
+			Backup: Before,
+			Text:   recovery.RouteReplace.Text(),
+		},
+		{
+			Name:   "snapshot-before",
+			Route:  recovery.RouteRestore,
+			Source: recovery.SavedSnapshot,
+			Backup: Before,
+			Text:   "restore all members from an earlier snapshot",
+		},
 	}
 }
 
 // Apply returns a copy of spec that uses this recovery method.
-func (w RecoveryMethod) Apply(spec Spec) Spec {
-	spec.Route = w.Route
-	spec.Source = w.Source
-	spec.Backup = w.Backup
-	if w.Route == recovery.RouteSeed && spec.Check() != nil { // there is no survivor to save a snapshot from
+func (m RecoveryMethod) Apply(spec Spec) Spec {
+	spec.Route = m.Route
+	spec.Source = m.Source
+	spec.Backup = m.Backup
+	// The seed method prefers a survivor's snapshot. If that is invalid, as when all members are lost, it uses an earlier snapshot.
+	if m.Route == recovery.RouteSeed && spec.Check() != nil {
 		spec.Backup = Before
 	}
 	return spec

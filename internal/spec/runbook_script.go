@@ -14,11 +14,11 @@ import (
 // aliases, and an error does not end the user's session. The braces make bash read all of it first, so a partial copy runs nothing.
 func (p procedure) script() string {
 	steps := p.steps()
-	first := slices.IndexFunc(steps, func(s step) bool { return s.script != nil })
+	firstScripted := slices.IndexFunc(steps, func(s step) bool { return s.script != nil })
 	lines := shell.Comment("Restores etcd from " + p.description() + ". Run this script with bash, or paste it into a shell, as root or " +
 		"as the user that runs etcd. It stops at the first error and is safe to run again.")
 	notes := p.notes()
-	for _, step := range steps[:first] {
+	for _, step := range steps[:firstScripted] { // earlier steps are preconditions, which become part of the header comment
 		notes = append(notes, step.Title)
 	}
 	for _, note := range notes {
@@ -26,7 +26,7 @@ func (p procedure) script() string {
 	}
 	lines = slices.Concat(lines, []string{"{", "set -euo pipefail"}, p.variables(), []string{""}, p.functions())
 	var manual []string
-	for i, step := range steps[first:] {
+	for i, step := range steps[firstScripted:] {
 		title := slices.Concat([]string{""}, shell.Comment(fmt.Sprintf("%d. %s", i+1, step.Title)))
 		if step.script != nil {
 			lines = slices.Concat(lines, title, step.script)

@@ -23,15 +23,18 @@ type procedure struct {
 	plan     recovery.Plan // zero if the distribution has its own restore tool
 }
 
-// id is a random suffix for every file that the procedure creates, so that none can replace an existing file.
+// id returns a random suffix for the files that the procedure creates, so that they cannot replace existing files. The suffix is the end
+// of the cluster token.
 func (p procedure) id() string { return string(p.token[len(p.token)-8:]) }
 
-// stagingDir is inside the data directory because that may be a mount point, and a rename cannot cross file systems.
+// stagingDir returns the directory that etcdutl restores into. It is inside the data directory, because the data directory may be a mount
+// point and a rename cannot cross file systems.
 func (p procedure) stagingDir() string { return filepath.Join(p.DataDir, "restore-"+p.id()) }
 
+// oldDataDir returns the path to which the old member directory is moved.
 func (p procedure) oldDataDir() string { return filepath.Join(p.DataDir, "member.old-"+p.id()) }
 
-// chosenFile is the path of the database. If the database is inside an archive, the path does not exist.
+// chosenFile returns the path of the database. If the database is inside an archive, the path does not exist.
 func (p procedure) chosenFile() string {
 	if p.received.Inside == "" {
 		return p.Backup
@@ -43,7 +46,9 @@ func (p procedure) chosenFile() string {
 // may have a different database at the same path.
 func (p procedure) needsCopy() bool {
 	info, err := os.Stat(p.chosenFile())
-	return len(p.received.Packing) > 0 || p.received.Form == intake.FormDirectory || err != nil || !info.Mode().IsRegular()
+	isRegularFile := err == nil && info.Mode().IsRegular()
+	needsExtraction := len(p.received.Packing) > 0
+	return needsExtraction || p.received.Form == intake.FormDirectory || !isRegularFile
 }
 
 // copyCommand returns a command that writes the database to standard output. It is empty if no common tool can do that.
@@ -63,7 +68,7 @@ func (p procedure) description() string {
 	return text
 }
 
-// notes returns what the user should know before the first step.
+// notes returns the warnings and instructions that precede the first step.
 func (p procedure) notes() []string {
 	var notes []string
 	for _, warning := range p.source.OtherWarnings() {
@@ -95,16 +100,16 @@ func (p procedure) notes() []string {
 
 // bumpNotes explains what the restore does to the revision.
 func (p procedure) bumpNotes() []string {
-	const missed = "Clients that watch can silently miss changes, so restart all of them after the restore."
+	const restartAdvice = "Clients that watch can silently miss changes, so restart all of them after the restore."
 	bump := p.plan.BumpRevision
 	switch {
 	case distributionOf(p.source).OwnRestore:
 		return []string{"The restore tool of " + p.source.Distribution + " determines whether the revision is bumped. " +
 			"--bump-revision and --no-bump have no effect."}
 	case !canBump(p.Etcd):
-		return []string{fmt.Sprintf("The revision is not bumped, because that requires etcd %s or later. %s", firstBumpVersion, missed)}
+		return []string{"The revision is not bumped, because that requires etcd " + firstBumpVersion + " or later. " + restartAdvice}
 	case bump == 0:
-		return []string{"The revision is not bumped (--no-bump). " + missed}
+		return []string{"The revision is not bumped (--no-bump). " + restartAdvice}
 	}
 	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that clients that watch notice the restore. This compacts the "+
 		"history: earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
@@ -114,7 +119,7 @@ func (p procedure) bumpNotes() []string {
 	return notes
 }
 
-// steps returns the steps of the distribution, followed by those that this backup needs in addition.
+// steps returns the distribution's steps, followed by any additional steps that this backup requires.
 func (p procedure) steps() []step {
 	distribution := distributionOf(p.source)
 	placeholders := p.placeholders()
@@ -175,14 +180,15 @@ func (p procedure) restores() []string {
 
 // placeholders returns the values for the templates. They are quoted for a shell.
 func (p procedure) placeholders() *strings.Replacer {
-	full := shell.Path(p.source.Path)
+	absolutePath := shell.Path(p.source.Path)
 	if !filepath.IsAbs(p.source.Path) {
-		full = `"$PWD"/` + full
+		absolutePath = `"$PWD"/` + absolutePath
 	}
 	skipHash := ""
 	if !p.source.Hashed() {
 		skipHash = " --recover-skip-hash-check"
 	}
+	// The templates check that the installed restore tool is recent enough by looking for the newest flag that the restore uses.
 	newestFlag := "--data-dir"
 	if p.plan.BumpRevision > 0 {
 		newestFlag = "--bump-revision"
@@ -190,7 +196,7 @@ func (p procedure) placeholders() *strings.Replacer {
 	return strings.NewReplacer(
 		"{id}", p.id(),
 		"{backup}", shell.Path(p.source.Path),
-		"{full}", full,
+		"{full}", absolutePath,
 		"{resources}", shell.Path(p.staticResources()),
 		"{skip_hash}", skipHash,
 		"{dir}", shell.Path(p.DataDir),
@@ -212,6 +218,7 @@ func (p procedure) staticResources() string {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() {
 		dir = ""
 	}
+	// For example, snapshot_2024-05-01_120000.db belongs with static_kuberesources_2024-05-01_120000.tar.gz.
 	_, suffix, _ := strings.Cut(name, "snapshot")
 	suffix, _, _ = strings.Cut(suffix, ".db")
 	return dir + "static_kuberesources" + suffix + ".tar.gz"

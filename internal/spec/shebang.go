@@ -14,23 +14,23 @@ import (
 )
 
 // checkScript returns an error if a script cannot run because of its encoding, its line endings or its interpreter. head is the beginning
-// of the file. Interpreters are looked up in $PATH only if samePath is set.
-func checkScript(path, head string, samePath bool) error {
-	first, body, _ := strings.Cut(head, "\n")
-	line, hasShebang := strings.CutPrefix(first, "#!")
+// of the file. Interpreters are looked up in $PATH only if searchPath is set.
+func checkScript(path, head string, searchPath bool) error {
+	firstLine, body, _ := strings.Cut(head, "\n")
+	line, hasShebang := strings.CutPrefix(firstLine, "#!")
 	words := strings.Fields(line)
 	isShell := !hasShebang || slices.ContainsFunc(words, func(word string) bool {
 		return slices.Contains([]string{"sh", "bash", "dash", "ash", "ksh", "zsh"}, filepath.Base(word))
 	})
-	convert := "convert it with: dos2unix " + recovery.QuotePath(path)
+	convertAdvice := "convert it with: dos2unix " + recovery.QuotePath(path)
 	switch {
 	case strings.HasPrefix(head, "\xef\xbb\xbf"):
-		return errors.New("the script starts with a byte order mark; " + convert)
+		return errors.New("the script starts with a byte order mark; " + convertAdvice)
 	case isUTF16(head):
 		return errors.New("the script is encoded in UTF-16; save it as UTF-8 without a byte order mark")
-	case strings.Contains(first, "\r"),
-		isShell && strings.Contains(body, "\r\n") && strings.Count(body, "\r\n") == strings.Count(body, "\n"):
-		return errors.New("the script has Windows (CRLF) line endings; " + convert)
+	// A carriage return in the first line breaks any script. In later lines, it breaks shell scripts, but other interpreters accept it.
+	case strings.Contains(firstLine, "\r"), isShell && hasOnlyCRLF(body):
+		return errors.New("the script has Windows (CRLF) line endings; " + convertAdvice)
 	case !hasShebang:
 		return nil
 	case len(words) == 0:
@@ -40,9 +40,15 @@ func checkScript(path, head string, samePath bool) error {
 		return fmt.Errorf("the interpreter %q does not exist or is not executable; install it, or change the #! line", words[0])
 	}
 	if filepath.Base(words[0]) == "env" {
-		return checkEnv(words[1:], samePath)
+		return checkEnv(words[1:], searchPath)
 	}
 	return nil
+}
+
+// hasOnlyCRLF reports whether text has at least one line ending, and all of them are CRLF.
+func hasOnlyCRLF(text string) bool {
+	count := strings.Count(text, "\r\n")
+	return count > 0 && count == strings.Count(text, "\n")
 }
 
 // isUTF16 reports whether text starts with a UTF-16 byte order mark, or with "#" in UTF-16.
@@ -51,9 +57,10 @@ func isUTF16(text string) bool {
 }
 
 // checkEnv checks the arguments of env in a #! line. It accepts what it does not understand, such as quotes and most options.
-func checkEnv(args []string, samePath bool) error {
+func checkEnv(args []string, searchPath bool) error {
+	// Linux passes everything after the interpreter as one argument, so "#!/usr/bin/env bash -e" looks for a command named "bash -e".
 	if len(args) > 1 && !strings.HasPrefix(args[0], "-") && runtime.GOOS == "linux" {
-		return fmt.Errorf("the #! line passes %q to env as a single argument; write env -S before it", strings.Join(args, " "))
+		return fmt.Errorf("the #! line passes %q to env as a single argument; use env -S to split it into words", strings.Join(args, " "))
 	}
 	for i, arg := range args {
 		if i == 0 {
@@ -65,7 +72,7 @@ func checkEnv(args []string, samePath bool) error {
 		case arg == "", assignmentPattern.MatchString(arg):
 			continue
 		}
-		if _, err := exec.LookPath(arg); samePath && err != nil && !errors.Is(err, exec.ErrDot) {
+		if _, err := exec.LookPath(arg); searchPath && err != nil && !errors.Is(err, exec.ErrDot) {
 			return fmt.Errorf("the interpreter %q is not in $PATH; install it, or change the #! line", arg)
 		}
 		return nil

@@ -10,7 +10,7 @@ import (
 
 func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 	spec := DefaultSpec()
-	base := spec.needBytes()
+	base := spec.requiredDiskBytes()
 	if least := uint64(3 * 2 * 128 << 20); base < least || base > 2*least {
 		t.Errorf("got %d MiB for the default drill, want %d to %d MiB (two WAL segments in each of 6 directories)",
 			base>>20, least>>20, least>>19)
@@ -20,7 +20,7 @@ func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 	more.Members *= 3
 	bigger.ValueBytes *= 100
 	for name, grown := range map[string]Spec{"three times the members": more, "a hundred times the data": bigger} {
-		if need := grown.needBytes(); need < 2*base {
+		if need := grown.requiredDiskBytes(); need < 2*base {
 			t.Errorf("%s: got %d MiB, want at least twice %d MiB", name, need>>20, base>>20)
 		}
 	}
@@ -53,7 +53,7 @@ func TestCheckRoomFailsForMissingDirectory(t *testing.T) {
 
 func TestMemoryIsCheckedOnlyForLocalMembers(t *testing.T) {
 	spec := DefaultSpec()
-	room := Room{DiskFreeBytes: spec.needBytes(), DiskNeedBytes: spec.needBytes(), MemoryNeedBytes: spec.needMemoryBytes()}
+	room := Room{DiskFreeBytes: spec.requiredDiskBytes(), DiskNeedBytes: spec.requiredDiskBytes(), MemoryNeedBytes: spec.requiredMemoryBytes()}
 	room.MemoryFreeBytes = room.MemoryNeedBytes - 1
 	if err := room.check("dir", "3 members", "--members", false); err != nil {
 		t.Errorf("got %v, want no error for members that may run on another machine", err)

@@ -66,8 +66,9 @@ func commandLine(assignments []string, executable string, args ...string) ([]str
 		return nil, err
 	}
 	words := append([]string{path}, args...)
-	first, _, _ := strings.Cut(head, "\n")
-	if isBinary := strings.Contains(first, "\x00") && !isUTF16(head); !isBinary {
+	firstLine, _, _ := strings.Cut(head, "\n")
+	isBinary := strings.Contains(firstLine, "\x00") && !isUTF16(head) // UTF-16 text also contains NUL bytes
+	if !isBinary {
 		setsPath := slices.ContainsFunc(assignments, func(a string) bool { return strings.HasPrefix(a, "PATH=") })
 		if err := checkScript(executable, head, !setsPath); err != nil {
 			return nil, fmt.Errorf("%s: %w", recovery.QuotePath(executable), err)
