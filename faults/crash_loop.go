@@ -2,7 +2,6 @@ package faults
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -23,6 +22,7 @@ func (crashLoopFault) Traits() Traits {
 	return Traits{Name: "crash-loop", Past: "killed at every start", ByHand: "while sleep 1; do pkill -KILL -x etcd; done"}
 }
 
+// Took performs the restarts and the remaining kills, after Hit has sent the first kill. It then waits for the victim to exit.
 func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
 	for range crashCount - 1 {
 		if err := f.killFault.Took(ctx, v); err != nil {
@@ -31,7 +31,7 @@ func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
 		if err := v.Start(ctx); err != nil {
 			return err
 		}
-		await.Sleep(ctx, rand.N(maxUptime))
+		await.Sleep(ctx, v.randomDuration(maxUptime))
 		if err := v.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}

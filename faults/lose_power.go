@@ -2,7 +2,6 @@ package faults
 
 import (
 	"context"
-	"math/rand/v2"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -33,10 +32,11 @@ func (losePowerFault) Hit(ctx context.Context, v Victim) error {
 	if err := setDiskState(ctx, v, faultydisk.Hangs); err != nil {
 		return err
 	}
-	await.Sleep(ctx, rand.N(maxHangBeforePowerLoss))
+	await.Sleep(ctx, v.randomDuration(maxHangBeforePowerLoss))
 	return v.Signal(ctx, harness.Kill)
 }
 
+// Took waits for the victim to exit and then discards its unsynced data.
 func (losePowerFault) Took(ctx context.Context, v Victim) error {
 	if err := waitForExit(ctx, v); err != nil {
 		return err

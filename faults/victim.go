@@ -35,6 +35,11 @@ type Victim struct {
 	BeforeErase func(ctx context.Context, m *harness.Member) error
 }
 
+// randomDuration returns a duration in [0, limit) that is determined by the run's seed.
+func (v Victim) randomDuration(limit time.Duration) time.Duration {
+	return time.Duration(v.Random.Int64N(int64(limit)))
+}
+
 // waitForExit waits until the victim's process has exited.
 func waitForExit(ctx context.Context, v Victim) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, exitTimeout, fmt.Errorf("the process is still running after %s", exitTimeout))
