@@ -41,12 +41,16 @@ func (s sequence) Traits() Traits {
 // Hit starts the first fault. Took applies the rest.
 func (s sequence) Hit(ctx context.Context, v Victim) error { return s[0].Hit(ctx, v) }
 
+// Took waits for the first fault to take effect, and then applies each remaining fault. It stops at the first error.
 func (s sequence) Took(ctx context.Context, v Victim) error {
 	if err := s[0].Took(ctx, v); err != nil {
 		return err
 	}
 	for _, injury := range s[1:] {
-		if err := errors.Join(injury.Hit(ctx, v), injury.Took(ctx, v)); err != nil {
+		if err := injury.Hit(ctx, v); err != nil {
+			return err
+		}
+		if err := injury.Took(ctx, v); err != nil {
 			return err
 		}
 	}
