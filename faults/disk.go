@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	// diskIdleTimeout is how long to wait for a victim to use its disk before forcing it to. A member has nothing to write once quorum is
-	// lost.
+	// diskIdleTimeout is how long to wait for a victim to use its disk before triggering a defragmentation. A victim may never use its disk
+	// otherwise, because it has nothing to write once quorum is lost.
 	diskIdleTimeout = 2 * time.Second
 	// diskFailureExitTimeout is how long a member may keep running, and serving clients, after its disk has failed.
 	diskFailureExitTimeout = 5 * time.Second

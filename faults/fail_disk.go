@@ -31,6 +31,7 @@ func (failDiskFault) Hit(ctx context.Context, v Victim) error {
 	return setDiskState(ctx, v, faultydisk.Fails)
 }
 
+// Took waits until a disk operation has failed and the victim has exited. It then discards the victim's unsynced data.
 func (failDiskFault) Took(ctx context.Context, v Victim) error {
 	if err := waitForDiskFault(ctx, v); err != nil {
 		return err

@@ -16,7 +16,7 @@ func newIsolateFault() unresponsiveFault {
 			EndByHand:    "pkill -KILL -x etcd && ip link set eth0 up",
 			checkSupport: func(a harness.Abilities) error { return a.Isolate },
 		},
-		hit:              harness.Isolate,
+		inject:           harness.Isolate,
 		heal:             harness.Rejoin,
 		addressMayChange: true,
 	}

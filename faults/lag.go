@@ -44,12 +44,15 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 	if err != nil {
 		return err
 	}
+	// The frozen victim stopped at about the current index. Once the other members have applied more entries than a log can hold, the next
+	// entry that the victim needs is no longer in their logs.
 	threshold := health.Applied + maxEntries
 	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Interval: 50 * time.Millisecond, Timeout: lagTimeout},
 		func(ctx context.Context) error {
 			health, err := memberHealth(ctx, v.Spared[0])
 			if err == nil && health.Applied <= threshold {
-				err = fmt.Errorf("the other members have applied Raft index %d, but must pass index %d", health.Applied, threshold)
+				err = fmt.Errorf("the other members are at Raft index %d, and the victim needs a snapshot only after index %d",
+					health.Applied, threshold)
 			}
 			return err
 		})
@@ -58,12 +61,12 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 // Patterns for the settings that etcd logs at startup: the number of entries between Raft snapshots, and the number of entries that it
 // retains before a snapshot. etcd 3.4 logs only the first setting.
 var (
-	snapshotSettings = regexp.MustCompile(`"snapshot-count":(\d+),.*"snapshot-catchup-entries":(\d+)`)
-	snapshotCount34  = regexp.MustCompile(`embed: snapshot count = (\d+)`)
+	snapshotSettings = regexp.MustCompile(`"snapshot-count":(?P<count>\d+),.*"snapshot-catchup-entries":(?P<catchUp>\d+)`)
+	snapshotCount34  = regexp.MustCompile(`embed: snapshot count = (?P<count>\d+)`)
 )
 
 // catchUpEntries34 is the number of entries that etcd 3.4 always retains (etcdserver/server.go, DefaultSnapshotCatchUpEntries).
-const catchUpEntries34 = "5000"
+const catchUpEntries34 = 5000
 
 // maxLogEntries returns the maximum length of a member's Raft log, based on the settings in the victim's startup log.
 func maxLogEntries(ctx context.Context, v Victim) (uint64, error) {
@@ -80,20 +83,24 @@ func maxLogEntries(ctx context.Context, v Victim) (uint64, error) {
 }
 
 // parseMaxLogEntries returns the sum of the snapshot count and the catch-up entries in a startup log line.
-func parseMaxLogEntries(line string) (maxEntries uint64, err error) {
-	match := snapshotSettings.FindStringSubmatch(line)
-	if match34 := snapshotCount34.FindStringSubmatch(line); match34 != nil {
-		match = append(match34, catchUpEntries34)
+func parseMaxLogEntries(line string) (uint64, error) {
+	if snapshotCount34.MatchString(line) {
+		count, err := parseGroup(snapshotCount34, "count", line)
+		return count + catchUpEntries34, err
 	}
+	count, err := parseGroup(snapshotSettings, "count", line)
+	if err != nil {
+		return 0, err
+	}
+	catchUp, err := parseGroup(snapshotSettings, "catchUp", line)
+	return count + catchUp, err
+}
+
+// parseGroup returns the number that the named group of pattern matches in a startup log line.
+func parseGroup(pattern *regexp.Regexp, group, line string) (uint64, error) {
+	match := pattern.FindStringSubmatch(line)
 	if match == nil {
 		return 0, fmt.Errorf("no snapshot settings in log line: %s", line)
 	}
-	for _, number := range match[1:] {
-		entries, err := strconv.ParseUint(number, 10, 64)
-		if err != nil {
-			return 0, err
-		}
-		maxEntries += entries
-	}
-	return maxEntries, nil
+	return strconv.ParseUint(match[pattern.SubexpIndex(group)], 10, 64)
 }

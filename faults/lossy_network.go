@@ -34,9 +34,9 @@ func (lossyNetworkFault) Hit(ctx context.Context, v Victim) error {
 	from := others
 	to := others
 	switch v.Random.IntN(3) {
-	case 0:
+	case 0: // only outgoing packets
 		from = nil
-	case 1:
+	case 1: // only incoming packets
 		to = nil
 	}
 	return v.LosePackets(ctx, packetLossPercent, from, to)

@@ -97,8 +97,10 @@ func (o *Outage) Heal(ctx context.Context) error {
 	return nil
 }
 
-// rollBack undoes an injection that did not complete. If ctx is done, it does not wait for the cluster to recover: a victim may be about to
-// exit from a signal whose delivery was never confirmed, and would then not be restarted.
+// rollBack undoes an injection that did not complete.
+//
+// If ctx is done, rollBack does not wait for the cluster to recover. The cancellation may have interrupted the sending of a signal. The
+// victim can then still be running when it is healed, and exit afterwards. Nothing would restart it, so the wait would time out.
 func (o *Outage) rollBack(ctx context.Context) error {
 	if ctx.Err() == nil {
 		return o.Heal(ctx)

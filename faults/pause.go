@@ -15,7 +15,7 @@ func newPauseFault() unresponsiveFault {
 			EndByHand:    "pkill -KILL -x etcd",
 			checkSupport: func(a harness.Abilities) error { return a.Freeze },
 		},
-		hit:  harness.Freeze,
-		heal: harness.Thaw,
+		inject: harness.Freeze,
+		heal:   harness.Thaw,
 	}
 }

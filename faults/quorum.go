@@ -22,8 +22,9 @@ const (
 	readTimeout = time.Second
 	// observeTimeout is how long to try to determine whether quorum was lost.
 	observeTimeout = 30 * time.Second
-	// bearableObserveTimeout replaces observeTimeout for a Bearable fault, under which quorum can come and go indefinitely.
-	bearableObserveTimeout = 10 * time.Second
+	// degradedObserveTimeout replaces observeTimeout for a fault that only degrades the cluster (see Traits.Bearable). Under such a fault,
+	// the cluster can lose and regain quorum indefinitely, so waiting longer would not help.
+	degradedObserveTimeout = 10 * time.Second
 )
 
 // Proof records whether the cluster lost quorum after a fault took effect.
@@ -62,7 +63,7 @@ func (e quorumKeptError) Error() string { return e.reason }
 func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proof, error) {
 	timeout := observeTimeout
 	if o.Traits().Bearable {
-		timeout = bearableObserveTimeout
+		timeout = degradedObserveTimeout
 	}
 	observeCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -136,6 +137,7 @@ func observeNoSurvivors(ctx context.Context, o *Outage, urls map[string]string) 
 	return proof, group.Wait()
 }
 
+// observeRunningVictims returns a quorumKeptError if any victim responds to a status request within the outage's window.
 func observeRunningVictims(ctx context.Context, o *Outage) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, v := range o.victims {

@@ -13,13 +13,13 @@ import (
 const (
 	// quickReadTimeout replaces readTimeout while a survivor still reports a leader, so that the loss of the leader is noticed promptly.
 	quickReadTimeout = 50 * time.Millisecond
-	// localReadTimeout is how long a member without a leader may keep failing serializable reads while it responds to status requests. A
-	// slow disk can delay such reads.
-	localReadTimeout = 10 * time.Second
+	// serializableReadTimeout is how long a member without a leader may keep failing serializable reads while it responds to status
+	// requests. A slow disk can delay such reads.
+	serializableReadTimeout = 10 * time.Second
 )
 
-// errLocalRead indicates that a member responds to status requests and has no leader, but does not serve a serializable read.
-var errLocalRead = errors.New("serializable read failed")
+// errSerializableRead indicates that a member responds to status requests and has no leader, but does not serve a serializable read.
+var errSerializableRead = errors.New("serializable read failed")
 
 // survivorResult describes a survivor's current period without a leader.
 type survivorResult struct {
@@ -53,12 +53,12 @@ func observeSurvivor(ctx context.Context, m *harness.Member, window time.Duratio
 
 // survivorObserver holds the state of observeSurvivor between polls.
 type survivorObserver struct {
-	member                 string
-	probe                  *harness.Probe
-	window                 time.Duration
-	start                  time.Time
-	localReadsFailingSince time.Time // zero unless the last poll ended with errLocalRead
-	result                 survivorResult
+	member            string
+	probe             *harness.Probe
+	window            time.Duration
+	start             time.Time
+	readsFailingSince time.Time // zero unless the last poll ended with errSerializableRead
+	result            survivorResult
 }
 
 // poll queries the member once. It returns nil when the loss of quorum is confirmed.
@@ -67,10 +67,10 @@ type survivorObserver struct {
 // also sent while the member still reports a leader, because a member keeps following a leader that the fault did not affect.
 func (o *survivorObserver) poll(ctx context.Context) error {
 	stateErr := checkLeaderless(ctx, o.probe)
-	if !errors.Is(stateErr, errLocalRead) {
-		o.localReadsFailingSince = time.Time{}
-	} else if o.localReadsFailingSince.IsZero() {
-		o.localReadsFailingSince = time.Now()
+	if !errors.Is(stateErr, errSerializableRead) {
+		o.readsFailingSince = time.Time{}
+	} else if o.readsFailingSince.IsZero() {
+		o.readsFailingSince = time.Now()
 	}
 	if o.result.since.IsZero() {
 		o.result.since = time.Now()
@@ -80,18 +80,16 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	if stateErr != nil {
 		timeout = quickReadTimeout
 	}
-	readCtx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	if _, err := o.probe.Read(readCtx, harness.Linearizable); err == nil {
-		elapsed := time.Since(o.start).Round(time.Millisecond)
-		return await.Permanent(quorumKeptError{fmt.Sprintf("%s served a linearizable read %s after the fault took effect", o.member, elapsed)})
+	if err := o.checkLinearizableReadFails(ctx, timeout); err != nil {
+		return await.Permanent(err)
 	}
 
-	if !o.localReadsFailingSince.IsZero() && time.Since(o.localReadsFailingSince) > localReadTimeout {
-		o.result.since = o.localReadsFailingSince
+	readsStuck := !o.readsFailingSince.IsZero() && time.Since(o.readsFailingSince) > serializableReadTimeout
+	if readsStuck { // the member has had no leader for that long, which also confirms the loss of quorum
+		o.result.since = o.readsFailingSince
 		o.result.failedReads++
 		o.result.violation = fmt.Sprintf("%s had no leader and served no serializable read for %s, although it responded to other requests: %v",
-			o.member, localReadTimeout, stateErr)
+			o.member, serializableReadTimeout, stateErr)
 		return nil
 	}
 	if stateErr != nil {
@@ -102,11 +100,23 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	if elapsed := time.Since(o.result.since); elapsed < o.window {
 		return fmt.Errorf("no leader for %s so far", elapsed.Round(time.Millisecond))
 	}
+	// The member may have found a leader while the linearizable read was pending, so check again.
 	return checkLeaderless(ctx, o.probe)
 }
 
+// checkLinearizableReadFails returns a quorumKeptError if the member serves a linearizable read within timeout.
+func (o *survivorObserver) checkLinearizableReadFails(ctx context.Context, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	if _, err := o.probe.Read(ctx, harness.Linearizable); err == nil {
+		elapsed := time.Since(o.start).Round(time.Millisecond)
+		return quorumKeptError{fmt.Sprintf("%s served a linearizable read %s after the fault took effect", o.member, elapsed)}
+	}
+	return nil
+}
+
 // checkLeaderless returns nil if the member reports no leader and serves a serializable read. If only the read fails, the error wraps
-// errLocalRead.
+// errSerializableRead.
 func checkLeaderless(ctx context.Context, probe *harness.Probe) error {
 	healthCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
@@ -120,7 +130,7 @@ func checkLeaderless(ctx context.Context, probe *harness.Probe) error {
 	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()
 	if _, err := probe.Read(readCtx, harness.Serializable); err != nil {
-		return fmt.Errorf("%w: %w", errLocalRead, err)
+		return fmt.Errorf("%w: %w", errSerializableRead, err)
 	}
 	return nil
 }

@@ -10,11 +10,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
+const (
+	// unresponsiveTimeout is how long a victim may keep responding after the fault was injected.
+	unresponsiveTimeout = 10 * time.Second
+	// statusTimeout is how long a status request must go unanswered for a member to be considered unresponsive.
+	statusTimeout = 500 * time.Millisecond
+)
+
 // unresponsiveFault stops a victim from responding until the fault is healed. The process keeps running.
 type unresponsiveFault struct {
 	traits Traits
-	hit    harness.Signal
-	heal   harness.Signal
+	inject harness.Signal // starts the fault
+	heal   harness.Signal // undoes the fault
 	// addressMayChange indicates that the victim can rejoin with a different address. A different member may then have its old address, so
 	// Heal must not use that address to check whether the victim needs healing.
 	addressMayChange bool
@@ -22,12 +29,12 @@ type unresponsiveFault struct {
 
 func (f unresponsiveFault) Traits() Traits { return f.traits }
 
-func (f unresponsiveFault) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, f.hit) }
+func (f unresponsiveFault) Hit(ctx context.Context, v Victim) error { return v.Signal(ctx, f.inject) }
 
 func (f unresponsiveFault) Took(ctx context.Context, v Victim) error {
-	condition := await.Condition{Name: v.Name() + " to be " + f.traits.Past, Timeout: 10 * time.Second}
+	condition := await.Condition{Name: v.Name() + " to be " + f.traits.Past, Timeout: unresponsiveTimeout}
 	return await.Until(ctx, condition, func(ctx context.Context) error {
-		return checkUnresponsive(ctx, v.Member, 500*time.Millisecond)
+		return checkUnresponsive(ctx, v.Member, statusTimeout)
 	})
 }
 
@@ -35,7 +42,7 @@ func (f unresponsiveFault) Heal(ctx context.Context, v Victim) error {
 	if f.addressMayChange {
 		return v.Signal(ctx, f.heal)
 	}
-	switch err := checkUnresponsive(ctx, v.Member, 500*time.Millisecond); {
+	switch err := checkUnresponsive(ctx, v.Member, statusTimeout); {
 	case errors.Is(err, errResponded): // the fault was never applied or is already healed
 		return nil
 	case err != nil:
