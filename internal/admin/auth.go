@@ -27,7 +27,8 @@ func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Logi
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	_, err = client.UserAdd(ctx, root.User, root.Password)
-	if err == nil || errors.Is(err, rpctypes.ErrUserAlreadyExist) { // the response to an earlier attempt was lost in an election
+	// The client retries failed requests, so the user already exists if the response to an earlier attempt was lost in an election.
+	if err == nil || errors.Is(err, rpctypes.ErrUserAlreadyExist) {
 		_, err = client.UserGrantRole(ctx, root.User, RootName)
 	}
 	if err == nil {

@@ -54,6 +54,7 @@ func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (client *
 	return client, err
 }
 
+// check tests the permissions of root, the reader and the editor, and then the logins that must be rejected.
 func (c *loginChecker) check(ctx context.Context) error {
 	users := []struct {
 		login   harness.Login
@@ -62,17 +63,17 @@ func (c *loginChecker) check(ctx context.Context) error {
 	}{
 		{
 			login:   c.root,
-			allowed: []request{readRequest(closedPrefix), putRequest(closedPrefix)},
+			allowed: []request{readRequest(forbiddenPrefix), putRequest(forbiddenPrefix)},
 		},
 		{
 			login:   loginOf(readerName, c.root),
 			allowed: []request{readRequest(readerPrefix)},
-			denied:  []request{readRequest(closedPrefix), putRequest(editorPrefix), deleteRequest(readerPrefix)},
+			denied:  []request{readRequest(forbiddenPrefix), putRequest(editorPrefix), deleteRequest(readerPrefix)},
 		},
 		{
 			login:   loginOf(editorName, c.root),
 			allowed: []request{readRequest(readerPrefix), putRequest(editorPrefix), deleteRequest(editorPrefix)},
-			denied:  []request{putRequest(readerPrefix), putRequest(closedPrefix)},
+			denied:  []request{putRequest(readerPrefix), putRequest(forbiddenPrefix)},
 		},
 	}
 	for _, user := range users {
@@ -151,7 +152,8 @@ func readRequest(prefix string) request {
 	}
 }
 
-// putRequest places the put in a transaction branch that is not executed. etcd checks the permissions for both branches.
+// putRequest returns a request that tests the permission to put keys under prefix. To avoid creating a revision, it places the put in a
+// transaction branch that is never executed. etcd checks the permissions for both branches.
 func putRequest(prefix string) request {
 	return request{
 		action: "put keys under " + prefix,
@@ -162,6 +164,8 @@ func putRequest(prefix string) request {
 	}
 }
 
+// deleteRequest returns a request that tests the permission to delete keys under prefix. The key does not exist, so the request creates no
+// revision.
 func deleteRequest(prefix string) request {
 	return request{
 		action: "delete keys under " + prefix,

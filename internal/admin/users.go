@@ -19,9 +19,9 @@ const (
 
 // The key prefixes that the roles refer to.
 const (
-	readerPrefix = "/use/"
-	editorPrefix = "/use/edited/"
-	closedPrefix = "/closed/" // the editor's permission for this prefix is granted and then revoked
+	readerPrefix    = "/use/"
+	editorPrefix    = "/use/edited/"
+	forbiddenPrefix = "/closed/" // the editor's permission for this prefix is granted and then revoked
 )
 
 // loginOf returns a user's login. The password is derived from root's password, which is random.
@@ -51,17 +51,20 @@ func MakeUsers(ctx context.Context, cluster *harness.Cluster, root harness.Login
 	return nil
 }
 
+// createRoles creates the reader and editor roles. It grants the editor role access to forbiddenPrefix and then revokes that access.
 func createRoles(ctx context.Context, client *clientv3.Client) error {
 	if err := addRole(ctx, client, readerName, clientv3.PermRead, readerPrefix); err != nil {
 		return err
 	}
-	if err := addRole(ctx, client, editorName, clientv3.PermReadWrite, editorPrefix, closedPrefix); err != nil {
+	if err := addRole(ctx, client, editorName, clientv3.PermReadWrite, editorPrefix, forbiddenPrefix); err != nil {
 		return err
 	}
-	_, err := client.RoleRevokePermission(ctx, editorName, closedPrefix, clientv3.GetPrefixRangeEnd(closedPrefix))
+	_, err := client.RoleRevokePermission(ctx, editorName, forbiddenPrefix, clientv3.GetPrefixRangeEnd(forbiddenPrefix))
 	return err
 }
 
+// createUsers creates three users and then changes each of them: the reader loses the editor role, the editor gets a new password, and the
+// third user is deleted.
 func createUsers(ctx context.Context, client *clientv3.Client, root harness.Login) error {
 	if err := addUser(ctx, client, loginOf(readerName, root), readerName, editorName); err != nil {
 		return err
