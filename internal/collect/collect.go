@@ -36,7 +36,8 @@ type Reader struct {
 	TempDir   string           // directory for temporary files
 	Worker    offline.Worker   // reads backup files
 	DigestKey []byte           // key for value digests; see ledger.Digest
-	// FirstKey is the key of the first write to the recovered cluster. That write follows the revision at which members are read.
+	// FirstKey is the key of the first write to the recovered cluster. Members are read at a revision before that write, and its watch
+	// event marks the end of their history (see ReadSpec.MarkerKey).
 	FirstKey string
 }
 

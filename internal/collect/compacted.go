@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -22,12 +23,12 @@ type Compaction struct {
 	First int64 // revision of the first write after the restore
 }
 
-// AfterCompaction adjusts at for members that were compacted up to revision to. If that is past at.Revision, only the keys can be read, at
-// the compaction revision.
-func (at ReadPoint) AfterCompaction(to int64) ReadPoint {
-	if to > at.Revision {
-		at.Revision = to
-		at.Compacted = to
+// AfterCompaction returns the read point for members that were compacted at the given revision. If the compaction is past at.Revision, the
+// history up to at.Revision is gone. The result then specifies that only the keys are read, at the compaction revision.
+func (at ReadPoint) AfterCompaction(compacted int64) ReadPoint {
+	if compacted > at.Revision {
+		at.Revision = compacted
+		at.Compacted = compacted
 		at.keysOnly = true
 	}
 	return at
@@ -49,12 +50,12 @@ func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verif
 // PlanOfCompacted is like PlanOf, but for a cluster that was compacted after its first write. It returns the backup that was restored and
 // the size of the revision bump. The hash of such a cluster matches no backup, so the backup is identified by comparing keys.
 func (r Reader) PlanOfCompacted(
-	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, c Compaction,
+	ctx context.Context, backups []recovery.Source, restored *harness.Cluster, compaction Compaction,
 ) (source recovery.Source, bump uint64, err error) {
 	m := restored.Members()[0]
-	source = sources[0]
-	if len(sources) > 1 {
-		if source, err = r.closestBackup(ctx, sources, m, c); err != nil {
+	source = backups[0]
+	if len(backups) > 1 {
+		if source, err = r.closestBackup(ctx, backups, m, compaction); err != nil {
 			return source, 0, fmt.Errorf("identify the restored backup: %w", err)
 		}
 	}
@@ -66,10 +67,13 @@ func (r Reader) PlanOfCompacted(
 	if err != nil {
 		return source, 0, err
 	}
-	// The Raft log starts at the restore and each revision takes one entry, so this is a lower bound for the revision after the restore.
+	// Determine whether the restore bumped the revision. A restore starts a new Raft log, and each later revision takes at least one entry,
+	// so the cluster started at minStartRevision or later. If even that is past the backup's restore point, the revision was bumped. The
+	// cluster is then assumed to have started at the revision just before the first write. A bump is counted from the backup's last record
+	// (see recovery.Plan.Revision).
 	minStartRevision := revision - int64(health.Applied)
 	if minStartRevision > source.RestorePoint {
-		bump = uint64(c.First - 1 - source.LastRecord)
+		bump = uint64(compaction.First - 1 - source.LastRecord)
 	}
 	return source, bump, nil
 }
@@ -77,7 +81,7 @@ func (r Reader) PlanOfCompacted(
 // closestBackup returns the backup that has the most keys in common with the member. It skips backups whose restore point is at or after
 // the first write to the restored cluster.
 func (r Reader) closestBackup(
-	ctx context.Context, sources []recovery.Source, m *harness.Member, c Compaction,
+	ctx context.Context, backups []recovery.Source, m *harness.Member, compaction Compaction,
 ) (best recovery.Source, err error) {
 	dir, err := os.MkdirTemp(r.TempDir, "compare-")
 	if err != nil {
@@ -91,7 +95,7 @@ func (r Reader) closestBackup(
 	defer client.Close() //nolint:errcheck // the client is only used for reads
 
 	memberKeys := map[ledger.Key]ledger.KeyValue{} // the keys of a test cluster fit in memory
-	spec := ReadSpec{Revision: c.To, Compacted: c.To, DigestKey: r.DigestKey}
+	spec := ReadSpec{Revision: compaction.To, Compacted: compaction.To, DigestKey: r.DigestKey}
 	spec.Keyspace = func(kv ledger.KeyValue) error {
 		memberKeys[kv.Key] = kv
 		return nil
@@ -100,26 +104,13 @@ func (r Reader) closestBackup(
 		return best, err
 	}
 	bestMatches := -1
-	for i, source := range sources {
-		if source.RestorePoint >= c.First {
+	for i, source := range backups {
+		if source.RestorePoint >= compaction.First {
 			continue
 		}
-		extraction := offline.Extraction{
-			DigestKey: r.DigestKey,
-			History:   filepath.Join(dir, fmt.Sprintf("history-%d", i)),
-			Keyspace:  filepath.Join(dir, fmt.Sprintf("keyspace-%d", i)),
-		}
-		if _, err := offline.Extract(ctx, r.Worker, source, extraction); err != nil {
+		matches, err := r.countMatchingKeys(ctx, source, memberKeys, filepath.Join(dir, strconv.Itoa(i)))
+		if err != nil {
 			return best, err
-		}
-		matches := 0
-		for kv, err := range ledger.ReadKeyValues(artifacts.Opener(extraction.Keyspace)) {
-			if err != nil {
-				return best, err
-			}
-			if memberKeys[kv.Key] == kv {
-				matches++
-			}
 		}
 		if matches > bestMatches {
 			best = source
@@ -127,4 +118,29 @@ func (r Reader) closestBackup(
 		}
 	}
 	return best, nil
+}
+
+// countMatchingKeys returns the number of keys in the backup that are identical in memberKeys. It extracts the backup to files whose paths
+// start with pathPrefix.
+func (r Reader) countMatchingKeys(
+	ctx context.Context, backup recovery.Source, memberKeys map[ledger.Key]ledger.KeyValue, pathPrefix string,
+) (int, error) {
+	extraction := offline.Extraction{
+		DigestKey: r.DigestKey,
+		History:   pathPrefix + "-history",
+		Keyspace:  pathPrefix + "-keyspace",
+	}
+	if _, err := offline.Extract(ctx, r.Worker, backup, extraction); err != nil {
+		return 0, err
+	}
+	matches := 0
+	for kv, err := range ledger.ReadKeyValues(artifacts.Opener(extraction.Keyspace)) {
+		if err != nil {
+			return 0, err
+		}
+		if memberKeys[kv.Key] == kv {
+			matches++
+		}
+	}
+	return matches, nil
 }

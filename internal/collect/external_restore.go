@@ -30,7 +30,7 @@ func ExternalPlan(restored *harness.Cluster, layout harness.Layout) recovery.Pla
 // PlanOf reconstructs the recovery plan of an externally restored cluster, including the backup that was restored and the revision bump. If
 // the cluster matches none of the backups, found is false and the plan contains the first backup.
 func (r Reader) PlanOf(
-	ctx context.Context, sources []recovery.Source, restored *harness.Cluster, layout harness.Layout,
+	ctx context.Context, backups []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
 	plan = ExternalPlan(restored, layout)
 	client, err := restored.Members()[0].Dial(ctx)
@@ -38,18 +38,18 @@ func (r Reader) PlanOf(
 		return plan, false, err
 	}
 	defer client.Close() //nolint:errcheck // the client is only used for reads
-	for _, source := range sources {
+	for _, source := range backups {
 		source, bump, matches, err := r.matchBackup(ctx, client, source)
 		if err != nil {
 			return plan, false, err
 		}
-		if matches || len(sources) == 1 {
+		if matches || len(backups) == 1 {
 			plan.Source = source
 			plan.BumpRevision = bump
 			return plan, matches, nil
 		}
 	}
-	plan.Source = sources[0] // the verifier reports the differences
+	plan.Source = backups[0] // the verifier reports the differences
 	return plan, false, nil
 }
 
@@ -65,6 +65,8 @@ func (r Reader) matchBackup(
 	if err != nil {
 		return source, 0, false, fmt.Errorf("read hash: %w", err)
 	}
+	// A restore with a revision bump marks the new revision as compacted. A compaction revision beyond the backup's restore point is
+	// therefore taken to be the revision to which the member was bumped.
 	if hash.CompactRevision > source.RestorePoint {
 		hashRevision = hash.CompactRevision
 		bumpedTo = hash.CompactRevision
@@ -80,7 +82,9 @@ func (r Reader) matchBackup(
 		return source, bump, false, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	// For a compacted revision, etcd returns the hash from before the compaction, so hash the backup from the same compaction revision.
+	// HashKV depends on the compaction revision from which it is computed. If hashRevision has itself been compacted, etcd can return a
+	// hash that it stored before that compaction. The backup must therefore be hashed from the compaction revision in this response, which
+	// can differ from the member's current one.
 	compared := source
 	compared.Compacted = hash.CompactRevision
 	contents, err := offline.Extract(ctx, r.Worker, compared, offline.Extraction{

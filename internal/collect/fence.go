@@ -22,7 +22,8 @@ const (
 )
 
 // FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
-// neither join the new cluster nor change it. It is started without a network name.
+// neither join the new cluster nor change it. It is started without its host name on the network, because a new member may be using that
+// name.
 type FenceCheck struct {
 	Site         harness.Site
 	Old          *harness.Cluster
@@ -142,8 +143,10 @@ func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int6
 }
 
 // observeOldMember waits until the old member responds on its peer port, which proves that it is running, and then polls its client port
-// for fenceWindow. The member of a single-member cluster elects itself and serves clients, so it is only required to keep the old cluster
-// ID.
+// for fenceWindow.
+//
+// If the old cluster had a single member, that member has quorum on its own, so it elects itself and serves clients. It is then only
+// required to keep the old cluster ID.
 func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
 	started := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.StartTimeout}
 	err := await.Until(ctx, started, func(ctx context.Context) error {

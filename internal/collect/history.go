@@ -19,8 +19,9 @@ var errWatchClosed = errors.New("the watch was closed unexpectedly")
 
 // readHistory watches all keys from the compaction revision until it receives the write of ReadSpec.MarkerKey.
 //
-// Nothing else reliably marks the end of the history. Before 3.4.25 and 3.5.8, etcd responds to a progress request before it has sent all
-// events (etcd issue 15220), and a record that was tampered with can have any revision.
+// The marker is needed because nothing else reliably shows that the history is complete. A progress notification does not: before 3.4.25
+// and 3.5.8, etcd responds to a progress request before it has sent all events (etcd issue 15220). Neither does an event beyond
+// ReadSpec.Revision, because a corrupt record in the middle of the history can have any revision.
 func (r *memberReader) readHistory(ctx context.Context) error {
 	from := max(r.spec.Compacted+1, 1)
 	if r.spec.History == nil || from > r.spec.Revision {

@@ -13,7 +13,7 @@ import (
 
 // ErrTwoLineages indicates that two different histories exist under the same cluster ID. etcd does not detect this: the members have the
 // same IDs, report that they are healthy, and raise no alarm.
-var ErrTwoLineages = errors.New("two lineages under one cluster ID")
+var ErrTwoLineages = errors.New("histories have diverged under the same cluster ID")
 
 // Lineage identifies a member's history by its cluster ID, its latest revision and the hash of its data. It distinguishes two histories
 // that have the same cluster ID.
@@ -44,12 +44,12 @@ func lineageAt(ctx context.Context, m *harness.Member, revision int64) (l Lineag
 	defer probe.Close()
 	read, err := probe.Read(ctx, harness.Serializable)
 	if err != nil {
-		return l, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
+		return l, fmt.Errorf("read revision and hash of %s: %w", m.Name(), err)
 	}
 	l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
 	l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
 	if err != nil {
-		return l, fmt.Errorf("read lineage of %s: %w", m.Name(), err)
+		return l, fmt.Errorf("read revision and hash of %s: %w", m.Name(), err)
 	}
 	return l, nil
 }
@@ -59,20 +59,21 @@ func lineageAt(ctx context.Context, m *harness.Member, revision int64) (l Lineag
 // differ, or if the member has been compacted since l was read, because the hashes are then not comparable.
 func (l Lineage) Continues(ctx context.Context, m *harness.Member) error {
 	current, err := lineageAt(ctx, m, l.Revision)
+	// A cluster ID mismatch takes precedence over err, because the ID is known even if the hash could not be read.
 	switch {
 	case current.Cluster != 0 && current.Cluster != l.Cluster:
-		return fmt.Errorf("compare lineages: %s belongs to cluster %s, but %s belonged to cluster %s",
+		return fmt.Errorf("compare histories: %s belongs to cluster %s, but %s belonged to cluster %s",
 			m.Name(), current.Cluster, l.Member, l.Cluster)
 	case err != nil:
 		return err
 	case current.Revision < l.Revision:
-		return fmt.Errorf("compare lineages: %w %s: %s is at revision %d, but %s had already reached %d",
+		return fmt.Errorf("%w %s: %s is at revision %d, but %s had already reached %d",
 			ErrTwoLineages, l.Cluster, m.Name(), current.Revision, l.Member, l.Revision)
 	case current.Compacted != l.Compacted:
-		return fmt.Errorf("compare lineages: the hashes are not comparable because %s is compacted at revision %d and %s was compacted at %d",
+		return fmt.Errorf("compare histories: the hashes are not comparable because %s is compacted at revision %d and %s was compacted at %d",
 			m.Name(), current.Compacted, l.Member, l.Compacted)
 	case current.HashKV != l.HashKV:
-		return fmt.Errorf("compare lineages: %w %s: at revision %d, %s has HashKV %d, but %s had %d",
+		return fmt.Errorf("%w %s: at revision %d, %s has HashKV %d, but %s had %d",
 			ErrTwoLineages, l.Cluster, l.Revision, m.Name(), current.HashKV, l.Member, l.HashKV)
 	}
 	return nil

@@ -14,13 +14,14 @@ import (
 )
 
 // Origin determines which revision of the old cluster the members in evidence were restored to, and stores the result in evidence.Origin.
-// The caller must have set evidence.Origin; its Least and Auth fields are preserved. The reference argument is a later snapshot of the old
-// cluster.
+// The caller must have set evidence.Origin; its MinRevision and Auth fields are preserved. The reference argument is a later snapshot of
+// the old cluster, whose history is compared with the data of the first member that was read.
 //
-// If the restore bumped or renumbered the revisions, Origin also sets evidence.Source and stores the old cluster's data at the origin in
-// place of a backup. Otherwise, the ledger determines the expected contents of each revision.
+// If the restore kept the revision numbers, the verifier can derive the expected contents of each revision from the ledger. If it bumped or
+// renumbered them, the verifier needs a backup to compare the members with. Origin then stores the old cluster's data at the restored
+// revision as that backup, and describes it in evidence.Source.
 func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence *verify.Evidence, bumped bool) (err error) {
-	dir, err := os.MkdirTemp(r.TempDir, "known-")
+	dir, err := os.MkdirTemp(r.TempDir, "origin-")
 	if err != nil {
 		return err
 	}

@@ -46,7 +46,8 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	base := &verify.Base{At: time.Now()}
-	// Read the leases before the keys, so that a lease that expires in between is on record to explain its deleted keys.
+	// Read the leases before the keys. In the opposite order, a lease could expire between the two reads. The baseline would then contain
+	// the lease's keys but not the lease, and the verifier could not explain why the keys were deleted.
 	err = ledgerfile.Write(r.Dir.LeasesOf(artifacts.BaseName), func(write func(ledger.Lease) error) error {
 		_, err := ReadState(ctx, client, write)
 		return err
