@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// workersPerConnection is the number of workers that share a connection to a member. A connection per worker would cost a third of the
-// throughput. With a single connection, one connection failure would abort all in-flight requests.
+// workersPerConnection is the number of workers that share a connection to a member. It is a compromise: a connection per worker would
+// reduce the throughput by a third, whereas the failure of a connection that all workers share would abort all in-flight requests.
 const workersPerConnection = 8
 
 const (

@@ -75,8 +75,8 @@ func (g *generator) single(e edit) operation {
 // grant returns a lease grant. The client chooses the lease ID, so that the ID is known even if the response is lost.
 func (g *generator) grant() operation {
 	id := int64(g.random.Uint64N(math.MaxInt64)) + 1
-	if mark := g.options.LeaseIDPrefix; mark != 0 {
-		id = int64(mark)<<32 | id>>31
+	if prefix := g.options.LeaseIDPrefix; prefix != 0 {
+		id = int64(prefix)<<32 | id>>31 // id has 63 bits, of which the shift keeps the upper 32
 	}
 	return operation{seq: g.seq, kind: ledger.OpGrant, lease: id, ttl: int64(g.options.LeaseTTL / time.Second)}
 }
@@ -92,10 +92,11 @@ func (g *generator) txn() operation {
 		}
 		op.edits = append(op.edits, e)
 	}
+	canUpdateLeasedKey := g.leasedKey != "" && !containsKey(op.edits, g.leasedKey)
 	switch variant := g.random.IntN(4); {
 	case variant == 0:
 		op.guards = []guard{alwaysFalse(g.earlierKey())}
-	case variant == 1 && g.leasedKey != "" && !containsKey(op.edits, g.leasedKey):
+	case variant == 1 && canUpdateLeasedKey:
 		e := g.put(g.leasedKey)
 		e.keep = g.fieldToPreserve()
 		op.edits[0] = e
@@ -112,6 +113,7 @@ func (g *generator) fieldToPreserve() preservedField {
 	return keepValue
 }
 
+// txnEdit returns a random put or delete of a private key.
 func (g *generator) txnEdit() edit {
 	switch g.random.IntN(8) {
 	case 0, 1:
@@ -127,8 +129,8 @@ func (g *generator) txnEdit() edit {
 
 func (g *generator) put(key string) edit { return edit{key: key, value: g.value()} }
 
-// delete returns a delete of a private key. One in eight targets a key that never exists, so that its response carries the revision of a
-// different write.
+// delete returns a delete of a private key. One in eight targets a key that never exists. Such a delete creates no revision, so it tests
+// the case in which a response contains the revision of a different client's write.
 func (g *generator) delete() edit {
 	if oneIn(g.random, 8) {
 		return edit{key: fmt.Sprintf("/w%02d/nothing", g.worker), remove: true}

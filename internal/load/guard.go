@@ -10,14 +10,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// guard is a transaction condition. It usually compares a field of a key with the value that a client last saw, so a member that evaluates
-// it against slightly stale data takes the wrong branch.
+// guard is a transaction condition. It usually compares a field of a key with the value that a client last saw. This makes the result
+// sensitive to recent writes: if a member wrongly evaluates the guard against stale data, it is likely to take the wrong branch, which the
+// verifier detects.
 type guard struct {
 	key      string
 	end      string // if set, the condition must hold for all keys in [key, end)
 	field    string // one of the ledger.Field constants
 	operator string // "=", "!=", "<" or ">"
-	// operandKey is the key whose last seen field is the right-hand operand. If it is empty, the operand is constant.
+	// operandKey is the key whose last seen field is the right-hand operand. If it is empty, the constant field is the operand.
 	operandKey string
 	constant   int64
 }
@@ -48,7 +49,7 @@ func randomGuard(random *rand.Rand, key string) guard {
 		g.operandKey = ""
 		g.field = ledger.FieldVersion
 		g.operator = pick(random, "=", ">")
-	case 1, 2:
+	case 1, 2: // apply the condition to all keys under a prefix
 		prefixes := append(sharedDirectories(), ledger.SharedPrefix)
 		g.key = pick(random, prefixes...)
 		g.end = clientv3.GetPrefixRangeEnd(g.key)
@@ -59,6 +60,7 @@ func randomGuard(random *rand.Rand, key string) guard {
 // resolve looks up the guard's operand in states. It returns the comparison to send to etcd and its ledger form.
 func (g guard) resolve(states map[string]keyState, digest func([]byte) string) (clientv3.Cmp, ledger.Guard) {
 	operand := states[g.operandKey]
+	// Either the constant or the operand is zero, so adding them below selects the one that the guard uses.
 	recorded := ledger.Guard{
 		Key:    ledger.Key(g.key),
 		End:    ledger.Key(g.end),

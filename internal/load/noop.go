@@ -8,9 +8,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// sendNoOps sends requests that change nothing and then reads the shared keys. It detects a member that responds to a no-op with a revision
-// that does not exist, because the read then appears to be stale. Call it while there are no writers, or a later write can create that
-// revision and hide the error.
+// sendNoOps checks that a member reports the correct revision for requests that change nothing. It sends several such requests, records the
+// revisions in their responses, and then reads the shared keys. If the member reported a revision that does not exist yet, the read returns
+// a lower revision, and the verifier reports it as a stale read.
+//
+// Call sendNoOps while there are no writers. Otherwise, a concurrent write could create the reported revision before the read, and hide the
+// error.
 func (r *Recorder) sendNoOps(ctx context.Context, client *clientv3.Client, member string) error {
 	const missingKey = ledger.SharedPrefix + "nothing"
 	del := clientv3.OpDelete(missingKey)

@@ -107,6 +107,15 @@ func (o operation) send(ctx context.Context, client *clientv3.Client, compares [
 		return writeResult{header: resp.Header}, nil
 	}
 	steps := o.steps()
+	resp, err := client.Do(ctx, o.request(steps, compares))
+	if err != nil {
+		return writeResult{}, err
+	}
+	return o.parseResponse(steps, resp), nil
+}
+
+// request combines the steps of a put, delete or transaction into a single client operation.
+func (o operation) request(steps []step, compares []clientv3.Cmp) clientv3.Op {
 	var thenOps, elseOps []clientv3.Op
 	for _, s := range steps {
 		thenOps = append(thenOps, s.op)
@@ -121,11 +130,7 @@ func (o operation) send(ctx context.Context, client *clientv3.Client, compares [
 	if o.nested {
 		request = clientv3.OpTxn(nil, []clientv3.Op{request}, nil)
 	}
-	resp, err := client.Do(ctx, request)
-	if err != nil {
-		return writeResult{}, err
-	}
-	return o.parseResponse(steps, resp), nil
+	return request
 }
 
 // step is one request within an operation. It performs edits[start:end], which is empty for a read.
@@ -140,29 +145,38 @@ type step struct {
 func (o operation) steps() []step {
 	var steps []step
 	reads := o.reads
-	for i := 0; ; {
-		for len(reads) > 0 && reads[0].beforeEdit <= i {
-			steps = append(steps, step{op: readOp(reads[0].Read), start: i, end: i, read: reads[0].Read})
+	nextEdit := 0
+	for {
+		for len(reads) > 0 && reads[0].beforeEdit <= nextEdit {
+			steps = append(steps, step{op: readOp(reads[0].Read), start: nextEdit, end: nextEdit, read: reads[0].Read})
 			reads = reads[1:]
 		}
-		if i == len(o.edits) {
+		if nextEdit == len(o.edits) {
 			return steps
 		}
-		s := step{op: o.edits[i].op(), start: i, end: i + 1}
-		if o.edits[i].prevKV {
-			s.read.Key = ledger.Key(o.edits[i].key)
-		}
-		if o.prefix != "" && strings.HasPrefix(o.edits[i].key, o.prefix) {
-			for s.end < len(o.edits) && strings.HasPrefix(o.edits[s.end].key, o.prefix) {
-				s.end++
-			}
-			s.read.Key = ledger.Key(o.prefix)
-			s.read.End = prefixEnd(s.read.Key)
-			s.op = clientv3.OpDelete(o.prefix, clientv3.WithPrefix(), clientv3.WithPrevKV())
-		}
-		steps = append(steps, s)
-		i = s.end
+		write := o.writeStep(nextEdit)
+		steps = append(steps, write)
+		nextEdit = write.end
 	}
+}
+
+// writeStep returns the request that performs edits[start]. If that edit is under o.prefix, the request is a delete by prefix, which also
+// performs the consecutive edits under that prefix.
+func (o operation) writeStep(start int) step {
+	first := o.edits[start]
+	s := step{op: first.op(), start: start, end: start + 1}
+	if first.prevKV {
+		s.read.Key = ledger.Key(first.key)
+	}
+	if o.prefix != "" && strings.HasPrefix(first.key, o.prefix) {
+		for s.end < len(o.edits) && strings.HasPrefix(o.edits[s.end].key, o.prefix) {
+			s.end++
+		}
+		s.read.Key = ledger.Key(o.prefix)
+		s.read.End = prefixEnd(s.read.Key)
+		s.op = clientv3.OpDelete(o.prefix, clientv3.WithPrefix(), clientv3.WithPrevKV())
+	}
+	return s
 }
 
 // op returns the client operation that performs the edit.

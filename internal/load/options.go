@@ -93,7 +93,7 @@ func (o Options) validate() error {
 	case o.Profile != Mixed && o.Profile != Puts:
 		return fmt.Errorf("unknown profile %q: must be %q or %q", o.Profile, Mixed, Puts)
 	case o.Keys < 0 || o.Workers < 0 || o.RequestTimeout < 0 || o.DrainGrace < 0:
-		return errors.New("keys, workers, call timeout and drain grace must not be negative")
+		return errors.New("the number of keys, number of workers, request timeout and shutdown grace period must not be negative")
 	case o.ValueBytes < MinValueBytes:
 		return fmt.Errorf("invalid value size %d: must be at least %d bytes", o.ValueBytes, MinValueBytes)
 	case o.LeaseTTL < time.Second || o.LeaseTTL%time.Second != 0:

@@ -10,9 +10,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// classify returns the outcome of a write that failed with err. Only a refusal proves that the write had no effect.
+// classify returns the outcome of a write that failed with err. The outcome is Refused if err proves that the write had no effect, and
+// Unknown otherwise.
 func classify(err error) ledger.Outcome {
-	// The client translates most errors. rpctypes.Error translates the others, by their text.
+	// The client converts most gRPC errors to etcd's error values. rpctypes.Error converts the rest by matching their text.
 	translated := rpctypes.Error(err)
 	if err != nil && status.Convert(err).Message() == proposalDropped {
 		return ledger.Refused
@@ -31,15 +32,15 @@ const proposalDropped = "raft proposal dropped"
 // request, or from an apply that changes nothing. Paths are relative to the server directory of etcd 3.7.
 //
 // These errors are not refusals:
-//   - ErrNoSpace: api/v3rpc/quota.go (quotaAlarmer.check) raises it before the proposal, but etcdserver/apply/quota.go
-//     (quotaApplierV3.Put, Txn, LeaseGrant) raises the same error after the write was applied.
+//   - ErrNoSpace: api/v3rpc/quota.go (quotaAlarmer.check) returns it before the proposal, but etcdserver/apply/quota.go
+//     (quotaApplierV3.Put, Txn, LeaseGrant) returns the same error after the write was applied.
 //   - ErrCorrupt: etcdserver/apply/corrupt.go applies nothing, but the members of a corrupt cluster disagree, so one
 //     member's response says nothing about the others.
-//   - ErrNoLeader: api/v3rpc/interceptor.go raises it early, and only for requests that require a leader, which the workload's
-//     requests do not. Without a leader, a proposal fails with ErrTimeout.
-//   - ErrNotLeader and ErrLeaderChanged: no write path of 3.7 raises them.
+//   - ErrNoLeader: api/v3rpc/interceptor.go returns it before the proposal, but only for requests that require a leader. The
+//     workload sends no such writes. Without a leader, a proposal fails with ErrTimeout.
+//   - ErrNotLeader and ErrLeaderChanged: no write path of 3.7 returns them.
 //   - ErrTimeout and its variants, ErrStopped, ErrCanceled: etcdserver/v3_server.go (processInternalRaftRequestOnce,
-//     parseProposeCtxErr) raises them after the proposal.
+//     parseProposeCtxErr) returns them after the proposal.
 func refusals() []error {
 	return []error{
 		rpctypes.ErrEmptyKey,      // api/v3rpc/key.go: checkPutRequest, checkDeleteRequest, checkTxnRequest

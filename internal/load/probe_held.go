@@ -54,7 +54,7 @@ type abandonedLock struct {
 	sessionLease clientv3.LeaseID
 }
 
-// check runs the three steps. It stops early if the session lease is missing or the lock never expires.
+// check runs the three checks that are listed for HeldLeases. It stops early if the session lease is missing or the lock never expires.
 func (a abandonedLock) check(ctx context.Context) error {
 	sessionExists, err := a.checkSessionRenewal(ctx)
 	if err != nil || !sessionExists {
@@ -94,7 +94,7 @@ func (a abandonedLock) checkSessionRenewal(ctx context.Context) (exists bool, er
 	if err != nil {
 		return false, err
 	}
-	minTTL := sessionTTL - int64(time.Since(renewedAt).Seconds()) - 1
+	minTTL := sessionTTL - int64(time.Since(renewedAt).Seconds()) - 1 // etcd rounds the remaining TTL down
 	if lease.TTL < minTTL {
 		a.report(verify.LeaseEarly, 0, "reports that lease %x expires in %ds, although it was just renewed for %ds",
 			a.sessionLease, lease.TTL, sessionTTL)
@@ -119,10 +119,11 @@ func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err
 		defer cancel()
 		resp, err := a.client.Get(ctx, a.keys.lock)
 		if err != nil {
-			term = 0
+			term = 0 // matches no real term, so the next response restarts the wait
 			return err
 		}
-		waitedInTerm += min(time.Since(lastResponse), time.Second) // capped, so that a stall of this machine does not count
+		// Count at most one second per poll. A longer gap suggests that this machine stalled, which is not the member's fault.
+		waitedInTerm += min(time.Since(lastResponse), time.Second)
 		lastResponse = time.Now()
 		switch {
 		case len(resp.Kvs) == 0:

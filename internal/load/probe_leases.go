@@ -98,6 +98,12 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 	if err != nil {
 		return err
 	}
+	return checkRenewedKeySurvived(ctx, p, renewed)
+}
+
+// checkRenewedKeySurvived reports a violation if renewedKey was deleted before its lease was due to expire. It returns errTooSlow if the
+// key is gone and the lease was not renewed in time, because the deletion may then be correct.
+func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLease) error {
 	exists, revision, err := p.keyExists(ctx, renewedKey)
 	if err != nil || exists {
 		return err

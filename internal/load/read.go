@@ -12,8 +12,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// maxOpenRangeRevision is the revision at which reads without a range end stop being generated. etcd counts all following keys for such a
-// read, and the revision approximates the number of keys.
+// maxOpenRangeRevision is the revision after which no more open-ended range reads are generated. Such a read becomes expensive as the
+// keyspace grows, because etcd counts all keys in the range even if the read has a limit. The revision serves as an estimate of the number
+// of keys.
 const maxOpenRangeRevision = 20_000
 
 // randomRead returns a read with random options. It covers one shared key, one shared directory, all shared keys, or all keys from a shared
@@ -22,12 +23,12 @@ func (r *Recorder) randomRead(random *rand.Rand) ledger.Read {
 	key := pick(random, sharedKeys()...)
 	read := ledger.Read{Key: ledger.SharedPrefix, KeysOnly: oneIn(random, 8)}
 	switch n := random.IntN(16); {
-	case n < 4:
+	case n < 4: // one key
 		read.Key = ledger.Key(key)
 		return read
-	case n < 7:
+	case n < 7: // one directory
 		read.Key = ledger.Key(pick(random, sharedDirectories()...))
-	case n < 8 && r.LatestRevision() < maxOpenRangeRevision:
+	case n < 8 && r.LatestRevision() < maxOpenRangeRevision: // all keys from one key onward
 		read.Key = ledger.Key(key)
 		read.End = ledger.FromKey
 		read.Limit = 1 + random.Int64N(4)

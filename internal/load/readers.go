@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// writesPerRead ties the read rate to the write rate, which limits how much the readers slow down the writers.
+	// writesPerRead is the number of acknowledged writes for each read. Tying the read rate to the write rate limits how much the readers
+	// slow down the writers.
 	writesPerRead = 7
 	// readBatchSize is the number of reads that are sent concurrently. A member needs only one round trip to the leader for all of them.
 	readBatchSize = 8
@@ -21,11 +22,13 @@ const (
 	maxPendingBatches = 100
 	// idleReadInterval is the longest that a reader waits between batches, so that it also reads while no writes are acknowledged.
 	idleReadInterval = 200 * time.Millisecond
-	readTimeout      = time.Second
+	// readTimeout is the timeout for one request of a reader or watcher.
+	readTimeout = time.Second
 	// maxRevisionOffset limits how far from the latest revision a read or a watch starts. For a watch that starts at an old revision, etcd
 	// reads the entire history from there.
 	maxRevisionOffset = 200
-	// baselineTimeout is how long the workers wait for the initial read of the shared keys, which is most useful before any writes.
+	// baselineTimeout is how long the workers wait for the baseline, which is the initial read of the shared keys. They wait because
+	// sendNoOps, which runs with that read, only detects errors while there are no writes.
 	baselineTimeout = 2 * time.Second
 )
 

@@ -71,9 +71,9 @@ func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection
 		latest := r.recorder.LatestRevision()
 		var from int64 // 0 starts at the current revision
 		switch random.IntN(3) {
-		case 0:
+		case 0: // a past revision
 			from = max(baseline, latest-random.Int64N(maxRevisionOffset)) + 1
-		case 1:
+		case 1: // a future revision
 			from = latest + 1 + random.Int64N(maxRevisionOffset)
 		}
 		c := connections[n%len(connections)]
@@ -138,7 +138,7 @@ func (r *readers) waitForWatches(ctx context.Context) {
 		return // no member has responded yet, so there are no watches
 	}
 	revision := r.recorder.LatestRevision()
-	condition := await.Condition{Name: "the watches to catch up", Interval: 20 * time.Millisecond, Timeout: 2 * silenceTimeout}
+	condition := await.Condition{Name: "the watches to catch up", Interval: 20 * time.Millisecond, Timeout: 2 * stallTimeout}
 	// The error is not needed, because a watch that misses events records that in its summary.
 	_ = await.Until(ctx, condition, func(context.Context) error {
 		r.mu.Lock()

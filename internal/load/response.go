@@ -54,13 +54,15 @@ func (o operation) parseResponse(steps []step, resp clientv3.OpResponse) writeRe
 			returned.Count = del.Deleted
 		}
 		if s.read.Key != "" {
-			s.read.Previous = s.end > s.start
+			s.read.Previous = s.end > s.start // the step is a write, so it returned the previous values
+			// The response shows the keys as they were before this step, so it does not reflect this edit or any later one.
 			for _, e := range o.edits[s.start:] {
 				s.read.ChangedLater = append(s.read.ChangedLater, ledger.Key(e.key))
 			}
 			result.reads = append(result.reads, readResult{request: s.read, response: returned})
 		}
 	}
+	// If the transaction changed nothing, its reads are ordinary reads at the revision in the header.
 	for i := range result.reads {
 		request := &result.reads[i].request
 		request.InTxn = result.createdRevision

@@ -17,7 +17,7 @@ import (
 const (
 	// extraWrites is the number of revisions that WatchGroup.Check creates beyond the last revision that any watcher has seen.
 	extraWrites = 3
-	// maxCatchUpWrites limits the number of writes that WatchGroup.Check makes to get there.
+	// maxCatchUpWrites is the maximum number of writes that WatchGroup.Check makes to advance the cluster past that revision.
 	maxCatchUpWrites = 20_000
 	// catchUpTimeout is how long a watcher may take to receive the last write or to be canceled.
 	catchUpTimeout = 30 * time.Second
@@ -171,8 +171,9 @@ func (w *Watcher) waitForRevisionOrStop(ctx context.Context, revision int64) err
 func writePast(ctx context.Context, client *clientv3.Client, revision int64) (current int64, err error) {
 	for i := 0; current < revision+extraWrites; i++ {
 		if i == maxCatchUpWrites {
-			return current, fmt.Errorf("reaching revision %d takes more than %d writes; reduce the number of writes after the backup",
-				revision, maxCatchUpWrites)
+			return current, fmt.Errorf("the recovered cluster needs more than %d writes to pass revision %d, which the watchers last saw. "+
+				"To check the watchers, run the drill with fewer writes after the backup",
+				maxCatchUpWrites, revision)
 		}
 		resp, err := client.Put(ctx, fmt.Sprintf("etcd-drill/watched/%d", i), "")
 		if err != nil {

@@ -23,11 +23,13 @@ func (c *orderChecker) reached() int64 { return max(c.last, c.progress, c.start-
 
 // checkEvent checks the revision of an event and records any violation. It returns false if the event precedes the start of the watch.
 func (c *orderChecker) checkEvent(revision int64) bool {
+	// All events of a revision must arrive in one response, so a later response must not repeat or continue that revision.
+	alreadyDelivered := c.completed > 0 && revision == c.completed
 	switch {
 	case revision < c.start:
 		c.recordViolation(ledger.OutOfOrder{Revision: revision})
 		return false
-	case revision < c.last, revision == c.completed && c.completed > 0:
+	case revision < c.last || alreadyDelivered:
 		c.recordViolation(ledger.OutOfOrder{Revision: revision, After: c.last})
 	case revision <= c.progress:
 		c.recordViolation(ledger.OutOfOrder{Revision: revision, After: c.progress, AfterProgress: true})
@@ -37,9 +39,9 @@ func (c *orderChecker) checkEvent(revision int64) bool {
 }
 
 // recordViolation keeps the first violation and counts the rest.
-func (c *orderChecker) recordViolation(d ledger.OutOfOrder) {
+func (c *orderChecker) recordViolation(violation ledger.OutOfOrder) {
 	if c.violation.Revision == 0 {
-		c.violation = d
+		c.violation = violation
 		return
 	}
 	c.violation.Others++

@@ -16,7 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// watchIDStep is the spacing of the watch IDs on a stream. It distinguishes them from IDs that etcd assigns, which count up from 0.
+// watchIDStep is the spacing of the watch IDs on a stream. etcd's own IDs count up from 0, so widely spaced IDs reveal a member that
+// ignores the requested ID and assigns its own.
 const watchIDStep = 1000
 
 // watchStream runs several watches on one gRPC stream. It uses the gRPC API directly, because the client library cannot choose watch IDs,
@@ -166,6 +167,7 @@ func (s *watchStream) dispatch(resp *pb.WatchResponse) {
 			w.order.recordProgress(resp.Header.GetRevision())
 		}
 	}
+	// The response is not addressed to a known watch. A violation that concerns the whole stream is recorded on its first watch.
 	switch {
 	case resp.WatchId != clientv3.InvalidWatchID || len(resp.Events) > 0:
 		s.watches[0].recordViolation("the stream received a response for unknown watch ID %d (events: %d)", resp.WatchId, len(resp.Events))
@@ -182,8 +184,11 @@ func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccp
 	case w.canceled:
 		w.recordViolation("it received a response after it was canceled (events: %d)", len(resp.Events))
 		return
-	case resp.Created == w.created:
-		w.recordViolation("it was created twice, or received events before it was created")
+	case w.created && resp.Created:
+		w.recordViolation("it was created twice")
+		return
+	case !w.created && !resp.Created:
+		w.recordViolation("it received a response before it was created")
 		return
 	case resp.Fragment && !w.Fragments:
 		w.recordViolation("it received a fragmented response without requesting fragments")
@@ -192,13 +197,16 @@ func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccp
 	}
 	if resp.Created {
 		w.created = true
-		if w.From == 0 { // etcd may start such a watch slightly earlier, so earlier events are skipped below
+		// A watch without a start revision must receive all events after the revision in the created response. etcd may also send
+		// slightly earlier events, which is not a violation, so they are skipped below.
+		if w.From == 0 {
 			w.From = resp.Header.GetRevision() + 1
 			w.order.start = w.From
 		}
 	}
 	w.canceled = resp.Canceled
-	if !resp.Created && !resp.Canceled && len(resp.Events) == 0 {
+	isProgress := !resp.Created && !resp.Canceled && len(resp.Events) == 0
+	if isProgress {
 		w.order.recordProgress(resp.Header.GetRevision())
 	}
 	if !w.inFragment {
@@ -225,7 +233,7 @@ func (w *streamWatch) recordViolation(format string, args ...any) {
 // waitForRevision requests progress notifications until all watches have reached revision. If the member has the revision but does not
 // deliver it, the watches that are behind record that, as described for waitForEvents.
 func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
-	silence, _ := waitForEvents(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
+	stall, _ := waitForEvents(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
 		reached, err := s.position()
 		if reached >= revision || err != nil {
 			return reached, err
@@ -237,7 +245,7 @@ func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
 	defer s.mu.Unlock()
 	for _, w := range s.watches {
 		if w.order.reached() < revision {
-			w.Stall = silence
+			w.Stall = stall
 		}
 	}
 }

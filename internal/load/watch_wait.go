@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// silenceTimeout is how long a member may report that it has applied a revision without sending it to a watch. A healthy member needs
+	// stallTimeout is how long a member may report that it has applied a revision without sending it to a watch. A healthy member needs
 	// milliseconds, or a few seconds on a busy machine.
-	silenceTimeout = 20 * time.Second
+	stallTimeout = 20 * time.Second
 	// unreachableTimeout is how long a member may fail to respond before waitForEvents gives up.
 	unreachableTimeout = 3 * time.Second
 )
@@ -27,13 +27,13 @@ var errUnreachable = errors.New("the member is not responding")
 // waitForEvents waits until a watch has reached revision. The position function returns the revision that the watch has reached, and a
 // permanent error if the watch has ended.
 //
-// While it waits, waitForEvents polls the member's own revision. If the member keeps reporting that it has the revision for silenceTimeout,
-// waitForEvents returns a non-zero Silence together with an error.
+// While it waits, waitForEvents polls the member's own revision. If the member keeps reporting that it has the revision for stallTimeout,
+// waitForEvents returns a non-zero ledger.Stall together with an error.
 func waitForEvents(
 	ctx context.Context, client *clientv3.Client, member string, revision int64, position func() (int64, error),
-) (silence ledger.Stall, err error) {
+) (stall ledger.Stall, err error) {
 	lastResponse := time.Now()
-	var silentFor time.Duration // how long the member has continuously reported that it has the revision
+	var stalledFor time.Duration // how long the member has continuously reported that it has the revision
 	condition := await.Condition{Name: fmt.Sprintf("a watch on %s to receive revision %d", member, revision)}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		reached, err := position()
@@ -51,20 +51,21 @@ func waitForEvents(
 		case err != nil && now.Sub(lastResponse) > unreachableTimeout:
 			return await.Permanent(fmt.Errorf("%w: %w", errUnreachable, err))
 		case err != nil:
-			silentFor = 0
+			stalledFor = 0
 			return err
 		case resp.Header.GetRevision() < revision:
-			silentFor = 0
+			stalledFor = 0
 		default:
-			silentFor += min(now.Sub(lastResponse), time.Second) // capped, so that a stall of this process or machine does not count
+			// Count at most one second per poll. A longer gap suggests that this process was suspended, which is not the member's fault.
+			stalledFor += min(now.Sub(lastResponse), time.Second)
 		}
-		if silentFor > silenceTimeout {
-			silence = ledger.Stall{Revision: revision, Waited: silenceTimeout}
+		if stalledFor > stallTimeout {
+			stall = ledger.Stall{Revision: revision, Waited: stallTimeout}
 			return await.Permanent(fmt.Errorf("the watch is at revision %d, although the member has had revision %d for %s",
-				reached, revision, silenceTimeout))
+				reached, revision, stallTimeout))
 		}
 		lastResponse = now
 		return fmt.Errorf("the watch is at revision %d", reached)
 	})
-	return silence, err
+	return stall, err
 }

@@ -27,20 +27,22 @@ type Watcher struct {
 	done         chan struct{}
 	digest       func([]byte) string
 
-	mu      sync.Mutex
-	state   WatchState
-	order   orderChecker
-	silence ledger.Stall
-	cache   watchCache // nil unless WatchSpec.Caches is set
+	mu    sync.Mutex
+	state WatchState
+	order orderChecker
+	stall ledger.Stall
+	cache watchCache // nil unless WatchSpec.Caches is set
 }
 
 // WatchSpec configures a Watcher.
 type WatchSpec struct {
 	Member string // member name, for messages
 	// From is the start revision, which may be in the past or the future. If it is 0, the watcher reads the cluster's revision and starts
-	// at the next one. It does not let etcd choose, because a watch without a start revision may or may not receive the revision in its
-	// created response (server/etcdserver/api/v3rpc/watch.go), and can receive it again after a reconnect (client/v3/watch.go,
-	// serveSubstream).
+	// at the next one.
+	//
+	// The watcher always sends an explicit start revision, because the first event is unpredictable without one. etcd may or may not send
+	// the events of the revision in its created response (server/etcdserver/api/v3rpc/watch.go), and the client can deliver them again
+	// after a reconnect (client/v3/watch.go, serveSubstream).
 	From int64
 	// Caches makes the watcher keep a cache of all keys, like an informer.
 	Caches bool
@@ -140,10 +142,10 @@ func (w *Watcher) RequestProgress(ctx context.Context) error { return w.client.R
 // Await waits until the watcher has reached revision. It fails if the watch ends, ctx is done or the member is unreachable. It also fails
 // if the member keeps reporting that it has the revision without delivering it; the summary that Recorder.End returns records that case.
 func (w *Watcher) Await(ctx context.Context, revision int64) error {
-	silence, err := waitForEvents(ctx, w.client, w.spec.Member, revision, w.position)
+	stall, err := waitForEvents(ctx, w.client, w.spec.Member, revision, w.position)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.silence = silence
+	w.stall = stall
 	return err
 }
 
@@ -170,7 +172,7 @@ func (w *Watcher) summary() ledger.Watch {
 		From:       w.order.start,
 		Last:       w.order.last,
 		OutOfOrder: w.order.violation,
-		Stall:      w.silence,
+		Stall:      w.stall,
 	}
 }
 
@@ -226,8 +228,11 @@ func (w *Watcher) receive(responses clientv3.WatchChan) (compacted bool) {
 func (w *Watcher) handleResponse(resp clientv3.WatchResponse) {
 	cluster := identity.ClusterID(resp.Header.GetClusterId())
 	w.recordCluster(cluster)
-	// A watcher that reports its events but does not know its first cluster attributes all events to that cluster.
-	fromFirstCluster := cluster == w.firstCluster || (w.firstCluster == 0 && w.spec.OnEvent != nil)
+	// A watcher with an explicit start revision never learns its first cluster. If it has an OnEvent callback, it belongs to a Recorder,
+	// which observes a single cluster, so all of its events count as coming from the first cluster. Otherwise, it simulates a client of
+	// a cluster that has been lost (see WatchGroup.Start), so none of them do.
+	watchesSingleCluster := w.firstCluster == 0 && w.spec.OnEvent != nil
+	fromFirstCluster := cluster == w.firstCluster || watchesSingleCluster
 	if resp.IsProgressNotify() {
 		w.order.recordProgress(resp.Header.GetRevision())
 	}

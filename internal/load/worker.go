@@ -90,11 +90,7 @@ func (w *worker) write(ctx context.Context, client *clientv3.Client, op operatio
 		states[w.leasedKey] = w.leasedState
 		op = op.withPreservedFields(states)
 		var guards []ledger.Guard
-		for _, g := range op.guards {
-			compare, recorded := g.resolve(states, w.digest)
-			compares = append(compares, compare)
-			guards = append(guards, recorded)
-		}
+		compares, guards = w.resolveGuards(op.guards, states)
 		if len(guards) > 0 {
 			entry.If = &guards[0]
 			entry.And = guards[1:]
@@ -109,15 +105,30 @@ func (w *worker) write(ctx context.Context, client *clientv3.Client, op operatio
 	if !entry.Else {
 		w.updateKeyStates(op, entry.Revision)
 	}
-	if w.load.options.Recorder == nil {
-		return entry
-	}
-	for _, read := range result.reads {
-		read.request.Member = w.connections[w.current].target.Name()
-		read.request.Floor = entry.Floor
-		w.load.recorder.recordRead(read.request, result.header, read.response)
+	if w.load.options.Recorder != nil {
+		w.recordReads(result, entry.Floor)
 	}
 	return entry
+}
+
+// resolveGuards looks up the guards' operands in states. It returns the comparisons to send to etcd and their ledger form.
+func (w *worker) resolveGuards(guards []guard, states map[string]keyState) (compares []clientv3.Cmp, recorded []ledger.Guard) {
+	for _, g := range guards {
+		compare, record := g.resolve(states, w.digest)
+		compares = append(compares, compare)
+		recorded = append(recorded, record)
+	}
+	return compares, recorded
+}
+
+// recordReads records the shared keys that a write returned. The floor argument is the highest revision that any client had seen when the
+// write was sent.
+func (w *worker) recordReads(result writeResult, floor int64) {
+	for _, read := range result.reads {
+		read.request.Member = w.connections[w.current].target.Name()
+		read.request.Floor = floor
+		w.load.recorder.recordRead(read.request, result.header, read.response)
+	}
 }
 
 // addReads adds random reads to both branches of a transaction on shared keys. It does nothing unless reads are recorded.
