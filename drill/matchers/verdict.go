@@ -11,16 +11,16 @@ import (
 )
 
 // BeIntact succeeds for a drill.Verdict whose outcome is Intact.
-func BeIntact() types.GomegaMatcher { return verdict{name: "BeIntact", outcome: drill.Intact} }
+func BeIntact() types.GomegaMatcher { return verdictMatcher{name: "BeIntact", outcome: drill.Intact} }
 
 // BeDamaged succeeds for a drill.Verdict whose outcome is Damaged and that contains all wanted findings. It may contain others.
 func BeDamaged(wanted ...FindingWanted) types.GomegaMatcher {
-	return verdict{name: "BeDamaged", outcome: drill.Damaged, wanted: wanted}
+	return verdictMatcher{name: "BeDamaged", outcome: drill.Damaged, wanted: wanted}
 }
 
 // BeInconclusive succeeds for a drill.Verdict whose outcome is Inconclusive and that contains all wanted findings. It may contain others.
 func BeInconclusive(wanted ...FindingWanted) types.GomegaMatcher {
-	return verdict{name: "BeInconclusive", outcome: drill.Inconclusive, wanted: wanted}
+	return verdictMatcher{name: "BeInconclusive", outcome: drill.Inconclusive, wanted: wanted}
 }
 
 // FindingWanted is a finding that a verdict must have.
@@ -47,23 +47,25 @@ func (w FindingWanted) String() string {
 	return fmt.Sprintf("%s of key %q", w.kind, w.key)
 }
 
-type verdict struct {
+// verdictMatcher matches a drill.Verdict that has the outcome and all wanted findings.
+type verdictMatcher struct {
 	name    string
 	outcome drill.Outcome
 	wanted  []FindingWanted
 }
 
 // Match implements types.GomegaMatcher.
-func (m verdict) Match(actual any) (bool, error) {
+func (m verdictMatcher) Match(actual any) (bool, error) {
 	v, ok := actual.(drill.Verdict)
 	if !ok {
-		return false, fmt.Errorf("%s takes the drill.Verdict that Verify, VerifyHealed or Judge returns, and was given %s", m.name, given(actual))
+		return false, fmt.Errorf("%s takes the drill.Verdict that Verify, VerifyHealed or Judge returns, but got %s",
+			m.name, describeActual(actual))
 	}
 	return v.Outcome == m.outcome && len(m.absent(v)) == 0, nil
 }
 
 // absent returns the wanted findings that the verdict does not contain.
-func (m verdict) absent(v drill.Verdict) []string {
+func (m verdictMatcher) absent(v drill.Verdict) []string {
 	var absent []string
 	for _, w := range m.wanted {
 		if !w.isIn(v) {
@@ -74,7 +76,7 @@ func (m verdict) absent(v drill.Verdict) []string {
 }
 
 // FailureMessage implements types.GomegaMatcher.
-func (m verdict) FailureMessage(actual any) string {
+func (m verdictMatcher) FailureMessage(actual any) string {
 	v := actual.(drill.Verdict)
 	wanted := fmt.Sprintf("Expected the verdict to be %s", m.outcome)
 	if absent := m.absent(v); len(absent) > 0 {
@@ -84,7 +86,7 @@ func (m verdict) FailureMessage(actual any) string {
 }
 
 // NegatedFailureMessage implements types.GomegaMatcher.
-func (m verdict) NegatedFailureMessage(actual any) string {
+func (m verdictMatcher) NegatedFailureMessage(actual any) string {
 	wanted := fmt.Sprintf("Expected the verdict not to be %s", m.outcome)
 	if len(m.wanted) > 0 {
 		var descriptions []string
@@ -106,9 +108,11 @@ func Explain(v drill.Verdict) string {
 		outcome = "no verdict"
 	}
 	lines := []string{
-		fmt.Sprintf("%s up to revision %d; %d acknowledged writes after it lost", strings.ToUpper(outcome), v.RestorePoint, v.Loss.Writes),
+		fmt.Sprintf("%s up to revision %d", strings.ToUpper(outcome), v.RestorePoint),
+		fmt.Sprintf("lost       %s after that revision", count(v.Loss.Writes, "acknowledged write")),
 		fmt.Sprintf("ledger     %d acknowledged, %d unknown, %d refused", v.Tally.Acknowledged, v.Tally.Unknown, v.Tally.Refused),
-		fmt.Sprintf("compared   %d revisions, %d keys, %d members", v.Compared.Revisions, v.Compared.Keys, v.Compared.Members),
+		fmt.Sprintf("compared   %s, %s, %s",
+			count(v.Compared.Revisions, "revision"), count(v.Compared.Keys, "key"), count(v.Compared.Members, "member")),
 	}
 	for _, c := range v.Claims {
 		lines = append(lines, fmt.Sprintf("%-10s %s: %s", c.Name, c.State, c.Text))
@@ -124,6 +128,14 @@ func Explain(v drill.Verdict) string {
 		lines = append(lines, fmt.Sprintf("  and %d more", more))
 	}
 	return strings.Join(lines, "\n")
+}
+
+// count formats a number with a noun in the singular or plural.
+func count[N int | int64](n N, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 func findingLine(f drill.Finding) string {
