@@ -24,11 +24,11 @@ type backupCheck struct {
 	contents recovery.Contents // set when the backup has been read
 
 	// The user's running clusters. Each is nil unless the spec has the corresponding UserBackup field.
-	origin   *external.Cluster // Living: the snapshot is saved from it
-	against  *external.Cluster // Against: it is compared with the backup
-	restored *external.Cluster // Restored: the user has restored it from the backup
+	origin   *external.Cluster // the cluster to save the snapshot from (UserBackup.Living)
+	against  *external.Cluster // the cluster to compare the backup with (UserBackup.Against)
+	restored *external.Cluster // the cluster that the user restored from the backup (UserBackup.Restored)
 
-	difference *report.Difference // between the backup and the cluster against
+	difference *report.Difference // the changes in the UserBackup.Against cluster since the backup
 	apiServer  *report.APIServer  // nil unless the backup was read through a kube-apiserver
 }
 
@@ -51,7 +51,9 @@ func (c *backupCheck) run(ctx context.Context) error {
 		return err
 	}
 	c.runUserCheck(ctx)
-	if c.recovery.runbook != nil || c.isReadPartly() {
+	// The crash test has to kill the members, so the drill must have started them. It also reads all their data again, which takes too
+	// long for a large backup.
+	if c.recovery.runbook != nil || c.skipsHistory() {
 		return nil
 	}
 	return c.runCrashTest(ctx, userData)
@@ -89,7 +91,8 @@ func (c *backupCheck) reject(ctx context.Context, reason error) error {
 	return c.conclude(verify.Incident{Kind: verify.IncidentBadBackup, Text: reason.Error()})
 }
 
-// judge also records an inconsistency in the user's running cluster, regardless of what happened to the backup.
+// judge implements workflow. Besides the usual incidents, it records whether the members of the user's running cluster are inconsistent,
+// even if the backup could not be checked.
 func (c *backupCheck) judge(ctx context.Context, runErr error) error {
 	err := c.recordIncidents(ctx, runErr, c.verifyData)
 	if incident, found := c.origin.Inconsistency(err); found {

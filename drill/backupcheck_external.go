@@ -29,7 +29,9 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	if err != nil {
 		return fetch.AskForRoot(err)
 	}
-	maybeCompacted := !matched && plan.BumpRevision > 0 // a compaction looks like a revision bump
+	// Both a revision bump and a compaction make the backup's revisions unreadable. If the plan assumes a bump but the data does not match
+	// the backup, the cluster may have been compacted instead. ReadDatabase tells the two apart.
+	maybeCompacted := !matched && plan.BumpRevision > 0
 	compacted, err := inspected.ReadDatabase(ctx, c.source, d.opts.Worker, d.run.WorkDir(), maybeCompacted)
 	if err != nil {
 		return err

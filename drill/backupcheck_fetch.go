@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// fetch obtains the backup and checks it offline. After an error, the check keeps what it has learned about the backup.
+// fetch obtains the backup and checks it offline. The fields that were set before an error remain set for the report.
 func (c *backupCheck) fetch(ctx context.Context) (err error) {
 	c.started = true
 	backup := *c.drill.spec.UserBackup

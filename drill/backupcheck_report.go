@@ -36,7 +36,7 @@ func (c *backupCheck) recoveryTime() report.RTO {
 	return c.drill.events.BackupRecovery(c.drill.spec.UserBackup.Living != nil)
 }
 
-// backupReport returns the report's section about the backup. The restore bumped the revision by bump.
+// backupReport returns the report's section about the backup. bump is the amount that the restore added to the revision.
 func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 	d := c.drill
 	out := &report.Backup{
@@ -68,7 +68,8 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 	if c.origin != nil {
 		out.Given = c.origin.From.Endpoint
 	}
-	if c.origin == nil || c.source.Canary != "" { // a snapshot that was saved for this check has no meaningful age
+	// A snapshot that this check saved is always new, so it has a meaningful age only if a canary key dates its data.
+	if c.origin == nil || c.source.Canary != "" {
 		since := c.received.Time(c.source)
 		out.AgeSince = since.At
 		out.AgeSource = string(since.Source)

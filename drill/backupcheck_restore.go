@@ -100,8 +100,9 @@ func availableEtcd(ctx context.Context, runtime harness.Runtime, version string)
 // user asked for it, client certificates if authentication is enabled, and a sufficient backend quota.
 func (c *backupCheck) adaptSpec(etcd string) {
 	d := c.drill
-	if n := len(c.source.Members); d.spec.UserBackup.OriginalSize && n >= 1 && n <= harness.MaxMembers {
-		d.spec.Members = n
+	originalSize := len(c.source.Members)
+	if d.spec.UserBackup.OriginalSize && originalSize >= 1 && originalSize <= harness.MaxMembers {
+		d.spec.Members = originalSize
 	}
 	d.spec.Etcd = etcd
 	d.spec.RestoreEtcd = etcd
@@ -182,12 +183,14 @@ func (c *backupCheck) restoreWithRunbook(ctx context.Context) error {
 // must then hold the cluster's data. Without a bump, watches silently miss changes; the report's advice covers that case.
 func (c *backupCheck) checkWatches(ctx context.Context) (err error) {
 	rec := &c.recovery
-	lastSeen := min(rec.Source.RestorePoint+revisionsAfterBackup, rec.Plan.Revision()-2) // the bump does not cover later revisions
+	// A watch resumes at lastSeen+1, and etcd cancels it only if that is below the compaction revision, which the restore sets to the bumped
+	// revision. The highest lastSeen that the bump protects is therefore the bumped revision minus 2.
+	lastSeen := min(rec.Source.RestorePoint+revisionsAfterBackup, rec.Plan.Revision()-2)
 	if rec.Plan.BumpRevision == 0 || lastSeen < rec.Source.RestorePoint {
 		return nil
 	}
 	if rec.Watching, err = c.drill.watch(ctx, rec.Restored.Cluster, lastSeen, rec.Source.Keys <= maxInformerKeys); err != nil {
 		return err
 	}
-	return rec.Watching.proveSince(ctx, rec.Restored, rec.readAt().Revision)
+	return rec.Watching.checkSince(ctx, rec.Restored, rec.readAt().Revision)
 }

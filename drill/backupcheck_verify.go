@@ -25,7 +25,7 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 	if rec.runbook != nil {
 		evidence.Roster = nil // an external restore chooses its own members
 	}
-	if c.isReadPartly() {
+	if c.skipsHistory() {
 		evidence.CrashTestSkipped = "the backup is too large to put the restored cluster under load and read it again"
 	}
 	read := d.restoreReading(rec)
@@ -46,7 +46,7 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 		return verify.Verdict{}, err
 	}
 	d.readStates(ctx, rec, &evidence)
-	// Every read of the file has verified its digest. This detects changes after the last read.
+	// Each read of the backup file verified its digest, which leaves only a modification after the last read to detect.
 	if err := c.received.Unchanged(); err != nil {
 		return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
 	}
@@ -67,11 +67,13 @@ func (c *backupCheck) identity() verify.Identity {
 // extent returns how much to read from the member with the given index.
 func (c *backupCheck) extent(member int) verify.Extent {
 	backup := c.drill.spec.UserBackup
-	readAll := backup.Read == ReadAll || backup.Read == ReadAuto && c.source.SizeBytes <= maxReadAllBytes
+	isSmall := c.source.SizeBytes <= maxReadAllBytes
+	readAll := backup.Read == ReadAll || (backup.Read == ReadAuto && isSmall)
 	switch {
 	case member > 0 && !readAll:
 		return verify.HashOnly
-	case backup.Restored != nil: // finding the end of a history requires a later write, and this cluster is only read
+	case backup.Restored != nil:
+		// Reading the history requires a later write that marks its end, and the check must not write to the user's cluster.
 		return verify.KeysOnly
 	case c.source.Records > maxHistoryRecords || c.source.SizeBytes > maxHistoryBytes:
 		return verify.KeysOnly
@@ -79,5 +81,5 @@ func (c *backupCheck) extent(member int) verify.Extent {
 	return verify.Everything
 }
 
-// isReadPartly reports whether no member's history is read.
-func (c *backupCheck) isReadPartly() bool { return c.extent(0) != verify.Everything }
+// skipsHistory reports whether the members' history is skipped, so that only their keys or hashes are read.
+func (c *backupCheck) skipsHistory() bool { return c.extent(0) != verify.Everything }

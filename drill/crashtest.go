@@ -73,7 +73,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.Fault = "kill"
 	d.spec.Lose = faults.All
 	d.spec.Route = recovery.RouteRestart
-	d.spec.Seed++ // the leases of the first workload still exist
+	d.spec.Seed++ // the same seed would reuse the IDs of the first workload's leases, which still exist
 	d.spec.Workload = Writes
 	d.spec.During = AnyMoment
 	d.spec.Runbook = ""
@@ -99,6 +99,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	}, nil
 }
 
+// run executes the crash test and sets its verdict.
 func (c *crashTest) run(ctx context.Context) (err error) {
 	d := c.drill
 	healed := Healed{Cluster: c.cluster}
@@ -134,7 +135,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if healed.Canary, err = c.awaitServing(ctx); err != nil {
 		return err
 	}
-	if c.origin == generatedData { // a backup check tests the backup, not etcd
+	if c.origin == generatedData { // this step looks for a bug in etcd, which is irrelevant to a user's backup
 		if err := c.killWhileIdle(ctx, healed.Canary); err != nil {
 			return err
 		}
@@ -184,11 +185,16 @@ func (c *crashTest) killAndRestart(ctx context.Context) (*Outage, error) {
 	return outage, nil
 }
 
-// killWhileIdle kills all members when the last entry on their disks is a put, and restarts them. A member that applies its last entry
-// twice is then one revision ahead of the others. Under load, that entry is usually a lease expiry, because etcd commits deletions to disk
-// immediately, and applying an expiry twice changes nothing.
+// maxIdleAttempts limits how often killWhileIdle checks that the cluster is idle before it kills the members anyway.
+const maxIdleAttempts = 3
+
+// killWhileIdle checks that no member applies its last Raft entry a second time after a crash. It kills all members when that entry is a
+// put, and restarts them. A member that applies the put twice ends up one revision ahead of the others.
+//
+// Killing the members under load rarely reveals this. etcd commits deletions to disk immediately, so the last entry on disk is then usually
+// a lease expiry, and applying an expiry twice changes nothing.
 func (c *crashTest) killWhileIdle(ctx context.Context, lastPut verify.Canary) error {
-	for range 3 {
+	for range maxIdleAttempts {
 		if err := await.Pause(ctx, flushDelay); err != nil {
 			return err
 		}

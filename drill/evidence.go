@@ -32,7 +32,7 @@ type reading struct {
 	concurrently func(context.Context) error
 }
 
-// into reads the members and the backup into the evidence. It returns the backup's contents, also if reading a member failed.
+// into reads the members and the backup into the evidence. It returns the backup's contents, even if reading a member failed.
 func (r reading) into(ctx context.Context, evidence *verify.Evidence) (recovery.Contents, error) {
 	if r.extent == nil {
 		r.extent = func(int) verify.Extent { return verify.Everything }
@@ -83,12 +83,11 @@ func (d *Drill) judge(evidence verify.Evidence, written Ledger) (_ verify.Verdic
 	if elected := d.events.At(EventElected); !started.IsZero() && elected.After(started) {
 		evidence.Leaderless = elected.Sub(started)
 	}
-	switch {
-	case evidence.Runbook == nil:
-	case evidence.Runbook.ReadOnly:
-		evidence.CrashTestSkipped = "the cluster was only read"
-	default:
+	if evidence.Runbook != nil {
 		evidence.CrashTestSkipped = "etcd-drill did not start the members, so it did not put them under load or kill them"
+		if evidence.Runbook.ReadOnly {
+			evidence.CrashTestSkipped = "the cluster was only read"
+		}
 	}
 	if checkClients := d.ledgerOrLast(written).checkClients; checkClients != nil {
 		if evidence.Clients, err = checkClients(); err != nil {
@@ -149,7 +148,7 @@ func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
 		Source:   collect.SourceOf(r.Plan),
 		Runbook:  r.runbook,
 	}
-	if evidence.Members == r.Restored.Size() { // the IDs of missing members are unknown
+	if evidence.Members == r.Restored.Size() { // otherwise members are missing, and their IDs are unknown
 		evidence.Roster = collect.ExpectedMembers(r.Restored.Cluster)
 	}
 	if r.Watching != nil {
@@ -158,8 +157,9 @@ func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
 	return evidence
 }
 
-// outageRestoreEvidence returns the initial evidence for a restore that followed an outage under load. Its demands make the run
-// inconclusive unless writes were in flight during the outage and, if the backup was taken earlier, at least one write was lost.
+// outageRestoreEvidence returns the initial evidence for a restore that followed an outage under load. Its Demands ensure that the
+// drill really tested a disaster: the run is inconclusive unless writes were in flight during the outage and, if the backup was taken
+// before the fault, at least one write was lost.
 func (d *Drill) outageRestoreEvidence(r Recovery) verify.Evidence {
 	evidence := r.evidence(r.identityAfterOutage())
 	evidence.Outage = r.Outage.evidence()

@@ -47,7 +47,8 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 	}
 	var old *oldData
 	victimCount, err := fault.Target().Size(cluster.Size())
-	if fault.Traits().Destroys && (err == nil && victimCount == cluster.Size() || d.policy.externalRecovery) {
+	affectsAll := err == nil && victimCount == cluster.Size()
+	if fault.Traits().Destroys && (affectsAll || d.policy.externalRecovery) {
 		var once sync.Once
 		scene.BeforeErase = func(ctx context.Context, m *harness.Member) (err error) {
 			once.Do(func() { old, err = d.copyDataDir(ctx, m) })
@@ -68,14 +69,18 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 	if err := d.events.EmitAt(outage.EffectAt, EventStruck, "%s", strings.Join(outage.Victims, " ")); err != nil {
 		return nil, err
 	}
-	text := fmt.Sprintf("quorum lost, observed for %s", outage.Proof.Observed().Round(time.Millisecond))
-	if len(outage.Survivors) == 0 {
-		text = "quorum lost, no member responds"
+	return &Outage{Outage: outage, cluster: cluster, savedData: old}, d.events.Emit(EventObserved, "%s", describeQuorum(outage))
+}
+
+// describeQuorum states whether the cluster lost quorum, for the event log.
+func describeQuorum(outage *faults.Outage) string {
+	switch {
+	case !outage.LostQuorum():
+		return "quorum kept: " + outage.Proof.Reason
+	case len(outage.Survivors) == 0:
+		return "quorum lost, no member responds"
 	}
-	if !outage.LostQuorum() {
-		text = "quorum kept: " + outage.Proof.Reason
-	}
-	return &Outage{Outage: outage, cluster: cluster, savedData: old}, d.events.Emit(EventObserved, "%s", text)
+	return fmt.Sprintf("quorum lost, observed for %s", outage.Proof.Observed().Round(time.Millisecond))
 }
 
 // Heal reverts the fault, if possible, and waits until every member responds.

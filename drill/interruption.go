@@ -88,7 +88,7 @@ func (w *interruption) backUpAndKill(ctx context.Context) error {
 	return err
 }
 
-// openFinder creates the finder and mounts its disks.
+// openFinder creates the interrupt.Finder, which tests the interruption points, and mounts its disks.
 func (w *interruption) openFinder(ctx context.Context) error {
 	d := w.drill
 	site, ok := d.site.(harness.Workplace)
@@ -124,7 +124,13 @@ func (w *interruption) clusterSizes() []int {
 
 // laneCount returns how many partial data directories are tested in parallel. The number can be high, because members that never serve use
 // almost no CPU while the test waits for them.
-func laneCount(clusterSize int) int { return max(12/clusterSize, 6) }
+func laneCount(clusterSize int) int {
+	const (
+		targetMembers = 12 // the total number of members in all lanes
+		minLanes      = 6
+	)
+	return max(targetMembers/clusterSize, minLanes)
+}
 
 // interruptRecovery interrupts the recovery of a cluster of the given size at every file operation.
 func (w *interruption) interruptRecovery(ctx context.Context, size int) (verify.Interruption, error) {
@@ -174,6 +180,7 @@ func (w *interruption) newRecovery(ctx context.Context, cluster interrupt.Cluste
 	return w.finder.RestoreRecovery(cluster, commands, flags)
 }
 
+// newRunbookRecovery returns the user's runbook as a recovery to interrupt.
 func (w *interruption) newRunbookRecovery(ctx context.Context, cluster interrupt.Cluster) (_ interrupt.Recovery, err error) {
 	d := w.drill
 	runbook := interrupt.Runbook{Cluster: cluster, Log: d.folder.RunbookLog()}

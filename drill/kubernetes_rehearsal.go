@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// configMapsPerChange is the number of ConfigMaps that are created after the backup. As many are updated, and as many deleted.
+// configMapsPerChange is the number of ConfigMaps for each kind of change after the backup: create, update and delete.
 const configMapsPerChange = 10
 
 // kubernetesRehearsal is the workflow in which a kube-apiserver, and a client that caches all its objects, keep running while their etcd

@@ -12,21 +12,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// explainByLimit attributes a failure to a member that exited because of a resource limit, so that it no longer wraps ErrNotServing. A
-// member can exit after its startup was awaited, and the failure is then only a timeout. Evidence of lost or diverged data still counts.
-func explainByLimit(err error, exited []harness.Ending) error {
-	at := slices.IndexFunc(exited, func(member harness.Ending) bool { return exitcause.Limit(member.Log) != "" })
-	if err == nil || at < 0 || readiness.Finding(err).Kind != verify.Dead {
+// attributeToLimit blames err on the test machine if a member exited because of a resource limit, such as ulimit -u. The result does not
+// wrap ErrNotServing, so the failure does not count against the recovery. The members' logs have to be checked, because a member that exits
+// after it became ready causes nothing but a timeout. An error that shows lost or diverged data is returned unchanged.
+func attributeToLimit(err error, exited []harness.Ending) error {
+	i := slices.IndexFunc(exited, func(member harness.Ending) bool { return exitcause.Limit(member.Log) != "" })
+	if err == nil || i < 0 || readiness.Finding(err).Kind != verify.Dead {
 		return err
 	}
-	limit := exitcause.Limit(exited[at].Log)
+	limit := exitcause.Limit(exited[i].Log)
 	switch {
 	case errors.Is(err, ErrNotServing):
-		return fmt.Errorf("%w: %s", limitError(exited[at].Member, limit), err.Error())
+		return fmt.Errorf("%w: %s", limitError(exited[i].Member, limit), err.Error()) // %s drops ErrNotServing from the chain
 	case strings.Contains(err.Error(), limit):
 		return err
 	}
-	return fmt.Errorf("%w: %w", limitError(exited[at].Member, limit), err)
+	return fmt.Errorf("%w: %w", limitError(exited[i].Member, limit), err)
 }
 
 // limitError returns the error for a script or a member that ran into a resource limit, or nil if limit is empty.

@@ -76,12 +76,12 @@ func Observe(ctx context.Context, config Observed) (o *Observation, err error) {
 	o = &Observation{
 		config:    config,
 		runID:     cmp.Or(config.RunID, harness.NewRunID()),
-		digestKey: make([]byte, 32),
+		digestKey: make([]byte, digestKeySize),
 		ready:     make(chan struct{}),
 		done:      make(chan struct{}),
 	}
 	rand.Read(o.digestKey)
-	if o.old, err = o.surveyGiven(ctx); err != nil {
+	if o.old, err = o.surveyEndpoints(ctx); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
 	if len(config.After) == 0 {
@@ -140,27 +140,32 @@ func (o *Observation) run(ctx context.Context) (err error) {
 	}
 	close(o.ready)
 	for stalled := true; stalled; {
-		o.inOutage = false
-		if o.lastWrite, err = o.observer.WaitForOutage(ctx); err != nil {
+		if stalled, err = o.awaitInterruption(ctx); err != nil {
 			return err
-		}
-		o.inOutage = true
-		if err := o.events.EmitAt(o.lastWrite, EventStruck, "no client can write"); err != nil {
-			return err
-		}
-		if stalled, err = o.observer.WaitForLeader(ctx); err != nil {
-			return err
-		}
-		if stalled {
-			o.stalls = append(o.stalls, fmt.Sprintf("no client could write for %s at %s, then the same cluster resumed",
-				time.Since(o.lastWrite).Round(time.Second), o.lastWrite.Format(time.TimeOnly)))
-			if err := o.events.Emit(EventReady, "%s", o.stalls[len(o.stalls)-1]); err != nil {
-				return err
-			}
 		}
 	}
 	o.first, err = readiness.WaitFirstWrite(ctx, o.config.After, o.options().Access(), o.runID)
 	return err
+}
+
+// awaitInterruption waits until clients cannot write, and then until a member has a leader again. It reports whether the interruption was
+// only a stall, after which the same cluster resumed and the real outage is still to come.
+func (o *Observation) awaitInterruption(ctx context.Context) (stalled bool, err error) {
+	o.inOutage = false
+	if o.lastWrite, err = o.observer.WaitForOutage(ctx); err != nil {
+		return false, err
+	}
+	o.inOutage = true
+	if err := o.events.EmitAt(o.lastWrite, EventStruck, "no client can write"); err != nil {
+		return false, err
+	}
+	if stalled, err = o.observer.WaitForLeader(ctx); err != nil || !stalled {
+		return false, err
+	}
+	stall := fmt.Sprintf("no client could write for %s at %s, then the same cluster resumed",
+		time.Since(o.lastWrite).Round(time.Second), o.lastWrite.Format(time.TimeOnly))
+	o.stalls = append(o.stalls, stall)
+	return true, o.events.Emit(EventReady, "%s", stall)
 }
 
 // Ready waits until enough data has been written. Take the backup after it returns, and then cause the outage.

@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// surveyGiven describes the observed cluster as seen through the given URLs. It contacts no other URL.
-func (o *Observation) surveyGiven(ctx context.Context) (*external.Cluster, error) {
+// surveyEndpoints describes the observed cluster as seen through the given URLs. It contacts no other URL.
+func (o *Observation) surveyEndpoints(ctx context.Context) (*external.Cluster, error) {
 	connection := o.connection(o.config.Endpoints)
 	members, err := connection.Survey(ctx)
 	if err != nil {
@@ -67,8 +67,7 @@ func (o *Observation) awaitMembers(ctx context.Context) (recovered external.Rest
 		}
 		recovered = latest
 		err = surveyErr
-		r := recovered.Recovery
-		if err != nil || len(slices.Concat(r.Missing, r.Unreached, r.Refused, r.Leaderless, r.Apart, r.Elsewhere)) > 0 {
+		if err != nil || !allJoined(recovered.Recovery) {
 			return errors.New("not all members have joined")
 		}
 		return nil
@@ -77,8 +76,14 @@ func (o *Observation) awaitMembers(ctx context.Context) (recovered external.Rest
 	return recovered, err
 }
 
-// resolveUnresponsive accounts for the given URLs that do not respond and belong to no listed member. If a listed member is missing too,
-// they are taken to be its URLs and are dropped. Otherwise they count as missing members.
+// allJoined reports whether the survey found no problem with any member.
+func allJoined(survey *verify.ExternalRecovery) bool {
+	return len(slices.Concat(survey.Missing, survey.Unreached, survey.Refused, survey.Leaderless, survey.Apart, survey.Elsewhere)) == 0
+}
+
+// resolveUnresponsive classifies the user's URLs that do not respond and cannot be matched to a member in the member list. If a listed
+// member is also missing or unreachable, the URLs are assumed to be that member's and are dropped, so that it is not reported twice.
+// Otherwise each URL counts as a member that was never added to the recovered cluster.
 func resolveUnresponsive(survey *verify.ExternalRecovery) {
 	var listed, unlisted []string
 	for _, name := range survey.Unreached {

@@ -191,7 +191,8 @@ func (o *Observation) readMembers(ctx context.Context, cluster *harness.Cluster,
 	return o.findOrigin(evidence)
 }
 
-// identity compares the current member list with the original one.
+// identity returns the expected IDs, given the current member list. A restored cluster must have new IDs. A cluster that continued from
+// its own data keeps its IDs, except for members that were added.
 func (o *Observation) identity(members []*pb.Member) verify.Identity {
 	ids := verify.Identity{
 		OldCluster: o.old.From.Cluster,

@@ -43,7 +43,7 @@ type Options struct {
 	// Progress, if set, is called with a function that briefly describes the progress of the current phase, and with nil when the phase ends.
 	// That function is safe for concurrent use.
 	Progress func(live func() string)
-	// Chosen tells the report why Runtime was selected. It is empty if the user specified the runtime.
+	// Chosen is the reason why Runtime was selected, for the report. It is empty if the user specified the runtime.
 	Chosen string
 	// Goals are the recovery targets. The report states whether each was met.
 	Goals Goals
@@ -90,9 +90,12 @@ func (o Options) checkRequired(s Spec) error {
 		ErrUsage, strings.Join(missing, ", "))
 }
 
+// defaultReadyTimeout is the default of Options.ReadyWithin.
+const defaultReadyTimeout = 90 * time.Second
+
 // withDefaults returns the options with their defaults filled in.
 func (o Options) withDefaults() Options {
-	o.ReadyWithin = cmp.Or(o.ReadyWithin, 90*time.Second)
+	o.ReadyWithin = cmp.Or(o.ReadyWithin, defaultReadyTimeout)
 	if o.Runtime.Name() != "kube" { // pods do not run on this machine
 		o.overloaded = exitcause.Overloaded
 	}

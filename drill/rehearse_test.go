@@ -24,7 +24,7 @@ func TestGaveUpIsLoggedOnlyAfterCancellation(t *testing.T) {
 		if c.canceled {
 			cancel()
 		}
-		err := d.logGaveUp(canceledAt(), c.failure)
+		err := d.logCancellation(canceledAt(), c.failure)
 		cancel()
 		if at := d.events.At(EventGaveUp); !errors.Is(err, c.failure) || at.IsZero() == c.want || c.want && at.Before(before.Add(-time.Second)) {
 			t.Errorf("%s: got error %v and event time %s; want error %v and event %t", name, err, at, c.failure, c.want)

@@ -100,7 +100,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 	var outcome runbookOutcome // valid after receiving from written
 	exited := make(chan error, 1)
 	written := make(chan error, 1)
-	idle := make(chan error, 1)
+	idle := make(chan error, 1) // receives nil when the runbook does nothing but run a member in the foreground
 	writable := make(chan struct{})
 	go func() {
 		var err error
@@ -115,7 +115,8 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		written <- err
 	}()
 	if !r.result.People {
-		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 } // the runbook itself is one
+		// The runbook is still working if it has a process other than etcd besides its own.
+		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 }
 		go func() {
 			idle <- userscript.WaitForeground(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)
 		}()
@@ -143,14 +144,16 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 	}
 	waitCtx, cancel := context.WithTimeout(runCtx, d.opts.ReadyWithin)
 	defer cancel()
+	// Stop trying to write when that cannot succeed. After a failed runbook, this is the case immediately. After a successful one, the
+	// members may still be starting, so wait until they cannot form a quorum or the timeout expires.
 	go func() {
-		if exitCode == 0 { // after a failure, no further member will start
-			_ = readiness.WaitNoQuorum(waitCtx, expected) // give up on the write after a timeout, too
+		if exitCode == 0 {
+			_ = readiness.WaitNoQuorum(waitCtx, expected)
 		}
 		stop()
 	}()
 	if err := <-written; err != nil && ctx.Err() == nil {
-		return outcome, fmt.Errorf("%w: no client can write after %s: %w", ErrNotServing, r.result.Program, err)
+		return outcome, fmt.Errorf("%w: no client can write after %s finished: %w", ErrNotServing, r.result.Program, err)
 	}
 	return outcome, context.Cause(ctx)
 }
@@ -169,7 +172,7 @@ func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (
 		return 0, r.playGame(ctx, append(script.Env, script.Site.Environment()...), writable)
 	}
 	script.Log = d.folder.RunbookLog()
-	script.Step = func(name string) { _ = d.events.Emit(EventStep, "%s", name) } // a later write reports a full disk
+	script.Step = func(name string) { _ = d.events.Emit(EventStep, "%s", name) } // if the disk is full, a later write reports it
 	return script.Run(ctx)
 }
 

@@ -102,7 +102,8 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 		}
 		for _, line := range runbookLines {
 			mentioned := slices.IndexFunc(r.handover.Members, func(m userscript.Member) bool { return mentionsAddress(line, m) })
-			if mentioned == i || mentioned < 0 && status.Fault != "" {
+			mentionsNoMember := mentioned < 0
+			if mentioned == i || (mentionsNoMember && status.Fault != "") {
 				status.Log = append(status.Log, line)
 			}
 		}
@@ -115,12 +116,15 @@ func mentionsAddress(line string, m userscript.Member) bool {
 	return strings.Contains(line, " "+path.Base(m.PeerURL)+":") || strings.Contains(line, " "+path.Base(m.ClientURL)+":")
 }
 
-// recordOldProcesses records the survivors that run on a deleted database, and those that run in place of a restored member. The latter
-// either lack the first write, or made the etcd of a restored member exit because its address was in use.
+// recordOldProcesses records two mistakes of a runbook that does not stop the old cluster's survivors:
+//
+//   - It deleted a survivor's database, which the process still has open.
+//   - A survivor still responds at the address of a restored member. This is evident if the member there has an old ID and either lacks
+//     the first write, or the runbook restored a snapshot and etcd then failed to start because the address was in use.
 func (r *runbookRunner) recordOldProcesses() {
 	result := r.result
 	for i, m := range r.handover.Members {
-		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil {
+		if m.PID <= 0 || syscall.Kill(m.PID, 0) != nil { // the old process is not running
 			continue
 		}
 		if userscript.HasDeletedDatabase(m.PID) {
@@ -128,7 +132,8 @@ func (r *runbookRunner) recordOldProcesses() {
 		}
 		status := result.Members[i]
 		addressInUse := slices.ContainsFunc(status.Log, func(line string) bool { return mentionsAddress(line, m) })
-		if status.InBackup && (status.Fault != "" || addressInUse && r.loggedRestore()) {
+		blockedRestoredMember := addressInUse && r.loggedRestore()
+		if status.InBackup && (status.Fault != "" || blockedRestoredMember) {
 			result.StillOld = append(result.StillOld, m.Name)
 			result.Missing = slices.DeleteFunc(result.Missing, func(name string) bool { return name == m.Name })
 		}

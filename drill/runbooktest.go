@@ -19,8 +19,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// remainsPrefix is the file name prefix of the database copies that are made before the runbook runs.
-const remainsPrefix = "remains-"
+// dbCopyPrefix is the file name prefix of the database copies that are made before the runbook runs.
+const dbCopyPrefix = "remains-"
 
 // runbookTest is the workflow in which the user's runbook, or the players of a game day, recover the cluster after a fault. It infers from
 // the result which data they recovered from, and verifies the cluster against that data.
@@ -90,7 +90,7 @@ func (t *runbookTest) causeOutage(ctx context.Context) (err error) {
 func (t *runbookTest) recoverCluster(ctx context.Context) error {
 	d := t.drill
 	outage := t.recovery.Outage
-	if err := t.copyRemains(ctx); err != nil {
+	if err := t.copyOldData(ctx); err != nil {
 		return err
 	}
 	if err := t.applyVariation(ctx); err != nil {
@@ -125,13 +125,13 @@ func (t *runbookTest) recoverCluster(ctx context.Context) error {
 	return nil
 }
 
-// copyRemains copies what is left of the cluster before the runbook can modify it: every member's database and, for the fencing check, one
+// copyOldData copies what is left of the cluster before the runbook can modify it: every member's database and, for the fencing check, one
 // victim's data directory.
-func (t *runbookTest) copyRemains(ctx context.Context) (err error) {
+func (t *runbookTest) copyOldData(ctx context.Context) (err error) {
 	d := t.drill
 	outage := t.recovery.Outage
 	for _, m := range outage.cluster.Members() {
-		file := filepath.Join(d.run.WorkDir(), remainsPrefix+m.Name()+".db")
+		file := filepath.Join(d.run.WorkDir(), dbCopyPrefix+m.Name()+".db")
 		var kind recovery.Kind
 		switch {
 		case slices.Contains(outage.Survivors, m.Name()):

@@ -33,6 +33,7 @@ func (t *runbookTest) verifyContinued(ctx context.Context) (verify.Verdict, erro
 	rec := &t.recovery
 	rec.runbook.WentOn = true
 	rec.Plan.Route = recovery.RouteRestart
+	// New member IDs mean that the cluster was rebuilt around a survivor, as with --force-new-cluster.
 	if rec.Restored.Size() > 0 && len(collect.ContinuedIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {
 		rec.Plan.Route = recovery.RouteForce
 	}
@@ -73,7 +74,9 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	if read.at, err = collect.BeforeFirstWrite(ctx, cluster, rec.Restored.Canary, rec.runbook); err != nil {
 		return verify.Verdict{}, fmt.Errorf("collect evidence: %w", err)
 	}
-	lastRestored := rec.Restored.Canary.Revision - 1 // the highest revision that can stem from the restore
+	// A restore cannot contain more revisions than the old cluster had. If the cluster started at a higher revision and is compacted up to
+	// that revision, it was restored with --bump-revision and --mark-compacted.
+	lastRestored := rec.Restored.Canary.Revision - 1 // the revision before the drill's first write
 	bumped := read.at.Compacted >= lastRestored && lastRestored > newest.RestorePoint
 	if bumped {
 		read.at.BackupRevision = t.minBackupRevision

@@ -14,15 +14,19 @@ import (
 // files.
 func (d *Drill) trimKept() error {
 	work := d.run.WorkDir()
-	copies, err := filepath.Glob(filepath.Join(work, remainsPrefix+"*"))
+	copies, err := filepath.Glob(filepath.Join(work, dbCopyPrefix+"*"))
 	for _, path := range append(copies, d.checkedCopy()) {
 		err = errors.Join(err, os.RemoveAll(path))
 	}
 	return errors.Join(err, filepath.WalkDir(work, func(path string, entry fs.DirEntry, err error) error {
-		switch {
-		case err != nil || filepath.Base(filepath.Dir(path)) != "wal" || !entry.Type().IsRegular():
+		if err != nil {
 			return err
-		case strings.HasSuffix(path, ".tmp"): // the preallocated next segment
+		}
+		isWALFile := filepath.Base(filepath.Dir(path)) == "wal" && entry.Type().IsRegular()
+		if !isWALFile {
+			return nil
+		}
+		if strings.HasSuffix(path, ".tmp") { // the preallocated next segment
 			return os.Remove(path)
 		}
 		return trimZeros(path)

@@ -44,24 +44,26 @@ const defaultVerifyTimeout = 5 * time.Minute
 
 // runUserCheck calls Options.Verify, if it is set, and stores the result for the report.
 func (s *runState) runUserCheck(ctx context.Context) {
-	switch {
-	case s.drill.opts.Verify == nil:
-	case s.verdict.Outcome != verify.Intact:
-		s.userCheck = &report.OwnCheck{Undecided: "it did not run because the data is not intact"}
-	default:
-		s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)
+	if s.drill.opts.Verify == nil {
+		return
 	}
+	if s.verdict.Outcome != verify.Intact {
+		s.userCheck = &report.OwnCheck{Undecided: "it did not run because the data is not intact"}
+		return
+	}
+	s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)
 }
 
+// callUserCheck calls Options.Verify with its timeout, and converts the error that it returns to a result for the report.
 func (d *Drill) callUserCheck(ctx context.Context, cluster *harness.Cluster) *report.OwnCheck {
 	timeout := cmp.Or(d.opts.VerifyWithin, defaultVerifyTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("it took longer than %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("it timed out after %s", timeout))
 	defer cancel()
 	recovered, err := d.connectionSettings(ctx, cluster)
 	if err != nil {
 		return &report.OwnCheck{Undecided: err.Error()}
 	}
-	_ = d.events.Emit(EventOwnCheck, "") // a later write reports a full disk
+	_ = d.events.Emit(EventOwnCheck, "") // if the disk is full, a later write reports the error
 	err = d.opts.Verify(ctx, recovered)
 	var detailed *OwnCheckError
 	switch {

@@ -16,7 +16,7 @@ import (
 type workflow interface {
 	// run executes the phases. If it succeeds, the run has a verdict.
 	run(ctx context.Context) error
-	// judge records the incidents that the members' state and run's error reveal. It returns nil if an incident explains the error.
+	// judge records the incidents that the members' state and runErr reveal. It returns nil if an incident explains the error.
 	judge(ctx context.Context, runErr error) error
 	// report describes the run as far as it got.
 	report(runErr error) Report
@@ -87,23 +87,27 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 		err = s.record(verify.Incident{Kind: verify.IncidentDatabasesDiffer, Text: different.Error()})
 	}
 	// A survivor that misbehaved during the outage may be the reason why the run could not continue.
-	if outage := s.recovery.Outage; err != nil && ctx.Err() == nil && outage != nil && outage.Proof.Wrong != "" {
+	outage := s.recovery.Outage
+	survivorMisbehaved := outage != nil && outage.Proof.Wrong != ""
+	if err != nil && ctx.Err() == nil && survivorMisbehaved {
 		err = s.record(verify.Incident{Kind: verify.IncidentSurvivorFailed, Text: outage.Proof.Wrong})
 	}
 	return err
 }
 
-// recordExits records the members that exited after the original cluster became ready. Their exit explains err. Otherwise err is returned,
-// attributed to a resource limit if a member's log shows one.
+// recordExits records an incident if members exited unexpectedly after the original cluster became ready. The incident then replaces err.
+// Any remaining error is returned, and is attributed to a resource limit if a member's log shows one.
 func (s *runState) recordExits(ctx context.Context, err error) error {
 	d := s.drill
-	if exits := readiness.UnexpectedExits(ctx, d.clusters); ctx.Err() == nil && len(exits) > 0 && !d.events.At(EventReady).IsZero() {
+	exits := readiness.UnexpectedExits(ctx, d.clusters)
+	wasReady := !d.events.At(EventReady).IsZero()
+	if ctx.Err() == nil && len(exits) > 0 && wasReady {
 		err = s.record(readiness.ExitIncident(exits, err))
 	}
 	if err == nil {
 		return nil
 	}
-	return explainByLimit(err, readiness.UnexpectedExits(context.WithoutCancel(ctx), d.clusters))
+	return attributeToLimit(err, readiness.UnexpectedExits(context.WithoutCancel(ctx), d.clusters))
 }
 
 // recordNotServing judges a recovered cluster that does not serve clients. If its members can be read, their data is verified instead,
