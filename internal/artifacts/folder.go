@@ -74,8 +74,8 @@ func (f Folder) APIServerLog() string { return filepath.Join(string(f), "kube-ap
 // junit returns the path of the JUnit report.
 func (f Folder) junit() string { return filepath.Join(string(f), "junit.xml") }
 
-// page returns the path of the HTML report.
-func (f Folder) page() string { return filepath.Join(string(f), "report.html") }
+// htmlReport returns the path of the HTML report.
+func (f Folder) htmlReport() string { return filepath.Join(string(f), "report.html") }
 
 // Comparison returns the path of the result of a comparison.
 func (f Folder) Comparison() string { return filepath.Join(string(f), "comparison.json") }

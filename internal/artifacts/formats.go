@@ -53,7 +53,7 @@ func (f Folder) readEvidence() (storedEvidence, error) {
 	case ev.Format > verify.Format:
 		return ev, fmt.Errorf("%s was written by a newer etcd-drill (evidence format %d, this version supports up to %d). Upgrade etcd-drill",
 			f, ev.Format, verify.Format)
-	case ev.Format == 0 && ev.Restored == nil:
+	case ev.Format == 0 && ev.Restored == nil: // of the two unnumbered formats, only the second has the field newCluster
 		ev.Format = firstFormat
 		ev.Restored = ev.Reborn
 		if ev.Members == 0 { // the first format writes the file even if nothing was compared

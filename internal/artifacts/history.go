@@ -41,7 +41,7 @@ func History(dir string) (report.History, error) {
 func WriteHistory(dir, file string) (report.History, error) {
 	history, err := History(dir)
 	if err == nil {
-		err = replace(cmp.Or(file, HistoryPage(dir)), func(w io.Writer) error { return report.WriteHistoryHTML(w, history) })
+		err = writeAtomically(cmp.Or(file, HistoryPage(dir)), func(w io.Writer) error { return report.WriteHistoryHTML(w, history) })
 	}
 	return history, err
 }

@@ -77,8 +77,7 @@ func (f Folder) RecordIncident(incident verify.Incident, spillDir string) (verif
 	return f.updateEvidence(ev, spillDir)
 }
 
-// RecordCrashTest notes in the stored evidence that the crash test has finished, then computes and stores the new
-// verdict.
+// RecordCrashTest notes in the stored evidence that the crash test has finished, then computes and stores the new verdict.
 func (f Folder) RecordCrashTest(spillDir string) (verify.Verdict, error) {
 	stored, err := f.readEvidence()
 	if err != nil {
@@ -99,7 +98,7 @@ func (f Folder) RecordInterruptions(interruptions []verify.Interruption) (verify
 // updateEvidence replaces evidence.json atomically, judges the evidence and writes verdict.json.
 func (f Folder) updateEvidence(ev verify.Evidence, spillDir string) (verify.Verdict, error) {
 	ev.Format = verify.Format
-	writeErr := replace(f.Evidence(), func(w io.Writer) error {
+	writeErr := writeAtomically(f.Evidence(), func(w io.Writer) error {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(ev)

@@ -71,8 +71,8 @@ func (e *Events) Recovery() report.RTO {
 	if !e.At(EventHandedOver).IsZero() {
 		return e.externalRecovery()
 	}
-	signal := e.At(EventSignalled)
-	if signal.IsZero() {
+	faultAt := e.At(EventSignalled)
+	if faultAt.IsZero() {
 		return report.RTO{}
 	}
 	var steps []report.TimedStep
@@ -82,12 +82,12 @@ func (e *Events) Recovery() report.RTO {
 		if part.name == report.PartStart && from.IsZero() {
 			from = e.At(EventPlanned) // a recovery method without a restore
 		}
-		if !from.Before(signal) && !to.IsZero() {
+		if !from.Before(faultAt) && !to.IsZero() {
 			steps = append(steps, report.TimedStep{Name: part.name, From: from, To: to})
 		}
 	}
 	slices.SortStableFunc(steps, func(a, b report.TimedStep) int { return a.From.Compare(b.From) })
-	rto := report.NewRTO(signal, steps)
+	rto := report.NewRTO(faultAt, steps)
 	if e.At(EventObserved).IsZero() {
 		return rto
 	}
@@ -96,12 +96,14 @@ func (e *Events) Recovery() report.RTO {
 
 // withLowerBound sets RTO.AtLeast if the run was stopped before it finished.
 func (e *Events) withLowerBound(rto report.RTO) report.RTO {
-	switch end := e.At(EventGaveUp); {
-	case end.IsZero():
-	case rto.Complete:
+	stoppedAt := e.At(EventGaveUp)
+	if stoppedAt.IsZero() {
+		return rto
+	}
+	if rto.Complete {
 		rto.AtLeast = rto.Total
-	default:
-		rto.AtLeast = max(end.Sub(rto.SignalAt), 0)
+	} else {
+		rto.AtLeast = max(stoppedAt.Sub(rto.SignalAt), 0)
 	}
 	return rto
 }
@@ -143,42 +145,51 @@ func (e *Events) BackupRecovery(fromRunningCluster bool) report.RTO {
 // outage and the start of the runbook is excluded.
 func (e *Events) externalRecovery() report.RTO {
 	start := e.At(EventHandedOver)
-	writeSent := e.At(EventRead)
+	writeSent := e.At(EventRead) // an external recovery logs EventRead with the time at which the first write was sent
 	written := e.At(EventWritten)
-	signal := e.OutageStart()
+	faultAt := e.OutageStart()
 	var steps []report.TimedStep
-	if signal.Before(start) {
-		steps = append(steps, report.TimedStep{Name: report.PartDetect, From: signal, To: start})
+	if faultAt.Before(start) {
+		steps = append(steps, report.TimedStep{Name: report.PartDetect, From: faultAt, To: start})
 	}
 	end := writeSent
 	if end.IsZero() {
 		end = e.At(EventRunbookEnded)
 	}
-	var marks []Event
-	for _, event := range e.snapshot() {
-		if (event.Name == EventHandedOver || event.Name == EventStep) && event.At.Before(end) { // a second restore is not timed
-			marks = append(marks, event)
-		}
-	}
-	slices.SortStableFunc(marks, func(a, b Event) int { return a.At.Compare(b.At) }) // a game day's commands are logged afterwards
-	for i, mark := range marks {
+	starts := e.stepsBefore(end) // excludes a second run of the runbook, which is not timed
+	for i, step := range starts {
 		to := end
-		if i+1 < len(marks) {
-			to = marks[i+1].At
+		if i+1 < len(starts) {
+			to = starts[i+1].At
 		}
-		if to.After(mark.At) {
-			steps = append(steps, report.TimedStep{Name: mark.Text, From: mark.At, To: to})
+		if to.After(step.At) {
+			steps = append(steps, report.TimedStep{Name: step.Text, From: step.At, To: to})
 		}
 	}
 	if !written.IsZero() {
 		steps = append(steps, report.TimedStep{Name: report.PartFirstWrite, From: writeSent, To: written})
 	}
-	return e.withLowerBound(report.NewRTO(signal, steps))
+	return e.withLowerBound(report.NewRTO(faultAt, steps))
+}
+
+// stepsBefore returns the events that start a step of an external recovery before the given time, in chronological order. They have to be
+// sorted, because a game day's commands are logged after the game, with their original times.
+func (e *Events) stepsBefore(end time.Time) []Event {
+	var steps []Event
+	for _, event := range e.snapshot() {
+		startsStep := event.Name == EventHandedOver || event.Name == EventStep
+		if startsStep && event.At.Before(end) {
+			steps = append(steps, event)
+		}
+	}
+	slices.SortStableFunc(steps, func(a, b Event) int { return a.At.Compare(b.At) })
+	return steps
 }
 
 // OutageStart returns the time from which an external recovery is measured: the runbook's start minus the time taken to detect the outage.
 func (e *Events) OutageStart() time.Time {
-	return e.At(EventHandedOver).Add(-e.At(EventObserved).Sub(e.At(EventSignalled)))
+	detection := e.At(EventObserved).Sub(e.At(EventSignalled))
+	return e.At(EventHandedOver).Add(-detection)
 }
 
 // snapshot returns a copy of the events logged so far.

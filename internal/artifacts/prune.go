@@ -73,9 +73,13 @@ func (f Folder) belongsTo(runID string) bool {
 		return false
 	}
 	first := events[0]
-	return first.Run == runID || first.Run == "" && strings.HasPrefix(first.Text, "run "+runID+",") // before format 3
+	if first.Run == runID {
+		return true
+	}
+	return first.Run == "" && strings.HasPrefix(first.Text, "run "+runID+",") // before format 3, only the text contains the run ID
 }
 
+// finishedBefore reports whether the run has exited and logged its last event before the given time.
 func (f Folder) finishedBefore(at time.Time) bool {
 	info, err := os.Stat(f.Events())
 	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()

@@ -70,7 +70,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 			t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, out)
 		}
 	}
-	old := Folder(run).page()
+	old := Folder(run).htmlReport()
 	if err := errors.Join(os.WriteFile(old, []byte("the page of that release"), 0o600), result.Render("")); err != nil {
 		t.Fatal(err)
 	}

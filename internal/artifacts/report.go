@@ -23,7 +23,7 @@ func (j Judgement) Render(file string) error {
 		return err
 	}
 	if file == "" {
-		file = f.page()
+		file = f.htmlReport()
 		if _, err := os.Stat(file); err == nil && (j.Older || j.Early) {
 			return nil
 		}
@@ -40,7 +40,7 @@ func (j Judgement) RenderTo(w io.Writer) error {
 	if _, err := f.readReport(); err != nil {
 		return err
 	}
-	return f.writePage(w, j.Report)
+	return f.writeHTML(w, j.Report)
 }
 
 func (f Folder) readReport() (report.Report, error) {
@@ -67,20 +67,21 @@ func (f Folder) WriteReport(r report.Report) error {
 	if err := errors.Join(WriteJSON(f.report(), r), ReadJSON(f.report(), &stored)); err != nil {
 		return err
 	}
-	return errors.Join(f.render(stored, f.page()), replace(f.junit(), func(w io.Writer) error { return report.WriteJUnit(w, stored) }))
+	writeJUnit := func(w io.Writer) error { return report.WriteJUnit(w, stored) }
+	return errors.Join(f.render(stored, f.htmlReport()), writeAtomically(f.junit(), writeJUnit))
 }
 
 // render writes the HTML report to a file.
 func (f Folder) render(r report.Report, file string) error {
-	return replace(file, func(w io.Writer) error { return f.writePage(w, r) })
+	return writeAtomically(file, func(w io.Writer) error { return f.writeHTML(w, r) })
 }
 
-func (f Folder) writePage(w io.Writer, r report.Report) error {
+func (f Folder) writeHTML(w io.Writer, r report.Report) error {
 	events, err := ReadEvents(f.Events())
 	if err != nil {
 		return err
 	}
-	page := report.Page{Report: r, Transitions: turnsOf(events)}
+	page := report.Page{Report: r, Transitions: transitionsOf(events)}
 	for _, e := range events {
 		page.Events = append(page.Events, report.LogLine{At: e.At, Name: string(e.Name), Text: e.Text})
 	}
@@ -90,8 +91,8 @@ func (f Folder) writePage(w io.Writer, r report.Report) error {
 	return report.WriteHTML(w, page)
 }
 
-// replace writes a file atomically. After an error, an existing file is unchanged.
-func replace(path string, write func(io.Writer) error) (err error) {
+// writeAtomically creates or replaces a file by renaming a temporary file. After an error, an existing file is unchanged.
+func writeAtomically(path string, write func(io.Writer) error) (err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
 		return &fs.PathError{Op: "write", Path: path, Err: errors.New("it exists and is not a regular file")}
 	}
@@ -132,10 +133,10 @@ func ReadEvents(path string) ([]Event, error) {
 	}
 }
 
-// turnsOf returns the times at which the members' state changed, for the report's chart.
-func turnsOf(events []Event) report.Transitions {
+// transitionsOf returns the times at which the members' state changed, for the report's chart.
+func transitionsOf(events []Event) report.Transitions {
 	log := Events{logged: events}
-	turns := report.Transitions{
+	transitions := report.Transitions{
 		Healed:  log.At(EventHealed),
 		AllDown: log.At(EventAllDown),
 		Started: log.At(EventStarted),
@@ -145,8 +146,8 @@ func turnsOf(events []Event) report.Transitions {
 	}
 	for _, e := range events {
 		if e.Name == EventCaughtUp {
-			turns.Joined[e.Text] = e.At
+			transitions.Joined[e.Text] = e.At
 		}
 	}
-	return turns
+	return transitions
 }
