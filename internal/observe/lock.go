@@ -22,31 +22,42 @@ const lockKey = "etcd-drill/observer"
 
 const lockTTL = 10 * time.Second
 
-// leaseMark is the upper half of every observer's lease IDs. It is the only way to recognize such a lease once it has no keys.
-const leaseMark = 0x6472696c // "dril"
+// leaseIDPrefix is the upper half of every observer's lease IDs. It is the only way to recognize such a lease once it has no keys.
+const leaseIDPrefix = 0x6472696c // "dril"
 
-// claim waits until no other observer is writing to the cluster, takes the lock, and removes the keys of observers that were killed.
-func (o *Observer) claim(ctx context.Context) error {
+// acquireLock waits until no other observer is writing, takes the lock, and removes the keys of observers that were killed.
+func (o *Observer) acquireLock(ctx context.Context) error {
 	var lease clientv3.LeaseID
-	err := await.Until(ctx, await.Condition{Name: "another observer to exit", Interval: time.Second, Timeout: 2 * lockTTL},
-		func(ctx context.Context) error {
-			return o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
-				lease = leaseMark<<32 | clientv3.LeaseID(rand.Uint32())
-				grant := &pb.LeaseGrantRequest{ID: int64(lease), TTL: int64(lockTTL / time.Second)}
-				if _, err := clientv3.RetryLeaseClient(client).LeaseGrant(ctx, grant); err != nil {
-					return err
-				}
-				free := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
-				claimed, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
-				if err == nil && !claimed.Succeeded {
-					err = fmt.Errorf("another etcd-drill observe is writing to this cluster, or was killed less than %s ago", lockTTL)
-				}
-				return err
-			})
+	lockFree := await.Condition{Name: "another observer to exit", Interval: time.Second, Timeout: 2 * lockTTL}
+	err := await.Until(ctx, lockFree, func(ctx context.Context) error {
+		return o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
+			lease = leaseIDPrefix<<32 | clientv3.LeaseID(rand.Uint32())
+			return o.tryLock(ctx, client, lease)
 		})
+	})
 	if err != nil {
 		return err
 	}
+	o.startKeepAlive(ctx, lease)
+	return o.removeKeys(ctx, o.opts.Endpoints)
+}
+
+// tryLock grants the lease and creates the lock key with it. It fails if the key exists.
+func (o *Observer) tryLock(ctx context.Context, client *clientv3.Client, lease clientv3.LeaseID) error {
+	grant := &pb.LeaseGrantRequest{ID: int64(lease), TTL: int64(lockTTL / time.Second)}
+	if _, err := clientv3.RetryLeaseClient(client).LeaseGrant(ctx, grant); err != nil {
+		return err
+	}
+	free := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
+	resp, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
+	if err == nil && !resp.Succeeded {
+		return fmt.Errorf("another etcd-drill observe is writing to this cluster, or was killed less than %s ago", lockTTL)
+	}
+	return err
+}
+
+// startKeepAlive renews the lock's lease in the background until Close is called.
+func (o *Observer) startKeepAlive(ctx context.Context, lease clientv3.LeaseID) {
 	keepAliveCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	o.stopKeepAlive = cancel
 	o.keepAlive.Go(func() {
@@ -60,7 +71,6 @@ func (o *Observer) claim(ctx context.Context) error {
 			return errors.Join(errors.New("still running"), err)
 		})
 	})
-	return o.remove(ctx, o.opts.Endpoints)
 }
 
 // Close stops the workload and removes its keys and leases from the cluster.
@@ -71,11 +81,11 @@ func (o *Observer) Close(ctx context.Context) (err error) {
 	o.closeMonitors()
 	o.stopKeepAlive()
 	o.keepAlive.Wait()
-	return errors.Join(err, o.remove(ctx, o.opts.After, lockKey))
+	return errors.Join(err, o.removeKeys(ctx, o.opts.After, lockKey))
 }
 
-// remove deletes the keys and leases of all observers, and the extra keys.
-func (o *Observer) remove(ctx context.Context, endpoints []string, extraKeys ...string) error {
+// removeKeys deletes the keys and leases of all observers, and the extra keys.
+func (o *Observer) removeKeys(ctx context.Context, endpoints []string, extraKeys ...string) error {
 	err := o.tryEach(ctx, endpoints, func(ctx context.Context, client *clientv3.Client) error {
 		ops := []clientv3.Op{clientv3.OpDelete(Prefix, clientv3.WithPrefix())}
 		for _, key := range extraKeys {
@@ -100,7 +110,7 @@ func revokeUnused(ctx context.Context, client *clientv3.Client) error {
 		return err
 	}
 	for _, lease := range resp.Leases {
-		if lease.ID>>32 != leaseMark {
+		if lease.ID>>32 != leaseIDPrefix {
 			continue
 		}
 		found, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())

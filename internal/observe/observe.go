@@ -25,7 +25,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -38,7 +37,7 @@ const (
 )
 
 const (
-	// outageAfter is how long no write must be acknowledged before the cluster counts as down. An election takes less time.
+	// outageAfter is the time without an acknowledged write after which the cluster counts as down. An election takes less time.
 	outageAfter = 3 * time.Second
 	// briefOutageAfter applies instead if a majority is down, so that a quick restart of all members is detected.
 	briefOutageAfter = 300 * time.Millisecond
@@ -92,7 +91,7 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 		return nil, err
 	}
 	o.last.Store(&current)
-	if err := o.claim(ctx); err != nil {
+	if err := o.acquireLock(ctx); err != nil {
 		return nil, err
 	}
 	access := opts.Access()
@@ -116,7 +115,7 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 		Seed:          uint64(time.Now().UnixNano()),
 		DigestKey:     opts.DigestKey,
 		Admit:         o.admit,
-		LeaseIDPrefix: leaseMark,
+		LeaseIDPrefix: leaseIDPrefix,
 	})
 	if err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
@@ -141,7 +140,7 @@ func (o *Observer) Monitor(ctx context.Context, urls []string) error {
 	})
 }
 
-// dialLinks replaces the monitoring connections. They do not log in.
+// dialMonitors replaces the monitoring connections. They do not log in.
 func (o *Observer) dialMonitors(ctx context.Context, urls []string) error {
 	o.closeMonitors()
 	for _, endpoint := range urls {
@@ -186,7 +185,7 @@ func (o *Observer) admit(ctx context.Context, client *clientv3.Client) error {
 	last := o.last.Load()
 	status, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
 	if errors.Is(err, harness.ErrForeignCluster) {
-		o.ledger.replace()
+		o.ledger.markReplaced()
 	}
 	if err == nil && (o.paused.Load() || status.RaftAppliedIndex < last.Applied) {
 		return errors.New("it is not yet known which cluster responds")
@@ -199,7 +198,8 @@ func (o *Observer) AwaitReady(ctx context.Context) error {
 	if err := o.running.AwaitFilled(ctx); err != nil {
 		return err
 	}
-	current, err := o.status(ctx, o.opts.Endpoints) // the Raft log is longer than a restored cluster's at this point
+	// Record the applied index after the initial writes. A restore starts a new Raft log, so a restored cluster reports a lower index.
+	current, err := o.status(ctx, o.opts.Endpoints)
 	if err == nil {
 		o.last.Store(&current)
 	}
@@ -215,24 +215,37 @@ func (o *Observer) WaitForOutage(ctx context.Context) (time.Time, error) {
 		for _, monitor := range o.monitors {
 			monitor.ActiveConnection().Connect() // gRPC closes an idle connection
 		}
-		last, replaced := o.ledger.state()
-		if replaced || time.Since(last) > outageAfter || time.Since(last) > briefOutageAfter && o.majorityDown(ctx) {
+		lastWrite, replaced := o.ledger.state()
+		if replaced || o.isOutage(ctx, time.Since(lastWrite)) {
 			o.paused.Store(true)
 			return nil
 		}
-		if time.Since(refreshed) > time.Second && time.Since(last) < briefOutageAfter {
-			ctx, cancel := context.WithTimeout(ctx, briefOutageAfter) // a slow request could hide a brief outage
-			defer cancel()
-			current, err := o.status(ctx, o.opts.Endpoints)
-			if last := o.last.Load(); err == nil && current.Cluster == last.Cluster && current.Applied > last.Applied {
-				o.last.Store(&current)
-			}
+		if time.Since(refreshed) > time.Second && time.Since(lastWrite) < briefOutageAfter {
+			o.refreshView(ctx)
 			refreshed = time.Now()
 		}
 		return errors.New("clients can still write")
 	})
-	last, _ := o.ledger.state()
-	return last, err
+	lastWrite, _ := o.ledger.state()
+	return lastWrite, err
+}
+
+// isOutage reports whether a gap of the given length since the last acknowledged write counts as an outage.
+func (o *Observer) isOutage(ctx context.Context, gap time.Duration) bool {
+	if gap > outageAfter {
+		return true
+	}
+	return gap > briefOutageAfter && o.majorityDown(ctx)
+}
+
+// refreshView updates the latest view if the same cluster has applied further entries.
+func (o *Observer) refreshView(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, briefOutageAfter) // a slow request could hide a brief outage
+	defer cancel()
+	current, err := o.status(ctx, o.opts.Endpoints)
+	if last := o.last.Load(); err == nil && current.Cluster == last.Cluster && current.Applied > last.Applied {
+		o.last.Store(&current)
+	}
 }
 
 // majorityDown reports whether, at any point in this outage, so many members were down that the others had no quorum.
@@ -276,19 +289,23 @@ func isDown(ctx context.Context, monitor *clientv3.Client) bool {
 func (o *Observer) WaitForLeader(ctx context.Context) (stalled bool, err error) {
 	hasLeader := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
 	err = await.Until(ctx, hasLeader, func(ctx context.Context) error {
-		o.majorityDown(ctx)
+		o.majorityDown(ctx) // updates o.down
 		current, err := o.status(ctx, o.opts.After)
 		if err != nil {
 			return err
 		}
 		_, replaced := o.ledger.state()
 		last := o.last.Load()
-		stalled = !replaced && current.position().Continues(last.position()) && (!o.down || current.Term == last.Term)
+		sameCluster := !replaced && current.position().Continues(last.position())
+		// Restarting a majority forces an election. If the term is unchanged, the members were only unreachable from here.
+		majorityRestarted := o.down && current.Term != last.Term
+		stalled = sameCluster && !majorityRestarted
 		if !stalled {
 			return nil
 		}
 		o.last.Store(&current)
-		ctx, cancel := context.WithTimeout(ctx, time.Second) // a member keeps reporting a dead leader for a while
+		// A member keeps reporting a dead leader for a while, so confirm with a linearizable read that the cluster has quorum.
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		return o.tryEach(ctx, o.opts.After, func(ctx context.Context, client *clientv3.Client) error {
 			_, err := client.Get(ctx, lockKey)
@@ -319,83 +336,3 @@ func (o *Observer) Stop(ctx context.Context) error {
 	_, err := o.running.Stop(ctx)
 	return err
 }
-
-// statusGrace is how long status waits for further members after the first has responded.
-const statusGrace = 300 * time.Millisecond
-
-// status returns the view of the member that has a leader and the highest applied index.
-func (o *Observer) status(ctx context.Context, endpoints []string) (best View, err error) {
-	type response struct {
-		View
-		err error
-	}
-	responses := make(chan response, len(endpoints))
-	for _, endpoint := range endpoints {
-		go func() {
-			view, err := o.memberStatus(ctx, endpoint)
-			responses <- response{view, err}
-		}()
-	}
-	var graceOver <-chan time.Time
-	for range endpoints {
-		select {
-		case resp := <-responses:
-			err = errors.Join(err, resp.err)
-			if resp.err == nil && graceOver == nil {
-				graceOver = time.After(statusGrace)
-			}
-			if resp.Applied > best.Applied {
-				best = resp.View
-			}
-		case <-graceOver:
-			return best, nil
-		}
-	}
-	if best.Cluster != 0 {
-		return best, nil
-	}
-	return best, err
-}
-
-func (o *Observer) memberStatus(ctx context.Context, endpoint string) (View, error) {
-	client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
-	if err != nil {
-		return View{}, fmt.Errorf("%s: %w", endpoint, err)
-	}
-	defer client.Close() //nolint:errcheck // every request has completed
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
-	status, err := memberstatus.Read(ctx, client, endpoint)
-	if err == nil && status.Leader == 0 {
-		err = errors.New("the member has no leader")
-	}
-	if err != nil {
-		return View{}, fmt.Errorf("%s: %w", endpoint, err)
-	}
-	return View{Cluster: status.Cluster, Term: status.Term, Applied: status.Applied}, nil
-}
-
-// tryEach calls request with a client for each endpoint in turn, until it succeeds.
-func (o *Observer) tryEach(ctx context.Context, endpoints []string, request func(context.Context, *clientv3.Client) error) error {
-	var errs []error
-	for _, endpoint := range endpoints {
-		err := func() error {
-			client, err := harness.DialContext(ctx, endpoint, harness.Access{TLS: o.opts.TLS, Login: o.opts.Login})
-			if err != nil {
-				return err
-			}
-			defer client.Close() //nolint:errcheck // every request has completed
-			ctx, cancel := context.WithTimeout(ctx, requestTimeout)
-			defer cancel()
-			return request(ctx, client)
-		}()
-		if err == nil {
-			return nil
-		}
-		errs = append(errs, fmt.Errorf("%s: %w", endpoint, err))
-	}
-	return errors.Join(errs...)
-}
-
-// requestTimeout limits each attempt of tryEach.
-const requestTimeout = 5 * time.Second

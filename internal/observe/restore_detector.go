@@ -17,21 +17,23 @@ type restoreDetector struct {
 	mu       sync.Mutex
 	newest   ledger.Entry // the entry with the highest revision
 	last     time.Time    // when the last write was acknowledged
-	replaced bool
+	replaced bool         // a restored cluster has responded in place of the original one
 }
 
 // Append implements load.Ledger. A write that the restored cluster acknowledged says nothing about the original cluster, so it is recorded
 // with an unknown outcome. An entry holds only the text of its error, so ErrForeignCluster is recognized by that text.
 func (d *restoreDetector) Append(e ledger.Entry) error {
 	d.mu.Lock()
+	// Within one cluster, a write that starts after another has returned never gets a lower revision.
+	revisionDecreased := e.Revision < d.newest.Revision && e.Call.After(d.newest.Return)
 	switch {
 	case e.Outcome == ledger.Unknown && strings.Contains(e.Reason, harness.ErrForeignCluster.Error()):
 		d.replaced = true
-	case e.Outcome != ledger.Acknowledged:
-	case e.Revision < d.newest.Revision && e.Call.After(d.newest.Return):
+	case e.Outcome != ledger.Acknowledged: // there is no revision to compare
+	case revisionDecreased:
 		d.replaced = true
 		e.Outcome = ledger.Unknown
-		e.Reason = "the revision decreased, so a restored cluster responded"
+		e.Reason = "the response has a lower revision than an earlier write, which suggests that it came from a restored cluster"
 		e.Owns = false
 		e.Revision = 0
 	default:
@@ -51,14 +53,14 @@ func (d *restoreDetector) state() (last time.Time, replaced bool) {
 	return d.last, d.replaced
 }
 
-// replace records that a restored cluster has responded.
-func (d *restoreDetector) replace() {
+// markReplaced records that a restored cluster has responded.
+func (d *restoreDetector) markReplaced() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.replaced = true
 }
 
-// resume resets the time of the last acknowledged write to the current time.
+// resume resets the time of the last acknowledged write after a stall, so that the same gap is not detected as an outage again.
 func (d *restoreDetector) resume() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
