@@ -28,22 +28,22 @@ type Cluster struct {
 
 // Choose surveys the members of a running cluster and chooses the member to read from. If the error is a *fetch.SeparateError, the cluster
 // is returned as well.
-func Choose(ctx context.Context, living fetch.Living) (*Cluster, error) {
-	members, err := survey(ctx, living, discoverByID)
+func Choose(ctx context.Context, target fetch.Living) (*Cluster, error) {
+	members, err := survey(ctx, target, discoverByID)
 	if errors.Is(err, fetch.ErrOtherCluster) {
-		return &Cluster{Living: living, Members: members, From: members[0]}, err
+		return &Cluster{Living: target, Members: members, From: members[0]}, err
 	}
 	if err != nil {
 		return nil, err
 	}
 	specified := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool {
-		return !slices.Contains(living.Endpoints, m.Endpoint)
+		return !slices.Contains(target.Endpoints, m.Endpoint)
 	})
 	from, err := fetch.Choose(specified)
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{Living: living, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}, nil
+	return &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}, nil
 }
 
 // HashesAt requests each member's HashKV at the given revision, and remembers the results for Taken.
@@ -73,8 +73,8 @@ func positionOf(m fetch.MemberStatus) verify.MemberHash {
 	return position
 }
 
-// inconsistent returns a finding if the members hold different data.
-func (c *Cluster) inconsistent() (f verify.Finding, found bool) {
+// findDivergence returns a finding if the members hold different data.
+func (c *Cluster) findDivergence() (f verify.Finding, found bool) {
 	var hashes []verify.MemberHash
 	for _, member := range c.Members {
 		hashes = append(hashes, positionOf(member))
@@ -91,7 +91,7 @@ func (c *Cluster) Inconsistency(runErr error) (incident verify.Incident, found b
 		finding = verify.SeparateClusters(separate.Names())
 		found = true
 	} else if c != nil {
-		finding, found = c.inconsistent()
+		finding, found = c.findDivergence()
 	}
 	if !found {
 		return verify.Incident{}, false
@@ -114,19 +114,20 @@ func (c *Cluster) Taken() *report.SnapshotOrigin {
 		MemberID: c.From.Member,
 		Cluster:  c.From.Cluster,
 		Version:  c.From.Version,
-		Halted:   c.halted(),
+		Halted:   c.whyUnwritable(),
 		Members:  members,
 	}
 }
 
-// halted explains why the cluster does not accept writes. It returns "" if it does.
-func (c *Cluster) halted() string {
+// whyUnwritable explains why the cluster does not accept writes. It returns "" if it does.
+func (c *Cluster) whyUnwritable() string {
 	alarms := ""
 	for _, m := range c.Members {
 		alarms += strings.Join(m.Errors, " ")
 	}
+	hasLeader := slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool { return m.Leader != 0 })
 	switch {
-	case !slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool { return m.Leader != 0 }):
+	case !hasLeader:
 		return "Your running cluster does not accept writes because it has no leader. Fix this first."
 	case strings.Contains(alarms, "CORRUPT"):
 		return "Your running cluster rejects writes because of a CORRUPT alarm: its members hold different data. Fix this first, and " +
@@ -156,10 +157,10 @@ func (c *Cluster) ComparisonWarnings() (warnings []string) {
 	if c == nil {
 		return nil
 	}
-	if halted := c.halted(); halted != "" {
+	if halted := c.whyUnwritable(); halted != "" {
 		warnings = append(warnings, halted)
 	}
-	if f, found := c.inconsistent(); found {
+	if f, found := c.findDivergence(); found {
 		warnings = append(warnings, f.Text)
 	}
 	return append(warnings, c.Warnings()...)

@@ -25,7 +25,7 @@ type Backup struct {
 // ChangesSince compares the cluster's keys with the backup's keys.
 func (c *Cluster) ChangesSince(ctx context.Context, backup Backup) (*report.Difference, error) {
 	diff := keyspaceDiff{restorePoint: backup.Source.RestorePoint}
-	diff.Other = c.From.Revision < diff.restorePoint
+	diff.Other = c.From.Revision < diff.restorePoint // a cluster that is behind the backup has a different history
 	err := diff.count(backup.Keys, c.Keys(ctx, c.From))
 	if err == nil && !diff.Other {
 		err = diff.compareData(ctx, c, backup)
@@ -49,7 +49,7 @@ func (c *Cluster) CompareCurrentKeys(ctx context.Context, backup Backup) error {
 	}
 	total := backup.Source.Keys
 	return fmt.Errorf("the cluster was compacted past the backup's revision, so only its current keys can be compared "+
-		"(%d of %d unchanged, %d changed, %d missing); for a full comparison, run the check right after the restore",
+		"(%d of %d unchanged, %d changed, %d missing). For a full comparison, run the check right after the restore",
 		total-diff.Changed-diff.Deleted, total, diff.Changed, diff.Deleted)
 }
 
@@ -88,8 +88,9 @@ func (d *keyspaceDiff) count(backup, running ledger.Stream[ledger.KeyValue]) err
 
 // compare compares a key in the running cluster with the same key in the backup. old is valid only if inBackup is true.
 func (d *keyspaceDiff) compare(old, current ledger.KeyValue, inBackup bool) {
+	sameRevisions := old.Create == current.Create && old.Mod == current.Mod && old.Version == current.Version
 	switch {
-	case inBackup && old.Create == current.Create && old.Mod == current.Mod && old.Version == current.Version:
+	case inBackup && sameRevisions:
 		d.keepLatest(old)
 		return
 	case inBackup:
@@ -110,6 +111,7 @@ func (d *keyspaceDiff) compare(old, current ledger.KeyValue, inBackup bool) {
 // two clusters that were restored from the same backup share its values and differ only in later ones.
 const maxValues = 1000
 
+// keepLatest adds an unchanged key to the candidates for the value comparison. It trims them in batches, to avoid sorting for every key.
 func (d *keyspaceDiff) keepLatest(kv ledger.KeyValue) {
 	d.latest = append(d.latest, kv)
 	if len(d.latest) >= 2*maxValues {
@@ -117,6 +119,7 @@ func (d *keyspaceDiff) keepLatest(kv ledger.KeyValue) {
 	}
 }
 
+// trimLatest keeps only the maxValues most recently modified candidates.
 func (d *keyspaceDiff) trimLatest() {
 	slices.SortFunc(d.latest, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
 	d.latest = d.latest[:min(len(d.latest), maxValues)]
@@ -145,6 +148,7 @@ func (d *keyspaceDiff) compareData(ctx context.Context, cluster *Cluster, backup
 // maxResources limits how many Kubernetes resources are counted separately, because arbitrary keys can look like Kubernetes keys.
 const maxResources = 2000
 
+// add counts a differing key in the totals and, if it is a Kubernetes object, under its resource.
 func (d *keyspaceDiff) add(key ledger.Key, change report.Changes) {
 	d.Changes = d.Plus(change)
 	if len(d.Keys) < report.MaxDifferingKeys {

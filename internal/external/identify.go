@@ -24,14 +24,14 @@ const requestTimeout = 5 * time.Second
 func identify(ctx context.Context, target fetch.Living, endpoint string) fetch.MemberStatus {
 	statuses, err := fetch.Living{Endpoints: []string{endpoint}, TLS: target.TLS}.Survey(ctx)
 	if len(statuses) == 0 {
-		return failed(endpoint, err)
+		return failedStatus(endpoint, err)
 	}
 	if !errors.Is(err, fetch.ErrLogin) {
 		return statuses[0]
 	}
 	header, err := watchHeader(ctx, target, endpoint)
 	if err != nil {
-		return failed(endpoint, fmt.Errorf("identify the member at %s: %w", endpoint, err))
+		return failedStatus(endpoint, fmt.Errorf("identify the member at %s: %w", endpoint, err))
 	}
 	return fetch.MemberStatus{
 		Endpoint: endpoint,
@@ -68,18 +68,21 @@ func advertises(list []*pb.Member, status fetch.MemberStatus) bool {
 	return slices.Contains(fetch.Listed(list, status.Member).GetClientURLs(), status.Endpoint)
 }
 
-// unexpected returns a failed status for a server that is not the member that advertises its URL.
-func unexpected(status fetch.MemberStatus) fetch.MemberStatus {
-	return failed(status.Endpoint, fmt.Errorf("unexpected member %s of cluster %s at %s", status.Member, status.Cluster, status.Endpoint))
+// unexpectedMember returns a failed status for a server that is not the member that advertises its URL.
+func unexpectedMember(status fetch.MemberStatus) fetch.MemberStatus {
+	err := fmt.Errorf("unexpected member %s of cluster %s at %s", status.Member, status.Cluster, status.Endpoint)
+	return failedStatus(status.Endpoint, err)
 }
 
-func failed(endpoint string, err error) fetch.MemberStatus {
+func failedStatus(endpoint string, err error) fetch.MemberStatus {
 	return fetch.MemberStatus{Endpoint: endpoint, Fault: err.Error()}
 }
 
-// screen runs check on all URLs concurrently, and logs in only at the URLs that check accepts. It returns a status for every URL. For a
-// rejected URL, this is the status that check returned.
-func screen(ctx context.Context, target fetch.Living, urls []string, check func(string) (fetch.MemberStatus, bool)) []fetch.MemberStatus {
+// surveyAccepted runs check on all URLs concurrently, and logs in only at the URLs that check accepts. It returns a status for every URL.
+// For a rejected URL, this is the status that check returned.
+func surveyAccepted(
+	ctx context.Context, target fetch.Living, urls []string, check func(string) (fetch.MemberStatus, bool),
+) []fetch.MemberStatus {
 	statuses := make([]fetch.MemberStatus, len(urls))
 	accepted := make([]bool, len(urls))
 	var wg sync.WaitGroup

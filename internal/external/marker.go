@@ -49,7 +49,8 @@ func (m Marker) discover(ctx context.Context, target fetch.Living, given []fetch
 		urls = append(urls, m.Known...)
 	}
 	slices.Sort(urls)
-	advertised := screen(ctx, target, reachable(slices.Compact(urls), target.Endpoints), func(url string) (fetch.MemberStatus, bool) {
+	urls = reachable(slices.Compact(urls), target.Endpoints)
+	advertised := surveyAccepted(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
 		return m.check(ctx, target, from, url)
 	})
 	return append(advertised, given...)
@@ -65,7 +66,7 @@ func (m Marker) check(ctx context.Context, target fetch.Living, from fetch.Membe
 	case known && fetch.CheckOne([]fetch.MemberStatus{from, status}) != nil:
 		return status, false // a former member runs as a separate cluster, which survey reports
 	case status.Cluster != from.Cluster || !advertises(from.List, status):
-		return unexpected(status), false
+		return unexpectedMember(status), false
 	case known:
 		return status, true
 	}
@@ -77,13 +78,14 @@ func (m Marker) check(ctx context.Context, target fetch.Living, from fetch.Membe
 		err = m.checkKeys(ctx, target, status)
 	}
 	if err != nil {
-		return failed(url, fmt.Errorf("cannot confirm that %s leads to this cluster: %w", url, err)), false
+		return failedStatus(url, fmt.Errorf("cannot confirm that %s leads to this cluster: %w", url, err)), false
 	}
 	return status, true
 }
 
-// checkRevision is the strongest check that needs no login at url. A true member catches up with the revision of an earlier linearizable
-// read, and never exceeds the revision of a later one.
+// checkRevision returns an error unless the revision of the server at url is consistent with the cluster's. Reading the marker keys needs a
+// login, and this check avoids sending the password to an unrelated cluster. A real member catches up with the revision of an earlier
+// linearizable read, and never exceeds the revision of a later one.
 func (m Marker) checkRevision(ctx context.Context, target fetch.Living, from fetch.MemberStatus, url string) error {
 	access := harness.Access{
 		Cluster: from.Cluster,

@@ -25,19 +25,19 @@ type Restored struct {
 }
 
 // InspectRestored describes a cluster that was restored externally from the given backup. It does not modify the cluster.
-func InspectRestored(ctx context.Context, living fetch.Living, source recovery.Source) (Restored, error) {
-	members, err := survey(ctx, living, discoverByID)
-	restored, err := describe(ctx, living, source, members, err)
+func InspectRestored(ctx context.Context, target fetch.Living, source recovery.Source) (Restored, error) {
+	members, err := survey(ctx, target, discoverByID)
+	restored, err := describe(ctx, target, source, members, err)
 	restored.Recovery.Program = "the restore"
 	restored.Recovery.ReadOnly = true
 	return restored, err
 }
 
-// describe converts the members and the error that survey returned.
-func describe(ctx context.Context, living fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
-	run := &verify.ExternalRecovery{}
-	restored := Restored{Recovery: run}
-	run.Members = evidenceStatuses(members, source)
+// describe builds a Restored from the results of survey. If err is not nil, it only records the statuses and returns the error.
+func describe(ctx context.Context, target fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
+	result := &verify.ExternalRecovery{}
+	restored := Restored{Recovery: result}
+	result.Members = evidenceStatuses(members, source)
 	if errors.Is(err, fetch.ErrPassword) {
 		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", err)
 	}
@@ -48,24 +48,25 @@ func describe(ctx context.Context, living fetch.Living, source recovery.Source, 
 	if len(voters) == 0 {
 		return restored, errOnlyLearners
 	}
-	// The first member is compared with the backup. The others may lack its revision if they were restored from different data.
+	// Put the member with the highest revision first, because the first member is compared with the backup. A member that was restored from
+	// different data may not have reached the backup's revision.
 	slices.SortStableFunc(voters, func(a, b fetch.MemberStatus) int { return cmp.Compare(b.Revision, a.Revision) })
-	run.Ahead = ahead(voters)
-	run.Old = isBackupOrigin(voters, source)
-	if !run.Old {
-		run.Warnings = TokenWarnings(voters[0].Cluster, voters[0].List)
+	result.Ahead = membersAhead(voters)
+	result.Old = isBackupOrigin(voters, source)
+	if !result.Old {
+		result.Warnings = TokenWarnings(voters[0].Cluster, voters[0].List)
 	}
-	restored.Current = &Cluster{Living: living, Members: members, From: voters[0]}
-	run.Note(run.Members)
-	restored.Current.classifyUnresponsive(ctx, run)
-	restored.Cluster = harness.Attach(voters[0].Cluster, startedOf(voters), harness.Access{Login: living.Login, TLS: living.TLS})
+	restored.Current = &Cluster{Living: target, Members: members, From: voters[0]}
+	result.Note(result.Members)
+	restored.Current.classifyUnresponsive(ctx, result)
+	restored.Cluster = harness.Attach(voters[0].Cluster, toStarted(voters), harness.Access{Login: target.Login, TLS: target.TLS})
 	return restored, nil
 }
 
 // classifyUnresponsive records the voting members that cannot be compared. Such a member is missing if its peers have no connection to it
 // either. Otherwise it may be running and merely unreachable from here.
-func (c *Cluster) classifyUnresponsive(ctx context.Context, run *verify.ExternalRecovery) {
-	run.Missing = nil
+func (c *Cluster) classifyUnresponsive(ctx context.Context, result *verify.ExternalRecovery) {
+	result.Missing = nil
 	unresponsive := slices.DeleteFunc(slices.Clone(c.Members), func(m fetch.MemberStatus) bool { return m.Fault == "" || m.Learner })
 	if len(unresponsive) == 0 {
 		return
@@ -75,18 +76,18 @@ func (c *Cluster) classifyUnresponsive(ctx context.Context, run *verify.External
 		name := cmp.Or(m.Name, m.Endpoint)
 		switch {
 		case m.Refused:
-			run.Refused = append(run.Refused, m.Fault)
+			result.Refused = append(result.Refused, m.Fault)
 		case connected != nil && m.Member != 0 && !connected[m.Member]:
-			run.Missing = append(run.Missing, name)
+			result.Missing = append(result.Missing, name)
 		default:
-			run.Unreached = append(run.Unreached, name)
+			result.Unreached = append(result.Unreached, name)
 		}
 	}
 }
 
-// ahead returns the members whose revision is higher than that of the last member at the same Raft index. The members must be sorted by
-// descending revision.
-func ahead(members []fetch.MemberStatus) (names []string) {
+// membersAhead returns the names of the members that have a higher revision than the last member although they have applied the same number
+// of Raft entries, which means that they started from different data. The members must be sorted by descending revision.
+func membersAhead(members []fetch.MemberStatus) (names []string) {
 	last := members[len(members)-1]
 	for _, m := range members {
 		if m.Settled && last.Settled && m.Applied == last.Applied && m.Revision > last.Revision {
@@ -96,8 +97,8 @@ func ahead(members []fetch.MemberStatus) (names []string) {
 	return names
 }
 
-// startedOf converts the statuses to the form that harness.Attach takes.
-func startedOf(members []fetch.MemberStatus) (started []harness.Started) {
+// toStarted converts the statuses to the form that harness.Attach takes.
+func toStarted(members []fetch.MemberStatus) (started []harness.Started) {
 	for i, m := range members {
 		member := harness.Started{Seat: harness.Seat{Name: m.Name}, ID: m.Member, Endpoint: harness.Endpoint{Client: m.Endpoint}}
 		if !harness.ValidName(m.Name) { // the name is used for a directory

@@ -83,7 +83,7 @@ func TestMembersThatWereNotRestoredAlike(t *testing.T) {
 		"one is behind":          {[]fetch.MemberStatus{at("m1", 50, 7), at("m2", 49, 6)}, nil},
 		"from different backups": {[]fetch.MemberStatus{at("m3", 50, 7), at("m1", 33, 7)}, []string{"m3"}},
 	} {
-		if got := ahead(c.members); !slices.Equal(got, c.want) {
+		if got := membersAhead(c.members); !slices.Equal(got, c.want) {
 			t.Errorf("%s: %q", name, got)
 		}
 	}

@@ -32,16 +32,16 @@ func discoverByID(ctx context.Context, target fetch.Living, given []fetch.Member
 			urls = append(urls, reachable(m.ClientURLs, target.Endpoints)...)
 		}
 	}
-	advertised := screen(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
+	advertised := surveyAccepted(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
 		if target.Login == (harness.Login{}) {
-			return fetch.MemberStatus{}, true
+			return fetch.MemberStatus{}, true // there is no password to protect, and the IDs are checked below
 		}
 		status := identify(ctx, target, url)
 		return status, status.Cluster == from.Cluster && advertises(from.List, status)
 	})
 	for i, status := range advertised {
 		if status.Fault == "" && !advertises(from.List, status) {
-			advertised[i] = unexpected(status)
+			advertised[i] = unexpectedMember(status)
 		}
 	}
 	return append(given, advertised...)

@@ -69,7 +69,7 @@ func TestSurveyIncludesAdvertisedMembers(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if f, found := running.inconsistent(); !found || !strings.Contains(f.Text, "c differs from a and b") {
+	if f, found := running.findDivergence(); !found || !strings.Contains(f.Text, "c differs from a and b") {
 		t.Errorf("got finding %+v, want one that singles out c", f)
 	}
 }

@@ -24,5 +24,5 @@ func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
 		return nil
 	}
 	return []string{"the cluster ID was derived from the default --initial-cluster-token, so members of a different cluster with the " +
-		"same addresses could join; use a new token for every restore"}
+		"same addresses could join. Use a new token for every restore"}
 }
