@@ -44,8 +44,11 @@ var versionPattern = regexp.MustCompile(`^v?1\.\d+(\.\d+)?$`)
 
 // IsPath reports whether a --kube-apiserver value is a path, rather than a version or an image.
 func IsPath(requested string) bool {
+	if strings.HasPrefix(requested, "/") || strings.HasPrefix(requested, ".") {
+		return true
+	}
 	info, err := os.Stat(requested)
-	return strings.HasPrefix(requested, "/") || strings.HasPrefix(requested, ".") || (err == nil && !info.IsDir())
+	return err == nil && !info.IsDir()
 }
 
 // Find returns the requested binary. For a version, it uses the kube-apiserver in $PATH, which must have that version.
@@ -61,8 +64,11 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 	}
 	if path, err := exec.LookPath(binaryName); err == nil {
 		found, err := inspectBinary(ctx, path)
-		anyVersion := version == "" || (s.Requested == "" && !s.Facts.Exact)
-		if err == nil && (anyVersion || isRelease(found.Version, version)) {
+		// A kubelet's version is only a lower bound for the API server's version. Facts.CheckVersion enforces that bound later.
+		isLowerBound := s.Requested == "" && !s.Facts.Exact
+		anyVersion := version == "" || isLowerBound
+		suitable := anyVersion || isRelease(found.Version, version)
+		if err == nil && suitable {
 			return found, nil
 		}
 	}
@@ -90,10 +96,10 @@ func notInPathError(version, image string) error {
 	wanted := "version " + version
 	release := "v" + strings.TrimPrefix(version, "v")
 	switch strings.Count(version, ".") {
-	case 0:
+	case 0: // unknown version
 		wanted = "your cluster's version"
 		release = "VERSION"
-	case 1:
+	case 1: // no patch number
 		release += ".0"
 	}
 	text := fmt.Sprintf("%s is not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
@@ -106,7 +112,11 @@ func notInPathError(version, image string) error {
 
 // isRelease reports whether version equals wanted or, if wanted has no patch number, belongs to that minor release.
 func isRelease(version, wanted string) bool {
-	return trimSuffix(version) == trimSuffix(wanted) || (strings.Count(wanted, ".") == 1 && semver.MajorMinor(version) == wanted)
+	if trimSuffix(version) == trimSuffix(wanted) {
+		return true
+	}
+	omitsPatch := strings.Count(wanted, ".") == 1
+	return omitsPatch && semver.MajorMinor(version) == wanted
 }
 
 // trimSuffix removes a distribution's suffix from a version, because the suffix differs between an image's tag and its binary.

@@ -22,56 +22,61 @@ type CheckResult struct {
 	Hazards []string
 }
 
-// ReadyTimeout is how long a kube-apiserver may take to become ready. It allows for a server that cannot read an object, which abandons
-// the corresponding readiness check after a minute.
+// ReadyTimeout is how long a kube-apiserver may take to become ready. It exceeds one minute because a server that cannot read an
+// object waits that long before it gives up on the corresponding readiness check.
 const ReadyTimeout = 80 * time.Second
 
 // Check starts a kube-apiserver, reads every object through it, compares the objects with etcd, and stops the server.
-func Check(ctx context.Context, cfg Config, client clientv3.KV) (checked CheckResult, err error) {
+func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckResult, err error) {
 	start := time.Now()
 	server, err := Start(ctx, cfg)
 	if err != nil {
-		return checked, err
+		return result, err
 	}
 	defer func() { err = errors.Join(err, server.Stop()) }()
 	before, err := ReadKeys(ctx, client, cfg.Etcd.Prefix) // overlaps with the server's startup
 	if err != nil {
-		return checked, err
+		return result, err
 	}
 	err = server.WaitReady(ctx, ReadyTimeout, func(ctx context.Context, notReady *NotReadyError) error {
 		return server.findUnreadable(ctx, before, notReady)
 	})
-	if unreadableErr := new(unreadableError); errors.As(err, &unreadableErr) && (!unreadableErr.Encrypted || cfg.Encryption != "") {
-		err = nil // the server will never become ready, but it can serve the other objects
+	if unreadable, ok := errors.AsType[*unreadableError](err); ok {
+		// The server will never become ready, but it can serve the other objects, so the check continues and reports this one as unread.
+		// The exception is encrypted data without an EncryptionConfiguration, which is a usage error rather than a problem in the backup.
+		needsEncryptionConfig := unreadable.Encrypted && cfg.Encryption == ""
+		if !needsEncryptionConfig {
+			err = nil
+		}
 	}
 	if err != nil {
-		return checked, err
+		return result, err
 	}
-	checked.Ready = time.Since(start)
+	result.Ready = time.Since(start)
 	resources, err := server.Resources(ctx)
 	if err != nil {
-		return checked, fmt.Errorf("read objects through kube-apiserver: %w", err)
+		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
 	}
 	listed, err := server.List(ctx, resources)
 	if err != nil {
-		return checked, fmt.Errorf("read objects through kube-apiserver: %w", err)
+		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
 	}
 	after, err := ReadKeys(ctx, client, cfg.Etcd.Prefix)
 	if err != nil {
-		return checked, err
+		return result, err
 	}
 	compared := kubediff.Compare(before, after, listed)
-	if checked.Unread, err = server.Explain(ctx, resources, compared.Missing); err != nil {
-		return checked, err
+	if result.Unread, err = server.Explain(ctx, resources, compared.Missing); err != nil {
+		return result, err
 	}
-	checked.Objects = compared.Same + len(compared.Missing) - len(checked.Unread)
-	checked.Wrong = append(compared.Lost, compared.Changed...)
+	result.Objects = compared.Same + len(compared.Missing) - len(result.Unread)
+	result.Wrong = append(compared.Lost, compared.Changed...)
 	settings, err := server.Settings(ctx)
 	if err != nil {
-		return checked, fmt.Errorf("read settings through kube-apiserver: %w", err)
+		return result, fmt.Errorf("read settings through kube-apiserver: %w", err)
 	}
-	checked.Hazards = settings.Hazards()
-	return checked, nil
+	result.Hazards = settings.Hazards()
+	return result, nil
 }
 
 // unreadableError indicates that a server cannot become ready because its caches are waiting for an object that it cannot read.
@@ -93,7 +98,9 @@ const maxSuspects = 10
 func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Keyspace, notReady *NotReadyError) error {
 	var suspects []kubediff.Key
 	for _, key := range stored.Keys {
-		if (key.Encrypted || (key.UnknownEncoding && notReady.onlyCaches())) && key.IsExposed() && len(suspects) < maxSuspects {
+		mayBlockCaches := key.UnknownEncoding && notReady.onlyCaches()
+		suspicious := key.Encrypted || mayBlockCaches
+		if suspicious && key.IsExposed() && len(suspects) < maxSuspects {
 			suspects = append(suspects, key)
 		}
 	}

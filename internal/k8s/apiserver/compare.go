@@ -19,7 +19,7 @@ type Comparison struct {
 }
 
 // Equal reports whether no difference was found.
-func (h Comparison) Equal() bool { return h.Listed.Equal() && h.Cached.Equal() }
+func (c Comparison) Equal() bool { return c.Listed.Equal() && c.Cached.Equal() }
 
 // Compare compares the server's objects and the cache with etcd. It reads etcd both before and after, to allow for concurrent writes.
 func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, resources []Resource) (Comparison, error) {
@@ -27,7 +27,7 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 	if err != nil {
 		return Comparison{}, err
 	}
-	before = steadyKeys(before)
+	before = stableKeys(before)
 	var listed []kubediff.Object
 	var newest int64
 	for _, r := range resources {
@@ -42,7 +42,7 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 	}
 	cached := c.Objects()
 	after, err := ReadKeys(ctx, client, prefix)
-	after = steadyKeys(after)
+	after = stableKeys(after)
 	return Comparison{
 		Listed: kubediff.Compare(before, after, listed),
 		Cached: kubediff.Compare(before, after, cached),
@@ -50,20 +50,23 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 	}, err
 }
 
+// isVolatile reports whether the resource's objects change constantly.
+func isVolatile(resource string) bool { return resource == "leases" || resource == "events" }
+
 // StableResources returns the resources other than leases and events, which change constantly.
 func StableResources(resources []Resource) (stable []Resource) {
 	for _, r := range resources {
-		if r.Name != "leases" && r.Name != "events" {
+		if !isVolatile(r.Name) {
 			stable = append(stable, r)
 		}
 	}
 	return stable
 }
 
-// steadyKeys removes the keys of leases and events.
-func steadyKeys(reading kubediff.Keyspace) kubediff.Keyspace {
-	reading.Keys = slices.DeleteFunc(reading.Keys, func(key kubediff.Key) bool {
-		return key.Resource() == "leases" || key.Resource() == "events"
+// stableKeys removes the keys of leases and events.
+func stableKeys(keyspace kubediff.Keyspace) kubediff.Keyspace {
+	keyspace.Keys = slices.DeleteFunc(keyspace.Keys, func(key kubediff.Key) bool {
+		return isVolatile(key.Resource())
 	})
-	return reading
+	return keyspace
 }

@@ -14,8 +14,9 @@ import (
 
 // readEncryption reads an EncryptionConfiguration and returns a redactor for its keys.
 //
-// It refuses only files that no kube-apiserver accepts, and whose keys cannot be located or would be echoed with the whole file (see
-// NewMissingKindErr in k8s.io/apimachinery/pkg/runtime). The kube-apiserver validates the rest, because the rules depend on its version.
+// Validation is left to the kube-apiserver, because the rules depend on its version. Only files that no version accepts and that could
+// leak keys are rejected here. If a file cannot be parsed, its keys cannot be found for redaction. If it has no kind or apiVersion, the
+// kube-apiserver quotes the whole file in its error (see NewMissingKindErr in k8s.io/apimachinery/pkg/runtime).
 func readEncryption(path string) (*redactor, error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -55,8 +56,8 @@ func parseEncryption(text []byte) (document any, err error) {
 	return document, nil
 }
 
-// secretsIn returns every string below a field named "secret", and everything else that looks like a key: after a typo, a key can be
-// part of any name or value.
+// secretsIn returns every string below a field named "secret". It also returns any other text that looks like a key, because a typo
+// such as a missing space after "secret:" can make a key part of any field name or value.
 func secretsIn(node any, isSecret bool) (secrets []string) {
 	switch node := node.(type) {
 	case string:

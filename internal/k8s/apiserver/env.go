@@ -91,8 +91,8 @@ func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options)
 	return cfg, binary.Version, err
 }
 
-// fillReport adds the outcome of Check to result. An object causes only a warning if this kube-apiserver does not serve its resource, or
-// needs a conversion webhook to read it.
+// fillReport adds the outcome of Check to result. An unread object is a warning rather than a failure if this kube-apiserver does not
+// serve its resource, or needs a conversion webhook to read it.
 func fillReport(checked CheckResult, result *report.APIServer) {
 	result.Ready = checked.Ready
 	result.Objects = checked.Objects

@@ -16,26 +16,26 @@ const keysPerRead = 500
 
 // ReadKeys reads all keys under prefix at a single revision. It keeps each object's metadata and discards the rest of the value.
 func ReadKeys(ctx context.Context, client clientv3.KV, prefix string) (kubediff.Keyspace, error) {
-	var reading kubediff.Keyspace
+	var keyspace kubediff.Keyspace
 	root := prefix + "/"
 	end := clientv3.GetPrefixRangeEnd(root)
 	getPage := func(from string) (*clientv3.GetResponse, error) {
-		return client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(keysPerRead), clientv3.WithRev(reading.Revision))
+		return client.Get(ctx, from, clientv3.WithRange(end), clientv3.WithLimit(keysPerRead), clientv3.WithRev(keyspace.Revision))
 	}
 	for page, err := range keypage.Pages(root, getPage) {
 		if err != nil {
-			return reading, fmt.Errorf("read keys under %s: %w", prefix, err)
+			return keyspace, fmt.Errorf("read keys under %s: %w", prefix, err)
 		}
-		if reading.Revision == 0 {
-			reading.Revision = page.Header.Revision // pins the remaining pages to the revision of the first
+		if keyspace.Revision == 0 {
+			keyspace.Revision = page.Header.Revision // pins the remaining pages to the revision of the first
 		}
 		for _, kv := range page.Kvs {
 			meta, err := kubediff.ReadMeta(kv.Value)
 			key := kubediff.Key{Path: strings.TrimPrefix(string(kv.Key), root), Revision: kv.ModRevision}
 			key.Meta = meta
 			key.UnknownEncoding = err != nil
-			reading.Keys = append(reading.Keys, key)
+			keyspace.Keys = append(keyspace.Keys, key)
 		}
 	}
-	return reading, nil
+	return keyspace, nil
 }

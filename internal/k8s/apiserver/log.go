@@ -13,14 +13,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// maxReasonRunes bounds the reason in an error message. The log has all of it.
+// maxReasonRunes limits the length of the reason in an error message. The log contains the full text.
 const maxReasonRunes = 800
 
 // fatalLine matches the first line of a failure that klog, cobra or the Go runtime prints.
 var fatalLine = regexp.MustCompile(`^(?:F\d{4} [^\]]*\] |Error: |panic: |fatal error: |runtime: failed )`)
 
-// copyLog copies a kube-apiserver's output to the log until EOF, without the secrets that the redactor knows. It returns the last reason
-// for a failure that the output gives, as one line. It keeps reading after a write error, so that the server does not block.
+// copyLog copies a kube-apiserver's output to the log until EOF, with secrets redacted. It returns the last failure message
+// in the output, as one line. It keeps reading after a write error, so that the server does not block.
 func copyLog(log io.Writer, output io.Reader, secrets *redactor) (reason string, err error) {
 	inBlock := false // klog prints a multi-line value as "<", lines indented with a tab, and " >"
 	for lines := bufio.NewReader(output); ; {

@@ -66,7 +66,7 @@ func (r *redactor) redact(text string) string {
 	}
 	text = r.byteLists.Replace(text)
 	var out strings.Builder
-	hiddenUntil := -1
+	hiddenUntil := -1 // end of the last matching fragment; overlapping and adjacent fragments share one placeholder
 	for i := range len(text) {
 		if i+fragmentBytes <= len(text) && r.fragments[text[i:i+fragmentBytes]] {
 			if i > hiddenUntil {

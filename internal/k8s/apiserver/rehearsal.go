@@ -24,11 +24,11 @@ type Session struct {
 }
 
 // Stop stops the cache and the server. Call it before stopping etcd.
-func (r *Session) Stop() (err error) {
-	if r.cache != nil {
-		err = r.cache.Close()
+func (s *Session) Stop() (err error) {
+	if s.cache != nil {
+		err = s.cache.Close()
 	}
-	return errors.Join(err, r.Server.Stop())
+	return errors.Join(err, s.Server.Stop())
 }
 
 // Start starts a writable kube-apiserver on the cluster, waits until it is ready, and fills the client's cache.
@@ -39,29 +39,29 @@ func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) 
 	}
 	cfg.Writable = true
 	start := time.Now()
-	r := &Session{version: version}
-	if r.Server, err = Start(ctx, cfg); err != nil {
+	s := &Session{version: version}
+	if s.Server, err = Start(ctx, cfg); err != nil {
 		return nil, err
 	}
 	defer func() {
 		if err != nil {
-			err = errors.Join(err, r.Stop())
+			err = errors.Join(err, s.Stop())
 		}
 	}()
-	if err := r.WaitReady(ctx, ReadyTimeout); err != nil {
+	if err := s.WaitReady(ctx, ReadyTimeout); err != nil {
 		return nil, err
 	}
-	r.ready = time.Since(start)
-	if err := (ConfigMaps{Client: r.Client}).WaitNamespace(ctx); err != nil {
+	s.ready = time.Since(start)
+	if err := (ConfigMaps{Client: s.Client}).WaitNamespace(ctx); err != nil {
 		return nil, err
 	}
-	resources, err := r.Resources(ctx)
+	resources, err := s.Resources(ctx)
 	if err != nil {
 		return nil, err
 	}
-	r.resources = StableResources(resources)
-	r.cache, err = r.Cache(ctx, r.resources)
-	return r, err
+	s.resources = StableResources(resources)
+	s.cache, err = s.Cache(ctx, s.resources)
+	return s, err
 }
 
 const (
@@ -76,7 +76,7 @@ var errDiffers = errors.New("kube-apiserver or its client has different objects 
 
 // Compare waits until the server and the client have the same objects as etcd. If they never do, it returns the last comparison and an
 // error that wraps errDiffers.
-func (r *Session) Compare(ctx context.Context, cluster *harness.Cluster) (comparison Comparison, err error) {
+func (s *Session) Compare(ctx context.Context, cluster *harness.Cluster) (comparison Comparison, err error) {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {
 		return comparison, err
@@ -85,7 +85,7 @@ func (r *Session) Compare(ctx context.Context, cluster *harness.Cluster) (compar
 	start := time.Now()
 	condition := await.Condition{Name: "kube-apiserver to agree with etcd", Interval: time.Second, Timeout: convergeTimeout}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
-		latest, err := r.cache.Compare(ctx, clientv3.KV(client), DefaultPrefix, r.resources)
+		latest, err := s.cache.Compare(ctx, clientv3.KV(client), DefaultPrefix, s.resources)
 		if err != nil {
 			return err
 		}
@@ -102,14 +102,16 @@ func (r *Session) Compare(ctx context.Context, cluster *harness.Cluster) (compar
 }
 
 // Judge reports the objects for which the kube-apiserver or its client disagrees with the restored cluster.
-func (r *Session) Judge(ctx context.Context, cluster *harness.Cluster) (*report.APIServer, error) {
-	comparison, err := r.Compare(ctx, cluster)
-	if err != nil && (!errors.Is(err, errDiffers) || context.Cause(ctx) != nil) {
+func (s *Session) Judge(ctx context.Context, cluster *harness.Cluster) (*report.APIServer, error) {
+	comparison, err := s.Compare(ctx, cluster)
+	// Differences that remain after the full wait are the result to report, unless the wait was canceled.
+	differs := errors.Is(err, errDiffers) && context.Cause(ctx) == nil
+	if err != nil && !differs {
 		return nil, err
 	}
 	result := &report.APIServer{
-		Version: r.version,
-		Ready:   r.ready,
+		Version: s.version,
+		Ready:   s.ready,
 		Objects: comparison.Listed.Same,
 		After: &report.AfterRestore{
 			Lost:   namesOf(comparison.Listed.Lost),

@@ -225,10 +225,9 @@ func (e *NotReadyError) Error() string { return "not ready: " + strings.Join(e.F
 // ready returns a NotReadyError if any of the server's readiness checks fail.
 func (s *Server) ready(ctx context.Context) error {
 	_, err := s.Send(ctx, http.MethodGet, "/readyz?verbose", "", nil)
-	var status *kubeclient.StatusError
-	if err == nil || !errors.As(err, &status) {
-		var netErr *net.OpError
-		if errors.As(err, &netErr) {
+	status, responded := errors.AsType[*kubeclient.StatusError](err)
+	if !responded {
+		if _, unreachable := errors.AsType[*net.OpError](err); unreachable {
 			return errors.New("the server is not listening yet")
 		}
 		return err

@@ -49,7 +49,8 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 		return nil, fmt.Errorf("read %s: %w", key.Path, err)
 	}
 	object := got.object(r)
-	if object.Revision != key.Revision || (!key.Opaque && object.UID != key.UID) {
+	differentUID := !key.Opaque && object.UID != key.UID // the UID of an opaque value is unknown
+	if object.Revision != key.Revision || differentUID {
 		reason := fmt.Sprintf("kube-apiserver returns revision %d of the object, but etcd has revision %d", object.Revision, key.Revision)
 		return []Unread{{Key: key, Resource: r.String(), Reason: reason}}, nil
 	}

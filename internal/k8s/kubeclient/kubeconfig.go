@@ -82,13 +82,11 @@ func Load(file, context string) (*Client, error) {
 		return nil, err
 	}
 	cluster, user, namespace, err := config.choose(context)
-	if host := os.Getenv("KUBERNETES_SERVICE_HOST"); err != nil && context == "" && host != "" {
-		if _, statErr := os.Stat(serviceAccountDir + "token"); statErr == nil {
-			server := "https://" + net.JoinHostPort(host, os.Getenv("KUBERNETES_SERVICE_PORT"))
-			cluster = Cluster{Server: server, CertificateAuthority: serviceAccountDir + "ca.crt"}
-			user = User{TokenFile: serviceAccountDir + "token"}
-			err = nil
-		}
+	if err != nil && context == "" && isInPod() {
+		server := "https://" + net.JoinHostPort(os.Getenv("KUBERNETES_SERVICE_HOST"), os.Getenv("KUBERNETES_SERVICE_PORT"))
+		cluster = Cluster{Server: server, CertificateAuthority: serviceAccountDir + "ca.crt"}
+		user = User{TokenFile: serviceAccountDir + "token"}
+		err = nil
 	}
 	if err != nil {
 		return nil, err
@@ -102,6 +100,15 @@ func Load(file, context string) (*Client, error) {
 	return client, nil
 }
 
+// isInPod reports whether this process runs in a pod that has a service account token.
+func isInPod() bool {
+	if os.Getenv("KUBERNETES_SERVICE_HOST") == "" {
+		return false
+	}
+	_, err := os.Stat(serviceAccountDir + "token")
+	return err == nil
+}
+
 // readKubeconfigs reads the file or, if file is empty, merges the files that kubectl would read. If several clusters, users or contexts
 // have the same name, the first one wins.
 func readKubeconfigs(file string) (merged kubeconfig, err error) {
@@ -112,8 +119,9 @@ func readKubeconfigs(file string) (merged kubeconfig, err error) {
 	}
 	for _, path := range files {
 		text, err := os.ReadFile(path)
-		if file == "" && (path == "" || errors.Is(err, fs.ErrNotExist)) {
-			continue
+		missing := path == "" || errors.Is(err, fs.ErrNotExist)
+		if missing && file == "" {
+			continue // only an explicitly specified file must exist
 		}
 		var config kubeconfig
 		if err == nil {

@@ -82,49 +82,40 @@ func (k Key) NamespacedName() (namespace, name string) {
 	return parts[len(parts)-2], parts[len(parts)-1]
 }
 
-// Compare compares the objects that were listed between two readings of etcd with those readings. It considers only keys that have the same
-// revision in both readings, so concurrent writes do not cause false differences.
+// Compare compares a list of objects with two readings of etcd, one taken before the list and one after it. It reports differences only
+// for keys that have the same revision in both readings, so concurrent writes do not cause false differences.
 func Compare(before, after Keyspace, listed []Object) (c Comparison) {
-	first := map[string]int64{} // revisions in the first reading, by path
-	stable := map[string]bool{} // paths with the same revision in both readings
-	byRevision := map[int64]Key{}
-	byIdentity := map[string]Key{} // by UID or, without one, by ungrouped path
-	seen := map[string]bool{}      // paths and UIDs of listed objects
-	for _, key := range before.Keys {
-		first[key.Path] = key.Revision
-	}
-	for _, key := range after.Keys {
-		stable[key.Path] = first[key.Path] == key.Revision
-	}
-	for _, key := range slices.Concat(before.Keys, after.Keys) {
-		byRevision[key.Revision] = key
-		byIdentity[cmp.Or(key.UID, ungroupedPath(key.Path))] = key
-	}
+	index := newKeyIndex(before, after)
+	listedPaths := map[string]bool{}
+	checkedUIDs := map[string]bool{}
 	for _, object := range listed {
-		key, found := byRevision[object.Revision]
-		if object.Revision == 0 || found && object.storedAt(key) { // component statuses are not stored and have no revision
-			if first[key.Path] != 0 && !seen[key.Path] {
+		key, found := index.byRevision[object.Revision]
+		notStored := object.Revision == 0 // for example, a component status
+		matches := found && object.storedAt(key)
+		if notStored || matches {
+			if index.existedBefore(key) && !listedPaths[key.Path] {
 				c.Same++
 			}
-			seen[key.Path] = true
+			listedPaths[key.Path] = true
 			continue
 		}
-		if key, found = byIdentity[object.UID]; !found {
-			key, found = byIdentity[object.ungroupedPath()]
-		}
+		// etcd does not have the listed version. Find out whether it has a different version of the object.
+		key, found = index.anyVersionOf(object)
+		writtenMeanwhile := object.Revision > before.Revision && object.Revision <= after.Revision
 		switch {
-		case seen[object.UID]: // events are listed in two API groups
-		case found && stable[key.Path]:
-			seen[key.Path] = true
+		case checkedUIDs[object.UID]: // a duplicate, because events are listed in two API groups
+		case found && index.unchanged[key.Path]:
+			listedPaths[key.Path] = true
 			c.Changed = append(c.Changed, object)
-		case found, object.Revision > before.Revision && object.Revision <= after.Revision: // written or deleted between the readings
+		case found: // the key changed between the readings, and the list may have seen an intermediate version
+		case writtenMeanwhile: // the object was created and deleted between the readings
 		default:
 			c.Lost = append(c.Lost, object)
 		}
-		seen[object.UID] = true
+		checkedUIDs[object.UID] = true
 	}
 	for _, key := range after.Keys {
-		if key.IsExposed() && stable[key.Path] && !seen[key.Path] {
+		if key.IsExposed() && index.unchanged[key.Path] && !listedPaths[key.Path] {
 			c.Missing = append(c.Missing, key)
 		}
 	}
@@ -133,6 +124,45 @@ func Compare(before, after Keyspace, listed []Object) (c Comparison) {
 	slices.SortFunc(c.Changed, byName)
 	slices.SortFunc(c.Missing, func(a, b Key) int { return cmp.Compare(a.Path, b.Path) })
 	return c
+}
+
+// keyIndex indexes the keys of two readings of etcd.
+type keyIndex struct {
+	revisionBefore map[string]int64 // revisions in the first reading, by path
+	unchanged      map[string]bool  // paths with the same revision in both readings
+	byRevision     map[int64]Key
+	byIdentity     map[string]Key // by UID or, if the value could not be decoded, by ungrouped path
+}
+
+func newKeyIndex(before, after Keyspace) keyIndex {
+	index := keyIndex{
+		revisionBefore: map[string]int64{},
+		unchanged:      map[string]bool{},
+		byRevision:     map[int64]Key{},
+		byIdentity:     map[string]Key{},
+	}
+	for _, key := range before.Keys {
+		index.revisionBefore[key.Path] = key.Revision
+	}
+	for _, key := range after.Keys {
+		index.unchanged[key.Path] = index.revisionBefore[key.Path] == key.Revision
+	}
+	for _, key := range slices.Concat(before.Keys, after.Keys) {
+		index.byRevision[key.Revision] = key
+		index.byIdentity[cmp.Or(key.UID, ungroupedPath(key.Path))] = key
+	}
+	return index
+}
+
+// existedBefore reports whether the key's path is in the first reading.
+func (x keyIndex) existedBefore(key Key) bool { return x.revisionBefore[key.Path] != 0 }
+
+// anyVersionOf returns the key that stores the object, regardless of its revision.
+func (x keyIndex) anyVersionOf(object Object) (key Key, found bool) {
+	if key, found = x.byIdentity[object.UID]; !found {
+		key, found = x.byIdentity[object.ungroupedPath()]
+	}
+	return key, found
 }
 
 // ungroupedPath returns a key's path without the API group: RESOURCE/NAMESPACE/NAME.

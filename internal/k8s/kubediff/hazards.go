@@ -63,11 +63,11 @@ func (s Settings) Hazards() (hazards []string) {
 			hazards = append(hazards, text)
 		}
 	}
-	for _, a := range s.Services {
-		if service := a.Spec.Service; service != nil && !s.hasReadyEndpoint(*service) {
+	for _, api := range s.Services {
+		if service := api.Spec.Service; service != nil && !s.hasReadyEndpoint(*service) {
 			hazards = append(hazards, fmt.Sprintf("API group %s is unavailable until %s/%s is running. "+
 				"That service has no ready endpoint in the backup.",
-				a.Metadata.Name, service.Namespace, service.Name))
+				api.Metadata.Name, service.Namespace, service.Name))
 		}
 	}
 	var terminating []string
@@ -115,7 +115,8 @@ func (s Settings) hasReadyEndpoint(service Service) bool {
 			return false
 		}
 		for _, endpoint := range e.Endpoints {
-			if len(endpoint.Addresses) > 0 && (endpoint.Conditions.Ready == nil || *endpoint.Conditions.Ready) {
+			ready := endpoint.Conditions.Ready == nil || *endpoint.Conditions.Ready // Kubernetes treats an unset condition as ready
+			if ready && len(endpoint.Addresses) > 0 {
 				return true
 			}
 		}

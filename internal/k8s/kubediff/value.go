@@ -59,28 +59,39 @@ func ReadMeta(value []byte) (Meta, error) {
 	return Meta{}, ErrUnknownEncoding
 }
 
-// readProtobuf decodes the metadata from a runtime.Unknown envelope, which has apiVersion and kind in field 1 and the object in field 2.
-// Every Kubernetes type has its ObjectMeta in field 1, with the name, namespace and UID in fields 1, 3 and 5.
+// Protobuf field numbers from runtime/generated.proto and apis/meta/v1/generated.proto in k8s.io/apimachinery/pkg.
+const (
+	envelopeType   = 1 // runtime.Unknown
+	envelopeObject = 2
+	typeAPIVersion = 1 // runtime.TypeMeta
+	typeKind       = 2
+	objectMetadata = 1 // the same in every Kubernetes type
+	metaName       = 1 // ObjectMeta
+	metaNamespace  = 3
+	metaUID        = 5
+)
+
+// readProtobuf decodes the metadata from a runtime.Unknown envelope, which holds the object's type and the encoded object.
 func readProtobuf(envelope []byte) (Meta, error) {
 	outer, err := Fields(envelope)
 	if err != nil {
 		return Meta{}, err
 	}
-	kind, err := Fields(outer.First(1))
+	typeMeta, err := Fields(outer.First(envelopeType))
 	if err != nil {
 		return Meta{}, err
 	}
-	object, err := Fields(outer.First(2))
+	object, err := Fields(outer.First(envelopeObject))
 	if err != nil {
 		return Meta{}, err
 	}
-	meta, err := Fields(object.First(1))
+	meta, err := Fields(object.First(objectMetadata))
 	return Meta{
-		APIVersion: string(kind.First(1)),
-		Kind:       string(kind.First(2)),
-		Name:       string(meta.First(1)),
-		Namespace:  string(meta.First(3)),
-		UID:        string(meta.First(5)),
+		APIVersion: string(typeMeta.First(typeAPIVersion)),
+		Kind:       string(typeMeta.First(typeKind)),
+		Name:       string(meta.First(metaName)),
+		Namespace:  string(meta.First(metaNamespace)),
+		UID:        string(meta.First(metaUID)),
 	}, err
 }
 
@@ -132,10 +143,10 @@ func DecodeObject(value []byte) (Message, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Fields(outer.First(2))
+	return Fields(outer.First(envelopeObject))
 }
 
-// Group returns the object's API group. It is empty for the core group and for a sealed value.
+// Group returns the object's API group. It is empty for the core group and for an opaque value.
 func (m Meta) Group() string {
 	name, _, found := strings.Cut(m.APIVersion, "/")
 	if !found {
