@@ -72,7 +72,8 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 // time, which a server can notice just before the client does. Its error would hide the more useful error from the previous attempt.
 func outOfTime(ctx context.Context, interval time.Duration) bool {
 	deadline, hasDeadline := ctx.Deadline()
-	return ctx.Err() != nil || (hasDeadline && time.Until(deadline) < interval)
+	expiresSoon := hasDeadline && time.Until(deadline) < interval
+	return ctx.Err() != nil || expiresSoon
 }
 
 func timeoutError(ctx context.Context, c Condition, waited time.Duration, last error) error {

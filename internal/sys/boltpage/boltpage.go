@@ -31,6 +31,16 @@ const (
 	metaTxidOffset     = HeaderBytes + 48
 	metaBytes          = HeaderBytes + 64
 
+	// branchChildOffset is the offset of the child's page ID in a branch element.
+	branchChildOffset = 8
+	// bucketHeaderBytes is the size of the header with which a bucket's value starts. Its first field is the ID of the root page.
+	bucketHeaderBytes = 16
+
+	// Offsets in a leaf element.
+	leafPositionOffset  = 4 // the key's position, relative to the element
+	leafKeySizeOffset   = 8
+	leafValueSizeOffset = 12
+
 	minPageBytes = 1 << 9
 	maxPageBytes = 1 << 20
 )
@@ -61,7 +71,8 @@ func Find(data []byte) (Keys, error) {
 	}
 	for i := range buckets.count() {
 		start, keySize, size := buckets.Element(i)
-		if !buckets.isLeaf() || size < 16 || start+keySize+size > len(buckets) || string(buckets[start:start+keySize]) != "key" {
+		isBucket := buckets.isLeaf() && size >= bucketHeaderBytes && start+keySize+size <= len(buckets)
+		if !isBucket || string(buckets[start:start+keySize]) != "key" {
 			continue
 		}
 		id := binary.LittleEndian.Uint64(buckets[start+keySize:])
@@ -78,8 +89,8 @@ func Find(data []byte) (Keys, error) {
 }
 
 type file struct {
-	data []byte
-	size uint64 // page size in bytes
+	data     []byte
+	pageSize uint64 // in bytes
 }
 
 // open returns the file and the ID of the root bucket's page, according to the newer of the two meta pages.
@@ -87,28 +98,29 @@ func open(data []byte) (f file, root uint64, err error) {
 	if len(data) < metaBytes {
 		return f, 0, ErrTooSmall
 	}
-	f = file{data: data, size: uint64(binary.LittleEndian.Uint32(data[metaPageSizeOffset:]))}
-	if f.size < minPageBytes || f.size > maxPageBytes || uint64(len(data)) < 2*f.size {
+	f = file{data: data, pageSize: uint64(binary.LittleEndian.Uint32(data[metaPageSizeOffset:]))}
+	if f.pageSize < minPageBytes || f.pageSize > maxPageBytes || uint64(len(data)) < 2*f.pageSize {
 		return f, 0, ErrTooSmall
 	}
 	meta := data
-	if second := data[f.size:]; binary.LittleEndian.Uint64(second[metaTxidOffset:]) > binary.LittleEndian.Uint64(meta[metaTxidOffset:]) {
+	txid := func(meta []byte) uint64 { return binary.LittleEndian.Uint64(meta[metaTxidOffset:]) }
+	if second := data[f.pageSize:]; txid(second) > txid(meta) {
 		meta = second
 	}
 	return f, binary.LittleEndian.Uint64(meta[metaRootOffset:]), nil
 }
 
 func (f file) page(id uint64) (Page, error) {
-	pages := uint64(len(f.data)) / f.size
+	pages := uint64(len(f.data)) / f.pageSize
 	if id >= pages {
 		return nil, ErrTooSmall
 	}
-	rest := f.data[id*f.size:]
+	rest := f.data[id*f.pageSize:]
 	overflow := uint64(binary.LittleEndian.Uint32(rest[overflowOffset:]))
 	if id+overflow >= pages {
 		return nil, ErrTooSmall
 	}
-	return Page(rest[:(1+overflow)*f.size]), nil
+	return Page(rest[:(1+overflow)*f.pageSize]), nil
 }
 
 // maxDepth exceeds the depth of any valid tree. It stops the traversal if pages form a cycle.
@@ -122,7 +134,7 @@ func (f file) leaves(p Page, depth int) (found []Page, err error) {
 		return nil, errors.New("the database is corrupt")
 	}
 	for i := range p.count() {
-		child, err := f.page(binary.LittleEndian.Uint64(p[HeaderBytes+i*ElementBytes+8:]))
+		child, err := f.page(binary.LittleEndian.Uint64(p[HeaderBytes+i*ElementBytes+branchChildOffset:]))
 		if err != nil {
 			return nil, err
 		}
@@ -146,9 +158,9 @@ func (p Page) count() int {
 
 // Element returns the offset of the i-th key in a leaf page, and the sizes of the key and its value. The value follows the key.
 func (p Page) Element(i int) (start, keySize, valueSize int) {
-	offset := HeaderBytes + i*ElementBytes
-	field := func(n int) int { return int(binary.LittleEndian.Uint32(p[offset+4*n:])) }
-	return offset + field(1), field(2), field(3)
+	element := HeaderBytes + i*ElementBytes
+	field := func(offset int) int { return int(binary.LittleEndian.Uint32(p[element+offset:])) }
+	return element + field(leafPositionOffset), field(leafKeySizeOffset), field(leafValueSizeOffset)
 }
 
 // minChangedBytes is the size of the smallest record that ChangeValue modifies. In a shorter record, the middle byte may be part of the

@@ -41,7 +41,10 @@ func fatalMessage(line string) string {
 		return strings.TrimSpace(line)
 	}
 	var entry struct{ Level, Msg, Error string }
-	if json.Unmarshal([]byte(line), &entry) != nil || (entry.Level != "fatal" && entry.Level != "panic") {
+	if json.Unmarshal([]byte(line), &entry) != nil {
+		return ""
+	}
+	if entry.Level != "fatal" && entry.Level != "panic" {
 		return ""
 	}
 	return strings.TrimSuffix(entry.Level+": "+entry.Msg+": "+entry.Error, ": ")

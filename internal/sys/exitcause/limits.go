@@ -97,7 +97,7 @@ func Limit(output string) string {
 			return cause
 		}
 	}
-	// EAGAIN has many meanings, but only one when os/exec reports it.
+	// EAGAIN has many causes, but from fork it means that the process limit was reached.
 	if strings.Contains(output, "fork/exec ") && strings.Contains(output, syscall.EAGAIN.Error()) {
 		return tooFewProcesses
 	}

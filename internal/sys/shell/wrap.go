@@ -70,8 +70,9 @@ func phrases(command string) []string {
 	var parts []string
 	previous := ""
 	for _, word := range words(command) {
-		isValue := strings.HasPrefix(previous, "--") && !strings.Contains(previous, "=") && !strings.ContainsAny(word[:1], "-&|#")
-		if isValue {
+		followsBareFlag := strings.HasPrefix(previous, "--") && !strings.Contains(previous, "=")
+		canBeValue := !strings.ContainsAny(word[:1], "-&|#") // not a flag, an operator or a comment
+		if followsBareFlag && canBeValue {
 			parts[len(parts)-1] += " " + word
 		} else {
 			parts = append(parts, word)

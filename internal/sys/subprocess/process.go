@@ -13,7 +13,7 @@ type Process struct {
 	// Exited is closed when the process has exited. The fields below are valid only after that.
 	Exited   chan struct{}
 	State    *os.ProcessState
-	ExitTime time.Time // exit time
+	ExitTime time.Time
 }
 
 // Track waits in the background for a command that has been started. The caller must not call cmd.Wait.

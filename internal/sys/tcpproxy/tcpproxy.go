@@ -1,4 +1,5 @@
-// Package tcpproxy forwards TCP connections to a server, with optional latency. It simulates a slow network where the kernel cannot.
+// Package tcpproxy forwards TCP connections to a server, with optional latency. It simulates a slow network when the kernel's
+// traffic control is not available.
 package tcpproxy
 
 import (
@@ -30,39 +31,39 @@ type Delay struct{ Min, Max time.Duration }
 
 // Start forwards the listener's connections to the server address. Close closes the listener and the connections.
 func Start(listener net.Listener, server string) *Proxy {
-	r := &Proxy{listener: listener, server: server}
-	r.ctx, r.cancel = context.WithCancel(context.Background())
-	r.delay.Store(&Delay{})
-	r.wg.Go(r.accept)
-	return r
+	p := &Proxy{listener: listener, server: server}
+	p.ctx, p.cancel = context.WithCancel(context.Background())
+	p.delay.Store(&Delay{})
+	p.wg.Go(p.accept)
+	return p
 }
 
 // SetDelay changes the delay for data that arrives from now on, and resets the Delayed count. The zero Delay adds no latency.
-func (r *Proxy) SetDelay(d Delay) {
-	r.delay.Store(&d)
-	r.delayed.Store(0)
+func (p *Proxy) SetDelay(d Delay) {
+	p.delay.Store(&d)
+	p.delayed.Store(0)
 }
 
-// Delayed returns the number of chunks that were delayed since the last call to Set. A chunk is the result of one read.
-func (r *Proxy) Delayed() int { return int(r.delayed.Load()) }
+// Delayed returns the number of chunks that were delayed since the last call to SetDelay. A chunk is the result of one read.
+func (p *Proxy) Delayed() int { return int(p.delayed.Load()) }
 
 // Close closes the listener and all connections.
-func (r *Proxy) Close() error {
-	r.cancel()
-	err := r.listener.Close()
-	r.wg.Wait()
+func (p *Proxy) Close() error {
+	p.cancel()
+	err := p.listener.Close()
+	p.wg.Wait()
 	if err != nil {
 		return fmt.Errorf("close proxy: %w", err)
 	}
 	return nil
 }
 
-func (r *Proxy) accept() {
+func (p *Proxy) accept() {
 	for {
-		client, err := r.listener.Accept()
+		client, err := p.listener.Accept()
 		switch {
 		case err == nil:
-			r.wg.Go(func() { r.proxy(client) })
+			p.wg.Go(func() { p.proxy(client) })
 		case errors.Is(err, net.ErrClosed):
 			return
 		default: // too many open files, for example
@@ -73,22 +74,22 @@ func (r *Proxy) accept() {
 
 // proxy connects a client to the server and copies data in both directions. If the server is unreachable, it resets the client's
 // connection.
-func (r *Proxy) proxy(client net.Conn) {
-	server, err := new(net.Dialer).DialContext(r.ctx, "tcp", r.server)
+func (p *Proxy) proxy(client net.Conn) {
+	server, err := new(net.Dialer).DialContext(p.ctx, "tcp", p.server)
 	if err != nil {
 		_ = client.(*net.TCPConn).SetLinger(0) // makes Close send RST
 		_ = client.Close()
 		return
 	}
-	ctx, cancel := context.WithCancel(r.ctx)
+	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
 	context.AfterFunc(ctx, func() {
 		_ = client.Close()
 		_ = server.Close()
 	})
 	var wg sync.WaitGroup
-	wg.Go(func() { r.forward(client, server) })
-	wg.Go(func() { r.forward(server, client) })
+	wg.Go(func() { p.forward(client, server) })
+	wg.Go(func() { p.forward(server, client) })
 	wg.Wait()
 }
 
@@ -99,7 +100,7 @@ type chunk struct {
 }
 
 // forward copies one direction of a connection until EOF or an error, and then closes that direction on the destination.
-func (r *Proxy) forward(src, dst net.Conn) {
+func (p *Proxy) forward(src, dst net.Conn) {
 	chunks := make(chan chunk, 256)
 	var writer sync.WaitGroup
 	writer.Go(func() {
@@ -114,7 +115,7 @@ func (r *Proxy) forward(src, dst net.Conn) {
 	for buffer := make([]byte, 64<<10); ; {
 		n, err := src.Read(buffer)
 		if n > 0 {
-			chunks <- chunk{data: slices.Clone(buffer[:n]), due: r.schedule()}
+			chunks <- chunk{data: slices.Clone(buffer[:n]), due: p.schedule()}
 		}
 		if err != nil {
 			if !errors.Is(err, io.EOF) {
@@ -128,11 +129,11 @@ func (r *Proxy) forward(src, dst net.Conn) {
 }
 
 // schedule returns the time at which to forward a chunk that has just arrived, and counts the chunk if it is delayed.
-func (r *Proxy) schedule() time.Time {
-	delay := r.delay.Load()
+func (p *Proxy) schedule() time.Time {
+	delay := p.delay.Load()
 	if delay.Max == 0 {
 		return time.Time{}
 	}
-	r.delayed.Add(1)
+	p.delayed.Add(1)
 	return time.Now().Add(delay.Min + rand.N(max(delay.Max-delay.Min, 1)))
 }

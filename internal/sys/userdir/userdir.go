@@ -55,11 +55,19 @@ func writableOrTemp(dir, kind, variable string) (string, error) {
 	if err == nil {
 		err = unix.Lstat(private, &stat)
 	}
-	if err == nil && (int(stat.Uid) != os.Getuid() || stat.Mode&(unix.S_IFMT|0o022) != unix.S_IFDIR) {
+	if err == nil && !isPrivateDir(&stat) {
 		err = fmt.Errorf("%s is not a private directory", private)
 	}
 	if err != nil {
 		return "", fmt.Errorf("find %s directory: no writable home directory, and the fallback failed (%w); set %s", kind, err, variable)
 	}
 	return filepath.Join(private, kind), nil
+}
+
+// isPrivateDir reports whether stat describes a directory that the current user owns and that no other user can write to. In a shared
+// temporary directory, a different user could have created the path first, possibly as a symbolic link.
+func isPrivateDir(stat *unix.Stat_t) bool {
+	isDir := stat.Mode&unix.S_IFMT == unix.S_IFDIR
+	othersCanWrite := stat.Mode&0o022 != 0
+	return isDir && !othersCanWrite && int(stat.Uid) == os.Getuid()
 }
