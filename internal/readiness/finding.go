@@ -41,10 +41,10 @@ func ExitIncident(exits []harness.Ending, runErr error) verify.Incident {
 	if errors.Is(runErr, ErrLostWAL) {
 		findings = append(findings, Finding(runErr))
 	}
-	external := slices.IndexFunc(exits, func(exit harness.Ending) bool { return exit.Outside != "" })
+	firstExternal := slices.IndexFunc(exits, func(exit harness.Ending) bool { return exit.Outside != "" })
 	for _, exit := range slices.Backward(exits) {
-		if external >= 0 && exit.Outside == "" && exitcause.Silent(exit.Log) {
-			exit.Outside = "probably the same cause as for " + exits[external].Member
+		if firstExternal >= 0 && exit.Outside == "" && exitcause.Silent(exit.Log) {
+			exit.Outside = "probably the same cause as for " + exits[firstExternal].Member
 		}
 		findings = append(findings, verify.ExitFinding(exit.Member, exit.String(), exit.Outside != ""))
 	}

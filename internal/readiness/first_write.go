@@ -24,12 +24,18 @@ type FirstWrite struct {
 
 // WasEmpty reports whether the cluster was recovered without data, given the old cluster's revision before the outage.
 //
-// Each revision takes at least one Raft entry, and a restore resets the Raft log. If there are more revisions than entries, some of them
-// must come from a backup.
+// The canary is the first write that the drill sees, but the recovery may already have written other keys, so a revision above 1 does not
+// prove that data was restored. Each revision takes at least one Raft entry, and a restore resets the Raft log but keeps the revision. A
+// cluster with more revisions than entries therefore has data from a backup. With fewer, it counts as empty only if the old cluster's
+// revision exceeds the number of entries, because otherwise a correct restore could look the same.
 func (w FirstWrite) WasEmpty(oldRevision int64) bool {
+	const emptyRevision = 1 // the revision of a new cluster
 	initialRevision := w.Canary.Revision - 1
+	if initialRevision == emptyRevision && oldRevision > emptyRevision {
+		return true
+	}
 	entries := int64(w.Applied)
-	return (initialRevision == 1 && oldRevision > 1) || (initialRevision <= entries && oldRevision > entries)
+	return initialRevision <= entries && oldRevision > entries
 }
 
 // WaitFirstWrite tries to write the canary key at all endpoints concurrently, until one of them acknowledges it.

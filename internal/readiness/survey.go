@@ -92,7 +92,7 @@ func readStatus(ctx context.Context, m *harness.Member, key string, result *veri
 // WaitJoined waits until all members have the key and form one cluster, and returns their latest statuses. It returns before the timeout
 // if the members have settled into separate clusters.
 func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
-	since := time.Now()
+	lastPending := time.Now() // the last time at which a member could still join
 	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
 	_ = await.Until(ctx, condition, func(ctx context.Context) error {
 		latest := Survey(ctx, cluster, key)
@@ -100,14 +100,15 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 			return ctx.Err() // the survey was cut short, so keep the previous one
 		}
 		statuses = latest
-		var run verify.ExternalRecovery
-		run.Note(statuses)
-		mayJoin := len(run.Missing)+len(run.Leaderless) > 0
-		split := len(run.Elsewhere)+len(run.Apart) > 0
+		var recovery verify.ExternalRecovery
+		recovery.Note(statuses)
+		mayJoin := len(recovery.Missing)+len(recovery.Leaderless) > 0
+		split := len(recovery.Elsewhere)+len(recovery.Apart) > 0
 		if mayJoin {
-			since = time.Now()
+			lastPending = time.Now()
 		}
-		if mayJoin || (split && time.Since(since) < settleTime) {
+		splitMayHeal := split && time.Since(lastPending) < settleTime
+		if mayJoin || splitMayHeal {
 			return errors.New("some members have not joined")
 		}
 		return nil
@@ -118,7 +119,7 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 // WaitNoQuorum returns nil once the cluster cannot be expected to reach quorum: for settleTime, no member has had a leader or been
 // starting up, and no majority of the members has been running with the same cluster ID.
 func WaitNoQuorum(ctx context.Context, cluster *harness.Cluster) error {
-	since := time.Now()
+	lastPossible := time.Now() // the last time at which quorum seemed possible
 	return await.Until(ctx, await.Condition{Name: "loss of quorum", Interval: 500 * time.Millisecond}, func(ctx context.Context) error {
 		running := map[identity.ClusterID]int{}
 		for _, m := range Survey(ctx, cluster, "") {
@@ -126,10 +127,10 @@ func WaitNoQuorum(ctx context.Context, cluster *harness.Cluster) error {
 			hasMajority := m.Cluster != 0 && running[m.Cluster] > cluster.Size()/2
 			starting := m.Cluster == 0 && m.Fault != faultRefused
 			if m.Leader != 0 || hasMajority || starting {
-				since = time.Now()
+				lastPossible = time.Now()
 			}
 		}
-		if time.Since(since) < settleTime {
+		if time.Since(lastPossible) < settleTime {
 			return errors.New("more members may still start")
 		}
 		return nil
