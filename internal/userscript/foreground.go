@@ -23,43 +23,25 @@ const foregroundGrace = 30 * time.Second
 func WaitForeground(
 	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, busy func(context.Context) bool,
 ) error {
-	wasDown := map[string]bool{}
-	started := map[string]bool{}
-	lastProgress := time.Now()
-	written := false
+	progress := runbookProgress{wasDown: map[string]bool{}, started: map[string]bool{}, last: time.Now()}
+	// A stuck runbook is diagnosed well before the wait gives up on it, so that the reason is available if ctx is done first.
+	diagnoseAfter := readyTimeout / 8
+	giveUpAfter := 2 * readyTimeout
 	var stuck error
 	err := await.Until(ctx, await.Condition{Name: "the runbook to exit", Interval: time.Second}, func(ctx context.Context) error {
-		listening := 0
-		for _, endpoint := range endpoints {
-			if !isListening(ctx, endpoint) {
-				wasDown[endpoint] = true
-				continue
-			}
-			listening++
-			if wasDown[endpoint] && !started[endpoint] {
-				started[endpoint] = true
-				lastProgress = time.Now()
-			}
-		}
-		select {
-		case <-writable:
-			if !written {
-				written = true
-				lastProgress = time.Now()
-			}
-		default:
-		}
-		idle := time.Since(lastProgress)
-		// Diagnose a stuck runbook well before giving up on it, so that the reason is available if ctx is done first.
+		listening := progress.update(ctx, endpoints, writable)
+		idle := time.Since(progress.last)
 		stuck = nil
-		if !written && len(started) > 0 && idle > readyTimeout/8 {
+		if !progress.written && len(progress.started) > 0 && idle > diagnoseAfter {
 			stuck = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster accepts no writes; "+
-				"start all members in the background before waiting for any of them", len(started), len(endpoints))
+				"start all members in the background before waiting for any of them", len(progress.started), len(endpoints))
 		}
+		outcomeKnown := progress.written || stuck != nil
+		fullyRecovered := progress.written && listening == len(endpoints)
 		switch {
-		case (written || stuck != nil) && idle > 2*readyTimeout:
+		case outcomeKnown && idle > giveUpAfter:
 			return nil
-		case written && listening == len(endpoints) && idle > foregroundGrace && !busy(ctx):
+		case fullyRecovered && idle > foregroundGrace && !busy(ctx):
 			return nil
 		}
 		return errors.New("the runbook is still running")
@@ -71,6 +53,38 @@ func WaitForeground(
 		return fmt.Errorf("%w: %w", context.Cause(ctx), stuck)
 	}
 	return context.Cause(ctx)
+}
+
+// runbookProgress tracks the visible effects of a running runbook.
+type runbookProgress struct {
+	wasDown map[string]bool // endpoints that were not listening at some point
+	started map[string]bool // endpoints that began to listen after being down, which excludes members that survived the disaster
+	written bool            // the cluster has accepted a write
+	last    time.Time       // when a member last started, or the first write was noticed
+}
+
+// update records newly started members and the first write. It returns the number of endpoints that are listening.
+func (p *runbookProgress) update(ctx context.Context, endpoints []string, writable <-chan struct{}) (listening int) {
+	for _, endpoint := range endpoints {
+		if !isListening(ctx, endpoint) {
+			p.wasDown[endpoint] = true
+			continue
+		}
+		listening++
+		if p.wasDown[endpoint] && !p.started[endpoint] {
+			p.started[endpoint] = true
+			p.last = time.Now()
+		}
+	}
+	select {
+	case <-writable:
+		if !p.written {
+			p.written = true
+			p.last = time.Now()
+		}
+	default:
+	}
+	return listening
 }
 
 // isListening reports whether the endpoint accepts TCP connections.

@@ -119,8 +119,11 @@ func parseCommands(history string) (commands []PlayerCommand) {
 	return commands
 }
 
-// abbreviate returns the first three words of a command, or fewer if a flag comes first. It drops leading variable assignments and the
-// binary's directory.
+// maxCommandWords is the maximum length of an abbreviated command. It fits "etcdutl snapshot restore".
+const maxCommandWords = 3
+
+// abbreviate returns the words of a command up to its first flag, but at most maxCommandWords. It drops leading variable assignments and
+// the binary's directory.
 func abbreviate(command string) string {
 	words := strings.Fields(command)
 	for len(words) > 1 && strings.Contains(words[0], "=") {
@@ -131,7 +134,7 @@ func abbreviate(command string) string {
 	}
 	words[0] = filepath.Base(words[0])
 	for i, word := range words {
-		if strings.HasPrefix(word, "-") || i == 3 {
+		if strings.HasPrefix(word, "-") || i == maxCommandWords {
 			return strings.Join(words[:i], " ")
 		}
 	}

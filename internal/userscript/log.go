@@ -12,7 +12,7 @@ import (
 const (
 	// maxLogBytes is the size at which the middle of a log is discarded.
 	maxLogBytes = 4 << 20
-	// keptLogBytes is how much of the beginning and of the end remains. The beginning shows whether etcdutl restored anything.
+	// keptLogBytes is the number of bytes kept at each end of the log. The beginning shows whether etcdutl restored anything.
 	keptLogBytes = 1 << 20
 	// maxLineBytes is the length at which a line is truncated. etcd's longest log entries fit.
 	maxLineBytes = 8 << 10
@@ -45,23 +45,27 @@ func appendBounded(log *os.File, text string) (err error) {
 
 // readLine returns the next line, or its first maxLineBytes. marked reports whether the line ended with endMark, which is removed.
 func readLine(r *bufio.Reader) (line string, truncated, marked bool, err error) {
-	var start, end []byte
+	// A long line arrives in several parts. Only its beginning is kept, and enough of its end to find an endMark that spans two parts.
+	var head, suffix []byte
 	length := 0
 	for err = bufio.ErrBufferFull; errors.Is(err, bufio.ErrBufferFull); {
 		var part []byte
 		part, err = r.ReadSlice('\n')
 		length += len(part)
-		start = append(start, part[:min(len(part), maxLineBytes-len(start))]...)
-		end = append(end[max(len(end)-len(endMark), 0):], part[max(len(part)-len(endMark), 0):]...)
+		head = append(head, part[:min(len(part), maxLineBytes-len(head))]...)
+		suffix = append(lastBytes(suffix, len(endMark)), lastBytes(part, len(endMark))...)
 	}
-	marked = bytes.HasSuffix(end, []byte(endMark))
+	marked = bytes.HasSuffix(suffix, []byte(endMark))
 	if marked {
 		length -= len(endMark)
 	}
-	return string(start[:min(length, len(start))]), length > len(start), marked, err
+	return string(head[:min(length, len(head))]), length > len(head), marked, err
 }
 
-// masker replaces secrets with a placeholder.
+// lastBytes returns the last n bytes of data, or all of data if it is shorter.
+func lastBytes(data []byte, n int) []byte { return data[max(len(data)-n, 0):] }
+
+// masker returns a Replacer that replaces secrets with a placeholder.
 func masker(secrets []string) *strings.Replacer {
 	var pairs []string
 	for _, secret := range secrets {
@@ -72,7 +76,8 @@ func masker(secrets []string) *strings.Replacer {
 	return strings.NewReplacer(pairs...)
 }
 
-// markTruncated marks a masked line as truncated. It also removes the end, which may be the beginning of a secret.
+// markTruncated marks a masked line as truncated. It also removes the end of the line, because a secret that was cut in half
+// there is not recognized by the masker.
 func markTruncated(line string, secrets []string) string {
 	longest := 0
 	for _, secret := range secrets {

@@ -8,6 +8,9 @@ import (
 // runsDir is the name of the default parent of all run directories. An earlier run may have created it with owner-only permissions.
 const runsDir = ".drill"
 
+// searchByOthers is the search (execute) permission for the group and for other users.
+const searchByOthers = 0o011
+
 // MakeParents creates the missing parents of a run directory with search permission for all users, which GrantAccess relies on. Existing
 // directories keep their mode.
 func MakeParents(runDir string) error { return os.MkdirAll(filepath.Dir(runDir), 0o711) }
@@ -20,8 +23,12 @@ func GrantAccess(runDir string, dirs ...string) (revoke func()) {
 	oldModes := map[string]os.FileMode{}
 	grant := func(dir string) {
 		info, err := os.Stat(dir)
-		if err == nil && info.Mode().Perm()&0o011 != 0o011 && os.Chmod(dir, info.Mode().Perm()|0o011) == nil {
-			oldModes[dir] = info.Mode().Perm()
+		if err != nil {
+			return
+		}
+		mode := info.Mode().Perm()
+		if mode&searchByOthers != searchByOthers && os.Chmod(dir, mode|searchByOthers) == nil {
+			oldModes[dir] = mode
 		}
 	}
 	if parent := filepath.Dir(runDir); filepath.Base(parent) == runsDir {

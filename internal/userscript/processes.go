@@ -59,7 +59,7 @@ func killAll(ctx context.Context, mark string) error {
 
 // markedByName returns the processes that have inherited the mark, grouped by name.
 func markedByName(ctx context.Context, mark string) map[string][]*process.Process {
-	marked, _ := processes.Started(ctx, mark) // closing the site kills any process that is missed here
+	marked, _ := processes.Started(ctx, mark) // any process that is missed here is killed when the run cleans up
 	byName := map[string][]*process.Process{}
 	for _, proc := range marked {
 		if name, err := proc.NameWithContext(ctx); err == nil {

@@ -46,12 +46,12 @@ func ignoreNotExist(err error) error {
 // workloadValue matches the prefix of a value that the workload wrote, and the first byte after that prefix.
 var workloadValue = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
 
-// corruptEvery is the spacing of the values that Damage changes: it changes one in every corruptEvery.
+// corruptEvery sets the share of values that Damage changes: one in every corruptEvery.
 const corruptEvery = 5
 
-// latestFiles returns the files of the backup that was taken since before. These are the new files or, if there are none because the
-// backup replaced an earlier one, the modified files. Otherwise modified files are ignored, because a backup tool can keep appending to
-// the files of earlier backups, for example with increments.
+// latestFiles returns the files of the backup that was taken since before. Normally these are the new files. Modified files are ignored,
+// because a backup tool can keep appending to the files of earlier backups, for example with increments. If there are no new files, the
+// backup has overwritten an earlier one, and the modified files are returned instead.
 func (s Store) latestFiles(before map[string]FileState) (added []string, err error) {
 	current, err := s.Files()
 	var changed []string
@@ -85,7 +85,8 @@ func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 		}
 		matches := workloadValue.FindAllIndex(data, -1)
 		for i := 0; i < len(matches); i += corruptEvery {
-			data[matches[i][1]-1] ^= 1
+			matchEnd := matches[i][1]
+			data[matchEnd-1] ^= 1 // the first byte after the value's prefix
 		}
 		if len(matches) == 0 {
 			data[len(data)/2] ^= 1
@@ -100,13 +101,13 @@ func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 
 // RunTruncated runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without
 // writing to the store. A failed command always counts as an attempt, because it may have removed its partial output.
-func (p Script) RunTruncated(ctx context.Context, store Store) (tried bool, err error) {
+func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err error) {
 	before, err := store.Files()
 	if err != nil {
 		return false, err
 	}
-	p.Command = WithFileSizeLimit(p.Command)
-	code, err := p.Run(ctx)
+	s.Command = WithFileSizeLimit(s.Command)
+	code, err := s.Run(ctx)
 	if err != nil || code != 0 {
 		return true, err
 	}

@@ -36,24 +36,25 @@ const (
 	// maxSteps and maxStepRunes limit the size of the steps in the report.
 	maxSteps     = 1000
 	maxStepRunes = 200
-	// endMark is appended to a script's output when it has exited.
+	// endMark is written to a script's output pipe after the script has exited, to show when all of its output has been read. EOF cannot
+	// show this, because the script's background processes keep the pipe open.
 	endMark = "\x00\n"
 )
 
 // Run runs the script and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
 // the context is done, the script is killed and the error is the context's cause.
-func (p Script) Run(ctx context.Context) (code int, err error) {
-	output, logged, err := p.readOutput()
+func (s Script) Run(ctx context.Context) (code int, err error) {
+	output, logged, err := s.openOutput()
 	if err != nil {
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, output.Close()) }()
-	command := exec.CommandContext(ctx, p.Command[0], p.Command[1:]...) //nolint:gosec // running the user's command is the purpose
-	command.Env = p.Env
-	command.Dir = p.Dir
+	command := exec.CommandContext(ctx, s.Command[0], s.Command[1:]...) //nolint:gosec // running the user's command is the purpose
+	command.Env = s.Env
+	command.Dir = s.Dir
 	command.Stdout = output
 	command.Stderr = output
-	err = p.Site.RunProgram(ctx, command)
+	err = s.Site.RunProgram(ctx, command)
 	if _, writeErr := output.WriteString(endMark); writeErr == nil {
 		<-logged
 	}
@@ -62,15 +63,15 @@ func (p Script) Run(ctx context.Context) (code int, err error) {
 		return exited.Code, nil
 	}
 	if err != nil {
-		return 0, fmt.Errorf("run %s: %w", filepath.Base(p.Command[0]), err)
+		return 0, fmt.Errorf("run %s: %w", filepath.Base(s.Command[0]), err)
 	}
 	return 0, nil
 }
 
-// readOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
-// started in the background also write to it, and would die without a reader. logged is closed after the endMark.
-func (p Script) readOutput() (output *os.File, logged <-chan struct{}, err error) {
-	log, err := os.OpenFile(p.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
+// openOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
+// started in the background also write to it, and would die without a reader. logged is closed once endMark has been read.
+func (s Script) openOutput() (output *os.File, logged <-chan struct{}, err error) {
+	log, err := os.OpenFile(s.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -78,33 +79,33 @@ func (p Script) readOutput() (output *os.File, logged <-chan struct{}, err error
 	if err != nil {
 		return nil, nil, errors.Join(err, log.Close())
 	}
-	marked := make(chan struct{})
-	mark := sync.OnceFunc(func() { close(marked) })
+	done := make(chan struct{})
+	signalDone := sync.OnceFunc(func() { close(done) })
 	go func() {
-		defer mark()
+		defer signalDone()
 		defer log.Close()    //nolint:errcheck // the verdict does not depend on the log
 		defer reader.Close() //nolint:errcheck // read-only
-		p.copyLines(log, bufio.NewReader(reader), mark)
+		s.copyLines(log, bufio.NewReader(reader), signalDone)
 	}()
-	return writer, marked, nil
+	return writer, done, nil
 }
 
-// copyLines copies the output to the log until EOF. It reports steps, and calls mark at the endMark.
-func (p Script) copyLines(log *os.File, output *bufio.Reader, mark func()) {
-	mask := masker(p.Secrets)
+// copyLines copies the output to the log until EOF. It reports steps, and calls onEndMark when it reads endMark.
+func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) {
+	mask := masker(s.Secrets)
 	for steps := 0; ; {
 		line, truncated, marked, err := readLine(output)
 		line = mask.Replace(line)
 		if truncated {
-			line = markTruncated(line, p.Secrets)
+			line = markTruncated(line, s.Secrets)
 		}
 		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
 		if marked {
-			mark()
+			onEndMark()
 		}
-		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && p.Step != nil && steps < maxSteps {
+		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && s.Step != nil && steps < maxSteps {
 			steps++
-			p.Step(fmt.Sprintf("%.*s", maxStepRunes, strings.TrimSpace(step)))
+			s.Step(fmt.Sprintf("%.*s", maxStepRunes, strings.TrimSpace(step)))
 		}
 		if err != nil {
 			return
