@@ -26,7 +26,7 @@ const canaryKey = canaryPrefix + "interrupt"
 // settleTimeout limits the wait for every member to accept a write, exit or get stuck. Detecting a stuck member takes 14 s.
 const settleTimeout = 2 * time.Minute
 
-// classify waits until every member has accepted a write, exited or got stuck, and returns the worst result.
+// classify waits until every member has accepted a write, exited or become stuck, and returns the worst result.
 func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst verify.Ending, err error) {
 	writeCtx, stop := context.WithCancel(ctx)
 	defer stop()
@@ -37,7 +37,7 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 	err = await.Until(ctx, settled, func(ctx context.Context) error {
 		worst = verify.Ending{Kind: verify.Complete}
 		var pending error
-		running := false
+		allTestedExited := true // whether all members that the interrupted recovery restores have exited
 		for _, m := range members {
 			ending, err := f.classifyMember(ctx, m, members)
 			if errors.Is(err, errPending) {
@@ -47,10 +47,10 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 			}
 			worst = worst.OrWorse(ending)
 			if ending.Kind != verify.Refused && !m.Restored {
-				running = true
+				allTestedExited = false
 			}
 		}
-		if !running { // every member under test has exited, so there is no need to wait for the members that were restored earlier
+		if allTestedExited { // the result is known, so there is no need to wait for the members that were restored earlier
 			return nil
 		}
 		return pending
@@ -58,7 +58,7 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 	return worst, err
 }
 
-// errPending indicates that a member has not yet accepted a write, exited or got stuck.
+// errPending indicates that a member has not yet accepted a write, exited or become stuck.
 var errPending = errors.New("has not accepted a write yet")
 
 // classifyMember returns the result for one member, or an error wrapping errPending if it is not known yet.
@@ -94,7 +94,8 @@ func (f *Finder) compare(ctx context.Context, m *memberProcess) (verify.Ending, 
 	if err != nil {
 		return verify.Ending{}, err
 	}
-	if f.wantDigest == "" && keys == f.Keys { // true only for the uninterrupted recovery, which runs first
+	// The uninterrupted recovery runs first, and its keyspace becomes the reference for all interrupted ones.
+	if f.wantDigest == "" && keys == f.Keys {
 		f.wantDigest = digest
 	}
 	switch {
@@ -122,19 +123,26 @@ func (m *memberProcess) read(ctx context.Context) (keys int64, digest string, er
 	return keys, string(sum.Sum(nil)), nil
 }
 
-// isStuck reports whether the member has timed out twice, after 7 s each. Since etcd 3.6, a member must publish its name to the cluster
-// before it serves clients (etcdserver/server.go, publishV3). Older versions serve clients, but writes time out.
+// stuckTimeouts is the number of etcd request timeouts, of 7 s each, after which a member is considered stuck.
+const stuckTimeouts = 2
+
+// isStuck reports whether the member repeatedly fails to commit a Raft entry. Before etcd 3.6, this shows as writes that time out. Since
+// 3.6, it shows only in the log, because a member must publish its name to the cluster before it serves clients (etcdserver/server.go,
+// publishV3).
 func (m *memberProcess) isStuck() bool {
-	return m.timeouts.Load() >= 2 || strings.Count(m.readLog(), "failed to publish local member") >= 2
+	return m.timeouts.Load() >= stuckTimeouts || strings.Count(m.readLog(), "failed to publish local member") >= stuckTimeouts
 }
 
-// stuckResult determines why a stuck member does not accept writes.
+// stuckResult determines why a stuck member does not accept writes. There are three cases: it has a leader and still does not serve
+// (Mute), it has no leader because its peers are lost or not recovered yet (Waits), or it has no leader
+// although its peers were restored (Idle).
 func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
 	if strings.Contains(m.readLog(), "elected leader") {
 		return verify.Ending{Kind: verify.Mute, Member: m.Name}
 	}
 	for _, other := range members {
-		if (other != m && !other.Restored) || m.PeersLost {
+		peerNotRecovered := other != m && !other.Restored
+		if peerNotRecovered || m.PeersLost {
 			return verify.Ending{Kind: verify.Waits, Member: m.Name}
 		}
 	}

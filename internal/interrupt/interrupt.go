@@ -171,12 +171,12 @@ func (f *Finder) testPoint(ctx context.Context, r Recovery, number int) (result 
 		return result, err
 	}
 	result = verify.Leftover{Number: number, After: r.lastOperation(partial)}
-	rerun, err := f.run(ctx, r, partial.disk, 0)
+	rerun, err := f.run(ctx, r, partial.disk, noKill)
 	if err != nil {
 		return result, err
 	}
 	name := strconv.Itoa(number)
-	if len(rerun.operations) > 0 {
+	if len(rerun.operations) > 0 { // otherwise the second run left the disk as it was, and there is nothing new to test
 		ending, err := f.start(ctx, r, rerun, name+"-again")
 		if err != nil {
 			return result, err
@@ -198,11 +198,15 @@ type attempt struct {
 	runErr     error // the error returned by Recovery.Run
 }
 
-// never is the operation number that tells interrupt not to kill the recovery.
-const never = -1
+// Special operation numbers. Real operations are numbered from 1.
+const (
+	never       = -1 // for interrupt: run the recovery to completion
+	beforeStart = 0  // for interrupt: prepare the disk, but do not run the recovery
+	noKill      = 0  // for run and faultydisk.Mount.Watch: do not kill the recovery
+)
 
-// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. Operations are numbered from 1.
-// For 0, the disk is prepared but the recovery is not run.
+// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. The number may also be never
+// or beforeStart.
 func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt, error) {
 	disk := strconv.FormatInt(f.disks.Add(1), 10)
 	dir := filepath.Join(f.backingDir, disk)
@@ -214,13 +218,16 @@ func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt
 			return attempt{}, fmt.Errorf("prepare the recovery: %w", err)
 		}
 	}
-	if number == 0 {
+	switch number {
+	case beforeStart:
 		return attempt{disk: disk}, nil
+	case never:
+		return f.run(ctx, r, disk, noKill)
 	}
-	return f.run(ctx, r, disk, max(number, 0))
+	return f.run(ctx, r, disk, number)
 }
 
-// run runs the recovery on an existing disk and kills it after operation killAt. If killAt is 0, the recovery is not killed.
+// run runs the recovery on an existing disk and kills it after operation killAt, unless killAt is noKill.
 func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt int) (attempt, error) {
 	if err := f.mount.Watch(disk, killAt); err != nil {
 		return attempt{}, err
@@ -237,7 +244,7 @@ func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt int) (
 		return attempt{}, runErr // the recovery failed by itself before it could be killed
 	}
 	mode := faultydisk.Works
-	if f.PowerLoss && killAt > 0 {
+	if f.PowerLoss && killAt != noKill {
 		mode = faultydisk.LostPower
 	}
 	return attempt{disk: disk, operations: operations, runErr: runErr}, f.mount.Set(disk, mode)

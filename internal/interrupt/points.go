@@ -15,6 +15,8 @@ const maxPointsPerLayout = 8
 
 // interruptionPoints returns the numbers of the operations after which the disk is in a new state. Operations are numbered from 1, and 0
 // stands for a recovery that never started. With powerLoss, only synced data counts.
+//
+// Consecutive states with the same set of paths differ only in how much has been written, so only a sample of them is returned.
 func interruptionPoints(operations []faultydisk.Operation, powerLoss bool) []int {
 	files := fileTree{}
 	seen := map[string]bool{}
