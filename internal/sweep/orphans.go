@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// tracer is a runtime that can find leftover resources without a run's record. See host.Runtime.
-type tracer interface {
+// orphanFinder is a runtime that can find leftover resources without a run's record. See host.Runtime.
+type orphanFinder interface {
 	Traces(ctx context.Context) ([]harness.Trace, error)
 	Left(ctx context.Context, runID string) ([]string, error)
 }
@@ -23,7 +23,7 @@ type tracer interface {
 func (s Sweeper) Orphans(ctx context.Context) (orphans []Swept, err error) {
 	traces := s.workDirs()
 	for _, runtime := range s.Runtimes {
-		if runtime, ok := runtime.(tracer); ok {
+		if runtime, ok := runtime.(orphanFinder); ok {
 			found, findErr := runtime.Traces(ctx)
 			traces = append(traces, found...)
 			err = errors.Join(err, findErr)
@@ -48,7 +48,7 @@ func (s Sweeper) Orphans(ctx context.Context) (orphans []Swept, err error) {
 // leftovers lists all resources that carry the run's ID, each as "kind name".
 func (s Sweeper) leftovers(ctx context.Context, runID string) (resources []string, err error) {
 	for _, runtime := range s.Runtimes {
-		if runtime, ok := runtime.(tracer); ok {
+		if runtime, ok := runtime.(orphanFinder); ok {
 			found, findErr := runtime.Left(ctx, runID)
 			resources = append(resources, found...)
 			err = errors.Join(err, findErr)
