@@ -44,30 +44,30 @@ type Diagnosis struct {
 // Examine runs all checks in sequence and removes everything that they create. runsDir is the parent of the run directories, and stateDir
 // holds the records of runs.
 func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
-	capacity, roomErr := spec.MeasureRoom(".", spec.DefaultSpec())
+	capacity, capacityErr := spec.MeasureRoom(".", spec.DefaultSpec())
 	dead, recordsErr := harness.DeadIDs(stateDir)
 	runsDir, dirErr := filepath.Abs(runsDir)
-	if err := errors.Join(roomErr, recordsErr, dirErr); err != nil {
+	if err := errors.Join(capacityErr, recordsErr, dirErr); err != nil {
 		return Diagnosis{}, err
 	}
-	d := Diagnosis{SchemaVersion: 1, CanRun: true, Runtime: string(host.Kube)}
+	diagnosis := Diagnosis{SchemaVersion: 1, CanRun: true, Runtime: string(host.Kube)}
 	if cfg.Choice == host.Kube {
-		d.Findings = append(examineCluster(ctx, cfg), diskFinding(capacity, runsDir))
+		diagnosis.Findings = append(examineCluster(ctx, cfg), diskFinding(capacity, runsDir))
 	} else {
 		engine, err := examineEngine(ctx, cfg)
 		if err != nil {
 			return Diagnosis{}, err
 		}
-		d.Runtime = string(engine.runtime)
-		d.Findings = append(d.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
-		d.Findings = append(d.Findings, diskFinding(capacity, runsDir), memoryFinding(capacity, engine.runtime == host.Process))
+		diagnosis.Runtime = string(engine.runtime)
+		diagnosis.Findings = append(diagnosis.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
+		diagnosis.Findings = append(diagnosis.Findings, diskFinding(capacity, runsDir), memoryFinding(capacity, engine.runtime == host.Process))
 	}
-	d.Findings = append(d.Findings, runsDirFinding(runsDir), leftoversFinding(dead))
-	for _, finding := range d.Findings {
+	diagnosis.Findings = append(diagnosis.Findings, runsDirFinding(runsDir), leftoversFinding(dead))
+	for _, finding := range diagnosis.Findings {
 		if finding.Fatal {
-			d.CanRun = false
-			d.Runtime = ""
+			diagnosis.CanRun = false
+			diagnosis.Runtime = ""
 		}
 	}
-	return d, ctx.Err()
+	return diagnosis, ctx.Err()
 }

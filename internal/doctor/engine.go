@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// engine is the result of checking the container engine.
-type engine struct {
+// engineResult is the result of checking the container engine.
+type engineResult struct {
 	runtime host.Choice // the runtime that members would use: Docker or Process
 	finding Finding
 	image   string // the etcd image, if the engine already has it
@@ -21,12 +21,13 @@ type engine struct {
 // engineTimeout limits all requests to the container engine.
 const engineTimeout = time.Minute
 
-func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
+// examineEngine connects to the container engine, even if the user requested a different runtime, and checks for the etcd image.
+func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, engineTimeout)
 	defer cancel()
 	requested, err := cfg.Settled()
 	if err != nil {
-		return engine{}, err
+		return engineResult{}, err
 	}
 	cfg.Choice = host.Docker
 	opened, err := host.Open(ctx, cfg)
@@ -36,9 +37,9 @@ func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
 	defer opened.Close() //nolint:errcheck // there is no buffered data to lose
 	rt, ok := opened.Runtime.(*docker.Runtime)
 	if !ok {
-		return engine{}, fmt.Errorf("check container engine: unexpected runtime type %T", opened.Runtime)
+		return engineResult{}, fmt.Errorf("check container engine: unexpected runtime type %T", opened.Runtime)
 	}
-	result := engine{runtime: host.Docker}
+	result := engineResult{runtime: host.Docker}
 	if requested == host.Process {
 		result.runtime = host.Process
 	}
@@ -54,14 +55,14 @@ func examineEngine(ctx context.Context, cfg host.Config) (engine, error) {
 			facts.Name, facts.API, facts.OS, facts.Arch, facts.Cgroup, facts.Host),
 	}
 	if result.image, err = rt.Present(ctx); err != nil {
-		return engine{}, err
+		return engineResult{}, err
 	}
 	return result, nil
 }
 
 // withoutEngine returns the result for an unavailable engine, which is fatal only if the user requested the Docker runtime.
-func withoutEngine(requested host.Choice, reason error) engine {
-	f := Finding{
+func withoutEngine(requested host.Choice, reason error) engineResult {
+	finding := Finding{
 		What:   "container engine",
 		State:  No,
 		Detail: oneLine(reason),
@@ -70,16 +71,16 @@ func withoutEngine(requested host.Choice, reason error) engine {
 	}
 	var connectErr *docker.ConnectError
 	if errors.As(reason, &connectErr) && connectErr.Kind != nil {
-		f.Detail = fmt.Sprintf("%v at %s", connectErr.Kind, connectErr.Host)
-		f.Remedy = connectErr.Hint
+		finding.Detail = fmt.Sprintf("%v at %s", connectErr.Kind, connectErr.Host)
+		finding.Remedy = connectErr.Hint
 	}
-	result := engine{runtime: host.Process}
+	result := engineResult{runtime: host.Process}
 	if requested == host.Docker {
 		result.runtime = host.Docker
-		f.Fatal = true
-		f.Impact = "nothing can run with --runtime docker"
+		finding.Fatal = true
+		finding.Impact = "nothing can run with --runtime docker"
 	}
-	result.finding = f
+	result.finding = finding
 	return result
 }
 

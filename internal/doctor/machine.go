@@ -8,14 +8,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-func diskFinding(r spec.Room, dir string) Finding {
+// diskFinding checks that dir has enough free space for a default rehearsal.
+func diskFinding(capacity spec.Room, dir string) Finding {
 	disk := Finding{
 		What:   "free disk",
 		State:  Yes,
 		Impact: "enough for a default rehearsal",
-		Detail: fmt.Sprintf("%s in %s; a default rehearsal needs up to %s", mebibytes(r.DiskFreeBytes), dir, mebibytes(r.DiskNeedBytes)),
+		Detail: fmt.Sprintf("%s in %s; a default rehearsal needs up to %s",
+			mebibytes(capacity.DiskFreeBytes), dir, mebibytes(capacity.DiskNeedBytes)),
 	}
-	if r.DiskFreeBytes < r.DiskNeedBytes {
+	if capacity.DiskFreeBytes < capacity.DiskNeedBytes {
 		disk.State = No
 		disk.Fatal = true
 		disk.Impact = "a default rehearsal cannot run"
@@ -25,14 +27,15 @@ func diskFinding(r spec.Room, dir string) Finding {
 }
 
 // memoryFinding checks this machine's free memory. A shortage is fatal only if the members run as local processes.
-func memoryFinding(r spec.Room, local bool) Finding {
+func memoryFinding(capacity spec.Room, local bool) Finding {
 	memory := Finding{
 		What:   "free memory",
 		State:  Yes,
 		Impact: "enough for a default rehearsal",
-		Detail: fmt.Sprintf("%s on this machine; a default rehearsal needs up to %s", mebibytes(r.MemoryFreeBytes), mebibytes(r.MemoryNeedBytes)),
+		Detail: fmt.Sprintf("%s on this machine; a default rehearsal needs up to %s",
+			mebibytes(capacity.MemoryFreeBytes), mebibytes(capacity.MemoryNeedBytes)),
 	}
-	if r.MemoryFreeBytes < r.MemoryNeedBytes {
+	if capacity.MemoryFreeBytes < capacity.MemoryNeedBytes {
 		memory.State = No
 		memory.Impact = "containers use the memory of the engine's host, which was not checked"
 		memory.Remedy = "free up memory, or reduce --members or --keys"
@@ -46,15 +49,15 @@ func memoryFinding(r spec.Room, local bool) Finding {
 
 // runsDirFinding checks that run directories can be created in dir.
 func runsDirFinding(dir string) Finding {
-	f := Finding{What: "folder of drills", State: Yes, Detail: "writable: " + dir, Impact: "results can be stored"}
+	finding := Finding{What: "folder of drills", State: Yes, Detail: "writable: " + dir, Impact: "results can be stored"}
 	if err := tryToWrite(dir); err != nil {
-		f.State = No
-		f.Fatal = true
-		f.Detail = err.Error()
-		f.Impact = "results cannot be stored"
-		f.Remedy = "change to a writable directory, or specify one with --out"
+		finding.State = No
+		finding.Fatal = true
+		finding.Detail = err.Error()
+		finding.Impact = "results cannot be stored"
+		finding.Remedy = "change to a writable directory, or specify one with --out"
 	}
-	return f
+	return finding
 }
 
 // tryToWrite creates and removes a directory in dir.
@@ -74,12 +77,12 @@ func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
 // leftoversFinding reports the dead runs, given their IDs.
 func leftoversFinding(dead []string) Finding {
-	f := Finding{What: "no leftovers", State: Yes, Detail: "no interrupted run left resources behind", Impact: "nothing to clean up"}
+	finding := Finding{What: "no leftovers", State: Yes, Detail: "no interrupted run left resources behind", Impact: "nothing to clean up"}
 	if len(dead) > 0 {
-		f.State = No
-		f.Detail = "resources remain from interrupted runs: " + strings.Join(dead, " ")
-		f.Impact = "they use space until the next run on the same runtime removes them"
-		f.Remedy = "etcd-drill clean"
+		finding.State = No
+		finding.Detail = "resources remain from interrupted runs: " + strings.Join(dead, " ")
+		finding.Impact = "they use space until the next run on the same runtime removes them"
+		finding.Remedy = "etcd-drill clean"
 	}
-	return f
+	return finding
 }
