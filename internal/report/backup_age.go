@@ -15,7 +15,8 @@ const (
 	ageFromModified  = "modified"
 )
 
-// maxFuture is how far in the future a backup's time may be and still count as now. A local time can be this far ahead of UTC.
+// maxFuture is how far in the future a backup's timestamp may be and still give an age of 0. A file name may contain a local time, and
+// time zones are up to 14 hours ahead of UTC.
 const maxFuture = 14 * time.Hour
 
 // backupAge returns the age of the backup at the start of the drill, or the reason why it is unknown.
@@ -46,7 +47,7 @@ func (r Report) backupAge() (age time.Duration, unknown string) {
 // Reports of earlier releases have no AgeSource. For them, it returns the time that those releases used, so that a stored run keeps its
 // age.
 func (b *Backup) ageBasis() (since time.Time, source string) {
-	const firstYear = 2015 // earlier times stand for "unknown"
+	const firstYear = 2015 // an earlier time, such as the Unix epoch, is a placeholder for an unknown time
 	saved := cmp.Or(b.Saved, b.Modified)
 	switch {
 	case b.AgeSource != "":

@@ -57,6 +57,7 @@ func (r Report) Mistake() string {
 	if r.Spec.Disaster == "damaged-backup" && indexOf(verify.Changed) >= 0 {
 		return "corrupt backup accepted"
 	}
+	// Report the most specific cause. The kinds are listed in order of precedence.
 	for _, mistake := range []struct {
 		kind verify.Kind
 		name string // if empty, the finding's text is used

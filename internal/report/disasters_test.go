@@ -46,3 +46,12 @@ func TestDisasterTable(t *testing.T) {
 		}
 	}
 }
+
+func TestFirstClauseStopsAtEarliestSeparator(t *testing.T) {
+	const want = "save.sh exited with code 3"
+	for _, rest := range []string{"", ". Without a backup, the recovery was not tested", ", twice: see the log", ": no space. Retry"} {
+		if got := firstClause(want + rest); got != want {
+			t.Errorf("firstClause(%q) = %q, want %q", want+rest, got, want)
+		}
+	}
+}

@@ -25,8 +25,11 @@ type histogram struct {
 	refused      [buckets]int
 	unknown      [buckets]int
 
-	pending      [buckets]int // change in the number of in-flight requests that never got a response
-	longest      span         // the longest gap between acknowledged writes while the workload ran
+	// pending tracks the requests with an unknown outcome. Each adds 1 to the bucket in which it was sent and subtracts 1 from the bucket in
+	// which it returned, so the running sum is the number of such requests in flight.
+	pending [buckets]int
+
+	longest      span // the longest gap between acknowledged writes while the workload ran
 	restorePoint int64
 	lost         []ledger.Entry // the first maxShownLost writes above the restore point, by revision
 	readErr      error          // set if the ledger could not be read to the end
@@ -95,11 +98,13 @@ func (h *histogram) add(e ledger.Entry) {
 		h.pending[h.span.bucket(e.Call)]++
 		h.pending[at]--
 	}
-	if e.Outcome != ledger.Acknowledged || !e.Owns || e.Revision <= h.restorePoint || h.restorePoint <= 0 {
-		return
+	createdRevision := e.Outcome == ledger.Acknowledged && e.Owns
+	afterRestorePoint := h.restorePoint > 0 && e.Revision > h.restorePoint
+	if !createdRevision || !afterRestorePoint {
+		return // the restore did not lose this write
 	}
 	h.lost = append(h.lost, e)
-	if len(h.lost) >= 2*maxShownLost {
+	if len(h.lost) >= 2*maxShownLost { // trim in batches to bound memory without sorting after every write
 		h.sortLost()
 	}
 }

@@ -76,7 +76,7 @@ func (r Report) whyNotPassed() string {
 		return ""
 	}
 	var reasons []string
-	if r.Hold(Goals{}).Result() != Passed {
+	if r.resultWithoutTargets() != Passed {
 		switch {
 		case r.outcome() == verify.Intact && r.OwnCheck.result() != Passed:
 			reasons = append(reasons, r.OwnCheck.answer().Text)
@@ -89,7 +89,9 @@ func (r Report) whyNotPassed() string {
 		}
 	}
 	for _, target := range r.Targets {
-		if target.result() == Failed || target.result() == NoVerdict && len(reasons) == 0 {
+		// An unmeasured target is mentioned only if nothing else explains the result.
+		isOnlyReason := target.result() == NoVerdict && len(reasons) == 0
+		if target.result() == Failed || isOnlyReason {
 			reasons = append(reasons, target.text())
 		}
 	}

@@ -134,13 +134,12 @@ func (s Summary) failureReason() string {
 
 // failureReason returns why the result is Failed, or "" for any other result.
 func (r Report) failureReason() string {
-	missed := r.missed()
 	switch {
 	case r.Result() != Failed:
 		return ""
-	case r.Hold(Goals{}).Result() == Failed: // it fails even without targets
+	case r.resultWithoutTargets() == Failed:
 		return reasonVerification
-	case r.Backup != nil && (slices.Contains(missed, TargetRPO) || slices.Contains(missed, TargetCanary)):
+	case slices.ContainsFunc(r.missed(), r.limitsBackupAge):
 		return reasonBackupAge
 	}
 	return reasonTarget

@@ -43,7 +43,8 @@ func NewSummary(drills []Report, elapsed time.Duration, left Leftovers) Summary 
 
 // Outcome returns the worst outcome of all drills: damaged, then inconclusive, then intact. Without a drill it is inconclusive.
 func (s Summary) Outcome() verify.Outcome {
-	switch outcomes := slices.Compact(mapSlice(s.Drills, Report.outcome)); {
+	outcomes := slices.Compact(mapSlice(s.Drills, Report.outcome)) // a single element remains if all outcomes are equal
+	switch {
 	case slices.Contains(outcomes, verify.Damaged):
 		return verify.Damaged
 	case len(outcomes) == 1 && outcomes[0] == verify.Intact:
