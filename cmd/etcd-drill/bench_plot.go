@@ -75,7 +75,7 @@ type plotAxis struct {
 // newPlotAxis returns an axis that covers largest in at most five steps. The step is 1, 2 or 5 times a power of ten.
 func newPlotAxis(largest, start, length float64) plotAxis {
 	step := math.Pow(10, math.Floor(math.Log10(largest))-1)
-	for _, factor := range []float64{2, 2.5, 2, 2} {
+	for _, factor := range []float64{2, 2.5, 2, 2} { // the step grows to 2, 5, 10 and 20 times its initial value
 		if largest/step <= 5 {
 			break
 		}

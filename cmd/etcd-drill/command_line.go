@@ -36,7 +36,7 @@ func scanCommandLine(root *cobra.Command, args []string) commandLine {
 			continue
 		}
 		name, value, hasValue := splitFlag(cmd.Flags(), word)
-		if !hasValue && i+1 < len(words) && consumes(cmd.Flags(), name, words[i+1]) {
+		if !hasValue && i+1 < len(words) && takesValue(cmd.Flags(), name, words[i+1]) {
 			i++
 			value = words[i]
 		}
@@ -59,9 +59,10 @@ func splitFlag(flags *pflag.FlagSet, word string) (name, value string, hasValue 
 	return word, "", false
 }
 
-// consumes reports whether the word after a flag is that flag's value. The metrics flags never are: in "--rpo $UNSET --metrics FILE", the
-// user still expects FILE to be written.
-func consumes(flags *pflag.FlagSet, name, next string) bool {
+// takesValue reports whether next, the word after the named flag, is that flag's value. --metrics and --metrics-name are never treated as a
+// value. For example, if $RPO is unset, "--rpo $RPO --metrics FILE" expands to "--rpo --metrics FILE", and the user still expects the
+// failure to be written to FILE. An unknown flag is assumed to take a value unless next looks like a flag.
+func takesValue(flags *pflag.FlagSet, name, next string) bool {
 	if nextName, _, _ := strings.Cut(next, "="); nextName == "--"+metricsFlag || nextName == "--"+metricsNameFlag {
 		return false
 	}
@@ -78,8 +79,11 @@ func (c commandLine) has(flag string) bool {
 
 // enabled reports whether a Boolean flag is set to true.
 func (c commandLine) enabled(flag string) bool {
+	if c.flags[flag] == "" {
+		return c.has(flag) // a Boolean flag without a value is true
+	}
 	value, err := strconv.ParseBool(c.flags[flag])
-	return c.has(flag) && (c.flags[flag] == "" || err == nil && value)
+	return err == nil && value
 }
 
 // informational reports whether the command line only asks for help, shell completions or a dry run.
@@ -89,7 +93,8 @@ func (c commandLine) informational() bool {
 			return true
 		}
 	}
-	return c.enabled("help") || c.cmd.Name() == "plan" || c.enabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
+	dryRun := c.enabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
+	return c.enabled("help") || dryRun || c.cmd.Name() == "plan" // plan is the deprecated name of rehearse --dry-run
 }
 
 // runsTest reports whether the command is check or rehearse, or one of their deprecated names.

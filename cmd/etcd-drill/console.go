@@ -158,7 +158,7 @@ func printableRune(r rune) rune {
 	return ' '
 }
 
-// truncate truncates the line to the current terminal width, because a wrapped line cannot be erased.
+// truncate shortens the line to the current terminal width, because a wrapped line cannot be erased.
 func (c *console) truncate(line string) string {
 	width, _, err := term.GetSize(int(c.out.Fd()))
 	runes := []rune(line)

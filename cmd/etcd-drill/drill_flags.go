@@ -64,7 +64,7 @@ func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	markAdvanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }
 
-// validate validates the flags and fills in the spec and the goals.
+// validate checks the flags and fills in the spec and the goals.
 func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 	if err := requirePositive("timeout", d.timeout); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// The unsuccessful outcomes. The table has the details.
+// These errors determine the exit code of inspect. The printed table has the details.
 var (
 	errNewestCorrupt   = errors.New("the newest backup is corrupt")
 	errNewestUncertain = errors.New("the newest backup could not be determined or checked, or it has no keys")
@@ -35,9 +35,10 @@ func (i *inspection) choose() error {
 	if len(backups) == 0 {
 		return nil
 	}
-	i.Backups = slices.DeleteFunc(i.Backups, func(row inspected) bool { return !slices.Contains(backups, row.backup) })
-	intake.Sort(backups) // the checks have revealed heartbeats and archive entry times
-	slices.SortFunc(i.Backups, func(a, b inspected) int { return slices.Index(backups, a.backup) - slices.Index(backups, b.backup) })
+	i.Backups = slices.DeleteFunc(i.Backups, func(row backupRow) bool { return !slices.Contains(backups, row.backup) })
+	// Sort again, because checking a backup can reveal a more reliable time, such as a Kubernetes heartbeat or an archive entry.
+	intake.Sort(backups)
+	slices.SortFunc(i.Backups, func(a, b backupRow) int { return slices.Index(backups, a.backup) - slices.Index(backups, b.backup) })
 	choice, err := intake.Choose(backups, i.differ)
 	if err != nil {
 		return err
@@ -51,7 +52,7 @@ func (i *inspection) choose() error {
 }
 
 func (i *inspection) indexOf(backup *intake.Backup) int {
-	return slices.IndexFunc(i.Backups, func(row inspected) bool { return row.backup == backup })
+	return slices.IndexFunc(i.Backups, func(row backupRow) bool { return row.backup == backup })
 }
 
 // differ reports whether two backups have different records for the same revision.
@@ -60,12 +61,12 @@ func (i *inspection) differ(a, b *intake.Backup) (bool, error) {
 	return common.Differs > 0, err
 }
 
-func (i inspected) compare(other inspected) (offline.Common, error) {
-	return offline.Compare(i.digested(), other.digested())
+func (r backupRow) compare(other backupRow) (offline.Common, error) {
+	return offline.Compare(r.digested(), other.digested())
 }
 
-func (i inspected) digested() offline.Digested {
-	return offline.Digested{Source: *i.Source, Digests: i.digests}
+func (r backupRow) digested() offline.Digested {
+	return offline.Digested{Source: *r.Source, Digests: r.digests}
 }
 
 // compareWithFirst compares each backup's records with the first backup's.
@@ -88,15 +89,15 @@ func (i *inspection) compareWithFirst() error {
 	return nil
 }
 
-// advise sets the recommendation and the outcome. If the newest backup is unusable, it recommends the next usable one. doubt is the reason
-// why the newest backup could not be determined, if any.
-func (i *inspection) advise(doubt string) {
-	hasKeys := func(row inspected) bool { return row.Source != nil && row.Source.Keys > 0 }
+// advise sets the recommendation and the outcome. If the newest backup is unusable, it recommends the next usable one. ambiguity is the
+// reason why the newest backup could not be determined, if any.
+func (i *inspection) advise(ambiguity string) {
+	hasKeys := func(row backupRow) bool { return row.Source != nil && row.Source.Keys > 0 }
 	newest := i.Backups[0]
-	index := slices.IndexFunc(i.Backups, hasKeys)
+	firstUsable := slices.IndexFunc(i.Backups, hasKeys)
 	switch {
-	case doubt != "":
-		i.advice = "No backup is recommended, because " + doubt + ". Choose one, then run `etcd-drill runbook FILE` for the commands."
+	case ambiguity != "":
+		i.advice = "No backup is recommended, because " + ambiguity + ". Choose one, then run `etcd-drill runbook FILE` for the commands."
 		i.outcome = errNewestUncertain
 		return
 	case newest.Damaged:
@@ -108,18 +109,18 @@ func (i *inspection) advise(doubt string) {
 	switch {
 	case newest.Problem != "" && !newest.Damaged: // it may be intact, for example if it is split or encrypted
 		i.advice = name + " is the newest backup, but it could not be checked: " + shell.Escape(newest.Problem)
-		if index > 0 {
+		if firstUsable > 0 {
 			i.advice += "\nResolve that first. Restoring an older backup loses more data.\n"
 		}
-	case index < 0:
+	case firstUsable < 0:
 		i.advice = "None of the backups can be restored."
-	case index > 0:
+	case firstUsable > 0:
 		i.advice = name + " is the newest backup, but it cannot be restored.\n"
 	}
-	if index < 0 {
+	if firstUsable < 0 {
 		return
 	}
-	i.Restore = i.Backups[index].Path
+	i.Restore = i.Backups[firstUsable].Path
 	i.advice += fmt.Sprintf("Restore every member from %s. To print the commands, run: etcd-drill runbook %s",
 		intake.DisplayName(i.Restore), recovery.QuotePath(i.Restore))
 }
@@ -141,44 +142,44 @@ func writeInspection(w io.Writer, i inspection) error {
 }
 
 // text returns the tab-separated table columns, starting with REVISION.
-func (i inspected) text(first inspected) string {
-	if i.Source == nil {
-		return "\t\t\t" + shell.Escape(i.Problem)
+func (r backupRow) text(first backupRow) string {
+	if r.Source == nil {
+		return "\t\t\t" + shell.Escape(r.Problem)
 	}
 	var members []string
-	for _, member := range i.Source.Members {
+	for _, member := range r.Source.Members {
 		members = append(members, member.Name)
 	}
 	cluster := shell.Escape(strings.Join(members, ","))
-	return fmt.Sprintf("%d\t%d\t%s\t%s", i.Source.RestorePoint, i.Source.Keys, cluster, i.difference(first))
+	return fmt.Sprintf("%d\t%d\t%s\t%s", r.Source.RestorePoint, r.Source.Keys, cluster, r.difference(first))
 }
 
 // difference describes how the backup differs from the first one in the table.
-func (i inspected) difference(first inspected) string {
+func (r backupRow) difference(first backupRow) string {
 	switch {
-	case i.Common == nil:
+	case r.Common == nil:
 		return ""
-	case !i.backup.SharesMember(first.backup):
+	case !r.backup.SharesMember(first.backup):
 		return "different members"
-	case i.Common.Differs > 0:
-		return fmt.Sprintf("diverges at revision %d", i.Common.Differs)
-	case i.Common.Until == 0:
+	case r.Common.Differs > 0:
+		return fmt.Sprintf("diverges at revision %d", r.Common.Differs)
+	case r.Common.Until == 0:
 		return "no records in common"
-	case i.Loses > 0:
-		return english.Plural(int(i.Loses), "revision", "") + " behind"
+	case r.Loses > 0:
+		return english.Plural(int(r.Loses), "revision", "") + " behind"
 	}
 	return "no difference"
 }
 
 // warnings returns the warnings about this backup.
-func (i inspected) warnings() []string {
-	if i.Source == nil {
+func (r backupRow) warnings() []string {
+	if r.Source == nil {
 		return nil
 	}
-	warnings := slices.Clone(i.Source.Warnings)
-	if slices.ContainsFunc(i.Source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
-		warnings = append(warnings, "the backup has a CORRUPT alarm, so its cluster's members held different data. "+
-			"Inspect backups from several members")
+	warnings := slices.Clone(r.Source.Warnings)
+	if slices.ContainsFunc(r.Source.Alarms, func(a ledger.Alarm) bool { return a.Type == "CORRUPT" }) {
+		warnings = append(warnings, "the backup has a CORRUPT alarm, which means that etcd found different data on the cluster's members. "+
+			"Compare backups from several members before you choose one to restore")
 	}
 	return warnings
 }

@@ -213,7 +213,7 @@ func TestInspectQuotesLineBreaks(t *testing.T) {
 }
 
 func TestInspectWarnsOfACorruptCluster(t *testing.T) {
-	one := inspected{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
+	one := backupRow{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
 	if warnings := one.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
 		t.Errorf("warnings: %q, want 1 and CORRUPT", warnings)
 	}

@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// job wraps one execution of a command and records its outcome, however it exits, so that an unattended test cannot fail silently. It is
-// the only writer of the metrics file.
+// job wraps one execution of a command and records its outcome regardless of how the command exits. This keeps an unattended test from
+// failing silently. The job is the only writer of the metrics file.
 type job struct {
 	line    commandLine
 	metrics *metricsFile    // nil if there is no file to write
@@ -59,7 +59,7 @@ func recordSummary(ctx context.Context, summary report.Summary) {
 func (j *job) run(ctx context.Context, execute func(context.Context) error) (int, error) {
 	defer j.abort() // takes effect only during a panic
 	if j.metrics != nil && !utf8.ValidString(j.metrics.path) {
-		// Node exporter 1.5 puts the path into a label of its own and panics.
+		// Node exporter 1.5 uses the path as a label value, and panics if that value is not valid UTF-8.
 		printError(errors.New("warning: the --metrics path is not valid UTF-8, which can crash node exporter. Rename the file"))
 	}
 	err := j.invalid
@@ -83,14 +83,16 @@ func (j *job) finish(code int) error {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.finished = true
-	if j.metrics == nil || j.summary == nil && code == exitPassed { // such as --version
+	ranNoTest := j.summary == nil && code == exitPassed // for example, with --version
+	if j.metrics == nil || ranNoTest {
 		return nil
 	}
 	var summary report.Summary
 	if j.summary != nil {
 		summary = *j.summary
 	}
-	// The exit code can be worse than the reports, for example if the cleanup failed.
+	// The metrics are derived from the reports, but the exit code can be worse than the reports, for example if the cleanup failed. In that
+	// case, add a placeholder report whose result matches the exit code.
 	switch {
 	case code == exitFailed && summary.Result() != report.Failed:
 		// Without a failed report, this exit code means that the command rejected a backup before it could start a run.
@@ -101,7 +103,7 @@ func (j *job) finish(code int) error {
 		}
 		summary.Drills = append(summary.Drills, report.Report{Verdict: verdict})
 	case code != exitPassed && summary.Result() == report.Passed:
-		summary.Drills = append(summary.Drills, report.Report{})
+		summary.Drills = append(summary.Drills, report.Report{}) // an empty report has no verdict
 	}
 	return j.metrics.write(summary.Metrics(time.Now()))
 }

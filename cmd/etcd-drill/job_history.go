@@ -16,11 +16,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// recordUnstarted reports a test that failed before it had a run directory to GitHub and to the history. It does nothing if the test has
-// stored its own result.
+// recordUnstarted handles a test that failed before its run directory was created. It publishes the failure to GitHub and adds it to the
+// history. It does nothing if the test has stored its own result.
 func (j *job) recordUnstarted(code int, reason error) error {
 	hasDirectory := func(r report.Report) bool { return r.Folder != "" }
-	if errors.As(reason, new(resultError)) || j.summary != nil && slices.ContainsFunc(j.summary.Drills, hasDirectory) {
+	hasStoredRun := j.summary != nil && slices.ContainsFunc(j.summary.Drills, hasDirectory)
+	if hasStoredRun || errors.As(reason, new(resultError)) {
 		return nil
 	}
 	title := j.line.command()
@@ -40,7 +41,9 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		publishToGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Leftovers{}))
 	}
 	id := harness.NewRunID()
-	dir := j.unstartedDir(id, code == exitUsage && !j.missingPath(reason))
+	// A missing file is a usage error too, but it can mean that the backup job failed, so it does not count as a typing mistake.
+	mistyped := code == exitUsage && !j.missingPath(reason)
+	dir := j.unstartedDir(id, mistyped)
 	if dir == "" {
 		return nil
 	}
@@ -68,7 +71,9 @@ func (j *job) unstartedDir(id string, mistyped bool) string {
 		return j.line.flags["out"]
 	case j.line.has("out"):
 		return ""
-	case unattended, !mistyped && artifacts.Folder(drillsDir).Exists():
+	case unattended:
+		return filepath.Join(drillsDir, id)
+	case !mistyped && artifacts.Folder(drillsDir).Exists():
 		return filepath.Join(drillsDir, id)
 	}
 	return ""
@@ -76,10 +81,18 @@ func (j *job) unstartedDir(id string, mistyped bool) string {
 
 // missingPath reports whether the command failed because the backup or another file does not exist.
 func (j *job) missingPath(err error) bool {
-	if backups := j.line.backups(); len(backups) == 1 && !j.line.has("endpoints") && backups[0] != "-" && !isURL(normalizeURLs(backups[0])) {
-		_, statErr := os.Stat(backups[0])
-		err = errors.Join(err, statErr)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true
 	}
+	// The usage error for a missing backup does not wrap fs.ErrNotExist, so check the path itself.
+	backups := j.line.backups()
+	if len(backups) != 1 || j.line.has("endpoints") {
+		return false
+	}
+	if backups[0] == "-" || isURL(normalizeURLs(backups[0])) {
+		return false
+	}
+	_, err = os.Stat(backups[0])
 	return errors.Is(err, fs.ErrNotExist)
 }
 

@@ -191,7 +191,7 @@ func translateEtcdFlags(flags *pflag.FlagSet) ([]string, error) {
 	for _, name := range []string{"etcd-version", "image", "binary"} {
 		value, _ := flags.GetString(name)
 		if value != "" && original != "" {
-			return nil, fmt.Errorf("%s and --%s %s both select an etcd build. Specify only one; the report shows its version", original, name, value)
+			return nil, fmt.Errorf("%s and --%s %s both select an etcd build. Specify only one of them", original, name, value)
 		}
 		if value != "" && name == "binary" { // a relative path would be mistaken for an image name
 			var err error

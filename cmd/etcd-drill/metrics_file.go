@@ -31,7 +31,8 @@ type metricsFile struct {
 func checkMetricsPath(line commandLine) error {
 	path := line.flags[metricsFlag]
 	hasSuffix := strings.HasSuffix(path, metricsSuffix)
-	if path == "" || strings.HasPrefix(path, "-") && !hasSuffix {
+	looksLikeFlag := strings.HasPrefix(path, "-") && !hasSuffix
+	if path == "" || looksLikeFlag {
 		return usage(errors.New("--metrics is empty or has no file name. Check the command for an unset variable"))
 	}
 	refuse := func(problem error) error {
@@ -45,8 +46,10 @@ func checkMetricsPath(line commandLine) error {
 	if errors.Is(err, errNotMetrics) {
 		return refuse(err)
 	}
-	if !hasMetrics && !hasSuffix && line.command() == "check" && len(line.backups()) == 0 {
-		return refuse(errors.New("no backup was given, so this path may be the backup"))
+	// If $FILE is unset, "check --metrics $FILE backup.db" has no backup argument, and path is really the backup.
+	lacksBackup := line.command() == "check" && len(line.backups()) == 0
+	if lacksBackup && !hasMetrics && !hasSuffix {
+		return refuse(errors.New("no backup was given, and this path may be the backup rather than a metrics file"))
 	}
 	return nil // an inaccessible path does not prevent the test; write reports it
 }

@@ -56,11 +56,11 @@ func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster dril
 	if err != nil {
 		return none, err
 	}
-	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // clean removes it if the run is killed
+	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // etcd-drill clean removes this directory after a killed run
 	if err != nil {
 		return none, err
 	}
-	if strings.ContainsRune(parent, os.PathListSeparator) { // $PATH cannot express it
+	if strings.ContainsRune(parent, os.PathListSeparator) { // a directory with a colon in its path cannot be added to $PATH
 		parent = os.TempDir()
 	}
 	tools, err := os.MkdirTemp(parent, "etcd-drill-")
