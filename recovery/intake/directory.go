@@ -33,6 +33,7 @@ type Backup struct {
 	db       string // path of the database; empty until a compressed backup is extracted
 	kind     kind
 	info     fs.FileInfo
+	explicit bool       // a file that the user specified, rather than one found in a directory
 	isDir    bool       // a directory that could not be listed
 	readErr  error      // why the file or directory could not be read
 	split    *splitFile // set if the backup consists of several parts

@@ -110,10 +110,14 @@ func (b *Backup) Found(source recovery.Source, err error) {
 }
 
 // Meant drops files that are merely stored next to backups, such as logs and checksums. Paths that could not be read are kept, so that
-// Choose reports them.
+// Choose reports them. If none of the files appears to be a backup, the files that the user specified directly are kept as well.
 func Meant(files []*Backup) []*Backup {
 	isIntended := intendedBackupFilter(files)
-	return slices.DeleteFunc(slices.Clone(files), func(backup *Backup) bool { return backup.readErr == nil && !isIntended(backup) })
+	hasBackup := slices.ContainsFunc(files, isIntended)
+	return slices.DeleteFunc(slices.Clone(files), func(backup *Backup) bool {
+		isFallback := backup.explicit && !hasBackup
+		return backup.readErr == nil && !isIntended(backup) && !isFallback
+	})
 }
 
 // intendedBackupFilter returns a function that reports whether one of the files was intended as a backup. A file without a database
