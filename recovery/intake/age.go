@@ -84,8 +84,8 @@ func backupTime(source recovery.Source, timestamps []timestamp) timestamp {
 		if s.At.UTC().Year() < firstYear {
 			continue
 		}
-		isTie := s.latest().Equal(oldest.latest())
-		if oldest.At.IsZero() || s.latest().Before(oldest.latest()) || isTie && oldest.zoneless {
+		winsTie := s.latest().Equal(oldest.latest()) && oldest.zoneless // prefer a time with a known zone
+		if oldest.At.IsZero() || s.latest().Before(oldest.latest()) || winsTie {
 			oldest = s
 		}
 	}

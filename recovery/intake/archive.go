@@ -76,7 +76,7 @@ func unzip(from io.ReaderAt, size int64, visit func(archiveEntry) error) error {
 		if !file.Mode().IsRegular() {
 			continue
 		}
-		if file.Flags&1 != 0 {
+		if file.Flags&zipFlagEncrypted != 0 {
 			return errEncrypted
 		}
 		modified := exactTimestamp(file.Modified, FromArchive)

@@ -1,7 +1,6 @@
 package intake
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -31,7 +30,7 @@ type Choice struct {
 	Doubt    string
 	Warnings []string
 
-	rival *Backup // the other backup that Doubt mentions
+	alternative *Backup // the other backup that Doubt mentions
 }
 
 // Choose returns the newest of one or more backups. It considers the last backup of each job (a series of names that differ only in their
@@ -43,7 +42,8 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 	isIntended := intendedBackupFilter(backups)
 	candidates := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.readErr != nil && !isIntended(b) })
 	if len(candidates) == 0 {
-		dir := slices.IndexFunc(backups, func(b *Backup) bool { return b.isDir }) // more likely to contain a backup than a stray file
+		// No path could be read. Prefer to report a directory, which is more likely to hold a backup than a file with an unrelated name.
+		dir := slices.IndexFunc(backups, func(b *Backup) bool { return b.isDir })
 		return Choice{Newest: backups[max(dir, 0)]}, nil
 	}
 	c, err := chooseAmong(eligible(candidates), differ)
@@ -54,62 +54,86 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 }
 
 // chooseAmong implements Choose for sorted, eligible backups.
-func chooseAmong(backups []*Backup, differ func(a, b *Backup) (bool, error)) (c Choice, err error) {
+func chooseAmong(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice, error) {
 	jobs := jobsOf(backups)
-	best := slices.MaxFunc(jobs, func(a, b *job) int {
-		return cmp.Or(cmp.Compare(a.rank(), b.rank()), cmp.Compare(a.last.Source.RaftIndex, b.last.Source.RaftIndex))
-	})
-	c.Newest = best.last
+	best := slices.MaxFunc(jobs, compareJobs)
+	c := Choice{Newest: best.last}
 	if !isUsable(c.Newest) {
-		if at := slices.IndexFunc(backups, isUsable); at >= 0 && best.usable == nil {
-			c.doubt(backups[at], c.Newest.unidentified())
+		// If its job has no usable backup, the file may belong to a different cluster than the usable backups do.
+		if i := slices.IndexFunc(backups, isUsable); i >= 0 && best.newestUsable == nil {
+			c.markAmbiguous(backups[i], c.Newest.unidentifiedMessage())
 		}
 		return c, nil
 	}
-	for i, other := range jobs {
-		switch {
-		case other == best || !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > ambiguityWindow:
-			continue
-		case other.usable == nil && other.inNewestSet:
-			c.doubt(other.last, other.last.unidentified())
-			return c, nil
-		case !isUsable(other.last) && other.last.readErr == nil: // see reportUnreadable
-			c.Warnings = append(c.Warnings, other.last.unusable())
-		}
-		if other.usable == nil {
-			continue
-		}
-		conflict := c.Newest.conflict(other.usable)
-		if conflict == "" && i <= maxCompared {
-			if differs, err := differ(c.Newest, other.usable); err != nil {
-				return c, err
-			} else if differs {
-				conflict = DisplayName(other.usable.Name) + " has different data at the same revision"
-			}
-		}
-		if conflict != "" && !c.Newest.supersedes(other.usable) {
-			c.doubt(other.usable, conflict)
-			return c, nil
-		}
-		if conflict != "" { // a restore explains it, but so would two clusters with the same peer URLs
-			c.Warnings = append(c.Warnings, conflict)
-		}
+	if err := c.checkOtherJobs(jobs, differ); err != nil || c.Doubt != "" {
+		return c, err
 	}
-	for _, older := range backups {
-		if conflict := c.Newest.conflict(older); conflict != "" {
-			if !slices.Contains(c.Warnings, conflict) {
-				c.Warnings = append(c.Warnings, conflict)
-			}
-			break // the remaining backups are older still
-		}
-	}
+	c.warnAboutFirstConflict(backups)
 	return c, nil
 }
 
-// doubt records that rival, rather than c.Newest, could be the newest backup.
-func (c *Choice) doubt(rival *Backup, reason string) {
-	c.rival = rival
-	c.Doubt = fmt.Sprintf("either %s or %s could be the newest backup (%s)", DisplayName(c.Newest.Name), DisplayName(rival.Name), reason)
+// checkOtherJobs compares c.Newest with the other jobs that ran recently. It stops at the first job that makes the choice ambiguous.
+func (c *Choice) checkOtherJobs(jobs []*job, differ func(a, b *Backup) (bool, error)) error {
+	for i, other := range jobs {
+		isStale := !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > ambiguityWindow
+		if other.last == c.Newest || isStale {
+			continue
+		}
+		candidate := other.newestUsable
+		if candidate == nil && other.inNewestSet {
+			c.markAmbiguous(other.last, other.last.unidentifiedMessage())
+			return nil
+		}
+		if !isUsable(other.last) && other.last.readErr == nil { // reportUnreadable handles read errors
+			c.Warnings = append(c.Warnings, other.last.unusableMessage())
+		}
+		if candidate == nil {
+			continue
+		}
+		conflict := c.Newest.conflict(candidate)
+		if conflict == "" && i <= maxCompared {
+			differs, err := differ(c.Newest, candidate)
+			if err != nil {
+				return err
+			}
+			if differs {
+				conflict = DisplayName(candidate.Name) + " has different data at the same revision"
+			}
+		}
+		if conflict == "" {
+			continue
+		}
+		if !c.Newest.supersedes(candidate) {
+			c.markAmbiguous(candidate, conflict)
+			return nil
+		}
+		// The cluster was probably restored between the two backups. Warn anyway, because two separate clusters with the same peer URLs
+		// would look the same.
+		c.Warnings = append(c.Warnings, conflict)
+	}
+	return nil
+}
+
+// warnAboutFirstConflict adds a warning for the newest of the sorted backups that conflicts with c.Newest. One warning is enough, because
+// after a restore, all earlier backups conflict for the same reason.
+func (c *Choice) warnAboutFirstConflict(backups []*Backup) {
+	for _, older := range backups {
+		conflict := c.Newest.conflict(older)
+		if conflict == "" {
+			continue
+		}
+		if !slices.Contains(c.Warnings, conflict) {
+			c.Warnings = append(c.Warnings, conflict)
+		}
+		return
+	}
+}
+
+// markAmbiguous records that alternative, rather than c.Newest, could be the newest backup.
+func (c *Choice) markAmbiguous(alternative *Backup, reason string) {
+	c.alternative = alternative
+	c.Doubt = fmt.Sprintf("either %s or %s could be the newest backup (%s)",
+		DisplayName(c.Newest.Name), DisplayName(alternative.Name), reason)
 }
 
 // reportUnreadable reports every path that could not be read. A path that may hide a newer backup makes the choice ambiguous. The others
@@ -117,12 +141,12 @@ func (c *Choice) doubt(rival *Backup, reason string) {
 func (c *Choice) reportUnreadable(backups []*Backup, isIntended func(*Backup) bool) {
 	count := 0
 	for _, backup := range backups {
-		if backup.readErr == nil || backup == c.Newest || backup == c.rival {
+		if backup.readErr == nil || backup == c.Newest || backup == c.alternative {
 			continue
 		}
 		problem := fmt.Sprintf("%s cannot be read (%s)", DisplayName(backup.Name), backup.Problem)
 		if c.Doubt == "" && c.Newest.readErr == nil && backup.mayHideNewer(c.Newest, isIntended(backup)) {
-			c.doubt(backup, problem)
+			c.markAmbiguous(backup, problem)
 			continue
 		}
 		count++
@@ -146,13 +170,16 @@ func (b *Backup) mayHideNewer(chosen *Backup, isIntended bool) bool {
 	return !isOlder && base != "lost+found" && !asideName.MatchString(base)
 }
 
-// eligible drops data directories that are in use, and those that were moved aside unless nothing else is usable.
+// eligible returns the backups that may be chosen. Data directories that were moved aside are eligible only if no other backup is usable.
+// Data directories that are in use are eligible only if there is nothing else, so that the caller can report that problem.
 func eligible(backups []*Backup) []*Backup {
-	for _, excluded := range []kind{kindAside, kindInUse} {
-		remaining := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.kind >= excluded })
-		if slices.ContainsFunc(remaining, isUsable) || excluded == kindInUse && len(remaining) > 0 {
-			return remaining
-		}
+	notInUse := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.kind == kindInUse })
+	current := slices.DeleteFunc(slices.Clone(notInUse), func(b *Backup) bool { return b.kind == kindAside })
+	switch {
+	case slices.ContainsFunc(current, isUsable):
+		return current
+	case len(notInUse) > 0:
+		return notInUse
 	}
 	return backups
 }
@@ -167,13 +194,23 @@ func (b *Backup) supersedes(other *Backup) bool {
 	}
 	lead := b.Source.Heartbeat.Sub(other.Source.Heartbeat)
 	if b.SharesMember(other) {
-		return lead > clockJitter // otherwise the revision is the better evidence
+		return lead > clockJitter // a smaller lead could be clock skew between nodes
 	}
-	return lead > 0 && slices.ContainsFunc(b.Source.Members, func(m ledger.MemberSeat) bool {
-		return slices.ContainsFunc(other.Source.Members, func(n ledger.MemberSeat) bool {
-			return slices.ContainsFunc(m.PeerURLs, func(url string) bool { return slices.Contains(n.PeerURLs, url) })
-		})
-	})
+	return lead > 0 && b.sharesPeerURL(other)
+}
+
+// sharesPeerURL reports whether the member lists of two backups have a peer URL in common.
+func (b *Backup) sharesPeerURL(other *Backup) bool {
+	var otherURLs []string
+	for _, member := range other.Source.Members {
+		otherURLs = append(otherURLs, member.PeerURLs...)
+	}
+	for _, member := range b.Source.Members {
+		if slices.ContainsFunc(member.PeerURLs, func(url string) bool { return slices.Contains(otherURLs, url) }) {
+			return true
+		}
+	}
+	return false
 }
 
 // conflict describes the evidence that other is not an earlier backup of the same cluster. It is empty if there is none. A backup
@@ -201,12 +238,12 @@ func (b *Backup) SharesMember(other *Backup) bool {
 	return slices.ContainsFunc(b.Source.Members, func(m ledger.MemberSeat) bool { return slices.Contains(otherIDs, m.ID) })
 }
 
-// unusable returns a message that explains why the backup cannot be restored.
-func (b *Backup) unusable() string {
+// unusableMessage returns a message that explains why the backup cannot be restored.
+func (b *Backup) unusableMessage() string {
 	return fmt.Sprintf("%s cannot be restored (%s)", DisplayName(b.Name), b.Problem)
 }
 
-// unidentified returns a message for an unusable backup whose cluster is unknown.
-func (b *Backup) unidentified() string {
-	return b.unusable() + ", and no other file identifies its cluster"
+// unidentifiedMessage returns a message for an unusable backup whose cluster is unknown.
+func (b *Backup) unidentifiedMessage() string {
+	return b.unusableMessage() + ", and no other file identifies its cluster"
 }

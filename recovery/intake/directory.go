@@ -45,8 +45,8 @@ type Backup struct {
 	inName     nameTime    // the time in Name, which orders the backups of a job
 	job        string      // see parsedName
 
-	opened      *unpacker     // the unpacker's state after a trial extraction
-	err         error         // the error of the trial extraction
+	trial       *unpacker     // the unpacker's state after a trial extraction
+	trialErr    error         // the error of the trial extraction
 	extractTime time.Duration // the duration of the trial extraction
 }
 
@@ -69,10 +69,11 @@ func (u *unpacker) list(dir string) (files []*Backup, err error) {
 	err = filepath.WalkDir(root, func(fullPath string, entry fs.DirEntry, err error) error {
 		name, relErr := filepath.Rel(dir, fullPath)
 		name = filepath.ToSlash(name)
+		isRootUnreadable := err != nil && fullPath == root
 		switch {
 		case u.ctx.Err() != nil:
 			return context.Cause(u.ctx)
-		case relErr != nil || err != nil && fullPath == root:
+		case relErr != nil || isRootUnreadable:
 			return u.fault(recovery.ErrUnreadable, "", errors.Join(relErr, err))
 		case len(files) >= maxFiles:
 			return u.refuse("a directory with more than %d files; specify a subdirectory or the backup file", maxFiles)
@@ -109,7 +110,9 @@ func (u *unpacker) newBackup(name, fullPath string, prefixes []string) *Backup {
 	for _, prefix := range prefixes {
 		names = append(names, path.Join(prefix, name))
 	}
-	if info, err := os.Lstat(fullPath); prefixes == nil || err == nil && info.Mode()&fs.ModeSymlink != 0 {
+	info, err := os.Lstat(fullPath)
+	isSymlink := err == nil && info.Mode()&fs.ModeSymlink != 0
+	if prefixes == nil || isSymlink { // a link such as latest.db may point to a file with a time in its name
 		names = append(names, datedNames(fullPath)...)
 	}
 	backup.addNames(names)
@@ -170,7 +173,8 @@ func (u *unpacker) file(name, fullPath string, prefixes []string) *Backup {
 func (b *Backup) markDataDirectory() {
 	b.kind = kindMember
 	b.db = b.path
-	if filepath.Base(filepath.Dir(filepath.Dir(b.path))) != "member" || asideName.MatchString(b.Name) { // etcd only uses "member"
+	isRenamed := filepath.Base(filepath.Dir(filepath.Dir(b.path))) != "member" // etcd only uses member/snap/db
+	if isRenamed || asideName.MatchString(b.Name) {
 		b.kind = kindAside
 	}
 	if blob.HeldOpen(b.path) {

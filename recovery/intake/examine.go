@@ -22,20 +22,13 @@ const maxTrialBytes = int64(256) << 20
 
 // examine returns the backups among the sorted files, with the revisions, members and times that Choose needs.
 func (u *unpacker) examine(files []*Backup) ([]*Backup, error) {
-	budget := maxTrialBytes
-	seen := map[string]bool{}
-	for _, backup := range files {
-		if backup.kind == kindPacked && backup.split == nil && (budget > 0 || !seen[backup.job]) {
-			budget -= u.open(backup) + 1<<20 // charge 1 MiB per file, because small files take time too
-			seen[backup.job] = true
-		}
-	}
+	u.extractRecent(files)
 	backups := withoutLinks(Meant(files))
 	var databases []*Backup
 	var paths []string
 	for _, backup := range backups {
-		if backup.kind < kindPacked && backup.Problem == "" {
-			u.open(backup) // sets Problem
+		if !backup.kind.mayHoldDatabase() && backup.Problem == "" {
+			u.tryExtract(backup) // the error describes what the file is, and becomes its Problem
 			backup.Problem = cmp.Or(backup.Problem, recovery.ErrEmpty.Error())
 		}
 		if backup.Problem == "" && blob.IsTruncated(backup.db) {
@@ -63,23 +56,41 @@ func (u *unpacker) examine(files []*Backup) ([]*Backup, error) {
 	return backups, err
 }
 
-// open extracts a backup on trial, with a copy of the unpacker, and returns the number of bytes written.
-func (u *unpacker) open(backup *Backup) int64 {
+// extractRecent extracts the compressed backups among the sorted files until maxTrialBytes is used up. After that, it extracts only the
+// newest compressed backup of each job.
+func (u *unpacker) extractRecent(files []*Backup) {
+	const overheadBytes = 1 << 20 // counted for each file, because small files take time too
+	budget := maxTrialBytes
+	seenJobs := map[string]bool{}
+	for _, backup := range files {
+		if backup.kind != kindCompressed || backup.split != nil {
+			continue
+		}
+		if budget > 0 || !seenJobs[backup.job] {
+			budget -= u.tryExtract(backup) + overheadBytes
+			seenJobs[backup.job] = true
+		}
+	}
+}
+
+// tryExtract extracts a backup into a new directory and records the outcome in the backup. It uses a copy of the unpacker, whose state
+// takeBackup adopts if this backup is chosen. It returns the number of bytes written.
+func (u *unpacker) tryExtract(backup *Backup) int64 {
 	trial := *u
 	trial.written = 0
 	trial.found.notes = nil
 	trial.found.Packing = slices.Clone(u.found.Packing)
 	trial.found.read = maps.Clone(u.found.read)
 	start := time.Now()
-	trial.offer.Dir, backup.err = os.MkdirTemp(u.offer.Dir, "look-")
-	if backup.err == nil {
-		backup.err = trial.takeBackup(backup)
+	trial.offer.Dir, backup.trialErr = os.MkdirTemp(u.offer.Dir, "look-")
+	if backup.trialErr == nil {
+		backup.trialErr = trial.takeBackup(backup)
 	}
-	if backup.err == nil {
+	if backup.trialErr == nil {
 		backup.Extracted(trial.found)
 	}
-	backup.Found(recovery.Source{}, backup.err)
-	backup.opened = &trial
+	backup.Found(recovery.Source{}, backup.trialErr)
+	backup.trial = &trial
 	backup.db = trial.found.Path
 	backup.extractTime = time.Since(start)
 	return trial.written
@@ -104,7 +115,7 @@ func (b *Backup) Found(source recovery.Source, err error) {
 		b.Problem, _, _ = strings.Cut(sourceErr.Problem(), "; ") // drop the remedy
 	}
 	b.Problem = shell.Escape(b.Problem)
-	if b.kind == kindPacked && errors.As(err, new(noBackupError)) {
+	if b.kind == kindCompressed && errors.As(err, new(noBackupError)) {
 		b.kind = kindForeign
 	}
 }
@@ -123,12 +134,16 @@ func Meant(files []*Backup) []*Backup {
 // intendedBackupFilter returns a function that reports whether one of the files was intended as a backup. A file without a database
 // qualifies if another file of its job contains one, or if it is named like a backup.
 func intendedBackupFilter(files []*Backup) func(*Backup) bool {
-	jobs := map[string]bool{}
+	jobHasDatabase := map[string]bool{}
 	for _, backup := range files {
-		jobs[backup.job] = jobs[backup.job] || backup.kind >= kindPacked
+		jobHasDatabase[backup.job] = jobHasDatabase[backup.job] || backup.kind.mayHoldDatabase()
 	}
 	return func(backup *Backup) bool {
-		return !backup.isDir && (jobs[backup.job] || backup.kind != kindForeign && backup.looksLikeBackup())
+		if backup.isDir {
+			return false
+		}
+		isNamedLikeBackup := backup.kind != kindForeign && backup.looksLikeBackup()
+		return jobHasDatabase[backup.job] || isNamedLikeBackup
 	}
 }
 

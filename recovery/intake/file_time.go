@@ -40,7 +40,7 @@ func datedName(file string) string {
 		return days
 	}
 	dir := path.Base(path.Dir(file))
-	if parsed := parseName(dir); !parsed.time.at.IsZero() && !parsed.time.isEpoch && datedDirectory.MatchString(parsed.job) {
+	if parsed := parseName(dir); parsed.time.isKnown() && !parsed.time.isEpoch && datedDirectory.MatchString(parsed.job) {
 		return path.Join(dir, path.Base(file))
 	}
 	return path.Base(file)
@@ -50,7 +50,7 @@ func datedName(file string) string {
 func (b *Backup) addNames(names []string) {
 	now := time.Now()
 	for _, name := range slices.Compact(names) {
-		if found := parseName(name).time; !found.at.IsZero() {
+		if found := parseName(name).time; found.isKnown() {
 			b.timestamps = append(b.timestamps, found.timestamp(now))
 			if b.named.IsZero() {
 				b.named = found.at

@@ -16,15 +16,23 @@ import (
 type kind int
 
 const (
-	kindOther    kind = iota // text, certificates, checksums and unreadable files
-	kindForeign              // a known format that belongs to a different application
-	kindOpaque               // encrypted, or archived in an unsupported format
-	kindPacked               // compressed or archived; may contain a database
-	kindDatabase             // possibly corrupt
-	kindMember               // the database of a data directory
-	kindAside                // the database of a data directory that was moved aside
-	kindInUse                // the database of a running member
+	kindOther      kind = iota // text, certificates, checksums and unreadable files
+	kindForeign                // a known format that belongs to a different application
+	kindOpaque                 // encrypted, or archived in an unsupported format
+	kindCompressed             // compressed or archived; may contain a database
+	kindDatabase               // possibly corrupt
+	kindMember                 // the database of a data directory
+	kindAside                  // the database of a data directory that was moved aside
+	kindInUse                  // the database of a running member
 )
+
+// isDataDirectory reports whether the file is the database of a data directory.
+func (k kind) isDataDirectory() bool { return k == kindMember || k == kindAside || k == kindInUse }
+
+// mayHoldDatabase reports whether the file is a database, or is in a supported format from which one could be extracted.
+func (k kind) mayHoldDatabase() bool {
+	return k == kindCompressed || k == kindDatabase || k.isDataDirectory()
+}
 
 // kindOf classifies a file.
 func kindOf(name string) (kind, error) {
@@ -43,7 +51,7 @@ func kindOf(name string) (kind, error) {
 	case isDatabase(content.head) && len(content.packing) == 0:
 		return kindDatabase, nil
 	case isDatabase(content.head), content.archive != "":
-		return kindPacked, nil
+		return kindCompressed, nil
 	case known != nil && known.mayContainBackup:
 		return kindOpaque, nil
 	case known != nil:

@@ -16,9 +16,10 @@ var (
 	colonClock = regexp.MustCompile(hourPattern + `:([0-5]\d)(?::([0-5]\d)` + fractionPattern + `)?(\D|$)`)
 	otherClock = regexp.MustCompile(hourPattern + `(?:[-._h]?([0-5]\d)(?:[-._m]?([0-5]\d)s?` + fractionPattern + `)?)?(\D|$)`)
 	halfOfDay  = regexp.MustCompile(`(?i)^[-_. ]?([ap])\.?m([^a-z]|$)`)
-	zoneOffset = regexp.MustCompile(`(?i)^(?:[-_. ]?(?:UTC|GMT)|[_ ])?([-+])(0\d|1[0-4])(?:[-:_]?(00|30|45))?(\D|$)`)
-	zoneHours  = regexp.MustCompile(`(?i)^[-_. ]?(?:UTC|GMT)([-+])(\d)()(\D|$)`)
-	zoneUTC    = regexp.MustCompile(`(?i)^(?:Z|[-_. ]?(?:UTC|GMT))([^a-z]|$)`)
+	zoneOffset = regexp.MustCompile(`(?i)^(?:[-_. ]?(?:UTC|GMT)|[_ ])?(?P<sign>[-+])(?P<hours>0\d|1[0-4])(?:[-:_]?(?P<minutes>00|30|45))?` +
+		`(\D|$)`)
+	zoneHours = regexp.MustCompile(`(?i)^[-_. ]?(?:UTC|GMT)(?P<sign>[-+])(?P<hours>\d)(?P<minutes>)(\D|$)`)
+	zoneUTC   = regexp.MustCompile(`(?i)^(?:Z|[-_. ]?(?:UTC|GMT))([^a-z]|$)`)
 )
 
 // clock is a time of day in a name.
@@ -38,6 +39,8 @@ func parseClock(text string) (clock, bool) {
 		return clock{}, false
 	}
 	hour := number(m[1])
+	minute := number(m[2])
+	second := number(m[3])
 	length := matchLength(m)
 	if half := halfOfDay.FindStringSubmatch(text[length:]); half != nil && hour <= 12 {
 		hour %= 12
@@ -47,23 +50,28 @@ func parseClock(text string) (clock, bool) {
 		length += matchLength(half)
 	}
 	offset, zoneLength := parseZone(text[length:])
-	local := time.Duration(hour)*time.Hour + time.Duration(number(m[2]))*time.Minute + time.Duration(number(m[3]))*time.Second
+	local := time.Duration(hour)*time.Hour + time.Duration(minute)*time.Minute + time.Duration(second)*time.Second
 	return clock{sinceMidnight: local - offset, zoneless: zoneLength == 0, length: length + zoneLength}, true
 }
 
 // parseZone parses the zone that text starts with. The length is 0 if there is none. Abbreviations such as CST are not unique, so they
 // do not count as a zone.
 func parseZone(text string) (offset time.Duration, length int) {
-	m := zoneOffset.FindStringSubmatch(text)
-	if m != nil && m[1] == "-" && m[3] == "" && text[0] == '-' && !zoneUTC.MatchString(text) { // -01 is more likely a counter
-		m = nil
-	}
-	if m == nil {
-		m = zoneHours.FindStringSubmatch(text)
-	}
-	if m != nil {
-		offset = time.Duration(number(m[2]))*time.Hour + time.Duration(number(m[3]))*time.Minute
-		if m[1] == "-" {
+	for _, pattern := range []*regexp.Regexp{zoneOffset, zoneHours} {
+		m := pattern.FindStringSubmatch(text)
+		if m == nil {
+			continue
+		}
+		isNegative := m[pattern.SubexpIndex("sign")] == "-"
+		hours := m[pattern.SubexpIndex("hours")]
+		minutes := m[pattern.SubexpIndex("minutes")]
+		// A suffix such as -01, without minutes and without "UTC" or "GMT" before it, is more likely a counter than an offset.
+		isCounter := isNegative && minutes == "" && text[0] == '-' && !zoneUTC.MatchString(text)
+		if pattern == zoneOffset && isCounter {
+			continue
+		}
+		offset = time.Duration(number(hours))*time.Hour + time.Duration(number(minutes))*time.Minute
+		if isNegative {
 			offset = -offset
 		}
 		return offset, matchLength(m)

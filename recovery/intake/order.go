@@ -20,19 +20,26 @@ func Sort(backups []*Backup) {
 	for i, backup := range backups {
 		positions[backup.job] = append(positions[backup.job], i)
 	}
-	for _, at := range positions {
-		var job []*Backup
-		for _, i := range at {
-			job = append(job, backups[i])
+	// Reorder each job's backups among the positions that the job already occupies.
+	for _, indexes := range positions {
+		var series []*Backup
+		for _, i := range indexes {
+			series = append(series, backups[i])
 		}
-		slices.SortStableFunc(job, func(a, b *Backup) int { return b.inName.at.Compare(a.inName.at) })
-		for start := len(job) - 2; start >= 0; start-- {
-			for i := start; i+1 < len(job) && job[i].predates(job[i+1]); i++ {
-				job[i], job[i+1] = job[i+1], job[i]
-			}
+		sortJob(series)
+		for n, i := range indexes {
+			backups[i] = series[n]
 		}
-		for n, i := range at {
-			backups[i] = job[n]
+	}
+}
+
+// sortJob sorts one job's backups by the times in their names, newest first, and then moves each backup behind those that it predates.
+// The second step is an insertion sort, because predates is not a total order.
+func sortJob(series []*Backup) {
+	slices.SortStableFunc(series, func(a, b *Backup) int { return b.inName.at.Compare(a.inName.at) })
+	for start := len(series) - 2; start >= 0; start-- {
+		for i := start; i+1 < len(series) && series[i].predates(series[i+1]); i++ {
+			series[i], series[i+1] = series[i+1], series[i]
 		}
 	}
 }
@@ -51,7 +58,8 @@ func (b *Backup) predates(other *Backup) bool {
 		otherTime = backupTime(other.Source, other.timestamps)
 	}
 	earliest := otherTime.At
-	if otherTime.Source != FromHeartbeat { // any other time may be the time of a copy
+	if otherTime.Source != FromHeartbeat {
+		// The time may be when the file was copied, so the backup could be as old as its name indicates.
 		named := other.inName.at
 		if other.inName.zoneless {
 			named = named.Add(-maxZoneOffset)
@@ -70,14 +78,16 @@ func orderAmbiguous(files []*Backup) {
 	dayFirst := map[string]bool{}
 	monthFirst := map[string]bool{}
 	for _, backup := range files {
-		if t := backup.inName; !t.at.IsZero() && t.dayFirst.IsZero() != t.monthFirst.IsZero() {
+		t := backup.inName
+		hasOneValidOrder := t.dayFirst.IsZero() != t.monthFirst.IsZero() // such as 24-12-2026
+		if t.isKnown() && hasOneValidOrder {
 			dayFirst[backup.job] = dayFirst[backup.job] || t.monthFirst.IsZero()
 			monthFirst[backup.job] = monthFirst[backup.job] || t.dayFirst.IsZero()
 		}
 	}
 	for _, backup := range files {
 		switch t := &backup.inName; {
-		case t.length == 0 || !t.at.IsZero():
+		case t.length == 0 || t.isKnown(): // no date, or an unambiguous one
 		case dayFirst[backup.job] && !monthFirst[backup.job] && !t.dayFirst.IsZero():
 			t.at = t.dayFirst
 		case monthFirst[backup.job] && !dayFirst[backup.job] && !t.monthFirst.IsZero():

@@ -26,11 +26,17 @@ const maxMissingParts = 3
 const minDatabaseBytes = 16 << 10
 
 var (
-	// A part's name is a prefix, a counter and an optional extension: etcd.db.gz.001, etcd.part1.rar, etcd.z01, xaa.
-	numberedPart = regexp.MustCompile(`(?is)^(.*part)(\d{1,4})(\.[a-z0-9.]+)$|^(.*\D)?(\d{1,5})()$`)
-	letteredPart = regexp.MustCompile(`(?s)^(.*)([a-z]{2})()$`)
+	// A part's name is a prefix, a counter and an optional extension. The next four patterns capture these three in that order.
+
+	// wordPart matches a counter after the word "part": etcd.part1.rar.
+	wordPart = regexp.MustCompile(`(?is)^(.*part)(\d{1,4})(\.[a-z0-9.]+)$`)
+	// numberedPart matches a trailing number: etcd.db.gz.001, etcd.z01.
+	numberedPart = regexp.MustCompile(`(?s)^(.*\D)?(\d{1,5})()$`)
 	// suffixedPart matches the names that split --additional-suffix writes: etcd-aa.tar, etcd.00.db.gz.
 	suffixedPart = regexp.MustCompile(`(?s)^(.*?[-._]|x)([a-z]{2}|\d{2,3})((?:\.(?:db|snap|tar|tgz|zip|gz|zst|xz|bz2|lz4|bin))+)$`)
+	// letteredPart matches split's default names: xaa.
+	letteredPart = regexp.MustCompile(`(?s)^(.*)([a-z]{2})()$`)
+
 	// certainPart matches names that only a splitting tool writes. Log rotation also writes etcd.db.1, so that name is not enough.
 	certainPart = regexp.MustCompile(`(?i)(?:^x|[-._]|part)a{1,4}[a-z]$|part[-._]?\d+(?:\.[a-z0-9.]+)?$|\.z\d\d$|(?:^x|\D\.)0\d{1,3}$`)
 )
@@ -58,22 +64,19 @@ type partSeries struct {
 // parsePart splits a path into its series and counter. It returns false if the name does not end in a counter.
 func parsePart(file string) (partSeries, part, bool) {
 	dir, name := filepath.Split(file)
-	if m := numberedPart.FindStringSubmatch(name); m != nil {
-		return partSeries{prefix: dir + m[1] + m[4], extension: m[3]}, part{file, number(m[2] + m[5])}, true
+	for _, pattern := range []*regexp.Regexp{wordPart, numberedPart, suffixedPart, letteredPart} {
+		m := pattern.FindStringSubmatch(name)
+		if m == nil {
+			continue
+		}
+		counter := m[2]
+		series := partSeries{prefix: dir + m[1], extension: m[3], lettered: isLetter(counter[0])}
+		if series.lettered {
+			return series, part{file, int(counter[0]-'a')*26 + int(counter[1]-'a') + 1}, true
+		}
+		return series, part{file, number(counter)}, true
 	}
-	m := suffixedPart.FindStringSubmatch(name)
-	if m == nil {
-		m = letteredPart.FindStringSubmatch(name)
-	}
-	if m == nil {
-		return partSeries{}, part{}, false
-	}
-	counter := m[2]
-	series := partSeries{prefix: dir + m[1], extension: m[3], lettered: counter[0] >= 'a'}
-	if series.lettered {
-		return series, part{file, int(counter[0]-'a')*26 + int(counter[1]-'a') + 1}, true
-	}
-	return series, part{file, number(counter)}, true
+	return partSeries{}, part{}, false
 }
 
 // findSplit returns the split files among the paths. Candidates are selected by name and confirmed by content: the first part must start a
@@ -121,19 +124,28 @@ func (u *unpacker) splitOf(key partSeries, series []part) *splitFile {
 	}
 	isAlone := len(split.parts) == 1
 	split.incomplete = split.incomplete || isAlone
-	switch {
-	case isAlone && (!isCertain || len(series) > 1 && !key.lettered): // the next file is a backup of its own
+	// A single file counts as a part only if its name leaves no doubt. If other numbered files follow without continuing it, the numbers
+	// identify separate backups.
+	hasNumberedSiblings := len(series) > 1 && !key.lettered
+	if isAlone && (!isCertain || hasNumberedSiblings) {
 		return nil
-	case isContinuation(first.path): // the first part is missing
+	}
+	if isContinuation(first.path) { // either the first part is missing, or the files are not a backup
 		split.incomplete = true
 		isText := strings.HasPrefix(http.DetectContentType(headOf(first.path)), "text/") // such as a rotated log
-		if isCertain && !isText && first.counter > 0 && (first.counter > 1 || !key.lettered && !isAlone) {
+		mayFollowPartZero := first.counter == 1 && !key.lettered && !isAlone             // numbering can start at 0 or 1
+		mayLackFirstPart := first.counter > 1 || mayFollowPartZero
+		if isCertain && !isText && mayLackFirstPart {
 			return split
 		}
 		return nil
-	case first.counter > 1:
+	}
+	if first.counter > 1 { // only a first part can start a backup
 		return nil
-	case !isAlone && key.lettered && startsBackup(headOf(first.path)), u.isIncomplete(first.path):
+	}
+	// A lettered series is accepted if its first part starts a backup. Any other series also requires that part to be incomplete.
+	isLetteredSplit := !isAlone && key.lettered && startsBackup(headOf(first.path))
+	if isLetteredSplit || u.isIncomplete(first.path) {
 		return split
 	}
 	return nil
@@ -159,7 +171,8 @@ func headOf(name string) []byte {
 // startsBackup reports whether head is the start of a database or another known format. The first byte of a bbolt page is its ID, which
 // distinguishes the start of a database from its second meta page.
 func startsBackup(head []byte) bool {
-	return hasMagic(head, 0) && head[0] == 0 || packingOf(head) != nil || formatOf(head) != nil
+	startsDatabase := hasMagic(head, 0) && head[0] == 0
+	return startsDatabase || packingOf(head) != nil || formatOf(head) != nil
 }
 
 // isContinuation reports whether a file could be a later part of a split file.
@@ -202,12 +215,14 @@ func (u *unpacker) isStreamIncomplete(name string) bool {
 		err = trial.copy(io.Discard, content)
 	}
 	if err != nil {
+		// Exceeding the size limit or failing to read the file says nothing about whether the content is complete.
 		return trial.written <= trial.offer.MaxBytes && !errors.As(err, new(*fs.PathError))
 	}
 	if content.archive != "" {
 		return false
 	}
-	if len(content.packing) > 0 { // base64 has no end marker
+	if len(content.packing) > 0 {
+		// The stream was decoded without an error. Only base64 has no end marker, so its decoded size must be that of a snapshot.
 		return content.packing[0] == "base64" && len(content.packing) == 1 && blob.KindOf(trial.written) != recovery.SavedSnapshot
 	}
 	info, err := file.Stat()
@@ -222,21 +237,22 @@ func (u *unpacker) isStreamIncomplete(name string) bool {
 func (u *unpacker) mergeParts(files []*Backup) []*Backup {
 	byPath := map[string]*Backup{}
 	for _, backup := range files {
-		if backup.readErr == nil && backup.kind < kindMember {
+		if backup.readErr == nil && !backup.kind.isDataDirectory() {
 			byPath[backup.path] = backup
 		}
 	}
 	merged := map[*Backup]bool{}
 	for _, split := range u.findSplit(slices.Collect(maps.Keys(byPath))) {
 		first := byPath[split.parts[0]]
-		if base := filepath.Base(first.path); first.kind < kindOpaque && !mayBeSplitBackup(base) {
+		hasBackupContent := first.kind == kindOpaque || first.kind.mayHoldDatabase()
+		if !hasBackupContent && !mayBeSplitBackup(filepath.Base(first.path)) {
 			continue
 		}
 		if split.joinedAmong(byPath) {
 			merged[first] = true
 		}
 		first.split = split
-		first.kind = kindPacked
+		first.kind = kindCompressed
 		first.db = ""
 		first.Problem = u.splitProblem(split)
 		stem := filepath.Base(split.stem())
@@ -253,7 +269,9 @@ func (u *unpacker) mergeParts(files []*Backup) []*Backup {
 
 // mayBeSplitBackup reports whether a part in which no backup is recognizable has a name that suggests one.
 func mayBeSplitBackup(name string) bool {
-	return backupName.MatchString(name) && !otherName.MatchString(name) || len(name) == len("xaa") && name[0] == 'x'
+	hasBackupName := backupName.MatchString(name) && !otherName.MatchString(name)
+	hasDefaultSplitName := len(name) == len("xaa") && name[0] == 'x'
+	return hasBackupName || hasDefaultSplitName
 }
 
 // stem returns the probable path of the file before it was split.
@@ -278,7 +296,9 @@ func (u *unpacker) splitAround(file string) (*splitFile, error) {
 	switch {
 	case isZip && isFile(stem+".z01"):
 		key = partSeries{prefix: stem + ".z"}
-	case !ok || p.counter > 1 && !isContinuation(file):
+	case !ok:
+		return nil, nil
+	case p.counter > 1 && !isContinuation(file): // a numbered backup rather than a later part
 		return nil, nil
 	}
 	dir := filepath.Dir(file)

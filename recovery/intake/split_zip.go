@@ -20,6 +20,12 @@ const (
 	zip64DescriptorBytes = 24
 )
 
+// The general purpose flags of a zip entry, from section 4.4.4 of APPNOTE.TXT.
+const (
+	zipFlagEncrypted  = 1 << 0
+	zipFlagDescriptor = 1 << 3
+)
+
 // joinedZip reads the concatenated parts of a split zip archive. The offsets in its central directory are relative to parts whose
 // boundaries are lost, so the entries are located by walking from one local header to the next.
 type joinedZip struct {
@@ -36,10 +42,12 @@ func (z *joinedZip) locate(file *zip.File) (open func() (io.ReadCloser, error), 
 	if string(header[:len(zipMagic)]) != zipMagic {
 		return nil, zip.ErrFormat
 	}
-	start := z.next + zipHeaderBytes + int64(binary.LittleEndian.Uint16(header[26:])) + int64(binary.LittleEndian.Uint16(header[28:]))
+	nameBytes := int64(binary.LittleEndian.Uint16(header[26:]))
+	extraBytes := int64(binary.LittleEndian.Uint16(header[28:]))
+	start := z.next + zipHeaderBytes + nameBytes + extraBytes
 	data := io.NewSectionReader(z.from, start, int64(file.CompressedSize64))
 	z.next = start + data.Size()
-	if hasDescriptor := file.Flags&8 != 0; hasDescriptor && file.UncompressedSize64 >= math.MaxUint32 {
+	if hasDescriptor := file.Flags&zipFlagDescriptor != 0; hasDescriptor && file.UncompressedSize64 >= math.MaxUint32 {
 		z.next += zip64DescriptorBytes
 	} else if hasDescriptor {
 		z.next += zipDescriptorBytes
