@@ -22,7 +22,7 @@ type Digested struct {
 
 // Common describes the history that two backups share.
 type Common struct {
-	// Until is the last revision at which both backups have the same record, or 0 if they have no record in common.
+	// Until is the revision of the last identical record before the first difference, or 0 if there is no such record.
 	Until int64 `json:"until"`
 	// Differs is the first revision at which their records differ, or 0 if they never differ.
 	Differs int64 `json:"differs,omitempty"`
@@ -33,15 +33,21 @@ type Common struct {
 // OneHistory reports whether the backups have at least one record in common and no records that differ.
 func (c Common) OneHistory() bool { return c.Until > 0 && c.Differs == 0 }
 
-// SameOrigin reports whether both backups come from the same cluster. records is the number of records in the older backup. A few common
-// records are not enough, because two clusters may start with the same writes.
+// minSharedRecords is the number of identical records that proves that two backups come from the same cluster.
+const minSharedRecords = 10
+
+// SameOrigin reports whether both backups come from the same cluster. records is the number of records in the older backup. Two clusters
+// may start with the same few writes, so the backups must share at least ten records, or at least half of the older backup's records.
 func (c Common) SameOrigin(records int64) bool {
-	return c.Records >= worker.SameOrigin || c.Records > 0 && 2*c.Records >= records
+	sharesHalf := c.Records > 0 && 2*c.Records >= records
+	return c.Records >= minSharedRecords || sharesHalf
 }
 
 // Compare compares the records of two backups up to the lower restore point, and stops at the first difference. A record that is missing
-// from one backup counts as a difference unless a compaction could have removed it. A compaction does not account for revisions that a bump
-// skipped.
+// from one backup counts as a difference unless a compaction could have removed it.
+//
+// A restore with --bump-revision marks the revisions that it skips as compacted, although the restored cluster never had them. If the other
+// backup has a record at such a revision, the restore lost that write, so the record counts as a difference.
 func Compare(a, b Digested) (common Common, err error) {
 	err = compareRecords(a, b, func(revision int64, same bool) bool {
 		if !same {
@@ -84,26 +90,32 @@ func compareRecords(a, b Digested, visit func(revision int64, same bool) (more b
 			return err
 		}
 	}
-	x := &readers[0]
-	y := &readers[1]
-	for end := min(a.Source.RestorePoint, b.Source.RestorePoint); min(x.revision(), y.revision()) <= end; {
-		order := bytes.Compare(x.record[:worker.RevisionBytes], y.record[:worker.RevisionBytes])
-		explained := order < 0 && y.mayLack(x.revision()) || order > 0 && x.mayLack(y.revision())
-		if !explained && !visit(min(x.revision(), y.revision()), x.record == y.record) {
+	left := &readers[0]
+	right := &readers[1]
+	end := min(a.Source.RestorePoint, b.Source.RestorePoint)
+	for {
+		revision := min(left.revision(), right.revision())
+		if revision > end {
+			return nil
+		}
+		// Merge the two sorted files. The reader that is behind has a record that the other backup lacks.
+		order := bytes.Compare(left.record[:worker.RevisionBytes], right.record[:worker.RevisionBytes])
+		compactedInRight := order < 0 && right.mayHaveCompacted(left.revision())
+		compactedInLeft := order > 0 && left.mayHaveCompacted(right.revision())
+		if !compactedInLeft && !compactedInRight && !visit(revision, left.record == right.record) {
 			return nil
 		}
 		if order <= 0 {
-			if err := x.next(); err != nil {
+			if err := left.next(); err != nil {
 				return err
 			}
 		}
 		if order >= 0 {
-			if err := y.next(); err != nil {
+			if err := right.next(); err != nil {
 				return err
 			}
 		}
 	}
-	return nil
 }
 
 // RevisionsBetween returns the number of revisions by which newer is ahead of older, excluding revisions that a bump skipped.
@@ -122,11 +134,11 @@ type digestReader struct {
 	record worker.RecordDigest
 }
 
-// mayLack reports whether a compaction could have removed the record at the given revision from the backup.
-func (d *digestReader) mayLack(revision int64) bool {
+// mayHaveCompacted reports whether a compaction could have removed the record at the given revision from the backup.
+func (d *digestReader) mayHaveCompacted(revision int64) bool {
 	s := d.source
-	skipped := revision < s.BumpedTo && revision > worker.LastBeforeBump(s.BumpedFrom, s.BumpedTo)
-	return revision <= s.Compacted && !skipped
+	skippedByBump := revision < s.BumpedTo && revision > worker.LastBeforeBump(s.BumpedFrom, s.BumpedTo)
+	return revision <= s.Compacted && !skippedByBump
 }
 
 func (d *digestReader) revision() int64 { return int64(binary.BigEndian.Uint64(d.record[:])) }

@@ -36,13 +36,13 @@ type Extraction struct {
 // under Worker.Scratch, so memory use does not grow with the size of the backup.
 //
 // If the backup has changed since Check, the error wraps recovery.ErrSourceChanged. After an error, no output files are left behind.
-func Extract(ctx context.Context, w Worker, src recovery.Source, x Extraction) (recovery.Contents, error) {
-	if len(x.DigestKey) == 0 {
+func Extract(ctx context.Context, w Worker, src recovery.Source, extraction Extraction) (recovery.Contents, error) {
+	if len(extraction.DigestKey) == 0 {
 		return recovery.Contents{}, fmt.Errorf("extract %s: Extraction.DigestKey is empty", src.Path)
 	}
-	outputs := []*string{&x.History, &x.Keyspace}
-	if x.Leases != "" || x.State != "" {
-		outputs = append(outputs, &x.Leases, &x.State)
+	outputs := []*string{&extraction.History, &extraction.Keyspace}
+	if extraction.Leases != "" || extraction.State != "" {
+		outputs = append(outputs, &extraction.Leases, &extraction.State)
 	}
 	for _, path := range outputs {
 		absolute, err := filepath.Abs(*path)
@@ -56,7 +56,7 @@ func Extract(ctx context.Context, w Worker, src recovery.Source, x Extraction) (
 	}
 	var resp worker.Response
 	err := w.withScratch(src.Path, func(dir string) (err error) {
-		task := worker.ExtractTask{Source: src, Scratch: dir, Extraction: worker.Extraction(x)}
+		task := worker.ExtractTask{Source: src, Scratch: dir, Extraction: worker.Extraction(extraction)}
 		resp, err = w.run(ctx, "extract "+src.Path, worker.Request{Extract: &task})
 		return err
 	})

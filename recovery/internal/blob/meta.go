@@ -46,6 +46,7 @@ func readMetaAt(file io.ReaderAt, offset int64) (boltMeta, error) {
 	}
 	sum := fnv.New64a()
 	sum.Write(page[BoltHeaderBytes:boltChecksumOffset])
+	// The fields and their offsets are: magic 0, version 4, page size 8, high-water mark 40 and transaction ID 48.
 	field := page[BoltHeaderBytes:]
 	if binary.LittleEndian.Uint32(field) != BoltMagic || binary.LittleEndian.Uint32(field[4:]) != boltVersion ||
 		binary.LittleEndian.Uint64(page[boltChecksumOffset:]) != sum.Sum64() {

@@ -10,7 +10,8 @@ import (
 
 // LastBeforeBump estimates the last revision of a backup that was restored with --bump-revision. to is the bumped revision, and from is the
 // revision of the preceding record. The bump may have been added to a later record that a compaction has since removed, so the bump is
-// assumed to be a round number: one digit followed by zeros, such as 1000000000.
+// assumed to be a round number: one digit followed by zeros, such as 1000000000. For example, if from is 90 and to is 1000000100, the
+// bump is taken to be 1000000000 and the result is 100.
 func LastBeforeBump(from, to int64) int64 {
 	unit := int64(1)
 	for (to-from)/unit >= 10 {

@@ -41,8 +41,9 @@ func (c *objectCensus) learn(key string, value []byte) {
 		return
 	}
 	prefix := prefixOf(key)
-	if _, known := c.prefixes[prefix]; prefix != "" && !known && len(c.prefixes) < maxResources &&
-		bytes.HasPrefix(value, []byte(protobufPrefix)) {
+	_, known := c.prefixes[prefix]
+	isNewPrefix := prefix != "" && !known
+	if isNewPrefix && len(c.prefixes) < maxResources && bytes.HasPrefix(value, []byte(protobufPrefix)) {
 		if c.prefixes == nil {
 			c.prefixes = map[string]int64{}
 		}
@@ -80,7 +81,8 @@ func (c *objectCensus) count(key, provider string) {
 	if c.resources == nil {
 		c.resources = map[string]*recovery.Resource{}
 	}
-	if c.resources[resource] == nil && len(c.resources) >= maxResources || len(resource) > maxResourceBytes {
+	tooManyResources := c.resources[resource] == nil && len(c.resources) >= maxResources
+	if tooManyResources || len(resource) > maxResourceBytes {
 		resource = otherResources
 	}
 	r := c.resources[resource]

@@ -174,7 +174,9 @@ func (s *recordScanner) add(r rawRecord) error {
 	if expected := max(s.LastRecord, s.Compacted, 1) + 1; s.gap == 0 && main > expected { // a store starts at revision 1, which has no record
 		s.gap = expected
 	}
-	switch { // the puts that survived the compaction are the keys that were live at that point
+	// Count the live keys without storing them. Up to the compaction point, each remaining put is one live key. After it, a put with
+	// version 1 creates a key and a tombstone deletes one.
+	switch {
 	case len(r.kv.Key) == 0: // a bump's placeholder record
 		s.BumpedFrom = s.LastRecord
 		s.BumpedTo = main

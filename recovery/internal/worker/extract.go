@@ -18,6 +18,7 @@ func extract(task ExtractTask) (_ *recovery.Contents, err error) {
 	x := newExtractor(task)
 	defer func() { err = errors.Join(err, x.scratch.Close()) }()
 	viewErr := viewDatabase(task.Source.Path, x.run)
+	// Verify the digest before reporting viewErr, because a modified file would explain that error.
 	if err := readSource(&task.Source, io.Discard); err != nil {
 		return nil, err
 	}
@@ -113,7 +114,7 @@ func (x *extractor) writeKeyspace() error {
 	err := ledgerfile.Write(x.task.Keyspace, func(write func(ledger.KeyValue) error) error {
 		for cursor.OK {
 			v := cursor.Take()
-			if cursor.OK && cursor.Head.Key == v.Key {
+			if cursor.OK && cursor.Head.Key == v.Key { // the key has a later record
 				continue
 			}
 			if err := x.writeLive(v, write); err != nil {

@@ -97,8 +97,10 @@ func (h *kvHash) addKept(tx *bolt.Tx) error {
 			if isLive {
 				kept.Advance()
 			}
+			isSuperseded := skipSuperseded && !isLive
 			// New etcd versions keep a tombstone at exactly the compaction point and old ones do not, so it is never hashed.
-			if skipSuperseded && !isLive || r.tombstone && r.rev.Main == h.compacted {
+			isBoundaryTombstone := r.tombstone && r.rev.Main == h.compacted
+			if isSuperseded || isBoundaryTombstone {
 				return nil
 			}
 		}

@@ -40,11 +40,11 @@ func heartbeatOf(key, value []byte) time.Time {
 // heartbeats determines when a Kubernetes cluster was last running, based on Lease renewals. Each node uses its own clock, which can be
 // hours ahead.
 type heartbeats struct {
-	newest time.Time
-	nodes  map[string]*node // by Lease key
-	rounds int              // highest number of renewals by any node
-	since  int              // number of records since the last renewal
-	usual  int              // highest number of records between two renewals that were less than a minute apart
+	newest     time.Time
+	nodes      map[string]*node // by Lease key
+	rounds     int              // highest number of renewals by any node
+	since      int              // number of records since the last renewal
+	longestGap int              // highest number of records between two renewals that were less than a minute apart
 }
 
 // node tracks the renewals of one Kubernetes node. A node's Lease remains after the machine is gone.
@@ -67,7 +67,7 @@ func (h *heartbeats) add(key, value []byte, now time.Time) {
 		return
 	}
 	if !h.newest.IsZero() && renewed.Sub(h.newest).Abs() < time.Minute {
-		h.usual = max(h.usual, h.since)
+		h.longestGap = max(h.longestGap, h.since)
 	}
 	h.since = 0
 	if renewed.After(h.newest) {
@@ -94,7 +94,11 @@ func (h *heartbeats) add(key, value []byte, now time.Time) {
 
 // stopped reports whether so many records follow the last renewal that Kubernetes must have stopped using this etcd. The records must have
 // been added in revision order.
-func (h *heartbeats) stopped() bool { return !h.newest.IsZero() && h.since > 1000+10*h.usual }
+func (h *heartbeats) stopped() bool {
+	// Allow ten times the longest normal gap, plus a fixed margin so that a burst of writes in a quiet cluster does not count.
+	maxGap := 10*h.longestGap + 1000
+	return !h.newest.IsZero() && h.since > maxGap
+}
 
 // consensus returns the latest time that at least half of the running nodes had reached. With fewer than three nodes, a wrong clock cannot
 // be outvoted, so it returns the latest renewal.

@@ -21,10 +21,6 @@ const (
 	sharedRecords = 20_000
 )
 
-// SameOrigin is the number of identical records that proves that two databases come from the same cluster. Different clusters may start
-// with the same few writes.
-const SameOrigin = 10
-
 // PeekTask requests just enough information to determine which database is the newest. A few pages of each are read in place.
 type PeekTask struct {
 	Paths []string `json:"paths,omitempty"`

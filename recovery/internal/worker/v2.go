@@ -63,12 +63,15 @@ func addSnapshotKeys(keys map[string]bool, file string) {
 	add(stored.Root)
 }
 
-// applyV2Log applies the v2 API requests in a WAL file to keys. It finds a request by searching for its path, which directly follows the
-// method (etcdserverpb.Request in etcd 3.5).
+// applyV2Log applies the v2 API requests in a WAL file to keys. Instead of decoding the WAL, it searches for v2Root, which starts
+// a request's path, and then looks back for the method field, which directly precedes the path (etcdserverpb.Request in etcd 3.5).
 func applyV2Log(keys map[string]bool, log []byte) {
 	const (
-		methodTag      = 0x12
-		maxHeaderBytes = 11 // the method's tag and length, "DELETE", and the path's tag and length
+		methodField    = 2
+		pathField      = 3
+		dirField       = 5
+		methodTag      = 0x12 // the protobuf tag of methodField
+		maxHeaderBytes = 11   // the method's tag and length, "DELETE", and the path's tag and length
 	)
 	for {
 		pathStart := bytes.Index(log, []byte(v2Root))
@@ -79,9 +82,9 @@ func applyV2Log(keys map[string]bool, log []byte) {
 			if log[start] != methodTag {
 				continue
 			}
-			method := protofield.First(log[start:], 2).Bytes
-			path := string(protofield.First(log[start:], 3).Bytes)
-			isDir := protofield.First(log[start:], 5).Varint != 0
+			method := protofield.First(log[start:], methodField).Bytes
+			path := string(protofield.First(log[start:], pathField).Bytes)
+			isDir := protofield.First(log[start:], dirField).Varint != 0
 			switch string(method) {
 			case "PUT", "POST":
 				if !isDir {

@@ -72,9 +72,14 @@ func clusterVersionOf(entry []byte) string {
 	if proto.Unmarshal(entry, &request) == nil && request.GetClusterVersionSet() != nil {
 		return request.GetClusterVersionSet().GetVer()
 	}
-	for _, v2 := range [][]byte{entry, protofield.First(entry, 2).Bytes} {
-		if path := protofield.First(v2, 3).Bytes; string(path) == "/0/version" {
-			return string(protofield.First(v2, 4).Bytes)
+	const (
+		v2RequestField = 2 // of an InternalRaftRequest
+		pathField      = 3
+		valueField     = 4
+	)
+	for _, v2 := range [][]byte{entry, protofield.First(entry, v2RequestField).Bytes} {
+		if path := protofield.First(v2, pathField).Bytes; string(path) == "/0/version" {
+			return string(protofield.First(v2, valueField).Bytes)
 		}
 	}
 	return ""
