@@ -40,84 +40,84 @@ func (s Step) String() string { return s.Command + "  # on " + Quote(s.On) }
 
 // stepBuilder accumulates the steps of a plan and records the first error.
 type stepBuilder struct {
-	layout harness.Layout // includes every member of the recovered cluster
-	places harness.Placer
-	dirs   func(member string) string // returns a restored member's data directory; nil to use the one from places
-	steps  []Step
-	err    error
+	layout  harness.Layout // includes every member of the recovered cluster
+	places  harness.Placer
+	dataDir func(member string) string // returns a restored member's data directory; nil to use the one from places
+	steps   []Step
+	err     error
 }
 
 // seat returns the named member of the layout. The caller must have validated the name.
-func (w *stepBuilder) seat(name string) harness.Seat {
-	return w.layout.Seats[slices.Index(w.layout.Names(), name)]
+func (b *stepBuilder) seat(name string) harness.Seat {
+	return b.layout.Seats[slices.Index(b.layout.Names(), name)]
 }
 
-func (w *stepBuilder) place(name string) harness.Place {
-	place, err := w.places.Place(name)
-	w.err = cmp.Or(w.err, err)
+func (b *stepBuilder) place(name string) harness.Place {
+	place, err := b.places.Place(name)
+	b.err = cmp.Or(b.err, err)
 	return place
 }
 
-func (w *stepBuilder) add(step Step) {
+func (b *stepBuilder) add(step Step) {
 	step.On = cmp.Or(step.Via, step.Member)
-	w.steps = append(w.steps, step)
+	b.steps = append(b.steps, step)
 }
 
 // start adds a step that starts a member with the given initial cluster. extraFlags override default flags of the same name.
-func (w *stepBuilder) start(do Verb, name string, initialCluster []string, extraFlags ...string) {
-	place := w.place(name)
-	if w.dirs != nil {
-		place.DataDir = w.dirs(name)
+func (b *stepBuilder) start(do Verb, name string, initialCluster []string, extraFlags ...string) {
+	place := b.place(name)
+	if b.dataDir != nil {
+		place.DataDir = b.dataDir(name)
 	}
-	layout := harness.Layout{Token: w.layout.Token}
+	layout := harness.Layout{Token: b.layout.Token}
 	for _, other := range initialCluster {
-		layout.Seats = append(layout.Seats, w.seat(other))
+		layout.Seats = append(layout.Seats, b.seat(other))
 	}
-	flags := slices.DeleteFunc(harness.Flags(layout, w.seat(name), place), func(flag string) bool {
-		name, _, _ := strings.Cut(flag, "=")
-		return slices.ContainsFunc(extraFlags, func(other string) bool { return strings.HasPrefix(other, name+"=") })
+	flags := slices.DeleteFunc(harness.Flags(layout, b.seat(name), place), func(flag string) bool {
+		flagName, _, _ := strings.Cut(flag, "=")
+		return slices.ContainsFunc(extraFlags, func(extra string) bool { return strings.HasPrefix(extra, flagName+"=") })
 	})
 	words := slices.Concat([]string{"etcd"}, flags, extraFlags)
 	for i, word := range words {
 		words[i] = Quote(word)
 	}
-	w.add(Step{Do: do, Member: name, Command: strings.Join(words, " ")})
+	b.add(Step{Do: do, Member: name, Command: strings.Join(words, " ")})
 }
 
-// ctl returns an etcdctl command that connects to the member via. The words must already be quoted.
-func (w *stepBuilder) ctl(via string, words ...string) string {
-	flags := harness.CtlFlags(w.place(via))
+// etcdctl returns an etcdctl command that connects to the member via. The words must already be quoted.
+func (b *stepBuilder) etcdctl(via string, words ...string) string {
+	flags := harness.CtlFlags(b.place(via))
 	for i, flag := range flags {
 		flags[i] = Quote(flag)
 	}
 	return strings.Join(slices.Concat([]string{"etcdctl"}, flags, words), " ")
 }
 
-func (w *stepBuilder) await(name string) {
-	w.add(Step{Do: DoAwait, Member: name, Command: w.ctl(name, "endpoint health")})
+func (b *stepBuilder) await(name string) {
+	b.add(Step{Do: DoAwait, Member: name, Command: b.etcdctl(name, "endpoint health")})
 }
 
-func (w *stepBuilder) stop(name string) {
-	w.add(Step{Do: DoStop, Member: name, Command: "pkill -TERM -x etcd"})
+func (b *stepBuilder) stop(name string) {
+	b.add(Step{Do: DoStop, Member: name, Command: "pkill -TERM -x etcd"})
 }
 
-func (w *stepBuilder) erase(name string) {
-	w.add(Step{Do: DoErase, Member: name, Command: "rm -rf " + Quote(w.place(name).DataDir)})
+func (b *stepBuilder) erase(name string) {
+	b.add(Step{Do: DoErase, Member: name, Command: "rm -rf " + Quote(b.place(name).DataDir)})
 }
 
-func (w *stepBuilder) remove(name, via string, id fmt.Stringer) {
-	w.add(Step{Do: DoRemove, Member: name, Via: via, Command: w.ctl(via, "member remove", id.String())})
+func (b *stepBuilder) remove(name, via string, id fmt.Stringer) {
+	b.add(Step{Do: DoRemove, Member: name, Via: via, Command: b.etcdctl(via, "member remove", id.String())})
 }
 
 // join adds the steps that add a member to a cluster consisting of others, start it without data, and wait for it.
-func (w *stepBuilder) join(name, via string, others []string) {
-	seat := w.seat(name)
-	w.add(Step{
+func (b *stepBuilder) join(name, via string, others []string) {
+	seat := b.seat(name)
+	b.add(Step{
 		Do:      DoAdd,
 		Member:  name,
 		Via:     via,
-		Command: w.ctl(via, "member add", Quote(name), "--peer-urls="+Quote(seat.PeerURL)),
+		Command: b.etcdctl(via, "member add", Quote(name), "--peer-urls="+Quote(seat.PeerURL)),
 	})
-	w.start(DoStart, name, append(slices.Clone(others), name), "--initial-cluster-state=existing")
-	w.await(name)
+	b.start(DoStart, name, append(slices.Clone(others), name), "--initial-cluster-state=existing")
+	b.await(name)
 }

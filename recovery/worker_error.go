@@ -12,7 +12,8 @@ var ErrWorkerDied = errors.New("worker died")
 // DeathKind classifies how a worker process died.
 type DeathKind string
 
-// The kinds of worker death. The first three are caused by the file that the worker read. The others prove nothing about the file.
+// The kinds of worker death. DeathPanic, DeathFault and DeathStack are caused by the file that the worker read. The others prove
+// nothing about the file.
 const (
 	DeathPanic    DeathKind = "panic"
 	DeathFault    DeathKind = "memory-fault"   // SIGBUS or SIGSEGV: a mapped page is beyond the end of the file

@@ -27,12 +27,14 @@ func zeroBranchPage(keys boltpage.Keys) { clear(keys.Root[:boltpage.HeaderBytes]
 
 // corruptBranchPointer makes a branch page point beyond the end of the database.
 func corruptBranchPointer(keys boltpage.Keys) {
-	binary.LittleEndian.PutUint64(keys.Root[boltpage.HeaderBytes+8:], 1<<30)
+	const pageIDOffset = 8 // in a branch element, after the key's position and size
+	binary.LittleEndian.PutUint64(keys.Root[boltpage.HeaderBytes+pageIDOffset:], 1<<30)
 }
 
 // corruptLeafOffset points the first key of a leaf far outside the file, so that a reader accesses unmapped memory.
 func corruptLeafOffset(keys boltpage.Keys) {
-	binary.LittleEndian.PutUint32(keys.Leaves[0][boltpage.HeaderBytes+4:], 0x7ffffff0)
+	const positionOffset = 4 // in a leaf element, after the flags
+	binary.LittleEndian.PutUint32(keys.Leaves[0][boltpage.HeaderBytes+positionOffset:], 0x7ffffff0)
 }
 
 // misplaceKey sets the revision of a leaf's second key to 0, which breaks the key order.

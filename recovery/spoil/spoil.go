@@ -60,7 +60,7 @@ func Variants() []Variant {
 		{TrailerBit, flipBit(func(n int) int { return n - 1 })},
 		{ValueByte, flipValue},
 		{OneMeta, flipBit(func(int) int { return metaByte })},
-		{BothMetas, spoilBothMetas},
+		{BothMetas, corruptBothMetas},
 		{PageZeroed, inKeys(zeroBranchPage)},
 		{PageMisleads, inKeys(corruptBranchPointer)},
 		{KeyOffTheFile, inKeys(corruptLeafOffset)},
@@ -126,7 +126,7 @@ func dropLastPage(data []byte) ([]byte, error) {
 	return append(data[:end-pageBytes], data[end:]...), nil
 }
 
-func spoilBothMetas(data []byte) ([]byte, error) {
+func corruptBothMetas(data []byte) ([]byte, error) {
 	if len(data) < 2*pageBytes {
 		return nil, boltpage.ErrTooSmall
 	}
