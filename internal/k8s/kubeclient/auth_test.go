@@ -1,12 +1,10 @@
 package kubeclient
 
 import (
-	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
-	"errors"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -14,7 +12,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
@@ -116,15 +113,6 @@ func TestPluginRunsAgainOnlyWhenNeeded(t *testing.T) {
 		if IsStatus(err, http.StatusUnauthorized) != c.refused || len(runs) != c.runs {
 			t.Errorf("request %d: got %q, %v after %d runs; want %+v", i, seen, err, len(runs), c)
 		}
-	}
-}
-
-func TestNonInteractivePluginIsKilledWhenContextIsDone(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
-	defer cancel()
-	slow := &plugin{Command: "sleep", Args: []string{"30"}, InteractiveMode: "Never"}
-	if _, err := slow.run(ctx, Cluster{}); !errors.Is(err, context.DeadlineExceeded) {
-		t.Errorf("got %v, want %v", err, context.DeadlineExceeded)
 	}
 }
 

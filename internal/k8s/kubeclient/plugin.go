@@ -32,30 +32,22 @@ type credential struct {
 	ExpirationTimestamp   time.Time // zero if the credential does not expire
 }
 
-func (c *credential) isEmpty() bool { return c.Token == "" && c.ClientCertificateData == "" }
-
-func (c *credential) isExpired() bool {
-	return !c.ExpirationTimestamp.IsZero() && !time.Now().Before(c.ExpirationTimestamp)
-}
-
-// credentialCache caches a plugin's credential until it expires. The zero value is an empty cache.
-type credentialCache struct {
+// credentials caches a plugin's credential until it expires. The zero value is an empty cache.
+type credentials struct {
 	mu   sync.Mutex // also held while the plugin runs, because the plugin may prompt the user
 	last *credential
 }
 
-// forget discards the cached credential, for example after the server has rejected it.
-func (c *credentialCache) forget() {
+func (c *credentials) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = nil
 }
 
-// get returns the cached credential, or runs the plugin if there is no valid one.
-func (c *credentialCache) get(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
+func (c *credentials) get(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last != nil && !c.last.isExpired() {
+	if c.last != nil && (c.last.ExpirationTimestamp.IsZero() || time.Now().Before(c.last.ExpirationTimestamp)) {
 		return *c.last, nil
 	}
 	cred, err := p.run(ctx, cluster)
@@ -66,11 +58,7 @@ func (c *credentialCache) get(ctx context.Context, p *plugin, cluster Cluster) (
 	return cred, nil
 }
 
-// pluginOutputGrace is how long a plugin's children may keep its output open after it has exited or was killed.
-const pluginOutputGrace = time.Second
-
-// run runs the plugin and returns the credential that it prints. A non-interactive plugin is killed when ctx is done. An interactive
-// plugin runs to completion, because the user may be typing a password and can stop it with Ctrl-C.
+// run runs the plugin to completion even if ctx is done, because the user may be typing a password.
 func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err error) {
 	interactive := p.InteractiveMode != "Never" && term.IsTerminal(int(os.Stdin.Fd()))
 	spec := map[string]any{"interactive": interactive}
@@ -81,11 +69,7 @@ func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err
 	if err != nil {
 		return cred, err
 	}
-	if interactive {
-		ctx = context.WithoutCancel(ctx)
-	}
-	command := exec.CommandContext(ctx, p.Command, p.Args...)
-	command.WaitDelay = pluginOutputGrace
+	command := exec.CommandContext(context.WithoutCancel(ctx), p.Command, p.Args...)
 	command.Env = os.Environ()
 	for _, variable := range p.Env {
 		command.Env = append(command.Env, variable.Name+"="+variable.Value)
@@ -96,20 +80,17 @@ func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err
 		command.Stdin = os.Stdin
 	}
 	output, err := command.Output()
-	switch {
-	case err == nil, errors.Is(err, exec.ErrWaitDelay): // the plugin succeeded, even if a child still has its output open
-	case ctx.Err() != nil:
-		return cred, context.Cause(ctx)
-	case errors.Is(err, exec.ErrNotFound) && p.InstallHint != "":
-		return cred, fmt.Errorf("%w; %s", err, p.InstallHint)
-	default:
+	if errors.Is(err, exec.ErrNotFound) && p.InstallHint != "" {
+		err = fmt.Errorf("%w; %s", err, p.InstallHint)
+	}
+	if err != nil {
 		return cred, err
 	}
 	var response struct{ Status *credential }
 	if err := json.Unmarshal(output, &response); err != nil {
 		return cred, err
 	}
-	if response.Status == nil || response.Status.isEmpty() {
+	if response.Status == nil || response.Status.Token+response.Status.ClientCertificateData == "" {
 		return cred, errors.New("the plugin printed no credentials")
 	}
 	return *response.Status, nil
