@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"time"
@@ -84,21 +85,41 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 	if members > 1 {
 		return fmt.Errorf("%d members are running on node %s, but this fault requires one node per member", members, machine)
 	}
-	kind := "node"
-	if s.runtime.cfg.LoseNode != "" {
-		kind = harness.StoppedMachine
+	if s.runtime.cfg.LoseNode == "" {
+		return s.cordon(ctx, machine)
 	}
-	if err := s.run.Note(kind, machine); err != nil {
+	if err := s.run.Note(harness.StoppedMachine, machine); err != nil {
 		return err
 	}
-	if s.runtime.cfg.LoseNode != "" {
-		s.mu.Lock()
-		s.lost = append(s.lost, machine)
-		s.mu.Unlock()
-		return s.runtime.runNodeCommand(ctx, machine, actionStop)
+	s.mu.Lock()
+	s.lost = append(s.lost, machine)
+	s.mu.Unlock()
+	return s.runtime.runNodeCommand(ctx, machine, actionStop)
+}
+
+// cordon cordons a Kubernetes node and labels it with the run ID, so that cleanup uncordons it. A node that is already cordoned, for
+// example by an operator, is left unchanged and therefore stays cordoned after the run.
+func (s *site) cordon(ctx context.Context, machine string) error {
+	if cordoned, err := s.runtime.isCordoned(ctx, machine); err != nil || cordoned {
+		return err
+	}
+	if err := s.run.Note("node", machine); err != nil {
+		return err
 	}
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}},"spec":{"unschedulable":true}}`, labelRun, s.run.ID())
 	return s.runtime.patchNode(ctx, machine, patch)
+}
+
+// isCordoned reports whether a Kubernetes node is cordoned. It uses a list request, because the user may lack the permission to get nodes.
+func (r *Runtime) isCordoned(ctx context.Context, machine string) (bool, error) {
+	var nodes struct {
+		Items []struct{ Spec struct{ Unschedulable bool } }
+	}
+	query := url.Values{"fieldSelector": {"metadata.name=" + machine}}
+	if err := r.api.Get(ctx, pathOf("", "nodes", "")+"?"+query.Encode(), &nodes); err != nil {
+		return false, fmt.Errorf("check whether node %s is cordoned: %w", machine, err)
+	}
+	return len(nodes.Items) > 0 && nodes.Items[0].Spec.Unschedulable, nil
 }
 
 // runNodeCommand runs Config.LoseNode for the given Kubernetes node and action.
