@@ -50,16 +50,22 @@ func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
 	return false
 }
 
-// disconnectAll disconnects all containers from a network, including those that were added by joinNetwork.
+// disconnectAll disconnects all containers from a network, including those that were added by joinNetwork. It ignores a network or
+// container that no longer exists, because a caller would take a NotFound error to mean that the network has been removed.
 func (r *Runtime) disconnectAll(ctx context.Context, network string) error {
 	inspected, err := r.engine.NetworkInspect(ctx, network, client.NetworkInspectOptions{})
+	if isNotFound(err) {
+		return nil
+	}
 	if err != nil {
 		return err
 	}
 	var errs []error
 	for id := range inspected.Network.Containers {
 		_, err := r.engine.NetworkDisconnect(ctx, network, client.NetworkDisconnectOptions{Container: id, Force: true})
-		errs = append(errs, err)
+		if !isNotFound(err) {
+			errs = append(errs, err)
+		}
 	}
 	return errors.Join(errs...)
 }
