@@ -6,6 +6,8 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -36,7 +38,8 @@ func contextEngine() ([]client.Opt, error) {
 	// The Docker CLI stores a context in directories that are named after the SHA-256 digest of the context's name.
 	sum := sha256.Sum256([]byte(name))
 	id := hex.EncodeToString(sum[:])
-	text, err := os.ReadFile(filepath.Join(configDir, "contexts", "meta", id, "meta.json"))
+	metaPath := filepath.Join(configDir, "contexts", "meta", id, "meta.json")
+	text, err := os.ReadFile(metaPath)
 	var meta struct {
 		Endpoints struct{ Docker struct{ Host string } }
 	}
@@ -44,10 +47,14 @@ func contextEngine() ([]client.Opt, error) {
 		err = json.Unmarshal(text, &meta)
 	}
 	if err != nil || meta.Endpoints.Docker.Host == "" {
+		cause := errNoContext
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			cause = fmt.Errorf("read %s: %w", metaPath, err)
+		}
 		return nil, &ConnectError{
 			Host:  "docker context " + name,
 			Kind:  ErrNoEngine,
-			Cause: errNoContext,
+			Cause: cause,
 			Hint:  "select a different context with docker context use, or set DOCKER_HOST",
 		}
 	}
