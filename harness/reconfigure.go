@@ -90,12 +90,14 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 		add = client.MemberAddAsLearner
 	}
 	goal := "the cluster to add " + addition.Seat.Name
+	maybeApplied := false
 	err = reconfigure(ctx, goal, addition.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
 		response, err := add(ctx, []string{addition.Seat.PeerURL})
 		if err == nil {
 			id = identity.MemberID(response.Member.ID)
 		}
-		return ignoreIfAdded(err, func() error {
+		maybeApplied = maybeApplied || isOutcomeUnknown(err)
+		return ignoreIfAdded(err, maybeApplied, func() error {
 			var lookupErr error
 			id, lookupErr = memberIDByURL(ctx, client, addition.Seat.PeerURL)
 			return lookupErr
@@ -110,9 +112,12 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 
 // ignoreIfAdded returns nil instead of a quorum error if lookup finds the member. etcd checks quorum before it checks for a duplicate URL
 // (server/etcdserver/server.go, mayAddMember), so it can reject the retry of a request that timed out but was applied.
-func ignoreIfAdded(addErr error, lookup func() error) error {
+//
+// maybeApplied reports whether an earlier attempt may have been applied. If not, a member with this URL was added externally, and addErr
+// is returned unchanged.
+func ignoreIfAdded(addErr error, maybeApplied bool, lookup func() error) error {
 	notReady := errors.Is(addErr, rpctypes.ErrMemberNotEnoughStarted) || errors.Is(addErr, rpctypes.ErrUnhealthy)
-	if notReady && lookup() == nil {
+	if maybeApplied && notReady && lookup() == nil {
 		return nil
 	}
 	return addErr
@@ -149,7 +154,7 @@ func reconfigure(ctx context.Context, goal string, timeout time.Duration, alread
 		switch {
 		case err == nil, maybeApplied && errors.Is(err, alreadyDone):
 			return nil
-		case isTransient(err), errors.Is(err, context.DeadlineExceeded):
+		case isOutcomeUnknown(err):
 			maybeApplied = true
 			return err
 		}
@@ -160,6 +165,11 @@ func reconfigure(ctx context.Context, goal string, timeout time.Duration, alread
 		}
 		return await.Permanent(err)
 	})
+}
+
+// isOutcomeUnknown reports whether a request that failed with err may still have been applied, as after a timeout or a leader election.
+func isOutcomeUnknown(err error) bool {
+	return isTransient(err) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // Promote promotes a learner to a voting member, through the member named via. It retries until the learner has caught up or the timeout

@@ -57,8 +57,15 @@ func TestIgnoreIfAdded(t *testing.T) {
 		"permanent error": {rpctypes.ErrMemberExist, nil, rpctypes.ErrMemberExist},
 		"accepted":        {nil, absent, nil},
 	} {
-		if got := ignoreIfAdded(c.addErr, func() error { return c.lookupErr }); !errors.Is(got, c.want) || (got == nil) != (c.want == nil) {
+		got := ignoreIfAdded(c.addErr, true, func() error { return c.lookupErr })
+		if !errors.Is(got, c.want) || (got == nil) != (c.want == nil) {
 			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
+	}
+}
+
+func TestIgnoreIfAddedRejectsExternalMember(t *testing.T) {
+	if got := ignoreIfAdded(rpctypes.ErrUnhealthy, false, func() error { return nil }); !errors.Is(got, rpctypes.ErrUnhealthy) {
+		t.Errorf("got %v, want %v", got, rpctypes.ErrUnhealthy)
 	}
 }
