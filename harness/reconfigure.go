@@ -241,8 +241,13 @@ const RemovedNotice = "the member has been permanently removed from the cluster"
 
 // CopyDisks creates a new disk for every member of a stopped cluster and copies the named members' data to their new disks. It returns the
 // value for ClusterSpec.Kept that restarts the cluster on the new disks, and leaves the originals unchanged. The generation distinguishes
-// the new disks from existing ones.
+// the new disks from existing ones. If a name is not a member of the cluster, CopyDisks fails without creating any disks.
 func (c *Cluster) CopyDisks(ctx context.Context, generation int, names ...string) (*Kept, error) {
+	for _, name := range names {
+		if _, err := c.Member(name); err != nil {
+			return nil, fmt.Errorf("copy data of %s: %w", name, err)
+		}
+	}
 	kept := &Kept{Cluster: c.id, Members: map[string]*Member{}}
 	for _, m := range c.members {
 		disk, err := c.site.NewDisk(ctx, NodeName(m.Name(), generation))

@@ -69,3 +69,9 @@ func TestIgnoreIfAddedRejectsExternalMember(t *testing.T) {
 		t.Errorf("got %v, want %v", got, rpctypes.ErrUnhealthy)
 	}
 }
+
+func TestCopyDisksRejectsUnknownName(t *testing.T) {
+	if _, err := new(Cluster).CopyDisks(t.Context(), 2, "m1"); err == nil {
+		t.Error("CopyDisks succeeded for an unknown member, want an error")
+	}
+}
