@@ -15,7 +15,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// Kept identifies an existing cluster to restart: its ID and the members that keep their disks. The members' nodes must be stopped.
+// Kept identifies an existing cluster to restart: its ID and the members to restart, by name. Each member keeps its ID and starts on
+// the disk that it has here. That disk may be empty, as it is for a member whose data CopyDisks did not copy. The members' nodes must be
+// stopped.
 type Kept struct {
 	Cluster identity.ClusterID
 	Members map[string]*Member
