@@ -30,7 +30,7 @@ func Attach(id identity.ClusterID, members []Started, access Access) *Cluster {
 		cluster.members = append(cluster.members, &Member{
 			seat:     m.Seat,
 			id:       m.ID,
-			node:     externalNode{m},
+			node:     externalNode{Started: m},
 			nodeName: m.Seat.Name,
 			access:   access,
 		})

@@ -13,7 +13,7 @@ func TestBeforeTrace(t *testing.T) {
 		"none":                   {[]string{"{}", "etcd ended"}, []string{"{}", "etcd ended"}},
 		"panic before a restart": {append(slices.Clone(trace), "{}", "bad flag"), append(slices.Clone(trace), "{}", "bad flag")},
 	} {
-		if got := beforeTrace(c.lines); !slices.Equal(got, c.want) {
+		if got := trimStackTraces(c.lines); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

@@ -13,8 +13,11 @@ type StartOptions struct {
 }
 
 // Places returns a Placer that applies the options to the results of places.
-func (o StartOptions) Places(places Placer) Placer { return placesWithOptions{places, o} }
+func (o StartOptions) Places(places Placer) Placer {
+	return placesWithOptions{Placer: places, options: o}
+}
 
+// placesWithOptions is a Placer that applies StartOptions to the results of another Placer.
 type placesWithOptions struct {
 	Placer
 	options StartOptions

@@ -83,14 +83,14 @@ func RemoveWork(dir, id string) error {
 	if string(owner) != id {
 		return fmt.Errorf("remove work directory: %s belongs to run %q, not to %s", dir, owner, id)
 	}
-	if err := removeMarked(dir); err != nil {
+	if err := removeWorkDir(dir); err != nil {
 		return fmt.Errorf("remove work directory: %w", err)
 	}
 	return nil
 }
 
-// removeMarked removes a work directory. The marker goes last, so that an interrupted removal can be resumed.
-func removeMarked(dir string) error {
+// removeWorkDir removes a work directory. The marker goes last, so that an interrupted removal can be resumed.
+func removeWorkDir(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err

@@ -156,7 +156,7 @@ func (r *Runtime) initProvider(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("prepare testcontainers: %w", err)
 	}
-	r.provider.SetClient(restrictedClient{r.engine})
+	r.provider.SetClient(restrictedClient{Client: r.engine})
 	return nil
 }
 

@@ -23,7 +23,7 @@ func fixGateways() client.Opt {
 		_ = response.Body.Close()
 		text = invalidGateway.ReplaceAll(text, []byte(`"Gateway":"${address}"`))
 		// The hook cannot return an error, so a read error is passed on to the client at the end of the body.
-		response.Body = io.NopCloser(io.MultiReader(bytes.NewReader(text), errorReader{err}))
+		response.Body = io.NopCloser(io.MultiReader(bytes.NewReader(text), errorReader{err: err}))
 		response.ContentLength = int64(len(text))
 	})
 }

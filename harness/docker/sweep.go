@@ -126,8 +126,8 @@ func (r *Runtime) containers(filters client.Filters) resourceKind {
 	return resourceKind{
 		name: "container",
 		list: func(ctx context.Context) (items []resource, err error) {
-			listed, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
-			for _, item := range listed.Items {
+			response, err := r.engine.ContainerList(ctx, client.ContainerListOptions{All: true, Filters: filters})
+			for _, item := range response.Items {
 				name := strings.TrimPrefix(strings.Join(item.Names, " "), "/")
 				items = append(items, resource{id: item.ID, name: cmp.Or(name, item.ID), labels: item.Labels, created: time.Unix(item.Created, 0)})
 			}
@@ -144,8 +144,8 @@ func (r *Runtime) networks(filters client.Filters) resourceKind {
 	return resourceKind{
 		name: "network",
 		list: func(ctx context.Context) (items []resource, err error) {
-			listed, err := r.engine.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
-			for _, item := range listed.Items {
+			response, err := r.engine.NetworkList(ctx, client.NetworkListOptions{Filters: filters})
+			for _, item := range response.Items {
 				items = append(items, resource{id: item.ID, name: item.Name, labels: item.Labels, created: item.Created})
 			}
 			return items, err
@@ -164,8 +164,8 @@ func (r *Runtime) volumes(filters client.Filters) resourceKind {
 	return resourceKind{
 		name: "volume",
 		list: func(ctx context.Context) (items []resource, err error) {
-			listed, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
-			for _, item := range listed.Items {
+			response, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
+			for _, item := range response.Items {
 				created, _ := time.Parse(time.RFC3339, item.CreatedAt) // some engines omit the time
 				items = append(items, resource{id: item.Name, name: item.Name, labels: item.Labels, created: created})
 			}

@@ -39,7 +39,7 @@ func (f *file) Write(ctx context.Context, data []byte, offset int64) (written ui
 	if fits == 0 && len(data) > 0 {
 		return 0, f.countFailure(syscall.ENOSPC)
 	}
-	errno = f.change(ctx, Write, span{offset, offset + fits}, func() (errno syscall.Errno) {
+	errno = f.change(ctx, Write, span{begin: offset, end: offset + fits}, func() (errno syscall.Errno) {
 		written, errno = f.LoopbackFile.Write(ctx, data[:fits], offset)
 		return errno
 	})
@@ -52,7 +52,7 @@ func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) s
 		return f.countFailure(syscall.ENOSPC)
 	}
 	end := int64(offset + size)
-	return f.countFailure(f.change(ctx, Allocate, span{end, end}, func() syscall.Errno {
+	return f.countFailure(f.change(ctx, Allocate, span{begin: end, end: end}, func() syscall.Errno {
 		errno := f.LoopbackFile.Allocate(ctx, offset, size, mode)
 		if errno == 0 {
 			f.disk.preallocated[f.inode] = max(f.disk.preallocated[f.inode], end)
@@ -65,7 +65,7 @@ func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) s
 func (f *file) Setattr(ctx context.Context, in *fuse.SetAttrIn, out *fuse.AttrOut) syscall.Errno {
 	set := func() syscall.Errno { return f.LoopbackFile.Setattr(ctx, in, out) }
 	if size, ok := in.GetSize(); ok {
-		return f.change(ctx, Resize, span{int64(size), int64(size)}, set)
+		return f.change(ctx, Resize, span{begin: int64(size), end: int64(size)}, set)
 	}
 	return set()
 }

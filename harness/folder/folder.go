@@ -156,7 +156,7 @@ func (d *Disk) CopyTo(ctx context.Context, to *Disk) error {
 	if to == nil || to.root != d.root || to == d {
 		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
 	}
-	err := to.requireEmpty()
+	err := to.removeEmptyDataDir()
 	if err == nil {
 		err = to.copyIn(ctx, d.Data())
 	}
@@ -187,8 +187,8 @@ func (d *Disk) Unlink(ctx context.Context) error {
 	return nil
 }
 
-// requireEmpty removes the data directory if it is empty, and returns ErrHasData if it is not.
-func (d *Disk) requireEmpty() error {
+// removeEmptyDataDir removes the data directory if it is empty, and returns ErrHasData if it is not.
+func (d *Disk) removeEmptyDataDir() error {
 	err := os.Remove(d.Data())
 	if err == nil || errors.Is(err, fs.ErrNotExist) {
 		return nil

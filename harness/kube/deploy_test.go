@@ -82,7 +82,7 @@ func (d *deployment) upload(name string, content []byte) {
 		"volumes": [{"name": "backups", "persistentVolumeClaim": {"claimName": "backups"}}]}}`), &r.template))
 	p, err := r.start(d.t.Context(), podSpec{namespace: d.namespace, name: "place", etcd: etcdBuild{image: r.cfg.Image}})
 	must(d.t, err)
-	must(d.t, p.inside.SendInput(d.t.Context(), name, strings.NewReader(string(content))))
+	must(d.t, p.agent.SendInput(d.t.Context(), name, strings.NewReader(string(content))))
 	must(d.t, p.discard(d.t.Context()))
 }
 

@@ -65,8 +65,8 @@ type Runtime struct {
 	version          string // Kubernetes version
 	arch             string // GOARCH of the cluster's nodes
 	builds           *release.Stock[etcdBuild]
-	directMu         sync.Mutex // guards direct
-	direct           *bool      // whether pod addresses are reachable from this machine; nil until tested
+	podsReachableMu  sync.Mutex // guards podsReachable
+	podsReachable    *bool      // whether pod addresses are reachable from this machine; nil until tested
 }
 
 var (

@@ -49,7 +49,7 @@ const nodeLossTimeout = 2 * time.Minute
 // LoseMachine stops the member's Kubernetes node with Config.LoseNode, or else cordons that node and kills the member. It then deletes the
 // member's volume.
 func (n *node) LoseMachine(ctx context.Context) error {
-	proc, err := n.current()
+	proc, err := n.currentProcess()
 	if err != nil {
 		return err
 	}
@@ -78,7 +78,7 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 	members := 0
 	for _, other := range s.Nodes() {
 		other.mu.Lock()
-		if other.proc != nil && other.proc.running() && other.proc.pod.node == machine {
+		if other.proc != nil && other.proc.isRunning() && other.proc.pod.node == machine {
 			members++
 		}
 		other.mu.Unlock()
@@ -93,7 +93,7 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 		return err
 	}
 	s.mu.Lock()
-	s.lost = append(s.lost, machine)
+	s.stoppedMachines = append(s.stoppedMachines, machine)
 	s.mu.Unlock()
 	return s.runtime.runNodeCommand(ctx, machine, actionStop)
 }
@@ -146,10 +146,10 @@ func (r *Runtime) patchNode(ctx context.Context, machine, patch string) error {
 // restartMachines starts the Kubernetes nodes that Config.LoseNode has stopped.
 func (s *site) restartMachines(ctx context.Context) (err error) {
 	s.mu.Lock()
-	lost := s.lost
-	s.lost = nil
+	machines := s.stoppedMachines
+	s.stoppedMachines = nil
 	s.mu.Unlock()
-	for _, machine := range lost {
+	for _, machine := range machines {
 		err = errors.Join(err, s.runtime.runNodeCommand(ctx, machine, actionStart))
 	}
 	return err

@@ -117,8 +117,8 @@ func (r *Runtime) delete(ctx context.Context, namespace, kind, name string) erro
 
 // discard deletes an object and waits until it is gone. It succeeds if the object does not exist.
 func (r *Runtime) discard(ctx context.Context, namespace, kind, name string) error {
-	deleted := await.Condition{Name: kind + "/" + name + " to be deleted", Timeout: deleteTimeout}
-	return await.Until(ctx, deleted, func(ctx context.Context) error {
+	condition := await.Condition{Name: kind + "/" + name + " to be deleted", Timeout: deleteTimeout}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
 		if err := r.delete(ctx, namespace, kind, name); !isNotFound(err) {
 			return cmp.Or(err, errors.New("the object still exists"))
 		}

@@ -109,7 +109,7 @@ func (r *Runtime) verify(ctx context.Context, build etcdBuild, origin string) (_
 	}
 	version, err := release.AskVersion(func(binary, arg string) (string, error) {
 		var output bytes.Buffer
-		code, err := p.inside.Run(ctx, []string{binary, arg}, &output)
+		code, err := p.agent.Run(ctx, []string{binary, arg}, &output)
 		if err == nil && code != 0 {
 			err = &harness.ExitError{Code: code}
 		}

@@ -44,7 +44,7 @@ func (r *Runtime) listResources(ctx context.Context, selector string) (resources
 		}
 		for _, item := range found.Items {
 			if kind != namespaces || item.Metadata.DeletionTimestamp == nil {
-				resources = append(resources, resource{kind, item.Metadata})
+				resources = append(resources, resource{kind: kind, metadata: item.Metadata})
 			}
 		}
 	}

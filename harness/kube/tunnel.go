@@ -99,12 +99,12 @@ const directDialTimeout = 3 * time.Second
 
 // canDialPods reports whether this machine can connect to pod addresses directly. The first result is cached.
 func (r *Runtime) canDialPods(ctx context.Context, address string) bool {
-	r.directMu.Lock()
-	defer r.directMu.Unlock()
-	if r.direct != nil {
-		return *r.direct
+	r.podsReachableMu.Lock()
+	defer r.podsReachableMu.Unlock()
+	if r.podsReachable != nil {
+		return *r.podsReachable
 	}
-	direct := false
+	reachable := false
 	if !r.cfg.Forward {
 		condition := await.Condition{Name: "a connection to " + address, Timeout: directDialTimeout}
 		err := await.Until(ctx, condition, func(ctx context.Context) error {
@@ -114,10 +114,10 @@ func (r *Runtime) canDialPods(ctx context.Context, address string) bool {
 			}
 			return conn.Close()
 		})
-		direct = err == nil
+		reachable = err == nil
 	}
 	if ctx.Err() == nil {
-		r.direct = &direct
+		r.podsReachable = &reachable
 	}
-	return direct
+	return reachable
 }

@@ -91,8 +91,8 @@ func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.A
 	return append(match, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 }
 
-// dropped returns the number of packets that the current rules have dropped.
-func dropped() (count uint64, err error) {
+// countDropped returns the number of packets that the current rules have dropped.
+func countDropped() (count uint64, err error) {
 	conn, err := nftables.New()
 	if err != nil {
 		return 0, err

@@ -4,8 +4,8 @@ package packets
 
 import "errors"
 
-var errLinux = errors.New("dropping packets is only supported on Linux")
+var errRequiresLinux = errors.New("dropping packets is only supported on Linux")
 
-func drop(Rules) error { return errLinux }
+func drop(Rules) error { return errRequiresLinux }
 
-func dropped() (uint64, error) { return 0, errLinux }
+func countDropped() (uint64, error) { return 0, errRequiresLinux }

@@ -59,7 +59,7 @@ func Serve(ctx context.Context, request string, out io.Writer) error {
 	response := Answer{Reached: make([]bool, len(r.Reach))}
 	if r.Count {
 		var err error
-		if response.Dropped, err = dropped(); err != nil {
+		if response.Dropped, err = countDropped(); err != nil {
 			return fmt.Errorf("count dropped packets: %w", err)
 		}
 	}

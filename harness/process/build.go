@@ -39,7 +39,7 @@ func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
 		origin = built.Origin()
 	case release.IsProgram(etcd):
 		var err error
-		if dir, origin, err = r.withTools(ctx, etcd); err != nil {
+		if dir, origin, err = r.locateTools(ctx, etcd); err != nil {
 			return etcdBuild{}, err
 		}
 	case !release.IsFolder(etcd):

@@ -36,14 +36,14 @@ func (s *site) Environment() []string {
 // RunProgram implements harness.Workplace. Child processes inherit the variable that identifies them during cleanup.
 func (s *site) RunProgram(ctx context.Context, command *exec.Cmd) error {
 	command.Env = append(environment(), command.Env...)
-	return s.runNamed(ctx, command, subprocess.Name(s.run.ID(), userProcess))
+	return s.runWithName(ctx, command, subprocess.Name(s.run.ID(), userProcess))
 }
 
 // PID returns the ID of the node's process, or 0 if it is not running.
 func (n *node) PID() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if proc, err := n.running(); err == nil {
+	if proc, err := n.runningProcess(); err == nil {
 		return proc.PID
 	}
 	return 0
