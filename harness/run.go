@@ -26,8 +26,8 @@ import (
 type Run struct {
 	id          string
 	workDir     string
-	faultyDisks bool // see RunConfig
-	slowNetwork bool // see RunConfig
+	faultyDisks bool // whether the disks must support fault injection
+	slowNetwork bool // whether the peer network must support latency injection
 
 	mu     sync.Mutex
 	record *os.File // opened under a temporary name, so use path instead of record.Name

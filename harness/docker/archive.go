@@ -23,7 +23,7 @@ func (r *Runtime) copyIn(ctx context.Context, id, dir string, write func(io.Writ
 	_, err := r.engine.CopyToContainer(ctx, id, client.CopyToContainerOptions{
 		DestinationPath:           dir,
 		Content:                   reader,
-		AllowOverwriteDirWithFile: true, // required by writeEmptyDataDir
+		AllowOverwriteDirWithFile: true, // lets the archive from writeEmptyDataDir replace a directory with a file
 	})
 	return errors.Join(err, reader.Close())
 }

@@ -35,7 +35,7 @@ func librariesOf(ctx context.Context, binary string) ([]string, error) {
 	loader := string(bytes.TrimRight(name, "\x00"))
 	list, err := exec.CommandContext(ctx, loader, "--list", binary).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("list the shared libraries of %s: %w: %s. Link it statically (CGO_ENABLED=0), or use --runtime process",
+		return nil, fmt.Errorf("list the shared libraries of %s: %w: %s. Link the binary statically (CGO_ENABLED=0), or use --runtime process",
 			binary, err, bytes.TrimSpace(list))
 	}
 	paths := []string{loader}

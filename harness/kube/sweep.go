@@ -27,6 +27,7 @@ type resource struct {
 	metadata
 }
 
+// String formats the resource as "kind namespace/name".
 func (r resource) String() string {
 	return strings.TrimSuffix(r.kind, "s") + " " + r.Namespace + "/" + r.Name
 }
