@@ -15,8 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// locateTools returns a directory that contains the given etcd binary and the tools of the same version, and a description of their origin. A
-// binary that is specified on its own, for example with ETCD_DRILL_BINARY, may have no etcdutl next to it. In that case, the tools are
+// locateTools returns a directory that contains the given etcd binary and the tools of the same version, and a description of their origin.
+// A binary that is specified on its own, for example with ETCD_DRILL_BINARY, may have no etcdutl next to it. In that case, the tools are
 // taken from the matching release.
 func (r *Runtime) locateTools(ctx context.Context, etcd string) (dir, origin string, err error) {
 	output, runErr := subprocess.Output(ctx, environment(), etcd, "--version")
