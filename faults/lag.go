@@ -14,13 +14,15 @@ import (
 // Lag freezes the victims until the other members have discarded the Raft log entries that the victims are missing, so that the victims
 // need a snapshot when they resume. The other members must keep quorum and receive writes in the meantime. A small --snapshot-count speeds
 // this up.
-func Lag(target Target) Fault { return New(lagFault{newPauseFault()}, target) }
+func Lag(target Target) Fault { return New(newLagFault(), target) }
 
 // lagTimeout is how long to wait for the log entries to be discarded. With etcd's defaults, that takes 15,000 writes or more.
 const lagTimeout = 5 * time.Minute
 
 // lagFault is a pause that lasts until the victim needs a snapshot.
 type lagFault struct{ unresponsiveFault }
+
+func newLagFault() lagFault { return lagFault{unresponsiveFault: newPauseFault()} }
 
 func (f lagFault) Traits() Traits {
 	traits := f.unresponsiveFault.Traits()
@@ -51,8 +53,8 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 		func(ctx context.Context) error {
 			health, err := memberHealth(ctx, v.Spared[0])
 			if err == nil && health.Applied <= threshold {
-				err = fmt.Errorf("the other members are at Raft index %d, and the victim needs a snapshot only after index %d",
-					health.Applied, threshold)
+				err = fmt.Errorf("%s is at Raft index %d, and %s needs a snapshot only after index %d",
+					v.Spared[0].Name(), health.Applied, v.Name(), threshold)
 			}
 			return err
 		})

@@ -65,7 +65,7 @@ func (w leaderlessWatches) violation(ctx context.Context, probe *harness.Probe) 
 	select {
 	case err := <-w.plain:
 		if errors.Is(rpctypes.Error(err), rpctypes.ErrNoLeader) {
-			return fmt.Sprintf("%s lost its leader and canceled a watch that does not require one", w.member)
+			return fmt.Sprintf("%s lost its leader and canceled a watch that does not require a leader", w.member)
 		}
 	default:
 	}
@@ -83,5 +83,5 @@ func (w leaderlessWatches) violation(ctx context.Context, probe *harness.Probe) 
 	if !errors.Is(err, errWatchOpen) || ctx.Err() != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s had no leader for more than %s but did not cancel a watch that requires one", w.member, watchCancelTimeout)
+	return fmt.Sprintf("%s had no leader for more than %s but did not cancel a watch that requires a leader", w.member, watchCancelTimeout)
 }

@@ -22,16 +22,17 @@ const (
 	readTimeout = time.Second
 	// observeTimeout is how long to try to determine whether quorum was lost.
 	observeTimeout = 30 * time.Second
-	// degradedObserveTimeout replaces observeTimeout for a fault that only degrades the cluster (see Traits.Bearable). Under such a fault,
-	// the cluster can lose and regain quorum indefinitely, so waiting longer would not help.
+	// degradedObserveTimeout replaces observeTimeout for a fault that only degrades the cluster (Traits.Bearable), such as a slow disk. Under
+	// such a fault, the cluster can lose and regain quorum indefinitely, so waiting longer would not help.
 	degradedObserveTimeout = 10 * time.Second
 )
 
 // Proof records whether the cluster lost quorum after a fault took effect.
 type Proof struct {
-	// Lost reports whether the loss of quorum was confirmed. If there are survivors, each of them must report no leader, fail linearizable
-	// reads and serve serializable reads for the whole window. A survivor without a leader that fails serializable reads for 10s also
-	// counts, and is described in Wrong. If there are no survivors, nothing may respond on any victim's client port.
+	// Lost reports whether the loss of quorum was confirmed. Survivors are the members that still respond to clients. Each survivor must
+	// report no leader, fail linearizable reads and serve serializable reads for the duration of Scene.Window. A survivor without a leader
+	// that fails serializable reads for 10s also counts, and is described in Wrong. If there are no survivors, nothing may respond on any
+	// victim's client port.
 	Lost bool `json:"lost"`
 	// Since is the earliest time from which all survivors were seen without a leader.
 	Since time.Time `json:"since"`
@@ -144,7 +145,7 @@ func observeRunningVictims(ctx context.Context, o *Outage) error {
 		group.Go(func() error {
 			err := checkUnresponsive(ctx, v.Member, o.window)
 			if errors.Is(err, errResponded) {
-				return quorumKeptError{err.Error()}
+				return quorumKeptError{reason: err.Error()}
 			}
 			return err
 		})
@@ -163,5 +164,5 @@ func checkPortClosed(ctx context.Context, name, clientURL string) error {
 	if err != nil {
 		return ctx.Err() // a refused or timed-out connection is the expected result
 	}
-	return errors.Join(quorumKeptError{fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
+	return errors.Join(quorumKeptError{reason: fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
 }

@@ -25,11 +25,11 @@ var errSerializableRead = errors.New("serializable read failed")
 type survivorResult struct {
 	since       time.Time // start of the period
 	failedReads int       // number of linearizable reads that failed during the period
-	violation   string    // see Proof.Wrong
+	violation   string    // the member's incorrect behavior without quorum; empty if there was none
 }
 
-// observeSurvivor waits until the member has been without quorum for the whole window. It returns a quorumKeptError if the member serves a
-// linearizable read.
+// observeSurvivor waits until a survivor, which is a member that still responds to clients after the fault, has been without quorum for the
+// duration of window. It returns a quorumKeptError if the member serves a linearizable read.
 func observeSurvivor(ctx context.Context, m *harness.Member, window time.Duration) (survivorResult, error) {
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -88,7 +88,8 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	if readsStuck { // the member has had no leader for that long, which also confirms the loss of quorum
 		o.result.since = o.readsFailingSince
 		o.result.failedReads++
-		o.result.violation = fmt.Sprintf("%s had no leader and served no serializable read for %s, although it responded to other requests: %v",
+		o.result.violation = fmt.Sprintf(
+			"%s had no leader and served no serializable read for %s, although it responded to status requests: %v",
 			o.member, serializableReadTimeout, stateErr)
 		return nil
 	}
@@ -110,7 +111,7 @@ func (o *survivorObserver) checkLinearizableReadFails(ctx context.Context, timeo
 	defer cancel()
 	if _, err := o.probe.Read(ctx, harness.Linearizable); err == nil {
 		elapsed := time.Since(o.start).Round(time.Millisecond)
-		return quorumKeptError{fmt.Sprintf("%s served a linearizable read %s after the fault took effect", o.member, elapsed)}
+		return quorumKeptError{reason: fmt.Sprintf("%s served a linearizable read %s after the fault took effect", o.member, elapsed)}
 	}
 	return nil
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // Unlink deletes the victims' data directories while they are running. They keep their open files and continue to serve requests, so the
-// loss goes unnoticed until they exit. This fault is injected on its own, does not cause a loss of quorum, and is not available through
-// Parse. If the runtime does not support this, Inject returns an error that wraps harness.ErrUnsupported.
+// loss goes unnoticed until they exit. This fault is not combined with other faults, does not cause a loss of quorum, and is not available
+// through Parse. If the runtime does not support this fault, Inject returns an error that wraps harness.ErrUnsupported.
 func Unlink(target Target) Fault { return New(unlinkFault{}, target) }
 
 type unlinkFault struct{}

@@ -69,8 +69,12 @@ func waitForEffect(ctx context.Context, name string, count func(context.Context)
 
 // checkDatabaseDeleted returns an error unless the victim's database file is confirmed to be gone.
 func checkDatabaseDeleted(ctx context.Context, v Victim) error {
-	if err := v.Disk().Fetch(ctx, databasePath, io.Discard); !errors.Is(err, fs.ErrNotExist) {
-		return errors.Join(fmt.Errorf("the database of %s still exists", v.Name()), err)
+	err := v.Disk().Fetch(ctx, databasePath, io.Discard)
+	if err == nil {
+		return fmt.Errorf("the database of %s still exists", v.Name())
+	}
+	if !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("confirm that the database of %s was deleted: %w", v.Name(), err)
 	}
 	return nil
 }
