@@ -54,7 +54,8 @@ func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (client *
 	return client, err
 }
 
-// check tests the permissions of root, the reader and the editor, and then the logins that must be rejected.
+// check tests each user's permissions, and then the logins that must be rejected. The reader may only read under readerPrefix. The editor
+// may also write under editorPrefix. Only root may access forbiddenPrefix.
 func (c *loginChecker) check(ctx context.Context) error {
 	users := []struct {
 		login   harness.Login
@@ -116,15 +117,15 @@ func (c *loginChecker) checkUser(ctx context.Context, login harness.Login, allow
 
 // checkInvalidLogins checks that the member rejects a wrong password, a password that was changed, and a user that was deleted.
 func (c *loginChecker) checkInvalidLogins(ctx context.Context) error {
-	invalid := []struct {
+	invalidLogins := []struct {
 		login       harness.Login
 		description string
 	}{
-		{harness.Login{User: c.root.User, Password: "wrong"}, "a wrong password for user " + c.root.User},
-		{previousLogin(editorName, c.root), "the previous password of user " + editorName},
-		{loginOf(deletedName, c.root), "the password of deleted user " + deletedName},
+		{login: harness.Login{User: c.root.User, Password: "wrong"}, description: "a wrong password for user " + c.root.User},
+		{login: previousLogin(editorName, c.root), description: "the previous password of user " + editorName},
+		{login: loginOf(deletedName, c.root), description: "the password of deleted user " + deletedName},
 	}
-	for _, attempt := range invalid {
+	for _, attempt := range invalidLogins {
 		client, err := c.logIn(ctx, attempt.login)
 		if err == nil {
 			c.report(verify.Unprotected, "accepts %s", attempt.description)

@@ -44,8 +44,8 @@ func Defragment(ctx context.Context, client *clientv3.Client) error {
 }
 
 // StartMidway starts the task on all members and returns at a random point during its execution, so that the caller can inject a fault
-// there. It first runs the task on one member to measure how long it takes. It returns how long it waited after the start, and the measured
-// duration. The tasks are added to wg, and they stop when ctx is done.
+// there. It first runs the task on one member to measure how long it takes. It returns the delay between starting the tasks and returning,
+// and the measured duration. The tasks are added to wg, and they stop when ctx is done.
 func StartMidway(
 	ctx context.Context, cluster *harness.Cluster, task Task, random *rand.Rand, wg *sync.WaitGroup,
 ) (delay, duration time.Duration, err error) {
