@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// candidate is the database of a member that is down.
+// candidate is the database of a stopped member, which may be chosen for a restore.
 type candidate struct {
 	offline.Digested
 	member *harness.Member

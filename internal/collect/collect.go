@@ -1,5 +1,6 @@
 // Package collect gathers the evidence for a verdict. It reads the backup and each member of the recovered cluster into the run directory,
-// and it runs the fencing check. Package verify judges the evidence.
+// and it runs the fencing check, which tests that a member of the old cluster cannot join or change the new cluster. Package verify judges
+// the evidence.
 package collect
 
 import (
@@ -35,9 +36,9 @@ type Reader struct {
 	Dir       artifacts.Folder // the run directory
 	TempDir   string           // directory for temporary files
 	Worker    offline.Worker   // reads backup files
-	DigestKey []byte           // key for value digests; see ledger.Digest
+	DigestKey []byte           // secret key for the digests that are stored instead of values
 	// FirstKey is the key of the first write to the recovered cluster. Members are read at a revision before that write, and its watch
-	// event marks the end of their history (see ReadSpec.MarkerKey).
+	// event shows that a member's history has been received completely.
 	FirstKey string
 }
 
@@ -46,7 +47,7 @@ type ReadPoint struct {
 	Revision       int64
 	Compacted      int64 // the members' compaction revision
 	BackupRevision int64 // the backup's revision if the restore bumped the revision, and otherwise 0
-	keysOnly       bool  // the history has been compacted away; see AfterCompaction
+	keysOnly       bool  // only the keys can be read, because a compaction removed the history
 }
 
 // ReadPointAfterRestore returns the revisions that members have immediately after they are restored according to plan.

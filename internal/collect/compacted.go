@@ -35,8 +35,8 @@ func (at ReadPoint) AfterCompaction(compacted int64) ReadPoint {
 }
 
 // BeforeFirstWrite returns the revision just before the first write, which is the last revision that can come from the workload or the
-// restore. If a runbook has compacted the cluster past that revision, BeforeFirstWrite returns the compaction revision instead and records
-// it in run. The run argument is nil if there is no runbook.
+// restore. If a runbook (the user's recovery script) has compacted the cluster past that revision, BeforeFirstWrite returns the compaction
+// revision instead and records it in run. The run argument is nil if there is no runbook.
 func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verify.Canary, run *verify.ExternalRecovery) (ReadPoint, error) {
 	compacted, err := MaxCompactRevision(ctx, cluster)
 	at := ReadPoint{Revision: first.Revision - 1, Compacted: compacted}
@@ -47,8 +47,8 @@ func BeforeFirstWrite(ctx context.Context, cluster *harness.Cluster, first verif
 	return at, err
 }
 
-// PlanOfCompacted is like PlanOf, but for a cluster that was compacted after its first write. It returns the backup that was restored and
-// the size of the revision bump. The hash of such a cluster matches no backup, so the backup is identified by comparing keys.
+// PlanOfCompacted returns the backup that was restored and the size of the revision bump, for an externally restored cluster that was
+// compacted after its first write. The hash of such a cluster matches no backup, so the backup is identified by comparing keys.
 func (r Reader) PlanOfCompacted(
 	ctx context.Context, backups []recovery.Source, restored *harness.Cluster, compaction Compaction,
 ) (source recovery.Source, bump uint64, err error) {
@@ -69,8 +69,8 @@ func (r Reader) PlanOfCompacted(
 	}
 	// Determine whether the restore bumped the revision. A restore starts a new Raft log, and each later revision takes at least one entry,
 	// so the cluster started at minStartRevision or later. If even that is past the backup's restore point, the revision was bumped. The
-	// cluster is then assumed to have started at the revision just before the first write. A bump is counted from the backup's last record
-	// (see recovery.Plan.Revision).
+	// cluster is then assumed to have started at the revision just before the first write. A restore adds the bump to the revision of the
+	// backup's last record, so the bump is the difference between those two revisions.
 	minStartRevision := revision - int64(health.Applied)
 	if minStartRevision > source.RestorePoint {
 		bump = uint64(compaction.First - 1 - source.LastRecord)

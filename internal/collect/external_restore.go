@@ -85,9 +85,9 @@ func (r Reader) matchBackup(
 	// HashKV depends on the compaction revision from which it is computed. If hashRevision has itself been compacted, etcd can return a
 	// hash that it stored before that compaction. The backup must therefore be hashed from the compaction revision in this response, which
 	// can differ from the member's current one.
-	compared := source
-	compared.Compacted = hash.CompactRevision
-	contents, err := offline.Extract(ctx, r.Worker, compared, offline.Extraction{
+	rebasedSource := source
+	rebasedSource.Compacted = hash.CompactRevision
+	contents, err := offline.Extract(ctx, r.Worker, rebasedSource, offline.Extraction{
 		DigestKey: r.DigestKey,
 		History:   filepath.Join(dir, "history"),
 		Keyspace:  filepath.Join(dir, "keyspace"),

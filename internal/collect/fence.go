@@ -22,8 +22,8 @@ const (
 )
 
 // FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
-// neither join the new cluster nor change it. It is started without its host name on the network, because a new member may be using that
-// name.
+// neither join the new cluster nor change it. The old member's host name is not registered on the network, because a new member may be
+// using that name.
 type FenceCheck struct {
 	Site         harness.Site
 	Old          *harness.Cluster
@@ -148,8 +148,8 @@ func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int6
 // If the old cluster had a single member, that member has quorum on its own, so it elects itself and serves clients. It is then only
 // required to keep the old cluster ID.
 func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fence *verify.Fence) error {
-	started := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.StartTimeout}
-	err := await.Until(ctx, started, func(ctx context.Context) error {
+	peerPortUp := await.Condition{Name: "old member " + m.Name() + " to respond on its peer port", Timeout: c.StartTimeout}
+	err := await.Until(ctx, peerPortUp, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		resp, err := m.AskAsPeer(ctx, c.Old.ID(), c.Version)

@@ -17,7 +17,8 @@ import (
 // errWatchClosed reports that the client closed a watch channel without delivering an error.
 var errWatchClosed = errors.New("the watch was closed unexpectedly")
 
-// readHistory watches all keys from the compaction revision until it receives the write of ReadSpec.MarkerKey.
+// readHistory watches all keys from the compaction revision until it receives the write of the marker key (ReadSpec.MarkerKey), which the
+// caller has written after the last revision to read.
 //
 // The marker is needed because nothing else reliably shows that the history is complete. A progress notification does not: before 3.4.25
 // and 3.5.8, etcd responds to a progress request before it has sent all events (etcd issue 15220). Neither does an event beyond
@@ -54,7 +55,7 @@ func (h *historyReader) handleResponse(resp clientv3.WatchResponse) (done bool, 
 		}
 		return false, h.withProgress(err)
 	}
-	if err := h.checkSameMember(resp.Header); err != nil {
+	if err := h.recordOrCheckIDs(resp.Header); err != nil {
 		return false, err
 	}
 	for _, event := range resp.Events {

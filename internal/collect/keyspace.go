@@ -35,7 +35,7 @@ func (r *memberReader) readKeyspace(ctx context.Context) error {
 		if err != nil {
 			return fmt.Errorf("read page starting at key number %d: %w", r.result.Keys+1, err)
 		}
-		if err := r.checkSameMember(page.Header); err != nil {
+		if err := r.recordOrCheckIDs(page.Header); err != nil {
 			return err
 		}
 		for _, kv := range page.Kvs {

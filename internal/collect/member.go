@@ -23,7 +23,7 @@ type ReadSpec struct {
 	Revision int64
 	// Compacted is the compaction revision, or 0 or less if there is none. The history starts at the next revision.
 	Compacted int64
-	// DigestKey is the key for value digests; see ledger.Digest.
+	// DigestKey is the secret key for the digests that are reported instead of values.
 	DigestKey []byte
 	// History is called for every record from Compacted+1 to Revision, including tombstones, ordered by Rev and then Sub. If it is nil, the
 	// history is not read. If it returns an error, ReadBack stops and returns that error, wrapped.
@@ -87,13 +87,13 @@ func (r *memberReader) read(ctx context.Context) error {
 		return err
 	}
 	if err := r.readHistory(ctx); err != nil {
-		return fmt.Errorf("history: %w", err)
+		return fmt.Errorf("read history: %w", err)
 	}
 	if err := r.readKeyspace(ctx); err != nil {
-		return fmt.Errorf("keyspace: %w", err)
+		return fmt.Errorf("read keyspace: %w", err)
 	}
 	if err := r.readHash(ctx); err != nil {
-		return fmt.Errorf("hash: %w", err)
+		return fmt.Errorf("read hash: %w", err)
 	}
 	return nil
 }
@@ -105,7 +105,7 @@ func (r *memberReader) checkCaughtUp(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("get current revision: %w", err)
 	}
-	if err := r.checkSameMember(resp.Header); err != nil {
+	if err := r.recordOrCheckIDs(resp.Header); err != nil {
 		return err
 	}
 	r.result.Revision = resp.Header.GetRevision()
@@ -114,7 +114,7 @@ func (r *memberReader) checkCaughtUp(ctx context.Context) error {
 	}
 	hasMarker := len(resp.Kvs) > 0 && resp.Kvs[0].ModRevision > r.spec.Revision
 	if r.spec.History != nil && !hasMarker {
-		return fmt.Errorf("%w (current revision %d, but the later write of %q is missing)", ErrBehind, r.result.Revision, r.spec.MarkerKey)
+		return fmt.Errorf("%w at which marker key %q was written (current revision %d)", ErrBehind, r.spec.MarkerKey, r.result.Revision)
 	}
 	return nil
 }
@@ -124,7 +124,7 @@ func (r *memberReader) readHash(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := r.checkSameMember(resp.Header); err != nil {
+	if err := r.recordOrCheckIDs(resp.Header); err != nil {
 		return err
 	}
 	r.result.HashKV = resp.Hash
@@ -133,9 +133,9 @@ func (r *memberReader) readHash(ctx context.Context) error {
 	return nil
 }
 
-// checkSameMember records the member and cluster IDs of the first response, and returns an error if a later response has different IDs.
+// recordOrCheckIDs records the member and cluster IDs of the first response, and returns an error if a later response has different IDs.
 // That can happen because the address of a stopped member can be reused.
-func (r *memberReader) checkSameMember(header *pb.ResponseHeader) error {
+func (r *memberReader) recordOrCheckIDs(header *pb.ResponseHeader) error {
 	member := identity.MemberID(header.GetMemberId())
 	cluster := identity.ClusterID(header.GetClusterId())
 	if r.result.MemberID == 0 {

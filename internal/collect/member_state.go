@@ -33,11 +33,11 @@ func ReadState(ctx context.Context, client *clientv3.Client, onLease func(ledger
 		name string
 		read func(context.Context) error
 	}{
-		{"status", r.readStatus},
-		{"members", r.readMembers},
-		{"alarms", r.readAlarms},
-		{"users and roles", r.readAuth},
-		{"leases", r.readLeases},
+		{name: "status", read: r.readStatus},
+		{name: "members", read: r.readMembers},
+		{name: "alarms", read: r.readAlarms},
+		{name: "users and roles", read: r.readAuth},
+		{name: "leases", read: r.readLeases},
 	}
 	for _, part := range parts {
 		if err := part.read(ctx); err != nil {

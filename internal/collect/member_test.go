@@ -211,9 +211,9 @@ func TestReadBackRejectsDifferentMember(t *testing.T) {
 	client := loadtest.StartMember(t).Dial(t)
 	resp, err := client.Get(t.Context(), "x")
 	check(t, err)
-	check(t, r.checkSameMember(resp.Header))
+	check(t, r.recordOrCheckIDs(resp.Header))
 	resp.Header.MemberId++
-	if err := r.checkSameMember(resp.Header); err == nil {
+	if err := r.recordOrCheckIDs(resp.Header); err == nil {
 		t.Error("response from a different member: got no error, want one")
 	}
 }

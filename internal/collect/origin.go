@@ -15,7 +15,8 @@ import (
 
 // Origin determines which revision of the old cluster the members in evidence were restored to, and stores the result in evidence.Origin.
 // The caller must have set evidence.Origin; its MinRevision and Auth fields are preserved. The reference argument is a later snapshot of
-// the old cluster, whose history is compared with the data of the first member that was read.
+// the old cluster, whose history is compared with the data of the first member that was read. The bumped argument indicates that the
+// restore bumped the revision.
 //
 // If the restore kept the revision numbers, the verifier can derive the expected contents of each revision from the ledger. If it bumped or
 // renumbered them, the verifier needs a backup to compare the members with. Origin then stores the old cluster's data at the restored
@@ -27,13 +28,13 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	}
 	spill := &ledgerfile.Spill{Dir: dir}
 	defer func() { err = errors.Join(err, spill.Close(), os.RemoveAll(dir)) }()
-	extracted := artifacts.Folder(dir)
-	historyPath, keyspacePath := extracted.DataFiles(artifacts.BackupName)
+	extractDir := artifacts.Folder(dir)
+	historyPath, keyspacePath := extractDir.DataFiles(artifacts.BackupName)
 	extraction := offline.Extraction{DigestKey: r.DigestKey, History: historyPath, Keyspace: keyspacePath}
 	if _, err := offline.Extract(ctx, r.Worker, reference, extraction); err != nil {
 		return err
 	}
-	oldHistory := extracted.History(artifacts.BackupName)
+	oldHistory := extractDir.History(artifacts.BackupName)
 
 	origin := evidence.Origin
 	preset := *origin

@@ -18,7 +18,7 @@ const readStatesTimeout = 2 * time.Minute
 // States calls ReadState on every member and stores the result, or the error, in the corresponding element of members. The since argument
 // is the earliest time at which the members' leases can have started counting down.
 //
-// Some of the requests go through Raft, so call States only after the fencing check has stopped the old member.
+// Some of the requests go through Raft, so call States only after FenceCheck has stopped the member of the old cluster that it restarts.
 func (r Reader) States(ctx context.Context, cluster *harness.Cluster, members []verify.Member, since time.Time) {
 	readCtx, cancel := context.WithTimeout(ctx, readStatesTimeout)
 	defer cancel()

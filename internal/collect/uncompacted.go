@@ -10,7 +10,7 @@ import (
 )
 
 // Uncompacted returns a finding for each member that serves a revision that was compacted before the member restarted. Such a member has
-// only part of the compacted history, so its data cannot be compared any further.
+// only part of the compacted history, so its data cannot be compared any further. The compacted argument is the compaction revision.
 func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64) (findings []verify.Finding, err error) {
 	for _, m := range cluster.Members() {
 		client, err := m.Dial(ctx, harness.Patient)
@@ -27,7 +27,7 @@ func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64)
 				Outcome:  verify.Damaged,
 				Member:   m.Name(),
 				Revision: compacted - 1,
-				Text: fmt.Sprintf("member %s serves revision %d, although it was compacted at revision %d before it restarted",
+				Text: fmt.Sprintf("member %s serves revision %d, although the cluster was compacted at revision %d before the restart",
 					m.Name(), compacted-1, compacted),
 			})
 		}
