@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Cluster is one of the user's running clusters. A nil *Cluster means that there is none, and is valid for the methods that only describe
-// it.
+// Cluster is one of the user's running clusters. A nil *Cluster means that there is none, and is a valid receiver for the methods that
+// report on the cluster, such as Warnings.
 type Cluster struct {
 	fetch.Living
 	Members []fetch.MemberStatus // the specified members, and the others in the member list
@@ -46,7 +46,7 @@ func Choose(ctx context.Context, target fetch.Living) (*Cluster, error) {
 	return &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}, nil
 }
 
-// HashesAt requests each member's HashKV at the given revision, and remembers the results for Taken.
+// HashesAt requests each member's HashKV at the given revision, and stores the results so that Taken can include them in the report.
 func (c *Cluster) HashesAt(ctx context.Context, revision int64) []verify.MemberHash {
 	if c == nil {
 		return nil
@@ -146,19 +146,21 @@ func (c *Cluster) Warnings() (warnings []string) {
 	}
 	for _, m := range c.Members {
 		if m.Fault != "" {
-			warnings = append(warnings, fmt.Sprintf("%s of the running cluster was not compared: %s", cmp.Or(m.Name, m.Endpoint), m.Fault))
+			name := cmp.Or(m.Name, m.Endpoint)
+			warnings = append(warnings, fmt.Sprintf("member %s of the running cluster was not compared: %s", name, m.Fault))
 		}
 	}
 	return warnings
 }
 
-// ComparisonWarnings returns all warnings about a cluster that is only compared with a backup, and is not the source of it.
+// ComparisonWarnings returns all warnings about a cluster that is only compared with an existing backup, as opposed to a cluster from which
+// a snapshot is saved.
 func (c *Cluster) ComparisonWarnings() (warnings []string) {
 	if c == nil {
 		return nil
 	}
-	if halted := c.whyUnwritable(); halted != "" {
-		warnings = append(warnings, halted)
+	if reason := c.whyUnwritable(); reason != "" {
+		warnings = append(warnings, reason)
 	}
 	if f, found := c.findDivergence(); found {
 		warnings = append(warnings, f.Text)

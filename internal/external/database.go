@@ -14,8 +14,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// ReadDatabase saves and inspects the compared member's database if the verdict depends on facts that the API does not expose. dir holds
-// the temporary copy.
+// ReadDatabase saves and inspects the database of the member that is compared with the backup, if the verdict depends on facts that the API
+// does not expose. dir holds the temporary copy.
 //
 // It adds to r.Recovery.StillListed the backup's members that are still listed in the database although they are not in the cluster. This
 // means that the backup was copied rather than restored, and etcd will load those members when it restarts.
@@ -27,14 +27,14 @@ func (r Restored) ReadDatabase(
 	ctx context.Context, source recovery.Source, worker offline.Worker, dir string, seemsCompacted bool,
 ) (_ bool, err error) {
 	member := r.Current.From
-	absent := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(member.List, id) != nil })
+	absentIDs := slices.DeleteFunc(source.MemberIDs(), func(id identity.MemberID) bool { return fetch.Listed(member.List, id) != nil })
 	// A restore resets the Raft log, and each later revision takes at least one Raft entry. If the member has gained more revisions since
 	// the backup than it has applied entries, its revision must have been bumped.
 	bumped := member.Revision-int64(member.Applied) > source.RestorePoint
 	// A copied data directory continues the backup's Raft log, so it has an entry for every revision since the backup.
 	newRevisions := uint64(max(member.Revision-source.RestorePoint, 0))
 	continuesLog := source.RaftIndex > 0 && member.Applied+1 >= source.RaftIndex+newRevisions
-	maybeCopied := len(absent) > 0 && continuesLog
+	maybeCopied := len(absentIDs) > 0 && continuesLog
 	maybeOnlyBumped := seemsCompacted && bumped
 	if !maybeCopied && !maybeOnlyBumped {
 		return seemsCompacted, nil
@@ -49,7 +49,7 @@ func (r Restored) ReadDatabase(
 		return seemsCompacted, err
 	}
 	for _, old := range database.Members {
-		if slices.Contains(absent, old.ID) && database.StorageVersion != "" { // a stale list is harmless before etcd 3.6
+		if slices.Contains(absentIDs, old.ID) && database.StorageVersion != "" { // a stale list is harmless before etcd 3.6
 			r.Recovery.StillListed = append(r.Recovery.StillListed, cmp.Or(old.Name, old.ID.String()))
 		}
 	}

@@ -56,11 +56,12 @@ func (c *Cluster) CompareCurrentKeys(ctx context.Context, backup Backup) error {
 // keyspaceDiff accumulates the differences between a backup and a running cluster.
 type keyspaceDiff struct {
 	report.Difference
-	restorePoint int64
-	latest       []ledger.KeyValue // the most recently modified of the unchanged keys
+	restorePoint    int64
+	latestUnchanged []ledger.KeyValue // the most recently modified of the unchanged keys
 }
 
-// count compares two sorted keyspaces.
+// count counts the new, changed and deleted keys in two sorted keyspaces. It sets d.Other if the keys show that the running cluster has a
+// different history than the backup.
 func (d *keyspaceDiff) count(backup, running ledger.Stream[ledger.KeyValue]) error {
 	d.Resources = map[string]report.Changes{}
 	d.Keys = []ledger.Key{}
@@ -111,18 +112,19 @@ func (d *keyspaceDiff) compare(old, current ledger.KeyValue, inBackup bool) {
 // two clusters that were restored from the same backup share its values and differ only in later ones.
 const maxValues = 1000
 
-// keepLatest adds an unchanged key to the candidates for the value comparison. It trims them in batches, to avoid sorting for every key.
+// keepLatest adds an unchanged key to the candidates whose values compareData reads. It trims the candidates in batches, to avoid sorting
+// for every key.
 func (d *keyspaceDiff) keepLatest(kv ledger.KeyValue) {
-	d.latest = append(d.latest, kv)
-	if len(d.latest) >= 2*maxValues {
+	d.latestUnchanged = append(d.latestUnchanged, kv)
+	if len(d.latestUnchanged) >= 2*maxValues {
 		d.trimLatest()
 	}
 }
 
 // trimLatest keeps only the maxValues most recently modified candidates.
 func (d *keyspaceDiff) trimLatest() {
-	slices.SortFunc(d.latest, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
-	d.latest = d.latest[:min(len(d.latest), maxValues)]
+	slices.SortFunc(d.latestUnchanged, func(a, b ledger.KeyValue) int { return cmp.Compare(b.Mod, a.Mod) })
+	d.latestUnchanged = d.latestUnchanged[:min(len(d.latestUnchanged), maxValues)]
 }
 
 // compareData detects a different history with the same revision numbers. It prefers HashKV, which covers all data, and compares a sample
@@ -135,8 +137,8 @@ func (d *keyspaceDiff) compareData(ctx context.Context, cluster *Cluster, backup
 		}
 	}
 	d.trimLatest()
-	values, err := cluster.Values(ctx, cluster.From, d.latest, backup.DigestKey)
-	for _, old := range d.latest {
+	values, err := cluster.Values(ctx, cluster.From, d.latestUnchanged, backup.DigestKey)
+	for _, old := range d.latestUnchanged {
 		if value, found := values[old.Key]; found && value.Mod == old.Mod && value.Digest != old.Digest {
 			d.add(old.Key, report.Changes{Changed: 1})
 			d.Other = true

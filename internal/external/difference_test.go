@@ -65,7 +65,7 @@ func TestKeyspaceDiff(t *testing.T) {
 			if err := got.count(backup, c.running); err != nil {
 				t.Fatal(err)
 			}
-			got.latest = nil
+			got.latestUnchanged = nil
 			if c.want.restorePoint = 6; c.want.Keys == nil {
 				c.want.Keys = []ledger.Key{}
 			}

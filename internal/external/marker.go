@@ -24,24 +24,25 @@ type Marker struct {
 	Known []string
 }
 
-// Inspect is like InspectRestored, but uses an advertised URL only after confirming that it leads to the marked cluster.
+// Inspect describes an externally restored cluster without modifying it. Unlike InspectRestored, it uses an advertised URL only after
+// confirming that it leads to the marked cluster.
 func (m Marker) Inspect(ctx context.Context, target fetch.Living) (Restored, error) {
 	members, err := survey(ctx, target, m.discover)
-	return describe(ctx, target, recovery.Source{}, members, err)
+	return newRestored(ctx, target, recovery.Source{}, members, err)
 }
 
-// discover implements discovery. It puts the advertised URLs first, because a given URL may be a load balancer, which cannot be used to
-// read one particular member.
-func (m Marker) discover(ctx context.Context, target fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus {
-	from := listSource(given)
-	maybeBalanced := len(given) == 1 && len(from.List) > 1
+// discover extends the statuses of the user's endpoints with the statuses of the advertised client URLs. It puts the advertised URLs first,
+// because a user's endpoint may be a load balancer, which cannot be used to read one particular member.
+func (m Marker) discover(ctx context.Context, target fetch.Living, userStatuses []fetch.MemberStatus) []fetch.MemberStatus {
+	reference := firstWithMemberList(userStatuses)
+	maybeBalanced := len(userStatuses) == 1 && len(reference.List) > 1
 	var urls []string
 	voters := 0
-	for _, member := range from.List {
+	for _, member := range reference.List {
 		if !member.IsLearner {
 			voters++
 		}
-		if maybeBalanced || !responded(given, member) {
+		if maybeBalanced || !hasResponded(userStatuses, member) {
 			urls = append(urls, member.ClientURLs...)
 		}
 	}
@@ -49,30 +50,32 @@ func (m Marker) discover(ctx context.Context, target fetch.Living, given []fetch
 		urls = append(urls, m.Known...)
 	}
 	slices.Sort(urls)
-	urls = reachable(slices.Compact(urls), target.Endpoints)
+	urls = candidateURLs(slices.Compact(urls), target.Endpoints)
 	advertised := surveyAccepted(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
-		return m.check(ctx, target, from, url)
+		return m.checkURL(ctx, target, reference, url)
 	})
-	return append(advertised, given...)
+	return append(advertised, userStatuses...)
 }
 
-// check reports whether url leads to a member of the same cluster as from.
-func (m Marker) check(ctx context.Context, target fetch.Living, from fetch.MemberStatus, url string) (fetch.MemberStatus, bool) {
+// checkURL returns the status of the server at url, and reports whether that server is in the same cluster as the reference member.
+func (m Marker) checkURL(
+	ctx context.Context, target fetch.Living, reference fetch.MemberStatus, url string,
+) (fetch.MemberStatus, bool) {
 	status := identify(ctx, target, url)
 	known := slices.Contains(m.Known, url)
 	switch {
 	case status.Fault != "":
 		return status, false
-	case known && fetch.CheckOne([]fetch.MemberStatus{from, status}) != nil:
-		return status, false // a former member runs as a separate cluster, which survey reports
-	case status.Cluster != from.Cluster || !advertises(from.List, status):
+	case known && fetch.CheckOne([]fetch.MemberStatus{reference, status}) != nil:
+		return status, false // a former member runs as a separate cluster, which the caller detects from this status
+	case status.Cluster != reference.Cluster || !advertises(reference.List, status):
 		return unexpectedMember(status), false
 	case known:
 		return status, true
 	}
 	var err error
 	if target.Login != (harness.Login{}) {
-		err = m.checkRevision(ctx, target, from, url)
+		err = m.checkRevision(ctx, target, reference, url)
 	}
 	if err == nil {
 		err = m.checkKeys(ctx, target, status)
@@ -86,18 +89,18 @@ func (m Marker) check(ctx context.Context, target fetch.Living, from fetch.Membe
 // checkRevision returns an error unless the revision of the server at url is consistent with the cluster's. Reading the marker keys needs a
 // login, and this check avoids sending the password to an unrelated cluster. A real member catches up with the revision of an earlier
 // linearizable read, and never exceeds the revision of a later one.
-func (m Marker) checkRevision(ctx context.Context, target fetch.Living, from fetch.MemberStatus, url string) error {
+func (m Marker) checkRevision(ctx context.Context, target fetch.Living, reference fetch.MemberStatus, url string) error {
 	access := harness.Access{
-		Cluster: from.Cluster,
+		Cluster: reference.Cluster,
 		TLS:     target.TLS,
 		Login:   target.Login,
 	}
-	client, err := harness.DialContext(ctx, from.Endpoint, access)
+	client, err := harness.DialContext(ctx, reference.Endpoint, access)
 	if err != nil {
 		return err
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
-	before, err := m.count(ctx, client)
+	before, err := m.countKeys(ctx, client)
 	if err != nil {
 		return err
 	}
@@ -113,7 +116,7 @@ func (m Marker) checkRevision(ctx context.Context, target fetch.Living, from fet
 	if err != nil {
 		return err
 	}
-	after, err := m.count(ctx, client)
+	after, err := m.countKeys(ctx, client)
 	if err == nil && revision > after.Header.Revision {
 		return fmt.Errorf("the server is at revision %d, but the cluster is at revision %d", revision, after.Header.Revision)
 	}
@@ -133,15 +136,15 @@ func (m Marker) checkKeys(ctx context.Context, target fetch.Living, member fetch
 		return err
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
-	response, err := m.count(ctx, client, clientv3.WithSerializable())
+	response, err := m.countKeys(ctx, client, clientv3.WithSerializable())
 	if err == nil && response.Count == 0 {
 		return errors.New("the server does not have the keys that were written to the cluster")
 	}
 	return err
 }
 
-// count counts the marker keys.
-func (m Marker) count(ctx context.Context, client *clientv3.Client, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
+// countKeys counts the marker keys.
+func (m Marker) countKeys(ctx context.Context, client *clientv3.Client, opts ...clientv3.OpOption) (*clientv3.GetResponse, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	return client.Get(ctx, m.Prefix, append(opts, clientv3.WithPrefix(), clientv3.WithCountOnly())...)

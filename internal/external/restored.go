@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-var errOnlyLearners = errors.New("only learners respond, and their data cannot be compared. Specify a voting member")
+var errOnlyLearners = errors.New("only learners respond, and their data cannot be compared. Specify a voting member's endpoint")
 
 // Restored is a cluster that was restored externally.
 type Restored struct {
@@ -27,22 +27,25 @@ type Restored struct {
 // InspectRestored describes a cluster that was restored externally from the given backup. It does not modify the cluster.
 func InspectRestored(ctx context.Context, target fetch.Living, source recovery.Source) (Restored, error) {
 	members, err := survey(ctx, target, discoverByID)
-	restored, err := describe(ctx, target, source, members, err)
+	restored, err := newRestored(ctx, target, source, members, err)
 	restored.Recovery.Program = "the restore"
 	restored.Recovery.ReadOnly = true
 	return restored, err
 }
 
-// describe builds a Restored from the results of survey. If err is not nil, it only records the statuses and returns the error.
-func describe(ctx context.Context, target fetch.Living, source recovery.Source, members []fetch.MemberStatus, err error) (Restored, error) {
+// newRestored builds a Restored from the members' statuses. surveyErr is the error from requesting the statuses. If it is not nil,
+// newRestored only records the statuses and returns that error.
+func newRestored(
+	ctx context.Context, target fetch.Living, source recovery.Source, members []fetch.MemberStatus, surveyErr error,
+) (Restored, error) {
 	result := &verify.ExternalRecovery{}
 	restored := Restored{Recovery: result}
 	result.Members = evidenceStatuses(members, source)
-	if errors.Is(err, fetch.ErrPassword) {
-		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", err)
+	if errors.Is(surveyErr, fetch.ErrPassword) {
+		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", surveyErr)
 	}
-	if err != nil {
-		return restored, err
+	if surveyErr != nil {
+		return restored, surveyErr
 	}
 	voters := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool { return m.Fault != "" || m.Learner })
 	if len(voters) == 0 {
@@ -71,13 +74,13 @@ func (c *Cluster) classifyUnresponsive(ctx context.Context, result *verify.Exter
 	if len(unresponsive) == 0 {
 		return
 	}
-	connected := c.connectedPeers(ctx)
+	connectedIDs := c.connectedPeers(ctx)
 	for _, m := range unresponsive {
 		name := cmp.Or(m.Name, m.Endpoint)
 		switch {
 		case m.Refused:
 			result.Refused = append(result.Refused, m.Fault)
-		case connected != nil && m.Member != 0 && !connected[m.Member]:
+		case connectedIDs != nil && m.Member != 0 && !connectedIDs[m.Member]:
 			result.Missing = append(result.Missing, name)
 		default:
 			result.Unreached = append(result.Unreached, name)
@@ -115,7 +118,7 @@ func toStarted(members []fetch.MemberStatus) (started []harness.Started) {
 // isBackupOrigin reports whether the backup was taken from this cluster: a member has an ID that the backup lists, and all members continue
 // the backup's Raft log.
 func isBackupOrigin(members []fetch.MemberStatus, source recovery.Source) bool {
-	listed := false
+	hasBackupMemberID := false
 	for _, m := range members {
 		newRevisions := m.Revision - source.RestorePoint
 		if newRevisions < 0 {
@@ -126,7 +129,7 @@ func isBackupOrigin(members []fetch.MemberStatus, source recovery.Source) bool {
 		if source.RaftIndex == 0 || !current.Continues(earliest) {
 			return false
 		}
-		listed = listed || slices.Contains(source.MemberIDs(), m.Member)
+		hasBackupMemberID = hasBackupMemberID || slices.Contains(source.MemberIDs(), m.Member)
 	}
-	return listed
+	return hasBackupMemberID
 }

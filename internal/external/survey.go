@@ -20,16 +20,16 @@ import (
 
 // A discovery extends the statuses of the user's endpoints with the statuses of the advertised client URLs. If a member responds at
 // several URLs, the first one in the result is used.
-type discovery func(ctx context.Context, target fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus
+type discovery func(ctx context.Context, target fetch.Living, userStatuses []fetch.MemberStatus) []fetch.MemberStatus
 
-// discoverByID implements discovery. It trusts an advertised URL if the expected member ID and cluster ID respond there, and checks this
+// discoverByID is a discovery that trusts an advertised URL if the expected member ID and cluster ID respond there, and checks this
 // before it sends a password.
-func discoverByID(ctx context.Context, target fetch.Living, given []fetch.MemberStatus) []fetch.MemberStatus {
-	from := listSource(given)
+func discoverByID(ctx context.Context, target fetch.Living, userStatuses []fetch.MemberStatus) []fetch.MemberStatus {
+	reference := firstWithMemberList(userStatuses)
 	var urls []string
-	for _, m := range from.List {
-		if !responded(given, m) {
-			urls = append(urls, reachable(m.ClientURLs, target.Endpoints)...)
+	for _, m := range reference.List {
+		if !hasResponded(userStatuses, m) {
+			urls = append(urls, candidateURLs(m.ClientURLs, target.Endpoints)...)
 		}
 	}
 	advertised := surveyAccepted(ctx, target, urls, func(url string) (fetch.MemberStatus, bool) {
@@ -37,14 +37,14 @@ func discoverByID(ctx context.Context, target fetch.Living, given []fetch.Member
 			return fetch.MemberStatus{}, true // there is no password to protect, and the IDs are checked below
 		}
 		status := identify(ctx, target, url)
-		return status, status.Cluster == from.Cluster && advertises(from.List, status)
+		return status, status.Cluster == reference.Cluster && advertises(reference.List, status)
 	})
 	for i, status := range advertised {
-		if status.Fault == "" && !advertises(from.List, status) {
+		if status.Fault == "" && !advertises(reference.List, status) {
 			advertised[i] = unexpectedMember(status)
 		}
 	}
-	return append(given, advertised...)
+	return append(userStatuses, advertised...)
 }
 
 // survey returns the statuses of the members at the user's endpoints and of the other members in their member list, sorted by name. Even
@@ -52,10 +52,10 @@ func discoverByID(ctx context.Context, target fetch.Living, given []fetch.Member
 func survey(ctx context.Context, target fetch.Living, discover discovery) (members []fetch.MemberStatus, err error) {
 	members, err = target.Survey(ctx)
 	if err != nil {
-		return oncePerMember(members), err
+		return dedupeByMember(members), err
 	}
-	list := listSource(members).List
-	members = oncePerMember(discover(ctx, target, members))
+	list := firstWithMemberList(members).List
+	members = dedupeByMember(discover(ctx, target, members))
 	for _, m := range list {
 		unreachable := fetch.MemberStatus{Fault: "the member advertises no client URL that is reachable from this machine"}
 		// Remove the member's failed URLs. If it responds at none, the last failure is reported under the member's name.
@@ -66,7 +66,7 @@ func survey(ctx context.Context, target fetch.Living, discover discovery) (membe
 			unreachable = s
 			return true
 		})
-		if !responded(members, m) {
+		if !hasResponded(members, m) {
 			unreachable.Name = displayName(m)
 			unreachable.Member = identity.MemberID(m.ID)
 			unreachable.Learner = m.IsLearner
@@ -77,8 +77,8 @@ func survey(ctx context.Context, target fetch.Living, discover discovery) (membe
 	return members, fetch.CheckOne(members)
 }
 
-// listSource returns the first status that includes a member list, or the zero value.
-func listSource(members []fetch.MemberStatus) fetch.MemberStatus {
+// firstWithMemberList returns the first status that includes a member list, or the zero value.
+func firstWithMemberList(members []fetch.MemberStatus) fetch.MemberStatus {
 	for _, m := range members {
 		if m.List != nil {
 			return m
@@ -87,13 +87,13 @@ func listSource(members []fetch.MemberStatus) fetch.MemberStatus {
 	return fetch.MemberStatus{}
 }
 
-// responded reports whether one of the statuses is a successful response from m.
-func responded(members []fetch.MemberStatus, m *pb.Member) bool {
+// hasResponded reports whether one of the statuses is a successful response from m.
+func hasResponded(members []fetch.MemberStatus, m *pb.Member) bool {
 	return slices.ContainsFunc(members, func(s fetch.MemberStatus) bool { return s.Fault == "" && s.Member == identity.MemberID(m.ID) })
 }
 
-// oncePerMember keeps only the first successful status of each member. It keeps all failed statuses.
-func oncePerMember(statuses []fetch.MemberStatus) (unique []fetch.MemberStatus) {
+// dedupeByMember keeps only the first successful status of each member. It keeps all failed statuses.
+func dedupeByMember(statuses []fetch.MemberStatus) (unique []fetch.MemberStatus) {
 	for _, status := range statuses {
 		sameMember := func(s fetch.MemberStatus) bool {
 			return s.Fault == "" && s.Member == status.Member && s.Cluster == status.Cluster && s.Published() == status.Published()
@@ -156,12 +156,12 @@ func displayName(m *pb.Member) string {
 	return identity.MemberID(m.ID).String()
 }
 
-// reachable returns the advertised URLs that are worth trying in addition to the user's endpoints. A loopback URL can lead to the member
-// only if this process runs on the member's machine, so it is included only if the user also specified a loopback URL.
-func reachable(urls, given []string) []string {
-	sameMachine := slices.ContainsFunc(given, isLocal)
+// candidateURLs returns the advertised URLs that are worth trying in addition to the user's endpoints. A loopback URL can lead to the
+// member only if this process runs on the member's machine, so it is included only if the user also specified a loopback URL.
+func candidateURLs(urls, userURLs []string) []string {
+	sameMachine := slices.ContainsFunc(userURLs, isLocal)
 	return slices.DeleteFunc(slices.Clone(urls), func(endpoint string) bool {
-		return (isLocal(endpoint) && !sameMachine) || slices.Contains(given, endpoint)
+		return (isLocal(endpoint) && !sameMachine) || slices.Contains(userURLs, endpoint)
 	})
 }
 

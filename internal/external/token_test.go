@@ -26,10 +26,10 @@ func TestTokenWarnings(t *testing.T) {
 func TestReachableSkipsLoopbackURLsOfRemoteMembers(t *testing.T) {
 	remote := "https://10.0.0.2:2379"
 	local := []string{"http://localhost:2379", "http://0.0.0.0:2379", "http://[::1]:2379"}
-	if got := reachable(append(local, remote), []string{"https://10.0.0.1:2379"}); !slices.Equal(got, []string{remote}) {
+	if got := candidateURLs(append(local, remote), []string{"https://10.0.0.1:2379"}); !slices.Equal(got, []string{remote}) {
 		t.Errorf("from a different machine: got %q, want only %s", got, remote)
 	}
-	if got := reachable(append(local, remote), []string{"http://127.0.0.1:2379"}); len(got) != 4 {
+	if got := candidateURLs(append(local, remote), []string{"http://127.0.0.1:2379"}); len(got) != 4 {
 		t.Errorf("on the member's machine: got %q, want all 4 URLs", got)
 	}
 }
