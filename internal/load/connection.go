@@ -73,8 +73,8 @@ func closeAll(connections []*connection) {
 	}
 }
 
-// ready returns a connected client, or an error if the member is currently unreachable. The timeout applies to the endpoint lookup.
-func (c *connection) ready(ctx context.Context, timeout time.Duration) (*clientv3.Client, error) {
+// readyClient returns a connected client, or an error if the member is currently unreachable. The timeout applies to the endpoint lookup.
+func (c *connection) readyClient(ctx context.Context, timeout time.Duration) (*clientv3.Client, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	failedRecently := c.err != nil && time.Since(c.failedAt) < reconnectInterval
@@ -131,7 +131,7 @@ func (c *connection) waitForReady(ctx context.Context) error {
 	}
 }
 
-// invalidate makes the next call to ready check the address and the connection again.
+// invalidate makes the next call to readyClient check the address and the connection again.
 func (c *connection) invalidate() {
 	c.mu.Lock()
 	defer c.mu.Unlock()

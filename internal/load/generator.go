@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	maxLeases   = 4 // per worker, not counting its session lease
+	maxLeases   = 4 // per worker, not counting generator.sessionLease
 	maxTxnEdits = 4
 )
 
@@ -39,32 +39,32 @@ func newGenerator(options Options, worker int) *generator {
 func (g *generator) next() operation {
 	g.seq++
 	if g.options.Profile == Puts {
-		return g.single(g.put(g.newKey()))
+		return g.singleEdit(g.put(g.newKey()))
 	}
 	switch percent := g.random.IntN(100); {
 	case percent < 38:
-		return g.single(g.put(g.newKey()))
+		return g.singleEdit(g.put(g.newKey()))
 	case percent < 52:
-		return g.single(g.put(g.earlierKey()))
+		return g.singleEdit(g.put(g.earlierKey()))
 	case percent < 60:
-		return g.single(g.delete())
+		return g.singleEdit(g.delete())
 	case percent < 70:
 		return g.txn()
 	case percent < 92:
 		return g.sharedOperation()
 	case percent < 98 && len(g.leases) > 0:
-		return g.single(g.attachLease(g.put(g.newKey())))
+		return g.singleEdit(g.attachLease(g.put(g.newKey())))
 	case len(g.leases) < maxLeases:
 		op := g.grant()
 		g.leases = append(g.leases, op.lease)
 		return op
 	default:
-		return g.single(g.attachLease(g.put(g.earlierKey())))
+		return g.singleEdit(g.attachLease(g.put(g.earlierKey())))
 	}
 }
 
-// single returns an operation that consists of one edit.
-func (g *generator) single(e edit) operation {
+// singleEdit returns an operation that consists of one edit.
+func (g *generator) singleEdit(e edit) operation {
 	kind := ledger.OpPut
 	if e.remove {
 		kind = ledger.OpDelete

@@ -32,9 +32,9 @@ func sharedKeys() []string {
 func (g *generator) sharedOperation() operation {
 	switch percent := g.random.IntN(100); {
 	case percent < 40:
-		return g.single(g.putShared())
+		return g.singleEdit(g.putShared())
 	case percent < 46:
-		return g.single(edit{key: g.sharedKey(), remove: true})
+		return g.singleEdit(edit{key: g.sharedKey(), remove: true})
 	case percent < 52:
 		return g.deleteDirectory()
 	case percent < 80:
@@ -66,7 +66,8 @@ func (g *generator) deleteDirectory() operation {
 	return op
 }
 
-// sharedTxn returns a transaction that is guarded by shared keys and changes both shared and private keys.
+// sharedTxn returns a transaction that is guarded by shared keys. It changes shared keys and, unless it already has maxTxnEdits edits, a
+// private key, which only this worker writes.
 func (g *generator) sharedTxn() operation {
 	var op operation
 	if oneIn(g.random, 4) {
@@ -117,5 +118,5 @@ func (g *generator) sessionStep() operation {
 	}
 	e := g.putShared()
 	e.lease = lease
-	return g.single(e)
+	return g.singleEdit(e)
 }

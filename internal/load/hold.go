@@ -87,7 +87,7 @@ func (h *lockHolder) run(ctx context.Context, connections []*connection) {
 	defer closeAll(connections)
 	for n := 0; ctx.Err() == nil; n++ {
 		c := connections[n%len(connections)]
-		if client, err := c.ready(ctx, h.load.options.RequestTimeout); err == nil {
+		if client, err := c.readyClient(ctx, h.load.options.RequestTimeout); err == nil {
 			h.client = client
 			h.member = c.target.Name()
 			h.keepAlive(ctx)
@@ -129,12 +129,12 @@ func (h *lockHolder) acquire(ctx context.Context) error {
 		key   string
 		lease clientv3.LeaseID
 	}{
-		{keys.lock, h.lockLease},
-		{keys.detached, h.lockLease},
-		{keys.reattached, h.lockLease},
-		{keys.detached, clientv3.NoLease},
-		{keys.reattached, sessionLease},
-		{keys.session, sessionLease},
+		{key: keys.lock, lease: h.lockLease},
+		{key: keys.detached, lease: h.lockLease},
+		{key: keys.reattached, lease: h.lockLease},
+		{key: keys.detached, lease: clientv3.NoLease},
+		{key: keys.reattached, lease: sessionLease},
+		{key: keys.session, lease: sessionLease},
 	}
 	for _, put := range puts {
 		if _, err := h.put(ctx, put.key, "x", put.lease); err != nil {

@@ -9,8 +9,8 @@ import (
 )
 
 // sendNoOps checks that a member reports the correct revision for requests that change nothing. It sends several such requests, records the
-// revisions in their responses, and then reads the shared keys. If the member reported a revision that does not exist yet, the read returns
-// a lower revision, and the verifier reports it as a stale read.
+// revisions in their responses, and then reads the keys that all workers share. If the member reported a revision that does not exist yet,
+// the read returns a lower revision, and the verifier reports it as a stale read.
 //
 // Call sendNoOps while there are no writers. Otherwise, a concurrent write could create the reported revision before the read, and hide the
 // error.

@@ -72,7 +72,8 @@ func (o operation) changes(digest func([]byte) string) []ledger.Change {
 }
 
 // withPreservedFields returns a copy of the operation in which each put that keeps a value or lease has that field filled in from states,
-// so that the ledger records the resulting key. Such a put is guarded by ifUnmodified, so it takes effect only if states is up to date.
+// so that the ledger records the resulting key. Such a put is guarded by a comparison of the key's modification revision, so it takes
+// effect only if states is up to date.
 func (o operation) withPreservedFields(states map[string]keyState) operation {
 	o.edits = slices.Clone(o.edits)
 	for i := range o.edits {

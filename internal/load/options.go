@@ -54,12 +54,12 @@ type Options struct {
 	Keys       int
 	ValueBytes int // value length, at least MinValueBytes; defaults to 256
 	Workers    int // number of concurrent writers; defaults to 64
-	// UniqueValues makes every put write a unique value, so that the revision of a restored cluster can be derived from its keys (see
-	// verify.FindOrigin). Otherwise, some puts keep the key's current value.
+	// UniqueValues makes every put write a unique value, so that the revision to which a cluster was restored can be derived from the
+	// cluster's keys. Otherwise, some puts keep the key's current value.
 	UniqueValues bool
 	// Seed determines each worker's sequence of operations, but not how the workers interleave.
 	Seed           uint64
-	DigestKey      []byte        // key for value digests; see ledger.Digest
+	DigestKey      []byte        // secret key for the digests that the ledger stores instead of values
 	RequestTimeout time.Duration // timeout for one request; defaults to 1s
 	LeaseTTL       time.Duration // TTL of the workers' leases, in whole seconds; defaults to 1h, so that they outlast the drill
 	// Recorder, if set, enables readers and watchers and records the responses that they receive.

@@ -18,7 +18,7 @@ func classify(err error) ledger.Outcome {
 	if err != nil && status.Convert(err).Message() == proposalDropped {
 		return ledger.Refused
 	}
-	if slices.ContainsFunc(refusals(), func(refusal error) bool { return errors.Is(translated, refusal) }) {
+	if slices.ContainsFunc(refusalErrors(), func(refusal error) bool { return errors.Is(translated, refusal) }) {
 		return ledger.Refused
 	}
 	return ledger.Unknown
@@ -28,8 +28,8 @@ func classify(err error) ledger.Outcome {
 // (etcdserver/v3_server.go, processInternalRaftRequestOnce).
 const proposalDropped = "raft proposal dropped"
 
-// refusals lists the errors that prove that a put, delete, transaction or grant has no effect: etcd returns them before it proposes the
-// request, or from an apply that changes nothing. Paths are relative to the server directory of etcd 3.7.
+// refusalErrors lists the errors that prove that a put, delete, transaction or grant has no effect: etcd returns them before it proposes
+// the request, or from an apply that changes nothing. Paths are relative to the server directory of etcd 3.7.
 //
 // These errors are not refusals:
 //   - ErrNoSpace: api/v3rpc/quota.go (quotaAlarmer.check) returns it before the proposal, but etcdserver/apply/quota.go
@@ -41,7 +41,7 @@ const proposalDropped = "raft proposal dropped"
 //   - ErrNotLeader and ErrLeaderChanged: no write path of 3.7 returns them.
 //   - ErrTimeout and its variants, ErrStopped, ErrCanceled: etcdserver/v3_server.go (processInternalRaftRequestOnce,
 //     parseProposeCtxErr) returns them after the proposal.
-func refusals() []error {
+func refusalErrors() []error {
 	return []error{
 		rpctypes.ErrEmptyKey,      // api/v3rpc/key.go: checkPutRequest, checkDeleteRequest, checkTxnRequest
 		rpctypes.ErrValueProvided, // api/v3rpc/key.go: checkPutRequest

@@ -153,8 +153,8 @@ func (p *prober) expectAbsent(ctx context.Context, key string, kind verify.Kind,
 func (p *prober) reportOverdueKey(ctx context.Context, key string, lease clientv3.LeaseID, overdue time.Duration) {
 	overdue = overdue.Round(time.Second)
 	if resp, err := p.client.TimeToLive(ctx, lease); err == nil && resp.GrantedTTL == 0 {
-		p.report(verify.KeysLeft, 0, "still has key %s, although its lease %x expired %s ago and is gone", key, lease, overdue)
+		p.report(verify.KeysLeft, 0, "still has key %s, although the key's lease %x expired %s ago and no longer exists", key, lease, overdue)
 		return
 	}
-	p.report(verify.LeaseLate, 0, "still has key %s and its lease %x, which should have expired %s ago", key, lease, overdue)
+	p.report(verify.LeaseLate, 0, "still has key %s and the key's lease %x, which should have expired %s ago", key, lease, overdue)
 }

@@ -32,7 +32,7 @@ func probeCompaction(ctx context.Context, p *prober) error {
 
 	_, err := p.client.Get(ctx, key, clientv3.WithRev(revisions[0]))
 	if err == nil {
-		p.report(verify.Uncompacted, revisions[0], "serves a read at revision %d, although it was compacted at revision %d",
+		p.report(verify.Uncompacted, revisions[0], "serves a read at revision %d, although the cluster was compacted at revision %d",
 			revisions[0], compactRevision)
 	} else if !errors.Is(err, rpctypes.ErrCompacted) {
 		return err

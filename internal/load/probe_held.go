@@ -88,7 +88,7 @@ func (a abandonedLock) checkSessionRenewal(ctx context.Context) (exists bool, er
 		return err
 	})
 	if errors.Is(err, rpctypes.ErrLeaseNotFound) {
-		a.report(verify.Missing, 0, "does not have lease %x, although key %s is attached to it", a.sessionLease, a.keys.session)
+		a.report(verify.Missing, 0, "does not have lease %x, although key %s is attached to that lease", a.sessionLease, a.keys.session)
 		return false, nil
 	}
 	if err != nil {
@@ -96,7 +96,7 @@ func (a abandonedLock) checkSessionRenewal(ctx context.Context) (exists bool, er
 	}
 	minTTL := sessionTTL - int64(time.Since(renewedAt).Seconds()) - 1 // etcd rounds the remaining TTL down
 	if lease.TTL < minTTL {
-		a.report(verify.LeaseEarly, 0, "reports that lease %x expires in %ds, although it was just renewed for %ds",
+		a.report(verify.LeaseEarly, 0, "reports that lease %x expires in %ds, although the lease was just renewed for %ds",
 			a.sessionLease, lease.TTL, sessionTTL)
 	}
 	return true, nil
@@ -146,12 +146,13 @@ func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err
 // checkMovedKeysSurvived checks that the expiry of the lock lease did not delete the keys that had been moved off it.
 func (a abandonedLock) checkMovedKeysSurvived(ctx context.Context) error {
 	err := a.expectPresent(ctx, a.keys.detached, verify.LeaseKept,
-		"deleted key %s when the lease of %s expired, although the key had been overwritten without a lease", a.keys.detached, a.keys.lock)
+		"deleted key %s when the lease of lock %s expired, although the key had been overwritten without a lease",
+		a.keys.detached, a.keys.lock)
 	if err != nil {
 		return err
 	}
 	return a.expectPresent(ctx, a.keys.reattached, verify.LeaseKept,
-		"deleted key %s when the lease of %s expired, although the key had been overwritten with lease %x",
+		"deleted key %s when the lease of lock %s expired, although the key had been overwritten with lease %x",
 		a.keys.reattached, a.keys.lock, a.sessionLease)
 }
 
@@ -161,7 +162,8 @@ func (a abandonedLock) checkSessionRevocation(ctx context.Context) error {
 		return err
 	}
 	for _, key := range []string{a.keys.reattached, a.keys.session} {
-		err := a.expectAbsent(ctx, key, verify.KeysLeft, "still has key %s, although its lease %x was revoked", key, a.sessionLease)
+		err := a.expectAbsent(ctx, key, verify.KeysLeft, "still has key %s, although the key's lease %x was revoked",
+			key, a.sessionLease)
 		if err != nil {
 			return err
 		}

@@ -74,10 +74,10 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 		key   string
 		lease grantedLease
 	}{
-		{expiringKey, expiring},
-		{detachedKey, expiring},
-		{detachedKey, grantedLease{id: clientv3.NoLease}},
-		{renewedKey, renewed},
+		{key: expiringKey, lease: expiring},
+		{key: detachedKey, lease: expiring},
+		{key: detachedKey, lease: grantedLease{id: clientv3.NoLease}},
+		{key: renewedKey, lease: renewed},
 	}
 	for _, put := range puts {
 		_, err := p.put(ctx, put.key, "x", put.lease.id)
@@ -112,8 +112,8 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 	if remaining < 0 {
 		return errTooSlow
 	}
-	p.report(verify.LeaseEarly, revision, "expired lease %x and deleted its key %s too early, although the lease was kept alive",
-		renewed.id, remaining.Round(time.Millisecond))
+	p.report(verify.LeaseEarly, revision, "expired lease %x %s too early and deleted key %s, although the lease was kept alive",
+		renewed.id, remaining.Round(time.Millisecond), renewedKey)
 	return nil
 }
 
@@ -140,8 +140,8 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 			return errKeyExists
 		}
 		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
-			p.report(verify.LeaseEarly, revision, "expired lease %x and deleted its key %s too early",
-				expiring.id, remaining.Round(time.Millisecond))
+			p.report(verify.LeaseEarly, revision, "expired lease %x %s too early and deleted key %s",
+				expiring.id, remaining.Round(time.Millisecond), expiringKey)
 		}
 		return nil
 	})

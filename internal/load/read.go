@@ -17,8 +17,8 @@ import (
 // of keys.
 const maxOpenRangeRevision = 20_000
 
-// randomRead returns a read with random options. It covers one shared key, one shared directory, all shared keys, or all keys from a shared
-// key onward.
+// randomRead returns a read of the shared keys, which all workers write, with random options. It covers one shared key, one directory (key
+// prefix) of shared keys, all shared keys, or all keys from a shared key onward.
 func (r *Recorder) randomRead(random *rand.Rand) ledger.Read {
 	key := pick(random, sharedKeys()...)
 	read := ledger.Read{Key: ledger.SharedPrefix, KeysOnly: oneIn(random, 8)}

@@ -27,8 +27,9 @@ const (
 	// maxRevisionOffset limits how far from the latest revision a read or a watch starts. For a watch that starts at an old revision, etcd
 	// reads the entire history from there.
 	maxRevisionOffset = 200
-	// baselineTimeout is how long the workers wait for the baseline, which is the initial read of the shared keys. They wait because
-	// sendNoOps, which runs with that read, only detects errors while there are no writes.
+	// baselineTimeout is how long the workers wait for the baseline, which is the initial read of the shared keys. They wait because that
+	// read is followed by a check of the revisions that no-op requests report (sendNoOps), and the check only detects errors while there are
+	// no writes.
 	baselineTimeout = 2 * time.Second
 )
 
@@ -100,7 +101,7 @@ func (r *readers) readBaseline(ctx context.Context, connections []*connection) (
 }
 
 func (r *readers) readBaselineFrom(ctx context.Context, c *connection) error {
-	client, err := c.ready(ctx, readTimeout)
+	client, err := c.readyClient(ctx, readTimeout)
 	if err != nil {
 		return err
 	}
@@ -132,7 +133,7 @@ func (r *readers) readSharedKeys(ctx context.Context, c *connection, random *ran
 		case <-r.batches:
 		case <-time.After(idleReadInterval):
 		}
-		client, err := c.ready(ctx, readTimeout)
+		client, err := c.readyClient(ctx, readTimeout)
 		if err != nil {
 			continue
 		}

@@ -28,8 +28,8 @@ type watchProgress struct {
 	stalled  bool  // the last watch failed to start or to catch up
 }
 
-// watchAllKeys follows all keys on one member from the baseline revision, until ctx is done. It uses a series of short watches, each of
-// which resumes where the previous one stopped.
+// watchAllKeys follows all keys on one member from the revision at which the workload started, until ctx is done. It uses a series of short
+// watches, each of which resumes where the previous one stopped.
 func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 	last := r.recorder.baselineRevision()
 	for ctx.Err() == nil {
@@ -50,7 +50,7 @@ func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 
 // startWatcher starts a recorded watch of all keys at revision from.
 func (r *readers) startWatcher(ctx context.Context, c *connection, from int64) (*Watcher, error) {
-	client, err := c.ready(ctx, readTimeout)
+	client, err := c.readyClient(ctx, readTimeout)
 	if err != nil {
 		return nil, err
 	}
@@ -77,7 +77,7 @@ func (r *readers) watchSharedKeys(ctx context.Context, connections []*connection
 			from = latest + 1 + random.Int64N(maxRevisionOffset)
 		}
 		c := connections[n%len(connections)]
-		if client, err := c.ready(ctx, readTimeout); err == nil {
+		if client, err := c.readyClient(ctx, readTimeout); err == nil {
 			if err := r.runWatchStream(ctx, client, c.target.Name(), from, random); err != nil {
 				c.invalidate()
 			}

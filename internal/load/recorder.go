@@ -16,10 +16,12 @@ import (
 
 // Recorder records the read responses and watch events that clients receive from a cluster, so that they can be checked against the ledger.
 // It is safe for concurrent use.
+//
+// Reads cover only the shared keys, which are the few keys under ledger.SharedPrefix that all workers write.
 type Recorder struct {
 	digestKey       []byte
 	sharedStates    keyStates
-	latest          atomic.Int64 // highest revision that any client has seen
+	latestRevision  atomic.Int64 // highest revision that any client has seen
 	latestSharedPut atomic.Int64 // highest revision of an acknowledged put of a shared key
 
 	mu          sync.Mutex
@@ -67,15 +69,15 @@ func (r *Recorder) baselineRevision() int64 {
 }
 
 // RecordRevision records the revision in a write response. Later linearizable reads must not return an older revision.
-func (r *Recorder) RecordRevision(revision int64) { storeMax(&r.latest, revision) }
+func (r *Recorder) RecordRevision(revision int64) { storeMax(&r.latestRevision, revision) }
 
 // LatestRevision returns the highest revision that any client has seen.
-func (r *Recorder) LatestRevision() int64 { return r.latest.Load() }
+func (r *Recorder) LatestRevision() int64 { return r.latestRevision.Load() }
 
 // Read sends reads of the shared keys and records the responses. Several reads are sent as one transaction, and must either all be
 // serializable or all be linearizable. The caller fills in the request fields, including At to read an older revision.
 func (r *Recorder) Read(ctx context.Context, client *clientv3.Client, reads ...ledger.Read) error {
-	floor := r.latest.Load()
+	floor := r.latestRevision.Load()
 	header, responses, err := sendReads(ctx, client, reads)
 	if err != nil {
 		return err
@@ -126,7 +128,7 @@ func (r *Recorder) newWatchID() int {
 // recordRead records a read and its response. If the read was at the current revision, it also updates the states of the shared keys.
 func (r *Recorder) recordRead(read ledger.Read, header *pb.ResponseHeader, resp *pb.RangeResponse) {
 	read.Revision = header.GetRevision()
-	storeMax(&r.latest, read.Revision)
+	storeMax(&r.latestRevision, read.Revision)
 	isCurrent := read.At == 0
 	if isCurrent {
 		read.At = read.Revision
@@ -157,7 +159,7 @@ func (r *Recorder) recordRead(read ledger.Read, header *pb.ResponseHeader, resp 
 }
 
 func (r *Recorder) recordEvent(event ledger.WatchEvent) {
-	storeMax(&r.latest, event.Record.Rev)
+	storeMax(&r.latestRevision, event.Record.Rev)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events.Add(event)

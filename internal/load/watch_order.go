@@ -18,8 +18,8 @@ func (c *orderChecker) startResponse() { c.completed = c.last }
 // recordProgress records a progress notification.
 func (c *orderChecker) recordProgress(revision int64) { c.progress = max(c.progress, revision) }
 
-// reached returns the revision up to which no more events are expected. That includes all revisions before the start of the watch.
-func (c *orderChecker) reached() int64 { return max(c.last, c.progress, c.start-1) }
+// reachedRevision returns the revision up to which no more events are expected. That includes all revisions before the start of the watch.
+func (c *orderChecker) reachedRevision() int64 { return max(c.last, c.progress, c.start-1) }
 
 // checkEvent checks the revision of an event and records any violation. It returns false if the event precedes the start of the watch.
 func (c *orderChecker) checkEvent(revision int64) bool {

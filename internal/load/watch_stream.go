@@ -156,7 +156,7 @@ func (s *watchStream) receive() {
 // dispatch passes a response to its watch. A progress notification without a watch ID applies to all active watches. The caller must hold
 // s.mu.
 func (s *watchStream) dispatch(resp *pb.WatchResponse) {
-	storeMax(&s.recorder.latest, resp.Header.GetRevision())
+	storeMax(&s.recorder.latestRevision, resp.Header.GetRevision())
 	isBroadcast := resp.WatchId == clientv3.InvalidWatchID && !resp.Created && !resp.Canceled
 	for _, w := range s.watches {
 		switch {
@@ -182,18 +182,19 @@ func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccp
 	case w.canceled && len(resp.Events) == 0: // the response to a cancel request for a watch that a compaction already canceled
 		return
 	case w.canceled:
-		w.recordViolation("it received a response after it was canceled (events: %d)", len(resp.Events))
+		w.recordViolation("the member sent a response after the watch was canceled (events: %d)", len(resp.Events))
 		return
 	case w.created && resp.Created:
-		w.recordViolation("it was created twice")
+		w.recordViolation("the member confirmed twice that the watch was created")
 		return
 	case !w.created && !resp.Created:
-		w.recordViolation("it received a response before it was created")
+		w.recordViolation("the member sent a response before confirming that the watch was created")
 		return
 	case resp.Fragment && !w.Fragments:
-		w.recordViolation("it received a fragmented response without requesting fragments")
+		w.recordViolation("the member sent a fragmented response, although the watch did not request fragments")
 	case resp.CompactRevision != 0 && w.From >= resp.CompactRevision:
-		w.recordViolation("it was canceled for a compaction at revision %d, although it starts at revision %d", resp.CompactRevision, w.From)
+		w.recordViolation("the member canceled the watch because of a compaction at revision %d, although the watch starts at revision %d",
+			resp.CompactRevision, w.From)
 	}
 	if resp.Created {
 		w.created = true
@@ -230,8 +231,8 @@ func (w *streamWatch) recordViolation(format string, args ...any) {
 	}
 }
 
-// waitForRevision requests progress notifications until all watches have reached revision. If the member has the revision but does not
-// deliver it, the watches that are behind record that, as described for waitForEvents.
+// waitForRevision requests progress notifications until all watches have reached revision. If the member has applied the revision but does
+// not deliver it within stallTimeout, a stall is recorded for each watch that is behind.
 func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
 	stall, _ := waitForEvents(ctx, s.client, s.watches[0].Member, revision, func() (int64, error) {
 		reached, err := s.position()
@@ -244,7 +245,7 @@ func (s *watchStream) waitForRevision(ctx context.Context, revision int64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, w := range s.watches {
-		if w.order.reached() < revision {
+		if w.order.reachedRevision() < revision {
 			w.Stall = stall
 		}
 	}
@@ -256,7 +257,7 @@ func (s *watchStream) position() (reached int64, err error) {
 	defer s.mu.Unlock()
 	reached = math.MaxInt64
 	for _, w := range s.watches {
-		reached = min(reached, w.order.reached())
+		reached = min(reached, w.order.reachedRevision())
 		if w.canceled {
 			err = await.Permanent(errors.New("the watch was canceled"))
 		}

@@ -2,6 +2,7 @@ package load
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -155,11 +156,21 @@ func (w *Watcher) position() (int64, error) {
 	defer w.mu.Unlock()
 	select {
 	case <-w.done:
-		err := fmt.Errorf("the watch has ended (compaction revision %d, error %q)", w.state.CompactRevision, w.state.Error)
-		return w.order.reached(), await.Permanent(err)
+		return w.order.reachedRevision(), await.Permanent(w.stopReason())
 	default:
-		return w.order.reached(), nil
+		return w.order.reachedRevision(), nil
 	}
+}
+
+// stopReason returns an error that explains why the watcher has stopped. The caller must hold w.mu.
+func (w *Watcher) stopReason() error {
+	switch {
+	case w.state.Error != "":
+		return fmt.Errorf("the watch failed: %s", w.state.Error)
+	case w.state.CompactRevision != 0 && !w.spec.Caches: // a caching watcher continues after a compaction
+		return fmt.Errorf("the watch was canceled because of a compaction at revision %d", w.state.CompactRevision)
+	}
+	return errors.New("the watch was closed")
 }
 
 // summary describes the watch so far, for verification.
@@ -229,8 +240,8 @@ func (w *Watcher) handleResponse(resp clientv3.WatchResponse) {
 	cluster := identity.ClusterID(resp.Header.GetClusterId())
 	w.recordCluster(cluster)
 	// A watcher with an explicit start revision never learns its first cluster. If it has an OnEvent callback, it belongs to a Recorder,
-	// which observes a single cluster, so all of its events count as coming from the first cluster. Otherwise, it simulates a client of
-	// a cluster that has been lost (see WatchGroup.Start), so none of them do.
+	// which observes a single cluster, so all of its events count as coming from the first cluster. Otherwise, it simulates a client whose
+	// first cluster has been lost, so all of its events come from a different cluster.
 	watchesSingleCluster := w.firstCluster == 0 && w.spec.OnEvent != nil
 	fromFirstCluster := cluster == w.firstCluster || watchesSingleCluster
 	if resp.IsProgressNotify() {

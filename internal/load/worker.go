@@ -28,7 +28,7 @@ type worker struct {
 	digest    func([]byte) string
 	random    *rand.Rand // generates the reads within transactions
 
-	leasedKey   string   // the private key that this worker most recently attached to a lease
+	leasedKey   string   // the key, written only by this worker, that it most recently attached to a lease
 	leasedState keyState // the state of leasedKey after that write
 
 	connections []*connection // one per member
@@ -36,8 +36,8 @@ type worker struct {
 	backoff     time.Duration
 }
 
-// newWorker returns a worker that shares connections with the other workers of its group. All workers in a group start with the same
-// member, so the group initially opens only one connection.
+// newWorker returns a worker that shares connections with the other workers in its group of workersPerConnection. All workers in a group
+// start with the same member, so the group initially opens only one connection.
 func newWorker(l *Load, index int, connections []*connection) *worker {
 	return &worker{
 		load:        l,
@@ -54,7 +54,7 @@ func newWorker(l *Load, index int, connections []*connection) *worker {
 func (w *worker) run(runCtx, requestCtx context.Context) {
 	for runCtx.Err() == nil {
 		// Skip an unreachable member before sending, because a write that was never sent needs no ledger entry.
-		client, err := w.connections[w.current].ready(runCtx, w.load.options.RequestTimeout)
+		client, err := w.connections[w.current].readyClient(runCtx, w.load.options.RequestTimeout)
 		if admit := w.load.options.Admit; err == nil && admit != nil {
 			err = admit(runCtx, client)
 		}
