@@ -48,8 +48,8 @@ func (o *Observer) tryLock(ctx context.Context, client *clientv3.Client, lease c
 	if _, err := clientv3.RetryLeaseClient(client).LeaseGrant(ctx, grant); err != nil {
 		return err
 	}
-	free := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
-	resp, err := client.Txn(ctx).If(free).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
+	lockIsFree := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
+	resp, err := client.Txn(ctx).If(lockIsFree).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
 	if err == nil && !resp.Succeeded {
 		return fmt.Errorf("another etcd-drill observe is writing to this cluster, or was killed less than %s ago", lockTTL)
 	}
@@ -62,8 +62,8 @@ func (o *Observer) startKeepAlive(ctx context.Context, lease clientv3.LeaseID) {
 	o.stopKeepAlive = cancel
 	o.keepAlive.Go(func() {
 		// The condition is never met, so the lease is renewed until Close cancels the context.
-		closed := await.Condition{Name: "the observer to close", Interval: lockTTL / 4}
-		_ = await.Until(keepAliveCtx, closed, func(ctx context.Context) error {
+		untilClosed := await.Condition{Name: "the observer to close", Interval: lockTTL / 4}
+		_ = await.Until(keepAliveCtx, untilClosed, func(ctx context.Context) error {
 			err := o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 				_, err := client.KeepAliveOnce(ctx, lease)
 				return err
@@ -75,7 +75,7 @@ func (o *Observer) startKeepAlive(ctx context.Context, lease clientv3.LeaseID) {
 
 // Close stops the workload and removes its keys and leases from the cluster.
 func (o *Observer) Close(ctx context.Context) (err error) {
-	if o.running != nil {
+	if o.workload != nil {
 		err = o.Stop(ctx)
 	}
 	o.closeMonitors()
@@ -113,8 +113,8 @@ func revokeUnused(ctx context.Context, client *clientv3.Client) error {
 		if lease.ID>>32 != leaseIDPrefix {
 			continue
 		}
-		found, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())
-		if err == nil && len(found.Keys) == 0 {
+		details, err := client.TimeToLive(ctx, lease.ID, clientv3.WithAttachedKeys())
+		if err == nil && len(details.Keys) == 0 {
 			_, err = client.Revoke(ctx, lease.ID)
 		}
 		if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {

@@ -56,15 +56,15 @@ type Options struct {
 
 // Observer is a light workload on an external cluster.
 type Observer struct {
-	opts          Options
-	running       *load.Load
-	ledger        *restoreDetector
-	monitors      []*clientv3.Client   // one per monitored URL; see isDown
-	paused        atomic.Bool          // writes are blocked until it is known which cluster responds
-	last          atomic.Pointer[View] // the latest view before the outage
-	down          bool                 // a majority was down during this outage
-	stopKeepAlive context.CancelFunc
-	keepAlive     sync.WaitGroup
+	opts            Options
+	workload        *load.Load
+	ledger          *restoreDetector
+	monitors        []*clientv3.Client   // idle connections whose state shows whether each member is up
+	paused          atomic.Bool          // writes are blocked until it is known which cluster responds
+	lastView        atomic.Pointer[View] // the latest view before the outage
+	majorityWasDown bool                 // a majority was down during this outage
+	stopKeepAlive   context.CancelFunc
+	keepAlive       sync.WaitGroup
 }
 
 // View is a cluster's state as reported by a member that has a leader.
@@ -90,7 +90,7 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 	if err != nil {
 		return nil, err
 	}
-	o.last.Store(&current)
+	o.lastView.Store(&current)
 	if err := o.acquireLock(ctx); err != nil {
 		return nil, err
 	}
@@ -103,7 +103,7 @@ func Start(ctx context.Context, opts Options) (*Observer, error) {
 	if err := o.dialMonitors(ctx, opts.Endpoints); err != nil {
 		return nil, errors.Join(err, o.Close(ctx))
 	}
-	o.running, err = load.Start(context.WithoutCancel(ctx), load.Options{
+	o.workload, err = load.Start(context.WithoutCancel(ctx), load.Options{
 		Targets:       targets,
 		Access:        access,
 		Ledger:        o.ledger,
@@ -182,26 +182,26 @@ func (t target) Endpoint(context.Context) (harness.Endpoint, error) {
 func (o *Observer) admit(ctx context.Context, client *clientv3.Client) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
-	last := o.last.Load()
+	last := o.lastView.Load()
 	status, err := pb.NewMaintenanceClient(client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
 	if errors.Is(err, harness.ErrForeignCluster) {
 		o.ledger.markReplaced()
 	}
 	if err == nil && (o.paused.Load() || status.RaftAppliedIndex < last.Applied) {
-		return errors.New("it is not yet known which cluster responds")
+		return errors.New("the responding cluster has not been identified yet")
 	}
 	return err
 }
 
 // AwaitReady waits until enough data has been written for the outage to start.
 func (o *Observer) AwaitReady(ctx context.Context) error {
-	if err := o.running.AwaitFilled(ctx); err != nil {
+	if err := o.workload.AwaitFilled(ctx); err != nil {
 		return err
 	}
 	// Record the applied index after the initial writes. A restore starts a new Raft log, so a restored cluster reports a lower index.
 	current, err := o.status(ctx, o.opts.Endpoints)
 	if err == nil {
-		o.last.Store(&current)
+		o.lastView.Store(&current)
 	}
 	return err
 }
@@ -209,20 +209,20 @@ func (o *Observer) AwaitReady(ctx context.Context) error {
 // WaitForOutage waits until clients can no longer write or a different cluster responds. It returns the time of the last acknowledged
 // write.
 func (o *Observer) WaitForOutage(ctx context.Context) (time.Time, error) {
-	refreshed := time.Now()
-	o.down = false
+	refreshedAt := time.Now()
+	o.majorityWasDown = false
 	err := await.Until(ctx, await.Condition{Name: "an outage", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
 		for _, monitor := range o.monitors {
 			monitor.ActiveConnection().Connect() // gRPC closes an idle connection
 		}
 		lastWrite, replaced := o.ledger.state()
-		if replaced || o.isOutage(ctx, time.Since(lastWrite)) {
+		if replaced || o.detectOutage(ctx, time.Since(lastWrite)) {
 			o.paused.Store(true)
 			return nil
 		}
-		if time.Since(refreshed) > time.Second && time.Since(lastWrite) < briefOutageAfter {
+		if time.Since(refreshedAt) > time.Second && time.Since(lastWrite) < briefOutageAfter {
 			o.refreshView(ctx)
-			refreshed = time.Now()
+			refreshedAt = time.Now()
 		}
 		return errors.New("clients can still write")
 	})
@@ -230,12 +230,17 @@ func (o *Observer) WaitForOutage(ctx context.Context) (time.Time, error) {
 	return lastWrite, err
 }
 
-// isOutage reports whether a gap of the given length since the last acknowledged write counts as an outage.
-func (o *Observer) isOutage(ctx context.Context, gap time.Duration) bool {
+// detectOutage reports whether a gap of the given length since the last acknowledged write counts as an outage. For a brief gap, it probes
+// the members and updates o.majorityWasDown.
+func (o *Observer) detectOutage(ctx context.Context, gap time.Duration) bool {
 	if gap > outageAfter {
 		return true
 	}
-	return gap > briefOutageAfter && o.majorityDown(ctx)
+	if gap <= briefOutageAfter {
+		return false
+	}
+	o.probeMajority(ctx)
+	return o.majorityWasDown
 }
 
 // refreshView updates the latest view if the same cluster has applied further entries.
@@ -243,15 +248,16 @@ func (o *Observer) refreshView(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, briefOutageAfter) // a slow request could hide a brief outage
 	defer cancel()
 	current, err := o.status(ctx, o.opts.Endpoints)
-	if last := o.last.Load(); err == nil && current.Cluster == last.Cluster && current.Applied > last.Applied {
-		o.last.Store(&current)
+	if last := o.lastView.Load(); err == nil && current.Cluster == last.Cluster && current.Applied > last.Applied {
+		o.lastView.Store(&current)
 	}
 }
 
-// majorityDown reports whether, at any point in this outage, so many members were down that the others had no quorum.
-func (o *Observer) majorityDown(ctx context.Context) bool {
-	if o.down {
-		return true
+// probeMajority sets o.majorityWasDown if so many members are down that the others have no quorum. The field stays set for the rest of the
+// outage.
+func (o *Observer) probeMajority(ctx context.Context) {
+	if o.majorityWasDown {
+		return
 	}
 	var down atomic.Int32
 	var wg sync.WaitGroup
@@ -263,8 +269,7 @@ func (o *Observer) majorityDown(ctx context.Context) bool {
 		})
 	}
 	wg.Wait()
-	o.down = ctx.Err() == nil && 2*int(down.Load()) >= len(o.monitors)
-	return o.down
+	o.majorityWasDown = ctx.Err() == nil && 2*int(down.Load()) >= len(o.monitors)
 }
 
 // isDown reports whether the existing connection to a member is broken or a new one fails. Both checks are needed: a restarted member
@@ -284,26 +289,27 @@ func isDown(ctx context.Context, monitor *clientv3.Client) bool {
 	return err != nil
 }
 
-// WaitForLeader waits until a member has a leader again. It reports a stall if a majority stayed up throughout or was merely unreachable.
-// The workload resumes after a stall, and is stopped otherwise.
+// WaitForLeader waits until a member has a leader again. It reports whether the outage was only a stall, which means that the original
+// cluster responds again and a majority of its members kept running, even if they were unreachable. The workload resumes after a stall, and
+// is stopped otherwise.
 func (o *Observer) WaitForLeader(ctx context.Context) (stalled bool, err error) {
 	hasLeader := await.Condition{Name: "a member with a leader", Interval: 200 * time.Millisecond}
 	err = await.Until(ctx, hasLeader, func(ctx context.Context) error {
-		o.majorityDown(ctx) // updates o.down
+		o.probeMajority(ctx)
 		current, err := o.status(ctx, o.opts.After)
 		if err != nil {
 			return err
 		}
 		_, replaced := o.ledger.state()
-		last := o.last.Load()
+		last := o.lastView.Load()
 		sameCluster := !replaced && current.position().Continues(last.position())
 		// Restarting a majority forces an election. If the term is unchanged, the members were only unreachable from here.
-		majorityRestarted := o.down && current.Term != last.Term
+		majorityRestarted := o.majorityWasDown && current.Term != last.Term
 		stalled = sameCluster && !majorityRestarted
 		if !stalled {
 			return nil
 		}
-		o.last.Store(&current)
+		o.lastView.Store(&current)
 		// A member keeps reporting a dead leader for a while, so confirm with a linearizable read that the cluster has quorum.
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -328,11 +334,11 @@ func (o *Observer) WaitForLeader(ctx context.Context) (stalled bool, err error) 
 func (o *Observer) Continued(cluster identity.ClusterID, revision int64, applied uint64) bool {
 	_, replaced := o.ledger.state()
 	position := verify.LogPosition{Cluster: cluster, Applied: applied}
-	return !replaced && position.Continues(o.last.Load().position()) && revision > o.ledger.newest.Revision
+	return !replaced && position.Continues(o.lastView.Load().position()) && revision > o.ledger.newestEntry.Revision
 }
 
 // Stop stops the workload and completes its ledger.
 func (o *Observer) Stop(ctx context.Context) error {
-	_, err := o.running.Stop(ctx)
+	_, err := o.workload.Stop(ctx)
 	return err
 }

@@ -14,10 +14,10 @@ import (
 type restoreDetector struct {
 	load.Ledger
 
-	mu       sync.Mutex
-	newest   ledger.Entry // the entry with the highest revision
-	last     time.Time    // when the last write was acknowledged
-	replaced bool         // a restored cluster has responded in place of the original one
+	mu          sync.Mutex
+	newestEntry ledger.Entry // the entry with the highest revision
+	lastAckAt   time.Time    // when the last write was acknowledged
+	replaced    bool         // a restored cluster has responded in place of the original one
 }
 
 // Append implements load.Ledger. A write that the restored cluster acknowledged says nothing about the original cluster, so it is recorded
@@ -25,7 +25,7 @@ type restoreDetector struct {
 func (d *restoreDetector) Append(e ledger.Entry) error {
 	d.mu.Lock()
 	// Within one cluster, a write that starts after another has returned never gets a lower revision.
-	revisionDecreased := e.Revision < d.newest.Revision && e.Call.After(d.newest.Return)
+	revisionDecreased := e.Revision < d.newestEntry.Revision && e.Call.After(d.newestEntry.Return)
 	switch {
 	case e.Outcome == ledger.Unknown && strings.Contains(e.Reason, harness.ErrForeignCluster.Error()):
 		d.replaced = true
@@ -37,9 +37,9 @@ func (d *restoreDetector) Append(e ledger.Entry) error {
 		e.Owns = false
 		e.Revision = 0
 	default:
-		d.last = e.Return
-		if e.Revision > d.newest.Revision {
-			d.newest = e
+		d.lastAckAt = e.Return
+		if e.Revision > d.newestEntry.Revision {
+			d.newestEntry = e
 		}
 	}
 	d.mu.Unlock()
@@ -50,7 +50,7 @@ func (d *restoreDetector) Append(e ledger.Entry) error {
 func (d *restoreDetector) state() (last time.Time, replaced bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.last, d.replaced
+	return d.lastAckAt, d.replaced
 }
 
 // markReplaced records that a restored cluster has responded.
@@ -60,9 +60,10 @@ func (d *restoreDetector) markReplaced() {
 	d.replaced = true
 }
 
-// resume resets the time of the last acknowledged write after a stall, so that the same gap is not detected as an outage again.
+// resume resets the time of the last acknowledged write when the original cluster resumes after a temporary outage, so that the same gap is
+// not detected as an outage again.
 func (d *restoreDetector) resume() {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.last = time.Now()
+	d.lastAckAt = time.Now()
 }

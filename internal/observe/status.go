@@ -15,7 +15,8 @@ import (
 // statusGrace is how long status waits for further members after the first has responded.
 const statusGrace = 300 * time.Millisecond
 
-// status returns the view of the member that has a leader and the highest applied index.
+// status returns the cluster's ID, Raft term and applied index, as reported by the member with the highest applied index. It ignores
+// members that have no leader.
 func (o *Observer) status(ctx context.Context, endpoints []string) (best View, err error) {
 	type response struct {
 		View
@@ -25,7 +26,7 @@ func (o *Observer) status(ctx context.Context, endpoints []string) (best View, e
 	for _, endpoint := range endpoints {
 		go func() {
 			view, err := o.memberStatus(ctx, endpoint)
-			responses <- response{view, err}
+			responses <- response{View: view, err: err}
 		}()
 	}
 	var graceOver <-chan time.Time
