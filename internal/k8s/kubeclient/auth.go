@@ -14,7 +14,7 @@ type authTransport struct {
 	User
 	cluster Cluster
 	next    *http.Transport
-	plugin  credentials
+	cache   credentialCache
 }
 
 // RoundTrip implements http.RoundTripper.
@@ -41,8 +41,8 @@ func (t *authTransport) RoundTrip(request *http.Request) (*http.Response, error)
 	}
 	response, err := t.next.RoundTrip(request)
 	if err == nil && response.StatusCode == http.StatusUnauthorized {
-		t.plugin.forget()
-		t.next.CloseIdleConnections() // they may use the rejected certificate
+		t.cache.forget()
+		t.next.CloseIdleConnections() // idle connections may use the rejected certificate
 	}
 	return response, err
 }
@@ -56,13 +56,15 @@ func (t *authTransport) token(ctx context.Context) (string, error) {
 	if t.Token != "" || !t.usesPlugin() {
 		return t.Token, nil
 	}
-	cred, err := t.plugin.get(ctx, t.Exec, t.cluster)
+	cred, err := t.cache.get(ctx, t.Exec, t.cluster)
 	return cred.Token, err
 }
 
 // usesPlugin reports whether the credentials come from an exec plugin, which is the case only if no others are configured.
 func (t *authTransport) usesPlugin() bool {
-	return t.Exec != nil && t.Token+t.TokenFile+t.Username+t.ClientCertificate == "" && len(t.ClientCertificateData) == 0
+	hasToken := t.Token != "" || t.TokenFile != ""
+	hasCertificate := t.ClientCertificate != "" || len(t.ClientCertificateData) > 0
+	return t.Exec != nil && !hasToken && !hasCertificate && t.Username == ""
 }
 
 // certificate returns the client certificate, which is empty if none is configured.
@@ -76,7 +78,7 @@ func (t *authTransport) certificate(request *tls.CertificateRequestInfo) (*tls.C
 		return nil, err
 	}
 	if t.usesPlugin() {
-		cred, err := t.plugin.get(request.Context(), t.Exec, t.cluster)
+		cred, err := t.cache.get(request.Context(), t.Exec, t.cluster)
 		if err != nil {
 			return nil, err
 		}

@@ -178,12 +178,12 @@ func (k *kubeconfig) choose(context string) (cluster Cluster, user User, namespa
 		}
 		return cluster, user, "", fmt.Errorf("%s; choose one with --context: %s", problem, strings.Join(names, ", "))
 	}
-	chosen := k.Contexts[i].Context
-	if i = slices.IndexFunc(k.Users, func(u namedUser) bool { return u.Name == chosen.User }); i >= 0 {
+	entry := k.Contexts[i].Context
+	if i = slices.IndexFunc(k.Users, func(u namedUser) bool { return u.Name == entry.User }); i >= 0 {
 		user = k.Users[i].User
 	}
-	if i = slices.IndexFunc(k.Clusters, func(c namedCluster) bool { return c.Name == chosen.Cluster }); i < 0 {
+	if i = slices.IndexFunc(k.Clusters, func(c namedCluster) bool { return c.Name == entry.Cluster }); i < 0 {
 		return cluster, user, "", fmt.Errorf("kubeconfig context %q refers to an undefined cluster", name)
 	}
-	return k.Clusters[i].Cluster, user, chosen.Namespace, nil
+	return k.Clusters[i].Cluster, user, entry.Namespace, nil
 }

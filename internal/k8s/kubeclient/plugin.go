@@ -32,22 +32,30 @@ type credential struct {
 	ExpirationTimestamp   time.Time // zero if the credential does not expire
 }
 
-// credentials caches a plugin's credential until it expires. The zero value is an empty cache.
-type credentials struct {
+func (c *credential) isEmpty() bool { return c.Token == "" && c.ClientCertificateData == "" }
+
+func (c *credential) isExpired() bool {
+	return !c.ExpirationTimestamp.IsZero() && !time.Now().Before(c.ExpirationTimestamp)
+}
+
+// credentialCache caches a plugin's credential until it expires. The zero value is an empty cache.
+type credentialCache struct {
 	mu   sync.Mutex // also held while the plugin runs, because the plugin may prompt the user
 	last *credential
 }
 
-func (c *credentials) forget() {
+// forget discards the cached credential, for example after the server has rejected it.
+func (c *credentialCache) forget() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.last = nil
 }
 
-func (c *credentials) get(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
+// get returns the cached credential, or runs the plugin if there is no valid one.
+func (c *credentialCache) get(ctx context.Context, p *plugin, cluster Cluster) (credential, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.last != nil && (c.last.ExpirationTimestamp.IsZero() || time.Now().Before(c.last.ExpirationTimestamp)) {
+	if c.last != nil && !c.last.isExpired() {
 		return *c.last, nil
 	}
 	cred, err := p.run(ctx, cluster)
@@ -58,12 +66,15 @@ func (c *credentials) get(ctx context.Context, p *plugin, cluster Cluster) (cred
 	return cred, nil
 }
 
-// run runs the plugin to completion even if ctx is done, because the user may be typing a password.
+// run runs the plugin and returns the credential that it prints.
+//
+// It deliberately ignores the cancellation of ctx and lets the plugin finish, because a browser login can take longer than the connection
+// timeout. That applies even without a terminal. With a terminal, the user may also be typing a password.
 func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err error) {
 	interactive := p.InteractiveMode != "Never" && term.IsTerminal(int(os.Stdin.Fd()))
 	spec := map[string]any{"interactive": interactive}
 	if p.ProvideClusterInfo {
-		spec["cluster"] = cluster.forPlugin()
+		spec["cluster"] = cluster.pluginInfo()
 	}
 	info, err := json.Marshal(map[string]any{"apiVersion": p.APIVersion, "kind": "ExecCredential", "spec": spec})
 	if err != nil {
@@ -90,14 +101,14 @@ func (p *plugin) run(ctx context.Context, cluster Cluster) (cred credential, err
 	if err := json.Unmarshal(output, &response); err != nil {
 		return cred, err
 	}
-	if response.Status == nil || response.Status.Token+response.Status.ClientCertificateData == "" {
+	if response.Status == nil || response.Status.isEmpty() {
 		return cred, errors.New("the plugin printed no credentials")
 	}
 	return *response.Status, nil
 }
 
-// forPlugin returns the cluster information that is passed to a plugin.
-func (c Cluster) forPlugin() map[string]any {
+// pluginInfo returns the cluster information that is passed to a plugin.
+func (c Cluster) pluginInfo() map[string]any {
 	info := map[string]any{
 		"server":                     c.Server,
 		"tls-server-name":            c.TLSServerName,
