@@ -84,14 +84,14 @@ func (k Key) NamespacedName() (namespace, name string) {
 
 // Compare compares a list of objects with two readings of etcd, one taken before the list and one after it. It reports differences only
 // for keys that have the same revision in both readings, so concurrent writes do not cause false differences.
-func Compare(before, after Keyspace, listed []Object) (c Comparison) {
+func Compare(before, after Keyspace, objects []Object) (c Comparison) {
 	index := newKeyIndex(before, after)
 	listedPaths := map[string]bool{}
 	checkedUIDs := map[string]bool{}
-	for _, object := range listed {
+	for _, object := range objects {
 		key, found := index.byRevision[object.Revision]
 		notStored := object.Revision == 0 // for example, a component status
-		matches := found && object.storedAt(key)
+		matches := found && object.isStoredAt(key)
 		if notStored || matches {
 			if index.existedBefore(key) && !listedPaths[key.Path] {
 				c.Same++
@@ -179,8 +179,8 @@ func (o Object) ungroupedPath() string {
 	return path.Join(resource, o.Namespace, o.Name)
 }
 
-// storedAt reports whether the key contains any version of the object.
-func (o Object) storedAt(key Key) bool {
+// isStoredAt reports whether the key contains any version of the object.
+func (o Object) isStoredAt(key Key) bool {
 	if key.Opaque {
 		return strings.HasSuffix(ungroupedPath(key.Path), "/"+o.Name)
 	}

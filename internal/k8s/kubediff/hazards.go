@@ -1,6 +1,7 @@
 package kubediff
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -90,22 +91,34 @@ func (s Settings) webhookHazard(w Webhooks) string {
 		if hook.FailurePolicy == "Ignore" || service == nil || s.hasReadyEndpoint(*service) {
 			continue
 		}
-		blocked := []string{}
+		blockedWrites := []string{}
 		for _, rule := range hook.Rules {
 			if slices.Contains(rule.Resources, "*") || slices.Contains(rule.Resources, "*/*") {
-				blocked = []string{"every write"}
+				blockedWrites = []string{"every write"}
 				if !slices.Contains(rule.APIGroups, "*") {
-					blocked = []string{"every write to group " + strings.Join(rule.APIGroups, ", ")}
+					blockedWrites = []string{"every write to " + describeGroups(rule.APIGroups)}
 				}
 				break
 			}
-			blocked = append(blocked, "writes to "+strings.Join(rule.Resources, ", "))
+			blockedWrites = append(blockedWrites, "writes to "+strings.Join(rule.Resources, ", "))
 		}
 		return fmt.Sprintf("Webhook %s blocks %s until %s/%s is running. That service has no ready endpoint in the backup. "+
 			"If its pods do not start, run: kubectl delete %s",
-			w.Metadata.Name, strings.Join(blocked, " and "), service.Namespace, service.Name, shell.Join(w.Resource, w.Metadata.Name))
+			w.Metadata.Name, strings.Join(blockedWrites, " and "), service.Namespace, service.Name, shell.Join(w.Resource, w.Metadata.Name))
 	}
 	return ""
+}
+
+// describeGroups returns a phrase such as "group apps" or "groups core, apps". The core group's name in a rule is empty.
+func describeGroups(groups []string) string {
+	var names []string
+	for _, group := range groups {
+		names = append(names, cmp.Or(group, "core"))
+	}
+	if len(names) == 1 {
+		return "group " + names[0]
+	}
+	return "groups " + strings.Join(names, ", ")
 }
 
 // hasReadyEndpoint reports whether the service has a ready endpoint.
