@@ -33,15 +33,15 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 	for _, m := range members {
 		go m.write(writeCtx)
 	}
-	settled := await.Condition{Name: "members to accept a write, exit or time out", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
-	err = await.Until(ctx, settled, func(ctx context.Context) error {
+	condition := await.Condition{Name: "members to accept a write, exit or time out", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
+	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		worst = verify.Ending{Kind: verify.Complete}
-		var pending error
+		var pendingErr error
 		allTestedExited := true // whether all members that the interrupted recovery restores have exited
 		for _, m := range members {
 			ending, err := f.classifyMember(ctx, m, members)
 			if errors.Is(err, errPending) {
-				pending = err
+				pendingErr = err
 			} else if err != nil {
 				return err
 			}
@@ -53,13 +53,13 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess) (worst 
 		if allTestedExited { // the result is known, so there is no need to wait for the members that were restored earlier
 			return nil
 		}
-		return pending
+		return pendingErr
 	})
 	return worst, err
 }
 
 // errPending indicates that a member has not yet accepted a write, exited or become stuck.
-var errPending = errors.New("has not accepted a write yet")
+var errPending = errors.New("the member has not accepted a write yet")
 
 // classifyMember returns the result for one member, or an error wrapping errPending if it is not known yet.
 func (f *Finder) classifyMember(ctx context.Context, m *memberProcess, members []*memberProcess) (verify.Ending, error) {
@@ -71,7 +71,7 @@ func (f *Finder) classifyMember(ctx context.Context, m *memberProcess, members [
 	case m.isStuck():
 		return m.stuckResult(members), nil
 	}
-	return verify.Ending{}, fmt.Errorf("%s %w", m.Name, errPending)
+	return verify.Ending{}, fmt.Errorf("%s: %w", m.Name, errPending)
 }
 
 // write retries a write on the member until it is acknowledged, which shows that the member has applied it.
@@ -133,9 +133,10 @@ func (m *memberProcess) isStuck() bool {
 	return m.timeouts.Load() >= stuckTimeouts || strings.Count(m.readLog(), "failed to publish local member") >= stuckTimeouts
 }
 
-// stuckResult determines why a stuck member does not accept writes. There are three cases: it has a leader and still does not serve
-// (Mute), it has no leader because its peers are lost or not recovered yet (Waits), or it has no leader
-// although its peers were restored (Idle).
+// stuckResult determines why a stuck member does not accept writes. There are three cases:
+//   - verify.Mute: the member has a leader and still does not serve clients.
+//   - verify.Waits: the member has no leader because its peers are lost or not recovered yet.
+//   - verify.Idle: the member has no leader although its peers were restored.
 func (m *memberProcess) stuckResult(members []*memberProcess) verify.Ending {
 	if strings.Contains(m.readLog(), "elected leader") {
 		return verify.Ending{Kind: verify.Mute, Member: m.Name}

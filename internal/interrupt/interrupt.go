@@ -50,7 +50,7 @@ func (r Recovery) lastOperation(a attempt) string {
 		return ""
 	}
 	op := a.operations[len(a.operations)-1]
-	if members := r.unfinished(); len(members) == 1 {
+	if members := r.membersToRestore(); len(members) == 1 {
 		op.Path = relativePath(op.Path, members[0].DataDir)
 		op.To = relativePath(op.To, members[0].DataDir)
 	}
@@ -65,8 +65,8 @@ func relativePath(path, dataDir string) string {
 	return strings.TrimPrefix(path, dataDir+"/")
 }
 
-// unfinished returns the members whose data directories the recovery creates.
-func (r Recovery) unfinished() []Member {
+// membersToRestore returns the members whose data directories the recovery creates.
+func (r Recovery) membersToRestore() []Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m Member) bool { return m.Restored })
 }
 
@@ -94,7 +94,7 @@ type Finder struct {
 	total atomic.Int64 // the number of interruption points to test
 }
 
-// Open mounts the simulated disks. The binary and name arguments are passed to faultydisk.Open.
+// Open mounts the simulated disks. binary is the executable that serves the file system, and name identifies the mount.
 func (f *Finder) Open(ctx context.Context, binary, name string) (err error) {
 	f.backingDir = filepath.Join(f.WorkDir, "interrupted")
 	f.mountPoint = filepath.Join(f.WorkDir, "interrupting")
@@ -114,8 +114,8 @@ var ErrRecoveryFails = errors.New("the recovery fails even without an interrupti
 // Find interrupts a recovery after every operation that leaves a new state on disk, and returns the results. Each lane is the same recovery
 // with different member addresses. The lanes run in parallel.
 func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interruption, error) {
-	result := verify.Interruption{PowerLoss: f.PowerLoss, Beside: len(lanes[0].Members) - len(lanes[0].unfinished())}
-	operations, err := f.uninterrupted(ctx, lanes[0])
+	result := verify.Interruption{PowerLoss: f.PowerLoss, Beside: len(lanes[0].Members) - len(lanes[0].membersToRestore())}
+	operations, err := f.runUninterrupted(ctx, lanes[0])
 	if err != nil {
 		return result, err
 	}
@@ -147,20 +147,27 @@ func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interrupti
 // Progress reports the progress of a running Find: the number of interruption points tested so far, and their total number.
 func (f *Finder) Progress() (done, total int64) { return f.done.Load(), f.total.Load() }
 
-// uninterrupted runs the recovery to completion, checks that it restores all data, and returns its file operations.
-func (f *Finder) uninterrupted(ctx context.Context, r Recovery) ([]faultydisk.Operation, error) {
-	complete, err := f.interrupt(ctx, r, never)
+// runUninterrupted runs the recovery to completion, checks that it restores all data, and returns its file operations.
+func (f *Finder) runUninterrupted(ctx context.Context, r Recovery) ([]faultydisk.Operation, error) {
+	disk, err := f.prepareDisk(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	if complete.runErr != nil {
-		return nil, fmt.Errorf("%w: %w", ErrRecoveryFails, complete.runErr)
+	fullRun, err := f.run(ctx, r, disk, noKill)
+	if err != nil {
+		return nil, err
 	}
-	ending, err := f.start(ctx, r, complete, "uninterrupted")
+	if fullRun.runErr != nil {
+		return nil, fmt.Errorf("%w: %w", ErrRecoveryFails, fullRun.runErr)
+	}
+	ending, err := f.start(ctx, r, fullRun, "uninterrupted")
 	if err == nil && ending.Kind != verify.Complete {
-		err = fmt.Errorf("%w: starting the members had the result %s", ErrRecoveryFails, strings.TrimSpace(string(ending.Kind)+" "+ending.Text))
+		err = fmt.Errorf("%w: the cluster does not serve all of the backup's data (result %q)", ErrRecoveryFails, ending.Kind)
+		if ending.Text != "" {
+			err = fmt.Errorf("%w: %s", err, ending.Text)
+		}
 	}
-	return complete.operations, err
+	return fullRun.operations, err
 }
 
 // testPoint interrupts the recovery after the operation with the given number. It tests two things that an operator might do next: run the
@@ -200,31 +207,36 @@ type attempt struct {
 
 // Special operation numbers. Real operations are numbered from 1.
 const (
-	never       = -1 // for interrupt: run the recovery to completion
-	beforeStart = 0  // for interrupt: prepare the disk, but do not run the recovery
-	noKill      = 0  // for run and faultydisk.Mount.Watch: do not kill the recovery
+	beforeStart = 0 // for interrupt: prepare the disk, but do not run the recovery
+	noKill      = 0 // for run and faultydisk.Mount.Watch: do not kill the recovery
 )
 
-// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. The number may also be never
-// or beforeStart.
+// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. If the number is
+// beforeStart, the recovery does not run at all.
 func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt, error) {
+	disk, err := f.prepareDisk(ctx, r)
+	if err != nil {
+		return attempt{}, err
+	}
+	if number == beforeStart {
+		return attempt{disk: disk}, nil
+	}
+	return f.run(ctx, r, disk, number)
+}
+
+// prepareDisk creates a simulated disk, prepares it for the recovery, and returns its name.
+func (f *Finder) prepareDisk(ctx context.Context, r Recovery) (string, error) {
 	disk := strconv.FormatInt(f.disks.Add(1), 10)
 	dir := filepath.Join(f.backingDir, disk)
 	if err := os.Mkdir(dir, 0o700); err != nil {
-		return attempt{}, err
+		return "", err
 	}
 	if r.Prepare != nil {
 		if err := r.Prepare(ctx, dir); err != nil {
-			return attempt{}, fmt.Errorf("prepare the recovery: %w", err)
+			return "", fmt.Errorf("prepare the recovery: %w", err)
 		}
 	}
-	switch number {
-	case beforeStart:
-		return attempt{disk: disk}, nil
-	case never:
-		return f.run(ctx, r, disk, noKill)
-	}
-	return f.run(ctx, r, disk, number)
+	return disk, nil
 }
 
 // run runs the recovery on an existing disk and kills it after operation killAt, unless killAt is noKill.

@@ -63,8 +63,8 @@ type fileTree map[string]fileState
 
 // fileState identifies a file's content by operation numbers.
 type fileState struct {
-	written int // the last write
-	synced  int // the last write that was synced
+	lastWrite       int // the number of the last write
+	lastSyncedWrite int // the number of the last write that was synced
 }
 
 // apply updates the tree with the operation that has the given number.
@@ -73,20 +73,20 @@ func (t fileTree) apply(number int, op faultydisk.Operation) {
 	case faultydisk.Unlink, faultydisk.Rmdir:
 		delete(t, op.Path)
 	case faultydisk.Rename:
-		for path, moved := range maps.Clone(t) {
-			if rest, inside := strings.CutPrefix(path+"/", op.Path+"/"); inside {
+		for path, state := range maps.Clone(t) {
+			if rest, isMoved := strings.CutPrefix(path+"/", op.Path+"/"); isMoved {
 				delete(t, path)
-				t[strings.TrimSuffix(op.To+"/"+rest, "/")] = moved
+				t[strings.TrimSuffix(op.To+"/"+rest, "/")] = state
 			}
 		}
 	case faultydisk.Create, faultydisk.Mkdir, faultydisk.Link:
 		t[op.Path] = fileState{}
 	case faultydisk.Sync:
 		if file, ok := t[op.Path]; ok {
-			t[op.Path] = fileState{written: file.written, synced: file.written}
+			t[op.Path] = fileState{lastWrite: file.lastWrite, lastSyncedWrite: file.lastWrite}
 		}
 	default:
-		t[op.Path] = fileState{written: number, synced: t[op.Path].synced}
+		t[op.Path] = fileState{lastWrite: number, lastSyncedWrite: t[op.Path].lastSyncedWrite}
 	}
 }
 
@@ -94,9 +94,9 @@ func (t fileTree) apply(number int, op faultydisk.Operation) {
 func (t fileTree) fingerprint(powerLoss bool) string {
 	var text strings.Builder
 	for _, path := range slices.Sorted(maps.Keys(t)) {
-		number := t[path].written
+		number := t[path].lastWrite
 		if powerLoss {
-			number = t[path].synced
+			number = t[path].lastSyncedWrite
 		}
 		fmt.Fprintf(&text, "%s %d\n", path, number)
 	}

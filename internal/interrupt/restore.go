@@ -13,7 +13,8 @@ import (
 )
 
 // RestoreRecovery returns a recovery that restores the first member after all other members have been restored. commands holds one shell
-// command per member, which runs in that member's host directory and restores into DataDir. flags are additional flags for etcd.
+// command per member, which runs in that member's host directory and restores into its subdirectory DataDir. flags are additional
+// flags for etcd.
 func (f *Finder) RestoreRecovery(cluster Cluster, commands, flags []string) (Recovery, error) {
 	members, err := cluster.members(flags...)
 	if err != nil {

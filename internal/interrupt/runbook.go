@@ -128,8 +128,8 @@ func processSetOf(env []string) (processSet, error) {
 // copyFlags updates each member from the command line of its etcd process. It waits for the processes, because the runbook may exit before
 // they are running. A member whose process is not found keeps its default flags.
 func (s processSet) copyFlags(ctx context.Context, members []Member, dir string) {
-	started := await.Condition{Name: "etcd", Timeout: processTimeout}
-	_ = await.Until(ctx, started, func(ctx context.Context) error {
+	condition := await.Condition{Name: "etcd", Timeout: processTimeout}
+	_ = await.Until(ctx, condition, func(ctx context.Context) error {
 		running, err := process.Started(ctx, s.marker)
 		if err != nil {
 			return err
@@ -145,7 +145,7 @@ func (s processSet) copyFlags(ctx context.Context, members []Member, dir string)
 			}
 		}
 		if missing > 0 {
-			return fmt.Errorf("%d of %d members not started", missing, len(members))
+			return fmt.Errorf("members without an etcd process: %d of %d", missing, len(members))
 		}
 		return nil
 	})
@@ -153,8 +153,8 @@ func (s processSet) copyFlags(ctx context.Context, members []Member, dir string)
 
 // kill kills the processes and waits until they have exited.
 func (s processSet) kill(ctx context.Context) error {
-	exited := await.Condition{Name: "the runbook's processes to exit", Timeout: processTimeout}
-	return await.Until(ctx, exited, func(ctx context.Context) error {
+	condition := await.Condition{Name: "the runbook's processes to exit", Timeout: processTimeout}
+	return await.Until(ctx, condition, func(ctx context.Context) error {
 		running, err := process.Started(ctx, s.marker)
 		for _, p := range running {
 			err = errors.Join(err, fmt.Errorf("process %d is still running", p.Pid), p.KillWithContext(ctx))

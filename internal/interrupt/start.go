@@ -35,8 +35,9 @@ func (m *memberProcess) hasExited() bool {
 	}
 }
 
-// start starts all members on the attempt's disk, classifies the result, and removes the disk. If the result is unsafe or an error occurs,
-// the members' logs are kept in the named subdirectory of f.LogDir.
+// start starts all members on the simulated disk that the recovery attempt wrote to, classifies the result, and removes the disk. If an
+// error occurs or the result is unsafe (for example, a member serves partial data), the members' logs are kept in the subdirectory name
+// of f.LogDir.
 func (f *Finder) start(ctx context.Context, r Recovery, a attempt, name string) (ending verify.Ending, err error) {
 	dir := filepath.Join(f.backingDir, a.disk)
 	logDir := filepath.Join(f.LogDir, name)
