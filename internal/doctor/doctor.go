@@ -45,7 +45,7 @@ type Diagnosis struct {
 // holds the records of runs.
 func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
 	capacity, capacityErr := spec.MeasureRoom(".", spec.DefaultSpec())
-	dead, recordsErr := harness.DeadIDs(stateDir)
+	deadRunIDs, recordsErr := harness.DeadIDs(stateDir)
 	runsDir, dirErr := filepath.Abs(runsDir)
 	if err := errors.Join(capacityErr, recordsErr, dirErr); err != nil {
 		return Diagnosis{}, err
@@ -62,7 +62,7 @@ func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Di
 		diagnosis.Findings = append(diagnosis.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
 		diagnosis.Findings = append(diagnosis.Findings, diskFinding(capacity, runsDir), memoryFinding(capacity, engine.runtime == host.Process))
 	}
-	diagnosis.Findings = append(diagnosis.Findings, runsDirFinding(runsDir), leftoversFinding(dead))
+	diagnosis.Findings = append(diagnosis.Findings, runsDirFinding(runsDir), leftoversFinding(deadRunIDs))
 	for _, finding := range diagnosis.Findings {
 		if finding.Fatal {
 			diagnosis.CanRun = false

@@ -30,14 +30,14 @@ func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 		return engineResult{}, err
 	}
 	cfg.Choice = host.Docker
-	opened, err := host.Open(ctx, cfg)
+	hostRuntime, err := host.Open(ctx, cfg)
 	if err != nil {
-		return withoutEngine(requested, err), nil
+		return noEngineResult(requested, err), nil
 	}
-	defer opened.Close() //nolint:errcheck // there is no buffered data to lose
-	rt, ok := opened.Runtime.(*docker.Runtime)
+	defer hostRuntime.Close() //nolint:errcheck // there is no buffered data to lose
+	rt, ok := hostRuntime.Runtime.(*docker.Runtime)
 	if !ok {
-		return engineResult{}, fmt.Errorf("check container engine: unexpected runtime type %T", opened.Runtime)
+		return engineResult{}, fmt.Errorf("check container engine: unexpected runtime type %T", hostRuntime.Runtime)
 	}
 	result := engineResult{runtime: host.Docker}
 	if requested == host.Process {
@@ -45,7 +45,7 @@ func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 	}
 	facts, err := rt.Facts(ctx)
 	if err != nil {
-		return withoutEngine(requested, err), nil
+		return noEngineResult(requested, err), nil
 	}
 	result.finding = Finding{
 		What:   "container engine",
@@ -60,8 +60,8 @@ func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 	return result, nil
 }
 
-// withoutEngine returns the result for an unavailable engine, which is fatal only if the user requested the Docker runtime.
-func withoutEngine(requested host.Choice, reason error) engineResult {
+// noEngineResult returns the result for an unavailable engine, which is fatal only if the user requested the Docker runtime.
+func noEngineResult(requested host.Choice, reason error) engineResult {
 	finding := Finding{
 		What:   "container engine",
 		State:  No,

@@ -27,7 +27,7 @@ func diskFinding(capacity spec.Room, dir string) Finding {
 }
 
 // memoryFinding checks this machine's free memory. A shortage is fatal only if the members run as local processes.
-func memoryFinding(capacity spec.Room, local bool) Finding {
+func memoryFinding(capacity spec.Room, membersAreLocal bool) Finding {
 	memory := Finding{
 		What:   "free memory",
 		State:  Yes,
@@ -39,7 +39,7 @@ func memoryFinding(capacity spec.Room, local bool) Finding {
 		memory.State = No
 		memory.Impact = "containers use the memory of the engine's host, which was not checked"
 		memory.Remedy = "free up memory, or reduce --members or --keys"
-		if local {
+		if membersAreLocal {
 			memory.Fatal = true
 			memory.Impact = "a default rehearsal cannot run, because the kernel would kill members"
 		}
@@ -75,13 +75,13 @@ func tryToWrite(dir string) error {
 
 func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
-// leftoversFinding reports the dead runs, given their IDs.
-func leftoversFinding(dead []string) Finding {
+// leftoversFinding reports the runs that exited without cleaning up, given their IDs.
+func leftoversFinding(runIDs []string) Finding {
 	finding := Finding{What: "no leftovers", State: Yes, Detail: "no interrupted run left resources behind", Impact: "nothing to clean up"}
-	if len(dead) > 0 {
+	if len(runIDs) > 0 {
 		finding.State = No
-		finding.Detail = "resources remain from interrupted runs: " + strings.Join(dead, " ")
-		finding.Impact = "they use space until the next run on the same runtime removes them"
+		finding.Detail = "resources remain from interrupted runs: " + strings.Join(runIDs, " ")
+		finding.Impact = "these resources use space until the next run on the same runtime removes them"
 		finding.Remedy = "etcd-drill clean"
 	}
 	return finding

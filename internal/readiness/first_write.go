@@ -38,7 +38,8 @@ func (w FirstWrite) WasEmpty(oldRevision int64) bool {
 	return initialRevision <= entries && oldRevision > entries
 }
 
-// WaitFirstWrite tries to write the canary key at all endpoints concurrently, until one of them acknowledges it.
+// WaitFirstWrite tries to write the run's canary key, which tests whether the cluster accepts writes, at all endpoints concurrently. It
+// returns when one of the endpoints acknowledges the write.
 func WaitFirstWrite(ctx context.Context, endpoints []string, access harness.Access, runID string) (FirstWrite, error) {
 	writes, err := race(ctx, endpoints, func(ctx context.Context, endpoint string) (FirstWrite, error) {
 		return writeCanaryOnce(ctx, endpoint, access, runID)
@@ -58,7 +59,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 	}
 	defer client.Close() //nolint:errcheck // there is no buffered data to lose
 	key := CanaryKey(runID)
-	missing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
+	keyIsMissing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
 	err = await.Until(ctx, await.Condition{Name: "a write at " + endpoint}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
@@ -66,7 +67,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 			return errors.Join(err, errors.New("the member has no leader"))
 		}
 		first.Sent = time.Now()
-		response, err := client.Txn(ctx).If(missing).Then(clientv3.OpPut(key, runID)).Else(clientv3.OpGet(key)).Commit()
+		response, err := client.Txn(ctx).If(keyIsMissing).Then(clientv3.OpPut(key, runID)).Else(clientv3.OpGet(key)).Commit()
 		if err != nil {
 			return err
 		}

@@ -44,9 +44,9 @@ func foreignMembers(ctx context.Context, cluster *harness.Cluster, m *harness.Me
 	if err != nil {
 		return nil, err
 	}
-	for _, listed := range list {
-		if !slices.ContainsFunc(cluster.Members(), func(m *harness.Member) bool { return m.ID() == listed.ID }) {
-			foreign = append(foreign, fmt.Sprintf("%s (%s)", listed.ID, strings.Join(listed.PeerURLs, " ")))
+	for _, entry := range list {
+		if !slices.ContainsFunc(cluster.Members(), func(m *harness.Member) bool { return m.ID() == entry.ID }) {
+			foreign = append(foreign, fmt.Sprintf("%s (%s)", entry.ID, strings.Join(entry.PeerURLs, " ")))
 		}
 	}
 	return foreign, nil

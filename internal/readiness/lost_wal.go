@@ -37,7 +37,8 @@ func DiagnoseLostWAL(ctx context.Context, cluster *harness.Cluster, since time.T
 		ErrLostWAL, acknowledged, strings.Join(walEnds, ", "))
 }
 
-// readRestartIndex reads the member's log and returns the result of lastRestartIndex.
+// readRestartIndex returns the commit index that the member logged at its latest restart after since. restarted is false if the log
+// shows no such restart or cannot be read.
 func readRestartIndex(ctx context.Context, m *harness.Member, since time.Time) (index int64, restarted bool) {
 	logs, err := m.Logs(ctx)
 	if err != nil {

@@ -22,7 +22,7 @@ const settleTime = 10 * time.Second
 // faultRefused is the MemberStatus.Fault of a member that is not running.
 const faultRefused = "connection refused"
 
-// Survey requests the status of every member once. If key is not empty, a member that lacks the key is reported with a fault.
+// Survey requests the status of every member once. If key is not empty, a member that lacks the key has an error in its Fault field.
 //
 // A member without a leader may not serve clients at all. Its cluster ID is then read from its peer port.
 func Survey(ctx context.Context, cluster *harness.Cluster, key string) []verify.MemberStatus {

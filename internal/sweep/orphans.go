@@ -12,9 +12,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// orphanFinder is a runtime that can find leftover resources without a run's record. See host.Runtime.
+// orphanFinder is a runtime that can find leftover resources without a run's record, the file that normally lists them.
 type orphanFinder interface {
+	// Traces returns the runtime's resources that belong to any run.
 	Traces(ctx context.Context) ([]harness.Trace, error)
+	// Left lists the resources of a run, each as "kind name".
 	Left(ctx context.Context, runID string) ([]string, error)
 }
 

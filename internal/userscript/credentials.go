@@ -19,7 +19,7 @@ type Credentials struct {
 
 // Places wraps a Placer so that each member reads its certificates from a subdirectory of c.Dir.
 func (c Credentials) Places(places harness.Placer) harness.Placer {
-	return certificatePlacer{places, c.Dir}
+	return certificatePlacer{Placer: places, dir: c.Dir}
 }
 
 type certificatePlacer struct {

@@ -19,38 +19,38 @@ const foregroundGrace = 30 * time.Second
 // It returns nil once the cluster has accepted a write and the runbook has stopped making progress. It returns an error if ctx is done, or
 // if the runbook has started a member but the cluster accepts no write for twice readyTimeout.
 //
-// The caller closes writable at the first acknowledged write. busy reports whether the runbook is running a command other than etcd.
+// The caller closes writable at the first acknowledged write. isBusy reports whether the runbook is running a command other than etcd.
 func WaitForeground(
-	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, busy func(context.Context) bool,
+	ctx context.Context, endpoints []string, writable <-chan struct{}, readyTimeout time.Duration, isBusy func(context.Context) bool,
 ) error {
 	progress := runbookProgress{wasDown: map[string]bool{}, started: map[string]bool{}, last: time.Now()}
 	// A stuck runbook is diagnosed well before the wait gives up on it, so that the reason is available if ctx is done first.
 	diagnoseAfter := readyTimeout / 8
 	giveUpAfter := 2 * readyTimeout
-	var stuck error
+	var stuckErr error
 	err := await.Until(ctx, await.Condition{Name: "the runbook to exit", Interval: time.Second}, func(ctx context.Context) error {
 		listening := progress.update(ctx, endpoints, writable)
 		idle := time.Since(progress.last)
-		stuck = nil
+		stuckErr = nil
 		if !progress.written && len(progress.started) > 0 && idle > diagnoseAfter {
-			stuck = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster accepts no writes; "+
+			stuckErr = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster accepts no writes; "+
 				"start all members in the background before waiting for any of them", len(progress.started), len(endpoints))
 		}
-		outcomeKnown := progress.written || stuck != nil
+		outcomeKnown := progress.written || stuckErr != nil
 		fullyRecovered := progress.written && listening == len(endpoints)
 		switch {
 		case outcomeKnown && idle > giveUpAfter:
 			return nil
-		case fullyRecovered && idle > foregroundGrace && !busy(ctx):
+		case fullyRecovered && idle > foregroundGrace && !isBusy(ctx):
 			return nil
 		}
 		return errors.New("the runbook is still running")
 	})
 	switch {
 	case err == nil:
-		return stuck
-	case stuck != nil:
-		return fmt.Errorf("%w: %w", context.Cause(ctx), stuck)
+		return stuckErr
+	case stuckErr != nil:
+		return fmt.Errorf("%w: %w", context.Cause(ctx), stuckErr)
 	}
 	return context.Cause(ctx)
 }

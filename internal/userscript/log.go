@@ -43,8 +43,9 @@ func appendBounded(log *os.File, text string) (err error) {
 	return err
 }
 
-// readLine returns the next line, or its first maxLineBytes. marked reports whether the line ended with endMark, which is removed.
-func readLine(r *bufio.Reader) (line string, truncated, marked bool, err error) {
+// readLine returns the next line, or its first maxLineBytes. hasEndMark reports whether the line ended with endMark, the
+// marker that Script.Run writes after the script has exited. The marker is removed from the line.
+func readLine(r *bufio.Reader) (line string, truncated, hasEndMark bool, err error) {
 	// A long line arrives in several parts. Only its beginning is kept, and enough of its end to find an endMark that spans two parts.
 	var head, suffix []byte
 	length := 0
@@ -55,11 +56,11 @@ func readLine(r *bufio.Reader) (line string, truncated, marked bool, err error) 
 		head = append(head, part[:min(len(part), maxLineBytes-len(head))]...)
 		suffix = append(lastBytes(suffix, len(endMark)), lastBytes(part, len(endMark))...)
 	}
-	marked = bytes.HasSuffix(suffix, []byte(endMark))
-	if marked {
+	hasEndMark = bytes.HasSuffix(suffix, []byte(endMark))
+	if hasEndMark {
 		length -= len(endMark)
 	}
-	return string(head[:min(length, len(head))]), length > len(head), marked, err
+	return string(head[:min(length, len(head))]), length > len(head), hasEndMark, err
 }
 
 // lastBytes returns the last n bytes of data, or all of data if it is shorter.

@@ -18,10 +18,10 @@ const etcdName = "etcd"
 
 // RunningCommands returns the sorted, distinct names of the running processes that the user's scripts started, except etcd.
 //
-// mark is a NAME=VALUE environment entry that all such processes inherit; see harness.Workplace. The result is empty on systems that do
+// mark is a NAME=VALUE environment entry that all such processes inherit. The result is empty on systems that do
 // not expose the environment of a process.
 func RunningCommands(ctx context.Context, mark string) (names []string) {
-	for name := range markedByName(ctx, mark) {
+	for name := range processesByName(ctx, mark) {
 		if name != etcdName {
 			names = append(names, name)
 		}
@@ -30,11 +30,11 @@ func RunningCommands(ctx context.Context, mark string) (names []string) {
 	return names
 }
 
-// KillEtcds kills the etcd processes that the user's scripts started, and waits until they have exited. An etcd that did not inherit the
-// mark is recognized by its command line.
+// KillEtcds kills the etcd processes that the user's scripts started, and waits until they have exited. mark is the NAME=VALUE
+// environment entry that these processes inherit. An etcd that did not inherit the entry is recognized by its command line.
 func KillEtcds(ctx context.Context, mark string) error {
 	return await.Until(ctx, await.Condition{Name: "the members to exit"}, func(ctx context.Context) error {
-		running := markedByName(ctx, mark)[etcdName]
+		running := processesByName(ctx, mark)[etcdName]
 		for _, proc := range running {
 			_ = proc.KillWithContext(ctx) // it may already have exited
 		}
@@ -57,11 +57,11 @@ func killAll(ctx context.Context, mark string) error {
 	})
 }
 
-// markedByName returns the processes that have inherited the mark, grouped by name.
-func markedByName(ctx context.Context, mark string) map[string][]*process.Process {
-	marked, _ := processes.Started(ctx, mark) // any process that is missed here is killed when the run cleans up
+// processesByName returns the processes that have inherited the mark, grouped by name.
+func processesByName(ctx context.Context, mark string) map[string][]*process.Process {
+	procs, _ := processes.Started(ctx, mark) // any process that is missed here is killed when the run cleans up
 	byName := map[string][]*process.Process{}
-	for _, proc := range marked {
+	for _, proc := range procs {
 		if name, err := proc.NameWithContext(ctx); err == nil {
 			byName[name] = append(byName[name], proc)
 		}

@@ -43,33 +43,36 @@ func ignoreNotExist(err error) error {
 	return err
 }
 
-// workloadValue matches the prefix of a value that the workload wrote, and the first byte after that prefix.
+// workloadValue matches the prefix of a value that the workload wrote, such as "w01 s000042 ", and the first byte after that prefix.
 var workloadValue = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
 
 // corruptEvery sets the share of values that Damage changes: one in every corruptEvery.
 const corruptEvery = 5
 
-// latestFiles returns the files of the backup that was taken since before. Normally these are the new files. Modified files are ignored,
-// because a backup tool can keep appending to the files of earlier backups, for example with increments. If there are no new files, the
-// backup has overwritten an earlier one, and the modified files are returned instead.
-func (s Store) latestFiles(before map[string]FileState) (added []string, err error) {
+// latestFiles returns the files of the backup that was taken after the file states in before were recorded.
+//
+// Normally these are the new files. Modified files are ignored, because a backup tool can keep appending to the files of earlier backups,
+// for example with increments. If there are no new files, the backup has overwritten an earlier one, and the modified files are returned.
+func (s Store) latestFiles(before map[string]FileState) (newFiles []string, err error) {
 	current, err := s.Files()
-	var changed []string
+	var modifiedFiles []string
 	for path, state := range current {
 		if previous, existed := before[path]; !existed {
-			added = append(added, path)
+			newFiles = append(newFiles, path)
 		} else if previous != state {
-			changed = append(changed, path)
+			modifiedFiles = append(modifiedFiles, path)
 		}
 	}
-	if len(added) == 0 {
-		return changed, err
+	if len(newFiles) == 0 {
+		return modifiedFiles, err
 	}
-	return added, err
+	return newFiles, err
 }
 
-// Damage corrupts the backup that was taken since before, and returns the number of files that it changed. It flips a bit in some of the
-// workload's values. In a file without recognizable values, such as a compressed file, it flips a bit in the middle.
+// Damage corrupts the latest backup, and returns the number of files that it changed. before is the result of Files before that backup.
+//
+// It flips a bit in some of the workload's values. In a file without recognizable values, such as a compressed file, it flips a bit in
+// the middle.
 func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 	paths, err := s.latestFiles(before)
 	if err != nil {

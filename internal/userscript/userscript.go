@@ -41,10 +41,10 @@ const (
 	endMark = "\x00\n"
 )
 
-// Run runs the script and returns its exit code once its output is in the log. Its children keep running until the site is closed. When
+// Run runs the script and returns its exit code once its output is in the log. Its children keep running until s.Site is closed. When
 // the context is done, the script is killed and the error is the context's cause.
 func (s Script) Run(ctx context.Context) (code int, err error) {
-	output, logged, err := s.openOutput()
+	output, logDone, err := s.openOutput()
 	if err != nil {
 		return 0, err
 	}
@@ -56,11 +56,11 @@ func (s Script) Run(ctx context.Context) (code int, err error) {
 	command.Stderr = output
 	err = s.Site.RunProgram(ctx, command)
 	if _, writeErr := output.WriteString(endMark); writeErr == nil {
-		<-logged
+		<-logDone
 	}
-	var exited *harness.ExitError
-	if errors.As(err, &exited) {
-		return exited.Code, nil
+	var exitErr *harness.ExitError
+	if errors.As(err, &exitErr) {
+		return exitErr.Code, nil
 	}
 	if err != nil {
 		return 0, fmt.Errorf("run %s: %w", filepath.Base(s.Command[0]), err)
@@ -69,8 +69,8 @@ func (s Script) Run(ctx context.Context) (code int, err error) {
 }
 
 // openOutput returns a pipe whose lines go to the log. The pipe is read until the last process closes it, because members that the script
-// started in the background also write to it, and would die without a reader. logged is closed once endMark has been read.
-func (s Script) openOutput() (output *os.File, logged <-chan struct{}, err error) {
+// started in the background also write to it, and would die without a reader. logDone is closed once endMark has been read.
+func (s Script) openOutput() (output *os.File, logDone <-chan struct{}, err error) {
 	log, err := os.OpenFile(s.Log, os.O_CREATE|os.O_RDWR|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, nil, err
@@ -94,13 +94,13 @@ func (s Script) openOutput() (output *os.File, logged <-chan struct{}, err error
 func (s Script) copyLines(log *os.File, output *bufio.Reader, onEndMark func()) {
 	mask := masker(s.Secrets)
 	for steps := 0; ; {
-		line, truncated, marked, err := readLine(output)
+		line, truncated, hasEndMark, err := readLine(output)
 		line = mask.Replace(line)
 		if truncated {
 			line = markTruncated(line, s.Secrets)
 		}
 		_ = appendBounded(log, line) // a full disk stops the drill elsewhere
-		if marked {
+		if hasEndMark {
 			onEndMark()
 		}
 		if step, ok := strings.CutPrefix(strings.TrimSpace(line), stepMark); ok && s.Step != nil && steps < maxSteps {

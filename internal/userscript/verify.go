@@ -21,7 +21,7 @@ type Check struct {
 	RunID   string
 	Command []string // the executable and its arguments
 	Env     []string
-	// Guard is the command for subprocess.StartGuard.
+	// Guard is the command of a helper process that kills the script's process group if this process dies (subprocess.StartGuard).
 	Guard []string
 	// Secrets are masked in the output.
 	Secrets []string
@@ -48,11 +48,11 @@ const (
 
 // Run runs the script, and kills all of its descendants when it exits or the context is done. A non-zero exit code is not an error.
 //
-// If this process is killed, the guard kills the script's process group. Descendants that left the group inherit the run's name, so the
-// next sweep finds them.
+// If this process is killed, the guard kills the script's process group. Descendants that left the group still have the run's ID in their
+// environment, so the next run can find and kill them.
 func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	mark := subprocess.NameVariable + "=" + subprocess.Name(c.RunID, "verify")
-	var output tail
+	var output tailWriter
 	cmd := exec.CommandContext(ctx, c.Command[0], c.Command[1:]...) //nolint:gosec // running the user's command is the purpose
 	cmd.Env = append(slices.Clone(c.Env), mark)
 	cmd.Stdout = &output
@@ -87,10 +87,10 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	}, nil
 }
 
-// tail is an io.Writer that keeps the last bufferedBytes.
-type tail struct{ data []byte }
+// tailWriter is an io.Writer that keeps the last bufferedBytes.
+type tailWriter struct{ data []byte }
 
-func (t *tail) Write(p []byte) (int, error) {
+func (t *tailWriter) Write(p []byte) (int, error) {
 	t.data = append(t.data, p...)
 	t.data = t.data[max(len(t.data)-bufferedBytes, 0):]
 	return len(p), nil

@@ -63,13 +63,13 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 		return s.fromImage(ctx, s.Requested)
 	}
 	if path, err := exec.LookPath(binaryName); err == nil {
-		found, err := inspectBinary(ctx, path)
+		binary, err := inspectBinary(ctx, path)
 		// A kubelet's version is only a lower bound for the API server's version. Facts.CheckVersion enforces that bound later.
 		isLowerBound := s.Requested == "" && !s.Facts.Exact
 		anyVersion := version == "" || isLowerBound
-		suitable := anyVersion || isRelease(found.Version, version)
+		suitable := anyVersion || isRelease(binary.Version, version)
 		if err == nil && suitable {
-			return found, nil
+			return binary, nil
 		}
 	}
 	return Binary{}, notInPathError(version, s.Facts.Image)
@@ -105,7 +105,7 @@ func notInPathError(version, image string) error {
 	text := fmt.Sprintf("%s is not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
 		"and pass its path to --%s", wanted, release, runtime.GOARCH, binaryName, binaryName)
 	if image != "" {
-		text += fmt.Sprintf(" (or pass the image from the backup, %s:%s)", image, version)
+		text += fmt.Sprintf("; alternatively, pass the image that the backup refers to, %s:%s", image, version)
 	}
 	return fmt.Errorf("%w: %s", ErrNoBinary, text)
 }

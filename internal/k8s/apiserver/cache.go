@@ -50,15 +50,16 @@ func (c *Cache) Close() error {
 }
 
 // Objects returns the objects that are currently in the cache.
-func (c *Cache) Objects() (cached []kubediff.Object) {
+func (c *Cache) Objects() (result []kubediff.Object) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, objects := range c.objects {
-		cached = slices.AppendSeq(cached, maps.Values(objects))
+		result = slices.AppendSeq(result, maps.Values(objects))
 	}
-	return cached
+	return result
 }
 
+// list replaces the resource's cached objects with a new list from the server, and returns the list's revision.
 func (c *Cache) list(ctx context.Context, r Resource) (revision string, err error) {
 	objects, revision, err := c.client.listResource(ctx, r)
 	if err != nil {
@@ -86,8 +87,8 @@ func (c *Cache) follow(ctx context.Context, r Resource, revision string) {
 		next, err := c.watch(ctx, r, revision)
 		revision = next
 		if errors.Is(err, errExpired) {
-			if listed, err := c.list(ctx, r); err == nil {
-				revision = listed
+			if listRevision, err := c.list(ctx, r); err == nil {
+				revision = listRevision
 				continue
 			}
 		}

@@ -41,10 +41,10 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	err = server.WaitReady(ctx, ReadyTimeout, func(ctx context.Context, notReady *NotReadyError) error {
 		return server.findUnreadable(ctx, before, notReady)
 	})
-	if unreadable, ok := errors.AsType[*unreadableError](err); ok {
+	if unreadableErr, ok := errors.AsType[*unreadableError](err); ok {
 		// The server will never become ready, but it can serve the other objects, so the check continues and reports this one as unread.
 		// The exception is encrypted data without an EncryptionConfiguration, which is a usage error rather than a problem in the backup.
-		needsEncryptionConfig := unreadable.Encrypted && cfg.Encryption == ""
+		needsEncryptionConfig := unreadableErr.Encrypted && cfg.Encryption == ""
 		if !needsEncryptionConfig {
 			err = nil
 		}
@@ -57,7 +57,7 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	if err != nil {
 		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
 	}
-	listed, err := server.List(ctx, resources)
+	objects, err := server.List(ctx, resources)
 	if err != nil {
 		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
 	}
@@ -65,12 +65,12 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	if err != nil {
 		return result, err
 	}
-	compared := kubediff.Compare(before, after, listed)
-	if result.Unread, err = server.Explain(ctx, resources, compared.Missing); err != nil {
+	comparison := kubediff.Compare(before, after, objects)
+	if result.Unread, err = server.Explain(ctx, resources, comparison.Missing); err != nil {
 		return result, err
 	}
-	result.Objects = compared.Same + len(compared.Missing) - len(result.Unread)
-	result.Wrong = append(compared.Lost, compared.Changed...)
+	result.Objects = comparison.Same + len(comparison.Missing) - len(result.Unread)
+	result.Wrong = append(comparison.Lost, comparison.Changed...)
 	settings, err := server.Settings(ctx)
 	if err != nil {
 		return result, fmt.Errorf("read settings through kube-apiserver: %w", err)
@@ -95,10 +95,10 @@ const maxSuspects = 10
 
 // findUnreadable requests the first few objects whose stored values look unreadable. It returns an *unreadableError for the first one
 // that the server fails to read.
-func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Keyspace, notReady *NotReadyError) error {
+func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace, notReady *NotReadyError) error {
 	var suspects []kubediff.Key
-	for _, key := range stored.Keys {
-		mayBlockCaches := key.UnknownEncoding && notReady.onlyCaches()
+	for _, key := range keyspace.Keys {
+		mayBlockCaches := key.UnknownEncoding && notReady.awaitsOnlyCaches()
 		suspicious := key.Encrypted || mayBlockCaches
 		if suspicious && key.IsExposed() && len(suspects) < maxSuspects {
 			suspects = append(suspects, key)
@@ -114,7 +114,7 @@ func (c *Client) findUnreadable(ctx context.Context, stored kubediff.Keyspace, n
 	unread, err := c.Explain(ctx, resources, suspects)
 	for _, object := range unread {
 		if object.Failed && err == nil {
-			return &unreadableError{object}
+			return &unreadableError{Unread: object}
 		}
 	}
 	return nil

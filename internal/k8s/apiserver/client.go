@@ -46,9 +46,9 @@ func (c *Client) Kubeconfig() ([]byte, error) {
 	return yaml.Marshal(object{
 		"apiVersion":      "v1",
 		"kind":            "Config",
-		"current-context": user,
-		"clusters":        []object{{"name": user, "cluster": object{"server": c.Server, "certificate-authority-data": c.authority}}},
-		"users":           []object{{"name": user, "user": object{"token": c.token}}},
-		"contexts":        []object{{"name": user, "context": object{"cluster": user, "user": user}}},
+		"current-context": userName,
+		"clusters":        []object{{"name": userName, "cluster": object{"server": c.Server, "certificate-authority-data": c.authority}}},
+		"users":           []object{{"name": userName, "user": object{"token": c.token}}},
+		"contexts":        []object{{"name": userName, "context": object{"cluster": userName, "user": userName}}},
 	})
 }

@@ -28,25 +28,25 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 		return Comparison{}, err
 	}
 	before = stableKeys(before)
-	var listed []kubediff.Object
-	var newest int64
+	var listedObjects []kubediff.Object
+	var newestRevision int64
 	for _, r := range resources {
 		objects, revision, err := c.client.listResource(ctx, r)
 		if err != nil {
 			return Comparison{}, err
 		}
-		listed = append(listed, objects...)
+		listedObjects = append(listedObjects, objects...)
 		if n, err := strconv.ParseInt(revision, 10, 64); err == nil {
-			newest = max(newest, n)
+			newestRevision = max(newestRevision, n)
 		}
 	}
-	cached := c.Objects()
+	cachedObjects := c.Objects()
 	after, err := ReadKeys(ctx, client, prefix)
 	after = stableKeys(after)
 	return Comparison{
-		Listed: kubediff.Compare(before, after, listed),
-		Cached: kubediff.Compare(before, after, cached),
-		Ahead:  newest > after.Revision,
+		Listed: kubediff.Compare(before, after, listedObjects),
+		Cached: kubediff.Compare(before, after, cachedObjects),
+		Ahead:  newestRevision > after.Revision,
 	}, err
 }
 

@@ -26,7 +26,7 @@ func readEncryption(path string) (*redactor, error) {
 	if err != nil {
 		return nil, fmt.Errorf("--encryption-provider-config %s: %w", shell.Path(path), err)
 	}
-	return newRedactor(append(secretsIn(document, false), keyLike(string(text))...)), nil
+	return newRedactor(append(secretsIn(document, false), possibleKeys(string(text))...)), nil
 }
 
 // syntaxError matches the errors of the YAML scanner, whose messages are constant. Other YAML errors quote the input.
@@ -57,14 +57,15 @@ func parseEncryption(text []byte) (document any, err error) {
 }
 
 // secretsIn returns every string below a field named "secret". It also returns any other text that looks like a key, because a typo
-// such as a missing space after "secret:" can make a key part of any field name or value.
+// such as a missing space after "secret:" can make a key part of any field name or value. isSecret is set if node itself is below
+// a field named "secret".
 func secretsIn(node any, isSecret bool) (secrets []string) {
 	switch node := node.(type) {
 	case string:
 		if isSecret {
 			secrets = append(secrets, node)
 		}
-		secrets = append(secrets, keyLike(node)...)
+		secrets = append(secrets, possibleKeys(node)...)
 	case []any:
 		for _, item := range node {
 			secrets = append(secrets, secretsIn(item, isSecret)...)
@@ -81,16 +82,16 @@ func secretsIn(node any, isSecret bool) (secrets []string) {
 var (
 	// base64Run matches text that is long enough to be part of a key.
 	base64Run = regexp.MustCompile(`[A-Za-z0-9+/_-]{8,}=*`)
-	// words matches names such as EncryptionConfiguration or /var/run/kms-plugin.
-	words = regexp.MustCompile(`^(?:[A-Z]?[a-z]{2,}|[/_-])+$`)
+	// plainWords matches names such as EncryptionConfiguration or /var/run/kms-plugin.
+	plainWords = regexp.MustCompile(`^(?:[A-Z]?[a-z]{2,}|[/_-])+$`)
 )
 
-// keyLike returns the parts of the text that could be base64 or hexadecimal key material.
-func keyLike(text string) (found []string) {
+// possibleKeys returns the parts of the text that could be base64 or hexadecimal key material.
+func possibleKeys(text string) (keys []string) {
 	for _, run := range base64Run.FindAllString(text, -1) {
-		if !words.MatchString(run) {
-			found = append(found, run)
+		if !plainWords.MatchString(run) {
+			keys = append(keys, run)
 		}
 	}
-	return found
+	return keys
 }

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// Env holds the resources of a drill that a kube-apiserver needs: a place to run, and credentials for etcd.
+// Env holds the resources of a drill that a kube-apiserver needs: a directory, a log file and credentials for etcd.
 type Env struct {
 	RunID    string
 	Dir      string            // directory for the server's files
@@ -44,9 +44,9 @@ func (e Env) Read(ctx context.Context, cluster *harness.Cluster, opts Options) (
 		return result, err
 	}
 	defer client.Close() //nolint:errcheck // the client only reads
-	checked, err := Check(ctx, cfg, client)
+	check, err := Check(ctx, cfg, client)
 	if err == nil {
-		fillReport(checked, result)
+		fillReport(check, result)
 	}
 	return result, err
 }
@@ -93,41 +93,41 @@ func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options)
 
 // fillReport adds the outcome of Check to result. An unread object is a warning rather than a failure if this kube-apiserver does not
 // serve its resource, or needs a conversion webhook to read it.
-func fillReport(checked CheckResult, result *report.APIServer) {
-	result.Ready = checked.Ready
-	result.Objects = checked.Objects
-	result.Warnings = checked.Hazards
-	unserved := map[string]int{}
-	unconverted := map[string]int{}
+func fillReport(check CheckResult, result *report.APIServer) {
+	result.Ready = check.Ready
+	result.Objects = check.Objects
+	result.Warnings = check.Hazards
+	unservedCounts := map[string]int{}
+	unconvertedCounts := map[string]int{}
 	addUnread := func(key, reason string) {
 		result.UnreadCount++
 		if len(result.Unread) < maxUnread {
 			result.Unread = append(result.Unread, report.UnreadObject{Key: key, Why: reason})
 		}
 	}
-	for _, unread := range checked.Unread {
+	for _, unread := range check.Unread {
 		switch {
 		case unread.Resource == "":
-			unserved[unread.Key.Resource()]++
+			unservedCounts[unread.Key.Resource()]++
 		case strings.Contains(unread.Reason, "conversion webhook for"):
-			unconverted[unread.Resource]++
+			unconvertedCounts[unread.Resource]++
 		case unread.Encrypted:
-			addUnread(unread.Path, "it cannot be decrypted with the given --encryption-provider-config: "+unread.Reason)
+			addUnread(unread.Path, "the object cannot be decrypted with the given --encryption-provider-config: "+unread.Reason)
 		default:
 			addUnread(unread.Path, unread.Reason)
 		}
 	}
-	for _, wrong := range checked.Wrong {
-		addUnread(wrong.String(), "kube-apiserver returns a version of the object that is not in etcd")
+	for _, object := range check.Wrong {
+		addUnread(object.String(), "kube-apiserver returns a version of the object that is not in etcd")
 	}
-	for _, resource := range slices.Sorted(maps.Keys(unserved)) {
+	for _, resource := range slices.Sorted(maps.Keys(unservedCounts)) {
 		result.Warnings = append(result.Warnings,
-			fmt.Sprintf("Skipped %s: this kube-apiserver does not serve the resource.", countObjects(unserved[resource], resource)))
+			fmt.Sprintf("Skipped %s: this kube-apiserver does not serve the resource.", countObjects(unservedCounts[resource], resource)))
 	}
-	for _, resource := range slices.Sorted(maps.Keys(unconverted)) {
+	for _, resource := range slices.Sorted(maps.Keys(unconvertedCounts)) {
 		result.Warnings = append(result.Warnings,
 			fmt.Sprintf("Skipped %s: the resource can be read only while its conversion webhook runs.",
-				countObjects(unconverted[resource], resource)))
+				countObjects(unconvertedCounts[resource], resource)))
 	}
 }
 

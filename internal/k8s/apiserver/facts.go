@@ -44,9 +44,9 @@ func ReadFacts(ctx context.Context, client clientv3.KV, prefix string) (Facts, e
 		path string
 		read func(kubediff.Message)
 	}{
-		{"/pods/kube-system/kube-apiserver-", f.readPod},
-		{"/minions/", f.readNode},
-		{"/servicecidrs/kubernetes", f.readServiceCIDR},
+		{path: "/pods/kube-system/kube-apiserver-", read: f.readPod},
+		{path: "/minions/", read: f.readNode}, // nodes are stored under their former name
+		{path: "/servicecidrs/kubernetes", read: f.readServiceCIDR},
 	} {
 		response, err := client.Get(ctx, prefix+source.path, clientv3.WithPrefix(), clientv3.WithLimit(keysPerRead))
 		if err != nil {
@@ -68,7 +68,7 @@ func (f *Facts) readPod(pod kubediff.Message) {
 	}
 	image := string(container.First(containerImage))
 	if colon := strings.LastIndex(image, ":"); colon > strings.LastIndex(image, "/") {
-		if version := image[colon+1:]; newer(version, f.Version) {
+		if version := image[colon+1:]; isNewer(version, f.Version) {
 			f.Version = trimBuild(version)
 			f.Exact = true
 			f.Image = image[:colon]
@@ -82,7 +82,7 @@ func (f *Facts) readPod(pod kubediff.Message) {
 }
 
 func (f *Facts) readNode(node kubediff.Message) {
-	if version := string(node.At(fieldStatus, nodeInfo, kubeletVersion)); !f.Exact && newer(version, f.Version) {
+	if version := string(node.At(fieldStatus, nodeInfo, kubeletVersion)); !f.Exact && isNewer(version, f.Version) {
 		f.Version = trimBuild(version)
 	}
 }
@@ -93,8 +93,8 @@ func (f *Facts) readServiceCIDR(cidr kubediff.Message) {
 	}
 }
 
-// newer reports whether version is valid and greater than other, which may be empty.
-func newer(version, other string) bool { return semver.Compare(version, other) > 0 }
+// isNewer reports whether version is valid and greater than other, which may be empty.
+func isNewer(version, other string) bool { return semver.Compare(version, other) > 0 }
 
 // trimBuild removes the build suffix that a distribution appends, as in "v1.36.3+k3s1".
 func trimBuild(version string) string { return strings.TrimSuffix(version, semver.Build(version)) }
@@ -118,6 +118,7 @@ func (f Facts) CheckVersion(binary Binary) error {
 	return nil
 }
 
+// minor returns the minor number of a Kubernetes version, for example 36 for "v1.36.3".
 func minor(version string) (n int) {
 	_, _ = fmt.Sscanf(strings.TrimPrefix(semver.MajorMinor(version), "v1."), "%d", &n) // callers pass valid versions
 	return n

@@ -25,15 +25,15 @@ egressSelections:
     connection: {proxyProtocol: Direct}
 `
 
-// user is the name of the server's only user.
-const user = "etcd-drill"
+// userName is the name of the server's only user.
+const userName = "etcd-drill"
 
-// policy returns an ABAC policy for user. With ABAC, permissions do not depend on the RBAC objects in etcd.
+// policy returns an ABAC policy for userName. With ABAC, permissions do not depend on the RBAC objects in etcd.
 func policy(writable bool) string {
 	const line = `{"apiVersion": "abac.authorization.kubernetes.io/v1beta1", "kind": "Policy",` +
 		` "spec": {"user": %q, %s, "readonly": %t}}` + "\n"
-	return fmt.Sprintf(line, user, `"namespace": "*", "resource": "*", "apiGroup": "*"`, !writable) +
-		fmt.Sprintf(line, user, `"nonResourcePath": "*"`, true)
+	return fmt.Sprintf(line, userName, `"namespace": "*", "resource": "*", "apiGroup": "*"`, !writable) +
+		fmt.Sprintf(line, userName, `"nonResourcePath": "*"`, true)
 }
 
 // writeFiles creates dir with the server's certificates and configuration, and sets s.Client to a client that the server accepts. It
@@ -61,7 +61,7 @@ func (s *Server) writeFiles(cfg Config, dir, address string) ([]string, error) {
 		"server-key.pem":   pair.Key,
 		"accounts-key.pem": accounts.Key,
 		"accounts.pem":     accounts.Certificate,
-		"tokens.csv":       []byte(token + "," + user + "," + user + "\n"),
+		"tokens.csv":       []byte(token + "," + userName + "," + userName + "\n"),
 		"policy.jsonl":     []byte(policy(cfg.Writable)),
 		"egress.yaml":      []byte(closedEgress),
 	}

@@ -17,10 +17,10 @@ import (
 // Session is a writable kube-apiserver together with a client that caches its objects. Both keep running while a rehearsal restores etcd.
 type Session struct {
 	*Server
-	version   string
-	ready     time.Duration
-	cache     *Cache
-	resources []Resource
+	version     string
+	startupTime time.Duration // how long the server took to become ready
+	cache       *Cache
+	resources   []Resource
 }
 
 // Stop stops the cache and the server. Call it before stopping etcd.
@@ -51,7 +51,7 @@ func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) 
 	if err := s.WaitReady(ctx, ReadyTimeout); err != nil {
 		return nil, err
 	}
-	s.ready = time.Since(start)
+	s.startupTime = time.Since(start)
 	if err := (ConfigMaps{Client: s.Client}).WaitNamespace(ctx); err != nil {
 		return nil, err
 	}
@@ -67,7 +67,8 @@ func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) 
 const (
 	// convergeTimeout is how long a kube-apiserver and its client may take to agree with the restored etcd.
 	convergeTimeout = 90 * time.Second
-	// aheadTimeout is how long to wait for a kube-apiserver whose revision is ahead of etcd's. After a revision bump, it is never ahead.
+	// aheadTimeout is how long to wait for a kube-apiserver whose revision is ahead of etcd's. This cannot happen after a restore
+	// with --bump-revision, which raises etcd's revision above any that the server has seen.
 	aheadTimeout = 15 * time.Second
 )
 
@@ -111,7 +112,7 @@ func (s *Session) Judge(ctx context.Context, cluster *harness.Cluster) (*report.
 	}
 	result := &report.APIServer{
 		Version: s.version,
-		Ready:   s.ready,
+		Ready:   s.startupTime,
 		Objects: comparison.Listed.Same,
 		After: &report.AfterRestore{
 			Lost:   namesOf(comparison.Listed.Lost),

@@ -27,7 +27,7 @@ func (r Resource) String() string {
 
 // path returns the URL path of the resource, or of one object if name is not empty.
 func (r Resource) path(namespace, name string) string {
-	path := groupVersion{r.Group, r.Version}.path()
+	path := groupVersion{group: r.Group, version: r.Version}.path()
 	if namespace != "" {
 		path += "/namespaces/" + namespace
 	}
@@ -50,7 +50,7 @@ func (v groupVersion) path() string {
 
 // versions returns all group versions that the server serves, with each group's preferred version first.
 func (c *Client) versions(ctx context.Context) ([]groupVersion, error) {
-	versions := []groupVersion{{"", "v1"}}
+	versions := []groupVersion{{version: "v1"}} // the core group
 	var groups struct {
 		Groups []struct {
 			Name             string
@@ -62,10 +62,10 @@ func (c *Client) versions(ctx context.Context) ([]groupVersion, error) {
 		return nil, fmt.Errorf("list API groups: %w", err)
 	}
 	for _, g := range groups.Groups {
-		versions = append(versions, groupVersion{g.Name, g.PreferredVersion.Version})
+		versions = append(versions, groupVersion{group: g.Name, version: g.PreferredVersion.Version})
 		for _, v := range g.Versions {
 			if v.Version != g.PreferredVersion.Version {
-				versions = append(versions, groupVersion{g.Name, v.Version})
+				versions = append(versions, groupVersion{group: g.Name, version: v.Version})
 			}
 		}
 	}
@@ -79,18 +79,18 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	found, err := fetchAll(ctx, versions, c.resourcesOf)
+	candidates, err := fetchAll(ctx, versions, c.resourcesOf)
 	if err != nil {
 		return nil, err
 	}
-	stored, err := c.storageVersions(ctx)
+	storageVersions, err := c.storageVersions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var resources []Resource
 	seen := map[string]bool{}
-	for _, r := range found {
-		r.Version = cmp.Or(stored[r.String()], r.Version)
+	for _, r := range candidates {
+		r.Version = cmp.Or(storageVersions[r.String()], r.Version)
 		if !seen[r.String()] {
 			seen[r.String()] = true
 			resources = append(resources, r)
@@ -136,13 +136,13 @@ func (c *Client) storageVersions(ctx context.Context) (map[string]string, error)
 	if err := c.Get(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &list); err != nil {
 		return nil, fmt.Errorf("list CustomResourceDefinitions: %w", err)
 	}
-	found := map[string]string{}
+	versions := map[string]string{}
 	for _, d := range list.Items {
 		for _, v := range d.Spec.Versions {
 			if v.Storage && v.Served {
-				found[d.Metadata.Name] = v.Name
+				versions[d.Metadata.Name] = v.Name
 			}
 		}
 	}
-	return found, nil
+	return versions, nil
 }

@@ -58,10 +58,10 @@ type Server struct {
 	release func() // releases the thread that started the process; idempotent
 	process *subprocess.Process
 
-	// logged is closed when all output is in the log. reason and logErr are set by then.
-	logged chan struct{}
-	reason string
-	logErr error
+	// logDone is closed when all output is in the log. reason and logErr are set by then.
+	logDone chan struct{}
+	reason  string // the last failure message in the output
+	logErr  error
 }
 
 // Start starts a kube-apiserver without waiting for it to respond. The caller must stop it before stopping etcd, because a kube-apiserver
@@ -130,9 +130,9 @@ func (s *Server) openLog(path string, secrets *redactor) (*os.File, error) {
 	if err != nil {
 		return nil, errors.Join(err, log.Close())
 	}
-	s.logged = make(chan struct{})
+	s.logDone = make(chan struct{})
 	go func() {
-		defer close(s.logged)
+		defer close(s.logDone)
 		reason, err := copyLog(log, reader, secrets)
 		s.reason = reason
 		s.logErr = errors.Join(err, log.Close(), reader.Close())
@@ -143,7 +143,7 @@ func (s *Server) openLog(path string, secrets *redactor) (*os.File, error) {
 // awaitLog waits until the output of a server that has exited is in the log.
 func (s *Server) awaitLog() (reason string, err error) {
 	select {
-	case <-s.logged:
+	case <-s.logDone:
 		return s.reason, s.logErr
 	case <-time.After(exitTimeout):
 		return "", errors.New("a child process of kube-apiserver is still running")
@@ -199,7 +199,7 @@ func (s *Server) WaitReady(ctx context.Context, timeout time.Duration, diagnose 
 		if !s.process.Running() {
 			return await.Permanent(s.exitError())
 		}
-		err := s.ready(ctx)
+		err := s.checkReady(ctx)
 		if notReady := new(NotReadyError); errors.As(err, &notReady) {
 			for _, check := range diagnose {
 				if reason := check(ctx, notReady); reason != nil {
@@ -216,14 +216,16 @@ type NotReadyError struct {
 	Failing []string // the names of the failing readiness checks
 }
 
-// onlyCaches reports whether the server is only waiting for its caches to fill.
-func (e *NotReadyError) onlyCaches() bool { return slices.Equal(e.Failing, []string{"informer-sync"}) }
+// awaitsOnlyCaches reports whether the server is only waiting for its caches to fill.
+func (e *NotReadyError) awaitsOnlyCaches() bool {
+	return slices.Equal(e.Failing, []string{"informer-sync"})
+}
 
 // Error lists the failing checks.
 func (e *NotReadyError) Error() string { return "not ready: " + strings.Join(e.Failing, ", ") }
 
-// ready returns a NotReadyError if any of the server's readiness checks fail.
-func (s *Server) ready(ctx context.Context) error {
+// checkReady returns a NotReadyError if any of the server's readiness checks fail.
+func (s *Server) checkReady(ctx context.Context) error {
 	_, err := s.Send(ctx, http.MethodGet, "/readyz?verbose", "", nil)
 	status, responded := errors.AsType[*kubeclient.StatusError](err)
 	if !responded {

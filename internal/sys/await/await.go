@@ -26,7 +26,7 @@ type permanentError struct{ error }
 func (e permanentError) Unwrap() error { return e.error }
 
 // Permanent wraps an error that retrying cannot fix. Until returns immediately when an attempt returns such an error.
-func Permanent(reason error) error { return permanentError{reason} }
+func Permanent(reason error) error { return permanentError{error: reason} }
 
 // Until calls attempt until it returns nil or a Permanent error. Any other error is the reason why the condition does not hold yet. If the
 // wait times out or is canceled, the returned error wraps both the context's cause and the last reason.
@@ -55,7 +55,7 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 			if errors.As(reason, &permanent) {
 				return fmt.Errorf("wait for %s: %w", c.Name, permanent.error)
 			}
-			if last == nil || !outOfTime(ctx, c.Interval) {
+			if last == nil || !isOutOfTime(ctx, c.Interval) {
 				last = reason
 			}
 		}
@@ -68,9 +68,9 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 	}
 }
 
-// outOfTime reports whether ctx is done, or will be before the next attempt. An attempt that fails at this point may only have run out of
+// isOutOfTime reports whether ctx is done, or will be before the next attempt. An attempt that fails at this point may only have run out of
 // time, which a server can notice just before the client does. Its error would hide the more useful error from the previous attempt.
-func outOfTime(ctx context.Context, interval time.Duration) bool {
+func isOutOfTime(ctx context.Context, interval time.Duration) bool {
 	deadline, hasDeadline := ctx.Deadline()
 	expiresSoon := hasDeadline && time.Until(deadline) < interval
 	return ctx.Err() != nil || expiresSoon

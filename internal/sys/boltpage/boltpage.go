@@ -88,6 +88,7 @@ func Find(data []byte) (Keys, error) {
 	return Keys{}, errors.New(`the database has no "key" bucket`)
 }
 
+// file is the content of a bbolt database file.
 type file struct {
 	data     []byte
 	pageSize uint64 // in bytes
@@ -126,7 +127,8 @@ func (f file) page(id uint64) (Page, error) {
 // maxDepth exceeds the depth of any valid tree. It stops the traversal if pages form a cycle.
 const maxDepth = 16
 
-func (f file) leaves(p Page, depth int) (found []Page, err error) {
+// leaves returns the leaf pages of the tree whose root is p, in key order. depth is the number of pages above p.
+func (f file) leaves(p Page, depth int) (pages []Page, err error) {
 	if p.isLeaf() {
 		return []Page{p}, nil
 	}
@@ -138,13 +140,13 @@ func (f file) leaves(p Page, depth int) (found []Page, err error) {
 		if err != nil {
 			return nil, err
 		}
-		below, err := f.leaves(child, depth+1)
+		childLeaves, err := f.leaves(child, depth+1)
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, below...)
+		pages = append(pages, childLeaves...)
 	}
-	return found, nil
+	return pages, nil
 }
 
 func (p Page) isLeaf() bool { return binary.LittleEndian.Uint16(p[flagsOffset:]) == leafFlag }

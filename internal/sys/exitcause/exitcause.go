@@ -91,10 +91,11 @@ func Overloaded() string {
 	if err != nil {
 		return ""
 	}
-	return overloaded(string(text), runtime.NumCPU())
+	return describeOverload(string(text), runtime.NumCPU())
 }
 
-func overloaded(loadavg string, cores int) string {
+// describeOverload implements Overloaded, given the content of /proc/loadavg.
+func describeOverload(loadavg string, cores int) string {
 	var lastMinute float64
 	if _, err := fmt.Sscan(loadavg, &lastMinute); err != nil || lastMinute < maxLoadPerCore*float64(cores) {
 		return ""

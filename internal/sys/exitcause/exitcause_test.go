@@ -60,7 +60,7 @@ func TestOverloaded(t *testing.T) {
 		"7.90 26.83 15.94 5/900 1234\n":  "",
 		"":                               "",
 	} {
-		if got := overloaded(loadavg, 2); got != want {
+		if got := describeOverload(loadavg, 2); got != want {
 			t.Errorf("%q: got %q, want %q", loadavg, got, want)
 		}
 	}

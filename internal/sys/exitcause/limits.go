@@ -51,12 +51,12 @@ func shortages() []shortage {
 		{
 			messages: []string{"file too large", "file size limit exceeded"},
 			cause:    "the file size limit was exceeded",
-			rlimits:  []rlimit{{syscall.RLIMIT_FSIZE, "-f"}},
+			rlimits:  []rlimit{{resource: syscall.RLIMIT_FSIZE, option: "-f"}},
 		},
 		{
 			messages: []string{"cannot allocate memory", "out of memory", "memory exhausted", "failed to reserve page summary memory"},
 			cause:    "there is not enough memory",
-			rlimits:  []rlimit{{syscall.RLIMIT_AS, "-v"}, {syscall.RLIMIT_DATA, "-d"}},
+			rlimits:  []rlimit{{resource: syscall.RLIMIT_AS, option: "-v"}, {resource: syscall.RLIMIT_DATA, option: "-d"}},
 		},
 		{messages: []string{"read-only file system"}, cause: "the file system is read-only"},
 		{messages: []string{"input/output error"}, cause: "the disk has read or write errors"},
@@ -72,17 +72,17 @@ func (s shortage) matches(output string) bool {
 
 // describe returns the cause together with the limits that are in effect, and whether there are any.
 func (s shortage) describe() (cause string, limited bool) {
-	var set []string
+	var limits []string
 	for _, r := range s.rlimits {
 		var limit syscall.Rlimit
 		if syscall.Getrlimit(r.resource, &limit) == nil && limit.Cur < math.MaxInt64 {
-			set = append(set, fmt.Sprintf("ulimit %s, which is %s", r.option, humanize.IBytes(limit.Cur)))
+			limits = append(limits, fmt.Sprintf("ulimit %s, which is %s", r.option, humanize.IBytes(limit.Cur)))
 		}
 	}
-	if len(set) == 0 {
+	if len(limits) == 0 {
 		return s.cause, s.alwaysLimited
 	}
-	return fmt.Sprintf("%s (raise %s)", s.cause, strings.Join(set, ", or ")), true
+	return fmt.Sprintf("%s (raise %s)", s.cause, strings.Join(limits, ", or ")), true
 }
 
 // Limit describes the resource limit (ulimit) that a process ran into, given its output or an error message. It returns "" if the
@@ -104,7 +104,8 @@ func Limit(output string) string {
 	return ""
 }
 
-// LimitInLog returns the first Limit that a line of the log file shows. It returns "" if there is none, or if the file cannot be read.
+// LimitInLog calls Limit for each line of a log file and returns the first result. It returns "" if no line shows a resource limit, or
+// if the file cannot be read.
 func LimitInLog(path string) string {
 	file, err := os.Open(path)
 	if err != nil {

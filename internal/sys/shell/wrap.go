@@ -10,7 +10,7 @@ const Width = 80
 
 // Comment returns text as the lines of a shell comment.
 func Comment(text string) []string {
-	lines := fill(strings.Split(Escape(text), " "), Width-len("# "))
+	lines := fillLines(strings.Split(Escape(text), " "), Width-len("# "))
 	for i, line := range lines {
 		lines[i] = "# " + line
 	}
@@ -23,7 +23,7 @@ func Wrap(command string) []string {
 		return []string{command}
 	}
 	const indent, continuation = "  ", ` \`
-	lines := fill(phrases(command), Width-len(indent+continuation))
+	lines := fillLines(splitPhrases(command), Width-len(indent+continuation))
 	for i := range lines {
 		if i > 0 {
 			lines[i] = indent + lines[i]
@@ -51,8 +51,8 @@ func HereDocument(command, delimiter string, lines []string) []string {
 	return append(document, delimiter)
 }
 
-// fill joins words into lines of at most width characters.
-func fill(words []string, width int) []string {
+// fillLines joins words into lines of at most width characters.
+func fillLines(words []string, width int) []string {
 	var lines []string
 	for i, word := range words {
 		last := len(lines) - 1
@@ -65,11 +65,11 @@ func fill(words []string, width int) []string {
 	return lines
 }
 
-// phrases splits a command into the parts between which a line may break.
-func phrases(command string) []string {
+// splitPhrases splits a command into the parts between which a line may break.
+func splitPhrases(command string) []string {
 	var parts []string
 	previous := ""
-	for _, word := range words(command) {
+	for _, word := range splitWords(command) {
 		followsBareFlag := strings.HasPrefix(previous, "--") && !strings.Contains(previous, "=")
 		canBeValue := !strings.ContainsAny(word[:1], "-&|#") // not a flag, an operator or a comment
 		if followsBareFlag && canBeValue {
@@ -82,8 +82,8 @@ func phrases(command string) []string {
 	return parts
 }
 
-// words splits a command at unquoted spaces. A trailing comment is one word.
-func words(command string) []string {
+// splitWords splits a command at unquoted spaces. A trailing comment is one word.
+func splitWords(command string) []string {
 	var parts []string
 	var quote byte
 	start := 0

@@ -1,5 +1,5 @@
 // Package subprocess starts and tracks child processes that must not outlive this process. It also gives them names by which a later
-// run's sweep can find any that did.
+// run can find and kill any that did.
 package subprocess
 
 import (
