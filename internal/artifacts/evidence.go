@@ -20,7 +20,7 @@ func (f Folder) attachFiles(ev *verify.Evidence) error {
 		return ReadJSON(f.Interrupted(), &ev.Interruptions)
 	}
 	f.addStreams(ev)
-	if !ev.CrashTested && !exists(f.CrashTest().Evidence()) { // formats before 4 do not set CrashTested
+	if !ev.CrashTested && !exists(f.CrashTest().Evidence()) { // evidence formats before 4 do not set CrashTested
 		return nil
 	}
 	crashTest, err := f.CrashTest().readEvidence()
@@ -62,7 +62,8 @@ func (f Folder) addStreams(ev *verify.Evidence) {
 }
 
 // markIdentical marks each member history and keyspace that is byte-for-byte identical to the reference's, which is the usual case.
-// verify.Judge skips the record-by-record comparison of those.
+// The reference is the member that Evidence.Reference returns or, if there is none, the backup. verify.Judge skips the record-by-record
+// comparison of the marked files.
 func (f Folder) markIdentical(ev *verify.Evidence) {
 	reference := cmp.Or(ev.Reference(), BackupName)
 	history, keyspace := f.DataFiles(reference)

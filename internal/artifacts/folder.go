@@ -45,7 +45,7 @@ func (f Folder) Manifest() string { return filepath.Join(string(f), "drill.json"
 // Events returns the path of the event log.
 func (f Folder) Events() string { return filepath.Join(string(f), "events.jsonl") }
 
-// Ledger returns the path of the workload's ledger.
+// Ledger returns the path of the ledger, which records every write of the workload and its outcome.
 func (f Folder) Ledger() string { return filepath.Join(string(f), "ledger.jsonl") }
 
 // RunbookLog returns the path of the output of the user's runbook.
@@ -54,7 +54,8 @@ func (f Folder) RunbookLog() string { return filepath.Join(string(f), "runbook.l
 // BackupLog returns the path of the output of the user's backup command.
 func (f Folder) BackupLog() string { return filepath.Join(string(f), "backup.log") }
 
-func (f Folder) lost() string { return filepath.Join(string(f), "lost.jsonl") }
+// lostWrites returns the path of the list of acknowledged writes that the recovery lost.
+func (f Folder) lostWrites() string { return filepath.Join(string(f), "lost.jsonl") }
 
 // Plan returns the path of the commands of the recovery plan.
 func (f Folder) Plan() string { return filepath.Join(string(f), "plan.txt") }
@@ -77,7 +78,7 @@ func (f Folder) junit() string { return filepath.Join(string(f), "junit.xml") }
 // htmlReport returns the path of the HTML report.
 func (f Folder) htmlReport() string { return filepath.Join(string(f), "report.html") }
 
-// Comparison returns the path of the result of a comparison.
+// Comparison returns the path of the result of a comparison of recovery methods.
 func (f Folder) Comparison() string { return filepath.Join(string(f), "comparison.json") }
 
 // Source returns the path of the backup's description.
@@ -114,7 +115,7 @@ func (f Folder) Routes() string { return filepath.Join(string(f), "routes") }
 // Route returns the run directory for one recovery method of a comparison.
 func (f Folder) Route(name string) Folder { return Folder(filepath.Join(f.Routes(), name)) }
 
-// CrashTest returns the subdirectory with the crash test's evidence.
+// CrashTest returns the subdirectory with the evidence of the crash test, which kills and restarts the recovered cluster under load.
 func (f Folder) CrashTest() Folder { return Folder(filepath.Join(string(f), "used")) }
 
 // Work returns the path of the work directory with the data directories, which is removed after the run unless the data is kept.

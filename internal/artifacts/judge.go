@@ -50,7 +50,7 @@ func (f Folder) JudgeAndStore(spillDir string) (verify.Verdict, error) {
 	if err != nil {
 		return verify.Verdict{}, err
 	}
-	file, err := Create(f.lost())
+	file, err := Create(f.lostWrites())
 	if err != nil {
 		return verify.Verdict{}, fmt.Errorf("list lost writes: %w", err)
 	}

@@ -17,38 +17,38 @@ type Phase struct {
 // Phases returns the phases that a run's report can show.
 func Phases() []Phase {
 	return []Phase{
-		{report.PhaseStart, EventStarting, EventReady},
-		{report.PhaseLoad, EventLoading, EventLoadStopped},
-		{report.PhaseDisaster, EventSignalled, EventObserved},
-		{report.PhaseRecover, EventObserved, EventAgreed},
-		{report.PhaseRecover, EventObserved, EventReplaced},
-		{report.PhaseProof, EventAgreed, EventJudged},
-		{report.PhaseFence, EventFencing, EventFenced},
+		{name: report.PhaseStart, from: EventStarting, to: EventReady},
+		{name: report.PhaseLoad, from: EventLoading, to: EventLoadStopped},
+		{name: report.PhaseDisaster, from: EventSignalled, to: EventObserved},
+		{name: report.PhaseRecover, from: EventObserved, to: EventAgreed},
+		{name: report.PhaseRecover, from: EventObserved, to: EventReplaced},
+		{name: report.PhaseProof, from: EventAgreed, to: EventJudged},
+		{name: report.PhaseFence, from: EventFencing, to: EventFenced},
 	}
 }
 
 // BackupPhases returns the additional phases of a backup check, which precede the verification.
 func BackupPhases() []Phase {
 	return []Phase{
-		{report.PhaseTake, EventSaving, EventChecked},
-		{report.PhasePrepare, EventChecked, EventPlanned},
-		{report.PhaseRecover, EventPlanned, EventAgreed},
+		{name: report.PhaseTake, from: EventSaving, to: EventChecked},
+		{name: report.PhasePrepare, from: EventChecked, to: EventPlanned},
+		{name: report.PhaseRecover, from: EventPlanned, to: EventAgreed},
 	}
 }
 
 // recoveryParts returns the components of the recovery time.
 func recoveryParts() []Phase {
 	return []Phase{
-		{report.PartDetect, EventSignalled, EventObserved},
-		{report.PartFetch, EventSaving, EventFetched},
-		{report.PartCheck, EventFetched, EventChecked},
-		{report.PartStop, EventStopping, EventAllDown},
-		{report.PartRestore, EventPlanned, EventRestored},
-		{report.PartStart, EventRestored, EventStarted},
-		{report.PartElect, EventStarted, EventElected},
-		{report.PartFirstRead, EventElected, EventRead},
-		{report.PartFirstWrite, EventRead, EventWritten},
-		{report.PartAgree, EventWritten, EventAgreed},
+		{name: report.PartDetect, from: EventSignalled, to: EventObserved},
+		{name: report.PartFetch, from: EventSaving, to: EventFetched},
+		{name: report.PartCheck, from: EventFetched, to: EventChecked},
+		{name: report.PartStop, from: EventStopping, to: EventAllDown},
+		{name: report.PartRestore, from: EventPlanned, to: EventRestored},
+		{name: report.PartStart, from: EventRestored, to: EventStarted},
+		{name: report.PartElect, from: EventStarted, to: EventElected},
+		{name: report.PartFirstRead, from: EventElected, to: EventRead},
+		{name: report.PartFirstWrite, from: EventRead, to: EventWritten},
+		{name: report.PartAgree, from: EventWritten, to: EventAgreed},
 	}
 }
 
@@ -94,7 +94,7 @@ func (e *Events) Recovery() report.RTO {
 	return e.withLowerBound(rto)
 }
 
-// withLowerBound sets RTO.AtLeast if the run was stopped before it finished.
+// withLowerBound sets RTO.AtLeast if a timeout or the user stopped the run before it finished.
 func (e *Events) withLowerBound(rto report.RTO) report.RTO {
 	stoppedAt := e.At(EventGaveUp)
 	if stoppedAt.IsZero() {
@@ -176,7 +176,7 @@ func (e *Events) externalRecovery() report.RTO {
 // sorted, because a game day's commands are logged after the game, with their original times.
 func (e *Events) stepsBefore(end time.Time) []Event {
 	var steps []Event
-	for _, event := range e.snapshot() {
+	for _, event := range e.loggedEvents() {
 		startsStep := event.Name == EventHandedOver || event.Name == EventStep
 		if startsStep && event.At.Before(end) {
 			steps = append(steps, event)
@@ -192,8 +192,8 @@ func (e *Events) OutageStart() time.Time {
 	return e.At(EventHandedOver).Add(-detection)
 }
 
-// snapshot returns a copy of the events logged so far.
-func (e *Events) snapshot() []Event {
+// loggedEvents returns a copy of the events logged so far.
+func (e *Events) loggedEvents() []Event {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return slices.Clone(e.logged)

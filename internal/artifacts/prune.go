@@ -76,7 +76,7 @@ func (f Folder) belongsTo(runID string) bool {
 	if first.Run == runID {
 		return true
 	}
-	return first.Run == "" && strings.HasPrefix(first.Text, "run "+runID+",") // before format 3, only the text contains the run ID
+	return first.Run == "" && strings.HasPrefix(first.Text, "run "+runID+",") // early releases wrote the run ID only in the text
 }
 
 // finishedBefore reports whether the run has exited and logged its last event before the given time.

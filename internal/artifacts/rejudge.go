@@ -21,17 +21,18 @@ type Judgement struct {
 	Reported verify.Outcome
 	// Early is set if the run has no evidence to verify. Report is then the stored report, unchanged.
 	Early bool
-	// Older is set if the evidence predates format 3. Render keeps the HTML report of such a run, because a new one would show less.
+	// Older is set if the evidence predates format 3 of evidence.json. Render keeps the HTML report of such a run, because a new one
+	// would show less.
 	Older bool
 
-	computed verify.Outcome // the outcome that follows from the evidence
+	newOutcome verify.Outcome // the outcome that follows from the evidence
 }
 
 // JudgeAgain verifies the run in the given directory again, and returns its report with the new verdict and the run's original targets. It
 // does not modify the directory.
 //
-// Before format 4, the evidence did not include incidents such as a member that exited. For those runs, the stored verdict is kept if it is
-// worse than the new one.
+// Before format 4, evidence.json did not include incidents such as a member that exited. For those runs, the stored verdict is kept if it
+// is worse than the new one.
 func JudgeAgain(path string) (Judgement, error) {
 	f := Folder(path)
 	stored, err := f.readEvidence()
@@ -55,8 +56,8 @@ func JudgeAgain(path string) (Judgement, error) {
 // newJudgement combines a new verdict with the stored verdict and report.
 func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgement, error) {
 	result := Judgement{
-		Older:    ev.Format < thirdFormat,
-		computed: verdict.Outcome,
+		Older:      ev.Format < thirdFormat,
+		newOutcome: verdict.Outcome,
 	}
 	if err := ReadJSON(f.report(), &result.Report); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return Judgement{}, err
@@ -88,12 +89,12 @@ func (j Judgement) Agreement() string {
 	if j.Early {
 		return "not verified again: the run ended before any member was compared"
 	}
-	text := fmt.Sprintf("verdict on the data: %s", j.computed)
-	reportAgrees := j.Reported == j.computed || j.Reported == "" // the runs of a comparison may have no report
-	if j.Before == j.computed && reportAgrees {
+	text := fmt.Sprintf("verdict on the data: %s", j.newOutcome)
+	reportAgrees := j.Reported == j.newOutcome || j.Reported == "" // the runs of a comparison may have no report
+	if j.Before == j.newOutcome && reportAgrees {
 		return text + ", as stored"
 	}
-	if j.Before != j.computed {
+	if j.Before != j.newOutcome {
 		text += fmt.Sprintf("; the stored verdict was %s", cmp.Or(j.Before, "missing"))
 	}
 	if !reportAgrees {

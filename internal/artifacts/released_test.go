@@ -57,7 +57,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := result.Report.Result(); got != want || !result.Early && result.computed != result.Before {
+	if got := result.Report.Result(); got != want || !result.Early && result.newOutcome != result.Before {
 		t.Errorf("result %s, want %s; %s: %+v", got, want, result.Agreement(), result.Report.Verdict.Findings)
 	}
 	var page, text strings.Builder
