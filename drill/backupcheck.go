@@ -18,15 +18,15 @@ type backupCheck struct {
 	// command is the etcd-drill subcommand that hints in error messages suggest. The default is "check".
 	command string
 
-	started  bool              // fetch has been called
-	received intake.Received   // the extracted backup file
-	source   recovery.Source   // the result of checking that file offline
-	contents recovery.Contents // set when the backup has been read
+	fetchStarted bool              // fetch has been called
+	received     intake.Received   // the extracted backup file
+	source       recovery.Source   // the result of checking that file offline
+	contents     recovery.Contents // set when the backup has been read
 
 	// The user's running clusters. Each is nil unless the spec has the corresponding UserBackup field.
-	origin   *external.Cluster // the cluster to save the snapshot from (UserBackup.Living)
-	against  *external.Cluster // the cluster to compare the backup with (UserBackup.Against)
-	restored *external.Cluster // the cluster that the user restored from the backup (UserBackup.Restored)
+	origin            *external.Cluster // the cluster to save the snapshot from (UserBackup.Living)
+	comparisonCluster *external.Cluster // the cluster to compare the backup with (UserBackup.Against)
+	restoredCluster   *external.Cluster // the cluster that the user restored from the backup (UserBackup.Restored)
 
 	difference *report.Difference // the changes in the UserBackup.Against cluster since the backup
 	apiServer  *report.APIServer  // nil unless the backup was read through a kube-apiserver
@@ -51,8 +51,8 @@ func (c *backupCheck) run(ctx context.Context) error {
 		return err
 	}
 	c.runUserCheck(ctx)
-	// The crash test has to kill the members, so the drill must have started them. It also reads all their data again, which takes too
-	// long for a large backup.
+	// The crash test kills and restarts the members under load, so the drill must have started them. It also reads all their data again,
+	// which takes too long for a large backup.
 	if c.recovery.runbook != nil || c.skipsHistory() {
 		return nil
 	}
@@ -91,8 +91,8 @@ func (c *backupCheck) reject(ctx context.Context, reason error) error {
 	return c.conclude(verify.Incident{Kind: verify.IncidentBadBackup, Text: reason.Error()})
 }
 
-// judge implements workflow. Besides the usual incidents, it records whether the members of the user's running cluster are inconsistent,
-// even if the backup could not be checked.
+// judge implements workflow. It records failures of the restored cluster, such as a member that exited. It also records whether the members
+// of the user's running cluster are inconsistent, even if the backup could not be checked.
 func (c *backupCheck) judge(ctx context.Context, runErr error) error {
 	err := c.recordIncidents(ctx, runErr, c.verifyData)
 	if incident, found := c.origin.Inconsistency(err); found {

@@ -23,7 +23,7 @@ func (c *backupCheck) inspectRestored(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	c.restored = inspected.Current
+	c.restoredCluster = inspected.Current
 	rec.Restored = &RestoredCluster{Cluster: inspected.Cluster}
 	plan, matched, err := d.reader().PlanOf(ctx, []recovery.Source{c.source}, inspected.Cluster, inspected.Cluster.Layout())
 	if err != nil {
@@ -59,19 +59,19 @@ func (c *backupCheck) compareCurrentKeys(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return c.restored.CompareCurrentKeys(ctx, c.forComparison(contents))
+	return c.restoredCluster.CompareCurrentKeys(ctx, c.forComparison(contents))
 }
 
 // compareRunningClusters compares the backup with the current data of the user's running clusters.
 func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 	backup := c.forComparison(c.contents)
-	if c.against != nil {
-		if c.difference, err = c.against.ChangesSince(ctx, backup); err != nil {
+	if c.comparisonCluster != nil {
+		if c.difference, err = c.comparisonCluster.ChangesSince(ctx, backup); err != nil {
 			return err
 		}
 	}
-	if c.restored != nil {
-		changes, err := c.restored.ChangesSince(ctx, backup)
+	if c.restoredCluster != nil {
+		changes, err := c.restoredCluster.ChangesSince(ctx, backup)
 		if err != nil {
 			return err
 		}

@@ -19,10 +19,10 @@ import (
 
 // fetch obtains the backup and checks it offline. The fields that were set before an error remain set for the report.
 func (c *backupCheck) fetch(ctx context.Context) (err error) {
-	c.started = true
+	c.fetchStarted = true
 	backup := *c.drill.spec.UserBackup
 	if backup.Against != nil {
-		if c.against, err = external.Choose(ctx, *backup.Against); err != nil {
+		if c.comparisonCluster, err = external.Choose(ctx, *backup.Against); err != nil {
 			return err
 		}
 	}

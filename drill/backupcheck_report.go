@@ -12,7 +12,7 @@ import (
 func (c *backupCheck) report(runErr error) Report {
 	d := c.drill
 	out := c.newReport(runErr)
-	if !c.started {
+	if !c.fetchStarted {
 		return c.finishReport(out, runErr)
 	}
 	out.APIServer = c.apiServer
@@ -39,6 +39,7 @@ func (c *backupCheck) recoveryTime() report.RTO {
 // backupReport returns the report's section about the backup. bump is the amount that the restore added to the revision.
 func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 	d := c.drill
+	warnings := slices.Concat(c.source.Warnings, c.origin.Warnings(), c.comparisonCluster.ComparisonWarnings(), c.exposureWarnings())
 	out := &report.Backup{
 		Given:          d.spec.UserBackup.File,
 		Form:           string(c.received.Form),
@@ -60,7 +61,7 @@ func (c *backupCheck) backupReport(bump uint64) *report.Backup {
 		V2Keys:         c.source.V2Keys,
 		StorageVersion: c.source.StorageVersion,
 		HashKV:         c.contents.HashKV,
-		Warnings:       slices.Concat(c.source.Warnings, c.origin.Warnings(), c.against.ComparisonWarnings(), c.exposureWarnings()),
+		Warnings:       warnings,
 		Taken:          c.origin.Taken(),
 		ExtraSteps:     c.extraSteps(),
 		Against:        c.difference,

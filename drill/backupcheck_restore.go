@@ -19,7 +19,7 @@ import (
 const (
 	// revisionsAfterBackup is the number of revisions that clients are assumed to have seen after the backup was taken.
 	revisionsAfterBackup = 100
-	// maxInformerKeys is the largest number of keys for which the check runs an informer.
+	// maxInformerKeys is the largest number of keys for which the check runs an informer, a client that caches all keys and watches them.
 	maxInformerKeys = 100_000
 )
 
@@ -113,7 +113,7 @@ func (c *backupCheck) adaptSpec(etcd string) {
 	}
 }
 
-// openSite checks that there is enough space for the restored members, and opens the drill's site.
+// openSite checks that there is enough space for the restored members, and prepares etcd and the runtime for them.
 func (c *backupCheck) openSite(ctx context.Context) error {
 	d := c.drill
 	abilities, err := d.opts.Runtime.Abilities(ctx)
@@ -133,7 +133,7 @@ func (c *backupCheck) plan() (recovery.Plan, error) {
 	if err != nil {
 		return recovery.Plan{}, err
 	}
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoring.Version)
+	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
 	if err != nil {
 		return recovery.Plan{}, err
 	}
@@ -141,7 +141,8 @@ func (c *backupCheck) plan() (recovery.Plan, error) {
 	return d.savePlan(recovery.NewPlan(c.source, harness.Layout{}, identity.FreshToken(), opts...))
 }
 
-// restoreCheckedCopy restores the members from the checked copy, so that etcdutl never opens the user's file and cannot modify it.
+// restoreCheckedCopy restores the members from the copy that was made while the backup was checked, so that etcdutl never opens
+// the user's file and cannot modify it.
 func (c *backupCheck) restoreCheckedCopy(ctx context.Context, plan recovery.Plan) (*RestoredCluster, error) {
 	d := c.drill
 	plan.Source.Path = d.checkedCopy()

@@ -78,7 +78,7 @@ func TestInconsistentClusterIsAlwaysReported(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		check := &backupCheck{runState: runState{drill: d, verdict: verdict}, started: true, origin: survey}
+		check := &backupCheck{runState: runState{drill: d, verdict: verdict}, fetchStarted: true, origin: survey}
 		out := check.report(errors.New("no etcd to run"))
 		if out.Result() != report.Failed || out.Verdict.Findings[0].Kind != verify.Inconsistent {
 			t.Errorf("%s: got %s with %+v, want a failure whose first finding is the inconsistency", name, out.Result(), out.Verdict)

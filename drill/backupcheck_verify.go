@@ -15,8 +15,8 @@ const (
 	maxReadAllBytes = 256 << 20
 )
 
-// verifyData reads the backup offline and every restored member, and judges the result. There is no ledger, so the members are compared
-// with the backup.
+// verifyData reads the backup offline and every restored member, and judges the result. No workload has recorded its writes, so the
+// members are compared with the backup.
 func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err error) {
 	d := c.drill
 	rec := c.recovery
@@ -30,14 +30,14 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 	}
 	read := d.restoreReading(rec)
 	read.extent = c.extent
-	read.concurrently = func(ctx context.Context) error {
+	read.concurrentTask = func(ctx context.Context) error {
 		evidence.Living = c.origin.HashesAt(ctx, c.source.RestorePoint)
 		return nil
 	}
-	if c.contents, err = read.into(ctx, &evidence); err != nil {
+	if c.contents, err = read.readInto(ctx, &evidence); err != nil {
 		return verify.Verdict{}, err
 	}
-	if c.restored != nil {
+	if c.restoredCluster != nil {
 		if err := checkResponders(rec.Restored.Cluster, evidence.Restored); err != nil {
 			return verify.Verdict{}, err
 		}

@@ -81,7 +81,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.policy = policy{}
 	d.opts.Notify = nil // the parent's events describe the progress
 	d.opts.Folder = string(parent.folder.CrashTest())
-	d.prepared = parent.restoring
+	d.originalEtcd = parent.restoreEtcd
 	d.fault = faults.Kill(faults.All)
 	if origin == userData {
 		d.root = harness.Login{} // only the user knows the passwords in a backup

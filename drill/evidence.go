@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Every workflow builds its evidence in three steps: it fills in the facts that it knows, adds the members' data with reading.into, and
+// Every workflow builds its evidence in three steps: it fills in the facts that it knows, adds the members' data with reading.readInto, and
 // passes the result to storeAndJudge.
 
 // reading describes which data to read from a recovered cluster.
@@ -28,12 +28,12 @@ type reading struct {
 	extent func(member int) verify.Extent
 	// backup is read offline if the evidence has a Source.
 	backup recovery.Source
-	// concurrently, if not nil, runs while the data is read.
-	concurrently func(context.Context) error
+	// concurrentTask, if not nil, runs while the data is read.
+	concurrentTask func(context.Context) error
 }
 
-// into reads the members and the backup into the evidence. It returns the backup's contents, even if reading a member failed.
-func (r reading) into(ctx context.Context, evidence *verify.Evidence) (recovery.Contents, error) {
+// readInto reads the members and the backup into the evidence. It returns the backup's contents, even if reading a member failed.
+func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recovery.Contents, error) {
 	if r.extent == nil {
 		r.extent = func(int) verify.Extent { return verify.Everything }
 	}
@@ -49,8 +49,8 @@ func (r reading) into(ctx context.Context, evidence *verify.Evidence) (recovery.
 			return err
 		})
 	}
-	if r.concurrently != nil {
-		group.Go(func() error { return r.concurrently(ctx) })
+	if r.concurrentTask != nil {
+		group.Go(func() error { return r.concurrentTask(ctx) })
 	}
 	if err := group.Wait(); err != nil {
 		return contents, fmt.Errorf("collect evidence: %w", err)
@@ -77,7 +77,7 @@ func storeAndJudge(dir artifacts.Folder, events *artifacts.Events, evidence veri
 }
 
 // judge completes the evidence with the facts that the drill has tracked, stores it and judges it.
-func (d *Drill) judge(evidence verify.Evidence, written Ledger) (_ verify.Verdict, err error) {
+func (d *Drill) judge(evidence verify.Evidence, workloadLedger Ledger) (_ verify.Verdict, err error) {
 	evidence.Ran = d.versions
 	started := d.events.At(EventStarted)
 	if elected := d.events.At(EventElected); !started.IsZero() && elected.After(started) {
@@ -86,10 +86,10 @@ func (d *Drill) judge(evidence verify.Evidence, written Ledger) (_ verify.Verdic
 	if evidence.Runbook != nil {
 		evidence.CrashTestSkipped = "etcd-drill did not start the members, so it did not put them under load or kill them"
 		if evidence.Runbook.ReadOnly {
-			evidence.CrashTestSkipped = "the cluster was only read"
+			evidence.CrashTestSkipped = "etcd-drill only read the cluster, so it did not put the members under load or kill them"
 		}
 	}
-	if checkClients := d.ledgerOrLast(written).checkClients; checkClients != nil {
+	if checkClients := d.ledgerOrLast(workloadLedger).checkClients; checkClients != nil {
 		if evidence.Clients, err = checkClients(); err != nil {
 			return verify.Verdict{}, err
 		}

@@ -38,7 +38,7 @@ type oldData struct {
 
 // Inject injects the fault into victims that the seed selects. It returns when it has observed the fault's effect and whether the cluster
 // lost quorum. If the fault wipes all members, or a runbook may modify the remaining ones, one data directory is first copied for the
-// fencing check.
+// fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
 	var logErr error

@@ -122,8 +122,9 @@ func (w *interruption) clusterSizes() []int {
 	return []int{1, s.Members}
 }
 
-// laneCount returns how many partial data directories are tested in parallel. The number can be high, because members that never serve use
-// almost no CPU while the test waits for them.
+// laneCount returns the number of lanes. A lane is a cluster with its own addresses that tests one partial data directory at a time, in
+// parallel with the other lanes. The number can be high, because members that never serve use almost no CPU while the test waits for
+// them.
 func laneCount(clusterSize int) int {
 	const (
 		targetMembers = 12 // the total number of members in all lanes
@@ -173,7 +174,7 @@ func (w *interruption) newRecovery(ctx context.Context, cluster interrupt.Cluste
 		return w.finder.ForceRecovery(cluster, old.DataDir)
 	}
 	backup := w.recovery.Source
-	commands, flags, err := d.spec.InterruptedCommands(ctx, d.opts.Worker, backup, cluster.Layout, interrupt.DataDir, d.restoring.Version)
+	commands, flags, err := d.spec.InterruptedCommands(ctx, d.opts.Worker, backup, cluster.Layout, interrupt.DataDir, d.restoreEtcd.Version)
 	if err != nil {
 		return interrupt.Recovery{}, err
 	}

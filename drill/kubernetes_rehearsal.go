@@ -28,7 +28,7 @@ func (k *kubernetesRehearsal) run(ctx context.Context) error {
 	}
 	evidence := k.recovery.evidence(k.recovery.identityAfterOutage())
 	evidence.Witness = verify.BySource
-	_, err := k.drill.restoreReading(k.recovery).into(ctx, &evidence)
+	_, err := k.drill.restoreReading(k.recovery).readInto(ctx, &evidence)
 	if err != nil {
 		return err
 	}

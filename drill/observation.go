@@ -43,28 +43,28 @@ type Observed struct {
 //
 //	Ready ── external backup, outage and recovery ── Verdict ── Close
 type Observation struct {
-	config    Observed
-	runID     string
-	old       *external.Cluster // the cluster before the outage
-	folder    artifacts.Folder
-	events    *artifacts.Events
-	ledger    *os.File
-	digestKey []byte
-	observer  *observe.Observer
-	sameURLs  bool // Observed.After was empty
+	config     Observed
+	runID      string
+	oldCluster *external.Cluster // the cluster before the outage
+	folder     artifacts.Folder
+	events     *artifacts.Events
+	ledger     *os.File
+	digestKey  []byte
+	observer   *observe.Observer
+	sameURLs   bool // Observed.After was empty
 
 	cancel context.CancelFunc // stops run
 	ready  chan struct{}      // closed when the backup may be taken
 	done   chan struct{}      // closed when run has returned
 
 	// The remaining fields may be read only after done is closed.
-	inOutage   bool
-	lastWrite  time.Time            // the last acknowledged write before the outage
-	stalls     []string             // earlier interruptions during which most members stayed up
-	continued  bool                 // the cluster continued from its own data, without a restore
-	first      readiness.FirstWrite // the first write after the outage
-	memberURLs []string             // verified URLs at which the members are expected to recover; see findMembers
-	err        error                // the result of run
+	inOutage    bool
+	lastWrite   time.Time            // the last acknowledged write before the outage
+	stalls      []string             // earlier interruptions during which most members stayed up
+	keptOwnData bool                 // the cluster continued from its own data, without a restore
+	firstWrite  readiness.FirstWrite // the first write after the outage
+	memberURLs  []string             // verified URLs at which the members are expected to recover; may be empty
+	err         error                // the result of run
 }
 
 // Observe starts writing a small number of keys under the prefix etcd-drill/, which Close removes. It does not read or write any other key,
@@ -81,7 +81,7 @@ func Observe(ctx context.Context, config Observed) (o *Observation, err error) {
 		done:      make(chan struct{}),
 	}
 	rand.Read(o.digestKey)
-	if o.old, err = o.surveyEndpoints(ctx); err != nil {
+	if o.oldCluster, err = o.surveyEndpoints(ctx); err != nil {
 		return nil, fmt.Errorf("observe: %w", err)
 	}
 	if len(config.After) == 0 {
@@ -144,7 +144,7 @@ func (o *Observation) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	o.first, err = readiness.WaitFirstWrite(ctx, o.config.After, o.options().Access(), o.runID)
+	o.firstWrite, err = readiness.WaitFirstWrite(ctx, o.config.After, o.options().Access(), o.runID)
 	return err
 }
 

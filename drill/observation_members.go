@@ -53,7 +53,7 @@ func (o *Observation) findMembers(ctx context.Context) error {
 
 // surveyRecovered describes the cluster that acknowledged the first write after the outage.
 func (o *Observation) surveyRecovered(ctx context.Context) (external.Restored, error) {
-	marker := external.Marker{Prefix: o.options().Access().Prefix + string(o.first.Canary.Key), Known: o.memberURLs}
+	marker := external.Marker{Prefix: o.options().Access().Prefix + string(o.firstWrite.Canary.Key), Known: o.memberURLs}
 	return marker.Inspect(ctx, o.connection(o.config.After))
 }
 
@@ -85,20 +85,20 @@ func allJoined(survey *verify.ExternalRecovery) bool {
 // member is also missing or unreachable, the URLs are assumed to be that member's and are dropped, so that it is not reported twice.
 // Otherwise each URL counts as a member that was never added to the recovered cluster.
 func resolveUnresponsive(survey *verify.ExternalRecovery) {
-	var listed, unlisted []string
+	var memberNames, unknownURLs []string
 	for _, name := range survey.Unreached {
 		if slices.ContainsFunc(survey.Members, func(m verify.MemberStatus) bool { return m.Name == name && m.Member != 0 }) {
-			listed = append(listed, name)
+			memberNames = append(memberNames, name)
 		} else {
-			unlisted = append(unlisted, name)
+			unknownURLs = append(unknownURLs, name)
 		}
 	}
-	survey.Unreached = listed
-	if len(survey.Missing)+len(listed) == 0 {
-		survey.Missing = unlisted
+	survey.Unreached = memberNames
+	if len(survey.Missing)+len(memberNames) == 0 {
+		survey.Missing = unknownURLs
 		return
 	}
-	survey.Members = slices.DeleteFunc(survey.Members, func(m verify.MemberStatus) bool { return slices.Contains(unlisted, m.Name) })
+	survey.Members = slices.DeleteFunc(survey.Members, func(m verify.MemberStatus) bool { return slices.Contains(unknownURLs, m.Name) })
 }
 
 // withPrefix returns the cluster with clients that see only this run's keys.

@@ -64,7 +64,7 @@ func (o *Observation) Report(ctx context.Context) (Report, error) {
 
 // newReport returns the part of the report that describes the original cluster.
 func (o *Observation) newReport() Report {
-	old := o.old.From
+	old := o.oldCluster.From
 	out := Report{
 		SchemaVersion: report.SchemaVersion,
 		ToolVersion:   o.config.Tool,
@@ -72,7 +72,7 @@ func (o *Observation) newReport() Report {
 		Number:        1,
 		Of:            1,
 		Folder:        string(o.folder),
-		Title:         fmt.Sprintf("a cluster of %d, taken down and recovered externally", len(old.List)),
+		Title:         count(len(old.List), "member") + ", taken down and recovered externally",
 		Spec:          report.Spec{Members: len(old.List)},
 		Runtime:       report.Runtime{Name: "observed", EtcdVersion: old.Version, EtcdOrigin: old.Endpoint},
 		Skipped:       []report.Skip{},
@@ -101,10 +101,10 @@ func (o *Observation) outage() *verify.Outage {
 		Observed:   time.Since(o.lastWrite),
 		Survivors:  []string{},
 	}
-	if o.first.Canary.Acknowledged {
-		outage.Observed = o.first.Sent.Sub(o.lastWrite)
+	if o.firstWrite.Canary.Acknowledged {
+		outage.Observed = o.firstWrite.Sent.Sub(o.lastWrite)
 	}
-	for _, m := range o.old.From.List {
+	for _, m := range o.oldCluster.From.List {
 		outage.Victims = append(outage.Victims, m.Name)
 	}
 	return outage
@@ -118,16 +118,16 @@ func (o *Observation) logOutage(ctx context.Context) error {
 		o.events.EmitAt(o.lastWrite, EventObserved, ""),
 		o.events.EmitAt(o.lastWrite, EventHandedOver, "outage"),
 	)
-	if !o.first.Canary.Acknowledged {
+	if !o.firstWrite.Canary.Acknowledged {
 		return errors.Join(err, o.events.Emit(EventGaveUp, "%v", context.Cause(ctx)))
 	}
-	return errors.Join(err, o.events.EmitAt(o.first.Sent, EventLoadStopped, ""), logFirstWrite(o.events, o.first))
+	return errors.Join(err, o.events.EmitAt(o.firstWrite.Sent, EventLoadStopped, ""), logFirstWrite(o.events, o.firstWrite))
 }
 
 // judge reads the members of the recovered cluster and adds the verdict to the report.
 func (o *Observation) judge(ctx context.Context, out *Report) error {
 	recovered, err := o.awaitMembers(ctx)
-	o.continued = err == nil && o.observer.Continued(recovered.Cluster.ID(), o.first.Canary.Revision, o.first.Applied)
+	o.keptOwnData = err == nil && o.observer.Continued(recovered.Cluster.ID(), o.firstWrite.Canary.Revision, o.firstWrite.Applied)
 	out.Runbook = o.describeRecovery(recovered.Recovery)
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		out.Runbook.Note(out.Runbook.Members)
@@ -141,12 +141,12 @@ func (o *Observation) judge(ctx context.Context, out *Report) error {
 	evidence := verify.Evidence{
 		Outage:   *out.Outage,
 		Members:  expectedSize(recovered),
-		Canary:   o.first.Canary,
+		Canary:   o.firstWrite.Canary,
 		Identity: o.identity(recovered.Current.From.List),
 		Runbook:  out.Runbook,
-		Origin:   &verify.Origin{Shared: true, MinRevision: o.old.From.Revision},
+		Origin:   &verify.Origin{Shared: true, MinRevision: o.oldCluster.From.Revision},
 	}
-	evidence.Demands.NoLoss = o.continued && len(evidence.Identity.PlannedMembers) == 0
+	evidence.Demands.NoLoss = o.keptOwnData && len(evidence.Identity.PlannedMembers) == 0
 	if err := o.readMembers(ctx, cluster, &evidence); err != nil {
 		return err
 	}
@@ -163,7 +163,7 @@ func (o *Observation) describeRecovery(survey *verify.ExternalRecovery) *verify.
 	described := *survey
 	described.Program = "the recovery"
 	described.People = true
-	described.WentOn = o.continued
+	described.WentOn = o.keptOwnData
 	described.Warnings = slices.Concat(survey.Warnings, o.stalls)
 	return &described
 }
@@ -185,7 +185,7 @@ func (o *Observation) readMembers(ctx context.Context, cluster *harness.Cluster,
 		at:      collect.ReadPoint{Revision: max(revision, evidence.Canary.Revision)},
 		extent:  func(int) verify.Extent { return verify.KeysOnly },
 	}
-	if _, err := read.into(ctx, evidence); err != nil {
+	if _, err := read.readInto(ctx, evidence); err != nil {
 		return err
 	}
 	return o.findOrigin(evidence)
@@ -195,11 +195,11 @@ func (o *Observation) readMembers(ctx context.Context, cluster *harness.Cluster,
 // its own data keeps its IDs, except for members that were added.
 func (o *Observation) identity(members []*pb.Member) verify.Identity {
 	ids := verify.Identity{
-		OldCluster: o.old.From.Cluster,
-		Fresh:      !o.continued,
-		Unplanned:  !o.continued,
+		OldCluster: o.oldCluster.From.Cluster,
+		Fresh:      !o.keptOwnData,
+		Unplanned:  !o.keptOwnData,
 	}
-	for _, m := range o.old.From.List {
+	for _, m := range o.oldCluster.From.List {
 		ids.OldMembers = append(ids.OldMembers, identity.MemberID(m.ID))
 	}
 	var current []identity.MemberID
@@ -211,7 +211,7 @@ func (o *Observation) identity(members []*pb.Member) verify.Identity {
 			added[cmp.Or(m.Name, id.String())] = id
 		}
 	}
-	if o.continued {
+	if o.keptOwnData {
 		ids.PlannedMembers = added
 	}
 	ids.Rejoined = ids.Fresh && ids.HasOneOf(current)
@@ -233,8 +233,8 @@ func (o *Observation) findOrigin(evidence *verify.Evidence) error {
 	}
 	origin.Shared = true
 	origin.MinRevision = evidence.Origin.MinRevision
-	origin.Empty = o.first.WasEmpty(origin.MinRevision)
-	if o.continued { // nothing was restored
+	origin.Empty = o.firstWrite.WasEmpty(origin.MinRevision)
+	if o.keptOwnData { // nothing was restored
 		origin.Revision = evidence.Canary.Revision - 1
 		origin.Renumbered = false
 	}

@@ -33,7 +33,7 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			check := &backupCheck{runState: runState{drill: d}, started: true}
+			check := &backupCheck{runState: runState{drill: d}, fetchStarted: true}
 			out := check.report(nil)
 			if out.RTO.Total != c.want || out.RTO.Gap != 0 || !out.RTO.Complete {
 				t.Errorf("%+v, want %s without a gap", out.RTO, c.want)

@@ -18,7 +18,7 @@ import (
 // The error wraps recovery.ErrTokenReused if the token has been used before, and recovery.ErrVersionRefused if the etcd version cannot
 // start on the backup.
 func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (recovery.Plan, error) {
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoring.Version)
+	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
 	if err != nil {
 		return recovery.Plan{}, err
 	}
@@ -27,7 +27,7 @@ func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (
 
 // PlanSeed plans to restore only the first member and then add the others to it. It returns the same errors as Plan.
 func (d *Drill) PlanSeed(source recovery.Source, down *Down, token identity.Token) (recovery.Plan, error) {
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoring.Version)
+	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
 	if err != nil {
 		return recovery.Plan{}, err
 	}

@@ -28,8 +28,8 @@ type runbookTest struct {
 	runState
 	workload *Load
 	runner   *runbookRunner
-	// before is the first member's status before the fault.
-	before harness.Health
+	// statusBeforeFault is the first member's status before the fault.
+	statusBeforeFault harness.Health
 	// layout is the cluster that the runbook must recover. It can have more members than the old cluster.
 	layout harness.Layout
 	// candidates are the copies of the members' databases, from which the runbook may restore instead of the backup.
@@ -79,7 +79,7 @@ func (t *runbookTest) causeOutage(ctx context.Context) (err error) {
 	if err := t.backUpBeforeFault(ctx, cluster, t.workload); err != nil {
 		return err
 	}
-	if t.before, err = t.injectFault(ctx, cluster); err != nil {
+	if t.statusBeforeFault, err = t.injectFault(ctx, cluster); err != nil {
 		return err
 	}
 	t.recovery.Ledger, err = t.workload.Stop(ctx)
@@ -159,8 +159,8 @@ func (t *runbookTest) copyOldData(ctx context.Context) (err error) {
 	return err
 }
 
-// applyVariation sets the layout that the runbook must recover. If the disaster calls for it, it also restarts one victim, which has no
-// quorum.
+// applyVariation sets the layout that the runbook must recover. If Spec.Disaster simulates a lost member that returns, it also
+// restarts one victim, which has no quorum.
 func (t *runbookTest) applyVariation(ctx context.Context) (err error) {
 	d := t.drill
 	outage := t.recovery.Outage

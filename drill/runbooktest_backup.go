@@ -20,7 +20,7 @@ type backupCommandError struct{ reason string }
 func (e *backupCommandError) Error() string { return e.reason }
 
 // errNoSecondBackup means that the backup command wrote a backup only on its first run.
-var errNoSecondBackup = &backupCommandError{"the second run of the backup command wrote nothing to DRILL_STORE"}
+var errNoSecondBackup = &backupCommandError{reason: "the second run of the backup command wrote nothing to DRILL_STORE"}
 
 // runBackupCommand runs the user's backup command while the workload is running. Processes that the command starts keep running.
 func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Cluster) error {
@@ -42,7 +42,8 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 		return err
 	}
 	timeout := backupCommandTimeout(ctx)
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, &backupCommandError{fmt.Sprintf("%s did not finish within %s", name, timeout)})
+	timeoutErr := &backupCommandError{reason: fmt.Sprintf("%s did not finish within %s", name, timeout)}
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, timeoutErr)
 	defer cancel()
 	runs := 1
 	if d.spec.Variation() == spec.CutBackup {
@@ -59,7 +60,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 	return t.addUnusableBackup(ctx, script)
 }
 
-// takeBackup runs the backup command once, and checks that it succeeded and that the store is not empty.
+// takeBackup runs the backup command once, and checks that it succeeded and that the backup directory, $DRILL_STORE, is not empty.
 func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, name string) error {
 	code, err := script.Run(ctx)
 	if err != nil {
@@ -69,19 +70,19 @@ func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, 
 		if err := limitError(name, exitcause.LimitInLog(script.Log)); err != nil {
 			return err
 		}
-		return &backupCommandError{fmt.Sprintf("%s exited with code %d", name, code)}
+		return &backupCommandError{reason: fmt.Sprintf("%s exited with code %d", name, code)}
 	}
 	entries, err := os.ReadDir(t.drill.storeDir())
 	if err != nil {
 		return fmt.Errorf("read backup store: %w", err)
 	}
 	if len(entries) == 0 {
-		return &backupCommandError{name + " exited with code 0 but wrote nothing to DRILL_STORE"}
+		return &backupCommandError{reason: name + " exited with code 0 but wrote nothing to DRILL_STORE"}
 	}
 	return nil
 }
 
-// addUnusableBackup takes a newer backup and truncates or corrupts it, if the disaster calls for that.
+// addUnusableBackup takes a newer backup and truncates or corrupts it, if Spec.Disaster calls for that.
 func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Script) error {
 	store := userscript.Store(t.drill.storeDir())
 	switch t.drill.spec.Variation() {

@@ -15,7 +15,7 @@ import (
 // verifyData determines how the runbook recovered the cluster and verifies the data accordingly.
 func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
-	before := verify.LogPosition{Cluster: rec.Outage.cluster.ID(), Applied: t.before.Applied}
+	before := verify.LogPosition{Cluster: rec.Outage.cluster.ID(), Applied: t.statusBeforeFault.Applied}
 	after := verify.LogPosition{Cluster: rec.Restored.ID(), Applied: verify.LargestCluster(rec.runbook.Members)[0].Applied}
 	if after.Continues(before) {
 		return t.verifyContinued(ctx)
@@ -84,15 +84,15 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	evidence := d.outageRestoreEvidence(*rec)
 	evidence.Source = nil
 	evidence.Origin = &verify.Origin{MinRevision: t.minBackupRevision, Auth: d.spec.Auth}
-	read.concurrently = func(ctx context.Context) error { return d.checkFence(ctx, *rec, &evidence) }
-	if _, err := read.into(ctx, &evidence); err != nil {
+	read.concurrentTask = func(ctx context.Context) error { return d.checkFence(ctx, *rec, &evidence) }
+	if _, err := read.readInto(ctx, &evidence); err != nil {
 		return verify.Verdict{}, err
 	}
 	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
 	d.versions = append(d.versions, collect.Versions(ctx, cluster, "")...)
 	if running := d.scriptProcesses(ctx); len(running) > 0 {
 		rec.runbook.Warnings = append(rec.runbook.Warnings,
-			"your scripts left processes other than etcd running, which etcd-drill has stopped: "+strings.Join(running, ", "))
+			"your scripts left these non-etcd processes running, which etcd-drill stops during cleanup: "+strings.Join(running, ", "))
 	}
 	if err := d.reader().Origin(ctx, newest, &evidence, bumped); err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)

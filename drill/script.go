@@ -24,7 +24,8 @@ func (d *Drill) credentials() userscript.Credentials {
 	}
 }
 
-// newHandover describes the layout that a user's script must recover. The layout starts with the cluster's members and may have more.
+// newHandover returns the description that a user's script receives: the backup and the members to recover. The layout lists those members.
+// It starts with the cluster's members and may have more.
 func (d *Drill) newHandover(ctx context.Context, layout harness.Layout, cluster *harness.Cluster) (Handover, error) {
 	handover, err := userscript.NewHandover(d.credentials().Places(d.places()), layout, d.checkedCopy())
 	if err != nil {

@@ -24,8 +24,8 @@ func TestCheckVersionsRejectsIncompatibleRestore(t *testing.T) {
 	} {
 		spec := DefaultSpec()
 		spec.Route = c.route
-		d := &Drill{spec: spec, prepared: harness.Prepared{Version: c.old}}
-		d.restoring.Version = c.restoring
+		d := &Drill{spec: spec, originalEtcd: harness.Prepared{Version: c.old}}
+		d.restoreEtcd.Version = c.restoring
 		err := d.checkVersions()
 		if refused := errors.Is(err, recovery.ErrVersionRefused) && errors.Is(err, ErrUsage); refused != c.refused || (err != nil) != c.refused {
 			t.Errorf("%s restored on %s by %q: got %v", c.old, c.restoring, c.route, err)

@@ -61,11 +61,11 @@ func (m verdictMatcher) Match(actual any) (bool, error) {
 		return false, fmt.Errorf("%s takes the drill.Verdict that Verify, VerifyHealed or Judge returns, but got %s",
 			m.name, describeActual(actual))
 	}
-	return v.Outcome == m.outcome && len(m.absent(v)) == 0, nil
+	return v.Outcome == m.outcome && len(m.missingFindings(v)) == 0, nil
 }
 
-// absent returns the wanted findings that the verdict does not contain.
-func (m verdictMatcher) absent(v drill.Verdict) []string {
+// missingFindings returns the wanted findings that the verdict does not contain.
+func (m verdictMatcher) missingFindings(v drill.Verdict) []string {
 	var absent []string
 	for _, w := range m.wanted {
 		if !w.isIn(v) {
@@ -79,7 +79,7 @@ func (m verdictMatcher) absent(v drill.Verdict) []string {
 func (m verdictMatcher) FailureMessage(actual any) string {
 	v := actual.(drill.Verdict)
 	wanted := fmt.Sprintf("Expected the verdict to be %s", m.outcome)
-	if absent := m.absent(v); len(absent) > 0 {
+	if absent := m.missingFindings(v); len(absent) > 0 {
 		wanted += " with the findings: " + strings.Join(absent, ", ")
 	}
 	return wanted + ".\n" + indent(Explain(v))
