@@ -42,8 +42,8 @@ func (r *benchResults) draw(path string) error {
 		line := plotLine{Name: name, Color: colors[i%len(colors)], Legend: 34 + 16*i}
 		for _, size := range slices.Sorted(maps.Keys(r.times[name])) {
 			durations := slices.Sorted(slices.Values(r.times[name][size]))
-			point := plotPoint{float64(size) / (1 << 20), durations[len(durations)/2].Seconds()}
-			largest = plotPoint{max(largest.X, point.X), max(largest.Y, point.Y)}
+			point := plotPoint{X: float64(size) / (1 << 20), Y: durations[len(durations)/2].Seconds()}
+			largest = plotPoint{X: max(largest.X, point.X), Y: max(largest.Y, point.Y)}
 			line.Points = append(line.Points, point)
 		}
 		lines = append(lines, line)
@@ -52,7 +52,7 @@ func (r *benchResults) draw(path string) error {
 	times := newPlotAxis(largest.Y, 350, -330)
 	for _, line := range lines {
 		for i, point := range line.Points {
-			line.Points[i] = plotPoint{sizes.at(point.X), times.at(point.Y)}
+			line.Points[i] = plotPoint{X: sizes.coordinate(point.X), Y: times.coordinate(point.Y)}
 		}
 	}
 	var svg strings.Builder
@@ -84,8 +84,8 @@ func newPlotAxis(largest, start, length float64) plotAxis {
 	return plotAxis{start: start, length: length, step: step, end: step * math.Ceil(largest/step)}
 }
 
-// at returns the SVG coordinate of a value.
-func (a plotAxis) at(value float64) float64 {
+// coordinate returns the SVG coordinate of a value.
+func (a plotAxis) coordinate(value float64) float64 {
 	return math.Round(10*(a.start+a.length*value/a.end)) / 10
 }
 
@@ -99,7 +99,7 @@ func (a plotAxis) ticks() []plotTick {
 	var ticks []plotTick
 	for i := range int(math.Round(a.end/a.step)) + 1 {
 		value := float64(i) * a.step
-		ticks = append(ticks, plotTick{At: a.at(value), Value: math.Round(value*1e6) / 1e6}) // rounding hides floating-point error
+		ticks = append(ticks, plotTick{At: a.coordinate(value), Value: math.Round(value*1e6) / 1e6}) // rounding hides floating-point error
 	}
 	return ticks
 }

@@ -77,8 +77,8 @@ func (c commandLine) has(flag string) bool {
 	return given
 }
 
-// enabled reports whether a Boolean flag is set to true.
-func (c commandLine) enabled(flag string) bool {
+// isEnabled reports whether a Boolean flag is set to true.
+func (c commandLine) isEnabled(flag string) bool {
 	if c.flags[flag] == "" {
 		return c.has(flag) // a Boolean flag without a value is true
 	}
@@ -86,15 +86,15 @@ func (c commandLine) enabled(flag string) bool {
 	return err == nil && value
 }
 
-// informational reports whether the command line only asks for help, shell completions or a dry run.
-func (c commandLine) informational() bool {
+// isInformational reports whether the command line only asks for help, shell completions or a dry run.
+func (c commandLine) isInformational() bool {
 	if !c.cmd.HasParent() && len(c.args) > 0 { // cobra adds these commands only when it executes
 		if slices.Contains([]string{"help", cobra.ShellCompRequestCmd, cobra.ShellCompNoDescRequestCmd}, c.args[0]) {
 			return true
 		}
 	}
-	dryRun := c.enabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
-	return c.enabled("help") || dryRun || c.cmd.Name() == "plan" // plan is the deprecated name of rehearse --dry-run
+	dryRun := c.isEnabled("dry-run") && c.cmd.Flags().Lookup("dry-run") != nil
+	return c.isEnabled("help") || dryRun || c.cmd.Name() == "plan" // plan is the deprecated name of rehearse --dry-run
 }
 
 // runsTest reports whether the command is check or rehearse, or one of their deprecated names.

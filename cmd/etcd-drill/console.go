@@ -69,8 +69,8 @@ func (c *console) begin(pos position, title string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.prefix = ""
-	if pos.of > 1 {
-		c.prefix = fmt.Sprintf("drill %d/%d  ", pos.number, pos.of)
+	if pos.total > 1 {
+		c.prefix = fmt.Sprintf("drill %d/%d  ", pos.number, pos.total)
 	}
 	c.startPhase(title)
 	if !c.terminal {

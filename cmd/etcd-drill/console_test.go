@@ -24,7 +24,7 @@ taking down members: kill m1 m2
 		c.progress("building etcd 3.7.3 from module source: 1 steps done, 1s")
 		c.progress("building etcd 3.7.3 from module source: 9 steps done, 2s")
 		c.progress("asking the image for its version, 0s")
-		c.begin(position{2, 3}, "3 members, quorum killed")
+		c.begin(position{number: 2, total: 3}, "3 members, quorum killed")
 		c.event(drill.Event{Name: drill.EventOpened, Text: "run 7f3c2a91, seed 1"})
 		c.event(drill.Event{Name: drill.EventStarting, Text: "3 members"})
 		c.event(drill.Event{Name: drill.EventSignalled, Text: "kill m1 m2"})

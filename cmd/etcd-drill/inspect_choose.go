@@ -29,8 +29,8 @@ func (i *inspection) choose() error {
 	for _, row := range i.Backups {
 		backups = append(backups, row.backup)
 	}
-	if intended := intake.Meant(backups); len(intended) > 0 {
-		backups = intended
+	if candidates := intake.Meant(backups); len(candidates) > 0 {
+		backups = candidates
 	}
 	if len(backups) == 0 {
 		return nil
@@ -39,7 +39,7 @@ func (i *inspection) choose() error {
 	// Sort again, because checking a backup can reveal a more reliable time, such as a Kubernetes heartbeat or an archive entry.
 	intake.Sort(backups)
 	slices.SortFunc(i.Backups, func(a, b backupRow) int { return slices.Index(backups, a.backup) - slices.Index(backups, b.backup) })
-	choice, err := intake.Choose(backups, i.differ)
+	choice, err := intake.Choose(backups, i.haveDiverged)
 	if err != nil {
 		return err
 	}
@@ -55,17 +55,18 @@ func (i *inspection) indexOf(backup *intake.Backup) int {
 	return slices.IndexFunc(i.Backups, func(row backupRow) bool { return row.backup == backup })
 }
 
-// differ reports whether two backups have different records for the same revision.
-func (i *inspection) differ(a, b *intake.Backup) (bool, error) {
+// haveDiverged reports whether two backups have different records for the same revision.
+func (i *inspection) haveDiverged(a, b *intake.Backup) (bool, error) {
 	common, err := i.Backups[i.indexOf(a)].compare(i.Backups[i.indexOf(b)])
 	return common.Differs > 0, err
 }
 
 func (r backupRow) compare(other backupRow) (offline.Common, error) {
-	return offline.Compare(r.digested(), other.digested())
+	return offline.Compare(r.digestedBackup(), other.digestedBackup())
 }
 
-func (r backupRow) digested() offline.Digested {
+// digestedBackup returns the backup together with the file that holds the digests of its records.
+func (r backupRow) digestedBackup() offline.Digested {
 	return offline.Digested{Source: *r.Source, Digests: r.digests}
 }
 

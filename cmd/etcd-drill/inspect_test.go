@@ -244,7 +244,7 @@ func TestInterruptedInspectShowsPartialResults(t *testing.T) {
 	}
 	_ = cmd.Wait() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.Contains(out.String(), "\nmonday  ") ||
-		!strings.Contains(out.String(), "interrupted: 1 of 2 backups were not checked") {
+		!strings.Contains(out.String(), "interrupted after checking 1 of 2 backups") {
 		t.Errorf("exit code %d, %s", code, out.String())
 	}
 }

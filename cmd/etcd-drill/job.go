@@ -20,7 +20,7 @@ import (
 type job struct {
 	line    commandLine
 	metrics *metricsFile    // nil if there is no file to write
-	invalid error           // the usage error in the metrics flags, if any
+	flagErr error           // the usage error in the metrics flags, if any
 	summary *report.Summary // nil until the command has reported its drills
 
 	mu       sync.Mutex // serializes writes to the metrics file
@@ -29,7 +29,7 @@ type job struct {
 
 func newJob(line commandLine) *job {
 	j := &job{line: line}
-	if line.informational() {
+	if line.isInformational() {
 		return j
 	}
 	name, err := metricsName(line)
@@ -41,7 +41,7 @@ func newJob(line commandLine) *job {
 		}
 	}
 	if line.runsTest() { // other commands reject the flags themselves
-		j.invalid = err
+		j.flagErr = err
 	}
 	return j
 }
@@ -62,13 +62,13 @@ func (j *job) run(ctx context.Context, execute func(context.Context) error) (int
 		// Node exporter 1.5 uses the path as a label value, and panics if that value is not valid UTF-8.
 		printError(errors.New("warning: the --metrics path is not valid UTF-8, which can crash node exporter. Rename the file"))
 	}
-	err := j.invalid
+	err := j.flagErr
 	if err == nil {
 		err = execute(context.WithValue(ctx, jobKey{}, j))
 	}
 	code := exitCode(ctx, err)
 	var recordErr error
-	if code != exitPassed && j.line.runsTest() && !j.line.informational() {
+	if code != exitPassed && j.line.runsTest() && !j.line.isInformational() {
 		recordErr = j.recordUnstarted(code, errors.Join(context.Cause(ctx), err))
 	}
 	writeErr := j.finish(code)

@@ -17,7 +17,7 @@ import (
 )
 
 // recordUnstarted handles a test that failed before its run directory was created. It publishes the failure to GitHub and adds it to the
-// history. It does nothing if the test has stored its own result.
+// list of runs in .drill/history.html. It does nothing if the test has stored its own result.
 func (j *job) recordUnstarted(code int, reason error) error {
 	hasDirectory := func(r report.Report) bool { return r.Folder != "" }
 	hasStoredRun := j.summary != nil && slices.ContainsFunc(j.summary.Drills, hasDirectory)
@@ -42,7 +42,7 @@ func (j *job) recordUnstarted(code int, reason error) error {
 	}
 	id := harness.NewRunID()
 	// A missing file is a usage error too, but it can mean that the backup job failed, so it does not count as a typing mistake.
-	mistyped := code == exitUsage && !j.missingPath(reason)
+	mistyped := code == exitUsage && !j.isMissingPathError(reason)
 	dir := j.unstartedDir(id, mistyped)
 	if dir == "" {
 		return nil
@@ -79,8 +79,8 @@ func (j *job) unstartedDir(id string, mistyped bool) string {
 	return ""
 }
 
-// missingPath reports whether the command failed because the backup or another file does not exist.
-func (j *job) missingPath(err error) bool {
+// isMissingPathError reports whether the command failed because the backup or another file does not exist.
+func (j *job) isMissingPathError(err error) bool {
 	if errors.Is(err, fs.ErrNotExist) {
 		return true
 	}

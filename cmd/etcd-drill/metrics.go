@@ -21,7 +21,8 @@ const (
 	metricsSuffix = ".prom"
 )
 
-// withMetricsName adds --metrics-name to a command that has --metrics. The value is read by scanCommandLine.
+// withMetricsName adds --metrics-name to a command that has --metrics. The flag has no variable, because the value is
+// read from the raw arguments. That keeps it available even if parsing the flags fails.
 func withMetricsName(cmd *cobra.Command) *cobra.Command {
 	cmd.Flags().String(metricsNameFlag, "", `value of the "name" label in --metrics (default: the file's base name without .prom)`)
 	markAdvanced(cmd.Flags(), metricsNameFlag)
@@ -44,7 +45,7 @@ func metricsName(line commandLine) (string, error) {
 	}
 }
 
-// gatherMetrics returns a registry with the metrics, each labeled with the command and the name of the job.
+// gatherMetrics returns a registry with the metrics, each labeled with the given command and name.
 func gatherMetrics(metrics []report.Metric, command, name string) (*prometheus.Registry, error) {
 	registry := prometheus.NewRegistry()
 	for _, m := range metrics {

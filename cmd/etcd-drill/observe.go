@@ -19,7 +19,7 @@ type observeCommand struct {
 	connection
 	output
 	writeToIt   bool
-	after       string
+	afterURLs   string
 	out         string
 	timeout     time.Duration
 	joinTimeout time.Duration
@@ -52,7 +52,7 @@ and break the cluster.`,
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&o.writeToIt, "write-to-it", false, "allow writes to the cluster (required); never use this on a production cluster")
-	flags.StringVar(&o.after, "after", "", "client URLs of the recovered cluster (default: URLS)")
+	flags.StringVar(&o.afterURLs, "after", "", "client URLs of the recovered cluster (default: URLS)")
 	durationVar(flags, &o.joinTimeout, "complete-within", 2*time.Minute, "time limit for all members to join after the first write")
 	durationVar(flags, &o.timeout, "timeout", time.Hour, "fail if the cluster has not recovered within this time")
 	flags.StringVar(&o.out, "out", "", outUsage)
@@ -76,8 +76,8 @@ func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) 
 		return err
 	}
 	after := &fetch.Living{}
-	if o.after != "" {
-		if after, err = o.runningCluster(o.after); err != nil {
+	if o.afterURLs != "" {
+		if after, err = o.runningCluster(o.afterURLs); err != nil {
 			return err
 		}
 	}
