@@ -20,8 +20,8 @@ type Outcome string
 const (
 	// Acknowledged means that the response reached the client.
 	Acknowledged Outcome = "acknowledged"
-	// Refused means that etcd rejected the write, either before proposing it or while applying it, so it certainly had no effect. Package
-	// load has the fixed list of errors that count as rejections.
+	// Refused means that etcd rejected the write, either before proposing it or while applying it, so it certainly had no effect. Only a
+	// fixed list of errors, defined in internal/load, counts as a rejection.
 	Refused Outcome = "refused"
 	// Unknown covers every other result: the write may or may not have been applied. A timeout is unknown, never lost.
 	Unknown Outcome = "unknown"

@@ -17,13 +17,15 @@ type Taken struct {
 	At time.Time `json:"at,omitzero"`
 }
 
-// hadAcknowledged reports whether the member had acknowledged the entry before the snapshot was requested. A member responds to a write
-// only after applying it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce), so its snapshot must contain the write.
+// hadAcknowledged reports whether the snapshot's member had acknowledged the entry before the snapshot was requested. A member
+// responds to a write only after applying it (server/etcdserver/v3_server.go, processInternalRaftRequestOnce), so its snapshot must
+// contain the write.
 func (t Taken) hadAcknowledged(e ledger.Entry) bool {
 	return t.From != 0 && e.Member == t.From && e.Return.Before(t.At)
 }
 
-// checkOutdated reports a lost write if the snapshot should contain it, because its member had acknowledged the write beforehand.
+// checkOutdated reports a lost write that the snapshot should contain, because the member that the snapshot was saved from had
+// already acknowledged the write.
 func (j *judge) checkOutdated(e ledger.Entry) {
 	if j.ev.Source == nil || !j.ev.Source.Taken.hadAcknowledged(e) {
 		return
@@ -41,9 +43,9 @@ func (j *judge) checkOutdated(e ledger.Entry) {
 		j.ref.revision, operation, taken.Name, e.Revision, taken.At.Sub(e.Return).Round(time.Millisecond))
 }
 
-// revokedFirst sorts grants and revocations by lease. The revocations of a lease come first, so that a single pass can skip the grant of a
-// revoked lease. Op is compared in reverse because "revoke" sorts after "grant".
-func revokedFirst(a, b ledger.Entry) int {
+// byLeaseRevocationsFirst sorts grants and revocations by lease. The revocations of a lease come first, so that a single pass can skip
+// the grant of a revoked lease. Op is compared in reverse because "revoke" sorts after "grant".
+func byLeaseRevocationsFirst(a, b ledger.Entry) int {
 	return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(b.Op, a.Op))
 }
 
@@ -81,7 +83,7 @@ func (j *judge) checkBackupGrants(want *baseline) error {
 		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant
 			j.findings.fail(claimState, Finding{Kind: Missing, Revision: e.Revision},
 				"%s ends at revision %d and does not have lease %s, which was granted at revision %d. "+
-					"Its TTL had not passed, and the ledger records no revocation",
+					"The lease's TTL had not elapsed, and the ledger records no revocation",
 				want.name, j.ref.revision, leaseID(e.Lease), e.Revision)
 			continue
 		}

@@ -61,7 +61,7 @@ func (j *judge) bumpClaim() Claim {
 	if j.isBackupCheck() {
 		last = "the last revision seen by clients is unknown"
 	}
-	return j.findings.claim(claimBump, fmt.Sprintf("starts at revision %d, %d above the backup (%s); "+
-		"%d/%d members reject reads at revisions %v and cancel a watch there as compacted",
-		j.ref.startRevision, j.ref.startRevision-j.ref.revision, last, rejecting, j.ev.Members, requested))
+	return j.findings.claim(claimBump, fmt.Sprintf("the cluster starts at revision %d, %s above the backup (%s); "+
+		"%d/%d members reject reads at the compacted revisions %v and cancel a watch from a compacted revision",
+		j.ref.startRevision, plural(j.ref.startRevision-j.ref.revision, "revision"), last, rejecting, j.ev.Members, requested))
 }

@@ -38,30 +38,40 @@ func (r ExternalRecovery) causeTable() []cause {
 			"For CORRUPT, restore every member from the same file."
 	)
 	restore := r.restoreAdvice()
+	failure := func(kind Kind, subjects []string, format, remedy string) cause {
+		return cause{subjects: subjects, format: format, remedy: remedy, kind: kind, outcome: Damaged}
+	}
+	noEvidence := func(subjects []string, format, remedy string) cause {
+		return cause{subjects: subjects, format: format, remedy: remedy, kind: NoEvidence, outcome: Inconclusive}
+	}
 	return []cause{
-		{onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode), "Read runbook.log.", BadRunbook, Damaged},
-		{r.StillOld, "still running on the old cluster's data: %s", stopOld, BadRunbook, Damaged},
-		{r.Elsewhere, "a different cluster ID than the other members: %s", restore, Split, Damaged},
-		{slices.Concat(r.Alone, r.Apart), "separate from the cluster that was compared: %s", restore, Split, Damaged},
-		{r.Restarted, "started on the old cluster's data: %s", restore, BadRunbook, Damaged},
-		{r.Unlinked, "the old process is still running on a deleted database file: %s",
-			stopOld + " This member will have different data after its next restart.", BadRunbook, Damaged},
-		{r.StillListed, "the database still lists members of the old cluster: %s", restore, BadRunbook, Damaged},
-		{onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log", restore, BadRunbook, Damaged},
-		{r.Ahead, "a higher revision than the other members at the same Raft index: %s", restore, Diverged, Damaged},
-		{onlyIf(r.Other != "", string(r.Other)), "restored from a different, %s backup", restore, NotRestored, Damaged},
-		{r.Misplaced, "not at their peer URLs: %s", "Start each member on the data directory for its peer URL.", BadRunbook, Damaged},
-		{r.Missing, "no answer from %s", "Start every member. If one exits, check the last lines of its log.", BadRunbook, Damaged},
-		{r.Gone, "the cluster has 1 member, and there is no answer from %s", "Add the others with etcdctl member add.", BadRunbook, Damaged},
-		{r.Leaderless, "no leader, so writes are rejected: %s",
-			"Start every member, and check that they can reach each other.", BadRunbook, Damaged},
-		{r.Alarms, "an alarm is active: %s", disarm, BadRunbook, Damaged},
-		{onlyIf(r.Old, "this same cluster"), "the backup was taken from %s, so the comparison does not test a restore",
-			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore.", NoEvidence, Inconclusive},
-		{r.Unreached, "not compared, because there is no answer from %s",
-			"Start these members, or specify their addresses.", NoEvidence, Inconclusive},
-		{r.Refused, "not compared: %s", "", NoEvidence, Inconclusive},
-		{r.Better.subjects(), "%s more than the restored backup", "", Hazard, Intact},
+		failure(BadRunbook, onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode),
+			"Read runbook.log."),
+		failure(BadRunbook, r.StillOld, "etcd is still running on the old cluster's data: %s", stopOld),
+		failure(Split, r.Elsewhere, "members with a different cluster ID than the other members: %s", restore),
+		failure(Split, slices.Concat(r.Alone, r.Apart), "members that are separate from the cluster that was compared: %s", restore),
+		failure(BadRunbook, r.Restarted, "etcd was started on the old cluster's data: %s", restore),
+		failure(BadRunbook, r.Unlinked, "the old process is still running on a deleted database file: %s",
+			stopOld+" This member will have different data after its next restart."),
+		failure(BadRunbook, r.StillListed, "the database still lists members of the old cluster: %s", restore),
+		failure(BadRunbook, onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log",
+			restore),
+		failure(Diverged, r.Ahead, "members with a higher revision than the other members at the same Raft index: %s", restore),
+		failure(NotRestored, onlyIf(r.Other != "", string(r.Other)), "the cluster was restored from a different, %s backup", restore),
+		failure(BadRunbook, r.Misplaced, "members that are not at their peer URLs: %s",
+			"Start each member on the data directory for its peer URL."),
+		failure(BadRunbook, r.Missing, "no answer from %s", "Start every member. If one exits, check the last lines of its log."),
+		failure(BadRunbook, r.Gone, "the cluster has 1 member, and there is no answer from %s",
+			"Add the others with etcdctl member add."),
+		failure(BadRunbook, r.Leaderless, "no leader, so writes are rejected: %s",
+			"Start every member, and check that they can reach each other."),
+		failure(BadRunbook, r.Alarms, "an alarm is active: %s", disarm),
+		noEvidence(onlyIf(r.Old, "this same cluster"), "the backup was taken from %s, so the comparison does not test a restore",
+			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore."),
+		noEvidence(r.Unreached, "not every member was compared, because there is no answer from %s",
+			"Start these members, or specify their addresses."),
+		noEvidence(r.Refused, "not compared: %s", ""),
+		{subjects: r.Better.subjects(), format: "%s more than the restored backup", kind: Hazard, outcome: Intact},
 	}
 }
 

@@ -2,8 +2,9 @@ package verify
 
 import "github.com/etcd-drill/etcd-drill/internal/ledger"
 
-// compactedAfterRestore reports whether the restored cluster was compacted after its first write. Its members then no longer have
-// the restore point, and only their current keys can be compared.
+// compactedAfterRestore reports whether the restored cluster was compacted after the drill's first write to it (Evidence.Canary).
+// The members can then no longer be read at the restore point, the revision at which the backup ends, so only their current keys can be
+// compared.
 func (r *reference) compactedAfterRestore() bool { return r.recompactedTo > 0 }
 
 // readAt returns the revision at which the members are read.
@@ -20,8 +21,8 @@ func (r *reference) adjustForRunbook(ev Evidence) {
 	if r.member == "" {
 		return
 	}
-	// The reference is a member, which no longer has the restore point. That revision directly precedes the drill's first write, and the
-	// restored keys are those that have not been modified since.
+	// The reference is a member, which can no longer be read at the restore point. ev.Canary is the drill's first write to the restored
+	// cluster, so the restore point is the revision just before it. The restored keys are those that have not been modified since.
 	r.revision = ev.Canary.Revision - 1
 	r.startRevision = r.revision
 	r.compacted = r.revision
@@ -68,7 +69,8 @@ func (j *judge) countUnverifiable(member string, v keyView) {
 func (j *judge) checkUnverifiableKeys() {
 	if j.unverifiableKeys > 0 {
 		j.findings.skip(claimMembers, Finding{Kind: NoEvidence},
-			"%s of the backup either changed after the restore or did not get restored. %s compacted the history that would show which. "+
-				"To have these keys checked, rehearse without the compaction step", plural(j.unverifiableKeys, "key"), j.ev.Runbook.Program)
+			"%s in the backup could not be verified. %s compacted the restored cluster's history, so a key that was modified after the "+
+				"restore cannot be distinguished from a key that was not restored. To verify every key, rehearse without the compaction step",
+			plural(j.unverifiableKeys, "key"), j.ev.Runbook.Program)
 	}
 }

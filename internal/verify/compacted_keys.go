@@ -21,7 +21,7 @@ type compactedKey struct {
 // apply applies an acknowledged change.
 func (k *compactedKey) apply(c keyChange) {
 	switch {
-	case c.Version > 0: // a key from Base, whose create revision and version are known
+	case c.Version > 0: // a key that existed before the workload started, whose create revision and version are known
 		k.exists = true
 		k.create = c.Create
 		k.version = c.Version
@@ -88,7 +88,7 @@ func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, summar
 		j.checkRenumbered(key, *found, summary)
 	case modifiedAfterCompaction && j.ref.shared && summary.maybePut: // written by a workload request that reached the restored cluster
 	case modifiedAfterCompaction:
-		j.findings.fail(claimPrefix, f.with(Phantom), "%q is in the keyspace of %s with mod revision %d, but its history has no such put",
+		j.findings.fail(claimPrefix, f.with(Phantom), "%q is in the keyspace of %s with mod revision %d, but the history has no such put",
 			key, j.ref.name(), found.Mod)
 	case summary.last != nil && summary.last.Rev >= found.Mod && summary.last.Change.Delete:
 		f.Revision = summary.last.Rev
@@ -106,7 +106,8 @@ func (j *judge) checkCompactedKey(key ledger.Key, found *ledger.KeyValue, summar
 		}
 		if !summary.uncertain && (summary.create != found.Create || summary.version != found.Version) {
 			j.findings.fail(claimPrefix, f.with(Changed),
-				"%q in the keyspace of %s has create revision %d and version %d, but the acknowledged writes imply %d and %d",
+				"%q in the keyspace of %s has create revision %d and version %d, "+
+					"but the acknowledged writes imply create revision %d and version %d",
 				key, j.ref.name(), found.Create, found.Version, summary.create, summary.version)
 		}
 	case !summary.maybePut:
@@ -121,7 +122,7 @@ func (j *judge) checkAbsentKey(key ledger.Key, summary compactedKey) {
 	switch {
 	case summary.last == nil || summary.last.Change.Delete || summary.maybeDeleted: // the key is expected, or allowed, to be absent
 	case summary.last.Change.Lease != 0:
-		j.vanished.Add(vanished{Lease: summary.last.Change.Lease, Key: key, Rev: summary.last.Rev})
+		j.vanished.Add(vanishedKey{Lease: summary.last.Change.Lease, Key: key, Rev: summary.last.Rev})
 	case j.ref.compactedAfterRestore(): // it may have been deleted after the restore
 		j.unverifiableKeys++
 	default:

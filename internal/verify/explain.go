@@ -8,17 +8,17 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// unmatched is a revision in the history that no acknowledged write explains.
-type unmatched struct {
+// unmatchedRevision is a revision in the history that no acknowledged write explains.
+type unmatchedRevision struct {
 	Rev       int64
 	Records   []ledger.Record // by key
 	ExistedBy int64           // the revision existed at this time, in nanoseconds since 1970; 0 if no such time is known
-	Gap       bool            // a record is missing from the revision; see hasGap
+	Gap       bool            // the sub-revisions are not consecutive, so a record is missing
 	Early     time.Duration   // if the revision is a premature lease expiry, a lower bound on how early it was; otherwise 0
 }
 
 // anchor returns the record by which unmatched revisions are sorted: the put with the smallest key, or the first record if there is no put.
-func (u unmatched) anchor() (a ledger.Record, puts bool) {
+func (u unmatchedRevision) anchor() (a ledger.Record, puts bool) {
 	for _, r := range u.Records {
 		if !r.Delete {
 			return r, true
@@ -27,30 +27,30 @@ func (u unmatched) anchor() (a ledger.Record, puts bool) {
 	return u.Records[0], false
 }
 
-func unmatchedByAnchor(a, b unmatched) int {
+func unmatchedByAnchor(a, b unmatchedRevision) int {
 	left, _ := a.anchor()
 	right, _ := b.anchor()
 	return cmp.Or(cmp.Compare(left.Key, right.Key), cmp.Compare(left.Digest, right.Digest), cmp.Compare(a.Rev, b.Rev))
 }
 
-// unexplained holds the unmatched revisions, grouped by the explanation to try next.
-type unexplained struct {
-	puts       *ledger.Sorter[unmatched] // with at least one put, by anchor
-	tombstones *ledger.Sorter[unmatched] // deletes only, by revision: possibly the expiry of a lease
-	deletes    *ledger.Sorter[unmatched] // deletes only, by anchor: not the expiry of a lease
-	residue    *ledger.Sorter[unmatched] // no explanation is left to try
+// unexplainedRevisions holds the unmatched revisions, grouped by the explanation to try next.
+type unexplainedRevisions struct {
+	puts       *ledger.Sorter[unmatchedRevision] // with at least one put, by anchor
+	tombstones *ledger.Sorter[unmatchedRevision] // deletes only, by revision: possibly the expiry of a lease
+	deletes    *ledger.Sorter[unmatchedRevision] // deletes only, by anchor: not the expiry of a lease
+	residue    *ledger.Sorter[unmatchedRevision] // no explanation is left to try
 }
 
-func newUnexplained(scratch ledger.Scratch) *unexplained {
-	return &unexplained{
+func newUnexplainedRevisions(scratch ledger.Scratch) *unexplainedRevisions {
+	return &unexplainedRevisions{
 		puts:       ledger.NewSorter(unmatchedByAnchor, scratch),
-		tombstones: ledger.NewSorter(func(a, b unmatched) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
+		tombstones: ledger.NewSorter(func(a, b unmatchedRevision) int { return cmp.Compare(a.Rev, b.Rev) }, scratch),
 		deletes:    ledger.NewSorter(unmatchedByAnchor, scratch),
 		residue:    ledger.NewSorter(unmatchedByAnchor, scratch),
 	}
 }
 
-func (r *unexplained) add(u unmatched) {
+func (r *unexplainedRevisions) add(u unmatchedRevision) {
 	if _, puts := u.anchor(); puts {
 		r.puts.Add(u)
 		return
@@ -111,7 +111,7 @@ func withAnchor(unknown *ledger.Cursor[write], a ledger.Record) []write {
 }
 
 // firstMatch returns the index of the first write that could have produced the revision, or -1.
-func firstMatch(writes []write, u unmatched) int {
+func firstMatch(writes []write, u unmatchedRevision) int {
 	for i, w := range writes {
 		if w.Rev < u.Rev && explains(w.Effects, u.Records) {
 			return i
@@ -121,14 +121,14 @@ func firstMatch(writes []write, u unmatched) int {
 }
 
 // countUnknownWrite counts a revision that a write with unknown outcome explains, and checks that the revision is complete.
-func (j *judge) countUnknownWrite(u unmatched) {
+func (j *judge) countUnknownWrite(u unmatchedRevision) {
 	j.explained.unknown++
 	j.compared.Revisions++
 	j.checkSubRevisions(u)
 }
 
 // checkSubRevisions reports a revision from which a record is missing. No other check notices this if the record was a delete.
-func (j *judge) checkSubRevisions(u unmatched) {
+func (j *judge) checkSubRevisions(u unmatchedRevision) {
 	if u.Gap {
 		j.findings.fail(claimPrefix, Finding{Kind: Torn, Key: u.Records[0].Key, Revision: u.Rev},
 			"revision %d is missing a record: its sub-revisions have a gap", u.Rev)
@@ -173,7 +173,7 @@ type deletePool struct {
 type alternatives []writeID
 
 // moveTo adds the writes that can explain the revision. It must be called in order of key and revision.
-func (p *deletePool) moveTo(unknown *ledger.Cursor[deleteCandidate], u unmatched) {
+func (p *deletePool) moveTo(unknown *ledger.Cursor[deleteCandidate], u unmatchedRevision) {
 	a, _ := u.anchor()
 	if p.key != a.Key {
 		p.key = a.Key
@@ -191,7 +191,7 @@ func (p *deletePool) moveTo(unknown *ledger.Cursor[deleteCandidate], u unmatched
 }
 
 // consume uses up a write that explains the revision. It returns false if there is none.
-func (p *deletePool) consume(u unmatched) bool {
+func (p *deletePool) consume(u unmatchedRevision) bool {
 	if len(u.Records) == 1 && p.singleKey > 0 {
 		p.singleKey--
 		return true
@@ -200,7 +200,7 @@ func (p *deletePool) consume(u unmatched) bool {
 	slices.SortStableFunc(matching, func(a, b write) int { return cmp.Compare(len(a.Effects), len(b.Effects)) })
 	var choices alternatives
 	for _, w := range matching {
-		choices = append(choices, writeID{w.Worker, w.Seq})
+		choices = append(choices, writeID{worker: w.Worker, seq: w.Seq})
 	}
 	return p.assign(choices, make(map[writeID]struct{}))
 }

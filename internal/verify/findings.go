@@ -112,9 +112,9 @@ func (fs *findings) hazard(format string, args ...any) {
 func (fs *findings) add(claim string, f Finding, format string, args []any) {
 	f.Text = fmt.Sprintf(format, args...)
 	fs.count++
-	fs.kinds[claimKind{claim, f.Kind}]++
+	fs.kinds[claimKind{claim: claim, kind: f.Kind}]++
 	fs.outcomes[f.Outcome] = true
-	kind := outcomeKind{f.Outcome, f.Kind}
+	kind := outcomeKind{outcome: f.Outcome, kind: f.Kind}
 	switch {
 	case len(fs.list) < MaxFindings:
 		fs.list = append(fs.list, f)
@@ -126,7 +126,9 @@ func (fs *findings) add(claim string, f Finding, format string, args []any) {
 }
 
 // countOf returns the number of findings of one kind that were recorded for the claim.
-func (fs *findings) countOf(claim string, kind Kind) int { return fs.kinds[claimKind{claim, kind}] }
+func (fs *findings) countOf(claim string, kind Kind) int {
+	return fs.kinds[claimKind{claim: claim, kind: kind}]
+}
 
 // claim returns the named claim with the state that follows from the findings. If the claim could not be judged, the reason replaces the
 // text.

@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// memberDiffers records that a member's keys or history differ from the reference. Clients see the difference even if HashKV is equal.
-func (j *judge) memberDiffers(f Finding, format string, args ...any) {
-	if j.ev.Origin == nil && j.sameHash(f.Member) { // with an Origin, the old cluster's hash is unknown
+// failMember records that a member's keys or history differ from the reference. Clients see the difference even if HashKV is equal.
+func (j *judge) failMember(f Finding, format string, args ...any) {
+	if j.ev.Origin == nil && j.sameHash(f.Member) { // if the user took the backup (Origin is set), the old cluster's hash is unknown
 		format += ", although both have the same HashKV"
 	}
 	j.findings.fail(claimMembers, f, format, args...)
 }
 
-// hashDiffers records that a member's HashKV differs from the reference's. If the keys and history are the same, HashKV itself is broken
-// and cannot be trusted to detect diverged members.
-func (j *judge) hashDiffers(m Member) {
+// reportHashMismatch records that a member's HashKV differs from the reference's. If the keys and history are the same, HashKV itself is
+// broken and cannot be trusted to detect diverged members.
+func (j *judge) reportHashMismatch(m Member) {
 	f := Finding{Kind: Diverged, Member: m.Name, Revision: j.ref.readAt()}
 	text := fmt.Sprintf("member %s has HashKV %d at revision %d, but %s has %d",
 		m.Name, m.HashKV, j.ref.readAt(), j.hashReferenceName(), j.ref.hashKV)

@@ -61,7 +61,7 @@ func (j *judge) checkNewIDs(m Member) {
 		report(StaleID, "reuses the ID %s of an old member", m.ID)
 	case id.Unplanned: // any new ID is accepted
 	case !known:
-		report(WrongID, "(ID %s) is not in the recovery plan", m.ID)
+		report(WrongID, "with ID %s is not in the recovery plan", m.ID)
 	case m.ID != planned:
 		report(WrongID, "has ID %s instead of the planned %s", m.ID, planned)
 	}

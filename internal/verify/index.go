@@ -30,10 +30,10 @@ type ledgerIndex struct {
 	lost             *ledger.Sorter[ledger.Entry]    // acknowledged writes above the restore point, by revision
 	lostChanges      *ledger.Sorter[keyChange]       // changes made by lost writes, by key and revision
 	compactedChanges *ledger.Sorter[keyChange]       // certain and possible changes at or below the compaction point, by key and revision
-	puts             *ledger.Sorter[write]           // unknown writes with at least one put, by anchor (see anchorOf)
+	puts             *ledger.Sorter[write]           // unknown writes with at least one put, by the smallest key that they put
 	deletes          *ledger.Sorter[deleteCandidate] // unknown writes that only delete, listed once per key
 	grants           *ledger.Sorter[grant]           // by lease
-	leaseEntries     *ledger.Sorter[ledger.Entry]    // acknowledged grants and all revocations, see revokedFirst
+	leaseEntries     *ledger.Sorter[ledger.Entry]    // acknowledged grants and all revocations, by lease with revocations first
 }
 
 // write is an acknowledged or unknown ledger entry, reduced to the fields that the checks need. The fields of this and the following types
@@ -41,7 +41,7 @@ type ledgerIndex struct {
 type write struct {
 	Worker int
 	Seq    int64
-	// Rev is the revision that an acknowledged write owns. For an unknown write it is a lower bound: the greatest revision that its worker
+	// Rev is the revision that an acknowledged write created. For an unknown write it is a lower bound: the greatest revision that its worker
 	// had seen before the call.
 	Rev     int64
 	Return  int64           // nanoseconds since 1970
@@ -95,7 +95,7 @@ func newLedgerIndex(ref *reference, scratch ledger.Scratch) *ledgerIndex {
 			return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Write.Rev, b.Write.Rev))
 		}, scratch),
 		grants:       ledger.NewSorter(byLeaseAndEarliest, scratch),
-		leaseEntries: ledger.NewSorter(revokedFirst, scratch),
+		leaseEntries: ledger.NewSorter(byLeaseRevocationsFirst, scratch),
 	}
 	if ref != nil && !ref.unknown() {
 		idx.ref = *ref

@@ -118,8 +118,8 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 		}
 	}
 	claim := Claim{Name: claimInterrupted, State: Proved}
-	claim.Text = fmt.Sprintf("of %d partial data directories, etcd refused to start on %d and had all data on %d",
-		tried, kinds[Refused], kinds[Complete])
+	claim.Text = fmt.Sprintf("etcd refused to start on %d of %s and had all data on %d",
+		kinds[Refused], partialDirectories(tried), kinds[Complete])
 	if kinds[Waits] > 0 {
 		claim.Text += fmt.Sprintf("; on %d it waited for members that were not restored yet", kinds[Waits])
 	}
@@ -132,13 +132,21 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	case unsafe > 0:
 		v.Outcome = Damaged
 		claim.State = Disproved
-		claim.Text = fmt.Sprintf("etcd starts on %d of %d partial data directories, but does not work or lacks data", unsafe, tried)
+		claim.Text = fmt.Sprintf("etcd starts on %d of %s, but does not work or lacks data", unsafe, partialDirectories(tried))
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(unsafeRank(a.Kind), unsafeRank(b.Kind)) })
 	v.FindingCount = len(v.Findings)
 	v.Claims = []Claim{claim}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	return v
+}
+
+// partialDirectories formats a number of partial data directories.
+func partialDirectories(n int) string {
+	if n == 1 {
+		return "1 partial data directory"
+	}
+	return fmt.Sprintf("%d partial data directories", n)
 }
 
 // reportOrder returns the results in the order in which they are reported. The first result is the case in which the recovery never

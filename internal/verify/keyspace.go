@@ -23,7 +23,7 @@ func (j *judge) checkKeyspaces() error {
 		} else {
 			j.checkCompactedKey(key, found, before)
 		}
-		if deleteWasLost(w.lostChanges, key) && found != nil {
+		if lostDelete := takeLostChanges(w.lostChanges, key); lostDelete && found != nil {
 			j.countResurrected(key)
 		}
 		for i, c := range w.members {
@@ -103,9 +103,8 @@ func takeKey(c *ledger.Cursor[ledger.KeyValue], key ledger.Key) *ledger.KeyValue
 	return &p
 }
 
-// deleteWasLost reports whether the last lost change of the key is a delete.
-func deleteWasLost(lost *ledger.Cursor[keyChange], key ledger.Key) bool {
-	deleted := false
+// takeLostChanges consumes the lost changes of a key and reports whether the last one is a delete.
+func takeLostChanges(lost *ledger.Cursor[keyChange], key ledger.Key) (deleted bool) {
 	lost.Skip(func(o keyChange) bool { return o.Key < key })
 	for lost.OK && lost.Head.Key == key {
 		deleted = lost.Take().Change.Delete
@@ -160,7 +159,8 @@ func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknow
 		version = last.Version + 1
 	}
 	if r.Create != create || r.Version != version {
-		j.findings.fail(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, but its history implies %d and %d",
+		j.findings.fail(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, "+
+			"but the key's history implies create revision %d and version %d",
 			r.Key, r.Rev, j.ref.name(), r.Create, r.Version, create, version)
 	}
 }
@@ -171,13 +171,13 @@ func (j *judge) checkLastRecord(key ledger.Key, last ledger.Record, found *ledge
 	switch {
 	case last.Delete && found != nil:
 		j.findings.fail(claimPrefix, f.with(Undeleted),
-			"%q is in the keyspace of %s, although its history shows a delete at revision %d", key, j.ref.name(), last.Rev)
+			"%q is in the keyspace of %s, although the history shows a delete at revision %d", key, j.ref.name(), last.Rev)
 	case !last.Delete && found == nil:
 		j.findings.fail(claimPrefix, f.with(Missing),
-			"%q is missing from the keyspace of %s, although its history shows a put at revision %d", key, j.ref.name(), last.Rev)
+			"%q is missing from the keyspace of %s, although the history shows a put at revision %d", key, j.ref.name(), last.Rev)
 	case found != nil:
 		if difference := diffKeyValue(keyValueOf(last), *found); difference != "" {
-			j.findings.fail(claimPrefix, f.with(Changed), "%q in the keyspace of %s differs from the put at revision %d in its history: %s",
+			j.findings.fail(claimPrefix, f.with(Changed), "%q in the keyspace of %s differs from the put at revision %d in the history: %s",
 				key, j.ref.name(), last.Rev, difference)
 		}
 	}

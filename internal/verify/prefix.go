@@ -42,7 +42,7 @@ func (j *judge) existedBy(owned *ledger.Cursor[write]) int64 {
 	return cmp.Or(j.firstLostAt, j.lastCommitBound())
 }
 
-// reportMissingRange reports the revisions in [next, end) as missing from the history.
+// reportMissingRange reports the revisions in [next, end) as missing from the history. owned yields the acknowledged writes by revision.
 func (j *judge) reportMissingRange(owned *ledger.Cursor[write], next, end int64) {
 	for owned.OK && owned.Head.Rev < end {
 		w := owned.Take()
@@ -58,10 +58,15 @@ func (j *judge) reportMissingRange(owned *ledger.Cursor[write], next, end int64)
 // reportUnownedRange reports missing revisions in [next, end) that belong to no acknowledged write. etcd never skips a revision, so they
 // were lost.
 func (j *judge) reportUnownedRange(next, end int64) {
-	if next < end {
-		j.findings.fail(claimPrefix, Finding{Kind: Missing, Revision: next},
-			"revisions %d to %d are missing from %s, which should contain every revision up to %d", next, end-1, j.ref.name(), j.ref.revision)
+	if next >= end {
+		return
 	}
+	subject := fmt.Sprintf("revisions %d to %d are", next, end-1)
+	if next == end-1 {
+		subject = fmt.Sprintf("revision %d is", next)
+	}
+	j.findings.fail(claimPrefix, Finding{Kind: Missing, Revision: next},
+		"%s missing from %s, which should contain every revision up to %d", subject, j.ref.name(), j.ref.revision)
 }
 
 // reportMissingChange reports an acknowledged change that has no record in the history.
@@ -85,7 +90,7 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 	}
 	if j.isBackupCheck() {
 		j.compared.Revisions++
-		j.checkSubRevisions(unmatched{Rev: g.Rev, Records: g.Records, Gap: hasGap(g.Records)})
+		j.checkSubRevisions(unmatchedRevision{Rev: g.Rev, Records: g.Records, Gap: hasGap(g.Records)})
 		return
 	}
 	// If several writes claim the revision, the one that shares the most keys with its records is taken to have created it.
@@ -109,7 +114,7 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 		}
 	}
 	if best < 0 {
-		j.unexplained.add(unmatched{Rev: g.Rev, Records: records, ExistedBy: existedBy, Gap: hasGap(g.Records)})
+		j.unexplained.add(unmatchedRevision{Rev: g.Rev, Records: records, ExistedBy: existedBy, Gap: hasGap(g.Records)})
 		return
 	}
 	j.explained.acknowledged++

@@ -72,7 +72,9 @@ func TestEachCauseHasItsOwnLine(t *testing.T) {
 	for _, f := range run.Causes() {
 		texts = append(texts, f.Text)
 	}
-	want := []string{"separate from the cluster that was compared: m1", "no answer from m2, m3", "a learner", "a default token"}
+	want := []string{
+		"members that are separate from the cluster that was compared: m1", "no answer from m2, m3", "a learner", "a default token",
+	}
 	if !slices.Equal(texts, want) {
 		t.Errorf("%q", texts)
 	}

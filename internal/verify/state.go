@@ -77,7 +77,7 @@ func (j *judge) reportUnreadState(m Member) {
 func (j *judge) stateBaseline() *baseline {
 	first := slices.IndexFunc(j.ev.Restored, func(m Member) bool { return m.State != nil })
 	anyMemberRead := first >= 0
-	if backup := j.ev.Source; backup != nil && j.ev.Origin == nil { // with an Origin, Source is the old cluster rather than a backup
+	if backup := j.ev.Source; backup != nil && j.ev.Origin == nil { // if Origin is set, Source holds the old cluster's data
 		if backup.State == nil && !anyMemberRead {
 			return nil
 		}

@@ -7,16 +7,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// vanished is a missing key that was last put with a lease, at or below the compaction point. Its absence is correct only if the lease has
-// expired.
-type vanished struct {
+// vanishedKey is a missing key that was last put with a lease, at or below the compaction point. Its absence is correct only if the lease
+// has expired.
+type vanishedKey struct {
 	Lease int64
 	Key   ledger.Key
 	Rev   int64
 }
 
-func newVanished(scratch ledger.Scratch) *ledger.Sorter[vanished] {
-	return ledger.NewSorter(func(a, b vanished) int {
+func newVanishedKeySorter(scratch ledger.Scratch) *ledger.Sorter[vanishedKey] {
+	return ledger.NewSorter(func(a, b vanishedKey) int {
 		return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(a.Key, b.Key))
 	}, scratch)
 }

@@ -57,17 +57,17 @@ func (j *judge) checkWatches() {
 			continue
 		case bumped && w.Cancelled == 0:
 			j.findings.fail(claimWatch, Finding{Kind: Deaf, Revision: w.Last},
-				"the %s was not cancelled although the revision was bumped, and missed %d of %d changes", w.Name, w.missed(), w.Made)
+				"the %s was not cancelled although the revision was bumped, and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
 		case w.missedSilently():
-			j.findings.hazard("the %s silently missed %d of %d changes because it resumed at revision %d of the old cluster%s",
-				w.Name, w.missed(), w.Made, w.Last+1, w.cacheDifferenceText())
+			j.findings.hazard("the %s silently missed %d of %s because it resumed at revision %d of the old cluster%s",
+				w.Name, w.missed(), plural(w.Made, "change"), w.Last+1, w.cacheDifferenceText())
 			continue
 		case w.Cancelled == 0 && w.missed() != 0:
 			j.findings.fail(claimWatch, Finding{Kind: Missing, Revision: w.FirstHeard},
 				"the %s received revision %d, but missed %s up to revision %d", w.Name, w.FirstHeard, plural(w.missed(), "change"), w.Until)
 		}
 		if w.Differences > 0 {
-			j.findings.fail(claimWatch, Finding{Kind: Changed}, "the %s received all changes%s", w.Name, w.cacheDifferenceText())
+			j.findings.fail(claimWatch, Finding{Kind: Changed}, "the %s has incorrect data%s", w.Name, w.cacheDifferenceText())
 		}
 	}
 }
@@ -81,7 +81,7 @@ func (w Watch) cacheDifferenceText() string {
 	for _, key := range w.DifferingKeys {
 		keys = append(keys, fmt.Sprintf("%q", key))
 	}
-	return fmt.Sprintf("; its cache differs from etcd in %s, such as %s", plural(w.Differences, "key"), strings.Join(keys, " "))
+	return fmt.Sprintf("; the cache differs from etcd in %s, such as %s", plural(w.Differences, "key"), strings.Join(keys, " "))
 }
 
 func (j *judge) watchClaim() Claim {

@@ -68,8 +68,8 @@ type step struct {
 	Entry ledger.Entry
 }
 
-// owns reports whether the entry is an acknowledged write that created its revision.
-func (s step) owns() bool { return s.Entry.Outcome == ledger.Acknowledged && s.Entry.Owns }
+// createdRevision reports whether the entry is an acknowledged write that created its revision.
+func (s step) createdRevision() bool { return s.Entry.Outcome == ledger.Acknowledged && s.Entry.Owns }
 
 // sortSteps sorts the ledger's entries by revision, leaving out rejected writes.
 func sortSteps(entries ledger.Stream[ledger.Entry], scratch ledger.Scratch) (ledger.Stream[step], error) {
@@ -128,7 +128,7 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 		}
 	}
 	j.updateActive()
-	owner := slices.IndexFunc(steps, step.owns)
+	owner := slices.IndexFunc(steps, step.createdRevision)
 	var changes []ledger.Record
 	var write ledger.Entry
 	eventsAreComplete := len(events) > 0 && !j.distrustWatches && slices.ContainsFunc(j.active, isUnfiltered)
@@ -142,7 +142,7 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 			changes = j.expectDeletes(deletedIn(changes, write.Prefix), changes, events, cause)
 		}
 		for _, s := range steps[owner+1:] {
-			if s.owns() {
+			if s.createdRevision() {
 				j.violations.add(verify.Violation{Kind: verify.Lost, Revision: j.rev},
 					"%s and %s were both acknowledged at revision %d, so one of them is lost", describeWrite(write), describeWrite(s.Entry), j.rev)
 			}
@@ -150,7 +150,7 @@ func (j *judge) advance(steps []step, events []ledger.WatchEvent) {
 	case eventsAreComplete: // the watch events show what changed
 		changes = changesOf(j.unfilteredFirst(events))
 		if id := j.checkLeaseRemoval(steps, changes, events); id != 0 {
-			keys, _ := j.attached(id)
+			keys, _ := j.attachedKeys(id)
 			changes = j.expectDeletes(keys, changes, events, leaseRemoval(id))
 		}
 	default:

@@ -100,7 +100,7 @@ func (j *judge) trackRevocation(s step) {
 		return
 	}
 	delete(j.leases, id)
-	if keys, certain := j.attached(id); certain && s.At == j.rev {
+	if keys, certain := j.attachedKeys(id); certain && s.At == j.rev {
 		for _, key := range keys {
 			j.markSuspect(key, leaseRemoval(id), ledger.Watch{})
 		}

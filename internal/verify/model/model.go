@@ -25,7 +25,7 @@ type history struct {
 type state struct {
 	from        int64
 	pair        ledger.KeyValue // Mod is 0 if the key did not exist
-	valuePrefix string          // see ledger.ValuePrefix; empty if unknown
+	valuePrefix string          // the start of the value, which determines its sort order; empty if unknown
 	// maybeChanged is set if the key may have changed between this state and the next.
 	maybeChanged bool
 }
@@ -33,6 +33,7 @@ type state struct {
 // maxStates limits the number of states kept per key. Older states are only used to explain why a response is wrong.
 const maxStates = 64
 
+// isShared reports whether the key is one of the few keys that all workers write to. Only these keys are modeled.
 func isShared(key ledger.Key) bool { return strings.HasPrefix(string(key), ledger.SharedPrefix) }
 
 func newModel(initial ledger.InitialState) *model {
@@ -207,8 +208,8 @@ func (m *model) compareValue(g ledger.Guard, kv ledger.KeyValue) (order int, cer
 // impossibleVersion is higher than any version that a key can reach.
 const impossibleVersion = 1 << 40
 
-// attached returns the shared keys that are attached to a lease, sorted; certain is false if there may be more.
-func (m *model) attached(lease int64) (keys []ledger.Key, certain bool) {
+// attachedKeys returns the shared keys that are attached to a lease, sorted; certain is false if there may be more.
+func (m *model) attachedKeys(lease int64) (keys []ledger.Key, certain bool) {
 	certain = true
 	for key, h := range m.keys {
 		if h.uncertain {

@@ -20,7 +20,7 @@ func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 		return
 	}
 	if len(r.ChangedLater) == 0 {
-		j.resolveSuspects(r)
+		j.resolveSuspects(r) // the read shows whether keys without a delete event were deleted
 	}
 	want, certain := j.expectedResponse(r, j.rev)
 	if !certain {
@@ -210,7 +210,9 @@ func describeRange(r ledger.Read) string {
 		return fmt.Sprintf("%q", r.Key)
 	}
 	text := fmt.Sprintf("the keys from %q", r.Key)
-	if r.Limit > 0 {
+	if r.Limit == 1 {
+		text = fmt.Sprintf("the first key from %q", r.Key)
+	} else if r.Limit > 1 {
 		text = fmt.Sprintf("the first %d keys from %q", r.Limit, r.Key)
 	}
 	if r.SortBy != "" || r.Descending {
@@ -223,10 +225,10 @@ func describeRange(r ledger.Read) string {
 		name     string
 		revision int64
 	}{
-		{"modified at or after", r.Modified.Min},
-		{"modified at or before", r.Modified.Max},
-		{"created at or after", r.Created.Min},
-		{"created at or before", r.Created.Max},
+		{name: "modified at or after", revision: r.Modified.Min},
+		{name: "modified at or before", revision: r.Modified.Max},
+		{name: "created at or after", revision: r.Created.Min},
+		{name: "created at or before", revision: r.Created.Max},
 	} {
 		if b.revision > 0 {
 			text += fmt.Sprintf(", %s revision %d", b.name, b.revision)
@@ -241,9 +243,9 @@ func diffResponse(want, got ledger.Read) string {
 	case want.Count != got.Count:
 		return fmt.Sprintf("the count is %d instead of %d", got.Count, want.Count)
 	case got.More && !want.More:
-		return "it reports more keys, but there are none"
+		return "the response reports more keys, but there are none"
 	case !got.More && want.More:
-		return "it does not report that there are more keys"
+		return "the response does not report that there are more keys"
 	}
 	for i, p := range want.Pairs {
 		if i == len(got.Pairs) {
@@ -251,10 +253,10 @@ func diffResponse(want, got ledger.Read) string {
 		}
 		g := got.Pairs[i]
 		if g.Key != p.Key {
-			return fmt.Sprintf("it has %q where %q was expected", g.Key, p.Key)
+			return fmt.Sprintf("the response has %q where %q was expected", g.Key, p.Key)
 		}
 		if !sameKeyValue(p, g) {
-			return fmt.Sprintf("%q has version %d, created at revision %d, modified at revision %d, lease %x (expected %d, %d, %d, %x)%s",
+			return fmt.Sprintf("%q has version %d, create revision %d, mod revision %d and lease %x instead of %d, %d, %d and %x%s",
 				p.Key, g.Version, g.Create, g.Mod, g.Lease, p.Version, p.Create, p.Mod, p.Lease, valueSuffix(p, g))
 		}
 	}
@@ -265,5 +267,5 @@ func valueSuffix(want, got ledger.KeyValue) string {
 	if want.Digest == got.Digest {
 		return ""
 	}
-	return ", and a different value"
+	return ", and its value differs"
 }

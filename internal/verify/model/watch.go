@@ -80,7 +80,7 @@ func (j *judge) checkUnexpectedEvents(w ledger.Watch, changes []ledger.Record, r
 		case !changed && !suspected:
 			j.reportWrongEvent(w, key, "the key did not change at that revision")
 		case changed && !w.Wants(key, event.Record.Delete):
-			j.reportWrongEvent(w, key, "the watch's range or filters exclude it")
+			j.reportWrongEvent(w, key, "the watch's range or filters exclude the event")
 		}
 	}
 }
@@ -131,7 +131,7 @@ func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEv
 	case c.Lease != r.Lease:
 		j.reportWrongEvent(w, c.Key, "lease %016x instead of %016x", r.Lease, c.Lease)
 	case metadataKnown && metadataDiffers:
-		j.reportWrongEvent(w, c.Key, "version %d, created at revision %d, modified at revision %d (expected %d, %d, %d)",
+		j.reportWrongEvent(w, c.Key, "version %d, create revision %d and mod revision %d instead of %d, %d and %d",
 			r.Version, r.Create, r.Mod, c.Version, c.Create, c.Mod)
 	}
 }
@@ -168,7 +168,8 @@ func (j *judge) checkStalled(watches []ledger.Watch) {
 	}
 }
 
-// reportUnresolvedSuspects reports a missed delete event for each suspect that no read has resolved.
+// reportUnresolvedSuspects reports a missed delete event for each key that should have been deleted, if no watch received
+// the delete and no later read showed whether the key survived.
 func (j *judge) reportUnresolvedSuspects() {
 	for key, suspectedKey := range j.suspects {
 		if suspectedKey.watch.ID != 0 && j.keys[key].uncertain {
