@@ -6,7 +6,8 @@ import (
 	"time"
 )
 
-// The values of Backup.AgeSource. They match the time sources of package intake, which applies the age rule.
+// The values of Backup.AgeSource. Package intake chooses the source. It uses a timestamp stored in the backup (the user's canary key or a
+// Kubernetes heartbeat) if there is one, and otherwise the oldest of the times in the file name, the archive entry and the file system.
 const (
 	ageFromCanary    = "canary"
 	ageFromHeartbeat = "heartbeat"

@@ -65,8 +65,8 @@ func (d Difference) answer(a answer) answer {
 	}
 	a.Short = pluralize(d.total(), "key")
 	a.Class = NoVerdict
-	a.Text = fmt.Sprintf("%d new, %d changed, %d missing in the running cluster since the backup (%s): %s",
-		d.New, d.Changed, d.Deleted, pluralize(d.Revisions, "revision"), oneLine(strings.Join(d.names(), ", ")))
+	a.Text = fmt.Sprintf("%s created, %d modified and %d deleted in the %s since the backup: %s",
+		pluralize(d.New, "key"), d.Changed, d.Deleted, pluralize(d.Revisions, "revision"), oneLine(strings.Join(d.names(), ", ")))
 	return a
 }
 
@@ -85,11 +85,11 @@ func (d Difference) names() (names []string) {
 	})
 	remaining := d.total()
 	for _, name := range resources[:min(len(resources), maxShownResources)] {
-		names = append(names, fmt.Sprintf("%s %d", name, d.Resources[name].total()))
+		names = append(names, fmt.Sprintf("%s (%d)", name, d.Resources[name].total()))
 		remaining -= d.Resources[name].total()
 	}
 	if remaining > 0 {
-		names = append(names, fmt.Sprintf("others %d", remaining))
+		names = append(names, fmt.Sprintf("other keys (%d)", remaining))
 	}
 	return names
 }

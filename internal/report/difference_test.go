@@ -16,17 +16,18 @@ func TestDifferenceAnswer(t *testing.T) {
 		"nothing": {Difference{}, "none", "no keys have changed in the running cluster since the backup"},
 		"one key": {
 			Difference{Changes: Changes{Deleted: 1}, Revisions: 1, Keys: keys[:1]}, "1 key",
-			`0 new, 0 changed, 1 missing in the running cluster since the backup (1 revision): "/a"`,
+			`0 keys created, 0 modified and 1 deleted in the 1 revision since the backup: "/a"`,
 		},
 		"many keys": {
 			Difference{Changes: Changes{New: 7}, Revisions: 9, Keys: keys}, "7 keys",
-			`7 new, 0 changed, 0 missing in the running cluster since the backup (9 revisions): "/a", "/b", "/c", "/d", "/e", and 2 more`,
+			`7 keys created, 0 modified and 0 deleted in the 9 revisions since the backup: "/a", "/b", "/c", "/d", "/e", and 2 more`,
 		},
 		"Kubernetes": {
 			Difference{Changes: Changes{New: 2, Changed: 20}, Revisions: 400, Keys: keys, Resources: map[string]Changes{
 				"pods": {New: 2}, "leases.coordination.k8s.io": {Changed: 19},
 			}}, "22 keys",
-			`2 new, 20 changed, 0 missing in the running cluster since the backup (400 revisions): leases.coordination.k8s.io 19, pods 2, others 1`,
+			`2 keys created, 20 modified and 0 deleted in the 400 revisions since the backup: ` +
+				`leases.coordination.k8s.io (19), pods (2), other keys (1)`,
 		},
 	} {
 		r := backupSample()

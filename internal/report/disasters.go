@@ -62,15 +62,15 @@ func (r Report) Mistake() string {
 		kind verify.Kind
 		name string // if empty, the finding's text is used
 	}{
-		{verify.BadBackup, ""},
-		{verify.Split, ""},
-		{verify.NotRestored, "nothing restored"},
-		{verify.Foreign, "backup from a different cluster"},
-		{verify.Twice, ""},
-		{verify.StaleID, "same cluster ID as before"},
-		{verify.Outdated, "writes before the backup are missing"},
-		{verify.BadRunbook, ""},
-		{verify.Dead, ""}, // last, because it can follow from any of the others
+		{kind: verify.BadBackup},
+		{kind: verify.Split},
+		{kind: verify.NotRestored, name: "nothing restored"},
+		{kind: verify.Foreign, name: "backup from a different cluster"},
+		{kind: verify.Twice},
+		{kind: verify.StaleID, name: "same cluster ID as before"},
+		{kind: verify.Outdated, name: "writes before the backup are missing"},
+		{kind: verify.BadRunbook},
+		{kind: verify.Dead}, // last, because it can follow from any of the others
 	} {
 		if i := indexOf(mistake.kind); i >= 0 {
 			return cmp.Or(mistake.name, firstClause(r.Verdict.Findings[i].Text))

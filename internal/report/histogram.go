@@ -117,7 +117,7 @@ func (h *histogram) sortLost() {
 
 // recordGap records a period without acknowledged writes if it is the longest so far.
 func (h *histogram) recordGap(from, to time.Time) {
-	if s := (span{from, to}); !s.empty() && s.length() > h.longest.length() {
+	if s := (span{From: from, To: to}); !s.empty() && s.length() > h.longest.length() {
 		h.longest = s
 	}
 }

@@ -100,7 +100,8 @@ func (r Report) whyNotPassed() string {
 
 // Past returns the history entry for the comparison.
 func (c Comparison) Past() RunSummary {
-	entry := RunSummary{Folder: c.Folder, Test: fmt.Sprintf("%s, %d recovery methods compared", c.Title, len(c.Ways)), Result: c.Result()}
+	test := fmt.Sprintf("%s, %s compared", c.Title, pluralize(int64(len(c.Ways)), "recovery method"))
+	entry := RunSummary{Folder: c.Folder, Test: test, Result: c.Result()}
 	entry.Reason = oneLine(c.Failure)
 	if c.Outage != nil {
 		entry.At = c.Outage.SignalAt

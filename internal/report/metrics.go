@@ -38,11 +38,11 @@ func (s Summary) Metrics(at time.Time) []Metric {
 		labels := map[string]string{"reason": s.failureReason()}
 		metrics.add("failure", "1 if the last test did not pass, labeled with the most severe reason.", 1, labels)
 	}
-	if rto, known := s.highest(TargetRTO); known {
+	if rto, known := s.highestValue(TargetRTO); known {
 		metrics.add("recovery_seconds", "Time from the disaster, or from the opened backup, to the first write.",
 			float64(rto)/float64(time.Second), nil)
 	}
-	if lost, known := s.highest(TargetMaxLost); known {
+	if lost, known := s.highestValue(TargetMaxLost); known {
 		metrics.add("lost_writes", "Acknowledged writes that the recovery lost.", float64(lost), nil)
 	}
 	for name, duration := range s.slowestRecoveryParts() {
@@ -139,14 +139,14 @@ func (r Report) failureReason() string {
 		return ""
 	case r.resultWithoutTargets() == Failed:
 		return reasonVerification
-	case slices.ContainsFunc(r.missed(), r.limitsBackupAge):
+	case slices.ContainsFunc(r.missedTargets(), r.limitsBackupAge):
 		return reasonBackupAge
 	}
 	return reasonTarget
 }
 
-// highest returns the highest measured value of a target. The value is unknown if a drill did not measure it.
-func (s Summary) highest(target string) (highest int64, known bool) {
+// highestValue returns the highest measured value of a target. The value is unknown if a drill did not measure it.
+func (s Summary) highestValue(target string) (highest int64, known bool) {
 	for _, r := range s.Drills {
 		measured, unknown := r.measure(target)
 		if unknown != "" {
