@@ -10,22 +10,25 @@ import (
 	"time"
 )
 
-// archive contains the details that a printed command needs to extract one file.
+// archive records where an extracted archive came from and what its entries are called. Received.UnpackCommand uses it to build a shell
+// command that extracts the backup from the archive.
 type archive struct {
-	inside string            // the archive's path relative to the given directory; empty if the archive itself was given
-	names  map[string]string // entry names, by extracted path
+	// relPath is the archive's path relative to the path that the user specified. It is empty if the user specified the archive itself.
+	relPath string
+	// storedNames maps the relative path of each extracted file to its name as stored in the archive.
+	storedNames map[string]string
 }
 
 // archiveEntry is a regular file in an archive.
 type archiveEntry struct {
-	listed   string // the name as stored in the archive
-	modified timestamp
-	open     func() (io.ReadCloser, error)
+	storedName string // the name as stored in the archive
+	modTime    timestamp
+	open       func() (io.ReadCloser, error)
 }
 
 // path returns a relative path that cannot escape the extraction directory. Some Windows tools write backslashes into zip archives.
 func (a archiveEntry) path() string {
-	name := a.listed
+	name := a.storedName
 	if !strings.Contains(name, "/") {
 		name = strings.ReplaceAll(name, `\`, "/")
 	}
@@ -45,7 +48,8 @@ func untar(from io.Reader, visit func(archiveEntry) error) error {
 		isDir := strings.HasSuffix(header.Name, "/") // incremental archives store directories as files
 		if header.FileInfo().Mode().IsRegular() && header.Linkname == "" && !isDir {
 			open := func() (io.ReadCloser, error) { return io.NopCloser(in), nil }
-			if err := visit(archiveEntry{header.Name, exactTimestamp(header.ModTime, FromArchive), open}); err != nil {
+			entry := archiveEntry{storedName: header.Name, modTime: exactTimestamp(header.ModTime, FromArchive), open: open}
+			if err := visit(entry); err != nil {
 				return err
 			}
 		}
@@ -65,10 +69,14 @@ func unzip(from io.ReaderAt, size int64, visit func(archiveEntry) error) error {
 	if _, err := from.ReadAt(magic[:], 0); err != nil {
 		return err
 	}
+	// An archive that starts with the span marker was split by "zip -s" and then concatenated. Its central directory contains offsets that
+	// are relative to the original parts, so file.Open would read from the wrong position. joinedZip instead walks through the local
+	// headers, which requires it to see every entry, including the ones that are skipped below.
+	wasSplit := string(magic[:]) == zipSpanMagic
 	joined := &joinedZip{from: from, next: int64(len(magic))}
 	for _, file := range in.File {
 		open := file.Open
-		if string(magic[:]) == zipSpanMagic {
+		if wasSplit {
 			if open, err = joined.locate(file); err != nil {
 				return err
 			}
@@ -79,9 +87,9 @@ func unzip(from io.ReaderAt, size int64, visit func(archiveEntry) error) error {
 		if file.Flags&zipFlagEncrypted != 0 {
 			return errEncrypted
 		}
-		modified := exactTimestamp(file.Modified, FromArchive)
-		modified.zoneless = file.Modified.Location() == time.UTC // archive/zip uses UTC only if there is no extended timestamp
-		if err := visit(archiveEntry{file.Name, modified, open}); err != nil {
+		modTime := exactTimestamp(file.Modified, FromArchive)
+		modTime.zoneless = file.Modified.Location() == time.UTC // archive/zip uses UTC only if there is no extended timestamp
+		if err := visit(archiveEntry{storedName: file.Name, modTime: modTime, open: open}); err != nil {
 			return err
 		}
 	}

@@ -46,7 +46,7 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 		dir := slices.IndexFunc(backups, func(b *Backup) bool { return b.isDir })
 		return Choice{Newest: backups[max(dir, 0)]}, nil
 	}
-	c, err := chooseAmong(eligible(candidates), differ)
+	c, err := chooseAmong(eligibleBackups(candidates), differ)
 	if err == nil {
 		c.reportUnreadable(backups, isIntended)
 	}
@@ -144,7 +144,7 @@ func (c *Choice) reportUnreadable(backups []*Backup, isIntended func(*Backup) bo
 		if backup.readErr == nil || backup == c.Newest || backup == c.alternative {
 			continue
 		}
-		problem := fmt.Sprintf("%s cannot be read (%s)", DisplayName(backup.Name), backup.Problem)
+		problem := fmt.Sprintf("%s cannot be read: %s", DisplayName(backup.Name), backup.Problem)
 		if c.Doubt == "" && c.Newest.readErr == nil && backup.mayHideNewer(c.Newest, isIntended(backup)) {
 			c.markAmbiguous(backup, problem)
 			continue
@@ -166,13 +166,14 @@ func (b *Backup) mayHideNewer(chosen *Backup, isIntended bool) bool {
 		return isIntended && b.Saved.IsZero() && !errors.Is(b.readErr, fs.ErrNotExist)
 	}
 	base := filepath.Base(b.Name)
-	isOlder := !b.Saved.IsZero() && b.Saved.Before(chosen.Saved) && b.Saved.Before(chosen.listed.At)
+	isOlder := !b.Saved.IsZero() && b.Saved.Before(chosen.Saved) && b.Saved.Before(chosen.initialTime.At)
 	return !isOlder && base != "lost+found" && !asideName.MatchString(base)
 }
 
-// eligible returns the backups that may be chosen. Data directories that were moved aside are eligible only if no other backup is usable.
-// Data directories that are in use are eligible only if there is nothing else, so that the caller can report that problem.
-func eligible(backups []*Backup) []*Backup {
+// eligibleBackups returns the backups that may be chosen. Data directories that were moved aside are eligible only if no other
+// backup is usable. Data directories that are in use are eligible only if there is nothing else, so that the caller can
+// report that problem.
+func eligibleBackups(backups []*Backup) []*Backup {
 	notInUse := slices.DeleteFunc(slices.Clone(backups), func(b *Backup) bool { return b.kind == kindInUse })
 	current := slices.DeleteFunc(slices.Clone(notInUse), func(b *Backup) bool { return b.kind == kindAside })
 	switch {
@@ -224,7 +225,8 @@ func (b *Backup) conflict(other *Backup) string {
 	case !b.SharesMember(other):
 		return DisplayName(other.Name) + " has different members than " + DisplayName(b.Name)
 	case otherRevision > revision:
-		return fmt.Sprintf("%s has a higher revision (%d) than %s (%d)", DisplayName(other.Name), otherRevision, DisplayName(b.Name), revision)
+		return fmt.Sprintf("%s has a higher revision than %s: %d versus %d",
+			DisplayName(other.Name), DisplayName(b.Name), otherRevision, revision)
 	}
 	return ""
 }
@@ -243,7 +245,7 @@ func (b *Backup) unusableMessage() string {
 	return fmt.Sprintf("%s cannot be restored (%s)", DisplayName(b.Name), b.Problem)
 }
 
-// unidentifiedMessage returns a message for an unusable backup whose cluster is unknown.
+// unidentifiedMessage returns a message for an unusable backup whose cluster is unknown, because its job has no usable backup either.
 func (b *Backup) unidentifiedMessage() string {
-	return b.unusableMessage() + ", and no other file identifies its cluster"
+	return fmt.Sprintf("%s belongs to an unknown cluster and cannot be restored: %s", DisplayName(b.Name), b.Problem)
 }

@@ -29,28 +29,37 @@ type Backup struct {
 	// Problem explains why the backup cannot be restored. It is empty for a usable backup.
 	Problem string
 
-	path     string // path of the file
-	db       string // path of the database; empty until a compressed backup is extracted
-	kind     kind
-	info     fs.FileInfo
-	explicit bool       // a file that the user specified, rather than one found in a directory
-	isDir    bool       // a directory that could not be listed
-	readErr  error      // why the file or directory could not be read
-	split    *splitFile // set if the backup consists of several parts
-	warnings []string
+	path       string // path of the file
+	db         string // path of the database; empty until a compressed backup is extracted
+	kind       kind
+	info       fs.FileInfo
+	isExplicit bool       // a file that the user specified, rather than one found in a directory
+	isDir      bool       // a directory that could not be listed
+	readErr    error      // why the file or directory could not be read
+	split      *splitFile // set if the backup consists of several parts
+	warnings   []string
 
-	timestamps []timestamp // all evidence for its time, except for the database's content
-	listed     timestamp   // its time before anything was extracted or read
-	named      time.Time   // the time in its name; zero for none
-	inName     nameTime    // the time in Name, which orders the backups of a job
-	job        string      // see parsedName
+	// timestamps is all evidence for when the backup was taken, except for the database's content.
+	timestamps []timestamp
+	// initialTime is the backup's time based only on its names and modification time. Unlike Saved, it does not change when the backup is
+	// extracted or read.
+	initialTime timestamp
+	// reportedNameTime is the value for Received.Named: the first unambiguous time in the backup's name, in its directory's name or in the
+	// name of a link's target. It is zero if there is none.
+	reportedNameTime time.Time
+	// sequenceTime is the last date or time in Name, even if it is ambiguous. It orders the backups of a job.
+	sequenceTime nameTime
+	// job identifies a series of backups whose names differ only in the time. For example, the job of etcd-2026-12-17.db.gz is "etcd-#.db".
+	job string
 
+	// A compressed backup may be extracted before it is chosen, so that it can be compared with the others. This is a trial extraction.
 	trial       *unpacker     // the unpacker's state after a trial extraction
 	trialErr    error         // the error of the trial extraction
 	extractTime time.Duration // the duration of the trial extraction
 }
 
-// updateTime applies the age rule to the evidence collected so far.
+// updateTime sets Saved and SavedSource from the evidence collected so far. A time inside the database takes precedence, and otherwise the
+// oldest timestamp is used. It leaves both unchanged if the evidence yields no time.
 func (b *Backup) updateTime() {
 	if found := backupTime(b.Source, b.timestamps); !found.At.IsZero() {
 		b.Saved = found.At
@@ -61,9 +70,11 @@ func (b *Backup) updateTime() {
 // list returns the files below a directory, unsorted. A data directory is represented by its database, and a subdirectory that cannot be
 // listed by an entry with a readErr. It skips unfinished files and hidden directories, where file servers keep old versions.
 func (u *unpacker) list(dir string) (files []*Backup, err error) {
-	prefixes := []string{""} // the name of an extracted archive is already recorded
-	if u.entries == nil {
-		prefixes = datedNames(dir)
+	dirNames := datedNames(dir)
+	addFile := func(name, fullPath string) {
+		if backup := u.describeFile(name, fullPath, u.datedNamesOfEntry(dirNames, name, fullPath)); backup != nil {
+			files = append(files, backup)
+		}
 	}
 	root := dir + string(filepath.Separator) + "." // follows dir if it is a symbolic link
 	err = filepath.WalkDir(root, func(fullPath string, entry fs.DirEntry, err error) error {
@@ -78,94 +89,106 @@ func (u *unpacker) list(dir string) (files []*Backup, err error) {
 		case len(files) >= maxFiles:
 			return u.refuse("a directory with more than %d files; specify a subdirectory or the backup file", maxFiles)
 		case err != nil:
-			files = append(files, u.newBackup(name, fullPath, prefixes).unlistable(err))
+			subdir := u.newBackup(name, fullPath, u.datedNamesOfEntry(dirNames, name, fullPath))
+			subdir.markUnreadableDir(err)
+			files = append(files, subdir)
 		case entry.IsDir() && fullPath != root && strings.HasPrefix(entry.Name(), "."):
 			return fs.SkipDir
 		case entry.IsDir() && isSnapDir(fullPath):
-			if backup := u.file(path.Join(name, "db"), filepath.Join(fullPath, "db"), prefixes); backup != nil {
-				files = append(files, backup)
-			}
+			addFile(path.Join(name, "db"), filepath.Join(fullPath, "db"))
 			return fs.SkipDir
 		case !entry.IsDir() && !hasUnfinishedName(fullPath):
-			if backup := u.file(name, fullPath, prefixes); backup != nil {
-				files = append(files, backup)
-			}
+			addFile(name, fullPath)
 		}
 		return nil
 	})
 	return files, err
 }
 
-// newBackup returns a backup with the times found in its names. prefixes are the datedNames of the directory that name is relative to.
-func (u *unpacker) newBackup(name, fullPath string, prefixes []string) *Backup {
-	parsed := parseName(filepath.ToSlash(name))
-	backup := &Backup{
-		Name:       name,
-		path:       fullPath,
-		timestamps: slices.Clone(u.found.timestamps),
-		inName:     parsed.last,
-		job:        parsed.job,
-	}
+// datedNamesOfEntry returns the names that may contain the time of a directory entry. name is the entry's path relative to the directory,
+// and dirNames are the parts of the directory's own path that may contain a time.
+func (u *unpacker) datedNamesOfEntry(dirNames []string, name, fullPath string) []string {
 	var names []string
-	for _, prefix := range prefixes {
-		names = append(names, path.Join(prefix, name))
+	if u.inArchive() { // the directory is temporary, and the time in the archive's name has already been recorded
+		names = append(names, name)
+	} else {
+		for _, dirName := range dirNames {
+			names = append(names, path.Join(dirName, name))
+		}
 	}
-	info, err := os.Lstat(fullPath)
-	isSymlink := err == nil && info.Mode()&fs.ModeSymlink != 0
-	if prefixes == nil || isSymlink { // a link such as latest.db may point to a file with a time in its name
+	// A link such as latest.db may point to a file with a time in its name.
+	if info, err := os.Lstat(fullPath); err == nil && info.Mode()&fs.ModeSymlink != 0 {
 		names = append(names, datedNames(fullPath)...)
 	}
-	backup.addNames(names)
+	return names
+}
+
+// newBackup returns a backup whose time is based on the times in timeNames. It does not access the file.
+func (u *unpacker) newBackup(name, fullPath string, timeNames []string) *Backup {
+	parsed := parseName(filepath.ToSlash(name))
+	backup := &Backup{
+		Name:         name,
+		path:         fullPath,
+		timestamps:   slices.Clone(u.result.timestamps),
+		sequenceTime: parsed.last,
+		job:          parsed.job,
+	}
+	backup.addNames(timeNames)
 	backup.updateTime()
-	backup.listed = backupTime(recovery.Source{}, backup.timestamps)
+	backup.initialTime = backupTime(recovery.Source{}, backup.timestamps)
 	return backup
 }
 
-// unreadable records that the file could not be read, and returns b.
-func (b *Backup) unreadable(err error) *Backup {
+// markUnreadable records that the file could not be read.
+func (b *Backup) markUnreadable(err error) {
 	b.readErr = err
 	b.Problem = shell.Escape(err.Error())
-	return b
 }
 
-// unlistable records that b is a directory that could not be listed, and returns b.
-func (b *Backup) unlistable(err error) *Backup {
+// markUnreadableDir records that b is a directory that could not be listed.
+func (b *Backup) markUnreadableDir(err error) {
 	b.isDir = true
-	return b.unreadable(err)
+	b.markUnreadable(err)
 }
 
-// file describes a regular file. It returns nil for anything else, such as a socket or a symbolic link to a directory. prefixes is nil
-// for a file that the user specified directly.
-func (u *unpacker) file(name, fullPath string, prefixes []string) *Backup {
-	backup := u.newBackup(name, fullPath, prefixes)
+// describeGivenFile is like describeFile, for a file that the user specified directly.
+func (u *unpacker) describeGivenFile(name string) *Backup {
+	return u.describeFile(name, name, datedNames(name))
+}
+
+// describeFile returns a Backup for a regular file or for a path that cannot be read. It returns nil for anything else, such as a socket
+// or a symbolic link to a directory. timeNames are the names that may contain the backup's time.
+func (u *unpacker) describeFile(name, fullPath string, timeNames []string) *Backup {
+	backup := u.newBackup(name, fullPath, timeNames)
 	var err error
 	if backup.info, err = os.Stat(fullPath); err != nil {
-		return backup.unreadable(err)
+		backup.markUnreadable(err)
+		return backup
 	}
 	if !backup.info.Mode().IsRegular() {
 		return nil
 	}
 	if backup.kind, err = kindOf(fullPath); errors.As(err, new(*fs.PathError)) {
-		backup.unreadable(err)
+		backup.markUnreadable(err)
 	} else if err != nil {
 		backup.Problem = shell.Escape(err.Error())
 	}
 	if backup.kind == kindDatabase {
 		backup.db = fullPath
 	}
-	modified := u.modified(fullPath, backup.info)
+	modTime := u.modTime(fullPath, backup.info)
 	if filepath.Base(fullPath) == "db" && isSnapDir(filepath.Dir(fullPath)) {
 		backup.markDataDirectory()
-		if modified, err = u.newestFile(fullPath); err != nil {
+		if modTime, err = u.newestFile(fullPath); err != nil {
 			backup.warnings = append(backup.warnings, "part of the data directory cannot be read: "+shell.Escape(err.Error()))
 		}
-		if modified.At.IsZero() {
-			modified = u.modified(fullPath, backup.info)
+		if modTime.At.IsZero() {
+			modTime = u.modTime(fullPath, backup.info)
 		}
 	}
-	backup.timestamps = append(backup.timestamps, modified)
+	backup.timestamps = append(backup.timestamps, modTime)
 	backup.updateTime()
-	backup.listed = backupTime(recovery.Source{}, backup.timestamps)
+	backup.initialTime = backupTime(recovery.Source{}, backup.timestamps)
 	return backup
 }
 

@@ -35,8 +35,8 @@ func escapeError(err error) error {
 		sourceErr.Path = DisplayName(sourceErr.Path)
 		sourceErr.Why = shell.Escape(sourceErr.Why)
 		if sourceErr.Cause != nil {
-			sourceErr.Cause = escapedError{sourceErr.Cause}
+			sourceErr.Cause = escapedError{err: sourceErr.Cause}
 		}
 	}
-	return escapedError{err}
+	return escapedError{err: err}
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// maxTrialBytes is the approximate limit on the data extracted to compare a job's earlier backups. The last backup of each job is always
-// extracted.
+// maxTrialBytes is the approximate limit on the data that is extracted to compare backups. The last backup of each job, which is a series
+// of backups whose names differ only in the time, is extracted regardless of this limit.
 const maxTrialBytes = int64(256) << 20
 
 // examine returns the backups among the sorted files, with the revisions, members and times that Choose needs.
@@ -77,23 +77,23 @@ func (u *unpacker) extractRecent(files []*Backup) {
 // takeBackup adopts if this backup is chosen. It returns the number of bytes written.
 func (u *unpacker) tryExtract(backup *Backup) int64 {
 	trial := *u
-	trial.written = 0
-	trial.found.notes = nil
-	trial.found.Packing = slices.Clone(u.found.Packing)
-	trial.found.read = maps.Clone(u.found.read)
+	trial.writtenBytes = 0
+	trial.result.notes = nil
+	trial.result.Packing = slices.Clone(u.result.Packing)
+	trial.result.fileStates = maps.Clone(u.result.fileStates)
 	start := time.Now()
 	trial.offer.Dir, backup.trialErr = os.MkdirTemp(u.offer.Dir, "look-")
 	if backup.trialErr == nil {
 		backup.trialErr = trial.takeBackup(backup)
 	}
 	if backup.trialErr == nil {
-		backup.Extracted(trial.found)
+		backup.Extracted(trial.result)
 	}
 	backup.Found(recovery.Source{}, backup.trialErr)
 	backup.trial = &trial
-	backup.db = trial.found.Path
+	backup.db = trial.result.Path
 	backup.extractTime = time.Since(start)
-	return trial.written
+	return trial.writtenBytes
 }
 
 // Extracted records the times that Receive found inside the backup's archives.
@@ -126,7 +126,7 @@ func Meant(files []*Backup) []*Backup {
 	isIntended := intendedBackupFilter(files)
 	hasBackup := slices.ContainsFunc(files, isIntended)
 	return slices.DeleteFunc(slices.Clone(files), func(backup *Backup) bool {
-		isFallback := backup.explicit && !hasBackup
+		isFallback := backup.isExplicit && !hasBackup
 		return backup.readErr == nil && !isIntended(backup) && !isFallback
 	})
 }
@@ -155,7 +155,7 @@ func withoutLinks(backups []*Backup) (files []*Backup) {
 		if at, ok := seen[id]; !ok {
 			seen[id] = len(files)
 			files = append(files, backup)
-		} else if files[at].inName.length == 0 {
+		} else if files[at].sequenceTime.length == 0 {
 			files[at] = backup
 		}
 	}

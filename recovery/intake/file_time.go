@@ -14,7 +14,8 @@ import (
 var (
 	// dayDirectories matches a path that ends in, or directly below, nested directories such as 2026/12/17.
 	dayDirectories = regexp.MustCompile(`/20\d\d/\d\d/\d\d(/[^/]+)?$`)
-	// datedDirectory matches the job of a directory that was created for a single backup, such as backup-2026-12-17.
+	// datedDirectory matches the name of a directory that was created for a single backup, such as backup-2026-12-17, after its time has
+	// been replaced by "#".
 	datedDirectory = regexp.MustCompile(`(?i)^(?:[-_. ]|etcd|kubeadm|backups?|snapshots?|#)+$`)
 )
 
@@ -52,17 +53,17 @@ func (b *Backup) addNames(names []string) {
 	for _, name := range slices.Compact(names) {
 		if found := parseName(name).time; found.isKnown() {
 			b.timestamps = append(b.timestamps, found.timestamp(now))
-			if b.named.IsZero() {
-				b.named = found.at
+			if b.reportedNameTime.IsZero() {
+				b.reportedNameTime = found.at
 			}
 		}
 	}
 }
 
-// modified returns a file's modification time or, inside an archive, the time of its entry.
-func (u *unpacker) modified(file string, info fs.FileInfo) timestamp {
-	if u.entries != nil {
-		return u.entries[file]
+// modTime returns a file's modification time or, inside an archive, the time of its entry.
+func (u *unpacker) modTime(file string, info fs.FileInfo) timestamp {
+	if u.inArchive() {
+		return u.entryTimes[file]
 	}
 	return exactTimestamp(info.ModTime(), FromModified)
 }
@@ -81,7 +82,7 @@ func (u *unpacker) newestFile(db string) (newest timestamp, err error) {
 			info, statErr := os.Stat(file)
 			if statErr != nil {
 				err = errors.Join(err, statErr)
-			} else if s := u.modified(file, info); info.Mode().IsRegular() && s.At.After(newest.At) {
+			} else if s := u.modTime(file, info); info.Mode().IsRegular() && s.At.After(newest.At) {
 				newest = s
 			}
 		}

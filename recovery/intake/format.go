@@ -84,8 +84,8 @@ type format struct {
 	magics           []string // the possible first bytes
 }
 
-// encrypted returns the format of files that the given tool encrypts.
-func encrypted(tool, command string, magics ...string) format {
+// encryptedFormat returns the format of files that the given tool encrypts.
+func encryptedFormat(tool, command string, magics ...string) format {
 	return format{
 		description:      "encrypted with " + tool,
 		remedy:           "decrypt it first",
@@ -98,18 +98,18 @@ func encrypted(tool, command string, magics ...string) format {
 // formats returns all formats that are recognized but cannot be opened.
 func formats() []format {
 	openssl := func(flags, magic string) format {
-		f := encrypted("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", magic)
+		f := encryptedFormat("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", magic)
 		f.remedy += ", with the options that were used to encrypt it"
 		return f
 	}
 	return []format{
-		encrypted("age", "age -d -i KEY FILE", "age-encryption.org/", "-----BEGIN AGE ENCRYPTED FILE-----"),
-		encrypted("gpg", "gpg -d FILE",
+		encryptedFormat("age", "age -d -i KEY FILE", "age-encryption.org/", "-----BEGIN AGE ENCRYPTED FILE-----"),
+		encryptedFormat("gpg", "gpg -d FILE",
 			"-----BEGIN PGP MESSAGE-----", "\x85\x01\x0c\x03", "\x85\x01\x8c\x03", "\x85\x02\x0c\x03", "\x84\x5e\x03", "\x8c\x0d\x04"),
 		openssl("", "Salted__"),
 		openssl("-a ", "U2FsdGVkX1"), // "Salted__" in base64
-		encrypted("ansible-vault", "ansible-vault decrypt --output - FILE", "$ANSIBLE_VAULT;"),
-		encrypted("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
+		encryptedFormat("ansible-vault", "ansible-vault decrypt --output - FILE", "$ANSIBLE_VAULT;"),
+		encryptedFormat("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
 		{
 			description:      "compressed in an unsupported format",
 			remedy:           "extract it first",
@@ -147,30 +147,30 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 	case f != nil && f.mayContainBackup:
 		return u.refuse("%s; %s", f.description, u.remedy(f))
 	case f != nil:
-		return noBackupError{u.refuse("%s; %s", f.description, f.remedy)}
-	case onlyZeros(name):
+		return noBackupError{error: u.refuse("%s; %s", f.description, f.remedy)}
+	case hasOnlyZeros(name):
 		return u.fault(recovery.ErrEmpty, "it contains only zeros", nil)
 	}
 	content := http.DetectContentType(head)
 	if content == "application/octet-stream" {
 		content += "; if it is encrypted or compressed, decrypt or extract it first"
 	}
-	return noBackupError{u.refuse("not an etcd backup: its content looks like %s", content)}
+	return noBackupError{error: u.refuse("not an etcd backup: its content looks like %s", content)}
 }
 
 // remedy returns instructions for opening the current file. They include no command for a file inside an archive, which has no path.
 func (u *unpacker) remedy(f *format) string {
 	switch {
-	case len(u.found.Packing) > 0:
-		return "extract it, and " + f.remedy
+	case len(u.result.Packing) > 0:
+		return f.remedy + " (before that, extract it from the outer archive or compressed file)"
 	case f.command == "":
 		return f.remedy
 	}
 	return f.remedy + ": " + u.pipeCommand(strings.Replace(f.command, "FILE", u.operand(), 1))
 }
 
-// onlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.
-func onlyZeros(name string) bool {
+// hasOnlyZeros reports whether a file contains only zero bytes, as it can after a crash or on a full disk.
+func hasOnlyZeros(name string) bool {
 	file, err := os.Open(name)
 	if err != nil {
 		return false

@@ -22,16 +22,16 @@ func (u *unpacker) pipeCommand(producer string) string {
 
 // operand returns the current file as a shell word.
 func (u *unpacker) operand() string {
-	if u.found.streamed {
+	if u.result.isStream {
 		return "-"
 	}
-	return recovery.QuotePath(u.display())
+	return recovery.QuotePath(u.displayPath())
 }
 
 // splitProblem completes the sentence "FILE is ..." for a part of a split file.
 func (u *unpacker) splitProblem(s *splitFile) string {
 	switch {
-	case u.entries != nil:
+	case u.inArchive():
 		return "part of a split file. Extract the archive, then join the parts"
 	case s.incomplete:
 		return "either truncated or part of a split file with missing parts. Put all parts in one directory, then run the command again"

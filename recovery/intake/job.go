@@ -32,7 +32,9 @@ func jobsOf(backups []*Backup) (jobs []*job) {
 	return jobs
 }
 
-// markNewestSet sets inNewestSet. A backup whose time is unknown or in the future could have been taken at any time, so it joins the set,
+// markNewestSet sets inNewestSet for the jobs whose last backup was taken at about the same time as the newest backup.
+//
+// A backup whose time is unknown or in the future could have been taken at any time, so it joins the set,
 // where backups are compared by revision. A backup that Kubernetes heartbeats prove to be outdated is excluded, even if its time is close.
 func markNewestSet(jobs []*job, now time.Time) {
 	hasTime := func(j *job) bool { return !j.last.Saved.IsZero() && j.last.Saved.Sub(now) <= maxZoneOffset }
@@ -46,22 +48,22 @@ func markNewestSet(jobs []*job, now time.Time) {
 		case isUsable(j.last) && latestHeartbeat.last.supersedes(j.last):
 			j.inNewestSet = false
 		default:
-			j.inNewestSet = j.last.takenWith(newest.last)
+			j.inNewestSet = j.last.wasTakenWith(newest.last)
 		}
 	}
 }
 
-// takenWith reports whether b belongs to the same set as the newest backup. If only one of the two has a time from its content, the other
-// one's time may be that of a copy, so their listed times are compared as well.
-func (b *Backup) takenWith(newest *Backup) bool {
+// wasTakenWith reports whether b was taken at about the same time as the newest backup. If only one of the two has a time from its
+// content, the other one's time may be when it was copied. In that case, their times from before the content was read are also compared.
+func (b *Backup) wasTakenWith(newest *Backup) bool {
 	if newest.Saved.Sub(b.Saved) <= setWindow {
 		return true
 	}
-	return b.hasInnerTime() != newest.hasInnerTime() && newest.listed.At.Sub(b.listed.At).Abs() <= setWindow
+	return b.hasInnerTime() != newest.hasInnerTime() && newest.initialTime.At.Sub(b.initialTime.At).Abs() <= setWindow
 }
 
 // hasInnerTime reports whether the backup's time comes from its content: a heartbeat, an archive entry or a gzip header.
-func (b *Backup) hasInnerTime() bool { return !b.Saved.Equal(b.listed.At) }
+func (b *Backup) hasInnerTime() bool { return !b.Saved.Equal(b.initialTime.At) }
 
 // compareJobs orders jobs by how likely their last backup is to be the newest, with the most likely last. The Raft index breaks ties.
 func compareJobs(a, b *job) int {

@@ -25,7 +25,7 @@ var (
 
 // nameTime is one date or time in a name.
 type nameTime struct {
-	// at is the time, or the start of the day for a date alone. It is not set if the date is ambiguous; see isKnown.
+	// at is the time, or the start of the day for a date alone. It is zero if the date is ambiguous.
 	at       time.Time
 	zoneless bool // the name specifies no time zone
 	dateOnly bool // the name specifies no time of day
@@ -38,7 +38,7 @@ type nameTime struct {
 // isKnown reports whether a time was found and has only one interpretation. For example, 05-12-2026 could be in May or in December.
 func (t nameTime) isKnown() bool { return !t.at.IsZero() }
 
-// markAmbiguous discards the time, but keeps its length and its possible interpretations for orderAmbiguous.
+// markAmbiguous discards the time, but keeps its length and its possible interpretations, which can still order a series of backups.
 func (t *nameTime) markAmbiguous() { t.at = time.Time{} }
 
 // parsedName is the information that a backup's path contains.

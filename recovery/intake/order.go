@@ -12,8 +12,9 @@ const clockJitter = time.Minute
 
 // Sort sorts backups by time, newest first.
 //
-// Within one job, the times in the names determine the order, because copying changes modification times and because the job's names are
-// comparable even without a zone. A backup moves down only if other evidence proves that it is older than its name indicates.
+// A job is a series of backups whose names differ only in the time. Within one job, the times in the names determine the order, because
+// copying changes modification times and because the job's names are comparable even without a zone. A backup moves down only if other
+// evidence proves that it is older than its name indicates.
 func Sort(backups []*Backup) {
 	slices.SortFunc(backups, newestFirst)
 	positions := map[string][]int{}
@@ -36,7 +37,7 @@ func Sort(backups []*Backup) {
 // sortJob sorts one job's backups by the times in their names, newest first, and then moves each backup behind those that it predates.
 // The second step is an insertion sort, because predates is not a total order.
 func sortJob(series []*Backup) {
-	slices.SortStableFunc(series, func(a, b *Backup) int { return b.inName.at.Compare(a.inName.at) })
+	slices.SortStableFunc(series, func(a, b *Backup) int { return b.sequenceTime.at.Compare(a.sequenceTime.at) })
 	for start := len(series) - 2; start >= 0; start-- {
 		for i := start; i+1 < len(series) && series[i].predates(series[i+1]); i++ {
 			series[i], series[i+1] = series[i+1], series[i]
@@ -45,14 +46,14 @@ func sortJob(series []*Backup) {
 }
 
 func newestFirst(a, b *Backup) int {
-	return cmp.Or(b.Saved.Compare(a.Saved), b.listed.At.Compare(a.listed.At), cmp.Compare(a.Name, b.Name))
+	return cmp.Or(b.Saved.Compare(a.Saved), b.initialTime.At.Compare(a.initialTime.At), cmp.Compare(a.Name, b.Name))
 }
 
 // predates reports whether b is certainly older than other. Evidence from inside a backup counts only if both were read, so that an
 // intact backup cannot overtake a later one that is corrupt.
 func (b *Backup) predates(other *Backup) bool {
-	ownTime := b.listed
-	otherTime := other.listed
+	ownTime := b.initialTime
+	otherTime := other.initialTime
 	if b.Source.RestorePoint > 0 && other.Source.RestorePoint > 0 {
 		ownTime = backupTime(b.Source, b.timestamps)
 		otherTime = backupTime(other.Source, other.timestamps)
@@ -60,12 +61,12 @@ func (b *Backup) predates(other *Backup) bool {
 	earliest := otherTime.At
 	if otherTime.Source != FromHeartbeat {
 		// The time may be when the file was copied, so the backup could be as old as its name indicates.
-		named := other.inName.at
-		if other.inName.zoneless {
-			named = named.Add(-maxZoneOffset)
+		timeInName := other.sequenceTime.at
+		if other.sequenceTime.zoneless {
+			timeInName = timeInName.Add(-maxZoneOffset)
 		}
-		if named.Before(earliest) {
-			earliest = named
+		if timeInName.Before(earliest) {
+			earliest = timeInName
 		}
 	}
 	return !ownTime.At.IsZero() && ownTime.latest().Add(clockJitter).Before(earliest)
@@ -78,7 +79,7 @@ func orderAmbiguous(files []*Backup) {
 	dayFirst := map[string]bool{}
 	monthFirst := map[string]bool{}
 	for _, backup := range files {
-		t := backup.inName
+		t := backup.sequenceTime
 		hasOneValidOrder := t.dayFirst.IsZero() != t.monthFirst.IsZero() // such as 24-12-2026
 		if t.isKnown() && hasOneValidOrder {
 			dayFirst[backup.job] = dayFirst[backup.job] || t.monthFirst.IsZero()
@@ -86,7 +87,7 @@ func orderAmbiguous(files []*Backup) {
 		}
 	}
 	for _, backup := range files {
-		switch t := &backup.inName; {
+		switch t := &backup.sequenceTime; {
 		case t.length == 0 || t.isKnown(): // no date, or an unambiguous one
 		case dayFirst[backup.job] && !monthFirst[backup.job] && !t.dayFirst.IsZero():
 			t.at = t.dayFirst

@@ -43,28 +43,30 @@ func unzstd(r io.Reader) (io.Reader, error) {
 	return zstd.NewReader(r, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(zstdWindow))
 }
 
+func unlz4(r io.Reader) (io.Reader, error) { return &lz4Frames{in: bufio.NewReader(r)}, nil }
+
 // packings returns the supported formats that start with a magic number.
 func packings() []packing {
 	return []packing{
-		{"gz", "\x1f\x8b", func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
-		{"zst", "\x28\xb5\x2f\xfd", unzstd},
-		{"xz", "\xfd7zXZ\x00", func(r io.Reader) (io.Reader, error) { return xz.NewReader(r, 0) }},
-		{"bz2", "BZh", func(r io.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
-		{"lz4", "\x04\x22\x4d\x18", func(r io.Reader) (io.Reader, error) { return &lz4Frames{in: bufio.NewReader(r)}, nil }},
-		{"zip", zipMagic, nil},
-		{"zip", zipSpanMagic, nil},
+		{name: "gz", magic: "\x1f\x8b", open: func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
+		{name: "zst", magic: "\x28\xb5\x2f\xfd", open: unzstd},
+		{name: "xz", magic: "\xfd7zXZ\x00", open: func(r io.Reader) (io.Reader, error) { return xz.NewReader(r, 0) }},
+		{name: "bz2", magic: "BZh", open: func(r io.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
+		{name: "lz4", magic: "\x04\x22\x4d\x18", open: unlz4},
+		{name: "zip", magic: zipMagic},
+		{name: "zip", magic: zipSpanMagic},
 	}
 }
 
 // packingsWithoutMagic returns the formats that have no reliable magic number. They are recognized by their decoded content.
 func packingsWithoutMagic() []packing {
 	return []packing{
-		{"zlib", "", func(r io.Reader) (io.Reader, error) { return zlib.NewReader(r) }}, // Gardener uses zlib and lzw
-		{"lzw", "", func(r io.Reader) (io.Reader, error) { return lzw.NewReader(r, lzw.LSB, 8), nil }},
-		{"base64", "", func(r io.Reader) (io.Reader, error) { return base64.NewDecoder(base64.StdEncoding, r), nil }},
+		{name: "zlib", open: func(r io.Reader) (io.Reader, error) { return zlib.NewReader(r) }}, // Gardener uses zlib and lzw
+		{name: "lzw", open: func(r io.Reader) (io.Reader, error) { return lzw.NewReader(r, lzw.LSB, 8), nil }},
+		{name: "base64", open: func(r io.Reader) (io.Reader, error) { return base64.NewDecoder(base64.StdEncoding, r), nil }},
 		// Some object stores keep the chunk headers of an upload in the file.
-		{"aws-chunked", "", func(r io.Reader) (io.Reader, error) { return httputil.NewChunkedReader(r), nil }},
-		{"zst", "", unzstd}, // pzstd starts with a skippable frame
+		{name: "aws-chunked", open: func(r io.Reader) (io.Reader, error) { return httputil.NewChunkedReader(r), nil }},
+		{name: "zst", open: unzstd}, // pzstd starts with a skippable frame
 	}
 }
 
@@ -138,8 +140,8 @@ func hasMagic(head []byte, page int) bool {
 	return len(head) >= at+4 && binary.LittleEndian.Uint32(head[at:]) == blob.BoltMagic
 }
 
-// peeled is a stream with its compression and encoding layers removed.
-type peeled struct {
+// decodedStream is a stream with its compression and encoding layers removed.
+type decodedStream struct {
 	*bufio.Reader
 	head       []byte
 	packing    []string    // the removed formats, outermost first
@@ -148,7 +150,7 @@ type peeled struct {
 }
 
 // peel removes compression and encoding layers until it reaches an archive or unrecognized content.
-func peel(from io.Reader) (p peeled, err error) {
+func peel(from io.Reader) (p decodedStream, err error) {
 	for len(p.packing) <= maxPackings {
 		p.Reader = bufio.NewReaderSize(struct{ io.Reader }{from}, headBytes) // lz4 fails if its WriteTo follows a Read
 		p.head, _ = p.Peek(headBytes)                                        // the next read returns the same error

@@ -58,7 +58,7 @@ type part struct {
 type partSeries struct {
 	prefix    string
 	extension string
-	lettered  bool
+	lettered  bool // the counter consists of letters, such as "aa", rather than digits
 }
 
 // parsePart splits a path into its series and counter. It returns false if the name does not end in a counter.
@@ -72,9 +72,9 @@ func parsePart(file string) (partSeries, part, bool) {
 		counter := m[2]
 		series := partSeries{prefix: dir + m[1], extension: m[3], lettered: isLetter(counter[0])}
 		if series.lettered {
-			return series, part{file, int(counter[0]-'a')*26 + int(counter[1]-'a') + 1}, true
+			return series, part{path: file, counter: int(counter[0]-'a')*26 + int(counter[1]-'a') + 1}, true
 		}
-		return series, part{file, number(counter)}, true
+		return series, part{path: file, counter: number(counter)}, true
 	}
 	return partSeries{}, part{}, false
 }
@@ -200,7 +200,7 @@ func (u *unpacker) isIncomplete(name string) bool {
 // isStreamIncomplete reports whether a database, a tar archive or a compressed stream is incomplete.
 func (u *unpacker) isStreamIncomplete(name string) bool {
 	trial := *u
-	trial.written = 0
+	trial.writtenBytes = 0
 	trial.offer.Progress = nil
 	file, err := os.Open(name)
 	if err != nil {
@@ -209,21 +209,21 @@ func (u *unpacker) isStreamIncomplete(name string) bool {
 	defer func() { _ = file.Close() }() // read-only file
 	content, err := peel(file)
 	if err == nil && content.archive == "tar" {
-		err = untar(io.TeeReader(content, limitedWriter{&trial, io.Discard}), func(archiveEntry) error { return nil })
+		err = untar(io.TeeReader(content, limitedWriter{u: &trial, to: io.Discard}), func(archiveEntry) error { return nil })
 	}
 	if err == nil && len(content.packing) > 0 {
 		err = trial.copy(io.Discard, content)
 	}
 	if err != nil {
 		// Exceeding the size limit or failing to read the file says nothing about whether the content is complete.
-		return trial.written <= trial.offer.MaxBytes && !errors.As(err, new(*fs.PathError))
+		return trial.writtenBytes <= trial.offer.MaxBytes && !errors.As(err, new(*fs.PathError))
 	}
 	if content.archive != "" {
 		return false
 	}
 	if len(content.packing) > 0 {
 		// The stream was decoded without an error. Only base64 has no end marker, so its decoded size must be that of a snapshot.
-		return content.packing[0] == "base64" && len(content.packing) == 1 && blob.KindOf(trial.written) != recovery.SavedSnapshot
+		return content.packing[0] == "base64" && len(content.packing) == 1 && blob.KindOf(trial.writtenBytes) != recovery.SavedSnapshot
 	}
 	info, err := file.Stat()
 	if err != nil {
@@ -248,7 +248,7 @@ func (u *unpacker) mergeParts(files []*Backup) []*Backup {
 		if !hasBackupContent && !mayBeSplitBackup(filepath.Base(first.path)) {
 			continue
 		}
-		if split.joinedAmong(byPath) {
+		if split.hasJoinedFile(byPath) {
 			merged[first] = true
 		}
 		first.split = split
@@ -258,7 +258,7 @@ func (u *unpacker) mergeParts(files []*Backup) []*Backup {
 		stem := filepath.Base(split.stem())
 		if parsed := parseName(filepath.ToSlash(filepath.Join(filepath.Dir(first.Name), stem))); parsed.last.length > 0 {
 			first.job = parsed.job
-			first.inName = parsed.last
+			first.sequenceTime = parsed.last
 		}
 		for _, later := range split.parts[1:] {
 			merged[byPath[later]] = true
@@ -279,8 +279,8 @@ func (s *splitFile) stem() string {
 	return strings.TrimRight(strings.TrimSuffix(strings.TrimRight(s.prefix, "-._"), "part"), "-._")
 }
 
-// joinedAmong reports whether the joined file is stored next to the parts, which makes them redundant.
-func (s *splitFile) joinedAmong(files map[string]*Backup) bool {
+// hasJoinedFile reports whether the joined file is among the files, which makes the parts redundant.
+func (s *splitFile) hasJoinedFile(files map[string]*Backup) bool {
 	var size int64
 	for _, part := range s.parts {
 		size += files[part].info.Size()
@@ -289,8 +289,8 @@ func (s *splitFile) joinedAmong(files map[string]*Backup) bool {
 	return joined != nil && !s.incomplete && joined.info.Size() == size
 }
 
-// splitAround returns the split file that a file is a part of, or nil.
-func (u *unpacker) splitAround(file string) (*splitFile, error) {
+// splitContaining returns the split file that a file is a part of, or nil.
+func (u *unpacker) splitContaining(file string) (*splitFile, error) {
 	key, p, ok := parsePart(file)
 	stem, isZip := strings.CutSuffix(file, ".zip")
 	switch {

@@ -55,9 +55,9 @@ func (z *joinedZip) locate(file *zip.File) (open func() (io.ReadCloser, error), 
 	return func() (io.ReadCloser, error) {
 		switch file.Method {
 		case zip.Store:
-			return &zipEntry{io.NopCloser(data), crc32.NewIEEE(), file.CRC32}, nil
+			return &zipEntry{ReadCloser: io.NopCloser(data), sum: crc32.NewIEEE(), want: file.CRC32}, nil
 		case zip.Deflate:
-			return &zipEntry{flate.NewReader(data), crc32.NewIEEE(), file.CRC32}, nil
+			return &zipEntry{ReadCloser: flate.NewReader(data), sum: crc32.NewIEEE(), want: file.CRC32}, nil
 		}
 		return nil, zip.ErrAlgorithm
 	}, nil

@@ -11,18 +11,18 @@ import (
 // UnpackCommand returns a shell command that writes the extracted backup to standard output and leaves no files behind. It is empty if the
 // backup is not compressed or archived, or if no common tool can extract it.
 func (r Received) UnpackCommand() string {
-	if r.streamed {
+	if r.isStream {
 		return "" // a pipe cannot be read again
 	}
-	at := slices.IndexFunc(r.Packing, func(name string) bool { return name == "tar" || name == "zip" })
-	if at < 0 {
+	layer := slices.IndexFunc(r.Packing, func(name string) bool { return name == "tar" || name == "zip" })
+	if layer < 0 {
 		return decodeCommand(r.Packing, shell.Path(filepath.Join(r.Given, r.Inside)))
 	}
-	name := strings.TrimPrefix(strings.TrimPrefix(r.Inside, r.archive.inside), "/")
-	extract := r.extractCommand(at, r.archive.names[name])
+	name := strings.TrimPrefix(strings.TrimPrefix(r.Inside, r.archive.relPath), "/")
+	extract := r.extractCommand(layer, r.archive.storedNames[name])
 	extracted := `"$dir"/` + shell.Quote(name)
 	read := "cat " + extracted
-	if inner := r.Packing[at+1:]; len(inner) > 0 {
+	if inner := r.Packing[layer+1:]; len(inner) > 0 {
 		read = decodeCommand(inner, extracted)
 	}
 	if extract == "" || read == "" {
@@ -32,24 +32,24 @@ func (r Received) UnpackCommand() string {
 	return `(dir=$(mktemp -d ./extracted.XXXXXX) && trap 'rm -rf "$dir"' EXIT && ` + extract + " && " + read + ")"
 }
 
-// extractCommand returns a command that extracts an entry of the archive r.Packing[at] into the directory $dir. It is empty if no common
+// extractCommand returns a command that extracts an entry of the archive r.Packing[layer] into the directory $dir. It is empty if no common
 // tool can do that.
-func (r Received) extractCommand(at int, entry string) string {
+func (r Received) extractCommand(layer int, entry string) string {
 	if entry == "" || strings.Contains(entry, `\`) { // implementations of tar and unzip treat backslashes differently
 		return ""
 	}
-	file := shell.Path(filepath.Join(r.Given, r.archive.inside))
+	file := shell.Path(filepath.Join(r.Given, r.archive.relPath))
 	untar := `tar -xf - -C "$dir" -- ` + shell.Quote(entry) // tar -f would take a file name with a colon for a remote host
 	unzipEntry := " " + shell.Quote(globQuoted(entry)) + ` -d "$dir"`
-	decode := decodeCommand(r.Packing[:at], file)
+	decode := decodeCommand(r.Packing[:layer], file)
 	switch {
-	case r.Packing[at] == "tar" && at == 0:
+	case r.Packing[layer] == "tar" && layer == 0:
 		return untar + " < " + file
-	case r.Packing[at] == "tar" && decode != "":
+	case r.Packing[layer] == "tar" && decode != "":
 		return decode + " | " + untar
-	case r.Packing[at] == "tar" || entry[0] == '-' || !shell.IsPrintable(entry):
+	case r.Packing[layer] == "tar" || entry[0] == '-' || !shell.IsPrintable(entry):
 		return ""
-	case at == 0:
+	case layer == 0:
 		return "unzip -qo " + file + unzipEntry
 	case decode != "": // unzip cannot read a pipe
 		return decode + ` > "$dir"/.outer.zip && unzip -qo "$dir"/.outer.zip` + unzipEntry
