@@ -49,7 +49,7 @@ func (e *SourceError) Error() string { return shell.Escape(e.text()) }
 
 func (e *SourceError) text() string {
 	if e.Fault == ErrNotBackup { //nolint:errorlint // Fault is never wrapped
-		if e.Why == "" { // the path is a directory; see ErrNotBackup
+		if e.Why == "" { // the path is a directory that contains no backup
 			return strings.TrimSuffix("no etcd backup in "+e.Path+": "+e.Reason(), ": ") // Reason may be empty
 		}
 		return e.Path + " is " + e.Problem()

@@ -54,7 +54,7 @@ func TestThrottleReportsContextErrors(t *testing.T) {
 			want error
 		}{"too slow": {soon, context.DeadlineExceeded}, "canceled": {canceled, context.Canceled}} {
 			// This stream takes four seconds.
-			_, err := io.Copy(io.Discard, throttled(c.ctx, bytes.NewReader(make([]byte, 4*MinRate)), MinRate))
+			_, err := io.Copy(io.Discard, limitRate(c.ctx, bytes.NewReader(make([]byte, 4*MinRate)), MinRate))
 			if got := streamError(c.ctx, err); !errors.Is(got, c.want) {
 				t.Errorf("%s: got %v, want %v", name, got, c.want)
 			}

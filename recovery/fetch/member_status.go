@@ -33,8 +33,8 @@ type MemberStatus struct {
 	Refused bool
 }
 
-// healthy reports whether the member responded, has a leader and reports no errors.
-func (m MemberStatus) healthy() bool { return m.Fault == "" && m.Leader != 0 && len(m.Errors) == 0 }
+// isHealthy reports whether the member responded, has a leader and reports no errors.
+func (m MemberStatus) isHealthy() bool { return m.Fault == "" && m.Leader != 0 && len(m.Errors) == 0 }
 
 // isLeader reports whether the member considers itself the leader.
 func (m MemberStatus) isLeader() bool { return m.Leader != 0 && m.Leader == m.Member }
@@ -62,9 +62,9 @@ func Choose(members []MemberStatus) (MemberStatus, error) {
 	followers := rank(responding, func(m MemberStatus) bool {
 		isFollower := !m.isLeader() && !m.Learner
 		upToDate := m.Applied+maxLag >= mostAdvanced.Applied
-		return m.healthy() && isFollower && upToDate
+		return m.isHealthy() && isFollower && upToDate
 	})
-	leaders := rank(responding, func(m MemberStatus) bool { return m.healthy() && m.isLeader() })
+	leaders := rank(responding, func(m MemberStatus) bool { return m.isHealthy() && m.isLeader() })
 	if candidates := slices.Concat(followers, leaders); len(candidates) > 0 {
 		return candidates[0], nil
 	}

@@ -64,15 +64,15 @@ func (l Living) Survey(ctx context.Context) (statuses []MemberStatus, err error)
 	}
 	for range maxSurveys {
 		statuses, err = l.surveyOnce(ctx)
-		if err != nil || !stillApplying(statuses) {
+		if err != nil || !areStillApplying(statuses) {
 			break
 		}
 	}
 	return statuses, err
 }
 
-// stillApplying reports whether all members responded, but some were applying entries or had a different applied index.
-func stillApplying(statuses []MemberStatus) bool {
+// areStillApplying reports whether all members responded, but some were applying entries or had a different applied index.
+func areStillApplying(statuses []MemberStatus) bool {
 	if slices.ContainsFunc(statuses, func(s MemberStatus) bool { return s.Fault != "" }) {
 		return false
 	}

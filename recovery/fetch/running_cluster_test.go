@@ -317,11 +317,11 @@ func TestLoginErrors(t *testing.T) {
 func TestThrottled(t *testing.T) {
 	data := bytes.Repeat([]byte("0123456789"), 10_000)
 	ctx, cancel := context.WithCancel(t.Context())
-	got, err := io.ReadAll(throttled(ctx, bytes.NewReader(data), 1<<30))
+	got, err := io.ReadAll(limitRate(ctx, bytes.NewReader(data), 1<<30))
 	if err != nil || !bytes.Equal(got, data) {
 		t.Errorf("got %d bytes, %v; want the same %d bytes", len(got), err, len(data))
 	}
-	slow := throttled(ctx, bytes.NewReader(data), 1)
+	slow := limitRate(ctx, bytes.NewReader(data), 1)
 	if n, err := slow.Read(make([]byte, len(data))); err != nil || n > MinRate {
 		t.Errorf("got %d bytes in one read, %v; want at most %d", n, err, MinRate)
 	}

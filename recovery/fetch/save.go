@@ -84,7 +84,7 @@ func Save(ctx context.Context, client *clientv3.Client, path string, opts ...Opt
 			return streamError(ctx, err)
 		}
 		defer stream.Close() //nolint:errcheck // read-only
-		if _, err := io.Copy(writer, throttled(ctx, stream, options.rate)); err != nil {
+		if _, err := io.Copy(writer, limitRate(ctx, stream, options.rate)); err != nil {
 			return streamError(ctx, err)
 		}
 		// The client may restart a broken stream from the beginning, and a server that cannot read its file closes the stream early. Only
@@ -137,8 +137,8 @@ func (w *snapshotWriter) Write(data []byte) (int, error) {
 	return n, err
 }
 
-// throttled returns a reader that is limited to bytesPerSecond, or reader itself if the limit is zero.
-func throttled(ctx context.Context, reader io.Reader, bytesPerSecond int64) io.Reader {
+// limitRate returns a reader that is limited to bytesPerSecond, or reader itself if the limit is zero.
+func limitRate(ctx context.Context, reader io.Reader, bytesPerSecond int64) io.Reader {
 	if bytesPerSecond == 0 {
 		return reader
 	}

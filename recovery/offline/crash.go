@@ -50,18 +50,18 @@ func kindOfDeath(state *os.ProcessState, reason string) recovery.DeathKind {
 
 // tail is an io.Writer that logs a worker's output. It retains the last lines and the Go runtime's reason for a crash.
 type tail struct {
-	log     *slog.Logger
-	partial []byte
-	last    []string
-	reason  string
+	log         *slog.Logger
+	partialLine []byte
+	lastLines   []string
+	reason      string
 }
 
 // lines returns the reason for the crash, if any, followed by the last lines.
 func (t *tail) lines() []string {
 	if t.reason == "" {
-		return t.last
+		return t.lastLines
 	}
-	return append([]string{t.reason}, t.last...)
+	return append([]string{t.reason}, t.lastLines...)
 }
 
 const (
@@ -71,13 +71,13 @@ const (
 
 // Write implements io.Writer and never fails.
 func (t *tail) Write(data []byte) (int, error) {
-	t.partial = append(t.partial, data...)
+	t.partialLine = append(t.partialLine, data...)
 	for {
-		line, rest, found := bytes.Cut(t.partial, []byte("\n"))
-		if !found && len(t.partial) < maxLineBytes {
+		line, rest, found := bytes.Cut(t.partialLine, []byte("\n"))
+		if !found && len(t.partialLine) < maxLineBytes {
 			return len(data), nil
 		}
-		t.partial = append([]byte(nil), rest...)
+		t.partialLine = append([]byte(nil), rest...)
 		t.keep(string(line))
 	}
 }
@@ -92,8 +92,8 @@ func (t *tail) keep(line string) {
 	if t.reason != "" || strings.TrimSpace(line) == "" {
 		return // the stack traces after the reason go only to the log
 	}
-	t.last = append(t.last, line)
-	if len(t.last) > tailLines {
-		t.last = t.last[1:]
+	t.lastLines = append(t.lastLines, line)
+	if len(t.lastLines) > tailLines {
+		t.lastLines = t.lastLines[1:]
 	}
 }

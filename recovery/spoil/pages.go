@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
-// inKeys returns a function that modifies the pages of the "key" bucket. The bucket must span several pages.
-func inKeys(change func(boltpage.Keys)) func([]byte) ([]byte, error) {
+// modifyKeyPages returns a function that modifies the pages of the "key" bucket. The bucket must span several pages.
+func modifyKeyPages(change func(boltpage.Keys)) func([]byte) ([]byte, error) {
 	return func(data []byte) ([]byte, error) {
 		keys, err := boltpage.Find(data)
 		if err != nil {

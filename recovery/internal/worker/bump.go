@@ -20,9 +20,9 @@ func LastBeforeBump(from, to int64) int64 {
 	return to - (to-from)/unit*unit
 }
 
-// skippedByBump reports whether a bump in the newer database skipped the older database's last revision. That means that the newer cluster
-// was restored from an earlier backup.
-func skippedByBump(older, newer *bolt.Tx) bool {
+// wasSkippedByBump reports whether a bump in the newer database skipped the older database's last revision. That means that the newer
+// cluster was restored from an earlier backup.
+func wasSkippedByBump(older, newer *bolt.Tx) bool {
 	records := newer.Bucket(schema.Key.Name()).Cursor()
 	last, _ := older.Bucket(schema.Key.Name()).Cursor().Last()
 	next, value := records.Seek(last)

@@ -29,15 +29,15 @@ const (
 // objectCensus counts Kubernetes objects. The API servers' key prefixes are detected from the values, so learn must be called for every
 // record before the first call to count.
 type objectCensus struct {
-	prefixes   map[string]int64 // object counts, by detected prefix
-	resources  map[string]*recovery.Resource
-	objects    int64
-	recognized bool // at least one value was written by an API server
+	prefixes     map[string]int64 // object counts, by detected prefix
+	resources    map[string]*recovery.Resource
+	objects      int64
+	sawAPIServer bool // at least one value was written by an API server
 }
 
 // learn records the key prefix of a record that an API server wrote. It does not retain the value.
 func (c *objectCensus) learn(key string, value []byte) {
-	if !fromAPIServer(value) {
+	if !isFromAPIServer(value) {
 		return
 	}
 	prefix := prefixOf(key)
@@ -49,13 +49,13 @@ func (c *objectCensus) learn(key string, value []byte) {
 		}
 		c.prefixes[prefix] = 0
 	}
-	if !c.recognized {
+	if !c.sawAPIServer {
 		_, resource := c.splitKey(key)
-		c.recognized = resource != ""
+		c.sawAPIServer = resource != ""
 	}
 }
 
-func fromAPIServer(value []byte) bool {
+func isFromAPIServer(value []byte) bool {
 	return bytes.HasPrefix(value, []byte(protobufPrefix)) || bytes.HasPrefix(value, []byte(encryptedPrefix))
 }
 
@@ -103,7 +103,7 @@ func (c *objectCensus) count(key, provider string) {
 
 // result returns the counts, or nil if no value was written by an API server.
 func (c *objectCensus) result() *recovery.Kubernetes {
-	if !c.recognized {
+	if !c.sawAPIServer {
 		return nil
 	}
 	k := &recovery.Kubernetes{Objects: c.objects}

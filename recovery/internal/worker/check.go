@@ -120,12 +120,17 @@ func describe(tx *bolt.Tx, source *recovery.Source) error {
 	source.Alarms = state.Alarms
 	source.Members = state.Members
 	source.DowngradeTo = state.DowngradeTo
-	scanner := recordScanner{Source: source, finished: finished, markers: distributionMarkers(state.Members), now: time.Now()}
+	scanner := recordScanner{
+		Source:             source,
+		finishedCompaction: finished,
+		markers:            distributionMarkers(state.Members),
+		now:                time.Now(),
+	}
 	if err := forEachRecord(tx, scanner.add); err != nil {
 		return err
 	}
 	source.RestorePoint = max(source.LastRecord, source.Compacted, 1)
-	source.Keys = max(scanner.live, 0)
+	source.Keys = max(scanner.liveKeys, 0)
 	if finished != scheduled { // an interrupted compaction may have removed any subset of its records
 		live, err := liveKeys(tx)
 		if err != nil {
@@ -138,9 +143,9 @@ func describe(tx *bolt.Tx, source *recovery.Source) error {
 		source.Distribution = "k3s"
 	}
 	source.Heartbeat = scanner.heartbeats.consensus()
-	if scanner.heartbeats.stopped() {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: %d writes followed its last heartbeat on %s",
-			scanner.heartbeats.since, source.Heartbeat.Format("2 January 2006 15:04 MST")))
+	if scanner.heartbeats.hasStopped() {
+		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: %d writes followed the last heartbeat on %s",
+			scanner.heartbeats.currentGap, source.Heartbeat.Format("2 January 2006 15:04 MST")))
 		source.Heartbeat = time.Time{} // a stale heartbeat says nothing about the backup's age
 	}
 	for _, member := range state.Members {
@@ -159,11 +164,11 @@ func describe(tx *bolt.Tx, source *recovery.Source) error {
 // k3s and RKE2 store their CA keys.
 type recordScanner struct {
 	*recovery.Source
-	finished int64 // revision of the finished compaction
-	markers  map[string]string
-	now      time.Time
+	finishedCompaction int64             // revision of the finished compaction
+	markers            map[string]string // Kubernetes distributions, by a key that only they write
+	now                time.Time
 
-	live       int64 // number of live keys
+	liveKeys   int64 // number of live keys
 	gap        int64 // first missing revision between the compaction point and the last record; 0 if there is none
 	heartbeats heartbeats
 }
@@ -177,17 +182,17 @@ func (s *recordScanner) add(r rawRecord) error {
 	// Count the live keys without storing them. Up to the compaction point, each remaining put is one live key. After it, a put with
 	// version 1 creates a key and a tombstone deletes one.
 	switch {
-	case len(r.kv.Key) == 0: // a bump's placeholder record
+	case len(r.kv.Key) == 0: // the empty record that a restore with --bump-revision adds
 		s.BumpedFrom = s.LastRecord
 		s.BumpedTo = main
-	case main > s.finished && r.tombstone:
-		s.live--
-	case main <= s.finished && !r.tombstone, main > s.finished && r.kv.Version == 1:
-		s.live++
+	case main > s.finishedCompaction && r.tombstone:
+		s.liveKeys--
+	case main <= s.finishedCompaction && !r.tombstone, main > s.finishedCompaction && r.kv.Version == 1:
+		s.liveKeys++
 	}
 	s.Records++
 	s.LastRecord = max(s.LastRecord, main)
-	s.Kubernetes = s.Kubernetes || fromAPIServer(r.kv.Value)
+	s.Kubernetes = s.Kubernetes || isFromAPIServer(r.kv.Value)
 	s.Encrypted = s.Encrypted || bytes.HasPrefix(r.kv.Value, []byte(encryptedPrefix))
 	s.ServerToken = s.ServerToken || bytes.HasPrefix(r.kv.Key, []byte("/bootstrap/"))
 	s.Distribution = cmp.Or(s.markers[string(r.kv.Key)], s.Distribution)
@@ -220,7 +225,7 @@ func compactions(tx *bolt.Tx) (finished, scheduled int64, err error) {
 		if stored == nil {
 			return 0
 		}
-		return mvcc.BytesToRev(stored).Main // panics on invalid data; see catchPanic
+		return mvcc.BytesToRev(stored).Main // panics on invalid data; viewDatabase reports that as corruption
 	}
 	return revisionAt(schema.FinishedCompactKeyName), revisionAt(schema.ScheduledCompactKeyName), nil
 }

@@ -30,14 +30,14 @@ func extract(task ExtractTask) (_ *recovery.Contents, err error) {
 
 // extractor reads a database's records in one pass. It uses an external sort, so its memory use does not grow with the database.
 type extractor struct {
-	task     ExtractTask
-	contents recovery.Contents
-	digest   func([]byte) string
-	scratch  ledgerfile.Spill
-	versions *ledger.Sorter[keyVersion] // all records, sorted by key and revision
-	census   objectCensus
-	attached map[int64][]ledger.Key // live keys, by lease ID
-	hash     *kvHash
+	task        ExtractTask
+	contents    recovery.Contents
+	digest      func([]byte) string
+	scratch     ledgerfile.Spill
+	versions    *ledger.Sorter[keyVersion] // all records, sorted by key and revision
+	census      objectCensus
+	keysByLease map[int64][]ledger.Key // live keys, by lease ID
+	hash        *kvHash
 }
 
 // keyVersion is a record as it is stored in the external sort.
@@ -48,10 +48,10 @@ type keyVersion struct {
 
 func newExtractor(task ExtractTask) *extractor {
 	x := &extractor{
-		task:     task,
-		digest:   ledger.Digester(task.DigestKey),
-		attached: map[int64][]ledger.Key{},
-		scratch:  ledgerfile.Spill{Dir: task.Scratch},
+		task:        task,
+		digest:      ledger.Digester(task.DigestKey),
+		keysByLease: map[int64][]ledger.Key{},
+		scratch:     ledgerfile.Spill{Dir: task.Scratch},
 	}
 	x.versions = ledger.NewSorter(func(a, b keyVersion) int {
 		return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.Rev, b.Rev), cmp.Compare(a.Sub, b.Sub))
@@ -68,7 +68,7 @@ func (x *extractor) run(tx *bolt.Tx) error {
 		return err
 	}
 	if x.task.State != "" {
-		if err := writeState(tx, x.task, x.attached, &x.contents); err != nil {
+		if err := writeState(tx, x.task, x.keysByLease, &x.contents); err != nil {
 			return err
 		}
 	}
@@ -137,7 +137,7 @@ func (x *extractor) writeLive(v keyVersion, write func(ledger.KeyValue) error) e
 		return nil
 	}
 	if v.Lease != 0 {
-		x.attached[v.Lease] = append(x.attached[v.Lease], v.Key)
+		x.keysByLease[v.Lease] = append(x.keysByLease[v.Lease], v.Key)
 	}
 	x.census.count(string(v.Key), v.Provider)
 	x.contents.Keys++

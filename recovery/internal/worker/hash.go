@@ -16,28 +16,30 @@ import (
 // kvHash computes HashKV from a database's records as etcd does (server/storage/mvcc/hash.go). The hash is the CRC-32C of all records up to
 // a revision. At or below the compaction point, it includes only the latest record of each live key. etcd finds those records in its
 // in-memory index, whereas kvHash uses an external sort.
+//
+// A restore with --bump-revision adds an empty placeholder record at the bumped revision. kvHash can predict the hash after such a bump.
 type kvHash struct {
-	sum        hash.Hash32
-	revision   int64                         // the last revision to hash
-	compacted  int64                         // the compaction point; 0 if there is none
-	bumped     bool                          // revision belongs to a bump's placeholder, which is not in the database
-	kept       *ledger.Sorter[mvcc.Revision] // the latest revisions of live keys, up to the compaction point
-	hasLiveKey bool                          // without a live key, etcd skips no compacted records
+	sum             hash.Hash32
+	revision        int64                         // the last revision to hash
+	compactionPoint int64                         // 0 if there is none
+	isBumped        bool                          // revision belongs to a bump's placeholder, which is not in the database
+	liveRevisions   *ledger.Sorter[mvcc.Revision] // the latest revisions of live keys, up to the compaction point
+	hasLiveKey      bool                          // without a live key, etcd skips no compacted records
 }
 
 func newKVHash(task ExtractTask, scratch ledger.Scratch) *kvHash {
 	h := &kvHash{
-		sum:       crc32.New(crc32.MakeTable(crc32.Castagnoli)),
-		revision:  task.Source.RestorePoint,
-		compacted: max(task.Source.Compacted, 0),
-		kept: ledger.NewSorter(func(a, b mvcc.Revision) int {
+		sum:             crc32.New(crc32.MakeTable(crc32.Castagnoli)),
+		revision:        task.Source.RestorePoint,
+		compactionPoint: max(task.Source.Compacted, 0),
+		liveRevisions: ledger.NewSorter(func(a, b mvcc.Revision) int {
 			return cmp.Or(cmp.Compare(a.Main, b.Main), cmp.Compare(a.Sub, b.Sub))
 		}, scratch),
 	}
 	if task.BumpedTo > 0 { // a bump schedules a compaction at the bumped revision
-		h.bumped = true
+		h.isBumped = true
 		h.revision = task.BumpedTo
-		h.compacted = task.BumpedTo
+		h.compactionPoint = task.BumpedTo
 	}
 	h.sum.Write(schema.Key.Name()) // hash.Hash never returns an error
 	return h
@@ -45,7 +47,7 @@ func newKVHash(task ExtractTask, scratch ledger.Scratch) *kvHash {
 
 // scan hashes a record immediately if the database was never compacted. Otherwise, finish hashes the records in a second pass.
 func (h *kvHash) scan(r rawRecord) {
-	if h.compacted == 0 && r.rev.Main <= h.revision {
+	if h.compactionPoint == 0 && r.rev.Main <= h.revision {
 		h.write(r.bucketKey, r.bucketValue)
 	}
 }
@@ -57,49 +59,49 @@ func (h *kvHash) write(key, value []byte) {
 
 // keep registers the latest record of a live key. An earlier bump's placeholder counts as a key unless a new bump supersedes it.
 func (h *kvHash) keep(r ledger.Record) {
-	if r.Key == "" && h.bumped {
+	if r.Key == "" && h.isBumped {
 		return
 	}
 	h.hasLiveKey = true
-	if r.Rev > h.compacted {
+	if r.Rev > h.compactionPoint {
 		return
 	}
-	h.kept.Add(mvcc.Revision{Main: r.Rev, Sub: r.Sub})
+	h.liveRevisions.Add(mvcc.Revision{Main: r.Rev, Sub: r.Sub})
 }
 
 // finish completes the hash and stores it in contents. If the database was compacted, it scans the records again.
 func (h *kvHash) finish(tx *bolt.Tx, contents *recovery.Contents) error {
 	contents.CompactRevision = -1 // etcd's value for "never compacted"
-	if h.compacted > 0 {
-		contents.CompactRevision = h.compacted
-		if err := h.addKept(tx); err != nil {
+	if h.compactionPoint > 0 {
+		contents.CompactRevision = h.compactionPoint
+		if err := h.hashCompacted(tx); err != nil {
 			return err
 		}
 	}
-	if h.bumped { // the placeholder that etcdutl adds (etcdutl/snapshot/v3_snapshot.go, modifyLatestRevision)
+	if h.isBumped { // the placeholder that etcdutl adds (etcdutl/snapshot/v3_snapshot.go, modifyLatestRevision)
 		h.write(mvcc.RevToBytes(mvcc.Revision{Main: h.revision}, mvcc.NewRevBytes()), nil)
 	}
 	contents.HashKV = h.sum.Sum32()
 	return nil
 }
 
-// addKept hashes the records of a compacted database.
-func (h *kvHash) addKept(tx *bolt.Tx) error {
-	kept := ledger.NewCursor(h.kept.Sorted())
-	defer kept.Stop()
-	skipSuperseded := h.hasLiveKey || h.bumped
+// hashCompacted hashes the records of a compacted database.
+func (h *kvHash) hashCompacted(tx *bolt.Tx) error {
+	live := ledger.NewCursor(h.liveRevisions.Sorted())
+	defer live.Stop()
+	skipSuperseded := h.hasLiveKey || h.isBumped
 	err := forEachRecord(tx, func(r rawRecord) error {
 		switch {
 		case r.rev.Main > h.revision:
 			return nil
-		case r.rev.Main <= h.compacted:
-			isLive := kept.OK && kept.Head == r.rev
+		case r.rev.Main <= h.compactionPoint:
+			isLive := live.OK && live.Head == r.rev
 			if isLive {
-				kept.Advance()
+				live.Advance()
 			}
 			isSuperseded := skipSuperseded && !isLive
 			// New etcd versions keep a tombstone at exactly the compaction point and old ones do not, so it is never hashed.
-			isBoundaryTombstone := r.tombstone && r.rev.Main == h.compacted
+			isBoundaryTombstone := r.tombstone && r.rev.Main == h.compactionPoint
 			if isSuperseded || isBoundaryTombstone {
 				return nil
 			}
@@ -107,5 +109,5 @@ func (h *kvHash) addKept(tx *bolt.Tx) error {
 		h.write(r.bucketKey, r.bucketValue)
 		return nil
 	})
-	return cmp.Or(err, kept.Err)
+	return cmp.Or(err, live.Err)
 }

@@ -43,7 +43,7 @@ type heartbeats struct {
 	newest     time.Time
 	nodes      map[string]*node // by Lease key
 	rounds     int              // highest number of renewals by any node
-	since      int              // number of records since the last renewal
+	currentGap int              // number of records since the last renewal
 	longestGap int              // highest number of records between two renewals that were less than a minute apart
 }
 
@@ -63,13 +63,13 @@ const nodeLeases = "/leases/kube-node-lease/"
 func (h *heartbeats) add(key, value []byte, now time.Time) {
 	renewed := heartbeatOf(key, value)
 	if renewed.IsZero() || renewed.After(now) {
-		h.since++
+		h.currentGap++
 		return
 	}
 	if !h.newest.IsZero() && renewed.Sub(h.newest).Abs() < time.Minute {
-		h.longestGap = max(h.longestGap, h.since)
+		h.longestGap = max(h.longestGap, h.currentGap)
 	}
-	h.since = 0
+	h.currentGap = 0
 	if renewed.After(h.newest) {
 		h.newest = renewed
 	}
@@ -92,12 +92,12 @@ func (h *heartbeats) add(key, value []byte, now time.Time) {
 	}
 }
 
-// stopped reports whether so many records follow the last renewal that Kubernetes must have stopped using this etcd. The records must have
-// been added in revision order.
-func (h *heartbeats) stopped() bool {
+// hasStopped reports whether so many records follow the last renewal that Kubernetes must have stopped using this etcd. The records must
+// have been added in revision order.
+func (h *heartbeats) hasStopped() bool {
 	// Allow ten times the longest normal gap, plus a fixed margin so that a burst of writes in a quiet cluster does not count.
 	maxGap := 10*h.longestGap + 1000
-	return !h.newest.IsZero() && h.since > maxGap
+	return !h.newest.IsZero() && h.currentGap > maxGap
 }
 
 // consensus returns the latest time that at least half of the running nodes had reached. With fewer than three nodes, a wrong clock cannot

@@ -89,7 +89,7 @@ func TestHeartbeatsStopped(t *testing.T) {
 			found.add([]byte("/registry/leases/kube-node-lease/a"), []byte(`{"spec":{"renewTime":"`+renewed+`"}}`), now)
 		}
 		write(c.after)
-		if got := found.stopped(); got != c.want {
+		if got := found.hasStopped(); got != c.want {
 			t.Errorf("%s: got stopped = %t, want %t", name, got, c.want)
 		}
 	}

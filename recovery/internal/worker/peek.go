@@ -80,7 +80,7 @@ func peekDatabase(tx *bolt.Tx, source *recovery.Source) error {
 	source.Members = state.Members
 	source.RestorePoint = max(compacted, 1)
 	source.RaftIndex = decodeUint64(tx.Bucket(schema.Meta.Name()).Get(schema.MetaConsistentIndexKeyName))
-	records := tx.Bucket(schema.Key.Name()).Cursor() // panics if the bucket is missing; see catchPanic
+	records := tx.Bucket(schema.Key.Name()).Cursor() // panics if the bucket is missing; viewDatabase reports that as corruption
 	now := time.Now()
 	renewals := heartbeats{}
 	for key, value := records.Last(); key != nil && source.Records < recentRecords; key, value = records.Prev() {
@@ -102,7 +102,7 @@ func peekDatabase(tx *bolt.Tx, source *recovery.Source) error {
 // isForked reports whether any of the older database's last records differs in the newer database. It compares many records, because a
 // compaction may have removed the last ones, and because two clusters may write the same last record by chance.
 func isForked(older, newer *bolt.Tx) bool {
-	if skippedByBump(older, newer) {
+	if wasSkippedByBump(older, newer) {
 		return true
 	}
 	records := older.Bucket(schema.Key.Name()).Cursor()

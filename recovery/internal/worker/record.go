@@ -49,7 +49,7 @@ func forEachRecord(tx *bolt.Tx, visit func(rawRecord) error) error {
 // server/storage/mvcc/kvstore_txn.go).
 func decodeRecord(key, value []byte) (rawRecord, error) {
 	record := rawRecord{
-		rev:         mvcc.BytesToRev(key), // panics on invalid data; see catchPanic
+		rev:         mvcc.BytesToRev(key), // panics on invalid data; viewDatabase reports that as corruption
 		tombstone:   mvcc.IsTombstone(key),
 		bucketKey:   key,
 		bucketValue: value,

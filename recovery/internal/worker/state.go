@@ -17,8 +17,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// writeState writes the cluster state as one JSON value and the leases as a stream. attached lists the live keys by lease ID.
-func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, contents *recovery.Contents) error {
+// writeState writes the cluster state as one JSON value and the leases as a stream. keysByLease lists the live keys by lease ID.
+func writeState(tx *bolt.Tx, task ExtractTask, keysByLease map[int64][]ledger.Key, contents *recovery.Contents) error {
 	state, err := stateOf(tx)
 	if err != nil {
 		return err
@@ -26,7 +26,7 @@ func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, 
 	if err := readUsersAndRoles(tx, &state.Auth); err != nil {
 		return err
 	}
-	leases, err := leasesOf(tx, attached)
+	leases, err := leasesOf(tx, keysByLease)
 	if err != nil {
 		return err
 	}
@@ -41,7 +41,7 @@ func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, 
 	contents.Leases = int64(len(leases))
 	return ledgerfile.Write(task.Leases, func(write func(ledger.Lease) error) error {
 		for _, lease := range leases {
-			lease.Keys = attached[lease.ID]
+			lease.Keys = keysByLease[lease.ID]
 			slices.Sort(lease.Keys)
 			if err := write(lease); err != nil {
 				return err
@@ -52,7 +52,7 @@ func writeState(tx *bolt.Tx, task ExtractTask, attached map[int64][]ledger.Key, 
 }
 
 // leasesOf returns all leases, sorted by ID and without their keys. A lease that keys refer to but that does not exist has a TTL of 0.
-func leasesOf(tx *bolt.Tx, attached map[int64][]ledger.Key) ([]ledger.Lease, error) {
+func leasesOf(tx *bolt.Tx, keysByLease map[int64][]ledger.Key) ([]ledger.Lease, error) {
 	var leases []ledger.Lease
 	known := map[int64]bool{}
 	err := forEachIn(tx, schema.Lease.Name(), func(_, value []byte) error {
@@ -64,7 +64,7 @@ func leasesOf(tx *bolt.Tx, attached map[int64][]ledger.Key) ([]ledger.Lease, err
 		leases = append(leases, ledger.Lease{ID: stored.GetID(), TTL: stored.GetTTL(), Left: stored.GetRemainingTTL()})
 		return nil
 	})
-	for id := range attached {
+	for id := range keysByLease {
 		if !known[id] {
 			leases = append(leases, ledger.Lease{ID: id})
 		}
