@@ -9,19 +9,22 @@ import (
 )
 
 // KubernetesAdvice returns advice for restoring a Kubernetes backup with too small a revision bump, or nil if the bump is large enough. If
-// restored is set, the restore has already happened and the advice is to restart clients. ahead is the number of revisions by which the
-// running cluster is known to be ahead of the backup.
-func KubernetesAdvice(bump uint64, restored bool, ahead int64) []string {
-	// Recommend the smallest multiple of the usual bump that exceeds ahead.
-	recommended := uint64(recovery.UsualBump * (1 + ahead/recovery.UsualBump))
+// isRestored is set, the restore has already happened and the advice is to restart clients. revisionsAhead is the number of revisions by
+// which the running cluster is known to be ahead of the backup.
+func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64) []string {
+	// Recommend the smallest multiple of the usual bump that exceeds revisionsAhead.
+	recommended := uint64(recovery.UsualBump * (1 + revisionsAhead/recovery.UsualBump))
 	if bump >= recommended {
 		return nil
 	}
 	risk := fmt.Sprintf("Kubelets and controllers silently miss changes if more than %d revisions were written after the backup", bump)
-	if bump == 0 {
+	switch bump {
+	case 0:
 		risk = "Kubelets and controllers silently miss changes if anything was written after the backup"
+	case 1:
+		risk = "Kubelets and controllers silently miss changes if more than 1 revision was written after the backup"
 	}
-	if restored {
+	if isRestored {
 		return []string{risk + ". Restart the API servers, then the controller managers, schedulers, kubelets and all other watch clients."}
 	}
 	return []string{fmt.Sprintf("%s. Pass --bump-revision %d --mark-compacted to etcdutl snapshot restore.", risk, recommended)}
@@ -47,7 +50,8 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 		add("member list: %d in the backup, %d in the restored cluster", n, members)
 	}
 	if contents.Leases > 0 {
-		add("remaining time of %s: each restarts with its full TTL", english.Plural(int(contents.Leases), "lease", ""))
+		leases := int(contents.Leases)
+		add("remaining time of %s: %s restarts with its full TTL", english.Plural(leases, "lease", ""), english.PluralWord(leases, "it", "each"))
 	}
 	if source.AuthEnabled {
 		add("login tokens: clients must log in again")

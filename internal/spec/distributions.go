@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// distribution is one way of running etcd.
+// distribution describes how to restore the etcd of a Kubernetes distribution, or a standalone etcd.
 type distribution struct {
 	// Name is the value of --for and of recovery.Source.Distribution.
 	Name string

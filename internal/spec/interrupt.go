@@ -79,5 +79,5 @@ func (s Spec) interruptionTitle() string {
 	if s.Fault == "lose-power" {
 		interruption = "losing power"
 	}
-	return command + ", " + interruption + " at every file modification" + onEtcd(s.Etcd)
+	return command + ", " + interruption + " at every file modification" + etcdSuffix(s.Etcd)
 }

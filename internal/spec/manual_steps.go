@@ -59,11 +59,11 @@ func ManualSteps(source recovery.Source) []report.ExtraStep {
 }
 
 // RemainingManualSteps returns the manual steps that still apply to a restored cluster that was read successfully. Reading it has already
-// proved that the login works. alarmed reports whether the cluster has an active alarm.
-func RemainingManualSteps(source recovery.Source, alarmed bool) []report.ExtraStep {
+// proved that the login works. hasActiveAlarm reports whether the cluster has an active alarm.
+func RemainingManualSteps(source recovery.Source, hasActiveAlarm bool) []report.ExtraStep {
 	return slices.DeleteFunc(ManualSteps(source), func(step report.ExtraStep) bool {
 		isLogin := step.Have == rootLogin
-		isNeedlessDisarm := !alarmed && step.Run == ctl(source, disarmAlarms)
+		isNeedlessDisarm := !hasActiveAlarm && step.Run == ctl(source, disarmAlarms)
 		return isLogin || isNeedlessDisarm
 	})
 }

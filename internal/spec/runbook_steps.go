@@ -173,7 +173,7 @@ func (p procedure) restores() []string {
 		shell.Path(p.stagingDir()), shell.Path(p.DataDir), shell.Path(p.oldDataDir()))
 	commands := p.plan.Commands()
 	for i, member := range p.plan.Members {
-		commands[i] = onHost(member.Name, commands[i]+swap)
+		commands[i] = withHostComment(member.Name, commands[i]+swap)
 	}
 	return commands
 }

@@ -45,12 +45,12 @@ func resolveCommand(command string) ([]string, error) {
 	case info.IsDir():
 		return nil, fmt.Errorf("%s is a directory; specify a script in it", recovery.QuotePath(command))
 	case info.Mode()&0o111 == 0:
-		return nil, notExecutable(command)
+		return nil, notExecutableError(command)
 	}
 	return commandLine(nil, command)
 }
 
-func notExecutable(executable string) error {
+func notExecutableError(executable string) error {
 	return fmt.Errorf("%[1]s is not executable; run chmod +x %[1]s", recovery.QuotePath(executable))
 }
 
@@ -114,7 +114,7 @@ func splitCommand(command string) ([]string, error) {
 	executable, err := exec.LookPath(words[0])
 	switch {
 	case errors.Is(err, fs.ErrPermission):
-		return nil, notExecutable(words[0])
+		return nil, notExecutableError(words[0])
 	case err != nil && strings.Contains(words[0], "/"):
 		return nil, fmt.Errorf("no such file: %s", recovery.QuotePath(words[0]))
 	case err != nil:
