@@ -24,7 +24,7 @@ func (lossyNetworkFault) Traits() Traits {
 		Answers:      true,
 		Bearable:     true,
 		ByHand:       "iptables -A INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
-		EndByHand:    "pkill -KILL -x etcd; iptables -F",
+		EndByHand:    "pkill -KILL -x etcd; iptables -D INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
 		checkSupport: func(a harness.Abilities) error { return a.Cut },
 	}
 }

@@ -26,7 +26,7 @@ func (d *disk) record(ctx context.Context, op Operation) {
 	}
 	d.state = Fails // block further changes by surviving processes
 	caller, ok := fuse.FromContext(ctx)
-	if !ok {
+	if !ok || caller.Pid == 0 { // the kernel, or a different PID namespace; Getpgid(0) would return this process's own group
 		return
 	}
 	if group, err := unix.Getpgid(int(caller.Pid)); err == nil {
