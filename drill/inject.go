@@ -36,9 +36,9 @@ type oldData struct {
 	disk   harness.Disk
 }
 
-// Inject injects the fault into victims that the seed selects. It returns when it has observed the fault's effect and whether the cluster
-// lost quorum. If the fault wipes all members, or a runbook may modify the remaining ones, one data directory is first copied for the
-// fencing check, which later verifies that an old member cannot join the recovered cluster.
+// Inject injects the fault into victims that the seed selects. It blocks until the fault has taken effect and it has determined whether the
+// cluster lost quorum. If the fault wipes all members, or a runbook may modify the remaining ones, one data directory is first copied for
+// the fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
 	var logErr error
@@ -55,6 +55,7 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 			return err
 		}
 	}
+	// Start the operation that the fault must interrupt (Spec.During). On return, cancel it and then wait for it.
 	var wg sync.WaitGroup
 	operationCtx, cancel := context.WithCancel(ctx)
 	defer wg.Wait()

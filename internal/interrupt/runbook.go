@@ -58,7 +58,7 @@ func (f *Finder) RunbookRecovery(ctx context.Context, runbook Runbook) (Recovery
 
 // detectFlags runs the runbook without interruption and updates members with the flags and data directories that it starts etcd with.
 func (f *Finder) detectFlags(ctx context.Context, runbook Runbook, members []Member) (err error) {
-	dir, err := os.MkdirTemp(f.WorkDir, "whole-")
+	dir, err := os.MkdirTemp(f.WorkDir, "detect-flags-")
 	if err != nil {
 		return err
 	}

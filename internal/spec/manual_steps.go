@@ -18,8 +18,8 @@ func ManualSteps(source recovery.Source) []report.ExtraStep {
 	case source.ServerToken: // the token also protects the EncryptionConfiguration's keys, so that file needs no step of its own
 		steps = append(steps, report.ExtraStep{
 			Have: "the server token",
-			Why: "k3s and RKE2 encrypt their CA keys in etcd with it. " +
-				"It is in the file server/token under /var/lib/rancher/k3s or /var/lib/rancher/rke2 on a server.",
+			Why: "k3s and RKE2 use this token to encrypt the CA keys that they store in etcd. " +
+				"Copy it from /var/lib/rancher/k3s/server/token or /var/lib/rancher/rke2/server/token on a server.",
 		})
 	case source.Encrypted:
 		steps = append(steps, report.ExtraStep{

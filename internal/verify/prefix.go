@@ -11,8 +11,8 @@ import (
 // the restore point, each with exactly the changes of the acknowledged write that created it. Revisions without such a write are left to
 // explainUnmatched. Without a ledger, only missing revisions and records can be detected.
 func (j *judge) checkPrefix() error {
-	owned := ledger.NewCursor(j.index.owned.Sorted())
-	defer owned.Stop()
+	acked := ledger.NewCursor(j.index.owned.Sorted())
+	defer acked.Stop()
 	next := j.ref.first()
 	for g, err := range groupByRevision(j.ref.history, j.ref.compacted) {
 		if err != nil {
@@ -21,43 +21,43 @@ func (j *judge) checkPrefix() error {
 		for _, r := range g.Records {
 			j.history.Add(r)
 		}
-		j.reportMissingRange(owned, next, min(g.Rev, j.ref.revision+1))
-		var owners []write
-		for owned.OK && owned.Head.Rev == g.Rev {
-			owners = append(owners, owned.Take())
+		j.reportMissingRange(acked, next, min(g.Rev, j.ref.revision+1))
+		var writes []write
+		for acked.OK && acked.Head.Rev == g.Rev {
+			writes = append(writes, acked.Take())
 		}
-		j.checkRevision(g, owners, j.existedBy(owned))
+		j.checkRevision(g, writes, j.existedBy(acked))
 		next = max(next, g.Rev+1)
 	}
-	j.reportMissingRange(owned, next, j.ref.revision+1)
-	return owned.Err
+	j.reportMissingRange(acked, next, j.ref.revision+1)
+	return acked.Err
 }
 
-// existedBy returns a time by which the current revision must have existed: when a response with a later revision returned, or else when
-// the cluster could no longer commit. It returns 0 if no such time is known.
-func (j *judge) existedBy(owned *ledger.Cursor[write]) int64 {
-	if owned.OK {
-		return owned.Head.Return
+// existedBy returns an upper bound on the current revision's commit time: the response time of the next acknowledged write or, if there is
+// none, the last time at which the cluster could commit. It returns 0 if neither is known.
+func (j *judge) existedBy(acked *ledger.Cursor[write]) int64 {
+	if acked.OK {
+		return acked.Head.Return
 	}
 	return cmp.Or(j.firstLostAt, j.lastCommitBound())
 }
 
-// reportMissingRange reports the revisions in [next, end) as missing from the history. owned yields the acknowledged writes by revision.
-func (j *judge) reportMissingRange(owned *ledger.Cursor[write], next, end int64) {
-	for owned.OK && owned.Head.Rev < end {
-		w := owned.Take()
-		j.reportUnownedRange(next, w.Rev)
+// reportMissingRange reports the revisions in [next, end) as missing from the history. acked yields the acknowledged writes by revision.
+func (j *judge) reportMissingRange(acked *ledger.Cursor[write], next, end int64) {
+	for acked.OK && acked.Head.Rev < end {
+		w := acked.Take()
+		j.reportUnackedRange(next, w.Rev)
 		for _, c := range w.Effects {
 			j.reportMissingChange(w, c)
 		}
 		next = max(next, w.Rev+1)
 	}
-	j.reportUnownedRange(next, end)
+	j.reportUnackedRange(next, end)
 }
 
-// reportUnownedRange reports missing revisions in [next, end) that belong to no acknowledged write. etcd never skips a revision, so they
+// reportUnackedRange reports missing revisions in [next, end) that belong to no acknowledged write. etcd never skips a revision, so they
 // were lost.
-func (j *judge) reportUnownedRange(next, end int64) {
+func (j *judge) reportUnackedRange(next, end int64) {
 	if next >= end {
 		return
 	}
@@ -82,7 +82,7 @@ func (j *judge) reportMissingChange(w write, c ledger.Change) {
 }
 
 // checkRevision compares one revision of the history with the writes that were acknowledged at it. There should be exactly one.
-func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) {
+func (j *judge) checkRevision(g revisionGroup, writes []write, existedBy int64) {
 	records := sortedByKey(g.Records)
 	if g.Rev > j.ref.revision {
 		j.reportPhantoms(g.Rev, records, fmt.Sprintf("which is above the restore point %d", j.ref.revision))
@@ -96,17 +96,17 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 	// If several writes claim the revision, the one that shares the most keys with its records is taken to have created it.
 	best := -1
 	bestOverlap := 0
-	for i, w := range owners {
+	for i, w := range writes {
 		if n := overlap(w.Effects, records); n > bestOverlap {
 			best = i
 			bestOverlap = n
 		}
 	}
-	for i, w := range owners {
+	for i, w := range writes {
 		switch {
 		case i == best: // compared below
-		case len(owners) > 1:
-			j.reportReusedRevision(w, owners)
+		case len(writes) > 1:
+			j.reportReusedRevision(w, writes)
 		default:
 			for _, c := range w.Effects {
 				j.reportMissingChange(w, c)
@@ -119,16 +119,16 @@ func (j *judge) checkRevision(g revisionGroup, owners []write, existedBy int64) 
 	}
 	j.explained.acknowledged++
 	j.compared.Revisions++
-	j.checkWrite(owners[best], records, hasGap(g.Records))
+	j.checkWrite(writes[best], records, hasGap(g.Records))
 }
 
 // reportReusedRevision reports a write whose revision was also assigned to other acknowledged writes.
-func (j *judge) reportReusedRevision(w write, owners []write) {
+func (j *judge) reportReusedRevision(w write, writes []write) {
 	f := Finding{Kind: Changed, Revision: w.Rev}
 	if len(w.Effects) > 0 {
 		f.Key = w.Effects[0].Key
 	}
-	j.findings.fail(claimPrefix, f, "revision %d was assigned to %d acknowledged writes, including %s", w.Rev, len(owners), w)
+	j.findings.fail(claimPrefix, f, "revision %d was assigned to %d acknowledged writes, including %s", w.Rev, len(writes), w)
 }
 
 // checkWrite compares an acknowledged write with the records of its revision. Both must be sorted by key.

@@ -74,7 +74,7 @@ func (u *unpacker) extractRecent(files []*Backup) {
 }
 
 // tryExtract extracts a backup into a new directory and records the outcome in the backup. It uses a copy of the unpacker, whose state
-// takeBackup adopts if this backup is chosen. It returns the number of bytes written.
+// unpackEntry adopts if this backup is chosen. It returns the number of bytes written.
 func (u *unpacker) tryExtract(backup *Backup) int64 {
 	trial := *u
 	trial.writtenBytes = 0
@@ -84,7 +84,7 @@ func (u *unpacker) tryExtract(backup *Backup) int64 {
 	start := time.Now()
 	trial.offer.Dir, backup.trialErr = os.MkdirTemp(u.offer.Dir, "look-")
 	if backup.trialErr == nil {
-		backup.trialErr = trial.takeBackup(backup)
+		backup.trialErr = trial.unpackEntry(backup)
 	}
 	if backup.trialErr == nil {
 		backup.Extracted(trial.result)
