@@ -100,7 +100,7 @@ func TestUnresponsiveMember(t *testing.T) {
 					t.Errorf("%d URLs: got missing %q and unreached %q, want c missing: %t", n, seen.Recovery.Missing, seen.Recovery.Unreached, c.missing)
 				}
 				running, err := Choose(t.Context(), target)
-				if err != nil || len(running.Warnings()) != 1 || !strings.HasPrefix(running.Warnings()[0], "c of the running cluster") {
+				if err != nil || len(running.Warnings()) != 1 || !strings.HasPrefix(running.Warnings()[0], "member c of the running cluster") {
 					t.Errorf("%d URLs: got warnings %q, %v; want one about c", n, running.Warnings(), err)
 				}
 			}
