@@ -67,6 +67,6 @@ type DatabasesDifferError [2]string
 
 // Error implements error.
 func (e *DatabasesDifferError) Error() string {
-	return fmt.Sprintf("the databases of %s and %s contain different values, and there is no checksum that shows which is right. "+
+	return fmt.Sprintf("the databases of %s and %s contain different values, and there is no checksum to determine which is correct. "+
 		"Restore a snapshot instead", e[0], e[1])
 }

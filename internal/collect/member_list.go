@@ -58,7 +58,7 @@ func SettledMemberList(
 		}
 		seats = current
 		if unchanged < settledReads && !sameMembers(expected, seats) {
-			return errors.New("the list is not the expected one")
+			return errors.New("the list does not match the expected members")
 		}
 		return nil
 	})

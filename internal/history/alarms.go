@@ -92,7 +92,8 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 		case rejected && len(want) == 0:
 			return violation(verify.Stray, m, "rejects writes after all alarms were disarmed: %v", err)
 		case !rejected && len(want) > 0:
-			return violation(verify.AcceptedInvalid, m, "accepts a transaction with a put during the alarms %q", describeAlarms(want))
+			return violation(verify.AcceptedInvalid, m,
+				"accepts a transaction with a put while the alarms %q are active", describeAlarms(want))
 		}
 		return nil
 	})

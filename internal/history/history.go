@@ -106,7 +106,7 @@ func (h *History) moveLeaderTo(ctx context.Context, m *harness.Member) error {
 	if err := h.Cluster().MoveLeader(ctx, m.Name(), h.Timeout); err != nil {
 		return err
 	}
-	return h.check(ctx, "the leadership moved to %s", m.Name())
+	return h.check(ctx, "leadership was transferred to %s", m.Name())
 }
 
 // Restart kills one member and restarts it, so that it replays the earlier episodes from its WAL.

@@ -70,7 +70,7 @@ func invalidChanges(voter, learner *harness.Member, unusedURL string) []attempt 
 		{action: "promote a learner that has never started", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.MemberPromote(ctx, uint64(learner.ID())))
 		}},
-		{action: "move the leadership to a learner", send: func(ctx context.Context, c *clientv3.Client) error {
+		{action: "transfer leadership to a learner", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.MoveLeader(ctx, uint64(learner.ID())))
 		}},
 	}

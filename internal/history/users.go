@@ -137,7 +137,7 @@ func (h *History) setAuth(ctx context.Context, enable bool) error {
 	return h.onEach(ctx, func(ctx context.Context, m *harness.Member, c *clientv3.Client) error {
 		enabled, _, err := collect.AuthStatus(ctx, c)
 		if err == nil && enabled != enable {
-			return violation(verify.Changed, m, "reports that authentication is enabled: %t, although it was just set to %t", enabled, enable)
+			return violation(verify.Changed, m, "reports authentication status enabled=%t, although it was just set to %t", enabled, enable)
 		}
 		return err
 	})

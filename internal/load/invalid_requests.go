@@ -41,7 +41,7 @@ func invalidRequests() []testRequest {
 			{"a streamed read at a future revision", rpctypes.ErrFutureRev, streamRange(&pb.RangeRequest{Key: key, Revision: futureRevision})},
 			{"a compaction at a future revision", rpctypes.ErrFutureRev, compact(futureRevision)},
 			{"a hash of a future revision", rpctypes.ErrFutureRev, hashKV(futureRevision)},
-			{"a grant with an excessive TTL", rpctypes.ErrLeaseTTLTooLarge, grant(absentLease, clientv3.MaxLeaseTTL+1)},
+			{"a lease grant with an excessive TTL", rpctypes.ErrLeaseTTLTooLarge, grant(absentLease, clientv3.MaxLeaseTTL+1)},
 		},
 	)
 }
@@ -81,11 +81,11 @@ func conflictingOps() []invalidOp {
 	del := deleteOp(&pb.DeleteRangeRequest{Key: []byte(absentKey)})
 	delRange := deleteOp(&pb.DeleteRangeRequest{Key: []byte(absentKey), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(absentKey))})
 	return []invalidOp{
-		{name: "two puts of one key", want: rpctypes.ErrDuplicateKey, op: thenOp(put, put)},
-		{name: "a put and a delete of one key", want: rpctypes.ErrDuplicateKey, op: elseOp(put, del)},
+		{name: "two puts of the same key", want: rpctypes.ErrDuplicateKey, op: thenOp(put, put)},
+		{name: "a put and a delete of the same key", want: rpctypes.ErrDuplicateKey, op: elseOp(put, del)},
 		{name: "a put into a deleted range", want: rpctypes.ErrDuplicateKey, op: thenOp(delRange, put)},
 		{name: "a put into a range that a nested transaction deletes", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(delRange), put)},
-		{name: "two nested puts of one key", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(put), elseOp(put))},
+		{name: "two nested puts of the same key", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(put), elseOp(put))},
 	}
 }
 
@@ -141,7 +141,7 @@ func unusualRequests() []testRequest {
 	return []testRequest{
 		{name: "an empty transaction", send: alone(thenOp())},
 		{name: "a transaction that deletes a key twice", send: alone(thenOp(del, del))},
-		{name: "a put of one key in both branches", send: alone(txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{bothBranches}}))},
+		{name: "a put of the same key in both branches", send: alone(txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{bothBranches}}))},
 		{name: "a read with a negative limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: -1}))},
 		{name: "a read with the largest limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: math.MaxInt64}))},
 		{name: "a read of an inverted range", send: alone(rangeOp(&pb.RangeRequest{Key: key, RangeEnd: []byte{1}}))},

@@ -174,7 +174,8 @@ func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
 			return nil
 		}
 	}
-	if err := p.expectPresent(ctx, key, verify.AcceptedInvalid, "deleted key %s after rejected requests for its lease", key); err != nil {
+	if err := p.expectPresent(ctx, key, verify.AcceptedInvalid,
+		"deleted key %s after rejecting requests for the key's lease", key); err != nil {
 		return err
 	}
 	if err := p.revoke(ctx, clientv3.LeaseID(id)); err != nil {

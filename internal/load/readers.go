@@ -165,8 +165,8 @@ func (r *readers) checkReadError(read ledger.Read, err error) {
 	case isOneOf(err, validationErrors()...):
 		r.observer.report(verify.WrongError, read.Member, "rejected a valid read with %q", rpctypes.Error(err))
 	case isOneOf(err, rpctypes.ErrFutureRev) && !read.Serializable:
-		r.observer.report(verify.Rewound, read.Member, "rejected a linearizable read as being in the future, although a client had already "+
-			"seen the requested revision")
+		r.observer.report(verify.Rewound, read.Member, "rejected a linearizable read with a future revision error, although a client had "+
+			"already seen the requested revision")
 	}
 }
 

@@ -85,7 +85,7 @@ func (w *idleWatches) check(ctx context.Context) error {
 		return w.progress, errors.Join(w.future.stream.Send(progressMessage()), w.idle.stream.Send(progressMessage()))
 	})
 	if stall.Revision != 0 {
-		w.observer.report(verify.WatchGap, w.member, "sent an idle watch no progress notification for %s, although the client kept "+
+		w.observer.report(verify.WatchGap, w.member, "sent no progress notification to an idle watch for %s, although the client kept "+
 			"requesting one and the member had applied revision %d", stall.Waited, stall.Revision)
 	}
 	return err

@@ -61,7 +61,7 @@ func waitForEvents(
 		}
 		if stalledFor > stallTimeout {
 			stall = ledger.Stall{Revision: revision, Waited: stallTimeout}
-			return await.Permanent(fmt.Errorf("the watch is at revision %d, although the member has had revision %d for %s",
+			return await.Permanent(fmt.Errorf("the watch is at revision %d, although the member has been at revision %d for %s",
 				reached, revision, stallTimeout))
 		}
 		lastResponse = now

@@ -28,7 +28,8 @@ func (j *judge) checkMonotonic() {
 func (j *judge) checkGap(m Member) {
 	f := Finding{Kind: Uncompacted, Member: m.Name}
 	if m.Gap == nil || len(m.Gap.Asked) == 0 || m.Gap.WatchFrom == 0 {
-		j.findings.skip(claimBump, f.with(NoEvidence), "member %s was not tested with requests below revision %d", m.Name, j.ref.startRevision)
+		j.findings.skip(claimBump, f.with(NoEvidence),
+			"member %s was not tested with requests for revisions below %d", m.Name, j.ref.startRevision)
 		return
 	}
 	for _, rev := range m.Gap.Answered {

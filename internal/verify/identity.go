@@ -25,7 +25,7 @@ func (j *judge) checkIdentity() {
 		j.findings.skip(claimIdentity, Finding{Kind: NoEvidence}, "no member of the recovered cluster reported its IDs")
 	}
 	if id.Rejoined && len(id.OldMembers) > 1 {
-		j.findings.hazard("one member was restored with its old ID. Delete the other members' old data before you start them")
+		j.findings.hazard("one member was restored with its old ID. Delete the other members' old data before you start those members")
 	}
 	nameByID := make(map[identity.MemberID]string)
 	for _, m := range j.ev.Restored {

@@ -65,15 +65,15 @@ func (e Ending) describeUnsafe(recoveredPeers int) (kind Kind, description strin
 	switch e.Kind {
 	case Empty:
 		if recoveredPeers > 0 {
-			return JoinsEmpty, "etcd joins the restored members without the old keys, and all report healthy"
+			return JoinsEmpty, "etcd joins the restored members without the old keys, and all members report healthy"
 		}
 		return StartsEmpty, "etcd starts empty and accepts writes"
 	case Partial:
 		return StartsPartly, "etcd starts and accepts writes with " + e.Text
 	case Mute:
-		return NeverWrites, "etcd starts, has a leader and never accepts a write"
+		return NeverWrites, "etcd starts and has a leader, but never accepts a write"
 	case Idle:
-		return NeverLed, "etcd starts and never has a leader"
+		return NeverLed, "etcd starts, but never has a leader"
 	}
 	return "", ""
 }
