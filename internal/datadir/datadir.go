@@ -44,7 +44,7 @@ var (
 	// ErrNothingToUndo indicates that the journal has no restore that can be undone.
 	ErrNothingToUndo = errors.New("there is no restore to undo")
 	// ErrIncomplete indicates that the data that a job would put in place is missing or incomplete.
-	ErrIncomplete = errors.New("the data to put in place is incomplete")
+	ErrIncomplete = errors.New("the replacement data is incomplete")
 )
 
 // Dir is a data directory that is locked against other restores. It is not safe for concurrent use.

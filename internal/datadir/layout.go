@@ -79,7 +79,8 @@ func (p paths) check() error {
 		case err != nil:
 			return err
 		case info.Mode()&fs.ModeSymlink != 0, path != p.data && path != p.wal && isMountPoint(path):
-			return fmt.Errorf("%w: %s is a symbolic link or a mount point; only the data directory and the WAL directory may be", ErrLayout, path)
+			return fmt.Errorf("%w: %s is a symbolic link or a mount point, which is allowed only for the data and WAL directories",
+				ErrLayout, path)
 		case !info.IsDir():
 			return fmt.Errorf("%w: %s is not a directory", ErrLayout, path)
 		}
@@ -121,7 +122,7 @@ func (p paths) checkSameLayout(r record) error {
 	case r.SeparateWAL && !p.separateWAL:
 		return fmt.Errorf("%w: the %s used a separate WAL directory; specify the same WAL directory", ErrLayout, r.Kind)
 	case !r.SeparateWAL && p.separateWAL:
-		return fmt.Errorf("%w: the %s did not use a separate WAL directory, but %s is one", ErrLayout, r.Kind, p.wal)
+		return fmt.Errorf("%w: the %s did not use a separate WAL directory, but %s is now specified as one", ErrLayout, r.Kind, p.wal)
 	}
 	return nil
 }

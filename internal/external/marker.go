@@ -30,7 +30,7 @@ func (m Marked) confirm(ctx context.Context, target fetch.Living, server fetch.M
 		err = m.checkKey(ctx, target, server)
 	}
 	if err != nil {
-		return fmt.Errorf("cannot confirm that %s leads to this cluster: %w", server.Endpoint, err)
+		return fmt.Errorf("cannot confirm that %s belongs to this cluster: %w", server.Endpoint, err)
 	}
 	return nil
 }

@@ -78,7 +78,7 @@ func (b *Backup) AgeEvidence() string {
 	case source == ageFromName:
 		return "the time in its name"
 	case source == ageFromArchive:
-		return "the time of its archive entry"
+		return "the timestamp of its archive entry"
 	case source == ageFromModified && b.Form == "directory":
 		return "the modification time of its newest file"
 	case source == ageFromModified:
@@ -99,7 +99,7 @@ func (r Report) lossSinceBackup() (short, text string) {
 	}
 	text = "since the backup was saved, " + formatTime(since) + ", based on " + r.Backup.AgeEvidence()
 	if source == ageFromModified {
-		text += ", which copying can change"
+		text += ", which can change when the file is copied"
 	}
 	return formatAge(age), text
 }

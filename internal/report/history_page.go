@@ -140,7 +140,7 @@ func (v historyView) GapText() string {
 	if days < 2 {
 		return ""
 	}
-	return fmt.Sprintf("The longest period without a passed run was %s, from %s to %s.",
+	return fmt.Sprintf("The longest period without a passing run was %s, from %s to %s.",
 		pluralize(days, "day"), formatDay(gap.From), formatDay(gap.To))
 }
 

@@ -119,11 +119,12 @@ func (s situation) checkQuorum() error {
 	if members == nil || s.force {
 		return nil
 	}
-	const useLine = "If this node is left from a restore of the other nodes, run the line with --plan that the first node printed."
+	const useLine = "If the other nodes have already been restored, run the --plan command that the first node printed."
 	advice := replaceAdvice(s.self)
 	switch last := s.local.last(); {
 	case last.fits(s.source, s.members) && last.clusterID() == members[0].cluster:
-		advice = fmt.Sprintf("It has already been restored from this backup; any node that is left needs --plan %s.\n%s", last.plan, advice)
+		advice = fmt.Sprintf("The cluster has already been restored from this backup. Restore any remaining nodes with --plan %s.\n%s",
+			last.plan, advice)
 	case !s.createsPlan:
 	case members[0].sharesMember(s.source):
 		advice += "\n" + useLine
@@ -181,7 +182,8 @@ func (s situation) notices() []notice {
 	for _, members := range byCluster(s.running.of(otherCluster)) {
 		notices = append(notices, noticef(noticeOtherCluster,
 			"A different cluster (%s) is running on %s. It is neither the backup's cluster nor this plan's. A node that starts without its "+
-				"data can create such a cluster. If you have already restored another node, use the line that it printed instead.",
+				"data can create such a cluster. If you have already restored another node, run the command that it "+
+				"printed instead.",
 			members[0].cluster, namesOf(members)))
 	}
 	for _, u := range s.running.unidentified {

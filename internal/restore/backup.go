@@ -160,7 +160,7 @@ func (b backup) notices(clearsAlarms bool) []notice {
 	}
 	if b.source.DowngradeTo != "" {
 		notices = append(notices, noticef(noticeBackup,
-			"The backup was taken during a downgrade to %s, which the restored cluster continues.", b.source.DowngradeTo))
+			"The backup was taken during a downgrade to %s. The downgrade continues in the restored cluster.", b.source.DowngradeTo))
 	}
 	return notices
 }

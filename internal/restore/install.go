@@ -137,7 +137,7 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		return nil
 	}
 	if op.dir.Status().Pending.Phase != datadir.Staged {
-		return fmt.Errorf("%w\nThe exchange of the data is unfinished, and etcd may refuse to start. Run the command again to finish it", err)
+		return fmt.Errorf("%w\nThe data exchange is incomplete, and etcd may refuse to start. Run the command again to finish it", err)
 	}
 	cleanupErr := op.dir.Abort()
 	if pods != nil {
@@ -169,7 +169,7 @@ func (op *operation) checkNotJoined(ctx context.Context) error {
 // --initial-cluster-state=existing, as kubeadm's last node does. It gets its data from the leader, and a restore would make it forget Raft
 // entries that it has acknowledged.
 func (op *operation) keepJoined(ctx context.Context, j job, backupFile string) error {
-	op.linef("%s has already joined the restored cluster, which sends it the data. Its data was not changed.", j.Meta[metaName])
+	op.linef("%s has already joined the restored cluster and gets its data from the leader. Its data was not changed.", j.Meta[metaName])
 	if op.Local.Pods == nil || op.DryRun {
 		return nil
 	}

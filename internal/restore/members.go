@@ -57,7 +57,7 @@ func membersOf(listed []ledger.MemberSeat) (members Members, notices []notice, e
 		switch {
 		case m.Name == "":
 			notices = append(notices, noticef(noticeUnstarted,
-				"The member at %s was added but never started, so it is left out.", strings.Join(m.PeerURLs, ",")))
+				"The member at %s was added but never started, so it is excluded.", strings.Join(m.PeerURLs, ",")))
 			continue
 		case m.Learner:
 			notices = append(notices, noticef(noticeLearner,

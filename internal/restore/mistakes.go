@@ -32,9 +32,9 @@ func checkRestoredWAL(status datadir.Status) error {
 	}
 	problem := ErrOtherWAL
 	if !status.WALMismatch {
-		problem = fmt.Errorf("%w, or the WAL has been lost since", problem)
+		problem = fmt.Errorf("%w, or the WAL has been lost since the restore", problem)
 	}
-	return fmt.Errorf("%w. If the restore had the wrong --wal-dir or lacked it, run --undo with the flags that the restore had, "+
+	return fmt.Errorf("%w. If --wal-dir was wrong or missing in the restore, run --undo with the same flags as that restore, "+
 		"and then restore again with etcd's --wal-dir. Otherwise, specify the same directories as before", problem)
 }
 

@@ -58,7 +58,7 @@ func ParsePlan(text string) (Plan, error) {
 			return plan, nil
 		}
 	}
-	return Plan{}, fmt.Errorf("%w: %q is incomplete or mistyped. Copy it from the line that the first node printed", ErrBadPlan, text)
+	return Plan{}, fmt.Errorf("%w: %q is incomplete or mistyped. Copy it from the command that the first node printed", ErrBadPlan, text)
 }
 
 // String returns the value for --plan. It ends with check digits, which detect typing errors.

@@ -279,7 +279,7 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 func (op *operation) carryOut(ctx context.Context, b backup, s situation) error {
 	if s.createsPlan && s.plan != s.local.last().plan && len(s.members) > 1 {
 		op.linef("This is a new plan, which creates a new cluster. If you have already restored another node, do not continue: " +
-			"run the line with --plan that it printed instead.")
+			"run the --plan command that it printed instead.")
 	}
 	if op.DryRun {
 		op.linef("This was a dry run. Nothing was changed.")

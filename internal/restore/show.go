@@ -114,6 +114,6 @@ func (op *operation) announce(j job, backupFile string) {
 		return
 	}
 	op.linef("")
-	op.linef("Make sure that the backup file is on %s, and run this line there:", list(names))
+	op.linef("Make sure that the backup file is on %s, and run this command there:", list(names))
 	op.Announce(j.plan, backupFile)
 }

@@ -132,13 +132,13 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 	switch writes := revision - j.plan.revision; {
 	case writes > 0:
 		notices = append(notices, noticef(noticeHiddenWrites,
-			"The undo hides %s that the restored cluster has accepted (revisions %d to %d). They remain only in the restored data, which "+
-				"is kept.", english.Plural(int(writes), "write", ""), j.plan.revision+1, revision))
+			"The undo rolls back %s that the restored cluster has accepted (revisions %d to %d). They remain only in the restored "+
+				"data, which is kept.", english.Plural(int(writes), "write", ""), j.plan.revision+1, revision))
 	case writes == 0:
-		notices = append(notices, noticef(noticeNoWrites, "The undo hides any writes since the restore, but none were found."))
+		notices = append(notices, noticef(noticeNoWrites, "The undo rolls back any writes since the restore, but none were found."))
 	default:
 		notices = append(notices, noticef(noticeHiddenWrites,
-			"The undo hides all writes since the restore. Their number is unknown, because the restored data could not be read."))
+			"The undo rolls back all writes since the restore. Their number is unknown, because the restored data could not be read."))
 	}
 	if j.Kept.DataDir == "" && j.Phase != datadir.Exchanging {
 		notices = append(notices, noticef(noticeNoOldData,
@@ -179,7 +179,7 @@ func (op *operation) installOld(ctx context.Context) error {
 			return err
 		}
 		if hasData {
-			op.linef("If too few nodes are done for quorum: %s", node.BackOffAdvice)
+			op.linef("If the cluster does not have quorum yet: %s", node.BackOffAdvice)
 		}
 	} else if hasData {
 		op.showStart()

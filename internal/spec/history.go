@@ -46,7 +46,7 @@ func (s Spec) checkHistory() error {
 	case s.HasEpisode(EpisodeLearner) && s.During == MemberAdd:
 		return errors.New("--history learner cannot be combined with --during member-add, because etcd allows only one learner")
 	case s.HasEpisode(EpisodeLearner) && !s.stopsSurvivors():
-		return fmt.Errorf("--history learner tests that the recovery discards the learner, which --recovery %s does not; "+
+		return fmt.Errorf("--history learner tests that the recovery discards the learner, but --recovery %s keeps it; "+
 			"use --recovery snapshot or force-new-cluster", s.RouteOrDefault())
 	}
 	return nil

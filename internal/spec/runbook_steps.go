@@ -101,7 +101,7 @@ func (p procedure) notes() []string {
 
 // bumpNotes explains what the restore does to the revision.
 func (p procedure) bumpNotes() []string {
-	const restartAdvice = "Clients that watch can silently miss changes, so restart all of them after the restore."
+	const restartAdvice = "Watch clients can silently miss changes, so restart all of them after the restore."
 	bump := p.plan.BumpRevision
 	switch {
 	case distributionOf(p.source).OwnRestore:
@@ -112,7 +112,7 @@ func (p procedure) bumpNotes() []string {
 	case bump == 0:
 		return []string{"The revision is not bumped (--no-bump). " + restartAdvice}
 	}
-	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that clients that watch notice the restore. This compacts the "+
+	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that watch clients detect the restore. This compacts the "+
 		"history: earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
 	if p.source.Kubernetes {
 		notes = append(notes, KubernetesAdvice(bump, false, 0)...)

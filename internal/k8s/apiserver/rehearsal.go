@@ -73,7 +73,7 @@ const (
 )
 
 // errDiffers indicates that a comparison found differences.
-var errDiffers = errors.New("kube-apiserver or its client has different objects than etcd")
+var errDiffers = errors.New("the objects in kube-apiserver or its client differ from those in etcd")
 
 // Compare waits until the server and the client have the same objects as etcd. If they never do, it returns the last comparison and an
 // error that wraps errDiffers.
