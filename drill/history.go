@@ -121,7 +121,7 @@ func (r *planRunner) awaitChecked(ctx context.Context, index int) error {
 	}
 	cluster := r.newCluster.Cluster
 	timeout := r.drill.opts.ReadyWithin
-	when := fmt.Sprintf("after %s started in the recovery", r.plan.Steps[index].Member)
+	when := fmt.Sprintf("after %s started during the recovery", r.plan.Steps[index].Member)
 	if r.plan.Route == recovery.RouteForce && cluster.Size() == 1 { // a member that remains in the list would prevent the election
 		if err := history.CheckListsWithoutQuorum(ctx, cluster, "after --force-new-cluster", timeout); err != nil {
 			return err

@@ -30,7 +30,7 @@ const (
 )
 
 // errNoMemberList means that the member list is not available at any of the given URLs.
-var errNoMemberList = fmt.Errorf("%w, because a gRPC proxy does not reveal the member list. Also specify the members' own URLs",
+var errNoMemberList = fmt.Errorf("%w, because a gRPC proxy does not expose the member list. Also specify the members' own URLs",
 	ErrMemberUnreachable)
 
 // surveyEndpoints returns the status of a member at the given URLs. It fails if they belong to different clusters.

@@ -221,7 +221,8 @@ func describeInterruptions(state observe.State) (sentences []string) {
 	for _, outage := range state.Outages {
 		outages = append(outages, describePeriod(outage))
 	}
-	return append(sentences, fmt.Sprintf("there were %d outages (%s). The recovery time runs from the first to the end of the last",
+	return append(sentences, fmt.Sprintf(
+		"there were %d outages (%s). The recovery time is measured from the start of the first outage to the end of the last",
 		len(outages), strings.Join(outages, ", ")))
 }
 

@@ -26,7 +26,7 @@ const (
 
 // Results of an attempt to conclude an observation.
 var (
-	errPending = errors.New("the recovery is not over")
+	errPending = errors.New("the recovery is still in progress")
 	errDown    = errors.New("no client can write")
 	// errTooSmall is the result for a cluster that lacks members, if none of its members can be read.
 	errTooSmall = errors.New("the cluster has too few members")

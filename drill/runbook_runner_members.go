@@ -58,7 +58,7 @@ func (r *runbookRunner) attach(
 		})
 	}
 	if len(joined) == 0 {
-		return nil, r.drill.classifyFailure(ctx, errors.New("the cluster acknowledged a write, but no member has it"))
+		return nil, r.drill.classifyFailure(ctx, errors.New("the cluster acknowledged a write, but the key was not found on any member"))
 	}
 	restored := &RestoredCluster{Cluster: harness.Attach(clusterID, joined, expected.Access()), Canary: canary}
 	return restored, r.drill.events.Emit(EventAgreed, "%s", count(len(joined), "member"))
@@ -79,7 +79,7 @@ func (r *runbookRunner) warnings(ctx context.Context, outcome runbookOutcome) ([
 	warnings := external.TokenWarnings(restored.ID(), resp.Members)
 	if outcome.stillRunning {
 		warnings = append(warnings,
-			"the cluster works, but the runbook is still running, probably with etcd in the foreground. Start etcd in the background")
+			"the cluster is up, but the runbook is still running, probably with etcd in the foreground. Start etcd in the background")
 	}
 	return warnings, nil
 }

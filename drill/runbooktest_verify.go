@@ -92,7 +92,7 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	d.versions = append(d.versions, collect.Versions(ctx, cluster, "")...)
 	if running := d.scriptProcesses(ctx); len(running) > 0 {
 		rec.runbook.Warnings = append(rec.runbook.Warnings,
-			"your scripts left these non-etcd processes running, which etcd-drill stops during cleanup: "+strings.Join(running, ", "))
+			"your scripts left non-etcd processes running (etcd-drill stops them during cleanup): "+strings.Join(running, ", "))
 	}
 	if err := d.reader().Origin(ctx, newest, &evidence, bumped); err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)

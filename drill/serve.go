@@ -129,7 +129,7 @@ func waitForExit(ctx context.Context, member *harness.Member) error {
 	case err != nil:
 		return err
 	}
-	return fmt.Errorf("the etcd that serves the backup exited with code %d. Last log lines:\n%s", exit.Code, member.LastLines(ctx, 5))
+	return fmt.Errorf("the etcd process serving the backup exited with code %d. Last log lines:\n%s", exit.Code, member.LastLines(ctx, 5))
 }
 
 // writeCredentials writes the view's client credentials to dir, and sets their paths.

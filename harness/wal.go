@@ -11,7 +11,7 @@ import (
 
 // ErrNoLog indicates that a restored disk has no write-ahead log (WAL) in the directory where its member would look for one. etcd would
 // silently create a new WAL and take its identity from the bootstrap flags, which it otherwise ignores.
-var ErrNoLog = errors.New("the member would not find its write-ahead log")
+var ErrNoLog = errors.New("the member's write-ahead log is not in the expected location")
 
 // defaultWALDir is etcd's default WAL directory, relative to the data directory (server/storage/datadir/datadir.go, ToWALDir).
 const defaultWALDir = "member/wal"
@@ -42,7 +42,7 @@ func checkWAL(ctx context.Context, disk Disk, args []string) error {
 	}
 	for _, other := range []string{defaultWALDir, WALName} {
 		if hasWAL(ctx, disk, other) {
-			return fmt.Errorf("%w: it expects the WAL in %s under its data directory, but the WAL is in %s. "+
+			return fmt.Errorf("%w: the member expects the WAL in %s under its data directory, but the WAL is in %s. "+
 				"Start the member with the --wal-dir that was used for the restore", ErrNoLog, expected, other)
 		}
 	}

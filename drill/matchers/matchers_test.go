@@ -135,7 +135,7 @@ func TestFailureMessages(t *testing.T) {
 	}{
 		"lost but kept": {matchers.HaveLostQuorum().FailureMessage(keptOutage()), []string{
 			"Expected the quorum to be lost.", "kill, minority", "victims    m1", "survivors  m2 m3",
-			"the quorum is kept: m2 answered a linearizable read 12ms after",
+			"quorum maintained: m2 answered a linearizable read 12ms after",
 		}},
 		"kept but lost": {matchers.HaveKeptQuorum().FailureMessage(lostOutage()), []string{
 			"Expected the quorum to be kept.", "victims    m1 m2", "no leader for 3.011s, 4 linearizable reads without a response",

@@ -60,7 +60,7 @@ func (s *site) probeSharing(ctx context.Context) (err error) {
 	digest := sha256.New() // a different directory could contain a file of any size
 	err = s.runtime.copyOut(ctx, probe.GetContainerID(), diskMount+"/"+name, digest)
 	if err == nil && [sha256.Size]byte(digest.Sum(nil)) != sha256.Sum256([]byte(token)) {
-		err = errors.New("this path is a different directory on the engine's host")
+		err = errors.New("the path refers to a different directory on the engine's host")
 	}
 	return err
 }

@@ -56,7 +56,7 @@ func (n *node) LoseMachine(ctx context.Context) error {
 	if err := n.site.takeDown(ctx, proc.pod.node); err != nil {
 		return err
 	}
-	timeoutErr := fmt.Errorf("node %s is still ready after %s", proc.pod.node, nodeLossTimeout)
+	timeoutErr := fmt.Errorf("node %s is still Ready after %s", proc.pod.node, nodeLossTimeout)
 	if n.site.runtime.cfg.LoseNode == "" { // cordoning a node does not stop its pods
 		if err := n.Signal(ctx, harness.Kill); err != nil {
 			return err

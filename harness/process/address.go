@@ -87,7 +87,8 @@ func requireFree(ctx context.Context, urls harness.Endpoint) error {
 		}
 		if err != nil {
 			return fmt.Errorf("%w: the port in --%s is in use: %w. "+
-				"If your etcd is a wrapper script, it must start the binary with exec, or the binary may outlive the script and keep the port",
+				"If etcd is a wrapper script, it must start the binary with exec. "+
+				"Otherwise, the binary may outlive the script and hold the port",
 				harness.ErrRuntime, flag, err)
 		}
 	}

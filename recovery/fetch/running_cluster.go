@@ -31,7 +31,7 @@ var (
 	// ErrLogin indicates that etcd does not know the user, or does not allow the user to save snapshots.
 	ErrLogin = errors.New("access denied")
 	// ErrPassword indicates a wrong user name or password. It wraps ErrLogin.
-	ErrPassword = fmt.Errorf("%w: wrong name or password", ErrLogin)
+	ErrPassword = fmt.Errorf("%w: wrong user name or password", ErrLogin)
 	// ErrSeveralMembers indicates that different members respond at one endpoint, as behind a load balancer.
 	ErrSeveralMembers = errors.New("several members respond at this address; specify each member's own client URL")
 	// ErrNoMember indicates that no member is available to save a snapshot from.

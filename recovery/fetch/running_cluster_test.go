@@ -292,8 +292,8 @@ func TestLoginErrors(t *testing.T) {
 		contains string
 	}{
 		"anonymous":      {harness.Login{}, ErrLogin, "authentication is enabled; use --user"},
-		"wrong password": {harness.Login{User: "root", Password: "secret-guess"}, ErrLogin, "wrong name or password for user root"},
-		"wrong name":     {harness.Login{User: "toor", Password: "secret-guess"}, ErrLogin, "wrong name or password for user toor"},
+		"wrong password": {harness.Login{User: "root", Password: "secret-guess"}, ErrLogin, "wrong user name or password for user root"},
+		"wrong name":     {harness.Login{User: "toor", Password: "secret-guess"}, ErrLogin, "wrong user name or password for user toor"},
 		"not root":       {harness.Login{User: "reader", Password: "secret-of-reader"}, ErrLogin, "the root role"},
 		"root":           {harness.Login{User: "root", Password: "secret-of-root"}, nil, ""},
 	} {

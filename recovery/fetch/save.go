@@ -22,7 +22,7 @@ import (
 
 // ErrStalled indicates that a server stopped sending a snapshot, or never started. Neither etcd nor etcdctl has a timeout for this (etcd
 // issue 10298).
-var ErrStalled = errors.New("the server stopped sending")
+var ErrStalled = errors.New("the server stopped sending the snapshot")
 
 // defaultStallTimeout is how long Save waits for the next byte. A healthy server never pauses that long, because it only reads a local
 // file.

@@ -118,7 +118,7 @@ func formats() []format {
 		},
 		{
 			description: "an SQLite database",
-			remedy:      "a k3s server without --cluster-init uses it instead of etcd, so there is no etcd to restore",
+			remedy:      "a k3s server without --cluster-init uses SQLite instead of etcd, so there is no etcd data to restore",
 			magics:      []string{"SQLite format 3\x00"},
 		},
 	}

@@ -90,7 +90,7 @@ func CheckExtent(file io.ReaderAt, source *recovery.Source) error {
 		return fail(recovery.ErrMisaligned, "%d bytes is not a multiple of the page size, %d", size, meta.pageSize)
 	case invalid >= 0:
 		source.Warnings = append(source.Warnings, fmt.Sprintf(
-			"meta page %d is invalid, so the other meta page is used, which may be one transaction older", invalid))
+			"meta page %d is invalid; using the other meta page, which may be one transaction older", invalid))
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func decodeRecord(key, value []byte) (rawRecord, error) {
 	}
 	// A tombstone contains only a key, and a bump's placeholder is empty (unsafeBumpBucketsRevision in etcdutl).
 	if !record.tombstone && len(value) > 0 && record.kv.ModRevision != record.rev.Main {
-		return rawRecord{}, fmt.Errorf("%w: record at revision %d/%d has the mismatched mod revision %d",
+		return rawRecord{}, fmt.Errorf("%w: record at revision %d/%d has a mismatched mod revision (%d)",
 			recovery.ErrBadStructure, record.rev.Main, record.rev.Sub, record.kv.ModRevision)
 	}
 	return record, nil

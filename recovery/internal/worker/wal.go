@@ -61,7 +61,8 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 	})
 	if writes > 0 {
 		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %s that only the WAL contains; "+
-			"if most members still have their original data directories, start etcd on those instead", english.Plural(writes, "write", "")))
+			"if most members still have their original data directories, restart etcd from those directories instead",
+			english.Plural(writes, "write", "")))
 	}
 }
 
