@@ -22,7 +22,7 @@ type localFlags struct {
 
 func (l *localFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&l.local, "local", false,
-		"take the client URL and certificates from kubeadm's static pod manifest for etcd, or else from the ETCD_* variables")
+		"read the client URL and certificates from kubeadm's static pod manifest for etcd, falling back to the ETCD_* variables")
 	flags.StringVar(&l.manifestDir, "manifest-dir", "", node.ManifestDirUsage)
 	markAdvanced(flags, "manifest-dir")
 }

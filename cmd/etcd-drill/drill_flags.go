@@ -41,25 +41,26 @@ type drillFlags struct {
 }
 
 // outUsage describes --out in every command that has it.
-const outUsage = "directory for the report and evidence, which must be empty (default: .drill/RUN)"
+const outUsage = "new or empty directory for the report and evidence (default: .drill/RUN)"
 
 // add registers the flags of check and rehearse. keep is the default for --keep.
 func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	d.hostFlags.add(flags)
 	durationVar(flags, &d.rto, "rto", 0, "fail if the restored cluster does not accept a write within this time, for example 60s")
 	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this time, for example 5s")
-	flags.StringVar(&d.spec.Runbook, "runbook", "", "script that recovers the cluster instead of etcd-drill (see docs/runbook.md)")
+	flags.StringVar(&d.spec.Runbook, "runbook", "",
+		"recover the cluster with this script instead of the built-in procedure (see docs/runbook.md)")
 	d.verifyFlags.add(flags)
 	flags.StringVar(&d.out, "out", "", outUsage)
-	flags.StringVar(&d.metrics, "metrics", "", "also write the result to this file, for the Prometheus node exporter's textfile collector")
+	flags.StringVar(&d.metrics, "metrics", "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
 	d.output.add(flags)
 	flags.BoolVar(&d.quiet, "quiet", false, "print only the result and errors")
 	flags.Uint64Var(&d.spec.BumpRevision, "bump-revision", 0,
-		"restore with this --bump-revision and --mark-compacted, which cancels watches on old revisions")
+		"increase the revision by this amount during the restore and mark it as compacted, which cancels watches on older revisions")
 	flags.BoolVar(&d.spec.TLS, "tls", false, "encrypt client and peer traffic with certificates generated for the run")
 	flags.BoolVar(&d.spec.SeparateWAL, "separate-wal", false, "store the WAL outside the data directory (etcd's --wal-dir)")
-	flags.Uint64Var(&d.spec.Seed, "seed", 0, "random seed, to reproduce an earlier run (default: random, shown in the report)")
-	flags.StringVar((*string)(&d.keep), "keep", string(keep), "which test clusters' data directories to keep: failed, all or none")
+	flags.Uint64Var(&d.spec.Seed, "seed", 0, "random seed for reproducing an earlier run (default: random, shown in the report)")
+	flags.StringVar((*string)(&d.keep), "keep", string(keep), `keep the data directories of these test clusters: "failed", "all" or "none"`)
 	durationVar(flags, &d.timeout, "timeout", 15*time.Minute, "time limit for each test")
 	markAdvanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }

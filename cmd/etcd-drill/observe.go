@@ -46,15 +46,15 @@ func newObserve() *cobra.Command {
 breaks the cluster and recovers it. Every member's data is then compared with
 the recorded writes.
 
-CMD is your test. It starts when the workload is ready, and the cluster is
-observed until it exits. The result is FAILED if either the command or the
-verification fails. Without CMD, wait for the line "ready" before you take
-the backup; the observation ends when the cluster has recovered from an outage.
+CMD is your test command. It starts when the workload is ready, and the cluster
+is observed until CMD exits. The result is FAILED if either CMD or the
+verification fails. If you omit CMD, wait for the "ready" line before you take
+the backup. The observation then ends when the cluster recovers from an outage.
 
-The workload writes at most 40 small keys per second under etcd-drill/, which
-are deleted at the end. Writes go only to URLS and --after, which may be a
-Service or a load balancer. Each member must also be reachable individually, at
-one of these URLs or at a URL that it advertises.`,
+The workload writes at most 40 small keys per second under the "etcd-drill/"
+prefix and deletes them at the end. Writes go only to URLS and the --after URLs,
+which may point to a Service or a load balancer. Each member must also be
+reachable individually, at one of these URLs or at a URL that it advertises.`,
 		Example: `  etcd-drill observe http://etcd:2379 --write-to-it -- go test ./e2e
   etcd-drill observe A:2379,B:2379,C:2379 --write-to-it --rto 2m \
     --cacert ca.pem --cert root.pem --key root-key.pem -- ./break-and-restore.sh`,
@@ -65,15 +65,16 @@ one of these URLs or at a URL that it advertises.`,
 	flags.BoolVar(&o.writeToIt, "write-to-it", false, "allow writes to the cluster (required). Never use this flag on a production cluster")
 	flags.StringVar(&o.afterURLs, "after", "", "client URLs of the recovered cluster (default: URLS)")
 	flags.IntVar(&o.members, "members", 0,
-		"number of voting members that the recovered cluster must have (default: the number in --after, or else the original number)")
+		"number of voting members that the recovered cluster must have "+
+			"(default: the number of members listed individually in --after, otherwise the original number)")
 	durationVar(flags, &o.joinTimeout, "complete-within", 2*time.Minute,
-		"time limit for all members to join, counted from the first write or from the time that CMD exits")
+		"time limit for all members to join, measured from the first write to the recovered cluster or from when CMD exits")
 	durationVar(flags, &o.timeout, "timeout", time.Hour, "fail if the cluster has not recovered within this time")
 	durationVar(flags, &o.rto, "rto", 0, "fail if clients cannot write for longer than this, for example 60s")
 	durationVar(flags, &o.rpo, "rpo", 0, "fail if the lost writes span more than this time, for example 5s")
 	flags.Int64Var(&o.maxLost, "max-lost", 0, "fail if more than this many acknowledged writes are lost")
 	flags.StringVar(&o.out, "out", "", outUsage)
-	flags.String(metricsFlag, "", "also write the result to this file, for the Prometheus node exporter's textfile collector")
+	flags.String(metricsFlag, "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
 	o.output.add(flags)
 	flags.BoolVar(&o.quiet, "quiet", false, "print only the result, errors and the output of CMD")
 	o.connection.add(flags)

@@ -30,8 +30,8 @@ type durationFlags struct {
 
 func (d *durationFlags) add(flags *pflag.FlagSet) {
 	durationVar(flags, &d.duration, "duration", 0,
-		"run rehearsals with random settings for this duration (for example, 10m), or until one fails")
-	flags.Var(&d.shard, "shard", "with --duration: run only part I of N, to split the rehearsals across CI jobs")
+		"run rehearsals with random settings for this duration (for example, 10m), stopping at the first failure")
+	flags.Var(&d.shard, "shard", "run only shard I of N to split the rehearsals across CI jobs. Requires --duration")
 	markAdvanced(flags, "shard")
 }
 
@@ -59,7 +59,7 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 		return usage(fmt.Errorf("--duration cannot be used with --%s", name))
 	}
 	if r.recovery == recoveryAll {
-		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to draw from all methods"))
+		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
 	}
 	if !flags.Changed("timeout") {
 		r.timeout = drawnTimeout

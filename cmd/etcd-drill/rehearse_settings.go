@@ -12,7 +12,8 @@ import (
 func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 	flags.StringVar(&r.spec.History, "history", "",
 		"changes to apply to the cluster before the disaster, separated by commas: "+strings.Join(spec.Episodes(), ", "))
-	flags.StringVar((*string)(&r.spec.Survivors), "survivors", "", "how surviving members are stopped: stop (gracefully, the default) or kill")
+	flags.StringVar((*string)(&r.spec.Survivors), "survivors", "",
+		`how to stop the surviving members: "stop" for a graceful shutdown, or "kill" (default: stop)`)
 	flags.Var((*etcdSettings)(&r.spec.EtcdFlags), "etcd-flag", "additional etcd flag for every member, such as snapshot-count=100. "+
 		"You can repeat this flag")
 	markAdvanced(flags, "history", "survivors", "etcd-flag")

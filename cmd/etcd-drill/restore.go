@@ -39,18 +39,19 @@ func newRestore() *cobra.Command {
 		Use:     "restore BACKUP",
 		GroupID: groupBackup,
 		Short:   "restore this node's etcd member from a backup",
-		Long: `Restores the etcd member on this node from a backup. Run it on one node first.
-It shows its plan, asks for confirmation, and prints the line to run on the
-other nodes. The old data is kept, and --undo puts it back. If the command is
-interrupted, run it again.
+		Long: `Restores the etcd member on this node from a backup. Run this command on one
+node first. It shows the restore plan, asks for confirmation, and prints the
+command to run on the other nodes. The old data is kept, and you can revert to
+it with --undo. If the command is interrupted, run it again.
 
 On a kubeadm node, the member's settings come from etcd's static pod manifest,
 and the control plane's pods are stopped and started for you. Elsewhere, specify
 the member with flags or etcd's ETCD_* variables, and stop and start etcd
 yourself.
 
-BACKUP is a snapshot, a copy of a member's database, or a directory, from which
-the newest intact backup is chosen. It may be compressed or in an archive.`,
+BACKUP is a snapshot, a copy of a member's database, or a directory. For a
+directory, the newest intact backup in it is used. The backup may be compressed
+or in an archive.`,
 		Example: `  etcd-drill restore /var/backups/etcd          # on the first node
   etcd-drill restore backup.db --plan PLAN      # on the other nodes
   etcd-drill restore backup.db --dry-run        # preview the restore
@@ -85,9 +86,10 @@ func (c *restoreCommand) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.initialCluster, "initial-cluster", "", "same as --member; $ETCD_INITIAL_CLUSTER is ignored")
 	flags.StringVar(&c.discovery.ManifestDir, "manifest-dir", "", node.ManifestDirUsage)
 	c.connection.addCredentials(flags)
-	flags.StringVar(&c.etcd, "etcd", "", "the etcdutl to use: a version such as 3.6, or a directory with etcdutl (default: embedded)")
+	flags.StringVar(&c.etcd, "etcd", "",
+		"the etcdutl to use: a version such as 3.6, or a directory that contains etcdutl (default: the embedded etcdutl)")
 	flags.Uint64Var(&c.bump, "bump-revision", 0,
-		"number of revisions to add to the highest revision seen (default: 1000000000 or more, depending on the time)")
+		"number of revisions to add to the highest known revision (default: at least 1000000000, based on the current time)")
 	flags.Var(&c.maxUnpacked, "max-unpacked", maxUnpackedUsage)
 	markAdvanced(flags, "initial-advertise-peer-urls", "initial-cluster", "bump-revision", "max-unpacked")
 }
