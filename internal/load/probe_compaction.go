@@ -10,6 +10,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
+// compactAttempts limits how often a compaction is sent. etcd gives up on each attempt after about 7 seconds.
+const compactAttempts = 8
+
 // Compaction returns a probe that writes a key three times and compacts at the second write. The member must then reject a read at the
 // first revision and still serve the other two.
 func Compaction() Probe { return Probe{name: "compaction", run: probeCompaction} }
@@ -26,7 +29,7 @@ func probeCompaction(ctx context.Context, p *prober) error {
 		revisions = append(revisions, revision)
 	}
 	compactRevision := revisions[1]
-	if _, err := p.client.Compact(ctx, compactRevision, clientv3.WithCompactPhysical()); err != nil {
+	if err := p.compact(ctx, compactRevision); err != nil {
 		return err
 	}
 
@@ -48,4 +51,18 @@ func probeCompaction(ctx context.Context, p *prober) error {
 		}
 	}
 	return nil
+}
+
+// compact compacts the cluster at revision and waits until the member has removed the old revisions. A large database on a slow machine can
+// exceed etcd's request timeout. Unlike a write, a compaction is safe to repeat, so it is retried.
+func (p *prober) compact(ctx context.Context, revision int64) error {
+	for attempt := 1; ; attempt++ {
+		_, err := p.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
+		if attempt > 1 && errors.Is(err, rpctypes.ErrCompacted) { // an earlier attempt was applied
+			return nil
+		}
+		if attempt == compactAttempts || !errors.Is(err, rpctypes.ErrTimeout) {
+			return err
+		}
+	}
 }
