@@ -35,5 +35,5 @@ func limitError(process, limit string) error {
 	if limit == "" {
 		return nil
 	}
-	return fmt.Errorf("%s ran into a limit of the test machine: %s", process, limit)
+	return fmt.Errorf("%s hit a resource limit on this machine: %s", process, limit)
 }

@@ -94,7 +94,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 		Entry("leaves a member out", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b; start a b",
 			args:   []string{"--complete-within", "8s"},
-			code:   1, wantOutput: "FAILED\n.*no answer from c",
+			code:   1, wantOutput: "FAILED\n.*no response from c",
 		}),
 		Entry("never happens", Label("full"), procedure{
 			script: "stop a b c", args: []string{"--timeout", "30s"},

@@ -74,7 +74,7 @@ func alterations() []alteration {
 		},
 		{
 			name: "an unexpected key is added", kind: verify.Phantom, choose: (*candidates).nextToPlainPut, apply: addKey,
-			inSource: "did not change it", onMember: "has a change to",
+			inSource: "did not change the key", onMember: "has a change to",
 		},
 	}
 }

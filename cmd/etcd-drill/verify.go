@@ -103,7 +103,7 @@ func (v *verifyFlags) judge(ctx context.Context, result userscript.CheckResult, 
 	case ctx.Err() != nil:
 		checkErr.Err = fmt.Errorf("%s: %w", name, context.Cause(ctx))
 	case result.Limit != "":
-		checkErr.Err = fmt.Errorf("%s ran into a limit of the test machine: %s", name, result.Limit)
+		checkErr.Err = fmt.Errorf("%s hit a resource limit on this machine: %s", name, result.Limit)
 	case result.State.Exited():
 		checkErr.Err = fmt.Errorf("%s exited with code %d", name, result.State.ExitCode())
 		checkErr.Undecided = false

@@ -21,7 +21,8 @@ const (
 	// NoManifests is the value of Options.ManifestDir for an etcd that is unrelated to the Kubernetes installation on this host.
 	NoManifests = "none"
 	// ManifestDirUsage is the help text of the --manifest-dir flag.
-	ManifestDirUsage = "directory with etcd's static pod manifest, or " + NoManifests + " to ignore manifests (default: the kubelet's)"
+	ManifestDirUsage = `directory that contains etcd's static pod manifest, or "` + NoManifests + `" to ignore manifests ` +
+		"(default: the kubelet's static pod directory)"
 )
 
 // Options tells Discover where to look.

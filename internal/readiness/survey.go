@@ -84,7 +84,7 @@ func readStatus(ctx context.Context, m *harness.Member, key string, result *veri
 	}
 	response, err := client.Get(ctx, key, clientv3.WithSerializable(), clientv3.WithCountOnly())
 	if err == nil && response.Count == 0 {
-		err = errors.New("the member does not have the first write")
+		err = errors.New("the member has not applied the first write")
 	}
 	return err
 }

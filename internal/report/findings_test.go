@@ -50,7 +50,7 @@ func TestCorruptionTakesPrecedence(t *testing.T) {
 		Outcome: verify.Damaged, FindingCount: 2, Compared: verify.Compared{Keys: 40},
 		Findings: []verify.Finding{
 			{Kind: verify.Missing, Outcome: verify.Damaged, Member: "m1", Text: "a key is gone"},
-			{Kind: verify.BadRunbook, Outcome: verify.Damaged, Text: "no answer from m3", Do: "Start it."},
+			{Kind: verify.BadRunbook, Outcome: verify.Damaged, Text: "no response from m3", Do: "Start it."},
 		},
 	}}
 	var text strings.Builder
@@ -62,8 +62,8 @@ func TestCorruptionTakesPrecedence(t *testing.T) {
 	}
 	r.Verdict.Findings = r.Verdict.Findings[1:]
 	r.Verdict.FindingCount = 1
-	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no answer from m3") {
-		t.Errorf("with all data: %+v, want PARTLY and %q", a, "no answer from m3")
+	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no response from m3") {
+		t.Errorf("with all data: %+v, want PARTLY and %q", a, "no response from m3")
 	}
 }
 
