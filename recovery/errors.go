@@ -94,7 +94,7 @@ func (e *SourceError) Next() string {
 		}
 		return "check that the file exists, is a regular file and is readable"
 	case ErrNoHash:
-		return "save a new snapshot or, if the file is a copy of member/snap/db, check it as a database copy"
+		return "save a new snapshot. If the file is a copy of member/snap/db, check it as a database copy instead"
 	case ErrMisaligned:
 		return "copy it again, or use another backup"
 	case ErrSourceChanged:
@@ -102,7 +102,7 @@ func (e *SourceError) Next() string {
 	case ErrEndedEarly:
 		return "check whether the command that writes to the pipe failed (set -o pipefail), then try again"
 	case ErrInUse:
-		return "wait until the file is complete or, to back up a running member, save a snapshot"
+		return "wait until the file is complete. To back up a running member, save a snapshot instead"
 	case ErrTooLarge:
 		return "if you trust the file, raise the limit with --max-unpacked"
 	case ErrBadHash:

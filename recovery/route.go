@@ -68,7 +68,7 @@ func (r Route) traits() routeTraits {
 		return routeTraits{
 			text:         "start one surviving member with --force-new-cluster, then add the other members",
 			keepsCluster: true,
-			loses:        "the writes that the surviving member did not know to be committed",
+			loses:        "the writes that the surviving member had not yet marked as committed",
 		}
 	case RouteReplace:
 		return routeTraits{
@@ -79,7 +79,7 @@ func (r Route) traits() routeTraits {
 		}
 	case RouteRestart:
 		return routeTraits{
-			text:         "restart the members on their data",
+			text:         "restart the members with their existing data directories",
 			keepsCluster: true,
 			lossless:     true,
 			loses:        "nothing, because the write-ahead logs of a quorum contain every acknowledged write",

@@ -58,7 +58,7 @@ type verdictMatcher struct {
 func (m verdictMatcher) Match(actual any) (bool, error) {
 	v, ok := actual.(drill.Verdict)
 	if !ok {
-		return false, fmt.Errorf("%s takes the drill.Verdict that Verify, VerifyHealed or Judge returns, but got %s",
+		return false, fmt.Errorf("%s expects the drill.Verdict that Verify, VerifyHealed or Judge returns, but got %s",
 			m.name, describeActual(actual))
 	}
 	return v.Outcome == m.outcome && len(m.missingFindings(v)) == 0, nil

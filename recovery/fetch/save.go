@@ -65,7 +65,7 @@ func WithRate(bytesPerSecond int64) Option {
 // context.DeadlineExceeded if the deadline passes, whether the client or the server notices first, and fs.ErrExist if path exists.
 func Save(ctx context.Context, client *clientv3.Client, path string, opts ...Option) error {
 	if endpoints := client.Endpoints(); len(endpoints) != 1 {
-		return fmt.Errorf("save snapshot: the client has %d endpoints; dial exactly one member", len(endpoints))
+		return fmt.Errorf("cannot save snapshot: the client has %d endpoints; dial exactly one member", len(endpoints))
 	}
 	options := saveOptions{stall: defaultStallTimeout}
 	for _, opt := range opts {

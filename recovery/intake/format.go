@@ -112,7 +112,7 @@ func formats() []format {
 		encryptedFormat("sops", "sops -d --input-type binary --output-type binary FILE", "{\n\t\"data\": \"ENC[", "data: ENC["),
 		{
 			description:      "compressed in an unsupported format",
-			remedy:           "extract it first",
+			remedy:           "decompress it first",
 			mayContainBackup: true,
 			magics:           []string{"7z\xbc\xaf'\x1c", "Rar!\x1a\x07", "LZIP"},
 		},
@@ -162,7 +162,7 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 func (u *unpacker) remedy(f *format) string {
 	switch {
 	case len(u.result.Packing) > 0:
-		return f.remedy + " (before that, extract it from the outer archive or compressed file)"
+		return "extract it from the outer archive or compressed file, then " + strings.Replace(f.remedy, " first", "", 1)
 	case f.command == "":
 		return f.remedy
 	}

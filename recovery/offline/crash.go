@@ -16,7 +16,7 @@ import (
 func newWorkerError(task string, state *os.ProcessState, output *tail) *recovery.WorkerError {
 	exitStatus := state.String()
 	if status, _ := state.Sys().(syscall.WaitStatus); status.Signaled() && status.Signal() == syscall.SIGKILL {
-		exitStatus += ", which the kernel sends when memory runs out"
+		exitStatus += ", possibly because memory ran out"
 	}
 	return &recovery.WorkerError{Verb: task, Kind: kindOfDeath(state, output.reason), How: exitStatus, Last: output.lines()}
 }

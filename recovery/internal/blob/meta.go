@@ -87,7 +87,7 @@ func CheckExtent(file io.ReaderAt, source *recovery.Source) error {
 	case meta.imageBytes() > size:
 		return fail(recovery.ErrTruncated, "the database needs %d bytes, but the file has only %d", meta.imageBytes(), size)
 	case size%meta.pageSize != 0:
-		return fail(recovery.ErrMisaligned, "%d bytes is not a multiple of the page size, %d", size, meta.pageSize)
+		return fail(recovery.ErrMisaligned, "%d bytes is not a multiple of the page size (%d bytes)", size, meta.pageSize)
 	case invalid >= 0:
 		source.Warnings = append(source.Warnings, fmt.Sprintf(
 			"meta page %d is invalid; using the other meta page, which may be one transaction older", invalid))

@@ -60,8 +60,8 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 		return log.Close()
 	})
 	if writes > 0 {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %s that only the WAL contains; "+
-			"if most members still have their original data directories, restart etcd from those directories instead",
+		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %s found only in the WAL. "+
+			"If most members still have their original data directories, restart etcd from those directories instead",
 			english.Plural(writes, "write", "")))
 	}
 }
