@@ -127,7 +127,7 @@ func corruptFile(ctx context.Context, v Victim, path string, corrupt corruptFunc
 	}
 	data, err := syscall.Mmap(int(file.Fd()), 0, int(info.Size()), syscall.PROT_READ|syscall.PROT_WRITE, syscall.MAP_SHARED)
 	if err != nil {
-		return fmt.Errorf("mmap copy of %s: %w", path, err)
+		return fmt.Errorf("mmap a copy of %s: %w", path, err)
 	}
 	originalSum := sha256.Sum256(data)
 	err = corrupt(data, v.Index, len(v.Victims))

@@ -53,8 +53,8 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 		func(ctx context.Context) error {
 			health, err := memberHealth(ctx, v.Spared[0])
 			if err == nil && health.Applied <= threshold {
-				err = fmt.Errorf("%s is at Raft index %d, and %s needs a snapshot only after index %d",
-					v.Spared[0].Name(), health.Applied, v.Name(), threshold)
+				err = fmt.Errorf("%s is at Raft index %d and must pass index %d before %s needs a snapshot",
+					v.Spared[0].Name(), health.Applied, threshold, v.Name())
 			}
 			return err
 		})

@@ -90,7 +90,7 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 		o.result.since = o.readsFailingSince
 		o.result.failedReads++
 		o.result.violation = fmt.Sprintf(
-			"%s had no leader and served no serializable read for %s, although it responded to status requests: %v",
+			"%s had no leader and served no serializable reads for %s, although it responded to status requests: %v",
 			o.member, serializableReadTimeout, stateErr)
 		return nil
 	}
@@ -100,7 +100,7 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	}
 	o.result.failedReads++
 	if elapsed := time.Since(o.result.since); elapsed < o.window {
-		return fmt.Errorf("no leader for %s so far", elapsed.Round(time.Millisecond))
+		return fmt.Errorf("the member has had no leader for only %s", elapsed.Round(time.Millisecond))
 	}
 	// The member may have found a leader while the linearizable read was pending, so check again.
 	return checkLeaderless(ctx, o.probe)

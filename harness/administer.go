@@ -68,9 +68,9 @@ func (c *Cluster) currentLeader(ctx context.Context) (*Member, error) {
 func (c *Cluster) MoveLeader(ctx context.Context, name string, timeout time.Duration) error {
 	target, err := c.Member(name)
 	if err != nil {
-		return fmt.Errorf("move leadership: %w", err)
+		return fmt.Errorf("transfer leadership: %w", err)
 	}
-	return await.Until(ctx, await.Condition{Name: name + " to take over the leadership", Timeout: timeout}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: name + " to become the leader", Timeout: timeout}, func(ctx context.Context) error {
 		leader, err := c.currentLeader(ctx)
 		if err != nil || leader == target {
 			return err

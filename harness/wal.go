@@ -42,11 +42,11 @@ func checkWAL(ctx context.Context, disk Disk, args []string) error {
 	}
 	for _, other := range []string{defaultWALDir, WALName} {
 		if hasWAL(ctx, disk, other) {
-			return fmt.Errorf("%w: the member expects the WAL in %s under its data directory, but the WAL is in %s. "+
-				"Start the member with the --wal-dir that was used for the restore", ErrNoLog, expected, other)
+			return fmt.Errorf("%w: found it in %q instead of %q, relative to the data directory. "+
+				"Start the member with the --wal-dir that was used for the restore", ErrNoLog, other, expected)
 		}
 	}
-	return fmt.Errorf("%w: there is no WAL in %s under its data directory. Restore the member first", ErrNoLog, expected)
+	return fmt.Errorf("%w (%q, relative to the data directory). Restore the member first", ErrNoLog, expected)
 }
 
 // walDirOf returns the WAL directory of a member started with args, relative to its data directory.

@@ -22,9 +22,9 @@ func TestCheckWAL(t *testing.T) {
 		"separate":                       {WALName, []string{dataDir, walDir}, ""},
 		"separate, relative path":        {WALName, []string{"--data-dir=data", "--wal-dir=data/" + WALName}, ""},
 		"default, explicit flag":         {defaultWALDir, []string{dataDir, "--wal-dir=/disk/data/member/wal"}, ""},
-		"separate, flag missing":         {WALName, []string{dataDir}, "the WAL is in " + WALName},
-		"default, flag points elsewhere": {defaultWALDir, []string{dataDir, walDir}, "the WAL is in " + defaultWALDir},
-		"flag overridden":                {WALName, []string{dataDir, walDir, "--wal-dir=/disk/other"}, "the WAL is in " + WALName},
+		"separate, flag missing":         {WALName, []string{dataDir}, `found it in "` + WALName},
+		"default, flag points elsewhere": {defaultWALDir, []string{dataDir, walDir}, `found it in "` + defaultWALDir},
+		"flag overridden":                {WALName, []string{dataDir, walDir, "--wal-dir=/disk/other"}, `found it in "` + WALName},
 		"none":                           {"", []string{dataDir}, "Restore the member first"},
 	} {
 		t.Run(name, func(t *testing.T) {

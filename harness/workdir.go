@@ -81,7 +81,7 @@ func RemoveWork(dir, id string) error {
 		return fmt.Errorf("remove work directory: %w", err)
 	}
 	if string(owner) != id {
-		return fmt.Errorf("remove work directory: %s belongs to run %q, not to %s", dir, owner, id)
+		return fmt.Errorf("remove work directory: %s belongs to run %q, not run %q", dir, owner, id)
 	}
 	if err := removeWorkDir(dir); err != nil {
 		return fmt.Errorf("remove work directory: %w", err)

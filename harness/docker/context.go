@@ -18,7 +18,7 @@ import (
 var ErrConfig = errors.New("cannot read the Docker configuration")
 
 func configError(path string, cause error) error {
-	return fmt.Errorf("%w %s: %w. Repair the file, set DOCKER_HOST, or use --runtime process", ErrConfig, path, cause)
+	return fmt.Errorf("%w file %s: %w. Repair the file, set DOCKER_HOST, or use --runtime process", ErrConfig, path, cause)
 }
 
 var errNoContext = errors.New("the context does not exist or has no Docker endpoint")
@@ -90,7 +90,7 @@ func readContext(configDir, name string) (dockerContext, error) {
 			Host:  "docker context " + name,
 			Kind:  ErrNoEngine,
 			Cause: errNoContext,
-			Hint:  "select a different context with docker context use, or set DOCKER_HOST",
+			Hint:  "run `docker context use NAME` to select a different context, or set DOCKER_HOST",
 		}
 	}
 	return dockerContext{host: meta.Endpoints.Docker.Host, tlsDir: filepath.Join(configDir, "contexts", "tls", id, "docker")}, nil

@@ -107,7 +107,7 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 		return nil, err
 	}
 	if !testcontainers.ReadConfig().Config.RyukDisabled {
-		return nil, fmt.Errorf("open docker runtime: %w (set TESTCONTAINERS_RYUK_DISABLED=true)", ErrReaperOn)
+		return nil, fmt.Errorf("cannot open docker runtime: %w (set TESTCONTAINERS_RYUK_DISABLED=true)", ErrReaperOn)
 	}
 	selected, err := currentContext()
 	if err != nil {

@@ -56,7 +56,7 @@ func connect(ctx context.Context, selected dockerContext) (*client.Client, error
 	defer cancel()
 	engine, err := client.New(append([]client.Opt{client.FromEnv, fixGateways()}, selected.options()...)...)
 	if err != nil {
-		return nil, fmt.Errorf("configure the client from DOCKER_HOST or the Docker context: %w", err)
+		return nil, fmt.Errorf("cannot configure the client from DOCKER_HOST or the Docker context: %w", err)
 	}
 	if strings.HasPrefix(engine.DaemonHost(), "ssh://") {
 		connectErr := &ConnectError{Host: engine.DaemonHost(), Kind: ErrNoEngine, Cause: errNoSSH, Hint: sshHint}
@@ -76,10 +76,10 @@ func connect(ctx context.Context, selected dockerContext) (*client.Client, error
 
 // errNoSSH rejects ssh:// addresses, which only the Docker CLI supports. Forwarding the socket with SSH does not help, because member ports
 // would be published on the remote host but dialed locally.
-var errNoSSH = errors.New("ssh addresses are not supported")
+var errNoSSH = errors.New("ssh:// addresses are not supported")
 
 const sshHint = "run etcd-drill on the engine's host, or set DOCKER_HOST to a TCP address such as tcp://HOST:2376. " +
-	"A socket forwarded with SSH works only for etcd-drill clean, because member ports are not forwarded"
+	"A socket forwarded with SSH works only for `etcd-drill clean`, because member ports are not forwarded"
 
 func ping(ctx context.Context, engine *client.Client) error {
 	_, err := engine.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})

@@ -46,7 +46,7 @@ func TestNewRejectsInvalidHost(t *testing.T) {
 
 func TestNewRejectsSSHHost(t *testing.T) {
 	t.Setenv("DOCKER_HOST", "ssh://me@engine.example")
-	wantError(t, docker.ErrNoEngine, "ssh://me@engine.example", "ssh addresses are not supported", "set DOCKER_HOST", "tcp://HOST:2376")
+	wantError(t, docker.ErrNoEngine, "ssh://me@engine.example", "ssh:// addresses are not supported", "set DOCKER_HOST", "tcp://HOST:2376")
 }
 
 // Root can open any socket, so as root the test reruns itself as a different user.

@@ -122,7 +122,7 @@ func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin strin
 		}
 	}
 	if !release.IsVersion(etcd) {
-		return "", "", fmt.Errorf("%s is not a version, a directory or an image on the engine: %w",
+		return "", "", fmt.Errorf("%s is not a version, a directory or a local image, and it cannot be pulled: %w",
 			etcd, errors.Join(errs...))
 	}
 	built, err := release.Build(ctx, request)

@@ -31,7 +31,7 @@ func (r *Runtime) PlatformMismatch(ctx context.Context) (string, error) {
 	if image, err := r.Present(ctx); image != "" || err != nil {
 		return "", err
 	}
-	return fmt.Sprintf("the embedded etcd is for %s/%s, but the container engine runs %s/%s",
+	return fmt.Sprintf("the embedded etcd is built for %s/%s, but the container engine runs %s/%s",
 		runtime.GOOS, runtime.GOARCH, r.facts.os, r.facts.arch), nil
 }
 

@@ -125,7 +125,7 @@ func writeRoot(ctx context.Context, w io.Writer, dir string) error {
 			continue
 		}
 		if err != nil {
-			return fmt.Errorf("%w. Specify a directory that contains etcd, etcdutl and etcdctl from one build", err)
+			return fmt.Errorf("%w. Specify a directory that contains etcd, etcdutl and etcdctl from the same build", err)
 		}
 		written = append(written, info)
 		binaries = append(binaries, path)

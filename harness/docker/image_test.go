@@ -113,7 +113,7 @@ func TestImageSourceOrder(t *testing.T) {
 		},
 		"an unavailable image": {
 			etcd:     "r.example/etcd:x",
-			wantErrs: []string{"r.example/etcd:x", "or an image on the engine", "no such host"},
+			wantErrs: []string{"r.example/etcd:x", "or a local image", "no such host"},
 			calls:    []string{"pull r.example/etcd:x"},
 		},
 		"an image without etcdutl": {

@@ -30,12 +30,13 @@ func librariesOf(ctx context.Context, binary string) ([]string, error) {
 	}
 	name, err := io.ReadAll(file.Progs[index].Open())
 	if err != nil {
-		return nil, fmt.Errorf("read the loader of %s: %w", binary, err)
+		return nil, fmt.Errorf("read the ELF interpreter path of %s: %w", binary, err)
 	}
 	loader := string(bytes.TrimRight(name, "\x00"))
 	list, err := exec.CommandContext(ctx, loader, "--list", binary).CombinedOutput()
 	if err != nil {
-		return nil, fmt.Errorf("list the shared libraries of %s: %w: %s. Link the binary statically (CGO_ENABLED=0), or use --runtime process",
+		return nil, fmt.Errorf("cannot list the shared libraries of %s: %w: %s. "+
+			"Link the binary statically (CGO_ENABLED=0), or use --runtime process",
 			binary, err, bytes.TrimSpace(list))
 	}
 	paths := []string{loader}

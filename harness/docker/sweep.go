@@ -30,7 +30,7 @@ const (
 func (r *Runtime) remove(ctx context.Context, runID string, scope removalScope) (int, error) {
 	var removed atomic.Int64
 	filters := client.Filters{}.Add("label", labelRun+"="+runID)
-	condition := await.Condition{Name: "run " + runID + " to be removed", Interval: 100 * time.Millisecond, Timeout: 30 * time.Second}
+	condition := await.Condition{Name: "cleanup of run " + runID, Interval: 100 * time.Millisecond, Timeout: 30 * time.Second}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		var errs []error
 		for _, kind := range r.resourceKinds(filters, scope) {

@@ -45,7 +45,7 @@ func (r *Runtime) connect(ctx context.Context, timeout time.Duration) (err error
 	api := r.api.WithTimeout(timeout)
 	var version struct{ GitVersion, Platform string }
 	if err := api.Get(ctx, "/version", &version); err != nil {
-		return fmt.Errorf("%w responds at %s: %w", ErrNoCluster, r.api.Server, err)
+		return fmt.Errorf("%w is reachable at %s: %w", ErrNoCluster, r.api.Server, err)
 	}
 	r.version = version.GitVersion
 	_, r.arch, _ = strings.Cut(version.Platform, "/") // the API server's architecture, which the nodes usually share

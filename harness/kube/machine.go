@@ -28,7 +28,7 @@ func (r *Runtime) checkLoseMachine(ctx context.Context) error {
 	}
 	allowed, err := r.canCordon(ctx)
 	if err == nil && !allowed {
-		err = harness.Unsupported("no permission to cordon nodes; specify a command that stops a node with --lose-node-command")
+		err = harness.Unsupported("no permission to cordon nodes; use --lose-node-command to specify a command that stops a node")
 	}
 	return err
 }
@@ -61,7 +61,7 @@ func (n *node) LoseMachine(ctx context.Context) error {
 		if err := n.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}
-		timeoutErr = fmt.Errorf("etcd on node %s is still running %s after SIGKILL", proc.pod.node, nodeLossTimeout)
+		timeoutErr = fmt.Errorf("etcd on node %s did not exit within %s of SIGKILL", proc.pod.node, nodeLossTimeout)
 	}
 	waitCtx, cancel := context.WithTimeoutCause(ctx, nodeLossTimeout, timeoutErr)
 	defer cancel()

@@ -55,7 +55,7 @@ func (r *Runtime) listResources(ctx context.Context, selector string) (resources
 // remove deletes the run's resources, waits until they are gone and returns their number.
 func (r *Runtime) remove(ctx context.Context, runID string) (removed int, err error) {
 	uncordonErr := r.uncordon(ctx, runID)
-	condition := await.Condition{Name: "run " + runID + " to be removed", Interval: 100 * time.Millisecond, Timeout: time.Minute}
+	condition := await.Condition{Name: "cleanup of run " + runID, Interval: 100 * time.Millisecond, Timeout: time.Minute}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		found, err := r.listResources(ctx, labelRun+"="+runID)
 		if err != nil {

@@ -40,7 +40,7 @@ func reserveMemberPorts(ctx context.Context) (memberPorts, error) {
 		}
 		errs = append(errs, err)
 	}
-	return memberPorts{}, fmt.Errorf("%w: %w (bring the loopback interface up, or use a container engine)",
+	return memberPorts{}, fmt.Errorf("%w: %w (bring the loopback interface up, or use --runtime docker)",
 		ErrNoLoopback, errors.Join(errs...))
 }
 

@@ -83,7 +83,7 @@ func (e *etcd) send(ctx context.Context, signal syscall.Signal) error {
 	if err := unix.Kill(pid, signal); err != nil || signal != syscall.SIGSTOP {
 		return err
 	}
-	condition := await.Condition{Name: "etcd to stop", Interval: time.Millisecond, Timeout: time.Minute}
+	condition := await.Condition{Name: "etcd to pause", Interval: time.Millisecond, Timeout: time.Minute}
 	return await.Until(ctx, condition, func(context.Context) error {
 		return subprocess.CheckStopped(pid)
 	})
