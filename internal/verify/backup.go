@@ -82,7 +82,7 @@ func (j *judge) checkBackupGrants(want *baseline) error {
 		}
 		if e.Revision < j.ref.revision { // the backup contains a write that followed the grant
 			j.findings.fail(claimState, Finding{Kind: Missing, Revision: e.Revision},
-				"%s ends at revision %d and does not have lease %s, which was granted at revision %d. "+
+				"%s ends at revision %d and is missing lease %s, which was granted at revision %d. "+
 					"The lease's TTL had not elapsed, and the ledger records no revocation",
 				want.name, j.ref.revision, leaseID(e.Lease), e.Revision)
 			continue

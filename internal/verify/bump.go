@@ -19,7 +19,7 @@ func (j *judge) checkMonotonic() {
 	seen := j.index.maxRevision
 	if resumesAt := seen + 1; resumesAt >= j.ref.startRevision {
 		j.findings.fail(claimBump, Finding{Kind: Rewound, Revision: seen},
-			"the revision bump is too small: the old cluster acknowledged revision %d, and the restored members start at %d",
+			"the revision bump is too small: the old cluster acknowledged revision %d, but the restored members start at %d",
 			seen, j.ref.startRevision)
 	}
 }

@@ -9,7 +9,7 @@ import (
 // restoreAgain is the remedy for most findings. It is safe whatever their cause, because it results in one cluster with the data of one
 // backup and deletes no existing data.
 const restoreAgain = "Stop etcd on every host. Restore every member from the same file into a new data directory, with the same new " +
-	"--initial-cluster-token, and start etcd on it. `etcd-drill runbook BACKUP` prints the commands. Keep the old data directories."
+	"--initial-cluster-token, and then start etcd. `etcd-drill runbook BACKUP` prints the commands. Keep the old data directories."
 
 // restoreAdvice returns the advice to repeat the restore. A cluster that was restored before the check may hold data that no backup has.
 func (r ExternalRecovery) restoreAdvice() string {
@@ -57,13 +57,14 @@ func (r ExternalRecovery) causeTable() []cause {
 		failure(BadRunbook, onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log",
 			restore),
 		failure(Diverged, r.Ahead, "members with a higher revision than the other members at the same Raft index: %s", restore),
-		failure(NotRestored, onlyIf(r.Other != "", string(r.Other)), "the cluster was restored from a different, %s backup", restore),
-		failure(BadRunbook, r.Misplaced, "members that are not at their peer URLs: %s",
+		failure(NotRestored, onlyIf(r.Other != "", string(r.Other)),
+			"the cluster was restored from a backup that is %s than the specified one", restore),
+		failure(BadRunbook, r.Misplaced, "members whose data directory is on another member's host: %s",
 			"Start each member on the data directory for its peer URL."),
 		failure(BadRunbook, r.Missing, "no response from %s", "Start every member. If a member exits, check the last lines of its log."),
 		failure(BadRunbook, r.Gone, "the cluster has 1 member, and there is no response from %s",
 			"Add the other members with etcdctl member add."),
-		failure(BadRunbook, r.Leaderless, "no leader, so writes are rejected: %s",
+		failure(BadRunbook, r.Leaderless, "no leader on %s, so writes are rejected",
 			"Start every member, and check that they can reach each other."),
 		failure(BadRunbook, r.Alarms, "an alarm is active: %s", disarm),
 		noEvidence(onlyIf(r.Old, "this same cluster"), "the backup was taken from %s, so the comparison does not test a restore",

@@ -8,7 +8,7 @@ import (
 // failMember records that a member's keys or history differ from the reference. Clients see the difference even if HashKV is equal.
 func (j *judge) failMember(f Finding, format string, args ...any) {
 	if j.ev.Origin == nil && j.sameHash(f.Member) { // if the user took the backup (Origin is set), the old cluster's hash is unknown
-		format += ", although both have the same HashKV"
+		format += ", although the HashKV values match"
 	}
 	j.findings.fail(claimMembers, f, format, args...)
 }

@@ -11,8 +11,8 @@ func TestHashKVContradictsData(t *testing.T) {
 		tamper func(*world)
 		says   string
 	}{
-		"no history":          {func(w *world) { w.members[1].history = nil }, "although both have the same HashKV"},
-		"a key is missing":    {func(w *world) { w.members[1].keyspace = w.members[1].keyspace[1:] }, "although both have the same HashKV"},
+		"no history":          {func(w *world) { w.members[1].history = nil }, "although the HashKV values match"},
+		"a key is missing":    {func(w *world) { w.members[1].keyspace = w.members[1].keyspace[1:] }, "although the HashKV values match"},
 		"only a hash differs": {func(w *world) { w.members[1].HashKV++ }, "although their keys and history are the same"},
 	} {
 		for _, bySource := range []bool{false, true} {

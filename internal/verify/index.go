@@ -48,7 +48,7 @@ type write struct {
 	Effects []ledger.Change // the changes that leave a record in the history, sorted by key
 }
 
-func (w write) String() string { return fmt.Sprintf("write %d of worker %d", w.Seq, w.Worker) }
+func (w write) String() string { return fmt.Sprintf("write %d from worker %d", w.Seq, w.Worker) }
 
 // deleteCandidate is an unknown write, listed under one of the keys that it may have deleted.
 type deleteCandidate struct {

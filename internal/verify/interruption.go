@@ -119,7 +119,7 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 		}
 	}
 	claim := Claim{Name: claimInterrupted, State: Proved}
-	claim.Text = fmt.Sprintf("etcd refused to start on %d of %s and had all data on %d",
+	claim.Text = fmt.Sprintf("etcd refused to start on %d of %s and started with all data on %d",
 		kinds[Refused], partialDirectories(tried), kinds[Complete])
 	if kinds[OldData] > 0 {
 		claim.Text += fmt.Sprintf("; on %d it still had all of its old data", kinds[OldData])

@@ -128,7 +128,7 @@ func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledge
 			alreadyDeleted := last != nil && last.Delete
 			if neverCreated || alreadyDeleted {
 				j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: r.Rev},
-					"%q is deleted at revision %d of %s, but did not exist at that point", key, r.Rev, j.ref.name())
+					"%q was deleted at revision %d in %s, but did not exist at that point", key, r.Rev, j.ref.name())
 			}
 		} else {
 			j.checkPutRecord(last, r, startUnknown)
@@ -145,7 +145,7 @@ func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknow
 	f := Finding{Kind: Changed, Key: r.Key, Revision: r.Rev}
 	if r.Mod != r.Rev {
 		j.findings.fail(claimPrefix, f,
-			"the record of %q at revision %d of %s has mod revision %d", r.Key, r.Rev, j.ref.name(), r.Mod)
+			"the record of %q at revision %d in %s has a mismatched mod revision (%d)", r.Key, r.Rev, j.ref.name(), r.Mod)
 		return
 	}
 	create := r.Rev
@@ -159,7 +159,7 @@ func (j *judge) checkPutRecord(last *ledger.Record, r ledger.Record, startUnknow
 		version = last.Version + 1
 	}
 	if r.Create != create || r.Version != version {
-		j.findings.fail(claimPrefix, f, "%q at revision %d of %s has create revision %d and version %d, "+
+		j.findings.fail(claimPrefix, f, "%q at revision %d in %s has create revision %d and version %d, "+
 			"but the key's history implies create revision %d and version %d",
 			r.Key, r.Rev, j.ref.name(), r.Create, r.Version, create, version)
 	}

@@ -51,8 +51,8 @@ func (o Observations) judge() (findings, hazards []Finding) {
 		if !l.Early() {
 			continue
 		}
-		text := fmt.Sprintf("lease %s (TTL %s) was revoked too early: %s reported it as not found %s after a grant or renewal that %s "+
-			"acknowledged", leaseID(l.ID), l.TTL, l.Member, l.Age.Round(time.Millisecond), l.RenewedBy)
+		text := fmt.Sprintf("lease %s (TTL %s) was revoked too early: %s reported it as not found only %s after %s granted or renewed it",
+			leaseID(l.ID), l.TTL, l.Member, l.Age.Round(time.Millisecond), l.RenewedBy)
 		// An open bug in etcd: a leader that resumes after a pause can revoke the leases that its successor has been renewing. See
 		// docs/developers/track-record.md. Remove this exception when the bug is fixed.
 		if o.PausedLeader != "" && l.SeenAt.After(o.ResumedAt) {

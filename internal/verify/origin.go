@@ -261,7 +261,7 @@ func (j *judge) checkOrigin() {
 	}
 	if !o.Shared && o.Known > 0 && o.Revision < o.MinRevision {
 		j.findings.fail(claimPrefix, Finding{Kind: Outdated, Revision: o.Revision},
-			"the restored data ends at revision %d and is %s behind: the old cluster had reached revision %d before the backup was started",
+			"the restored data ends at revision %d and is %s behind. The old cluster had reached revision %d before the backup was started",
 			o.Revision, plural(o.MinRevision-o.Revision, "revision"), o.MinRevision)
 	}
 }

@@ -28,7 +28,7 @@ func (j *judge) checkOutage() {
 		j.findings.skip(claimOutage, Finding{Kind: NoDisaster}, "quorum loss was not confirmed: %s", cmp.Or(o.Reason, "no reason was recorded"))
 	case len(o.Survivors) > 0 && o.Observed < minOutage:
 		j.findings.skip(claimOutage, Finding{Kind: NoDisaster},
-			"quorum loss was observed for only %s, and anything under %s may be an ordinary leader election", o.Observed, minOutage)
+			"quorum loss was observed for only %s, and an outage shorter than %s may be an ordinary leader election", o.Observed, minOutage)
 	}
 }
 
@@ -46,10 +46,11 @@ func (j *judge) checkCanary() {
 	switch {
 	case j.ref == nil || j.ref.shared || c.Revision > j.ref.revision: // nothing to compare with, or as expected
 	case j.ref.renumbered: // the revisions are unrelated to the old cluster's
-		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, but the data was at revision %d. %s",
+		j.findings.hazard("watch clients will miss changes: the restored cluster continues at revision %d, "+
+			"but the old cluster had reached revision %d. %s",
 			c.Revision, j.ref.revision, bumpRemedy)
 	default:
-		j.findings.fail(claimCanary, f, "the recovered cluster assigned revision %d to a new write, which is not above the restore point %d",
+		j.findings.fail(claimCanary, f, "a new write was assigned revision %d, which is not above the restore point (revision %d)",
 			c.Revision, j.ref.revision)
 	}
 	for _, m := range j.ev.Restored {

@@ -85,7 +85,7 @@ func (j *judge) reportMissingChange(w write, c ledger.Change) {
 func (j *judge) checkRevision(g revisionGroup, writes []write, existedBy int64) {
 	records := sortedByKey(g.Records)
 	if g.Rev > j.ref.revision {
-		j.reportPhantoms(g.Rev, records, fmt.Sprintf("which is above the restore point %d", j.ref.revision))
+		j.reportPhantoms(g.Rev, records, fmt.Sprintf("but the restore point is revision %d", j.ref.revision))
 		return
 	}
 	if j.isBackupCheck() {
@@ -139,8 +139,8 @@ func (j *judge) checkWrite(w write, records []ledger.Record, gap bool) {
 		case r == nil:
 			clean = false
 			j.findings.fail(claimPrefix, Finding{Kind: Torn, Key: c.Key, Revision: w.Rev},
-				"%s at revision %d was only partly applied: of its %d changes, the change to %q is missing from %s",
-				w, w.Rev, len(w.Effects), c.Key, j.ref.name())
+				"%s made %d changes at revision %d but was only partly applied: the change to %q is missing from %s",
+				w, len(w.Effects), w.Rev, c.Key, j.ref.name())
 		case c == nil:
 			clean = false
 			j.findings.fail(claimPrefix, Finding{Kind: Phantom, Key: r.Key, Revision: w.Rev},

@@ -37,7 +37,7 @@ func (j *judge) checkShared() {
 			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
 		j.findings.skip(claimPrefix, Finding{Kind: NoEvidence, Revision: firstWrite},
-			"the recovered cluster has nothing from the workload (%s). It is either empty or was restored from an earlier backup. "+
+			"the recovered cluster has nothing from the workload (%s). Either it is empty, or it was restored from an earlier backup. "+
 				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
 	}
 	if firstWrite <= j.index.maxRevision {
@@ -62,7 +62,7 @@ func (j *judge) checkRenumbered(key ledger.Key, found ledger.KeyValue, summary c
 		return
 	}
 	j.findings.fail(claimPrefix, Finding{Kind: Changed, Key: key, Revision: found.Mod},
-		"%q has value digest %s in the keyspace of %s, which is not the last value that was put", key, found.Digest, j.ref.name())
+		"%q in the keyspace of %s has value digest %s, which does not match the last put", key, j.ref.name(), found.Digest)
 }
 
 // sharedClaim returns the prefix claim for a shared cluster.

@@ -44,7 +44,7 @@ func (r ExternalRecovery) sizeCauses() []Finding {
 	if !r.Size.Required {
 		text = fmt.Sprintf("the cluster is smaller than the one in the backup: it has %s. "+
 			"If the other members are running, they may have formed separate clusters", text)
-		remedy := fmt.Sprintf("To make this a failure, use --members %d", r.Size.Voters)
+		remedy := fmt.Sprintf("To treat this as a failure, use --members %d", r.Size.Voters)
 		return []Finding{{Kind: Hazard, Outcome: Intact, Text: text, Do: remedy}}
 	}
 	remedy := "Make sure that every member joins the same cluster and is promoted. If the cluster is smaller on purpose, set --members."

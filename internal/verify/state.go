@@ -53,7 +53,7 @@ func (j *judge) checkState() error {
 			j.reportUnreadState(m)
 			continue
 		case want.state == nil:
-			j.findings.skip(claimState, Finding{Kind: NoEvidence}, "leases, users and alarms of the backup were not read")
+			j.findings.skip(claimState, Finding{Kind: NoEvidence}, "the backup's leases, users and alarms were not read")
 			continue
 		}
 		j.checkMemberList(m)
@@ -183,9 +183,9 @@ func (j *judge) checkAlarms(want *baseline, m Member) {
 	mergeJoin(want.state.Alarms, slices.Compact(alarms), ledger.Alarm.Compare, func(expected, actual *ledger.Alarm) {
 		switch {
 		case actual == nil:
-			report(Missing, "is missing the %s alarm from member %s, which is in %s", expected.Type, expected.Member, want.name)
+			report(Missing, "is missing a %s alarm (raised by member %s) that is in %s", expected.Type, expected.Member, want.name)
 		case expected == nil:
-			report(Stray, "has a %s alarm from member %s, which is not in %s", actual.Type, actual.Member, want.name)
+			report(Stray, "has a %s alarm (raised by member %s) that is not in %s", actual.Type, actual.Member, want.name)
 		}
 	})
 }

@@ -17,7 +17,7 @@ func (j *judge) checkEtcdVersions() {
 	for _, r := range j.ev.Ran {
 		if r.Requested != "" && r.Version != r.Requested {
 			j.findings.fail(claimVersion, Finding{Kind: WrongVersion, Member: r.Member},
-				"member %s reports etcd version %s, but was started as version %s", r.Member, r.Version, r.Requested)
+				"member %s reports etcd version %s, but version %s was requested", r.Member, r.Version, r.Requested)
 		}
 	}
 }

@@ -57,7 +57,7 @@ func (j *judge) checkWatches() {
 			continue
 		case bumped && w.Cancelled == 0:
 			j.findings.fail(claimWatch, Finding{Kind: Deaf, Revision: w.Last},
-				"the %s was not cancelled although the revision was bumped, and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
+				"the %s was not cancelled after the revision bump and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
 		case w.missedSilently():
 			j.findings.hazard("the %s silently missed %d of %s because it resumed at revision %d of the old cluster%s",
 				w.Name, w.missed(), plural(w.Made, "change"), w.Last+1, w.cacheDifferenceText())

@@ -246,7 +246,7 @@ func (j *judge) checkBranch(e ledger.Entry) {
 func (j *judge) describeGuard(g ledger.Guard) string {
 	operand := cmp.Or(g.Digest, fmt.Sprint(g.Number))
 	if g.End != "" {
-		return fmt.Sprintf("%s of all keys from %q %s %s", g.Field, g.Key, g.Is, operand)
+		return fmt.Sprintf("%s of all keys starting at %q %s %s", g.Field, g.Key, g.Is, operand)
 	}
 	text := fmt.Sprintf("%s of %q %s %s", g.Field, g.Key, g.Is, operand)
 	if kv, _ := j.get(g.Key); isShared(g.Key) {
@@ -272,7 +272,7 @@ func deletedIn(changes []ledger.Record, prefix ledger.Key) []ledger.Key {
 }
 
 func describeWrite(e ledger.Entry) string {
-	return fmt.Sprintf("%s %d of worker %d", e.Op, e.Seq, e.Worker)
+	return fmt.Sprintf("%s %d from worker %d", e.Op, e.Seq, e.Worker)
 }
 
 // track registers an entry's keys, leases and unknown deletes. It also checks the branch of a transaction that wrote nothing.

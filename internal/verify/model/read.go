@@ -41,7 +41,7 @@ func (j *judge) checkRead(r ledger.Read, atCurrentRevision bool) {
 		j.violations.add(found, "%s responded to %s at revision %d with stale data from revision %d",
 			r.Member, describeRequest(r), r.At, staleRev)
 	default:
-		j.violations.add(found, "%s returned a wrong response to %s at revision %d: %s",
+		j.violations.add(found, "%s returned an incorrect response to %s at revision %d: %s",
 			r.Member, describeRequest(r), r.At, diffResponse(want, r))
 	}
 }
@@ -209,11 +209,11 @@ func describeRange(r ledger.Read) string {
 	if r.End == "" {
 		return fmt.Sprintf("%q", r.Key)
 	}
-	text := fmt.Sprintf("the keys from %q", r.Key)
+	text := fmt.Sprintf("the keys starting at %q", r.Key)
 	if r.Limit == 1 {
-		text = fmt.Sprintf("the first key from %q", r.Key)
+		text = fmt.Sprintf("the first key starting at %q", r.Key)
 	} else if r.Limit > 1 {
-		text = fmt.Sprintf("the first %d keys from %q", r.Limit, r.Key)
+		text = fmt.Sprintf("the first %d keys starting at %q", r.Limit, r.Key)
 	}
 	if r.SortBy != "" || r.Descending {
 		text += " sorted by " + cmp.Or(r.SortBy, "key")

@@ -40,7 +40,7 @@ func (v violations) list() []verify.Violation {
 	for _, group := range v {
 		violation := group.Violation
 		if group.others > 0 {
-			violation.Text += fmt.Sprintf(", and %d more like this", group.others)
+			violation.Text += fmt.Sprintf(" (and %d more like this)", group.others)
 		}
 		list = append(list, violation)
 	}

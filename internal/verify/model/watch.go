@@ -113,7 +113,7 @@ func (j *judge) reportGap(w ledger.Watch, c ledger.Record) {
 func (j *judge) reportWrongEvent(w ledger.Watch, key ledger.Key, format string, args ...any) {
 	j.distrustWatches = true
 	j.violations.add(verify.Violation{Kind: verify.WatchWrong, Member: w.Member, Revision: j.rev},
-		"a watch on %s received a wrong event for %q at revision %d: %s", w.Member, key, j.rev, fmt.Sprintf(format, args...))
+		"a watch on %s received an incorrect event for %q at revision %d: %s", w.Member, key, j.rev, fmt.Sprintf(format, args...))
 }
 
 // checkEvent compares a change with the event that a watch received for it.
