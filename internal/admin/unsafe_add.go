@@ -40,7 +40,7 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	switch {
 	case errors.Is(err, rpctypes.ErrUnhealthy): // the expected rejection
 	case err != nil:
-		result.Undone = fmt.Sprintf("add a member while other members are down: %v", err)
+		result.Undone = fmt.Sprintf("the request to add a member while others were down failed unexpectedly: %v", err)
 	default:
 		result.Breaches = append(result.Breaches, verify.Violation{
 			Kind:   verify.UnsafeAdd,

@@ -123,7 +123,7 @@ func (r Reader) Members(
 // refreshRevisions updates the revision of each element of members until they all agree. The revisions can differ at first, because an
 // in-flight write or a lease expiry can occur between the reads of two members.
 func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []verify.Member) error {
-	condition := await.Condition{Name: "the same revision on all members", Interval: 100 * time.Millisecond, Timeout: convergeTimeout}
+	condition := await.Condition{Name: "all members to reach the same revision", Interval: 100 * time.Millisecond, Timeout: convergeTimeout}
 	// A timeout is not an error: the differing revisions remain in the evidence, and the verifier reports them.
 	_ = await.Until(ctx, condition, func(ctx context.Context) error {
 		for i, m := range cluster.Members() {
@@ -135,7 +135,7 @@ func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []v
 		}
 		for _, m := range members {
 			if m.Revision != members[0].Revision {
-				return fmt.Errorf("%s is at revision %d, but %s is at %d", m.Name, m.Revision, members[0].Name, members[0].Revision)
+				return fmt.Errorf("%s is at revision %d, but %s is at revision %d", m.Name, m.Revision, members[0].Name, members[0].Revision)
 			}
 		}
 		return nil

@@ -93,7 +93,7 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 		return nil, err
 	}
 	if _, err := client.Compact(ctx, base.Revision, clientv3.WithCompactPhysical()); err != nil {
-		return nil, fmt.Errorf("compact revision %d: %w", base.Revision, err)
+		return nil, fmt.Errorf("compact at revision %d: %w", base.Revision, err)
 	}
 	return base, nil
 }

@@ -32,7 +32,7 @@ func (s *Shard) Set(text string) error {
 	case indexErr != nil || countErr != nil || count < 1 || index < 0 || index > count:
 		return errors.New("must be I/N, with I from 1 to N or from 0 to N-1, for example 2/4")
 	case count > maxShards:
-		return fmt.Errorf("must have at most %d shards", maxShards)
+		return fmt.Errorf("the number of shards must not exceed %d", maxShards)
 	}
 	*s = Shard{Index: index, Count: count}
 	return nil

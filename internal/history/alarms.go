@@ -81,7 +81,7 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 			return fmt.Errorf("list alarms of %s: %w", m.Name(), err)
 		}
 		if got := collect.Alarms(list.Alarms); !slices.Equal(got, want) {
-			return violation(verify.Changed, m, "lists the alarms %q instead of %q", describeAlarms(got), describeAlarms(want))
+			return violation(verify.Changed, m, "reports active alarms %q instead of %q", describeAlarms(got), describeAlarms(want))
 		}
 		// The put is in a branch that is never taken, so it creates no revision.
 		_, err = client.Txn(ctx).Else(clientv3.OpPut(keyPrefix+"alarm", "x")).Commit()

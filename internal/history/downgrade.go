@@ -49,7 +49,7 @@ func (h *History) setDowngrade(ctx context.Context, action clientv3.DowngradeAct
 	for range 2 {
 		err := h.sendNext(ctx, func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Downgrade(ctx, action, target)) })
 		if err != nil && !errors.Is(err, rpctypes.ErrDowngradeInProcess) && !errors.Is(err, rpctypes.ErrNoInflightDowngrade) {
-			return fmt.Errorf("change the downgrade: %w", err)
+			return fmt.Errorf("enable or cancel downgrade: %w", err)
 		}
 		if action == clientv3.DowngradeEnable {
 			break
@@ -69,7 +69,7 @@ func (h *History) awaitStorageVersion(ctx context.Context, version string) error
 		return await.Until(ctx, await.Condition{Name: m.Name() + " to have storage version " + version}, func(ctx context.Context) error {
 			status, err := c.Status(ctx, c.Endpoints()[0])
 			if err == nil && status.StorageVersion != version {
-				err = fmt.Errorf("it has version %q", status.StorageVersion)
+				err = fmt.Errorf("the storage version is %q", status.StorageVersion)
 			}
 			return err
 		})

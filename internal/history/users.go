@@ -34,7 +34,7 @@ func (h *History) Users(ctx context.Context) error {
 		func(ctx context.Context) error { return h.setAuth(ctx, false) },
 		func(ctx context.Context) error { return h.setAuth(ctx, true) },
 		func(ctx context.Context) error {
-			return h.checkDenied(ctx, "after authentication was enabled again", deniedToUsers())
+			return h.checkDenied(ctx, "after authentication was re-enabled", deniedToUsers())
 		},
 		h.checkAllowed,
 		h.deleteRestrictedRole,
@@ -137,7 +137,7 @@ func (h *History) setAuth(ctx context.Context, enable bool) error {
 	return h.onEach(ctx, func(ctx context.Context, m *harness.Member, c *clientv3.Client) error {
 		enabled, _, err := collect.AuthStatus(ctx, c)
 		if err == nil && enabled != enable {
-			return violation(verify.Changed, m, "reports authentication status enabled=%t, although it was just set to %t", enabled, enable)
+			return violation(verify.Changed, m, "reports authentication status enabled=%t immediately after it was set to %t", enabled, enable)
 		}
 		return err
 	})
@@ -196,7 +196,7 @@ func (h *History) checkAllowed(ctx context.Context) error {
 // revision, even if they succeed.
 func deniedDuringAlarm() []attempt {
 	return []attempt{
-		{action: "delete another key", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Delete(ctx, forbiddenKey)) }},
+		{action: "delete a forbidden key", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Delete(ctx, forbiddenKey)) }},
 		{action: "list the users", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.UserList(ctx)) }},
 	}
 }
@@ -207,7 +207,7 @@ func deniedToUsers() []attempt {
 		attempt{action: "add a role", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.RoleAdd(ctx, restrictedName+"-2"))
 		}},
-		attempt{action: "defragment", send: func(ctx context.Context, c *clientv3.Client) error {
+		attempt{action: "defragment the database", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.Defragment(ctx, c.Endpoints()[0]))
 		}},
 		attempt{action: "disarm an alarm", send: func(ctx context.Context, c *clientv3.Client) error {

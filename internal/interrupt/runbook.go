@@ -93,7 +93,7 @@ func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, ins
 	}
 	defer func() { err = errors.Join(err, processes.kill(context.WithoutCancel(ctx))) }()
 
-	timeoutErr := fmt.Errorf("the runbook is still running after %s; make it start etcd in the background and then exit", runbookTimeout)
+	timeoutErr := fmt.Errorf("the runbook is still running after %s. It must start etcd in the background and then exit", runbookTimeout)
 	runCtx, cancel := context.WithTimeoutCause(ctx, runbookTimeout, timeoutErr)
 	defer cancel()
 	script := userscript.Script{

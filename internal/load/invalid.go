@@ -93,7 +93,7 @@ func (o *Observer) try(ctx context.Context, client *clientv3.Client, member stri
 func (o *Observer) checkMarkers(ctx context.Context, client *clientv3.Client, member string) error {
 	resp, err := client.Get(ctx, markerPrefix, clientv3.WithPrefix(), clientv3.WithKeysOnly(), clientv3.WithLimit(1))
 	if err == nil && len(resp.Kvs) > 0 {
-		o.report(verify.AcceptedInvalid, member, "applied %s, which every member must reject without any effect",
+		o.report(verify.AcceptedInvalid, member, "applied %s, although the request is invalid and should have had no effect",
 			strings.TrimPrefix(string(resp.Kvs[0].Key), markerPrefix))
 	}
 	return err
@@ -132,7 +132,7 @@ func everywhere(ops ...invalidOp) (requests []testRequest) {
 		if o.onlyIfExecuted {
 			want = nil
 		}
-		add("in the branch that is not taken", want, func(marker *pb.RequestOp) *pb.RequestOp {
+		add("in the branch that is not executed", want, func(marker *pb.RequestOp) *pb.RequestOp {
 			return txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{marker, o.op}})
 		})
 	}

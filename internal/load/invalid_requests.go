@@ -40,7 +40,7 @@ func invalidRequests() []testRequest {
 			{"a streamed read of an empty key", rpctypes.ErrEmptyKey, streamRange(&pb.RangeRequest{})},
 			{"a streamed read at a future revision", rpctypes.ErrFutureRev, streamRange(&pb.RangeRequest{Key: key, Revision: futureRevision})},
 			{"a compaction at a future revision", rpctypes.ErrFutureRev, compact(futureRevision)},
-			{"a hash of a future revision", rpctypes.ErrFutureRev, hashKV(futureRevision)},
+			{"a HashKV request at a future revision", rpctypes.ErrFutureRev, hashKV(futureRevision)},
 			{"a lease grant with an excessive TTL", rpctypes.ErrLeaseTTLTooLarge, grant(absentLease, clientv3.MaxLeaseTTL+1)},
 		},
 	)
@@ -50,7 +50,7 @@ func invalidRequests() []testRequest {
 func malformedOps() []invalidOp {
 	key := []byte(absentKey)
 	return []invalidOp{
-		{name: "a put of an empty key", want: rpctypes.ErrEmptyKey, op: putOp(&pb.PutRequest{})},
+		{name: "a put with an empty key", want: rpctypes.ErrEmptyKey, op: putOp(&pb.PutRequest{})},
 		{name: "a read of an empty key", want: rpctypes.ErrEmptyKey, op: rangeOp(&pb.RangeRequest{})},
 		{name: "a delete of an empty key", want: rpctypes.ErrEmptyKey, op: deleteOp(&pb.DeleteRangeRequest{RangeEnd: []byte{1}})},
 		{name: "a comparison of an empty key", want: rpctypes.ErrEmptyKey, op: txnOp(&pb.TxnRequest{Compare: []*pb.Compare{exists("")}})},
@@ -118,7 +118,7 @@ func compactedRequests(revision int64) []testRequest {
 	return append(everywhere(ifExecuted(invalidOp{name: "a read at a compacted revision", want: rpctypes.ErrCompacted, op: rangeOp(read)})...),
 		testRequest{"a streamed read at a compacted revision", rpctypes.ErrCompacted, streamRange(read)},
 		testRequest{"a compaction at a compacted revision", rpctypes.ErrCompacted, compact(revision)},
-		testRequest{"a hash of a compacted revision", rpctypes.ErrCompacted, hashKV(revision)},
+		testRequest{"a HashKV request at a compacted revision", rpctypes.ErrCompacted, hashKV(revision)},
 	)
 }
 
@@ -128,7 +128,7 @@ func missingLeaseRequests(id int64, description string) []testRequest {
 	return append(everywhere(ifExecuted(invalidOp{name: "a put with " + description, want: rpctypes.ErrLeaseNotFound, op: put})...),
 		testRequest{"a revocation of " + description, rpctypes.ErrLeaseNotFound, revoke(id)},
 		testRequest{"a renewal of " + description, rpctypes.ErrLeaseNotFound, keepAlive(id)},
-		testRequest{"a query for the TTL of " + description, rpctypes.ErrLeaseNotFound, timeToLive(id)},
+		testRequest{"a TTL query for " + description, rpctypes.ErrLeaseNotFound, timeToLive(id)},
 	)
 }
 
@@ -177,7 +177,7 @@ func outOfSpaceRequests() []testRequest {
 		{"a transaction with a put" + during, rpctypes.ErrNoSpace, alone(thenOp(put))},
 		{"a transaction with a put in its else branch" + during, rpctypes.ErrNoSpace, alone(elseOp(put))},
 		{"a transaction with a nested put" + during, rpctypes.ErrNoSpace, alone(thenOp(del, elseOp(put)))},
-		{"a grant" + during, rpctypes.ErrNoSpace, grant(absentLease-1, sessionTTL)},
+		{"a lease grant" + during, rpctypes.ErrNoSpace, grant(absentLease-1, sessionTTL)},
 		{"a read" + during, nil, alone(read)},
 		{"a delete" + during, nil, alone(del)},
 		{"a transaction that reads and deletes" + during, nil, alone(thenOp(read, del))},

@@ -161,7 +161,7 @@ func (r testRequest) whileOutOfSpace(observer *Observer, member string) testRequ
 	r.send = func(ctx context.Context, conn *grpc.ClientConn) error {
 		err := send(ctx, conn)
 		if isOneOf(err, rpctypes.ErrNoSpace) {
-			observer.report(verify.WrongError, member, "rejected %s, although the request needs no space", r.name)
+			observer.report(verify.WrongError, member, "rejected %s, although the request does not add data", r.name)
 			return nil
 		}
 		return err

@@ -112,8 +112,8 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 	if remaining < 0 {
 		return errTooSlow
 	}
-	p.report(verify.LeaseEarly, revision, "expired lease %x %s too early and deleted key %s, although the lease was kept alive",
-		renewed.id, remaining.Round(time.Millisecond), renewedKey)
+	p.report(verify.LeaseEarly, revision, "deleted key %s when lease %x expired %s too early, although the lease was kept alive",
+		renewedKey, renewed.id, remaining.Round(time.Millisecond))
 	return nil
 }
 
@@ -140,8 +140,8 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 			return errKeyExists
 		}
 		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
-			p.report(verify.LeaseEarly, revision, "expired lease %x %s too early and deleted key %s",
-				expiring.id, remaining.Round(time.Millisecond), expiringKey)
+			p.report(verify.LeaseEarly, revision, "deleted key %s when lease %x expired %s too early",
+				expiringKey, expiring.id, remaining.Round(time.Millisecond))
 		}
 		return nil
 	})

@@ -71,8 +71,8 @@ func (h *keyHistory) readAll(ctx context.Context, stream *rawStream) error {
 		return 0, err
 	})
 	if stall.Revision != 0 {
-		h.load.options.Observer.report(verify.WatchGap, h.member, "neither canceled %s nor finished sending it the puts of %s within %s",
-			h.watcher, h.key, stall.Waited)
+		h.load.options.Observer.report(verify.WatchGap, h.member, "did not send all events for key %s to %s within %s, and did not cancel it",
+			h.key, h.watcher, stall.Waited)
 		return nil
 	}
 	return err
@@ -89,11 +89,11 @@ func (h *keyHistory) handle(resp *pb.WatchResponse) {
 	for _, event := range resp.Events {
 		revision := event.Kv.GetModRevision()
 		if next == len(h.revisions) || revision < h.revisions[next] {
-			observer.report(verify.WatchOrder, h.member, "sent %s revision %d twice or out of order", h.watcher, revision)
+			observer.report(verify.WatchOrder, h.member, "sent revision %d twice or out of order to %s", revision, h.watcher)
 			return
 		}
 		if revision > h.revisions[next] {
-			observer.report(verify.WatchGap, h.member, "skipped the put of %s at revision %d for %s, and did not cancel the watch",
+			observer.report(verify.WatchGap, h.member, "did not send the event for key %s at revision %d to %s, and did not cancel the watch",
 				h.key, h.revisions[next], h.watcher)
 			return
 		}

@@ -209,7 +209,7 @@ func (w *Watcher) run(ctx context.Context, responses clientv3.WatchChan) {
 		if !compacted || !w.spec.Caches {
 			return
 		}
-		if err := await.Until(ctx, await.Condition{Name: "a list of all keys"}, w.list); err != nil {
+		if err := await.Until(ctx, await.Condition{Name: "the informer to relist all keys"}, w.list); err != nil {
 			return
 		}
 		responses = w.watch(ctx)

@@ -27,7 +27,7 @@ const leaseIDPrefix = 0x6472696c // "dril"
 
 // ErrNotRoot means that authentication is enabled and the user does not have the root role.
 var ErrNotRoot = errors.New("the user does not have the root role, which is required to compare the members' hashes. " +
-	"Log in as a user with that role, using --user or a client certificate")
+	"Use --user or a client certificate to authenticate as a user with that role")
 
 // checkRoot returns ErrNotRoot if the user could not read the members' hashes at the end. Listing the users needs the
 // same role (server/etcdserver/apply/auth.go, needAdminPermission), and is much cheaper.
@@ -49,7 +49,7 @@ func (o *Observer) checkRoot(ctx context.Context) error {
 
 // acquireLock waits until no other observer is writing, takes the lock, and removes the keys of observers that were killed.
 func (o *Observer) acquireLock(ctx context.Context) error {
-	lockFree := await.Condition{Name: "the lock key " + lockKey, Interval: time.Second, Timeout: 2 * lockTTL}
+	lockFree := await.Condition{Name: "lock " + lockKey, Interval: time.Second, Timeout: 2 * lockTTL}
 	err := await.Until(ctx, lockFree, func(ctx context.Context) error {
 		err := o.tryEach(ctx, o.opts.Endpoints, func(ctx context.Context, client *clientv3.Client) error {
 			o.lease = leaseIDPrefix<<32 | clientv3.LeaseID(rand.Uint32())
@@ -75,7 +75,7 @@ func (o *Observer) tryLock(ctx context.Context, client *clientv3.Client, lease c
 	lockIsFree := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
 	resp, err := client.Txn(ctx).If(lockIsFree).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
 	if err == nil && !resp.Succeeded {
-		return fmt.Errorf("another etcd-drill observe is writing to this cluster, or was killed less than %s ago", lockTTL)
+		return fmt.Errorf("another etcd-drill observe process is writing to this cluster or was killed less than %s ago", lockTTL)
 	}
 	return err
 }

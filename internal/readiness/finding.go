@@ -44,7 +44,7 @@ func ExitIncident(exits []harness.Ending, runErr error) verify.Incident {
 	firstExternal := slices.IndexFunc(exits, func(exit harness.Ending) bool { return exit.Outside != "" })
 	for _, exit := range slices.Backward(exits) {
 		if firstExternal >= 0 && exit.Outside == "" && exitcause.Silent(exit.Log) {
-			exit.Outside = "probably the same cause as for " + exits[firstExternal].Member
+			exit.Outside = "it probably failed for the same reason as " + exits[firstExternal].Member
 		}
 		findings = append(findings, verify.ExitFinding(exit.Member, exit.String(), exit.Outside != ""))
 	}

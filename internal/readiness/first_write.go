@@ -60,7 +60,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 	defer client.Close() //nolint:errcheck // there is no buffered data to lose
 	key := CanaryKey(runID)
 	keyIsMissing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
-	err = await.Until(ctx, await.Condition{Name: "a write at " + endpoint}, func(ctx context.Context) error {
+	err = await.Until(ctx, await.Condition{Name: endpoint + " to accept a write"}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
 		if status, err := memberstatus.Read(ctx, client, endpoint); err != nil || status.Leader == 0 {

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrLostWAL indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
-var ErrLostWAL = fmt.Errorf("acknowledged writes were lost in the restart: %w", ErrNotServing)
+var ErrLostWAL = fmt.Errorf("acknowledged writes were lost during the restart: %w", ErrNotServing)
 
 // DiagnoseLostWAL diagnoses err, a failure to restart the cluster after an outage that began at since. It returns an error that wraps
 // ErrLostWAL if a majority of the members restarted with fewer WAL entries than half the number of acknowledged writes. Otherwise it
@@ -27,13 +27,13 @@ func DiagnoseLostWAL(ctx context.Context, cluster *harness.Cluster, since time.T
 	var walEnds []string
 	for _, m := range cluster.Members() {
 		if index, restarted := readRestartIndex(ctx, m, since); restarted && 2*index < acknowledged {
-			walEnds = append(walEnds, fmt.Sprintf("%s at entry %d", m.Name(), index))
+			walEnds = append(walEnds, fmt.Sprintf("%s ends at entry %d", m.Name(), index))
 		}
 	}
 	if len(walEnds) <= cluster.Size()/2 {
 		return err
 	}
-	return fmt.Errorf("%w: %d writes were acknowledged, but the WALs end earlier (%s)",
+	return fmt.Errorf("%w: %d writes were acknowledged, but the WALs have too few entries (%s)",
 		ErrLostWAL, acknowledged, strings.Join(walEnds, ", "))
 }
 

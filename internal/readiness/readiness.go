@@ -63,7 +63,7 @@ func race[T, R any](ctx context.Context, items []T, try func(context.Context, T)
 
 // WaitRead waits until a linearizable read succeeds.
 func WaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration) error {
-	return await.Until(ctx, await.Condition{Name: "first linearizable read", Interval: 10 * time.Millisecond, Timeout: timeout},
+	return await.Until(ctx, await.Condition{Name: "the first linearizable read", Interval: 10 * time.Millisecond, Timeout: timeout},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, time.Second)
 			defer cancel()
@@ -81,14 +81,14 @@ func CanaryKey(runID string) string { return "etcd-drill/canary/" + runID }
 // WriteCanary writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
 func WriteCanary(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
 	canary := verify.Canary{Key: ledger.Key(CanaryKey(runID))}
-	err := await.Until(ctx, await.Condition{Name: "first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
+	err := await.Until(ctx, await.Condition{Name: "the first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
 			response, err := probe.Client().Put(ctx, string(canary.Key), runID)
 			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
 				return await.Permanent(
-					fmt.Errorf("%w: the alarm was restored from the backup; fix its cause, then run etcdctl alarm disarm", err),
+					fmt.Errorf("%w. The alarm was restored from the backup. Fix its cause, then run etcdctl alarm disarm", err),
 				)
 			}
 			if err != nil {

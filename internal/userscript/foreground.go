@@ -33,8 +33,8 @@ func WaitForeground(
 		idle := time.Since(progress.last)
 		stuckErr = nil
 		if !progress.written && len(progress.started) > 0 && idle > diagnoseAfter {
-			stuckErr = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster accepts no writes; "+
-				"start all members in the background before waiting for any of them", len(progress.started), len(endpoints))
+			stuckErr = fmt.Errorf("the runbook has started %d of %d members and is still running, but the cluster is not accepting writes. "+
+				"Start all members in the background before waiting for any of them", len(progress.started), len(endpoints))
 		}
 		outcomeKnown := progress.written || stuckErr != nil
 		fullyRecovered := progress.written && listening == len(endpoints)

@@ -19,7 +19,7 @@ func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 			defer cancel()
 			endpoints := []string{startsAfter(t, 1500*time.Millisecond), startsAfter(t, time.Hour), startsAfter(t, time.Hour)}
 			err := WaitForeground(ctx, endpoints, make(chan struct{}), ready, func(context.Context) bool { return true })
-			if err == nil || !strings.Contains(err.Error(), "1 of 3 members") || !strings.Contains(err.Error(), "start all members") ||
+			if err == nil || !strings.Contains(err.Error(), "1 of 3 members") || !strings.Contains(err.Error(), "Start all members") ||
 				errors.Is(err, errTimeout) != (name == "timeout") {
 				t.Errorf("got %v, want advice to start all members, and the context's cause only after a timeout", err)
 			}

@@ -50,7 +50,7 @@ func (s Solution) Write(runDir, gameDir string) error {
 	err = artifacts.WriteJSON(filepath.Join(gameDir, hintsFile), []string{
 		"Check the state of every member: etcdctl endpoint status -w table",
 		survivors + " Check which members still have their data directories.\n" + strings.Join(report.RecoveryOrder(), "\n"),
-		"To restart a member that has its data: etcd --data-dir $DRILL_m1_DATA_DIR $DRILL_m1_FLAGS >m1.log 2>&1 &\n" +
+		"To restart a member with its existing data: etcd --data-dir $DRILL_m1_DATA_DIR $DRILL_m1_FLAGS >m1.log 2>&1 &\n" +
 			"To restore, save a snapshot from a running member with etcdctl snapshot save, then stop etcd. " +
 			"If no member is running, use the latest backup, $DRILL_BACKUP. Restore every member from the same file with " +
 			"etcd-drill restore, or with etcdutl snapshot restore and a new --initial-cluster-token.",
@@ -60,7 +60,7 @@ func (s Solution) Write(runDir, gameDir string) error {
 		return err
 	}
 	sheet := fmt.Sprintf(
-		"For the game day's facilitator. Do not show this to the players.\n\n"+
+		"For the game day facilitator only. Do not show this to the players.\n\n"+
 			"%s: %s of %s (--seed %d), at %s\n%s\n\nThese commands recover the cluster:\n%s\n",
 		s.Outage.Fault,
 		strings.Join(s.Outage.Victims, ", "),
