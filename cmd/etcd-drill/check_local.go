@@ -79,7 +79,7 @@ func (c *checkCommand) resolveLocal(args []string, flags *pflag.FlagSet) (string
 func discoverLocal(manifestDir string) (node.Member, error) {
 	member, err := node.Discover(node.Options{ManifestDir: manifestDir, Getenv: os.Getenv})
 	if errors.Is(err, node.ErrNoMember) || errors.As(err, new(*node.DistributionError)) {
-		err = usage(fmt.Errorf("%w. To check any cluster, specify its client URL with --cacert, --cert and --key", err))
+		err = usage(fmt.Errorf("%w. To check a cluster, specify its client URL along with --cacert, --cert and --key", err))
 	}
 	return member, err
 }

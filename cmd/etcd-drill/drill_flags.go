@@ -47,7 +47,7 @@ const outUsage = "new or empty directory for the report and evidence (default: .
 func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	d.hostFlags.add(flags)
 	durationVar(flags, &d.rto, "rto", 0, "fail if the restored cluster does not accept a write within this time, for example 60s")
-	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this time, for example 5s")
+	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this duration, for example 5s")
 	flags.StringVar(&d.spec.Runbook, "runbook", "",
 		"recover the cluster with this script instead of the built-in procedure (see docs/runbook.md)")
 	d.verifyFlags.add(flags)
@@ -56,11 +56,12 @@ func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	d.output.add(flags)
 	flags.BoolVar(&d.quiet, "quiet", false, "print only the result and errors")
 	flags.Uint64Var(&d.spec.BumpRevision, "bump-revision", 0,
-		"increase the revision by this amount during the restore and mark it as compacted, which cancels watches on older revisions")
+		"number of revisions to add during the restore. Older revisions are marked as compacted, which cancels watches on them")
 	flags.BoolVar(&d.spec.TLS, "tls", false, "encrypt client and peer traffic with certificates generated for the run")
 	flags.BoolVar(&d.spec.SeparateWAL, "separate-wal", false, "store the WAL outside the data directory (etcd's --wal-dir)")
 	flags.Uint64Var(&d.spec.Seed, "seed", 0, "random seed for reproducing an earlier run (default: random, shown in the report)")
-	flags.StringVar((*string)(&d.keep), "keep", string(keep), `keep the data directories of these test clusters: "failed", "all" or "none"`)
+	flags.StringVar((*string)(&d.keep), "keep", string(keep),
+		`runs for which to keep the members' data directories: "failed", "all" or "none"`)
 	durationVar(flags, &d.timeout, "timeout", 15*time.Minute, "time limit for each test")
 	markAdvanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }

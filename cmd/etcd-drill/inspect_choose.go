@@ -113,7 +113,7 @@ func (i *inspection) advise(ambiguity string) {
 	case newest.Problem != "" && !newest.Damaged: // it may be intact, for example if it is split or encrypted
 		i.advice = name + " is the newest backup, but it could not be checked: " + shell.Escape(newest.Problem)
 		if firstUsable > 0 {
-			i.advice += "\nResolve that first. Restoring an older backup loses more data.\n"
+			i.advice += "\nFix this problem first, because restoring an older backup loses more data.\n"
 		}
 	case firstUsable < 0:
 		i.advice = "None of the backups can be restored."

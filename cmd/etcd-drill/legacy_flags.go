@@ -52,7 +52,7 @@ func unknownFlagHint(command string, err error) string {
 	case "original-size":
 		return "`etcd-drill check` uses the original cluster size unless you set --members"
 	case "expect":
-		return "Record `sha256sum BACKUP` when you take the backup, and compare it before the check"
+		return "Record `sha256sum BACKUP` when you take the backup, and verify that checksum before running `etcd-drill check`"
 	case "redact":
 		return "The run directory contains key names, but never values. Keep it private"
 	case "digest-key":
@@ -74,7 +74,7 @@ func benchFlagHint(name string) string {
 	case "w", "write-out":
 		return "The output is in Go benchmark format. Use `benchstat -format csv` to convert it to a table"
 	case "page-cache", "revisions", "leases":
-		return "Only snapshot restores are measured. Vary them with --sizes, --members and --etcd"
+		return "Only snapshot restores are measured. Use --sizes, --members and --etcd to configure the benchmark"
 	case "warm-up":
 		return "The first round is always a warm-up"
 	}

@@ -40,7 +40,7 @@ func checkMetricsPath(line commandLine) error {
 			recovery.QuotePath(path), problem))
 	}
 	if slices.ContainsFunc(line.backups(), func(backup string) bool { return sameDestination(backup, path) }) {
-		return refuse(errors.New("this is the backup to check"))
+		return refuse(errors.New("this is the backup being checked"))
 	}
 	hasMetrics, err := holdsMetrics(path)
 	if errors.Is(err, errNotMetrics) {

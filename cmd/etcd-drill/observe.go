@@ -48,8 +48,10 @@ the recorded writes.
 
 CMD is your test command. It starts when the workload is ready, and the cluster
 is observed until CMD exits. The result is FAILED if either CMD or the
-verification fails. If you omit CMD, wait for the "ready" line before you take
-the backup. The observation then ends when the cluster recovers from an outage.
+verification fails.
+
+Without CMD, observe runs until the cluster recovers from an outage. Wait for
+the "ready" line before you take the backup.
 
 The workload writes at most 40 small keys per second under the "etcd-drill/"
 prefix and deletes them at the end. Writes go only to URLS and the --after URLs,
@@ -66,12 +68,12 @@ reachable individually, at one of these URLs or at a URL that it advertises.`,
 	flags.StringVar(&o.afterURLs, "after", "", "client URLs of the recovered cluster (default: URLS)")
 	flags.IntVar(&o.members, "members", 0,
 		"number of voting members that the recovered cluster must have "+
-			"(default: the number of members listed individually in --after, otherwise the original number)")
+			"(default: the number of members in --after if it lists them individually, otherwise the cluster size before the outage)")
 	durationVar(flags, &o.joinTimeout, "complete-within", 2*time.Minute,
-		"time limit for all members to join, measured from the first write to the recovered cluster or from when CMD exits")
+		"time limit for all members to join, measured from the recovered cluster's first write or CMD's exit, whichever is later")
 	durationVar(flags, &o.timeout, "timeout", time.Hour, "fail if the cluster has not recovered within this time")
 	durationVar(flags, &o.rto, "rto", 0, "fail if clients cannot write for longer than this, for example 60s")
-	durationVar(flags, &o.rpo, "rpo", 0, "fail if the lost writes span more than this time, for example 5s")
+	durationVar(flags, &o.rpo, "rpo", 0, "fail if the lost writes span more than this duration, for example 5s")
 	flags.Int64Var(&o.maxLost, "max-lost", 0, "fail if more than this many acknowledged writes are lost")
 	flags.StringVar(&o.out, "out", "", outUsage)
 	flags.String(metricsFlag, "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
@@ -236,7 +238,7 @@ func showObservation(console *console, e drill.Event, ready string, test *observ
 		if test != nil && !test.exited.Load() {
 			console.progress("clients can write again")
 		} else {
-			console.progress("clients can write again; waiting until all members have joined")
+			console.progress("clients can write again; waiting for all members to join")
 		}
 	}
 }

@@ -33,7 +33,7 @@ func newObservedTest(args []string, jsonOutput bool) (*observedTest, error) {
 		return nil, nil
 	}
 	if _, err := exec.LookPath(args[0]); err != nil {
-		return nil, usage(fmt.Errorf("cannot run the command after --: %w. It is not passed to a shell; use `sh -c '...'` if you need one", err))
+		return nil, usage(fmt.Errorf("cannot run the command after --: %w. To use shell syntax, wrap the command in `sh -c '...'`", err))
 	}
 	command := userscript.Command{
 		Args:   args,

@@ -31,7 +31,7 @@ type durationFlags struct {
 func (d *durationFlags) add(flags *pflag.FlagSet) {
 	durationVar(flags, &d.duration, "duration", 0,
 		"run rehearsals with random settings for this duration (for example, 10m), stopping at the first failure")
-	flags.Var(&d.shard, "shard", "run only shard I of N to split the rehearsals across CI jobs. Requires --duration")
+	flags.Var(&d.shard, "shard", "run only shard I of N, so that CI jobs can split the rehearsals. Requires --duration")
 	markAdvanced(flags, "shard")
 }
 

@@ -11,7 +11,7 @@ import (
 // addSettings adds the flags that set the cluster's history and configuration.
 func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 	flags.StringVar(&r.spec.History, "history", "",
-		"changes to apply to the cluster before the disaster, separated by commas: "+strings.Join(spec.Episodes(), ", "))
+		"comma-separated list of changes to apply to the cluster before the disaster: "+strings.Join(spec.Episodes(), ", "))
 	flags.StringVar((*string)(&r.spec.Survivors), "survivors", "",
 		`how to stop the surviving members: "stop" for a graceful shutdown, or "kill" (default: stop)`)
 	flags.Var((*etcdSettings)(&r.spec.EtcdFlags), "etcd-flag", "additional etcd flag for every member, such as snapshot-count=100. "+

@@ -70,7 +70,7 @@ or in an archive.`,
 }
 
 func (c *restoreCommand) addFlags(flags *pflag.FlagSet) {
-	flags.StringVar(&c.plan, "plan", "", "restore plan that was printed on the first node (default: create a plan)")
+	flags.StringVar(&c.plan, "plan", "", "restore plan printed on the first node (default: create a new plan)")
 	flags.StringArrayVar(&c.members, "member", nil,
 		"name and peer URL of each member of the restored cluster. "+
 			"Repeat the flag, or separate the members with commas (default: the backup's members)")
@@ -80,7 +80,7 @@ func (c *restoreCommand) addFlags(flags *pflag.FlagSet) {
 	flags.BoolVar(&c.undo, "undo", false, "revert to the data from before the last restore, and keep a copy of the restored data")
 	flags.StringVar(&c.discovery.Name, "name", "", "name of this node's member"+envHint("ETCD_NAME"))
 	flags.StringVar(&c.discovery.DataDir, "data-dir", "", "the member's data directory"+envHint("ETCD_DATA_DIR"))
-	flags.StringVar(&c.discovery.WALDir, "wal-dir", "", "the member's WAL directory, if it has a separate one"+envHint("ETCD_WAL_DIR"))
+	flags.StringVar(&c.discovery.WALDir, "wal-dir", "", "the member's WAL directory, if separate from --data-dir"+envHint("ETCD_WAL_DIR"))
 	flags.StringVar(&c.discovery.PeerURLs, "initial-advertise-peer-urls", "",
 		"peer URLs of this node's member, which must match the member list"+envHint("ETCD_INITIAL_ADVERTISE_PEER_URLS"))
 	flags.StringVar(&c.initialCluster, "initial-cluster", "", "same as --member; $ETCD_INITIAL_CLUSTER is ignored")
@@ -129,9 +129,9 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 	case err != nil:
 		return o, err
 	case flags.Changed("bump-revision") && c.plan != "":
-		return o, usage(errors.New("--bump-revision cannot be used with --plan, which fixes the revision. Remove it"))
+		return o, usage(errors.New("--bump-revision cannot be used with --plan, which already sets the revision. Remove --bump-revision"))
 	case flags.Changed("bump-revision") && c.bump < 2:
-		return o, usage(fmt.Errorf("--bump-revision %d is too small to cancel old watches. Remove it, or specify a larger number", c.bump))
+		return o, usage(fmt.Errorf("--bump-revision %d is too small to cancel old watches. Remove the flag, or specify a larger number", c.bump))
 	case flags.Changed("member") && flags.Changed("initial-cluster"):
 		return o, usage(errors.New("--member and --initial-cluster both specify the member list. Remove one of them"))
 	}
@@ -220,7 +220,7 @@ func (c *restoreCommand) printLine(backupFile string, plan restore.Plan, members
 	fmt.Println("etcd-drill restore", shell.Path(backupFile), shell.Join(words...))
 	if own := c.nodeFlags(); own != "" {
 		if c.flagSet.Changed("data-dir") && !c.flagSet.Changed("wal-dir") {
-			own += ", and --wal-dir if its etcd uses one"
+			own += ", and --wal-dir if the node has a separate WAL directory"
 		}
 		fmt.Fprintf(wrapped(os.Stderr), "Add each node's own %s.\n", own)
 	}

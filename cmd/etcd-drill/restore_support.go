@@ -100,7 +100,8 @@ func (c *restoreCommand) findEtcdutl(ctx context.Context) (restore.Etcdutl, erro
 		built, err := release.Build(ctx, release.Request{Version: etcd, CacheDir: cache, Progress: console.progress})
 		return restore.Etcdutl{Path: built.Etcdutl, Description: "etcdutl " + built.Version}, err
 	}
-	return restore.Etcdutl{}, usage(fmt.Errorf("--etcd %s is not supported here. Specify one directory or one version", shell.Quote(c.etcd)))
+	return restore.Etcdutl{}, usage(fmt.Errorf("--etcd %s is not supported by restore. Specify a single version or directory",
+		shell.Quote(c.etcd)))
 }
 
 // confirm asks a yes-or-no question on the terminal, unless --yes is set.

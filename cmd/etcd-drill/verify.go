@@ -108,7 +108,7 @@ func (v *verifyFlags) judge(ctx context.Context, result userscript.CheckResult, 
 		checkErr.Err = fmt.Errorf("%s exited with code %d", name, result.State.ExitCode())
 		checkErr.Undecided = false
 	default:
-		checkErr.Err = fmt.Errorf("%s: %s", name, result.State)
+		checkErr.Err = fmt.Errorf("%s was terminated (%s)", name, result.State)
 		checkErr.Undecided = false
 	}
 	return checkErr
