@@ -196,7 +196,9 @@ func (h *History) checkAllowed(ctx context.Context) error {
 // revision, even if they succeed.
 func deniedDuringAlarm() []attempt {
 	return []attempt{
-		{action: "delete a forbidden key", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Delete(ctx, forbiddenKey)) }},
+		{action: "delete a forbidden key", send: func(ctx context.Context, c *clientv3.Client) error {
+			return errorOf(c.Delete(ctx, forbiddenKey))
+		}},
 		{action: "list the users", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.UserList(ctx)) }},
 	}
 }

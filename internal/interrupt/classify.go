@@ -34,7 +34,7 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess, oldDige
 	for _, m := range members {
 		go m.write(writeCtx)
 	}
-	condition := await.Condition{Name: "each member to accept a write, exit or stall", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
+	condition := await.Condition{Name: "members to accept a write, exit or stall", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		worst = verify.Ending{Kind: verify.Complete}
 		var pendingErr error

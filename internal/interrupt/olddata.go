@@ -110,7 +110,7 @@ func unexpectedOldData(endings []verify.Ending, replaced bool) verify.Ending {
 	case replaced:
 		return verify.Ending{Kind: verify.Partial, Member: endings[i].Member, Text: "its old data, although the recovery reported success"}
 	case slices.ContainsFunc(endings, func(e verify.Ending) bool { return e.Kind == verify.Complete }):
-		return verify.Ending{Kind: verify.Partial, Member: endings[i].Member, Text: "the old data on some members and the restored data on others"}
+		return verify.Ending{Kind: verify.Partial, Member: endings[i].Member, Text: "old data on some members and restored data on others"}
 	}
 	return verify.Ending{}
 }
