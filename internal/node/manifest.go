@@ -102,7 +102,7 @@ func readManifests(dir, home string) ([]manifest, error) {
 		case err == nil && m.isControlPlane():
 			manifests = append(manifests, m)
 		case err != nil && (m.isControlPlane() || entry.Name() == "etcd.yaml"):
-			return nil, fmt.Errorf("%w: %s is not a valid pod: %w. Repair it, or move it elsewhere", ErrBadManifest, shell.Path(m.path), err)
+			return nil, fmt.Errorf("%w: %s is not a valid pod: %w. Fix the file, or move it elsewhere", ErrBadManifest, shell.Path(m.path), err)
 		}
 	}
 	return manifests, nil
@@ -127,9 +127,10 @@ func readManifestFile(path, home string) ([]byte, error) {
 
 func unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("read static pod manifests: %w. Run as root, or add --manifest-dir=%s if etcd is not a static pod", err, NoManifests)
+		return fmt.Errorf("cannot read static pod manifests: %w. Run as root, or add --manifest-dir=%s if etcd is not a static pod",
+			err, NoManifests)
 	}
-	return fmt.Errorf("read static pod manifests: %w", err)
+	return fmt.Errorf("cannot read static pod manifests: %w", err)
 }
 
 // only returns the manifests that define the given pod.
@@ -155,7 +156,7 @@ func (m manifest) settings(root string) (settings, error) {
 		err = m.mapToHost(s, root)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w. Stop etcd yourself, and specify the member with flags or ETCD_* variables and --manifest-dir=%s",
+		return nil, fmt.Errorf("%w: %s: %w. Stop etcd yourself, add --manifest-dir=%s, and specify the member with flags or ETCD_* variables",
 			ErrBadManifest, shell.Path(m.path), err, NoManifests)
 	}
 	return s, nil

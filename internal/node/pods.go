@@ -99,7 +99,7 @@ func (p *StaticPods) Stop(ctx context.Context) (err error) {
 		return err
 	}
 	if err := p.moveAway(); err != nil {
-		return fmt.Errorf("stop the static pods: %w", err)
+		return fmt.Errorf("cannot stop the static pods: %w", err)
 	}
 	manifests, err := p.manifests()
 	if err != nil {
@@ -160,7 +160,7 @@ func (p *StaticPods) StartEtcd(ctx context.Context) error {
 	}
 	for _, m := range only(stopped, etcdPod) {
 		if err := p.move(filepath.Base(m.path), p.StoppedDir(), p.dir); err != nil {
-			return fmt.Errorf("start etcd: %w", err)
+			return fmt.Errorf("cannot start etcd: %w", err)
 		}
 	}
 	return p.waitRunning(ctx, etcdPod)
@@ -185,7 +185,7 @@ func (p *StaticPods) PutBack() error {
 		err = errors.Join(err, p.move(entry.Name(), stoppedDir, p.dir))
 	}
 	if err != nil {
-		return fmt.Errorf("put the static pod manifests back: %w. To start the pods, move the manifests from %s to %s",
+		return fmt.Errorf("cannot move the static pod manifests back: %w. To start the pods, move the manifests from %s to %s",
 			err, shell.Path(stoppedDir), shell.Path(p.dir))
 	}
 	return os.Remove(stoppedDir)

@@ -70,7 +70,7 @@ func (s situation) refusal() error {
 func (s situation) checkUndone() error {
 	for _, j := range s.local.jobs {
 		if !j.isRestore() && j.Phase != datadir.Staged && j.plan == s.plan && !neverRan(s.plan, j.kept) {
-			return fmt.Errorf("%w, and cannot be used again. To restore again, create a new plan by running the command without --plan",
+			return fmt.Errorf("%w and cannot be reused. To restore again, create a new plan by running the command without --plan",
 				ErrPlanUndone)
 		}
 	}
@@ -96,7 +96,7 @@ func (s situation) checkRejoin() error {
 func memberLostError(self Member) error {
 	return fmt.Errorf("%w: %s has already been restored with this plan, and must not rejoin the cluster from the backup.\n%s\n"+
 		"If the cluster has lost quorum again, create a new plan by running the command without --plan. "+
-		"If this is an init container, remove it", ErrMemberLost, self.Name, replaceAdvice(self))
+		"If this command runs in an init container, remove that container", ErrMemberLost, self.Name, replaceAdvice(self))
 }
 
 // replaceAdvice explains how to replace one member of a cluster that has quorum.
@@ -129,7 +129,7 @@ func (s situation) checkQuorum() error {
 	case members[0].sharesMember(s.source):
 		advice += "\n" + useLine
 	default:
-		advice = "Its IDs differ from the backup's, so it has probably been restored already. " + useLine + "\n" + advice
+		advice = "Its member IDs differ from the backup's, so it has probably been restored already. " + useLine + "\n" + advice
 	}
 	return fmt.Errorf("%w (cluster %s: %s), so it does not need a restore.\n%s\n"+
 		"To roll the whole cluster back to the backup and lose all later writes, add --force",
@@ -152,15 +152,15 @@ func (s situation) checkOutsiders() error {
 	if len(outsiders) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s. Its clients would keep using the old data. Stop it, or specify a member list that includes it with --member",
+	return fmt.Errorf("%w: %s. Its clients would keep using the old data. Stop it, or use --member to add it to the member list",
 		ErrOutsider, namesOf(outsiders))
 }
 
 func (s situation) checkUnidentified() error {
 	for _, u := range s.running.unidentified {
 		if u.serving && !s.force {
-			return fmt.Errorf("%w at %s: %w.\nIt may belong to a cluster that has quorum. Specify --cacert, --cert and --key, stop it, "+
-				"or add --force", ErrUnidentified, u.url, u.err)
+			return fmt.Errorf("%w at %s: %w.\nIt may belong to a cluster that has quorum. Specify --cacert, --cert and --key so that it can be "+
+				"identified, stop the member, or add --force", ErrUnidentified, u.url, u.err)
 		}
 	}
 	return nil
@@ -181,8 +181,8 @@ func (s situation) notices() []notice {
 	notices := s.oldClusterNotices()
 	for _, members := range byCluster(s.running.of(otherCluster)) {
 		notices = append(notices, noticef(noticeOtherCluster,
-			"A different cluster (%s) is running on %s. It is neither the backup's cluster nor this plan's. A node that starts without its "+
-				"data can create such a cluster. If you have already restored another node, run the command that it "+
+			"A different cluster (%s) is running on %s. It is neither the backup's cluster nor this plan's. This can happen when a node "+
+				"starts without its data. If you have already restored another node, run the command that it "+
 				"printed instead.",
 			members[0].cluster, namesOf(members)))
 	}
@@ -201,7 +201,7 @@ func (s situation) oldClusterNotices() []notice {
 			remain = "These old members remain: " + namesOf(remaining) + "."
 		}
 		return []notice{noticef(noticeForced,
-			"The old cluster still has quorum. All writes since the backup are lost, including those that it accepts until its last "+
+			"The old cluster still has quorum. All writes since the backup will be lost, including those that it accepts until its last "+
 				"member stops. %s", remain)}
 	case len(remaining) > 0 && s.oldWithQuorum() == nil:
 		return []notice{noticef(noticeOldMembers,
@@ -226,7 +226,7 @@ func (s situation) localNotices() (notices []notice) {
 			alternative = " If a majority of the members still have their data, restarting them would lose nothing."
 		}
 		notices = append(notices, noticef(noticeNewerData,
-			"The local data is newer than the backup: it has revision %d, and the backup has %d.%s",
+			"The local data is newer than the backup: it is at revision %d, but the backup is at revision %d.%s",
 			revision, s.source.RestorePoint, alternative))
 	case !continues && revision > 1:
 		notices = append(notices, noticef(noticeOtherData,

@@ -49,7 +49,7 @@ func (o Options) openBackup(ctx context.Context, scratch string) (backup, error)
 			return backup{}, firstErr
 		}
 		offer.Exclude = append(offer.Exclude, file)
-		skipped = append(skipped, noticef(noticeBackup, "The newer backup %s was skipped (%v), so more writes are lost. "+
+		skipped = append(skipped, noticef(noticeBackup, "The newer backup %s was skipped (%v), so more writes will be lost. "+
 			"If another node has an intact copy of it, use that instead.", shell.Path(file), corrupt.Fault))
 		if err := removeIfPresent(scratch); err != nil {
 			return backup{}, errors.Join(firstErr, err)
@@ -143,7 +143,7 @@ func (b backup) notices(clearsAlarms bool) []notice {
 	notices := slices.Clone(b.skipped)
 	if !b.source.Hashed() {
 		notices = append(notices, noticef(noticeBackup,
-			"The backup is a database copy without a checksum, so changed values cannot be detected."))
+			"The backup is a database copy without a checksum, so corrupt values cannot be detected."))
 	}
 	for _, warning := range b.source.OtherWarnings() {
 		isLearner := func(m ledger.MemberSeat) bool { return warning == recovery.LearnerWarning(m.Name) }
@@ -154,7 +154,7 @@ func (b backup) notices(clearsAlarms bool) []notice {
 	if len(b.source.Alarms) > 0 {
 		remedy := "The restored cluster rejects writes until you run `etcdctl alarm disarm`."
 		if clearsAlarms {
-			remedy = "It will be cleared once the restored cluster has quorum."
+			remedy = "The alarm will be cleared once the restored cluster has quorum."
 		}
 		notices = append(notices, noticef(noticeAlarm, "The backup contains a %s alarm. %s", b.source.Alarms[0].Type, remedy))
 	}

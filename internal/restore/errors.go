@@ -7,9 +7,9 @@ var (
 	// ErrBadPlan means that a plan string is incomplete or mistyped.
 	ErrBadPlan = errors.New("invalid plan")
 	// ErrOtherBackup means that the plan was created for a different backup.
-	ErrOtherBackup = errors.New("the backup differs from the plan's")
+	ErrOtherBackup = errors.New("the backup does not match the plan")
 	// ErrOtherMembers means that the plan was created for a different member list.
-	ErrOtherMembers = errors.New("the member list differs from the plan's")
+	ErrOtherMembers = errors.New("the member list does not match the plan")
 	// ErrStalePlan means that a revision has been seen that the plan's revision does not exceed.
 	ErrStalePlan = errors.New("the plan's revision is too low")
 	// ErrPlanUndone means that the plan was undone on this node.

@@ -41,7 +41,7 @@ func checkSpace(layout datadir.Layout, source recovery.Source) error {
 	dataDevice, dataFree := freeSpace(layout.DataDir)
 	needed := uint64(source.SizeBytes) + growthBytes
 	noSpace := func(dir string, needed, free uint64) error {
-		return fmt.Errorf("%w: the restore needs %s in %s, but only %s is available, and the old data is never deleted. "+
+		return fmt.Errorf("%w: the restore needs %s in %s, but only %s is available. The old data is kept, so its space cannot be reused. "+
 			"Free up space and run the command again", recovery.ErrNoSpace, humanize.IBytes(needed), shell.Path(dir), humanize.IBytes(free))
 	}
 	if walDevice, walFree := freeSpace(layout.WALDir); layout.WALDir == "" || walDevice == dataDevice {
@@ -105,10 +105,10 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 		}
 		staged, err := offline.Peek(ctx, op.Worker, []string{target.DB()})
 		if err != nil {
-			return fmt.Errorf("read the restored database: %w", err)
+			return fmt.Errorf("cannot read the restored database: %w", err)
 		}
 		if staged[0].RestorePoint != s.plan.revision || !neverRan(s.plan, staged[0]) {
-			return fmt.Errorf("%w: the database does not have the plan's revision and members. Use a different etcdutl (see --etcd)",
+			return fmt.Errorf("%w: the restored database's revision or member list does not match the plan. Use a different etcdutl (see --etcd)",
 				recovery.ErrNotRestored)
 		}
 		return nil
@@ -137,7 +137,7 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		return nil
 	}
 	if op.dir.Status().Pending.Phase != datadir.Staged {
-		return fmt.Errorf("%w\nThe data exchange is incomplete, and etcd may refuse to start. Run the command again to finish it", err)
+		return fmt.Errorf("%w\nThe data was only partly replaced, so etcd may refuse to start. Run the command again to finish", err)
 	}
 	cleanupErr := op.dir.Abort()
 	if pods != nil {
@@ -206,7 +206,7 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 		return err
 	}
 	op.showStart()
-	op.linef("The cluster is available once %d of its %d members have been restored and started. Then restart its clients, and verify it "+
-		"with `etcd-drill check %s --restored CLIENT-URL`.", j.members.quorum(), len(j.members), shell.Path(backupFile))
+	op.linef("The cluster will be available once %d of its %d members have been restored and started. Then restart its clients, and "+
+		"verify the cluster with `etcd-drill check %s --restored CLIENT-URL`.", j.members.quorum(), len(j.members), shell.Path(backupFile))
 	return nil
 }

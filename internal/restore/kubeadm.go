@@ -128,7 +128,7 @@ func (op *operation) awaitCluster(ctx context.Context, j job) (cluster survey, e
 		cluster = surveyor.runOnly(ctx, j.clusterID())
 		own, found := cluster.at(self.PeerURLs)
 		if !found {
-			return fmt.Errorf("%s does not respond as a member of cluster %s; check `crictl logs`", self.peerURLList(), j.clusterID())
+			return fmt.Errorf("%s is not responding as a member of cluster %s; check `crictl logs`", self.peerURLList(), j.clusterID())
 		}
 		if giveUp.IsZero() {
 			giveUp = time.Now().Add(joinTimeout)
@@ -136,7 +136,7 @@ func (op *operation) awaitCluster(ctx context.Context, j job) (cluster survey, e
 		serving, _ := cluster.serving(j)
 		switch {
 		case len(cluster.members) >= j.members.quorum() && !own.quorum:
-			return fmt.Errorf("%s are running, but %s does not serve clients; check `crictl logs`", namesOf(cluster.members), self.Name)
+			return fmt.Errorf("%s are running, but %s is not serving clients; check `crictl logs`", namesOf(cluster.members), self.Name)
 		case (!own.quorum || len(serving) < len(cluster.members)) && time.Now().Before(giveUp):
 			return errors.New("other members may still be starting")
 		}

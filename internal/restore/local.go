@@ -69,7 +69,7 @@ func readLocal(ctx context.Context, worker offline.Worker, layout datadir.Layout
 	for _, record := range records {
 		j, err := parseJob(record)
 		if err != nil {
-			return localData{}, fmt.Errorf("read the restore journal in %s: %w", layout.DataDir, err)
+			return localData{}, fmt.Errorf("cannot read the restore journal in %s: %w", layout.DataDir, err)
 		}
 		local.jobs = append(local.jobs, j)
 		if j.Kept.DataDir != "" {
@@ -78,7 +78,7 @@ func readLocal(ctx context.Context, worker offline.Worker, layout datadir.Layout
 	}
 	databases, err := offline.Peek(ctx, worker, paths)
 	if err != nil {
-		return localData{}, fmt.Errorf("read the local data: %w", err)
+		return localData{}, fmt.Errorf("cannot read the local data: %w", err)
 	}
 	for _, database := range databases {
 		if database.Path == status.DB {

@@ -37,7 +37,7 @@ func ParseMembers(values []string) (Members, error) {
 	for _, pair := range strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
 		name, url, found := strings.Cut(pair, "=")
 		if !found {
-			return nil, fmt.Errorf("%q is not NAME=PEER-URL, such as a=https://10.0.0.1:2380", pair)
+			return nil, fmt.Errorf("%q is not in the form NAME=PEER-URL, for example a=https://10.0.0.1:2380", pair)
 		}
 		if i := members.index(name); i >= 0 {
 			members[i].PeerURLs = append(members[i].PeerURLs, url)
@@ -88,7 +88,7 @@ func (ms Members) normalize() (Members, error) {
 		}
 		urls, err := normalizeURLs(m.PeerURLs)
 		if err != nil {
-			return nil, fmt.Errorf("peer URL of member %s: %w", m.Name, err)
+			return nil, fmt.Errorf("invalid peer URL for member %s: %w", m.Name, err)
 		}
 		for _, url := range urls {
 			if slices.Contains(allURLs, url) {
@@ -155,7 +155,7 @@ func (ms Members) local(name string, peerURLs []string) (Member, error) {
 	if len(peerURLs) > 0 {
 		var err error
 		if peerURLs, err = normalizeURLs(peerURLs); err != nil {
-			return Member{}, fmt.Errorf("read this member's peer URL: %w", err)
+			return Member{}, fmt.Errorf("invalid peer URL for this member: %w", err)
 		}
 	}
 	i := ms.index(name)

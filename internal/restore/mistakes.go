@@ -22,7 +22,7 @@ func (s situation) checkWAL() error {
 	}
 	defaultWAL := shell.Path(filepath.Join(s.local.DB, "..", "..", "wal"))
 	return fmt.Errorf("%w: there is a database, but no WAL in %s. If etcd runs with --wal-dir, add the same --wal-dir here. "+
-		"If it does not, and the WAL is lost, add --wal-dir %[2]s", ErrNoWAL, defaultWAL)
+		"If etcd uses the default location and the WAL is lost, add --wal-dir %[2]s", ErrNoWAL, defaultWAL)
 }
 
 // checkRestoredWAL returns an error unless the WAL of a completed restore is where the user now says it is.

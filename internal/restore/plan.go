@@ -111,7 +111,7 @@ func startRevision(highestSeen int64, bump uint64, now time.Time) (int64, error)
 		byClock = int64(now.Sub(epoch) / (time.Second / revisionsPerSecond))
 	}
 	if highestSeen > maxRevision || bump > uint64(maxRevision-highestSeen) {
-		return 0, fmt.Errorf("%w %d: revision %d plus the bump exceeds %d. Use a smaller number",
+		return 0, fmt.Errorf("%w %d: revision %d plus the bump exceeds %d. Use a smaller bump",
 			recovery.ErrBadBump, bump, highestSeen, int64(maxRevision))
 	}
 	return max(highestSeen+int64(bump), byClock), nil

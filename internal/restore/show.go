@@ -69,7 +69,7 @@ func (op *operation) showNode() {
 	case op.Local.Pods != nil:
 		op.field("Pods", "%s will be stopped and started, and the kubelet will be restarted", list(op.Local.Pods.Names()))
 	case op.local.locked:
-		op.field("etcd", "is running, and you must stop it first")
+		op.field("etcd", "is running and must be stopped first")
 	}
 }
 
@@ -82,7 +82,7 @@ func (op *operation) showFailure(err error) {
 	case !op.exchanged:
 		op.linef("The member's data was not changed.")
 	default:
-		op.linef("The member's data has been changed, and the previous data is kept.")
+		op.linef("The member's data has been changed, but the previous data has been kept.")
 	}
 }
 

@@ -36,7 +36,7 @@ func Undo(ctx context.Context, o Options) (err error) {
 	last := op.local.last()
 	resuming := !last.isRestore() && last.Phase != datadir.Finished
 	if resuming && last.Phase != datadir.Staged {
-		op.linef("The undo of plan %s was interrupted.", target.plan)
+		op.linef("An earlier attempt to undo the restore with plan %s was interrupted.", target.plan)
 	} else if err := op.showUndo(ctx, target); err != nil {
 		return err
 	}
@@ -132,13 +132,13 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 	switch writes := revision - j.plan.revision; {
 	case writes > 0:
 		notices = append(notices, noticef(noticeHiddenWrites,
-			"The undo rolls back %s that the restored cluster has accepted (revisions %d to %d). They remain only in the restored "+
-				"data, which is kept.", english.Plural(int(writes), "write", ""), j.plan.revision+1, revision))
+			"Undoing the restore rolls back %s that the restored cluster has accepted (revisions %d to %d). These changes will remain "+
+				"only in the restored data, which is kept.", english.Plural(int(writes), "write", ""), j.plan.revision+1, revision))
 	case writes == 0:
-		notices = append(notices, noticef(noticeNoWrites, "The undo rolls back any writes since the restore, but none were found."))
+		notices = append(notices, noticef(noticeNoWrites, "No writes were found since the restore. Any that exist will be rolled back."))
 	default:
 		notices = append(notices, noticef(noticeHiddenWrites,
-			"The undo rolls back all writes since the restore. Their number is unknown, because the restored data could not be read."))
+			"All writes since the restore will be rolled back. They could not be counted, because the restored data could not be read."))
 	}
 	if j.Kept.DataDir == "" && j.Phase != datadir.Exchanging {
 		notices = append(notices, noticef(noticeNoOldData,
@@ -146,8 +146,8 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 				"creates an empty cluster."))
 	}
 	return append(notices, noticef(noticeEveryNode,
-		"The undo must run on every node that was restored. It makes the revision go backward, so you must then restart all API servers, "+
-			"kubelets and other clients that watch etcd."))
+		"Run `etcd-drill restore --undo` on every node that was restored. The revision will go backward, so you must then restart "+
+			"all API servers, kubelets and other clients that watch etcd."))
 }
 
 // stageUndo starts the undo of a restore, which may itself have been interrupted.
@@ -179,11 +179,12 @@ func (op *operation) installOld(ctx context.Context) error {
 			return err
 		}
 		if hasData {
-			op.linef("If the cluster does not have quorum yet: %s", node.BackOffAdvice)
+			op.linef("The cluster may not have quorum yet. %s", node.BackOffAdvice)
 		}
 	} else if hasData {
 		op.showStart()
 	}
-	op.linef("Run the undo on every other node that was restored. Then restart all API servers, kubelets and other clients that watch etcd.")
+	op.linef("Run `etcd-drill restore --undo` on every other node that was restored. Then restart all API servers, kubelets and " +
+		"other clients that watch etcd.")
 	return op.dir.Finish()
 }

@@ -37,7 +37,7 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 	add := func(format string, args ...any) { items = append(items, fmt.Sprintf(format, args...)) }
 	add("writes after the backup")
 	if revisionsBehind > 0 {
-		add("%s that another member of the running cluster had, but the snapshot's member did not",
+		add("%s that another member of the running cluster had but the snapshot lacks",
 			english.Plural(int(revisionsBehind), "revision", ""))
 	}
 	if source.V2Keys > 0 {
@@ -51,7 +51,7 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 	}
 	if contents.Leases > 0 {
 		leases := int(contents.Leases)
-		add("remaining time of %s: %s restarts with its full TTL", english.Plural(leases, "lease", ""), english.PluralWord(leases, "it", "each"))
+		add("remaining TTL of %s: %s restarts with its full TTL", english.Plural(leases, "lease", ""), english.PluralWord(leases, "it", "each"))
 	}
 	if source.AuthEnabled {
 		add("login tokens: clients must log in again")

@@ -24,7 +24,7 @@ func ManualSteps(source recovery.Source) []report.ExtraStep {
 	case source.Encrypted:
 		steps = append(steps, report.ExtraStep{
 			Have: "the API server's EncryptionConfiguration",
-			Why:  "The backup contains encrypted objects, and the API server cannot read them without its key, which may be in a KMS.",
+			Why:  "The backup contains encrypted objects, and the API server cannot read them without the encryption key, which may be in a KMS.",
 		})
 	}
 	if source.AuthEnabled {

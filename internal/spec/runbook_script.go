@@ -73,7 +73,7 @@ func (p procedure) functions() []string {
 // extractFunction returns the shell function that creates the file $backup if it is a copy.
 func (p procedure) extractFunction() []string {
 	if !p.needsCopy() {
-		return []string{"extract_backup() { :; } # this backup is restored as it is"}
+		return []string{"extract_backup() { :; } # this backup does not need to be extracted"}
 	}
 	body := []string{`[[ ! -e $backup ]] || return 0`}
 	if command := p.copyCommand(); command != "" {

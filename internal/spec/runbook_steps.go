@@ -76,7 +76,8 @@ func (p procedure) notes() []string {
 		notes = append(notes, "Warning: "+warning+".")
 	}
 	if slices.Contains(p.source.Warnings, recovery.NoChecksum) {
-		notes = append(notes, "Prefer a snapshot from the same time if you have one, because "+recovery.NoChecksum+".")
+		notes = append(notes, "Prefer a snapshot from the same time if you have one. This backup has no verified checksum, so "+
+			"corrupt values cannot be detected.")
 	}
 	if p.For == "" && p.source.Distribution != "" {
 		notes = append(notes, fmt.Sprintf("These are the steps for %s. If you run etcd differently, use --for with one of: %s.",
@@ -105,7 +106,7 @@ func (p procedure) bumpNotes() []string {
 	bump := p.plan.BumpRevision
 	switch {
 	case distributionOf(p.source).OwnRestore:
-		return []string{"The restore tool of " + p.source.Distribution + " determines whether the revision is bumped. " +
+		return []string{"The " + p.source.Distribution + " restore tool determines whether the revision is bumped. " +
 			"--bump-revision and --no-bump have no effect."}
 	case !canBump(p.Etcd):
 		return []string{"The revision is not bumped, because that requires etcd " + firstBumpVersion + " or later. " + restartAdvice}
@@ -133,7 +134,7 @@ func (p procedure) steps() []step {
 	if version := p.source.DowngradeTo; version != "" {
 		steps = append(steps, step{Command: Command{
 			Title: "The backup was taken during a downgrade to " + version + ". If the cluster now runs a newer etcd, cancel the downgrade. " +
-				"Otherwise, later upgrades never finish. See docs/upgrade.md.",
+				"Otherwise, later upgrades will never finish. See docs/upgrade.md.",
 			Commands: []string{ctl(p.source, "downgrade cancel")},
 		}})
 	}
@@ -150,7 +151,7 @@ func (p procedure) commands() []Command {
 		commands = append(commands, Command{Title: note})
 	}
 	if p.needsCopy() {
-		extract := Command{Title: fmt.Sprintf("Extract %s, to %s.", p.description(), p.source.Path)}
+		extract := Command{Title: fmt.Sprintf("Extract the database to %s from %s.", p.source.Path, p.description())}
 		if command := p.copyCommand(); command != "" {
 			extract.Commands = []string{
 				fmt.Sprintf("[ -e %[1]s ] || (umask 077 && %[2]s > %[1]s.part && mv %[1]s.part %[1]s)", p.source.Path, command),

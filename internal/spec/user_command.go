@@ -101,7 +101,7 @@ var assignmentPattern = regexp.MustCompile(`^[A-Za-z_]\w*=`)
 func splitCommand(command string) ([]string, error) {
 	words := strings.Fields(command)
 	if len(words) > 1 && strings.ContainsAny(command, "\"'`$|&;<>\\") {
-		return nil, errors.New("only plain arguments are supported; put quotes, variables and pipes into a script")
+		return nil, errors.New("shell syntax such as quotes, variables and pipes is not supported; put the command in a script")
 	}
 	var assignments []string
 	for len(words) > 0 && assignmentPattern.MatchString(words[0]) {

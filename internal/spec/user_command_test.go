@@ -44,7 +44,7 @@ func TestRunbookProgram(t *testing.T) {
 		"another machine":    {runbook: write("far.sh", "#!/opt/none/bash\n"), refused: "/opt/none/bash"},
 		"not there":          {runbook: "missing.sh", refused: "no such file"},
 		"no such program":    {runbook: "no-such-program restore.yml", refused: "no-such-program"},
-		"quotes":             {runbook: `sh -c "exit 0"`, refused: "put quotes"},
+		"quotes":             {runbook: `sh -c "exit 0"`, refused: "shell syntax"},
 	} {
 		got, err := ResolveRunbook(c.runbook)
 		switch {
