@@ -92,7 +92,7 @@ func (j Judgement) Agreement() string {
 	text := fmt.Sprintf("verdict on the data: %s", j.newOutcome)
 	reportAgrees := j.Reported == j.newOutcome || j.Reported == "" // the runs of a comparison may have no report
 	if j.Before == j.newOutcome && reportAgrees {
-		return text + ", as stored"
+		return text + ", same as the stored verdict"
 	}
 	if j.Before != j.newOutcome {
 		text += fmt.Sprintf("; the stored verdict was %s", cmp.Or(j.Before, "missing"))

@@ -17,8 +17,8 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 		verdict, report verify.Outcome // empty for no file
 		want            string
 	}{
-		"both":            {now, now, "verdict on the data: inconclusive, as stored"},
-		"no report":       {now, "", "verdict on the data: inconclusive, as stored"},
+		"both":            {now, now, "verdict on the data: inconclusive, same as the stored verdict"},
+		"no report":       {now, "", "verdict on the data: inconclusive, same as the stored verdict"},
 		"neither":         {"", "", "verdict on the data: inconclusive; the stored verdict was missing"},
 		"verdict changed": {verify.Damaged, now, "verdict on the data: inconclusive; the stored verdict was damaged"},
 		"verdict deleted": {"", now, "verdict on the data: inconclusive; the stored verdict was missing"},

@@ -39,8 +39,8 @@ var (
 	ErrPending = errors.New("an earlier restore or undo has not finished")
 	// ErrNoJob indicates that no job is ready for the operation.
 	ErrNoJob = errors.New("no restore or undo is in progress")
-	// ErrCompleted indicates that the plan has already been restored.
-	ErrCompleted = errors.New("the plan has already been restored")
+	// ErrCompleted indicates that this restore plan has already been applied.
+	ErrCompleted = errors.New("this restore plan has already been applied")
 	// ErrNothingToUndo indicates that the journal has no restore that can be undone.
 	ErrNothingToUndo = errors.New("there is no restore to undo")
 	// ErrIncomplete indicates that the data that a job would put in place is missing or incomplete.

@@ -110,7 +110,7 @@ func (l Layout) CheckDataDir() error {
 				ErrNotDataDir, shell.Path(l.DataDir))
 		case found.WAL && !p.separateWAL:
 			return fmt.Errorf("%w: %s contains a WAL outside member/wal. Specify etcd's --data-dir, which contains member/snap/db, "+
-				"or add --wal-dir %s if etcd uses it", ErrNotDataDir, shell.Path(l.DataDir), shell.Path(candidate.wal))
+				"or add --wal-dir %s if that is etcd's WAL directory", ErrNotDataDir, shell.Path(l.DataDir), shell.Path(candidate.wal))
 		}
 	}
 	return nil
@@ -120,9 +120,9 @@ func (l Layout) CheckDataDir() error {
 func (p paths) checkSameLayout(r record) error {
 	switch {
 	case r.SeparateWAL && !p.separateWAL:
-		return fmt.Errorf("%w: the %s used a separate WAL directory; specify the same WAL directory", ErrLayout, r.Kind)
+		return fmt.Errorf("%w: the earlier %s used a separate WAL directory; specify the same WAL directory", ErrLayout, r.Kind)
 	case !r.SeparateWAL && p.separateWAL:
-		return fmt.Errorf("%w: the %s did not use a separate WAL directory, but %s is now specified as one", ErrLayout, r.Kind, p.wal)
+		return fmt.Errorf("%w: the earlier %s did not use a separate WAL directory, but %s is now specified as one", ErrLayout, r.Kind, p.wal)
 	}
 	return nil
 }

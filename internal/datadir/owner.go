@@ -101,7 +101,7 @@ func copyAttributes(path string, model fs.FileInfo) error {
 	// to own its files.
 	if errors.Is(err, fs.ErrPermission) {
 		if want.uid != os.Geteuid() && !model.IsDir() {
-			return fmt.Errorf("the member's data belongs to user %d; run the command as that user or as root: %w", want.uid, err)
+			return fmt.Errorf("the member's data is owned by UID %d (%w); run the command as that user or as root", want.uid, err)
 		}
 	} else if err != nil {
 		return err

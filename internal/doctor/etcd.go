@@ -36,7 +36,7 @@ func etcdFinding(ctx context.Context, cfg host.Config, engine engineResult) Find
 	default:
 		finding.State = No
 		finding.Fatal = true
-		finding.Detail = "not found, and Go is not installed to build it"
+		finding.Detail = "not found, and cannot be built because Go is not installed"
 		finding.Impact = "nothing can run"
 		finding.Remedy = "install Go 1.26 or newer, or use --etcd to specify a directory with etcd, etcdutl and etcdctl"
 	}

@@ -130,8 +130,8 @@ func (c *Cluster) whyUnwritable() string {
 	case !hasLeader:
 		return "Your running cluster does not accept writes because it has no leader. Fix this first."
 	case strings.Contains(alarms, "CORRUPT"):
-		return "Your running cluster rejects writes because of a CORRUPT alarm: its members hold different data. Fix this first, and " +
-			"start by saving a snapshot of every member."
+		return "Your running cluster rejects writes because of a CORRUPT alarm: its members hold different data. Fix this first. " +
+			"Start by saving a snapshot of every member."
 	case strings.Contains(alarms, "NOSPACE"):
 		return "Your running cluster rejects writes because of a NOSPACE alarm. Fix this first: compact and defragment every member, or " +
 			"raise --quota-backend-bytes, and then run etcdctl alarm disarm."

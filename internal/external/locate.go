@@ -240,7 +240,7 @@ func (s *search) faultAtGiven(member *pb.Member) fetch.MemberStatus {
 		case response.Member != identity.MemberID(member.ID) || s.isSeparate(response):
 			return unexpectedMember(response)
 		default:
-			return failedStatus(response.Endpoint, fmt.Errorf("not every connection to %s reached this member", response.Endpoint))
+			return failedStatus(response.Endpoint, fmt.Errorf("some connections to %s did not reach this member", response.Endpoint))
 		}
 	}
 	return fetch.MemberStatus{Fault: faultNoURL}

@@ -87,7 +87,7 @@ func (m Marked) checkKey(ctx context.Context, target fetch.Living, member fetch.
 	defer client.Close() //nolint:errcheck // the client only reads
 	response, err := m.readKey(ctx, client, clientv3.WithSerializable())
 	if err == nil && response.Count == 0 {
-		return errors.New("the server does not have the key that was written to the cluster")
+		return errors.New("the server does not have the marker key that etcd-drill wrote to the cluster")
 	}
 	return err
 }

@@ -13,7 +13,8 @@ import (
 
 // ErrReadOnly is the response to every request that a Server does not forward.
 var ErrReadOnly = status.Error(codes.PermissionDenied,
-	"this endpoint is a read-only view of a backup (etcd-drill open). To change your cluster, use a terminal with its ETCDCTL_* variables")
+	"this endpoint is a read-only view of a backup (etcd-drill open). "+
+		"To modify your cluster, use a shell whose ETCDCTL_* variables point to that cluster")
 
 // call holds the message types of a gRPC method.
 type call struct {

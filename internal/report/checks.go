@@ -19,7 +19,7 @@ func checkQuestion(name string) string {
 		"identity":    "Do the recovered cluster and its members have the expected IDs?",
 		"fence":       "Does the recovered cluster reject a member of the old cluster?",
 		"state":       "Are the leases, users, roles, alarms and member list as expected?",
-		"watch":       "Did clients that watch for changes receive what etcd guarantees?",
+		"watch":       "Did watchers receive the events that etcd guarantees?",
 		"clients":     "Were etcd's responses to clients correct?",
 		"version":     "Did the members run the requested etcd version?",
 		"canary":      "Does the recovered cluster accept a new write and replicate it?",

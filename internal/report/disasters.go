@@ -69,7 +69,7 @@ func (r Report) Mistake() string {
 		{kind: verify.Foreign, name: "backup from a different cluster"},
 		{kind: verify.Twice},
 		{kind: verify.StaleID, name: "same cluster ID as before"},
-		{kind: verify.Outdated, name: "writes before the backup are missing"},
+		{kind: verify.Outdated, name: "writes made before the backup are missing"},
 		{kind: verify.BadRunbook},
 		{kind: verify.Dead}, // last, because it can follow from any of the others
 	} {

@@ -68,7 +68,7 @@ func findingLabels() map[verify.Kind]string {
 
 		verify.NoDisaster: "quorum not lost",
 		verify.NoEvidence: "not verified",
-		verify.TooLittle:  "too little tested",
+		verify.TooLittle:  "insufficient test coverage",
 		verify.Hazard:     "warning",
 	}
 }

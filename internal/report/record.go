@@ -91,7 +91,7 @@ func (r Report) digestFacts() []fact {
 	case database != "":
 		return []fact{{Label: label, Value: database, IsDigest: true}}
 	case r.hasExecution():
-		return []fact{{Label: label, Value: "none: etcd-drill read no backup"}}
+		return []fact{{Label: label, Value: "none: no backup was read"}}
 	}
 	return nil
 }

@@ -4,7 +4,7 @@ package report
 // docs/cluster-down.md.
 func RecoveryOrder() []string {
 	return []string{
-		"A restore loses the writes after the backup. Try these in order (docs/cluster-down.md):",
+		"A restore loses all writes made after the backup. Try these in order (docs/cluster-down.md):",
 		"1) If most members still have their data, restart the members.",
 		"2) If the cluster has quorum and a member is lost, replace that member.",
 		"3) If only some keys are gone, copy them back with etcd-drill open.",

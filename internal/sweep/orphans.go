@@ -89,7 +89,7 @@ func (s Sweeper) removeWork(runID string) (removed int, err error) {
 	for _, trace := range traces {
 		if trace.RunID == runID && !trace.IsAlive() {
 			if err := harness.RemoveWork(trace.WorkDir, runID); err != nil {
-				return removed, fmt.Errorf("sweep run %s: %w", runID, err)
+				return removed, fmt.Errorf("cannot clean up run %s: %w", runID, err)
 			}
 			removed++
 		}

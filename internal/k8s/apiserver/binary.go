@@ -107,7 +107,7 @@ func notInPathError(version, image, running string) error {
 	text := fmt.Sprintf("%s is not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
 		"and pass its path to --%s", wanted, release, runtime.GOARCH, binaryName, binaryName)
 	if image != "" {
-		text += fmt.Sprintf("; alternatively, pass the image that the backup refers to, %s:%s", image, version)
+		text += fmt.Sprintf(". Alternatively, pass the image recorded in the backup (%s:%s)", image, version)
 	}
 	if running != "" {
 		text += fmt.Sprintf(". To use the %s that is running on this machine, run as root and add `--%s %s`",

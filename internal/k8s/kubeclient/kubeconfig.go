@@ -36,7 +36,7 @@ func Load(file, context string) (*Client, error) {
 	config, err := loader.ClientConfig()
 	switch {
 	case clientcmd.IsEmptyConfig(err) && len(kubeconfig.Contexts) > 0:
-		return nil, contextError(kubeconfig, "the kubeconfig selects no cluster")
+		return nil, contextError(kubeconfig, "the kubeconfig does not select a cluster")
 	case clientcmd.IsEmptyConfig(err):
 		return nil, errors.New("no kubeconfig found, and not running in a pod; specify a file with --kubeconfig or $KUBECONFIG")
 	case err != nil:
@@ -81,7 +81,7 @@ func checkContext(kubeconfig api.Config, name string, specified bool) error {
 // contextError returns an error that states the problem and lists the contexts to choose from.
 func contextError(kubeconfig api.Config, problem string) error {
 	if len(kubeconfig.Contexts) == 0 {
-		return fmt.Errorf("%s; specify a file that defines a context with --kubeconfig or $KUBECONFIG", problem)
+		return fmt.Errorf("%s; use --kubeconfig or $KUBECONFIG to specify a file that defines a context", problem)
 	}
 	return fmt.Errorf("%s; choose a context with --context: %s", problem, strings.Join(slices.Sorted(maps.Keys(kubeconfig.Contexts)), ", "))
 }

@@ -66,7 +66,7 @@ func (s Settings) Hazards() (hazards []string) {
 	}
 	for _, api := range s.Services {
 		if service := api.Spec.Service; service != nil && !s.hasReadyEndpoint(*service) {
-			hazards = append(hazards, fmt.Sprintf("API group %s is unavailable until %s/%s is running. "+
+			hazards = append(hazards, fmt.Sprintf("APIService %s is unavailable until %s/%s is running. "+
 				"That service has no ready endpoint in the backup.",
 				api.Metadata.Name, service.Namespace, service.Name))
 		}

@@ -76,7 +76,7 @@ func (s shortage) describe() (cause string, limited bool) {
 	for _, r := range s.rlimits {
 		var limit syscall.Rlimit
 		if syscall.Getrlimit(r.resource, &limit) == nil && limit.Cur < math.MaxInt64 {
-			limits = append(limits, fmt.Sprintf("ulimit %s, which is %s", r.option, humanize.IBytes(limit.Cur)))
+			limits = append(limits, fmt.Sprintf("ulimit %s, currently %s", r.option, humanize.IBytes(limit.Cur)))
 		}
 	}
 	if len(limits) == 0 {

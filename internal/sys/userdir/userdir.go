@@ -59,7 +59,8 @@ func writableOrTemp(dir, kind, variable string) (string, error) {
 		err = fmt.Errorf("%s is not a private directory", private)
 	}
 	if err != nil {
-		return "", fmt.Errorf("find %s directory: no writable home directory, and the fallback failed (%w); set %s", kind, err, variable)
+		return "", fmt.Errorf("cannot create the %s directory in the home directory or in the temporary directory (%w); set %s",
+			kind, err, variable)
 	}
 	return filepath.Join(private, kind), nil
 }
