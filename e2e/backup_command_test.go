@@ -49,7 +49,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		Entry("one token for every restore", Label("full"), "same-token", "same cluster ID as before", "--disaster", "second-restore"),
 		Entry("no restore where a directory exists", Label("full"), "keep-directory", "nothing restored", "--disaster", "second-restore"),
 		Entry("an ignored checksum", Label("full"), "no-checksum", "corrupt backup accepted", "--disaster", "damaged-backup"),
-		Entry("the oldest backup", Label("full"), "oldest", "writes before the backup are missing", "--disaster", "cut-backup"),
+		Entry("the oldest backup", Label("full"), "oldest", "writes made before the backup are missing", "--disaster", "cut-backup"),
 		Entry("no restore at all", "nothing", "nothing restored"),
 		Entry("old members that keep running", Label("full"), "old-runs", "different cluster ID", "--disaster", "old-returns"),
 	)

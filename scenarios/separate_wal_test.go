@@ -37,7 +37,7 @@ var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-
 			lost := proof.Down.Cluster
 			forgotten := harness.ClusterSpec{Layout: lost.Layout(), Disks: restored.Disks, Generation: 7, Etcd: proof.Plan.Version}
 			Expect(harness.Prepare(ctx, lost.Site(), forgotten)).Error().To(And(
-				MatchError(harness.ErrNoLog), MatchError(ContainSubstring("WAL is in "+harness.WALName)),
+				MatchError(harness.ErrNoLog), MatchError(ContainSubstring(`found it in "`+harness.WALName)),
 			))
 
 			By("starting etcd on a copy, which it accepts without a warning")

@@ -206,7 +206,7 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 		return err
 	}
 	op.showStart()
-	op.linef("The cluster will be available once %d of its %d members have been restored and started. Then restart its clients, and "+
-		"verify the cluster with `etcd-drill check %s --restored CLIENT-URL`.", j.members.quorum(), len(j.members), shell.Path(backupFile))
+	op.linef("The cluster will be available once %d of its %d members have been restored and started. Then verify it with "+
+		"`etcd-drill check %s --restored CLIENT-URL` and restart its clients.", j.members.quorum(), len(j.members), shell.Path(backupFile))
 	return nil
 }
