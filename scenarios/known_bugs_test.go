@@ -25,7 +25,7 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Short: true, Issue: "etcd#18089", Title: "a watch from the compaction revision misses the delete there",
+	Short: true, Issue: "etcd#18089", Title: "a watch that starts at the compaction revision misses a delete at that revision",
 	Broken: "3.5.15", Fixed: "3.5", Finding: drill.WatchGap,
 }.reproducedBy(func(t *trial) {
 	t.put("k", "v")
@@ -132,7 +132,7 @@ var _ = knownBug{
 })
 
 var _ = knownBug{
-	Issue: "etcd#20221", Title: "a watch on a future revision gets past events when its member receives a Raft snapshot",
+	Issue: "etcd#20221", Title: "a watch on a future revision receives past events when its member receives a Raft snapshot",
 	Broken: "3.5.21", Fixed: "3.5", Finding: drill.WatchOrder, Tries: 10,
 	Members: 3, Args: []string{"--snapshot-count=100"}, Keys: 1000, ValueBytes: 64, Workers: 64,
 }.reproducedBy(func(t *trial) {

@@ -49,7 +49,8 @@ func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
 		return subprocess.Output(ctx, environment(), filepath.Join(dir, binary), arg)
 	})
 	if err != nil {
-		return etcdBuild{}, fmt.Errorf("%w. Specify a directory with etcd, etcdutl and etcdctl from the same build for this platform", err)
+		return etcdBuild{}, fmt.Errorf(
+			"%w. Specify a directory that contains etcd, etcdutl and etcdctl from the same build for this platform", err)
 	}
 	return etcdBuild{dir: dir, version: version, origin: origin}, nil
 }

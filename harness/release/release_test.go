@@ -159,7 +159,7 @@ func TestBuildErrorsExplainWhatIsMissing(t *testing.T) {
 			dir := t.TempDir()
 			_, err := Build(t.Context(), Request{Version: c.version, CacheDir: dir})
 			if !errors.Is(err, ErrNotBuilt) || !strings.Contains(err.Error(), c.wantErr) ||
-				!strings.Contains(err.Error(), "Specify a directory with") {
+				!strings.Contains(err.Error(), "a directory that contains the binaries") {
 				t.Errorf("got %v, want ErrNotBuilt with %q and a remedy", err, c.wantErr)
 			}
 			checkCacheContents(t, dir, "")
