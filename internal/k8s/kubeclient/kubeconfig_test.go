@@ -24,7 +24,7 @@ func TestLoadErrors(t *testing.T) {
 		{path, "", "other", `no context "other"; choose a context with --context: gone, mine`},
 		{path, "", "gone", `"gone" refers to an undefined cluster`},
 		{"", path + ".none", "", "no kubeconfig found"},
-		{"", path + ".none", "mine", `no context "mine"; specify a file`},
+		{"", path + ".none", "mine", `no context "mine"; use --kubeconfig`},
 		{path + ".none", path, "mine", "no such file"},
 		{write(t, dir, "corrupt", "{"), "", "", filepath.Join(dir, "corrupt")},
 	} {
