@@ -57,7 +57,7 @@ func (c *checkCommand) resolveLocal(args []string, flags *pflag.FlagSet) (string
 	source := cmp.Or(member.Manifest, "the ETCD_* variables")
 	i := slices.IndexFunc(member.ClientURLs, isURL)
 	if i < 0 {
-		return "", usage(fmt.Errorf("found no HTTP or HTTPS client URL in %s. Specify the URL, or set ETCD_ADVERTISE_CLIENT_URLS",
+		return "", usage(fmt.Errorf("no HTTP or HTTPS client URL found in %s. Specify the URL, or set ETCD_ADVERTISE_CLIENT_URLS",
 			shell.Escape(source)))
 	}
 	url := member.ClientURLs[i]

@@ -127,7 +127,7 @@ func (i *inspection) advise(ambiguity string) {
 	file := i.Restore
 	if database := filepath.Join(file, "snap", "db"); isFile(database) { // the member directory of a data directory
 		file = database
-		i.advice += "The backup is a member's database. Copy it to a safe place and to every node before you restore.\n"
+		i.advice += "The backup is a member's database file. Before you restore, save a copy in a safe place and copy it to every node.\n"
 	}
 	i.advice += fmt.Sprintf("Restore every member from %s. Use `etcd-drill restore`, or print the commands with: etcd-drill runbook %s",
 		intake.DisplayName(file), recovery.QuotePath(file))
@@ -172,7 +172,7 @@ func (r backupRow) difference(first backupRow) string {
 	case r.Common.Differs > 0:
 		return fmt.Sprintf("diverges at revision %d", r.Common.Differs)
 	case r.Common.Until == 0:
-		return "no records in common"
+		return "no history in common"
 	case r.Loses > 0:
 		return english.Plural(int(r.Loses), "revision", "") + " behind" + extraKeysText(r.Source.Keys-first.Source.Keys)
 	}

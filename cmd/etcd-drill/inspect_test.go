@@ -122,7 +122,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"after a compaction": {
 			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitPassed, "b",
-			"no records in common\nRestore every member from b. ",
+			"no history in common\nRestore every member from b. ",
 		},
 		"a copy without a checksum that has more": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitPassed, "copy",

@@ -52,7 +52,7 @@ func unknownFlagHint(command string, err error) string {
 	case "original-size":
 		return "`etcd-drill check` uses the original cluster size unless you set --members"
 	case "expect":
-		return "Record `sha256sum BACKUP` when you take the backup, and verify that checksum before running `etcd-drill check`"
+		return "Save the output of `sha256sum BACKUP` when you take the backup, and verify the checksum before running `etcd-drill check`"
 	case "redact":
 		return "The run directory contains key names, but never values. Keep it private"
 	case "digest-key":

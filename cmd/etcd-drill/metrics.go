@@ -39,7 +39,7 @@ func metricsName(line commandLine) (string, error) {
 	case !line.has(metricsFlag):
 		return defaultName, usage(errors.New("--metrics-name has no effect without a metrics file. Add --metrics FILE"))
 	case name == "" || strings.HasPrefix(name, "-"):
-		return defaultName, usage(errors.New("--metrics-name has no value. Check the command for an unset variable"))
+		return defaultName, usage(errors.New("--metrics-name requires a value. Check the command for an unset variable"))
 	default:
 		return name, nil
 	}

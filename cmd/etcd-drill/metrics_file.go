@@ -33,14 +33,14 @@ func checkMetricsPath(line commandLine) error {
 	hasSuffix := strings.HasSuffix(path, metricsSuffix)
 	looksLikeFlag := strings.HasPrefix(path, "-") && !hasSuffix
 	if path == "" || looksLikeFlag {
-		return usage(errors.New("--metrics is empty or has no file name. Check the command for an unset variable"))
+		return usage(fmt.Errorf("--metrics requires a file name, got %q. Check the command for an unset variable", path))
 	}
 	refuse := func(problem error) error {
 		return usage(fmt.Errorf("--metrics %s: %w. Specify a separate file, such as --metrics etcd_drill.prom",
 			recovery.QuotePath(path), problem))
 	}
 	if slices.ContainsFunc(line.backups(), func(backup string) bool { return sameDestination(backup, path) }) {
-		return refuse(errors.New("this is the backup being checked"))
+		return refuse(errors.New("the file is the backup being checked"))
 	}
 	hasMetrics, err := holdsMetrics(path)
 	if errors.Is(err, errNotMetrics) {
@@ -49,7 +49,7 @@ func checkMetricsPath(line commandLine) error {
 	// If $FILE is unset, "check --metrics $FILE backup.db" has no backup argument, and path is really the backup.
 	lacksBackup := line.command() == "check" && len(line.backups()) == 0 && !line.isEnabled("local")
 	if lacksBackup && !hasMetrics && !hasSuffix {
-		return refuse(errors.New("no backup was given, and this path may be the backup rather than a metrics file"))
+		return refuse(errors.New("no backup was specified, so this file might be the backup rather than a metrics file"))
 	}
 	return nil // an inaccessible path does not prevent the test; write reports it
 }

@@ -80,7 +80,7 @@ reachable individually, at one of these URLs or at a URL that it advertises.`,
 	o.output.add(flags)
 	flags.BoolVar(&o.quiet, "quiet", false, "print only the result, errors and the output of CMD")
 	o.connection.add(flags)
-	_ = flags.MarkDeprecated("rate", "it has no effect because observe downloads no snapshot") // fails only for an unknown flag
+	_ = flags.MarkDeprecated("rate", "it has no effect because observe does not download a snapshot") // fails only for an unknown flag
 	return withMetricsName(cmd)
 }
 
@@ -95,7 +95,7 @@ func observeArgs(cmd *cobra.Command, args []string) error {
 	case dash != 1:
 		return oneArg(cmd, args[:dash])
 	case len(args) == 1 || args[1] == "":
-		return usage(errors.New("there is no command after --. Check the command line for an unset variable"))
+		return usage(errors.New("no command specified after --. Check the command line for an unset variable"))
 	}
 	return nil
 }

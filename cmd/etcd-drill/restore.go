@@ -222,7 +222,7 @@ func (c *restoreCommand) printLine(backupFile string, plan restore.Plan, members
 		if c.flagSet.Changed("data-dir") && !c.flagSet.Changed("wal-dir") {
 			own += ", and --wal-dir if the node has a separate WAL directory"
 		}
-		fmt.Fprintf(wrapped(os.Stderr), "Add each node's own %s.\n", own)
+		fmt.Fprintf(wrapped(os.Stderr), "On each node, also specify that node's %s.\n", own)
 	}
 }
 

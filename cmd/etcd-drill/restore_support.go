@@ -64,7 +64,7 @@ func (c *restoreCommand) credentials(member node.Member) (creds restore.Credenti
 		password = os.Getenv(envPassword)
 	}
 	if name != "" && password == "" {
-		return creds, usage(fmt.Errorf("--user %s has no password. Use NAME:PASSWORD or set $%s", name, envPassword))
+		return creds, usage(fmt.Errorf("no password specified for --user %s. Use NAME:PASSWORD or set $%s", name, envPassword))
 	}
 	if name != "" {
 		creds.Login = harness.Login{User: name, Password: password}
