@@ -95,7 +95,7 @@ func (t target) Endpoint(context.Context) (harness.Endpoint, error) {
 	var found bool
 	t.observer.update(func(m *machine) { found = m.probes[t.url].isCurrent })
 	if !found {
-		return harness.Endpoint{}, errors.New("the cluster does not respond at this URL")
+		return harness.Endpoint{}, errors.New("the cluster is not responding at this URL")
 	}
 	return harness.Endpoint{Client: t.url}, nil
 }

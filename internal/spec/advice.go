@@ -37,7 +37,7 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 	add := func(format string, args ...any) { items = append(items, fmt.Sprintf(format, args...)) }
 	add("writes after the backup")
 	if revisionsBehind > 0 {
-		add("%s that another member of the running cluster had but the snapshot lacks",
+		add("%s present on another member of the running cluster but missing from the snapshot",
 			english.Plural(int(revisionsBehind), "revision", ""))
 	}
 	if source.V2Keys > 0 {

@@ -76,8 +76,8 @@ func (p procedure) notes() []string {
 		notes = append(notes, "Warning: "+warning+".")
 	}
 	if slices.Contains(p.source.Warnings, recovery.NoChecksum) {
-		notes = append(notes, "Prefer a snapshot from the same time if you have one. This backup has no verified checksum, so "+
-			"corrupt values cannot be detected.")
+		notes = append(notes, "This backup has no verified checksum, so corrupt values cannot be detected. "+
+			"Prefer a snapshot from the same time if you have one.")
 	}
 	if p.For == "" && p.source.Distribution != "" {
 		notes = append(notes, fmt.Sprintf("These are the steps for %s. If you run etcd differently, use --for with one of: %s.",
@@ -151,7 +151,7 @@ func (p procedure) commands() []Command {
 		commands = append(commands, Command{Title: note})
 	}
 	if p.needsCopy() {
-		extract := Command{Title: fmt.Sprintf("Extract the database to %s from %s.", p.source.Path, p.description())}
+		extract := Command{Title: fmt.Sprintf("Extract the database to %s. The backup is %s.", p.source.Path, p.description())}
 		if command := p.copyCommand(); command != "" {
 			extract.Commands = []string{
 				fmt.Sprintf("[ -e %[1]s ] || (umask 077 && %[2]s > %[1]s.part && mv %[1]s.part %[1]s)", p.source.Path, command),

@@ -109,7 +109,7 @@ func splitCommand(command string) ([]string, error) {
 		words = words[1:]
 	}
 	if len(words) == 0 {
-		return nil, errors.New("no command is specified")
+		return nil, errors.New("no command specified")
 	}
 	executable, err := exec.LookPath(words[0])
 	switch {
@@ -118,7 +118,7 @@ func splitCommand(command string) ([]string, error) {
 	case err != nil && strings.Contains(words[0], "/"):
 		return nil, fmt.Errorf("no such file: %s", recovery.QuotePath(words[0]))
 	case err != nil:
-		return nil, fmt.Errorf("no such file, and no such command in $PATH: %s", recovery.Quote(words[0]))
+		return nil, fmt.Errorf("no such file or command: %s (also searched $PATH)", recovery.Quote(words[0]))
 	}
 	return commandLine(assignments, executable, words[1:]...)
 }

@@ -61,7 +61,7 @@ func (s Solution) Write(runDir, gameDir string) error {
 	}
 	sheet := fmt.Sprintf(
 		"For the game day facilitator only. Do not show this to the players.\n\n"+
-			"%s: %s of %s (--seed %d), at %s\n%s\n\nThese commands recover the cluster:\n%s\n",
+			"Fault: %s\nAffected members: %s (out of %s; --seed %d)\nInjected at: %s\n%s\n\nThese commands recover the cluster:\n%s\n",
 		s.Outage.Fault,
 		strings.Join(s.Outage.Victims, ", "),
 		strings.Join(s.Old.Names(), ", "),
@@ -82,8 +82,8 @@ func (s Solution) commands() ([]string, error) {
 	source := s.Source
 	source.Path = s.Handover.Backup
 	commands := []string{
-		"test -e " + shell.Path(s.Handover.Backup) + " # only on the game day's host",
-		"test ! -e " + shell.Path(s.Handover.Members[0].DataDir+"-restored") + " # only once",
+		"test -e " + shell.Path(s.Handover.Backup) + " # must run on the game day host",
+		"test ! -e " + shell.Path(s.Handover.Members[0].DataDir+"-restored") + " # must run only once",
 	}
 	if survivors := s.survivors(); len(survivors) > 0 {
 		source = slices.MinFunc(survivors, recovery.Better)
