@@ -107,7 +107,7 @@ func changeWALRecord(data []byte, _, _ int) error {
 		}
 		offset = (end + lengthSize - 1) / lengthSize * lengthSize
 	}
-	return errors.New("the WAL is too short to corrupt a record in the middle")
+	return errors.New("cannot corrupt a record in the middle of the WAL: it contains too few records")
 }
 
 // corruptFile corrupts a local copy of the victim's file and replaces the original with it. It then reads the file back to confirm the

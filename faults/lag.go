@@ -53,7 +53,7 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 		func(ctx context.Context) error {
 			health, err := memberHealth(ctx, v.Spared[0])
 			if err == nil && health.Applied <= threshold {
-				err = fmt.Errorf("%s is at Raft index %d and must pass index %d before %s needs a snapshot",
+				err = fmt.Errorf("%s has applied Raft index %d, but must exceed index %d for %s to need a snapshot",
 					v.Spared[0].Name(), health.Applied, threshold, v.Name())
 			}
 			return err

@@ -80,7 +80,7 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	proof.At = time.Now()
 	timedOut := observeCtx.Err() != nil && ctx.Err() == nil
 	if err != nil && timedOut && o.Traits().Bearable {
-		return Proof{At: proof.At, Reason: "the members intermittently had a leader"}, nil
+		return Proof{At: proof.At, Reason: "the cluster had a leader intermittently"}, nil
 	}
 	var kept quorumKeptError
 	if errors.As(err, &kept) {

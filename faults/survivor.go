@@ -90,7 +90,7 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 		o.result.since = o.readsFailingSince
 		o.result.failedReads++
 		o.result.violation = fmt.Sprintf(
-			"%s had no leader and served no serializable reads for %s, although it responded to status requests: %v",
+			"%s failed serializable reads for %s while it had no leader, although it responded to status requests: %v",
 			o.member, serializableReadTimeout, stateErr)
 		return nil
 	}
@@ -127,7 +127,7 @@ func checkLeaderless(ctx context.Context, probe *harness.Probe) error {
 		return err
 	}
 	if health.Leader != 0 {
-		return fmt.Errorf("the member still follows leader %s", health.Leader)
+		return fmt.Errorf("the member still reports %s as its leader", health.Leader)
 	}
 	readCtx, cancel := context.WithTimeout(ctx, readTimeout)
 	defer cancel()

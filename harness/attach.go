@@ -43,7 +43,7 @@ type externalNode struct{ Started }
 
 var _ Node = externalNode{}
 
-var errExternal = Unsupported("this member was started externally")
+var errExternal = Unsupported("this member was not started by etcd-drill")
 
 // Start implements Node.
 func (externalNode) Start(context.Context) error { return errExternal }

@@ -42,7 +42,7 @@ func (m *Member) Reaches(ctx context.Context, others []*Member) ([]bool, error) 
 	}
 	reached, err := node.Reaches(ctx, nodesOf(others))
 	if err == nil && len(reached) != len(others) {
-		err = errors.New("the runtime returned an incomplete result")
+		err = errors.New("the runtime did not return one result per peer")
 	}
 	return reached, m.wrap("connect from", err)
 }

@@ -121,7 +121,7 @@ func (p *Probe) Health(ctx context.Context) (Health, error) {
 func (p *Probe) HashKV(ctx context.Context, revision int64) (hash uint32, compacted int64, err error) {
 	resp, err := p.client.HashKV(ctx, p.client.Endpoints()[0], revision)
 	if err != nil {
-		return 0, 0, fmt.Errorf("read HashKV at revision %d: %w", revision, err)
+		return 0, 0, fmt.Errorf("call HashKV at revision %d: %w", revision, err)
 	}
 	return resp.Hash, resp.CompactRevision, nil
 }

@@ -141,7 +141,7 @@ func (r *Run) Note(kind, name string) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := json.NewEncoder(r.record).Encode(recordItem{Kind: kind, Name: name}); err != nil {
-		return fmt.Errorf("add %s %s to run record: %w", kind, name, err)
+		return fmt.Errorf("record %s %s for cleanup: %w", kind, name, err)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func DisableReaper() error {
 	}
 	tclog.SetDefault(tclog.NewNoopLogger())
 	if !testcontainers.ReadConfig().Config.RyukDisabled {
-		return fmt.Errorf("disable reaper: testcontainers has already read its configuration: %w", ErrReaperOn)
+		return fmt.Errorf("%w and cannot be disabled, because testcontainers has already read its configuration", ErrReaperOn)
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func New(ctx context.Context, cfg Config) (*Runtime, error) {
 		return nil, err
 	}
 	if !testcontainers.ReadConfig().Config.RyukDisabled {
-		return nil, fmt.Errorf("cannot open docker runtime: %w (set TESTCONTAINERS_RYUK_DISABLED=true)", ErrReaperOn)
+		return nil, fmt.Errorf("cannot initialize the Docker runtime: %w (set TESTCONTAINERS_RYUK_DISABLED=true)", ErrReaperOn)
 	}
 	selected, err := currentContext()
 	if err != nil {

@@ -79,7 +79,7 @@ func connect(ctx context.Context, selected dockerContext) (*client.Client, error
 var errNoSSH = errors.New("ssh:// addresses are not supported")
 
 const sshHint = "run etcd-drill on the engine's host, or set DOCKER_HOST to a TCP address such as tcp://HOST:2376. " +
-	"A socket forwarded with SSH works only for `etcd-drill clean`, because member ports are not forwarded"
+	"Forwarding the Docker socket over SSH works only for `etcd-drill clean`, because other commands need the members' ports"
 
 func ping(ctx context.Context, engine *client.Client) error {
 	_, err := engine.Ping(ctx, client.PingOptions{NegotiateAPIVersion: true})
@@ -116,8 +116,8 @@ type restrictedClient struct{ *client.Client }
 // ImagePull always fails, because Prepare has already pulled the image with progress reporting and a stall timeout. It returns an error
 // that testcontainers does not retry.
 func (restrictedClient) ImagePull(_ context.Context, ref string, _ client.ImagePullOptions) (client.ImagePullResponse, error) {
-	return nil, fmt.Errorf("image %s is not on the engine (it was removed after it was prepared, or renamed by the "+
-		"testcontainers setting hub.image.name.prefix): %w", ref, errdefs.ErrNotFound)
+	return nil, fmt.Errorf("image %s is missing from the container engine (either it was removed during the run, "+
+		"or the testcontainers setting hub.image.name.prefix changed its name): %w", ref, errdefs.ErrNotFound)
 }
 
 // NetworkList always returns the default bridge network. If testcontainers does not find that network, it creates one that outlives the run

@@ -78,7 +78,7 @@ func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) 
 	}
 	version, err := r.imageVersion(ctx, ref)
 	if err == nil && release.IsVersion(etcd) && version != etcd {
-		err = fmt.Errorf("the image contains etcd %s instead of %s. Remove the image from the engine and try again", version, etcd)
+		err = fmt.Errorf("the image contains etcd %s instead of %s. Remove the local image and try again", version, etcd)
 	}
 	if err != nil && strings.HasPrefix(ref, importedPrefix) { // do not leave an unusable imported image on the engine
 		err = errors.Join(err, r.discardImage(ctx, ref))
@@ -122,7 +122,7 @@ func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin strin
 		}
 	}
 	if !release.IsVersion(etcd) {
-		return "", "", fmt.Errorf("%s is not a version, a directory or a local image, and it cannot be pulled: %w",
+		return "", "", fmt.Errorf("cannot pull %s, which is not an etcd version, a directory or a local image: %w",
 			etcd, errors.Join(errs...))
 	}
 	built, err := release.Build(ctx, request)
@@ -165,7 +165,7 @@ var errStalled = errors.New("no response from the registry")
 
 // pull pulls an image. It fails if the pull makes no progress for the stall duration.
 func (r *Runtime) pull(ctx context.Context, ref string, stall time.Duration) error {
-	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string { return fmt.Sprintf("pulling %s, %s", ref, elapsed) })
+	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string { return fmt.Sprintf("pulling %s, %s elapsed", ref, elapsed) })
 	defer stop()
 	pullCtx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

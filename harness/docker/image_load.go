@@ -51,7 +51,7 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 		return ref, err
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
-		return fmt.Sprintf("loading %s into the engine, %s", source, elapsed)
+		return fmt.Sprintf("loading %s into the container engine, %s elapsed", source, elapsed)
 	})
 	defer stop()
 	return ref, r.importImage(ctx, ref, sum, write)
@@ -67,7 +67,7 @@ func (r *Runtime) importImage(ctx context.Context, ref, label string, write func
 		writer.CloseWithError(write(writer))
 	}()
 	defer func() {
-		body.CloseWithError(errors.New("the engine stopped reading")) // unblocks the writer
+		body.CloseWithError(errors.New("the container engine stopped reading the image archive")) // unblocks the writer
 		<-done
 	}()
 	response, err := r.engine.ImageImport(ctx, client.ImageImportSource{Source: body, SourceName: "-"}, ref, client.ImageImportOptions{

@@ -31,7 +31,7 @@ func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) 
 		return string(cached), nil
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
-		return fmt.Sprintf("checking the image's etcd version, %s", elapsed)
+		return fmt.Sprintf("checking the image's etcd version, %s elapsed", elapsed)
 	})
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, versionTimeout, fmt.Errorf("no response within %s", versionTimeout))

@@ -224,7 +224,7 @@ func TestTestcontainersIsRestricted(t *testing.T) {
 	s.image = "etcd-drill.invalid/none:1"
 	created, err := s.NewNode(t.Context(), harness.NodeSpec{Name: "m2", Disk: disk})
 	check(t, err)
-	if err := created.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "is not on the engine") {
+	if err := created.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "is missing from the container engine") {
 		t.Errorf("starting a node without an image returned %v", err)
 	}
 }

@@ -26,9 +26,9 @@ func (s *site) openStorage(ctx context.Context, sharing Sharing) (err error) {
 	}
 	if err := s.probeSharing(ctx); err != nil {
 		if ctx.Err() != nil || sharing == SharingBind {
-			return fmt.Errorf("share %s with the engine: %w", s.bindRoot.Dir(), err)
+			return fmt.Errorf("bind-mount %s into a container: %w", s.bindRoot.Dir(), err)
 		}
-		s.runtime.cfg.Log.Info("the engine cannot access local directories, using volumes", "reason", err)
+		s.runtime.cfg.Log.Info("using volumes because the container engine cannot bind-mount local directories", "reason", err)
 		s.bindRoot = nil
 	}
 	return nil

@@ -94,7 +94,7 @@ func (d *volume) Run(ctx context.Context, c harness.Command) error {
 func (d *volume) CopyTo(ctx context.Context, to harness.Disk) error {
 	target, ok := to.(*volume)
 	if !ok || target.site != d.site || target == d {
-		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
+		return fmt.Errorf("copy disk %s: the destination must be a different disk in the same test environment", d.name)
 	}
 	err := target.requireEmpty(ctx)
 	if err == nil {

@@ -112,7 +112,7 @@ func (m *Mount) send(r request) (response, error) {
 
 func (m *Mount) receive() (resp response, err error) {
 	if err := m.responses.Decode(&resp); err != nil {
-		return resp, fmt.Errorf("the faulty disk server has exited: %w", err)
+		return resp, fmt.Errorf("the FUSE server for disk faults has exited: %w", err)
 	}
 	if resp.Error != "" {
 		return resp, errors.New(resp.Error)

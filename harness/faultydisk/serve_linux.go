@@ -17,7 +17,7 @@ import (
 // Unable returns the reason why this machine cannot mount faulty disks, or nil if it can.
 func Unable() error {
 	if os.Getuid() != 0 {
-		return errors.New("mounting a faulty disk requires root")
+		return errors.New("mounting the FUSE file system requires root")
 	}
 	if _, err := os.Stat("/dev/fuse"); err != nil {
 		return fmt.Errorf("FUSE is not available: %w", err)
@@ -91,7 +91,7 @@ func (s *server) mount(dir, path, name string) (*fuse.Server, error) {
 		MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: name, Name: "etcd-drill", DisableXAttrs: true},
 	})
 	if err != nil {
-		return nil, fmt.Errorf("mount a faulty disk: %w", err)
+		return nil, fmt.Errorf("mount FUSE file system: %w", err)
 	}
 	return mounted, nil
 }

@@ -7,7 +7,7 @@ import (
 	"io"
 )
 
-var errRequiresLinux = errors.New("faulty disks require Linux")
+var errRequiresLinux = errors.New("disk fault injection requires Linux")
 
 // Unable returns the reason why this machine cannot mount faulty disks.
 func Unable() error { return errRequiresLinux }

@@ -154,7 +154,7 @@ func (d *Disk) copyIn(ctx context.Context, dir string) error {
 // root.
 func (d *Disk) CopyTo(ctx context.Context, to *Disk) error {
 	if to == nil || to.root != d.root || to == d {
-		return fmt.Errorf("copy disk %s: the target must be a different disk of the same site", d.name)
+		return fmt.Errorf("copy disk %s: the destination must be a different disk in the same test environment", d.name)
 	}
 	err := to.removeEmptyDataDir()
 	if err == nil {

@@ -37,7 +37,7 @@ func Walk(ctx context.Context, root string, visit func(name string, info fs.File
 			return err
 		}
 		if !info.IsDir() && !info.Mode().IsRegular() {
-			return fmt.Errorf("%s is neither a file nor a directory", name)
+			return fmt.Errorf("%s is neither a regular file nor a directory", name)
 		}
 		return visit(name, info)
 	})

@@ -29,7 +29,7 @@ func (i *Inventory[D, N]) Enter() error {
 	i.lifecycle.RLock()
 	if i.closed {
 		i.lifecycle.RUnlock()
-		return errors.New("the site is closed")
+		return errors.New("the test environment has been shut down")
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (i *Inventory[D, N]) NewNode(spec harness.NodeSpec, create func(disk D) N) 
 	}
 	index := slices.IndexFunc(i.disks, func(disk D) bool { return harness.Disk(disk) == spec.Disk })
 	if index < 0 {
-		return nil, fmt.Errorf("create node %s: its disk belongs to a different site", spec.Name)
+		return nil, fmt.Errorf("create node %s: its disk belongs to a different test environment", spec.Name)
 	}
 	if i.nodes == nil {
 		i.nodes = map[string]N{}

@@ -84,7 +84,7 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 		other.mu.Unlock()
 	}
 	if members > 1 {
-		return fmt.Errorf("%d members are running on node %s, but this fault requires one node per member", members, machine)
+		return fmt.Errorf("%d members are running on node %s, but this fault requires each member to run on its own node", members, machine)
 	}
 	if s.runtime.cfg.LoseNode == "" {
 		return s.cordon(ctx, machine)

@@ -98,7 +98,7 @@ func (r *Runtime) pull(ctx context.Context, version string) (etcdBuild, error) {
 // verify determines the versions of etcd and its restore tool in a temporary pod, and returns the build with its description filled in.
 func (r *Runtime) verify(ctx context.Context, build etcdBuild, origin string) (_ etcdBuild, err error) {
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
-		return fmt.Sprintf("starting a pod to check the etcd version, %s", elapsed)
+		return fmt.Sprintf("starting a pod to check the etcd version, %s elapsed", elapsed)
 	})
 	defer stop()
 	id := harness.NewRunID()

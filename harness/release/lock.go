@@ -38,7 +38,7 @@ func Lock(ctx context.Context, path string, progress func(string)) (unlock func(
 		return file.Close, nil
 	}
 	stop := Tick(progress, func(waited time.Duration) string {
-		return fmt.Sprintf("waiting for another run to release %s, %s", path, waited)
+		return fmt.Sprintf("waiting for another run to release the lock %s, %s elapsed", path, waited)
 	})
 	defer stop()
 	if err := await.Until(ctx, await.Condition{Name: "the lock " + path, Interval: 100 * time.Millisecond}, tryLock); err != nil {
