@@ -26,7 +26,7 @@ func (f Folder) attachFiles(ev *verify.Evidence) error {
 	}
 	crashTest, err := f.CrashTest().readEvidence()
 	if err != nil {
-		return fmt.Errorf("read the evidence of the crash test: %w", err)
+		return fmt.Errorf("read crash test evidence: %w", err)
 	}
 	ev.CrashTest = &crashTest.Evidence
 	return f.CrashTest().attachFiles(ev.CrashTest)

@@ -63,7 +63,7 @@ func WriteHistory(dir, file string) (report.History, error) {
 	file = cmp.Or(file, HistoryPage(dir))
 	page, err := withRelativeLinks(history, filepath.Dir(file))
 	if err != nil {
-		return history, fmt.Errorf("link to the reports: %w", err)
+		return history, fmt.Errorf("create links to the reports: %w", err)
 	}
 	return history, writeAtomically(file, func(w io.Writer) error { return report.WriteHistoryHTML(w, page) })
 }

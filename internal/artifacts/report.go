@@ -94,7 +94,7 @@ func (f Folder) writeHTML(w io.Writer, r report.Report) error {
 // writeAtomically creates or replaces a file by renaming a temporary file. After an error, an existing file is unchanged.
 func writeAtomically(path string, write func(io.Writer) error) (err error) {
 	if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
-		return &fs.PathError{Op: "write", Path: path, Err: errors.New("it exists and is not a regular file")}
+		return &fs.PathError{Op: "write", Path: path, Err: errors.New("not a regular file")}
 	}
 	file, err := os.CreateTemp(filepath.Dir(path), "."+filepath.Base(path)+"-") // 0600
 	if err != nil {

@@ -65,7 +65,7 @@ func (b *Backup) ageBasis() (since time.Time, source string) {
 	return saved, ageFromName
 }
 
-// AgeEvidence describes the source of the backup's age, for example "the time in its name". It is empty if there is none.
+// AgeEvidence describes the source of the backup's age, for example "the timestamp in its name". It is empty if there is none.
 func (b *Backup) AgeEvidence() string {
 	_, source := b.ageBasis()
 	switch {
@@ -76,7 +76,7 @@ func (b *Backup) AgeEvidence() string {
 	case source == ageFromHeartbeat:
 		return "the newest Kubernetes heartbeat"
 	case source == ageFromName:
-		return "the time in its name"
+		return "the timestamp in its name"
 	case source == ageFromArchive:
 		return "the timestamp of its archive entry"
 	case source == ageFromModified && b.Form == "directory":
@@ -95,13 +95,13 @@ func (r Report) lossSinceBackup() (short, text string) {
 	}
 	since, source := r.Backup.ageBasis()
 	if source == ageFromCanary || source == ageFromHeartbeat {
-		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup, " + formatTime(since)
+		return formatAge(age), "since " + r.Backup.AgeEvidence() + " in the backup (" + formatTime(since) + ")"
 	}
-	text = "since the backup was saved, " + formatTime(since) + ", based on " + r.Backup.AgeEvidence()
+	text = "since the backup was saved at " + formatTime(since) + " (based on " + r.Backup.AgeEvidence()
 	if source == ageFromModified {
 		text += ", which can change when the file is copied"
 	}
-	return formatAge(age), text
+	return formatAge(age), text + ")"
 }
 
 // ageLines states the backup's age and its source, for answers that are about something else. It returns nil if the age is unknown.

@@ -114,8 +114,8 @@ func (d Difference) answer(a answer) answer {
 	if d.Other {
 		a.Short = "UNKNOWN"
 		a.Class = NoVerdict
-		a.Text = "the backup is from a different cluster, or the running cluster has since been restored; they differ in at least " +
-			pluralize(d.total(), "key")
+		a.Text = "the backup is from a different cluster, or the running cluster has since been restored; " +
+			"the backup and the cluster differ in at least " + pluralize(d.total(), "key")
 		a.More = append(d.listLines(), a.More...)
 		return a
 	}

@@ -56,7 +56,7 @@ func findingLabels() map[verify.Kind]string {
 		verify.Unprotected:     "unauthorized access",
 		verify.Denied:          "authorized request denied",
 		verify.UnsafeAdd:       "member added unsafely",
-		verify.Helpless:        "request failed despite not needing quorum",
+		verify.Helpless:        "request that does not need quorum failed",
 		verify.AcceptedInvalid: "invalid request accepted",
 		verify.WrongError:      "wrong error",
 

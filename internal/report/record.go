@@ -63,7 +63,7 @@ func (r Report) versionFacts() []fact {
 	}
 	facts := []fact{{Label: "etcd version", Value: version}}
 	if version == "" && r.hasExecution() {
-		facts[0].Value = "none: no etcd was tested"
+		facts[0].Value = "none (no etcd was tested)"
 	}
 	if r.Runtime.RestoreVersion != version {
 		facts = append(facts, fact{Label: "restored on etcd", Value: r.Runtime.RestoreVersion})
@@ -91,7 +91,7 @@ func (r Report) digestFacts() []fact {
 	case database != "":
 		return []fact{{Label: label, Value: database, IsDigest: true}}
 	case r.hasExecution():
-		return []fact{{Label: label, Value: "none: no backup was read"}}
+		return []fact{{Label: label, Value: "none (no backup was read)"}}
 	}
 	return nil
 }

@@ -27,7 +27,7 @@ func TestRecordShowsWhatTheRunStored(t *testing.T) {
 		"not started": {
 			Page{Report: Report{Execution: execution, Failure: "no such file"}},
 			[]string{
-				date, "host=backup-01", "user=alice", "etcd version=none: no etcd was tested", "backup SHA-256=none: no backup was read",
+				date, "host=backup-01", "user=alice", "etcd version=none (no etcd was tested)", "backup SHA-256=none (no backup was read)",
 			},
 		},
 		"earlier release, rehearsal": {

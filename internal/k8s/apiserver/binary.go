@@ -165,7 +165,7 @@ func inspectBinary(ctx context.Context, path string) (Binary, error) {
 	case err != nil:
 		return Binary{}, fmt.Errorf("%w: run %s --version: %w", ErrNoBinary, path, err)
 	case match == nil:
-		return Binary{}, fmt.Errorf("%w: %s --version does not print a Kubernetes version", ErrNoBinary, path)
+		return Binary{}, fmt.Errorf("%w: %s --version did not print a Kubernetes version", ErrNoBinary, path)
 	}
 	return Binary{Path: path, Version: match[1]}, nil
 }

@@ -247,5 +247,5 @@ func (s *Server) checkReady(ctx context.Context) error {
 // exitError describes why the process exited.
 func (s *Server) exitError() error {
 	reason, _ := s.awaitLog() // Stop reports the error
-	return exitcause.ExplainLimit(fmt.Errorf("the process exited (%s): %s", s.process.State, cmp.Or(reason, "its log gives no reason")))
+	return exitcause.ExplainLimit(fmt.Errorf("the process exited (%s): %s", s.process.State, cmp.Or(reason, "no reason found in its log")))
 }

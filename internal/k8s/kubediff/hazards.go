@@ -78,7 +78,7 @@ func (s Settings) Hazards() (hazards []string) {
 		}
 	}
 	if len(terminating) > 0 {
-		hazards = append(hazards, "Controllers will continue to delete these namespaces, or wait for their finalizers: "+
+		hazards = append(hazards, "These terminating namespaces will be deleted when their finalizers complete: "+
 			strings.Join(terminating, ", ")+".")
 	}
 	return hazards

@@ -33,7 +33,7 @@ const (
 )
 
 // ErrUnknownEncoding is returned for a value that was not written by an API server.
-var ErrUnknownEncoding = errors.New("value is not in a Kubernetes encoding")
+var ErrUnknownEncoding = errors.New("value is not encoded as a Kubernetes object")
 
 // ReadMeta reads the metadata of a stored value.
 func ReadMeta(value []byte) (Meta, error) {

@@ -34,7 +34,7 @@ type shortage struct {
 func shortages() []shortage {
 	return []shortage{
 		{messages: []string{"no space left on device"}, cause: "the disk is full"},
-		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota is exceeded"},
+		{messages: []string{"disk quota exceeded"}, cause: "this user's disk quota was exceeded"},
 		{
 			messages:      []string{"too many open files", "file descriptor limit of etcd process is too low"},
 			cause:         "the open file limit is too low (raise ulimit -n)",
