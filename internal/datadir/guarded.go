@@ -19,7 +19,7 @@ const (
 	// etcd would bootstrap a new member, which removes the WAL directory with everything in it (Create in wal/wal.go).
 	walGuardName = "etcd-drill-guard.wal"
 
-	guardText = "This file keeps etcd from starting while etcd-drill exchanges the member's data. Do not remove it.\n" +
+	guardText = "This file keeps etcd from starting while etcd-drill replaces the member's data. Do not remove it.\n" +
 		"If etcd-drill restore was interrupted, run the same command again.\n"
 )
 

@@ -170,7 +170,7 @@ func (d *Dir) Finish() error {
 	}
 	r := *d.journal.Pending
 	if r.Phase != Exchanged {
-		return fmt.Errorf("%w: the data has not been exchanged", ErrPending)
+		return fmt.Errorf("%w: the member's data has not been replaced yet", ErrPending)
 	}
 	if err := d.checkSameLayout(r); err != nil {
 		return err

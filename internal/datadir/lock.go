@@ -149,7 +149,7 @@ func (s *lockSet) evictWaiter(ctx context.Context, db string) error {
 		return lockError(file, err)
 	}
 	graceEnd := time.Now().Add(waiterGrace)
-	condition := await.Condition{Name: "etcd to exit (it started during the data exchange)", Timeout: waiterTimeout}
+	condition := await.Condition{Name: "etcd to exit (it started while its data was being replaced)", Timeout: waiterTimeout}
 	return await.Until(ctx, condition, func(context.Context) error {
 		if time.Now().Before(graceEnd) && mayBeOpenElsewhere(file) {
 			return fmt.Errorf("%w: %s may be open in another process", ErrLocked, db)

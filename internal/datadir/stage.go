@@ -133,7 +133,7 @@ func (d *Dir) Abort() error {
 		return nil
 	}
 	if r.Phase != Staged {
-		return fmt.Errorf("%w: the exchange has already begun", ErrPending)
+		return fmt.Errorf("%w: the member's data is already being replaced", ErrPending)
 	}
 	if err := d.checkSameLayout(*r); err != nil {
 		return err

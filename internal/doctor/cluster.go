@@ -19,13 +19,13 @@ func examineCluster(ctx context.Context, cfg host.Config) []Finding {
 	etcd := Finding{What: "etcd", State: Yes, Impact: "members can run"}
 	runtime, err := host.Open(ctx, cfg)
 	if err != nil {
-		return []Finding{fatalFinding(cluster.What, err, "nothing can run with --runtime kube")}
+		return []Finding{fatalFinding(cluster.What, err, "drills cannot run with --runtime kube")}
 	}
 	defer runtime.Close() //nolint:errcheck // there is no buffered data to lose
 	cluster.Detail = "reachable at " + runtime.Engine().Host
 	prepared, err := runtime.Prepare(ctx, "")
 	if err != nil {
-		return []Finding{cluster, fatalFinding(etcd.What, err, "nothing can run with --runtime kube")}
+		return []Finding{cluster, fatalFinding(etcd.What, err, "drills cannot run with --runtime kube")}
 	}
 	cluster.Detail = prepared.Engine + " is reachable at " + runtime.Engine().Host
 	etcd.Detail = fmt.Sprintf("a pod ran etcd %s from %s", prepared.Version, prepared.Origin)

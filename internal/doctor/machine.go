@@ -77,7 +77,7 @@ func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
 // leftoversFinding reports the runs that exited without cleaning up, given their IDs.
 func leftoversFinding(runIDs []string) Finding {
-	finding := Finding{What: "no leftovers", State: Yes, Detail: "no interrupted run left resources behind", Impact: "nothing to clean up"}
+	finding := Finding{What: "no leftovers", State: Yes, Detail: "found no resources from interrupted runs", Impact: "nothing to clean up"}
 	if len(runIDs) > 0 {
 		finding.State = No
 		finding.Detail = "resources remain from interrupted runs: " + strings.Join(runIDs, " ")

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-var errOnlyLearners = errors.New("only learners respond, and their data cannot be compared. Specify a voting member's endpoint")
+var errOnlyLearners = errors.New("only learners responded, and their data cannot be compared. Specify a voting member's endpoint")
 
 // Restored is a cluster that was restored externally.
 type Restored struct {

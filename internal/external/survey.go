@@ -18,7 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-const faultNoURL = "the member advertises no client URL that is reachable from this machine"
+const faultNoURL = "none of the member's advertised client URLs is reachable from this machine"
 
 // discover extends the statuses of the user's endpoints with the statuses of the advertised client URLs. It trusts an advertised URL if the
 // expected member ID and cluster ID respond there, and checks this before it sends a password.

@@ -9,7 +9,7 @@ import (
 )
 
 // ErrMemberUnreachable means that a voting member has no address at which it can be read individually.
-var ErrMemberUnreachable = errors.New("not every member can be reached individually")
+var ErrMemberUnreachable = errors.New("some members cannot be reached individually")
 
 // UnreachableError returns an error that wraps ErrMemberUnreachable and lists the voting members that did not respond. It returns nil if
 // there are none.
@@ -23,7 +23,7 @@ func UnreachableError(members []verify.MemberStatus) error {
 	if len(faults) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w, so the members cannot be compared.\n%s\n"+
+	return fmt.Errorf("%w, so their data cannot be compared.\n%s\n"+
 		"Specify a URL for each member, for example one forwarded port per pod, or run etcd-drill where the advertised URLs are reachable",
 		ErrMemberUnreachable, strings.Join(faults, "\n"))
 }

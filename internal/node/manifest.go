@@ -102,7 +102,8 @@ func readManifests(dir, home string) ([]manifest, error) {
 		case err == nil && m.isControlPlane():
 			manifests = append(manifests, m)
 		case err != nil && (m.isControlPlane() || entry.Name() == "etcd.yaml"):
-			return nil, fmt.Errorf("%w: %s is not a valid pod: %w. Fix the file, or move it elsewhere", ErrBadManifest, shell.Path(m.path), err)
+			return nil, fmt.Errorf("%w: %s is not a valid pod manifest: %w. Fix the file, or move it elsewhere",
+				ErrBadManifest, shell.Path(m.path), err)
 		}
 	}
 	return manifests, nil

@@ -15,7 +15,7 @@ var (
 	// ErrContradiction is returned if a flag differs from the static pod manifest.
 	ErrContradiction = errors.New("a flag contradicts etcd's static pod manifest")
 	// ErrBadManifest is returned for a manifest from which the member's settings cannot be determined.
-	ErrBadManifest = errors.New("cannot use a static pod manifest")
+	ErrBadManifest = errors.New("unusable static pod manifest")
 	// ErrAmbiguous is returned if several manifests define the same pod differently.
 	ErrAmbiguous = errors.New("found conflicting static pod manifests")
 )

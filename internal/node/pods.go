@@ -22,8 +22,8 @@ const (
 	// DefaultTimeout is the default for StaticPods.Timeout.
 	DefaultTimeout = 3 * time.Minute
 	// BackOffAdvice is for a user whose node has started its pods before the cluster has quorum.
-	BackOffAdvice = "kube-apiserver on this node keeps restarting until there is quorum, and the kubelet delays each restart by up to " +
-		"5 minutes. To skip that delay, run `systemctl restart kubelet` here once there is quorum."
+	BackOffAdvice = "kube-apiserver on this node keeps restarting until etcd has quorum, and the kubelet delays each restart by up to " +
+		"5 minutes. To skip that delay, run `systemctl restart kubelet` on this node once etcd has quorum."
 
 	pollInterval = 250 * time.Millisecond
 	// gracePeriod is the time between SIGTERM and SIGKILL. Without etcd, kube-apiserver does not finish a graceful shutdown.

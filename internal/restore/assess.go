@@ -108,7 +108,7 @@ func replaceAdvice(self Member) string {
 		peerURL = shell.Quote(self.peerURLList())
 	}
 	return "To replace a single member without losing any writes (see docs/cluster-down.md):\n" +
-		"  1. Stop the member, and move its member directory and any separate WAL directory away.\n" +
+		"  1. Stop the member, and move its member directory and any separate WAL directory aside.\n" +
 		"  2. Find its ID with `etcdctl member list`, and run `etcdctl member remove ID`.\n" +
 		"  3. Run `etcdctl member add " + name + " --peer-urls=" + peerURL + "`.\n" +
 		"  4. Start the member with --initial-cluster-state=existing and the --initial-cluster that step 3 printed."
@@ -129,7 +129,7 @@ func (s situation) checkQuorum() error {
 	case members[0].sharesMember(s.source):
 		advice += "\n" + useLine
 	default:
-		advice = "Its member IDs differ from the backup's, so it has probably been restored already. " + useLine + "\n" + advice
+		advice = "The cluster's member IDs differ from the backup's, so it has probably been restored already. " + useLine + "\n" + advice
 	}
 	return fmt.Errorf("%w (cluster %s: %s), so it does not need a restore.\n%s\n"+
 		"To roll the whole cluster back to the backup and lose all later writes, add --force",
@@ -152,7 +152,7 @@ func (s situation) checkOutsiders() error {
 	if len(outsiders) == 0 {
 		return nil
 	}
-	return fmt.Errorf("%w: %s. Its clients would keep using the old data. Stop it, or use --member to add it to the member list",
+	return fmt.Errorf("%w: %s. Its clients would keep using the old data. Stop the member, or use --member to add it to the member list",
 		ErrOutsider, namesOf(outsiders))
 }
 
@@ -181,13 +181,13 @@ func (s situation) notices() []notice {
 	notices := s.oldClusterNotices()
 	for _, members := range byCluster(s.running.of(otherCluster)) {
 		notices = append(notices, noticef(noticeOtherCluster,
-			"A different cluster (%s) is running on %s. It is neither the backup's cluster nor this plan's. This can happen when a node "+
+			"A different cluster (%s) is running on %s. It matches neither the backup nor this plan. This can happen when a node "+
 				"starts without its data. If you have already restored another node, run the command that it "+
 				"printed instead.",
 			members[0].cluster, namesOf(members)))
 	}
 	for _, u := range s.running.unidentified {
-		notices = append(notices, noticef(noticeUnidentified, "A server responds at %s, but could not be identified: %v.", u.url, u.err))
+		notices = append(notices, noticef(noticeUnidentified, "A server responded at %s, but could not be identified: %v.", u.url, u.err))
 	}
 	return append(notices, s.localNotices()...)
 }
@@ -196,16 +196,16 @@ func (s situation) oldClusterNotices() []notice {
 	remaining := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.isAt(s.self.PeerURLs) })
 	switch {
 	case s.force && s.oldWithQuorum() != nil:
-		remain := "No other old member responds."
+		remain := "No other old members are responding."
 		if len(remaining) > 0 {
-			remain = "These old members remain: " + namesOf(remaining) + "."
+			remain = "These old members are still running: " + namesOf(remaining) + "."
 		}
 		return []notice{noticef(noticeForced,
 			"The old cluster still has quorum. All writes since the backup will be lost, including those that it accepts until its last "+
 				"member stops. %s", remain)}
 	case len(remaining) > 0 && s.oldWithQuorum() == nil:
 		return []notice{noticef(noticeOldMembers,
-			"The old cluster has no quorum. These old members remain, and can serve old data until they stop: %s.", namesOf(remaining))}
+			"The old cluster has no quorum. These old members are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ var (
 	// ErrHasQuorum means that the old cluster is still working.
 	ErrHasQuorum = errors.New("the old cluster still has quorum")
 	// ErrOutsider means that an old member responds that the plan would not replace.
-	ErrOutsider = errors.New("an old member that is not in the plan is still running")
+	ErrOutsider = errors.New("a member of the old cluster is still running but is not in the plan")
 	// ErrUnidentified means that a server responds at a member's address, but does not reveal its cluster.
 	ErrUnidentified = errors.New("cannot identify a running member")
 	// ErrMemberLost means that the local member has already been part of the plan's cluster, and has lost its data since.
@@ -29,7 +29,7 @@ var (
 	// ErrNoWAL means that the local database has no WAL next to it, and that no WAL directory was specified.
 	ErrNoWAL = errors.New("cannot find the member's WAL")
 	// ErrOtherWAL means that the node was restored with a different WAL directory.
-	ErrOtherWAL = errors.New("the WAL directory differs from the one that this node was restored with")
+	ErrOtherWAL = errors.New("the WAL directory differs from the one used to restore this node")
 	// ErrOtherPlan means that this node and the other members were restored with different plans.
 	ErrOtherPlan = errors.New("the other members belong to a different cluster")
 	// ErrRunning means that etcd is running on the data directory, and that the user must stop it.

@@ -34,7 +34,7 @@ func checkRestoredWAL(status datadir.Status) error {
 	if !status.WALMismatch {
 		problem = fmt.Errorf("%w, or the WAL has been lost since the restore", problem)
 	}
-	return fmt.Errorf("%w. If --wal-dir was wrong or missing in the restore, run --undo with the same flags as that restore, "+
+	return fmt.Errorf("%w. If --wal-dir was wrong or omitted when you restored, run --undo with the same flags as that restore, "+
 		"and then restore again with etcd's --wal-dir. Otherwise, specify the same directories as before", problem)
 }
 

@@ -78,7 +78,7 @@ func (p Plan) checkBackup(source recovery.Source) error {
 	if strings.HasPrefix(source.SHA256, p.backup) {
 		return nil
 	}
-	return fmt.Errorf("%w: its SHA-256 starts with %s, but the plan requires %s. Copy the file that the plan was created for to this node",
+	return fmt.Errorf("%w: its SHA-256 starts with %s, but the plan requires %s. Use the backup file that the plan was created from",
 		ErrOtherBackup, source.SHA256[:backupDigits], p.backup)
 }
 
@@ -87,7 +87,7 @@ func (p Plan) checkMembers(members Members) error {
 	if shortDigest(members.String(), membersDigits) == p.members {
 		return nil
 	}
-	return fmt.Errorf("%w: this node would restore %s. Use the same --member flags as on the first node", ErrOtherMembers, members)
+	return fmt.Errorf("%w: the list on this node is %s. Use the same --member flags as on the first node", ErrOtherMembers, members)
 }
 
 func shortDigest(text string, digits int) string {

@@ -57,7 +57,7 @@ func (s situation) describe(m Member) string {
 func (op *operation) showNode() {
 	fate := "has no database"
 	if op.local.DB != "" {
-		fate = "its current data will be kept"
+		fate = "its current data will be moved aside and kept"
 	} else if op.noDataDir {
 		fate = "does not exist"
 	}
@@ -67,7 +67,7 @@ func (op *operation) showNode() {
 	}
 	switch {
 	case op.Local.Pods != nil:
-		op.field("Pods", "%s will be stopped and started, and the kubelet will be restarted", list(op.Local.Pods.Names()))
+		op.field("Pods", "%s will be stopped temporarily, and the kubelet will be restarted", list(op.Local.Pods.Names()))
 	case op.local.locked:
 		op.field("etcd", "is running and must be stopped first")
 	}

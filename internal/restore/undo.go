@@ -49,7 +49,7 @@ func Undo(ctx context.Context, o Options) (err error) {
 			return err
 		}
 	}
-	if err := op.confirm(ctx, fmt.Sprintf("Put the old data of %s back?", target.Meta[metaName])); err != nil {
+	if err := op.confirm(ctx, fmt.Sprintf("Revert %s to its old data?", target.Meta[metaName])); err != nil {
 		return err
 	}
 	if !resuming {
@@ -135,7 +135,7 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 			"Undoing the restore rolls back %s that the restored cluster has accepted (revisions %d to %d). These changes will remain "+
 				"only in the restored data, which is kept.", english.Plural(int(writes), "write", ""), j.plan.revision+1, revision))
 	case writes == 0:
-		notices = append(notices, noticef(noticeNoWrites, "No writes were found since the restore. Any that exist will be rolled back."))
+		notices = append(notices, noticef(noticeNoWrites, "No writes were found since the restore. Any undetected writes will be rolled back."))
 	default:
 		notices = append(notices, noticef(noticeHiddenWrites,
 			"All writes since the restore will be rolled back. They could not be counted, because the restored data could not be read."))
@@ -167,7 +167,7 @@ func (op *operation) installOld(ctx context.Context) error {
 	if hasData {
 		op.linef("The old data is back in place.")
 	} else {
-		op.linef("This member has no data, as before the restore. It must be replaced or restored rather than started; " +
+		op.linef("This member has no data because it had none before the restore. Replace or restore it instead of starting it; " +
 			"see docs/cluster-down.md.")
 	}
 	if kept := op.dir.Status().Pending.Kept; kept.DataDir != "" {
