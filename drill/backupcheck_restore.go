@@ -92,7 +92,7 @@ func availableEtcd(ctx context.Context, runtime harness.Runtime, version string)
 	fallback, err := runtime.Prepare(ctx, "")
 	if err != nil {
 		return "", "", fmt.Errorf("%w: tried etcd %s, which wrote the backup (%w), and then the default etcd (%w). "+
-			"Use --etcd to specify an etcd that is available", ErrNoEtcd, version, prepareErr, err)
+			"Use --etcd to specify a different version", ErrNoEtcd, version, prepareErr, err)
 	}
 	warning = fmt.Sprintf("tested on etcd %s, but etcd %s wrote the backup. Use --etcd %[2]s to test on that version",
 		fallback.Version, version)

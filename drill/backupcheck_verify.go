@@ -26,7 +26,7 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 		evidence.Roster = nil // an external restore chooses its own members
 	}
 	if c.skipsHistory() {
-		evidence.CrashTestSkipped = "the backup is too large to run the workload on the restored cluster and re-read its data"
+		evidence.CrashTestSkipped = "the backup is too large, so etcd-drill did not run the workload on the restored cluster or re-read its data"
 	}
 	read := d.restoreReading(rec)
 	read.extent = c.extent

@@ -91,7 +91,7 @@ func (d *Drill) runEpisodes(ctx context.Context, episodes []episode) error {
 			return err
 		}
 		if err := e.run(ctx); err != nil {
-			return fmt.Errorf("before the disaster, in history episode %q: %w", e.name, err)
+			return fmt.Errorf("run --history episode %q before the outage: %w", e.name, err)
 		}
 	}
 	return nil

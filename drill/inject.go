@@ -79,7 +79,7 @@ func describeQuorum(outage *faults.Outage) string {
 	case !outage.LostQuorum():
 		return "quorum kept: " + outage.Proof.Reason
 	case len(outage.Survivors) == 0:
-		return "quorum lost, no member responds"
+		return "quorum lost: no member is responding"
 	}
 	return fmt.Sprintf("quorum lost, observed for %s", outage.Proof.Observed().Round(time.Millisecond))
 }

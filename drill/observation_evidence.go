@@ -111,7 +111,7 @@ func checkSameCompaction(members []verify.Member) error {
 	read := slices.DeleteFunc(slices.Clone(members), func(m verify.Member) bool { return m.ReadAt == 0 })
 	for _, m := range read {
 		if max(m.HashFrom, 0) != max(read[0].HashFrom, 0) && m.HashKV != read[0].HashKV {
-			return fmt.Errorf("%w: member %s was compacted at revision %d, but member %s at revision %d",
+			return fmt.Errorf("%w: member %s was compacted at revision %d, but member %s was compacted at revision %d",
 				errDifferentCompaction, m.Name, m.HashFrom, read[0].Name, read[0].HashFrom)
 		}
 	}

@@ -227,7 +227,7 @@ func describeInterruptions(state observe.State) (sentences []string) {
 }
 
 func describeStall(stall observe.Interruption) string {
-	return "no client could write for " + describePeriod(stall) + ", then the same cluster resumed"
+	return "no client could write for " + describePeriod(stall) + ", after which the same cluster accepted writes again"
 }
 
 func describePeriod(i observe.Interruption) string {

@@ -78,7 +78,7 @@ func (o Options) checkRequired(s Spec) error {
 		missing = append(missing, "Folder (an empty directory for the evidence)")
 	}
 	if o.StateDir == "" {
-		missing = append(missing, "StateDir (a directory for run records)")
+		missing = append(missing, "StateDir (a directory for the files that track each run's resources)")
 	}
 	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource()) {
 		missing = append(missing, "Worker (a command that calls recovery/offline.Serve)")

@@ -153,7 +153,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		stop()
 	}()
 	if err := <-written; err != nil && ctx.Err() == nil {
-		return outcome, fmt.Errorf("%w: writes still fail after %s exited: %w", ErrNotServing, r.result.Program, err)
+		return outcome, fmt.Errorf("%w: writes were still failing after %s exited: %w", ErrNotServing, r.result.Program, err)
 	}
 	return outcome, context.Cause(ctx)
 }

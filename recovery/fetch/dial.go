@@ -124,8 +124,8 @@ func (l Living) diagnose(ctx context.Context, endpoint string, err error) error 
 	case !strings.HasPrefix(endpoint, secureScheme) && usesTLS(ctx, endpoint):
 		return fmt.Errorf("%w: the server uses TLS; use https:// instead of http://, and specify --cacert", ErrUnreachable)
 	case errors.Is(context.Cause(ctx), ErrUnreachable):
-		return fmt.Errorf("%w; check that this is a client URL, not a peer URL "+
-			"(a member that has just started responds only once it has a leader)", context.Cause(ctx))
+		return fmt.Errorf("%w; check that this is a client URL, not a peer URL. "+
+			"If the member has just started, wait until the cluster has a leader", context.Cause(ctx))
 	case errors.As(err, &opErr):
 		return fmt.Errorf("%w: %w; check the endpoint and the network", ErrUnreachable, opErr)
 	case status.Code(err) == codes.Unavailable:

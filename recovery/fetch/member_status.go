@@ -56,7 +56,7 @@ const maxLag = 1000
 func Choose(members []MemberStatus) (MemberStatus, error) {
 	responding := slices.DeleteFunc(slices.Clone(members), func(m MemberStatus) bool { return m.Fault != "" })
 	if len(responding) == 0 {
-		return MemberStatus{}, fmt.Errorf("choose a member: %w: no endpoint responded", ErrNoMember)
+		return MemberStatus{}, fmt.Errorf("%w: no endpoint responded", ErrNoMember)
 	}
 	mostAdvanced := slices.MaxFunc(responding, func(a, b MemberStatus) int { return cmp.Compare(a.Applied, b.Applied) })
 	followers := rank(responding, func(m MemberStatus) bool {

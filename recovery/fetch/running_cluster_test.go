@@ -248,7 +248,7 @@ func TestSurveyExplainsConnectionErrors(t *testing.T) {
 		"closed port, TLS":             {"https://" + recoverytest.FreeAddress(t), good, ErrUnreachable, "check the endpoint"},
 		"no response":                  {"http://" + listenSilently(t), nil, ErrUnreachable, "within 5s"},
 		"one of two listens":           {closedAndSilent, nil, ErrUnreachable, "within 5s"},
-		"no response, TLS":             {"https://" + listenSilently(t), good, ErrUnreachable, "once it has a leader"},
+		"no response, TLS":             {"https://" + listenSilently(t), good, ErrUnreachable, "cluster has a leader"},
 		"an expired member":            {"https://" + late, good, ErrUntrusted, "expired"},
 		"an expired client":            {"https://" + here, old, ErrUnwelcome, "expired"},
 		"a different CA":               {"https://" + here, foreign, ErrUntrusted, "--cacert"},

@@ -76,7 +76,7 @@ func Save(ctx context.Context, client *clientv3.Client, path string, opts ...Opt
 	err := create(path, func(file *os.File) error {
 		writer := &snapshotWriter{saveOptions: options, file: file, hash: blob.NewTrailingHash()}
 		writer.stallTimer = time.AfterFunc(options.stall, func() {
-			cancel(fmt.Errorf("%w: no data for %s; save from a different member", ErrStalled, options.stall))
+			cancel(fmt.Errorf("%w: no data received for %s; save the snapshot from a different member", ErrStalled, options.stall))
 		})
 		defer writer.stallTimer.Stop()
 		stream, err := client.Snapshot(ctx)

@@ -30,7 +30,7 @@ func (s TimeSource) Description() string {
 	return map[TimeSource]string{
 		FromCanary:    "canary key",
 		FromHeartbeat: "Kubernetes heartbeat",
-		FromName:      "time in the name",
+		FromName:      "timestamp in the name",
 		FromArchive:   "archive entry",
 		FromModified:  "modification time",
 	}[s]

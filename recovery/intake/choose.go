@@ -155,7 +155,7 @@ func (c *Choice) reportUnreadable(backups []*Backup, isIntended func(*Backup) bo
 		}
 	}
 	if count > maxUnreadableWarnings {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("a total of %d paths cannot be read", count))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%d paths in total cannot be read", count))
 	}
 }
 
@@ -247,5 +247,5 @@ func (b *Backup) unusableMessage() string {
 
 // unidentifiedMessage returns a message for an unusable backup whose cluster is unknown, because its job has no usable backup either.
 func (b *Backup) unidentifiedMessage() string {
-	return fmt.Sprintf("%s belongs to an unknown cluster and cannot be restored: %s", DisplayName(b.Name), b.Problem)
+	return fmt.Sprintf("%s cannot be restored, and its cluster is unknown: %s", DisplayName(b.Name), b.Problem)
 }

@@ -96,7 +96,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		"nodes, the third one's cluster is unknown": {[]packedFile{
 			at("etcd-cp1-20261220-030001.db", two, copied), at("etcd-cp2-20261220-030002.db", two, copied),
 			at("etcd-cp3-20261220-030003.db", nil, copied),
-		}, ambiguous + "etcd-cp3-20261220-030003.db belongs to an unknown cluster and cannot be restored: backup is empty", ""},
+		}, ambiguous + "etcd-cp3-20261220-030003.db cannot be restored, and its cluster is unknown: backup is empty", ""},
 		"nodes that save one after another": {[]packedFile{
 			at("a/etcd-2026-12-20_03-00.db", three, copied), at("b/etcd-2026-12-20_03-05.db", two, copied),
 			at("c/etcd-2026-12-20_03-10.db", two, copied),
@@ -146,9 +146,9 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.again, 3)},
 			"thu.db", "tue.db has a higher revision"},
 		"the last one is damaged": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
-			"tue.db or mon.db" + ambiguous + "tue.db belongs to an unknown cluster and cannot be restored: backup is empty", ""},
+			"tue.db or mon.db" + ambiguous + "tue.db cannot be restored, and its cluster is unknown: backup is empty", ""},
 		"an error message, rotated": {[]packedFile{at("etcd.db.1", one, 5), at("etcd.db", []byte("Error: deadline exceeded\n"), 6)},
-			ambiguous + "etcd.db belongs to an unknown cluster and cannot be restored: not an etcd backup", ""},
+			ambiguous + "etcd.db cannot be restored, and its cluster is unknown: not an etcd backup", ""},
 		"split": {[]packedFile{yesterday, at("etcd.db.gz.aa", gzipped(t, four)[:1000], 6), at("etcd.db.gz.ab", gzipped(t, four)[1000:], 6)},
 			"etcd.db.gz.aa is part of a split file", ""},
 
@@ -177,7 +177,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		"a save in progress":            {[]packedFile{yesterday, at("etcd-2026-12-20.db.part", four[:9000], 6)}, yesterday.name, ""},
 		"a copy in progress":            {[]packedFile{yesterday, at(".etcd-2026-12-20.db.Xa81Zq", four[:9000], 6)}, yesterday.name, ""},
 		"a download in progress": {[]packedFile{yesterday, at("etcd-2026-12-20.db.6eF3a1B2", four[:9000], 6)},
-			ambiguous + "etcd-2026-12-20.db.6eF3a1B2 belongs to an unknown cluster", ""},
+			ambiguous + "etcd-2026-12-20.db.6eF3a1B2 cannot be restored, and its cluster is unknown", ""},
 		"thumbnails of Windows": {[]packedFile{yesterday, at("Thumbs.db", []byte("\xd0\xcf\x11\xe0"), 6)}, yesterday.name, ""},
 		"the database of k3s":   {[]packedFile{yesterday, at("state.db", []byte("SQLite format 3\x00\x10"), 6)}, yesterday.name, ""},
 		"no backup":             {[]packedFile{other("a"), other("b")}, "no etcd backup in /", ""},

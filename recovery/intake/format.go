@@ -99,7 +99,7 @@ func encryptedFormat(tool, command string, magics ...string) format {
 func formats() []format {
 	openssl := func(flags, magic string) format {
 		f := encryptedFormat("openssl", "openssl enc -d "+flags+"-aes-256-cbc -pbkdf2 -in FILE", magic)
-		f.remedy += ", with the options that were used to encrypt it"
+		f.remedy += " with the same options that were used to encrypt it"
 		return f
 	}
 	return []format{

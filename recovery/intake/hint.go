@@ -34,7 +34,7 @@ func (u *unpacker) splitProblem(s *splitFile) string {
 	case u.inArchive():
 		return "part of a split file. Extract the archive, then join the parts"
 	case s.incomplete:
-		return "either truncated or part of a split file with missing parts. Put all parts in one directory, then run the command again"
+		return "either truncated or part of an incomplete split file. Put all parts in one directory, then run the command again"
 	}
 	return "part of a split file. Join the parts first: " + u.pipeCommand("cat "+s.operands())
 }

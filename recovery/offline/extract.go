@@ -71,7 +71,7 @@ func Extract(ctx context.Context, w Worker, src recovery.Source, extraction Extr
 		err = resp.Failure.Err()
 	}
 	if err == nil && resp.Contents == nil {
-		err = errors.New("the worker's response has no contents")
+		err = errors.New("the worker's response does not include the backup's contents")
 	}
 	if err != nil {
 		for _, path := range outputs {

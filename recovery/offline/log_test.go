@@ -43,7 +43,7 @@ func TestCheckCountsWritesOnlyInWAL(t *testing.T) {
 		t.Fatal(err)
 	}
 	for dir, want := range map[string]string{
-		crashed: "a restore loses 3 writes", server.Dir: "", separateWAL: "has no WAL",
+		crashed: "a restore would lose 3 writes", server.Dir: "", separateWAL: "has no WAL",
 	} {
 		source, err := Check(ctx, worker, recovery.DBCopy, filepath.Join(dir, "member/snap/db"))
 		if err != nil {

@@ -23,8 +23,8 @@ func readCanary(tx *bolt.Tx, key string, source *recovery.Source) error {
 	})
 	if source.Heartbeat.IsZero() || source.Heartbeat.After(time.Now()) {
 		source.Heartbeat = time.Time{}
-		source.Warnings = append(source.Warnings, fmt.Sprintf("the backup's age is unknown, because the key %q does not contain a timestamp "+
-			"that is in the past and has an unambiguous time zone. Write the output of `date -u +%%FT%%TZ` or `date +%%s` to the key", key))
+		source.Warnings = append(source.Warnings, fmt.Sprintf("the backup's age is unknown because the key %q does not contain a past timestamp "+
+			"with an unambiguous time zone. Write the output of `date -u +%%FT%%TZ` or `date +%%s` to the key", key))
 	}
 	return err
 }

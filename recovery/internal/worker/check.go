@@ -152,7 +152,8 @@ func describe(tx *bolt.Tx, source *recovery.Source, copyPath string) error {
 	}
 	source.Heartbeat = scanner.heartbeats.consensus()
 	if scanner.heartbeats.hasStopped() {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: %d writes followed the last heartbeat on %s",
+		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: "+
+			"the backup contains %d writes made after the last Kubernetes heartbeat (%s)",
 			scanner.heartbeats.currentGap, source.Heartbeat.Format("2 January 2006 15:04 MST")))
 		source.Heartbeat = time.Time{} // a stale heartbeat says nothing about the backup's age
 	}
@@ -162,8 +163,8 @@ func describe(tx *bolt.Tx, source *recovery.Source, copyPath string) error {
 		}
 	}
 	if scanner.gap > 0 {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("revision %d is missing although it is above the compaction point: "+
-			"the file was copied while etcd was writing to it, or was not written by etcd", scanner.gap))
+		source.Warnings = append(source.Warnings, fmt.Sprintf("revision %d is missing even though it has not been compacted. "+
+			"Either the file was copied while etcd was writing to it, or it was not written by etcd", scanner.gap))
 	}
 	return nil
 }

@@ -60,7 +60,7 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 		return log.Close()
 	})
 	if writes > 0 {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore loses %s found only in the WAL. "+
+		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore would lose %s stored only in the WAL. "+
 			"If most members still have their original data directories, restart etcd from those directories instead",
 			english.Plural(writes, "write", "")))
 	}
