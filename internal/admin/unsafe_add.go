@@ -40,7 +40,7 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	switch {
 	case errors.Is(err, rpctypes.ErrUnhealthy): // the expected rejection
 	case err != nil:
-		result.Undone = fmt.Sprintf("the request to add a member while others were down failed unexpectedly: %v", err)
+		result.Undone = fmt.Sprintf("the request to add a member while some members were down returned an unexpected error: %v", err)
 	default:
 		result.Breaches = append(result.Breaches, verify.Violation{
 			Kind:   verify.UnsafeAdd,

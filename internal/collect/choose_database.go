@@ -47,7 +47,7 @@ func (r Reader) ChooseDatabase(ctx context.Context, cluster *harness.Cluster) (b
 		}
 	}
 	if len(intact) == 0 {
-		return nil, nil, errors.New("the database of every member is corrupt. Use --recovery snapshot-before to restore a snapshot instead")
+		return nil, nil, errors.New("all member databases are corrupt. Use --recovery snapshot-before to restore a snapshot instead")
 	}
 	slices.SortStableFunc(intact, func(a, b candidate) int { return recovery.Better(a.Source, b.Source) })
 	for _, other := range intact[1:] {

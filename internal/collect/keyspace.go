@@ -141,7 +141,7 @@ func (r *memberReader) fetchRange(ctx context.Context, part keyRange) error {
 // storePage passes the keys of a page to ReadSpec.Keyspace. Errors give a key's position rather than its name, which may be confidential.
 func (r *memberReader) storePage(page keyPage) error {
 	if page.err != nil {
-		return fmt.Errorf("read page starting at key number %d: %w", r.result.Keys+1, page.err)
+		return fmt.Errorf("read next page after %d keys: %w", r.result.Keys, page.err)
 	}
 	if err := r.recordOrCheckIDs(page.header); err != nil {
 		return err

@@ -67,10 +67,10 @@ func (l Lineage) Continues(ctx context.Context, m *harness.Member) error {
 	case err != nil:
 		return err
 	case current.Revision < l.Revision:
-		return fmt.Errorf("%w %s: %s is at revision %d, but %s had already reached %d",
+		return fmt.Errorf("%w %s: %s is at revision %d, but %s had already reached revision %d",
 			ErrTwoLineages, l.Cluster, m.Name(), current.Revision, l.Member, l.Revision)
 	case current.Compacted != l.Compacted:
-		return fmt.Errorf("compare histories: the hashes are not comparable because %s is compacted at revision %d and %s was compacted at %d",
+		return fmt.Errorf("compare histories: cannot compare hashes because the compaction revisions differ (%s has %d, %s had %d)",
 			m.Name(), current.Compacted, l.Member, l.Compacted)
 	case current.HashKV != l.HashKV:
 		return fmt.Errorf("%w %s: at revision %d, %s has HashKV %d, but %s had %d",

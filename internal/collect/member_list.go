@@ -58,7 +58,7 @@ func SettledMemberList(
 		}
 		seats = current
 		if unchanged < settledReads && !sameMembers(expected, seats) {
-			return errors.New("the list does not match the expected members")
+			return errors.New("the member list differs from the expected list")
 		}
 		return nil
 	})

@@ -67,7 +67,7 @@ const (
 )
 
 // ErrNoRehearsal means that the fixed flags allow no valid rehearsal.
-var ErrNoRehearsal = errors.New("no rehearsal is possible with these flags")
+var ErrNoRehearsal = errors.New("no valid rehearsal matches these flags")
 
 // New returns an Explorer. If no valid rehearsal exists, the error wraps ErrNoRehearsal and the most frequent error of Config.Parse.
 func New(cfg Config) (*Explorer, error) {

@@ -30,7 +30,7 @@ func (s *Shard) Set(text string) error {
 	count, countErr := strconv.Atoi(right)
 	switch {
 	case indexErr != nil || countErr != nil || count < 1 || index < 0 || index > count:
-		return errors.New("must be I/N, with I from 1 to N or from 0 to N-1, for example 2/4")
+		return errors.New("must be I/N, for example 2/4 (shards are numbered 1 to N, or 0 to N-1)")
 	case count > maxShards:
 		return fmt.Errorf("the number of shards must not exceed %d", maxShards)
 	}

@@ -93,7 +93,7 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 			return violation(verify.Stray, m, "rejects writes after all alarms were disarmed: %v", err)
 		case !rejected && len(want) > 0:
 			return violation(verify.AcceptedInvalid, m,
-				"accepts a transaction with a put while the alarms %q are active", describeAlarms(want))
+				"accepts a transaction with a put despite active alarms %q", describeAlarms(want))
 		}
 		return nil
 	})

@@ -25,7 +25,7 @@ func (h *History) Downgrade(ctx context.Context) error {
 	}
 	var minor int
 	if _, err := fmt.Sscanf(health.Version, "3.%d", &minor); err != nil || minor < firstDowngradeMinor {
-		return harness.Unsupported("the downgrade episode requires etcd 3.6 or later, not " + health.Version)
+		return harness.Unsupported("the downgrade episode requires etcd 3.6 or later, but the cluster runs " + health.Version)
 	}
 	current := fmt.Sprintf("3.%d.0", minor)
 	previous := fmt.Sprintf("3.%d.0", minor-1)

@@ -52,7 +52,7 @@ func invalidChanges(voter, learner *harness.Member, unusedURL string) []attempt 
 		{action: "add a member with another member's peer URL", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.MemberAdd(ctx, taken))
 		}},
-		{action: "give a learner another member's peer URL", send: func(ctx context.Context, c *clientv3.Client) error {
+		{action: "update a learner to use another member's peer URL", send: func(ctx context.Context, c *clientv3.Client) error {
 			return errorOf(c.MemberUpdate(ctx, uint64(learner.ID()), taken))
 		}},
 		{action: "update a member that does not exist", send: func(ctx context.Context, c *clientv3.Client) error {

@@ -171,7 +171,7 @@ func (h *History) restartAfterMissedChange(ctx context.Context, m *harness.Membe
 	var standby *harness.Member
 	if voters-1 >= harness.QuorumOf(voters+1) {
 		if standby, err = h.addLearner(ctx, standbyName); err != nil {
-			return fmt.Errorf("with %d of %d members running: %w", voters-1, voters, err)
+			return fmt.Errorf("add learner while %d of %d members are running: %w", voters-1, voters, err)
 		}
 	}
 	if err := h.start(ctx, m); err != nil {

@@ -39,7 +39,7 @@ func (h *History) Users(ctx context.Context) error {
 		h.checkAllowed,
 		h.deleteRestrictedRole,
 		func(ctx context.Context) error {
-			return h.checkDenied(ctx, "after its role was deleted", deniedWithoutRole())
+			return h.checkDenied(ctx, "after the user's role was deleted", deniedWithoutRole())
 		},
 		h.deleteRestrictedUser,
 		func(context.Context) error { return h.Log("users and roles were changed") },
@@ -137,7 +137,8 @@ func (h *History) setAuth(ctx context.Context, enable bool) error {
 	return h.onEach(ctx, func(ctx context.Context, m *harness.Member, c *clientv3.Client) error {
 		enabled, _, err := collect.AuthStatus(ctx, c)
 		if err == nil && enabled != enable {
-			return violation(verify.Changed, m, "reports authentication status enabled=%t immediately after it was set to %t", enabled, enable)
+			return violation(verify.Changed, m,
+				"reports authentication status enabled=%t instead of enabled=%t immediately after the change", enabled, enable)
 		}
 		return err
 	})

@@ -152,7 +152,7 @@ func (s processSet) copyFlags(ctx context.Context, members []Member, dir string)
 			}
 		}
 		if missing > 0 {
-			return fmt.Errorf("members without an etcd process: %d of %d", missing, len(members))
+			return fmt.Errorf("no etcd process found for %d of %d members", missing, len(members))
 		}
 		return nil
 	})

@@ -9,4 +9,4 @@ import (
 type Stream[T any] = iter.Seq2[T, error]
 
 // ErrIncomplete indicates that a ledger has no closing line, because the drill crashed or the file was truncated. Entries may be missing.
-var ErrIncomplete = errors.New("the ledger has no closing line")
+var ErrIncomplete = errors.New("the ledger is incomplete (no end marker)")

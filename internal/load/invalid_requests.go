@@ -83,8 +83,8 @@ func conflictingOps() []invalidOp {
 	return []invalidOp{
 		{name: "two puts of the same key", want: rpctypes.ErrDuplicateKey, op: thenOp(put, put)},
 		{name: "a put and a delete of the same key", want: rpctypes.ErrDuplicateKey, op: elseOp(put, del)},
-		{name: "a put into a deleted range", want: rpctypes.ErrDuplicateKey, op: thenOp(delRange, put)},
-		{name: "a put into a range that a nested transaction deletes", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(delRange), put)},
+		{name: "a range delete and a put within that range", want: rpctypes.ErrDuplicateKey, op: thenOp(delRange, put)},
+		{name: "a nested range delete and a put within that range", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(delRange), put)},
 		{name: "two nested puts of the same key", want: rpctypes.ErrDuplicateKey, op: thenOp(thenOp(put), elseOp(put))},
 	}
 }
@@ -99,7 +99,7 @@ func inapplicableOps() []invalidOp {
 			op: putOp(&pb.PutRequest{Key: key, IgnoreLease: true, PrevKv: true})},
 		invalidOp{name: "a read at a future revision", want: rpctypes.ErrFutureRev,
 			op: rangeOp(&pb.RangeRequest{Key: key, Revision: futureRevision})},
-		invalidOp{name: "a serializable count at a future revision", want: rpctypes.ErrFutureRev,
+		invalidOp{name: "a serializable count-only read at a future revision", want: rpctypes.ErrFutureRev,
 			op: rangeOp(&pb.RangeRequest{Key: key, Revision: futureRevision, Serializable: true, CountOnly: true})},
 	)
 }
@@ -117,7 +117,7 @@ func compactedRequests(revision int64) []testRequest {
 	read := &pb.RangeRequest{Key: []byte(absentKey), Revision: revision}
 	return append(everywhere(ifExecuted(invalidOp{name: "a read at a compacted revision", want: rpctypes.ErrCompacted, op: rangeOp(read)})...),
 		testRequest{"a streamed read at a compacted revision", rpctypes.ErrCompacted, streamRange(read)},
-		testRequest{"a compaction at a compacted revision", rpctypes.ErrCompacted, compact(revision)},
+		testRequest{"a compaction at an already compacted revision", rpctypes.ErrCompacted, compact(revision)},
 		testRequest{"a HashKV request at a compacted revision", rpctypes.ErrCompacted, hashKV(revision)},
 	)
 }
@@ -141,9 +141,10 @@ func unusualRequests() []testRequest {
 	return []testRequest{
 		{name: "an empty transaction", send: alone(thenOp())},
 		{name: "a transaction that deletes a key twice", send: alone(thenOp(del, del))},
-		{name: "a put of the same key in both branches", send: alone(txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{bothBranches}}))},
+		{name: "a transaction that puts the same key in both branches",
+			send: alone(txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{bothBranches}}))},
 		{name: "a read with a negative limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: -1}))},
-		{name: "a read with the largest limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: math.MaxInt64}))},
+		{name: "a read with the maximum limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: math.MaxInt64}))},
 		{name: "a read of an inverted range", send: alone(rangeOp(&pb.RangeRequest{Key: key, RangeEnd: []byte{1}}))},
 		{name: "a delete of an inverted range", send: alone(deleteOp(&pb.DeleteRangeRequest{Key: key, RangeEnd: []byte{1}}))},
 	}

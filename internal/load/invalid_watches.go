@@ -32,8 +32,8 @@ func invalidWatches() []testRequest {
 		{"a watch from a negative revision", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, StartRevision: -1})},
 		{"a watch of an inverted range", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, RangeEnd: []byte{1}})},
 		{"a watch of an empty range", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, RangeEnd: key})},
-		{"a watch with an ID that is in use", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, WatchId: secondWatchID})},
-		{"a cancellation of an unknown watch", nil, sendOnWatchStream(cancelMessage(lastWatchID + 1))},
+		{"a watch with an ID that is already in use", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, WatchId: secondWatchID})},
+		{"a request to cancel an unknown watch", nil, sendOnWatchStream(cancelMessage(lastWatchID + 1))},
 		{"an empty watch request", nil, sendOnWatchStream(&pb.WatchRequest{})},
 	}
 }
@@ -73,7 +73,7 @@ func sendOnWatchStream(request *pb.WatchRequest) sendFunc {
 			case err != nil:
 				return err
 			case resp.Canceled && len(responses) < 2: // for example, because the user's permissions have just changed
-				return fmt.Errorf("create the other watches: %s", resp.CancelReason)
+				return fmt.Errorf("create background watches: %s", resp.CancelReason)
 			case resp.Created && resp.WatchId == lastWatchID:
 				return checkControlResponses(responses)
 			}

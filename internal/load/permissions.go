@@ -66,10 +66,10 @@ func forbiddenRequests(lease int64) []testRequest {
 		{"a watch of a readable key", nil, createWatch(&pb.WatchCreateRequest{Key: readOnly})},
 		{"a streamed read of a forbidden key", denied, streamRange(&pb.RangeRequest{Key: []byte(forbiddenKey)})},
 		{"a watch of a write-only key", denied, forbiddenWatch(&pb.WatchCreateRequest{Key: []byte(writeOnlyKey)})},
-		{"a watch of all keys starting at a readable key", denied,
+		{"an open-ended watch that starts at a readable key", denied,
 			forbiddenWatch(&pb.WatchCreateRequest{Key: readOnly, RangeEnd: fromKey})},
 		{"a renewal of " + foreignLease, denied, keepAlive(lease)},
-		{"a query for the keys of " + foreignLease, denied, timeToLive(lease)},
+		{"a request to list the keys of " + foreignLease, denied, timeToLive(lease)},
 		{"a revocation of " + foreignLease, denied, revoke(lease)},
 		{"a request to list all leases", denied, call(pb.NewLeaseClient, pb.LeaseClient.LeaseLeases, &pb.LeaseLeasesRequest{})},
 		{"a compaction request", denied, compact(futureRevision)},
@@ -78,7 +78,7 @@ func forbiddenRequests(lease int64) []testRequest {
 		{"a defragmentation request", denied, call(pb.NewMaintenanceClient, pb.MaintenanceClient.Defragment, &pb.DefragmentRequest{})},
 		{"a snapshot request", denied, startSnapshot},
 		{"a request to list all users", denied, call(pb.NewAuthClient, pb.AuthClient.UserList, &pb.AuthUserListRequest{})},
-		{"a query for the root user", denied, call(pb.NewAuthClient, pb.AuthClient.UserGet, &pb.AuthUserGetRequest{Name: "root"})},
+		{"a request to get the root user", denied, call(pb.NewAuthClient, pb.AuthClient.UserGet, &pb.AuthUserGetRequest{Name: "root"})},
 		{"a request to disarm an alarm", denied, call(pb.NewMaintenanceClient, pb.MaintenanceClient.Alarm,
 			&pb.AlarmRequest{Action: pb.AlarmRequest_DEACTIVATE, Alarm: pb.AlarmType_NOSPACE})},
 	})
@@ -90,7 +90,7 @@ func forbiddenOps(lease int64) []invalidOp {
 	writeOnly := []byte(writeOnlyKey)
 	ops := []invalidOp{
 		{name: "a read of a write-only key", op: rangeOp(&pb.RangeRequest{Key: writeOnly})},
-		{name: "a count of all keys starting at a readable key",
+		{name: "an open-ended count-only read that starts at a readable key",
 			op: rangeOp(&pb.RangeRequest{Key: readOnly, RangeEnd: []byte{0}, CountOnly: true})},
 		{name: "a comparison of a forbidden key", op: txnOp(&pb.TxnRequest{Compare: []*pb.Compare{exists(forbiddenKey)}})},
 		{name: "a put of a read-only key", op: putOp(&pb.PutRequest{Key: readOnly})},
@@ -98,7 +98,8 @@ func forbiddenOps(lease int64) []invalidOp {
 		{name: "a put with the lease of another user's key", op: putOp(&pb.PutRequest{Key: []byte(absentKey), Lease: lease})},
 		{name: "a delete of a read-only key", op: deleteOp(&pb.DeleteRangeRequest{Key: readOnly})},
 		{name: "a delete of a write-only key with prev_kv", op: deleteOp(&pb.DeleteRangeRequest{Key: writeOnly, PrevKv: true})},
-		{name: "a delete of a partly writable range", op: deleteOp(&pb.DeleteRangeRequest{Key: writeOnly, RangeEnd: []byte(writeOnlyKey + "z")})},
+		{name: "a delete of a range that is only partly writable",
+			op: deleteOp(&pb.DeleteRangeRequest{Key: writeOnly, RangeEnd: []byte(writeOnlyKey + "z")})},
 	}
 	for i := range ops {
 		ops[i].want = rpctypes.ErrPermissionDenied

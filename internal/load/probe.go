@@ -161,5 +161,5 @@ func (p *prober) reportOverdueKey(ctx context.Context, key string, lease clientv
 		p.report(verify.KeysLeft, 0, "still has key %s, although the key's lease %x expired %s ago and no longer exists", key, lease, overdue)
 		return
 	}
-	p.report(verify.LeaseLate, 0, "still has key %s and the key's lease %x, which should have expired %s ago", key, lease, overdue)
+	p.report(verify.LeaseLate, 0, "still has key %s and its lease %x, although the lease should have expired %s ago", key, lease, overdue)
 }

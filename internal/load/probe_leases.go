@@ -112,7 +112,7 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 	if remaining < 0 {
 		return errTooSlow
 	}
-	p.report(verify.LeaseEarly, revision, "deleted key %s when lease %x expired %s too early, although the lease was kept alive",
+	p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early, although the lease was kept alive",
 		renewedKey, renewed.id, remaining.Round(time.Millisecond))
 	return nil
 }
@@ -140,7 +140,7 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 			return errKeyExists
 		}
 		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
-			p.report(verify.LeaseEarly, revision, "deleted key %s when lease %x expired %s too early",
+			p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early",
 				expiringKey, expiring.id, remaining.Round(time.Millisecond))
 		}
 		return nil

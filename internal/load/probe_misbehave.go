@@ -166,7 +166,8 @@ func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
 	}
 	// A request without a conclusive response could be applied after the revocation, when it is valid. The lease is then left in place.
 	observer := p.load.options.Observer
-	if !observer.try(ctx, p.client, p.member, testRequest{"a grant of an existing lease", rpctypes.ErrLeaseExist, grant(id, minLeaseTTL)}) {
+	duplicate := testRequest{"a lease grant with an ID that is already in use", rpctypes.ErrLeaseExist, grant(id, minLeaseTTL)}
+	if !observer.try(ctx, p.client, p.member, duplicate) {
 		return nil
 	}
 	if m.Limited.User != "" {
@@ -175,7 +176,7 @@ func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
 		}
 	}
 	if err := p.expectPresent(ctx, key, verify.AcceptedInvalid,
-		"deleted key %s after rejecting requests for the key's lease", key); err != nil {
+		"deleted key %s after rejecting invalid requests for the key's lease", key); err != nil {
 		return err
 	}
 	if err := p.revoke(ctx, clientv3.LeaseID(id)); err != nil {

@@ -171,7 +171,7 @@ func (w *Watcher) waitForRevisionOrStop(ctx context.Context, revision int64) err
 func writePast(ctx context.Context, client *clientv3.Client, revision int64) (current int64, err error) {
 	for i := 0; current < revision+extraWrites; i++ {
 		if i == maxCatchUpWrites {
-			return current, fmt.Errorf("the recovered cluster needs more than %d writes to pass revision %d, which the watchers last saw. "+
+			return current, fmt.Errorf("after %d writes, the recovered cluster has not advanced far enough past the watchers' last revision (%d). "+
 				"To check the watchers, run the drill with fewer writes after the backup",
 				maxCatchUpWrites, revision)
 		}

@@ -100,7 +100,7 @@ func (w *idleWatches) checkIdle() error {
 		case resp.Canceled:
 			return errWatchCanceled
 		case len(resp.Events) > 0:
-			w.observer.report(verify.WatchWrong, w.member, "sent an event for %q to a watch whose range or filters exclude it",
+			w.observer.report(verify.WatchWrong, w.member, "sent an event for %q to a watch whose range or filters exclude that event",
 				resp.Events[0].Kv.GetKey())
 		case resp.WatchId != clientv3.InvalidWatchID: // a confirmation, or a periodic notification for one watch
 		case revision < w.progress:

@@ -71,8 +71,8 @@ func (h *keyHistory) readAll(ctx context.Context, stream *rawStream) error {
 		return 0, err
 	})
 	if stall.Revision != 0 {
-		h.load.options.Observer.report(verify.WatchGap, h.member, "did not send all events for key %s to %s within %s, and did not cancel it",
-			h.key, h.watcher, stall.Waited)
+		h.load.options.Observer.report(verify.WatchGap, h.member,
+			"did not send all events for key %s to %s within %s, and did not cancel the watch", h.key, h.watcher, stall.Waited)
 		return nil
 	}
 	return err

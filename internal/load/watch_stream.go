@@ -187,13 +187,13 @@ func (w *streamWatch) handleResponse(resp *pb.WatchResponse, onEvent func(*mvccp
 		w.recordViolation("the member sent a response after the watch was canceled (events: %d)", len(resp.Events))
 		return
 	case w.created && resp.Created:
-		w.recordViolation("the member confirmed twice that the watch was created")
+		w.recordViolation("the member sent a duplicate creation response for the watch")
 		return
 	case !w.created && !resp.Created:
 		w.recordViolation("the member sent a response before confirming that the watch was created")
 		return
 	case resp.Canceled && !resp.Created && !w.cancelSent && resp.CompactRevision == 0:
-		w.recordViolation("the member canceled the watch, although there was no compaction and the client had not requested it")
+		w.recordViolation("the member canceled the watch without a compaction or a cancel request from the client")
 	case resp.Fragment && !w.Fragments:
 		w.recordViolation("the member sent a fragmented response, although the watch did not request fragments")
 	case resp.CompactRevision != 0 && w.From >= resp.CompactRevision:
