@@ -51,6 +51,10 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 			"# HELP etcd_drill_passed 1 if the last test passed, 0 if it failed or has no verdict.",
 			"# HELP etcd_drill_last_run_timestamp_seconds When the last test ended.",
 			"# HELP etcd_drill_target_met 1 if the target was met, 0 if it was missed or not measured.",
+			"# HELP etcd_drill_recovery_seconds Time from the disaster, or from the opened backup, to the first write.",
+			"# HELP etcd_drill_recovery_phase_seconds Time of a phase of the recovery.",
+			"# HELP etcd_drill_lost_writes Acknowledged writes that the recovery lost.",
+			"# HELP etcd_drill_keys Keys of the recovered cluster.",
 		}},
 		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 	} {

@@ -39,21 +39,21 @@ func (s Summary) Metrics(at time.Time) []Metric {
 		metrics.add("failure", "1 if the last test did not pass, labeled with the most severe reason.", 1, labels)
 	}
 	if rto, known := s.highestValue(TargetRTO); known {
-		metrics.add("recovery_seconds", "Time from the disaster, or from opening the backup, to the first write.",
+		metrics.add("recovery_seconds", "Time from the disaster, or from the opened backup, to the first write.",
 			float64(rto)/float64(time.Second), nil)
 	}
 	if lost, known := s.highestValue(TargetMaxLost); known {
-		metrics.add("lost_writes", "Number of acknowledged writes lost in the recovery.", float64(lost), nil)
+		metrics.add("lost_writes", "Acknowledged writes that the recovery lost.", float64(lost), nil)
 	}
 	for name, duration := range s.slowestRecoveryParts() {
-		metrics.add("recovery_phase_seconds", "Duration of each recovery phase.", duration.Seconds(), map[string]string{"phase": name})
+		metrics.add("recovery_phase_seconds", "Time of a phase of the recovery.", duration.Seconds(), map[string]string{"phase": name})
 	}
 	var keys int64
 	for _, r := range s.Drills {
 		keys = max(keys, r.Verdict.Compared.Keys)
 	}
 	if keys > 0 {
-		metrics.add("keys", "Number of keys in the recovered cluster.", float64(keys), nil)
+		metrics.add("keys", "Keys of the recovered cluster.", float64(keys), nil)
 	}
 	if age, known := s.oldestBackupAge(); known {
 		metrics.add("backup_age_seconds", "Age of the backup when the test began.", age.Seconds(), nil)
