@@ -40,7 +40,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		shell := u.call("gameday", "join")
 		shell.expectExit(ctx, 0)
 		Expect(string(shell.Err.Contents())).NotTo(ContainSubstring(`"level":"fatal"`))
-		Eventually(ctx, game.Err).Should(gbytes.Say("Clients can write again"))
+		Eventually(ctx, game.Err).Should(gbytes.Say("Client writes resumed"))
 		must(enter.Write([]byte("\n")))
 		Expect(enter.Close()).To(Succeed())
 		game.expectExit(ctx, 0)
