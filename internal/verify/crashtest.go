@@ -44,7 +44,8 @@ func (v Verdict) With(after Afterwards) Verdict {
 	claim := Claim{
 		Name:  claimCrashTest,
 		State: Proved,
-		Text:  plural(after.Tally.Acknowledged, "write") + " acknowledged after the recovery survived a kill and restart of all members",
+		Text: "the recovered cluster acknowledged " + plural(after.Tally.Acknowledged, "write") +
+			" and lost none when all members were killed and restarted",
 	}
 	switch after.Outcome {
 	case Damaged:

@@ -122,7 +122,7 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	claim.Text = fmt.Sprintf("etcd refused to start on %d of %s and started with all data on %d",
 		kinds[Refused], partialDirectories(tried), kinds[Complete])
 	if kinds[OldData] > 0 {
-		claim.Text += fmt.Sprintf("; on %d it still had all of its old data", kinds[OldData])
+		claim.Text += fmt.Sprintf("; %d still contained all of the old data", kinds[OldData])
 	}
 	if kinds[Waits] > 0 {
 		claim.Text += fmt.Sprintf("; on %d it waited for members that were not restored yet", kinds[Waits])
@@ -136,7 +136,7 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	case unsafe > 0:
 		v.Outcome = Damaged
 		claim.State = Disproved
-		claim.Text = fmt.Sprintf("etcd starts on %d of %s, but does not work or lacks data", unsafe, partialDirectories(tried))
+		claim.Text = fmt.Sprintf("etcd starts on %d of %s, but is missing data or does not accept writes", unsafe, partialDirectories(tried))
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(unsafeRank(a.Kind), unsafeRank(b.Kind)) })
 	v.FindingCount = len(v.Findings)

@@ -73,7 +73,7 @@ func TestEachCauseHasItsOwnLine(t *testing.T) {
 		texts = append(texts, f.Text)
 	}
 	want := []string{
-		"members that are separate from the cluster that was compared: m1", "no response from m2, m3", "a learner", "a default token",
+		"members that formed a separate cluster: m1", "no response from m2, m3", "a learner", "a default token",
 	}
 	if !slices.Equal(texts, want) {
 		t.Errorf("%q", texts)

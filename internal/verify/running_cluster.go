@@ -137,7 +137,7 @@ func (j *judge) runningClusterClaim() Claim {
 		return claim
 	}
 	if j.ref != nil && j.ref.bumped() {
-		text = "the backup's hash was computed at a bumped revision, which no member of the running cluster has"
+		text = "the backup's hash was computed at a bumped revision that does not exist in the running cluster"
 	}
 	return skippedClaim(claimRunningCluster, text)
 }

@@ -42,7 +42,7 @@ func (r ExternalRecovery) sizeCauses() []Finding {
 		}
 	}
 	if !r.Size.Required {
-		text = fmt.Sprintf("the cluster is smaller than the one in the backup: it has %s. "+
+		text = fmt.Sprintf("the cluster has fewer members than the backup lists (%s). "+
 			"If the other members are running, they may have formed separate clusters", text)
 		remedy := fmt.Sprintf("To treat this as a failure, use --members %d", r.Size.Voters)
 		return []Finding{{Kind: Hazard, Outcome: Intact, Text: text, Do: remedy}}

@@ -70,7 +70,7 @@ func (j *judge) checkState() error {
 
 func (j *judge) reportUnreadState(m Member) {
 	j.findings.skip(claimState, Finding{Kind: NoEvidence, Member: m.Name},
-		"leases, users and alarms of member %s were not read: %s", m.Name, cmp.Or(m.Unread, "the run stopped early"))
+		"the leases, users and alarms of member %s were not read: %s", m.Name, cmp.Or(m.Unread, "the run stopped early"))
 }
 
 // stateBaseline returns the state that the members are compared with, or nil if no state was read.
@@ -143,7 +143,7 @@ func (j *judge) checkAuth(want *baseline, m Member) {
 	wantAuth := want.state.Auth
 	gotAuth := m.State.Auth
 	if wantAuth.Enabled != gotAuth.Enabled {
-		report(Changed, "has authentication %s, but %s has it %s", onOff(gotAuth.Enabled), want.name, onOff(wantAuth.Enabled))
+		report(Changed, "has authentication turned %s, but it is turned %s in %s", onOff(gotAuth.Enabled), onOff(wantAuth.Enabled), want.name)
 	}
 	if gotAuth.Revision != 0 && max(wantAuth.Revision, 1) != gotAuth.Revision {
 		report(Changed, "has auth revision %d, but %s has %d", gotAuth.Revision, want.name, wantAuth.Revision)

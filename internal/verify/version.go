@@ -28,5 +28,5 @@ func (j *judge) versionClaim() Claim {
 		versions = append(versions, r.Version)
 	}
 	slices.Sort(versions)
-	return j.findings.claim(claimVersion, "the members reported running etcd "+strings.Join(slices.Compact(versions), " and "))
+	return j.findings.claim(claimVersion, "the members reported etcd version "+strings.Join(slices.Compact(versions), " and "))
 }

@@ -50,7 +50,7 @@ func (j *judge) backupClaims() []Claim {
 // backupClaim returns the claim that the backup is internally consistent. Its findings are recorded under claimPrefix, because the same
 // checks produce them.
 func (j *judge) backupClaim() Claim {
-	text := fmt.Sprintf("%s, and %s without a gap", plural(j.compared.Keys, "key"), plural(j.compared.Revisions, "revision"))
+	text := fmt.Sprintf("%s and %s", plural(j.compared.Keys, "key"), plural(j.compared.Revisions, "consecutive revision"))
 	if j.ref != nil && j.ref.compacted > 0 {
 		text += fmt.Sprintf(" above the compaction point %d", j.ref.compacted)
 	}

@@ -41,7 +41,7 @@ func (j *judge) reportMissingPrevious() {
 	report := func(count prevCount, operations string) {
 		if count.received == 0 && count.expected > maxMissingPrevious {
 			j.violations.add(verify.Violation{Kind: verify.WatchWrong},
-				"watches requested previous values, but received none for %d %s", count.expected, operations)
+				"watches requested previous values, but did not receive them for any of the %d %s", count.expected, operations)
 		}
 	}
 	report(j.prevOfPuts, "puts")

@@ -127,7 +127,7 @@ func (j *judge) checkEvent(w ledger.Watch, c ledger.Record, event ledger.WatchEv
 	case !c.Delete && r.Delete:
 		j.reportWrongEvent(w, c.Key, "a delete instead of a put")
 	case c.Digest != r.Digest:
-		j.reportWrongEvent(w, c.Key, "a value that differs from the one that was put")
+		j.reportWrongEvent(w, c.Key, "the value does not match the value that was written")
 	case c.Lease != r.Lease:
 		j.reportWrongEvent(w, c.Key, "lease %016x instead of %016x", r.Lease, c.Lease)
 	case metadataKnown && metadataDiffers:
