@@ -45,7 +45,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 			Expect(p.report().Mistake()).To(ContainSubstring(wantMistake))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "separate from"),
+		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "formed a separate cluster"),
 		Entry("one token for every restore", Label("full"), "same-token", "same cluster ID as before", "--disaster", "second-restore"),
 		Entry("no restore where a directory exists", Label("full"), "keep-directory", "nothing restored", "--disaster", "second-restore"),
 		Entry("an ignored checksum", Label("full"), "no-checksum", "corrupt backup accepted", "--disaster", "damaged-backup"),
