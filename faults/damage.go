@@ -34,15 +34,15 @@ const (
 type corruptFunc func(data []byte, index, victims int) error
 
 func newDamageFault() destructiveFault {
-	return newCorruptingFault("damage", "killed, with a damaged database", databasePath, zeroLeafPage)
+	return newCorruptingFault("damage", "killed and left with a corrupt database", databasePath, zeroLeafPage)
 }
 
 func newDamageValuesFault() destructiveFault {
-	return newCorruptingFault("damage-values", "killed, with a changed value in the database", databasePath, changeValue)
+	return newCorruptingFault("damage-values", "killed and left with a corrupt value", databasePath, changeValue)
 }
 
 func newDamageLogFault() destructiveFault {
-	return newCorruptingFault("damage-log", "killed, with a damaged write-ahead log", walPath, changeWALRecord)
+	return newCorruptingFault("damage-log", "killed and left with a corrupt WAL", walPath, changeWALRecord)
 }
 
 // newCorruptingFault returns a fault that kills a victim and then corrupts the file at path in its data directory.

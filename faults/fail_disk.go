@@ -16,7 +16,7 @@ type failDiskFault struct{}
 func (failDiskFault) Traits() Traits {
 	return Traits{
 		Name:         "fail-disk",
-		Past:         "left with a disk that fails",
+		Past:         "left with a failing disk",
 		FaultyDisks:  true,
 		ByHand:       "echo offline > /sys/block/sda/device/state",
 		checkSupport: func(a harness.Abilities) error { return a.FaultyDisks },

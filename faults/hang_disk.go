@@ -19,7 +19,7 @@ type hangDiskFault struct{}
 func (hangDiskFault) Traits() Traits {
 	return Traits{
 		Name:         "hang-disk",
-		Past:         "left with a disk that hangs",
+		Past:         "left with a hung disk",
 		ComesBack:    true,
 		FaultyDisks:  true,
 		ByHand:       "fsfreeze --freeze /var/lib/etcd",

@@ -17,7 +17,7 @@ func Unlink(target Target) Fault { return New(unlinkFault{}, target) }
 type unlinkFault struct{}
 
 func (unlinkFault) Traits() Traits {
-	return Traits{Name: "unlink", Past: "left without their directories", Destroys: true}
+	return Traits{Name: "unlink", Past: "left running with a deleted data directory", Destroys: true}
 }
 
 func (unlinkFault) Hit(ctx context.Context, v Victim) error {

@@ -102,7 +102,7 @@ func describeChange(before, after fingerprint, maxNewRevisions int64) string {
 	if after == expected && after.errText == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s before, %s after", before, after)
+	return fmt.Sprintf("before: %s; after: %s", before, after)
 }
 
 // fingerprintCluster returns a fingerprint of each member. If earlier is not nil, each hash is computed at the revision of the member's

@@ -46,7 +46,7 @@ const (
 )
 
 // ErrTooSmall indicates that the database has too few keys for the requested corruption.
-var ErrTooSmall = errors.New("the database is too small for this kind of corruption")
+var ErrTooSmall = errors.New("the database is too small to inject the requested corruption")
 
 // Page is a page together with its overflow pages.
 type Page []byte
