@@ -158,10 +158,21 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	return err
 }
 
+// maxConcurrentDefragBytes is the size of the largest database that is defragmented while the probes run. A member applies nothing during
+// its defragmentation, so a larger database on a slow machine would make the probes' requests time out.
+const maxConcurrentDefragBytes = 16 << 20
+
 // exercise runs client operations, a compaction and a defragmentation alongside the workload.
 func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.Use, error) {
+	size, err := admin.DatabaseSize(ctx, c.cluster.Members()[0])
+	if err != nil {
+		return nil, fmt.Errorf("get database size: %w", err)
+	}
 	var result *verify.Use
 	group, groupCtx := errgroup.WithContext(ctx)
+	if size > maxConcurrentDefragBytes {
+		group.SetLimit(1)
+	}
 	group.Go(func() (err error) {
 		result, err = c.probe(groupCtx, probes...)
 		return err

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"time"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
@@ -61,4 +63,16 @@ func runOnMember(ctx context.Context, m *harness.Member, task Task) error {
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	return task(ctx, client)
+}
+
+// DatabaseSize returns the size of the member's database file in bytes.
+func DatabaseSize(ctx context.Context, m *harness.Member) (size int64, err error) {
+	err = runOnMember(ctx, m, func(ctx context.Context, client *clientv3.Client) error {
+		status, err := client.Status(ctx, client.Endpoints()[0])
+		if err == nil {
+			size = status.DbSize
+		}
+		return err
+	})
+	return size, err
 }
