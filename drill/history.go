@@ -19,7 +19,8 @@ type episode struct {
 }
 
 // newHistory returns the history of the original cluster.
-func (d *Drill) newHistory(cluster *harness.Cluster) *history.History {
+func (r *rehearsal) newHistory(cluster *harness.Cluster) *history.History {
+	d := r.drill
 	return history.New(cluster, history.Config{
 		Places:         d.places(),
 		Root:           d.root,
@@ -27,6 +28,7 @@ func (d *Drill) newHistory(cluster *harness.Cluster) *history.History {
 		Random:         d.spec.Stream(spec.StreamHistory),
 		NextGeneration: d.nextGeneration,
 		Track:          d.trackCluster,
+		PauseWrites:    func() func() { return r.workload.running.PauseWrites() }, // members are only removed under load
 		Log:            func(change string) error { return d.events.Emit(EventChanged, "%s", change) },
 	})
 }

@@ -77,7 +77,7 @@ func (r *rehearsal) start(ctx context.Context) (*harness.Cluster, error) {
 			return nil, err
 		}
 	}
-	past := d.newHistory(cluster)
+	past := r.newHistory(cluster)
 	if err := d.runEarlyHistory(ctx, past); err != nil {
 		return nil, err
 	}

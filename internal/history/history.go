@@ -32,6 +32,8 @@ type Config struct {
 	NextGeneration func() int
 	// Track is called with the enlarged cluster before a new member starts.
 	Track func(*harness.Cluster)
+	// PauseWrites stops all clients from writing until resume is called.
+	PauseWrites func() (resume func())
 	// Log is called after each change, with its description.
 	Log func(change string) error
 }

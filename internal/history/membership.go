@@ -193,13 +193,27 @@ func (h *History) remove(ctx context.Context, m *harness.Member) error {
 	}
 	via := h.pick(h.Cluster().Without(m.Name()))
 	m.ExpectEnd()
-	if _, err := h.cluster.Remove(ctx, via.Name(), m.Name(), h.Timeout); err != nil {
+	resume := h.pauseWritesForRemoval(m)
+	_, err := h.cluster.Remove(ctx, via.Name(), m.Name(), h.Timeout)
+	resume()
+	if err != nil {
 		return err
 	}
 	if err := h.forget(ctx, m); err != nil {
 		return err
 	}
 	return h.check(ctx, "%s was removed through %s", m.Name(), via.Name())
+}
+
+// pauseWritesForRemoval pauses the writes if the removal of m leaves a single voter.
+//
+// This avoids an open bug in etcd: if the removed member is the leader, the remaining voter can serve linearizable reads that lack the
+// leader's last writes. See docs/developers/track-record.md. Remove this function when the bug is fixed.
+func (h *History) pauseWritesForRemoval(m *harness.Member) (resume func()) {
+	if h.seat(m).Learner || h.Cluster().Without(m.Name()).Size() > 1 {
+		return func() {}
+	}
+	return h.PauseWrites()
 }
 
 // forget drops a removed member from the expected list, and makes sure that its process has exited.
@@ -238,11 +252,13 @@ func (h *History) resign(ctx context.Context, leader *harness.Member) error {
 	}
 	defer probe.Close()
 	leader.ExpectEnd()
-	if _, err := h.cluster.Remove(ctx, leader.Name(), leader.Name(), resignTimeout); err != nil {
-		// The leader may have exited before it responded.
-		if _, err := h.cluster.Remove(ctx, other.Name(), leader.Name(), h.Timeout); err != nil && !errors.Is(err, rpctypes.ErrMemberNotFound) {
-			return err
-		}
+	resume := h.pauseWritesForRemoval(leader)
+	if _, err = h.cluster.Remove(ctx, leader.Name(), leader.Name(), resignTimeout); err != nil {
+		_, err = h.cluster.Remove(ctx, other.Name(), leader.Name(), h.Timeout) // the leader may have exited before it responded
+	}
+	resume()
+	if err != nil && !errors.Is(err, rpctypes.ErrMemberNotFound) {
+		return err
 	}
 	if err := checkNoStaleRead(ctx, leader, probe, other); err != nil {
 		return err

@@ -47,6 +47,8 @@ type Load struct {
 	sessionLease atomic.Int64  // the lock holder's most recent session lease, or 0
 	filled       chan struct{} // closed when revisions reaches Options.Keys
 
+	writing sync.RWMutex // read-locked by a worker during each write, and locked by PauseWrites
+
 	stopWorkers    context.CancelFunc // prevents new requests
 	cancelRequests context.CancelFunc // cancels in-flight requests
 	drained        chan struct{}      // closed when all workers have returned
@@ -118,6 +120,13 @@ func (l *Load) WaitForWatches(ctx context.Context) {
 	if l.readers != nil {
 		l.readers.waitForWatches(ctx)
 	}
+}
+
+// PauseWrites waits until the workers' in-flight writes have returned, and blocks further writes until resume is called. Reads and watches
+// continue. The caller must call resume before it stops the workload.
+func (l *Load) PauseWrites() (resume func()) {
+	l.writing.Lock()
+	return l.writing.Unlock
 }
 
 // AwaitFilled waits until Options.Keys acknowledged writes have created a revision. It returns an error if ctx is done or the workload

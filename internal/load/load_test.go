@@ -68,6 +68,30 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	checkLeasesAttached(t, entries, v)
 }
 
+func TestPauseWritesStopsTheRevision(t *testing.T) {
+	ctx := t.Context()
+	m := loadtest.StartMember(t)
+	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newMemLedger(), Keys: 100, DigestKey: digestKey(), RequestTimeout: time.Hour})
+	check(t, err)
+	check(t, l.AwaitFilled(ctx))
+
+	resume := l.PauseWrites()
+	paused := m.Revision(t)
+	await.Sleep(ctx, 300*time.Millisecond)
+	if got := m.Revision(t); got != paused {
+		t.Errorf("the store went from revision %d to %d during the pause", paused, got)
+	}
+	resume()
+	check(t, await.Until(ctx, await.Condition{Name: "a write after the pause", Timeout: time.Minute}, func(context.Context) error {
+		if m.Revision(t) == paused {
+			return errors.New("the revision is unchanged")
+		}
+		return nil
+	}))
+	_, err = l.Stop(ctx)
+	check(t, err)
+}
+
 func compareRevision(r ledger.Record, rev int64) int { return int(r.Rev - rev) }
 
 func checkOperationMix(t *testing.T, entries []ledger.Entry) {

@@ -67,7 +67,9 @@ func (w *worker) run(runCtx, requestCtx context.Context) {
 			w.switchMember(runCtx)
 			continue
 		}
+		w.load.writing.RLock()
 		entry := w.write(requestCtx, client, w.generator.next())
+		w.load.writing.RUnlock()
 		if err := w.load.record(entry); err != nil {
 			w.load.fail(err)
 			return
