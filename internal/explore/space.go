@@ -151,6 +151,8 @@ func flaws(s spec.Spec) (n int) {
 		fault.Damages && (s.Source != recovery.DBCopy || lost == s.Members || s.Keys < 1000 || s.Workload == spec.Heavy),
 		// A single writer often has no write in flight during the fault, which a restore must prove.
 		s.Workers == 1 && s.RouteOrDefault().NeedsSource() && s.Workload != spec.Idle,
+		// Without later writes, the compaction leaves no history to compare with the ledger.
+		s.During == spec.Compaction && s.Workload == spec.Idle,
 		s.Workers == 1 && s.Keys > 1000,
 		s.ValueBytes > 1024 && (s.Workers > 8 || s.Workload == spec.Heavy),
 		s.Survivors == spec.Killed && lost == s.Members,
