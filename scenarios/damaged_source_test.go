@@ -40,7 +40,19 @@ var _ = Describe("all killed, and the snapshot is corrupt", Label("etcd", "disas
 
 			By("restoring the cluster and verifying the data")
 			verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
-			Expect(verdict).To(BeDamaged(WithFinding(drill.Changed, "")))
-			Expect(verdict.Findings).To(HaveLen(1))
+			expectOneCorruptValue(verdict)
 		})
 })
+
+// expectOneCorruptValue asserts that the verdict reports one corrupt value and nothing else. If the value belongs to a write that timed
+// out, only the value linked that write to its revision, so all changes at that revision are reported as unexplained.
+func expectOneCorruptValue(verdict drill.Verdict) {
+	GinkgoHelper()
+	Expect(verdict).To(Or(BeDamaged(WithFinding(drill.Changed, "")), BeDamaged(WithFinding(drill.Phantom, ""))))
+	first := verdict.Findings[0]
+	Expect(first.Key).NotTo(BeEmpty())
+	if first.Kind == drill.Changed {
+		Expect(verdict.Findings).To(HaveLen(1))
+	}
+	Expect(verdict.Findings).To(HaveEach(And(HaveField("Kind", first.Kind), HaveField("Revision", first.Revision))))
+}

@@ -56,9 +56,7 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 
 		By("restoring the cluster and verifying the data")
 		verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
-		Expect(verdict).To(BeDamaged(WithFinding(drill.Changed, "")))
-		Expect(verdict.Findings).To(HaveLen(1))
-		Expect(verdict.Findings[0].Key).NotTo(BeEmpty())
+		expectOneCorruptValue(verdict)
 	})
 
 	const timeout = 5 * time.Minute // fails the spec if a member starts despite its corrupt WAL
