@@ -45,7 +45,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 			ContainSubstring("\nPASSED\n"),
 			MatchRegexp(`(?m)^Would it come back\? +YES +547 keys on 3 of 3 members`),
 			MatchRegexp(`(?m)^How long\? +[0-9.]+s `),
-			MatchRegexp(`(?m)^How much is lost\? +[0-9]+ days +since .*, 22 November 2026 10:01:13 UTC$`),
+			MatchRegexp(`(?m)^How much is lost\? +[0-9]+ days +since .* \(22 November 2026 10:01:13 UTC\)$`),
 			ContainSubstring("\nReport: "+filepath.Join(p.out, "report.html")+"\n"),
 		))
 		stored := p.report()

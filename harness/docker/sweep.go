@@ -25,15 +25,15 @@ const (
 	allButVolumes
 )
 
-// removeTimeout limits the removal of a run's resources. An overloaded engine needs several seconds for each container.
-const removeTimeout = 90 * time.Second
+// cleanupTimeout limits the removal of a run's resources. An overloaded engine needs several seconds for each container.
+const cleanupTimeout = 90 * time.Second
 
 // remove removes the resources that have the run's label and returns their number. It retries, because the engine briefly refuses to remove
 // a resource that another request is removing, or a network whose last container is still stopping.
 func (r *Runtime) remove(ctx context.Context, runID string, scope removalScope) (int, error) {
 	var removed atomic.Int64
 	filters := client.Filters{}.Add("label", labelRun+"="+runID)
-	condition := await.Condition{Name: "cleanup of run " + runID, Interval: 100 * time.Millisecond, Timeout: removeTimeout}
+	condition := await.Condition{Name: "cleanup of run " + runID, Interval: 100 * time.Millisecond, Timeout: cleanupTimeout}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		var errs []error
 		for _, kind := range r.resourceKinds(filters, scope) {
