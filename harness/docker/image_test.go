@@ -88,7 +88,7 @@ func TestImageSourceOrder(t *testing.T) {
 				e.registry[gcr] = hangs
 				e.registry[quay] = denied
 			},
-			wantErrs: []string{"no response from the registry for 2s", "manifest unknown", "cannot build etcd 3.7.5", "a directory that contains the binaries"},
+			wantErrs: []string{"no response from the registry for 2s", "manifest unknown", "cannot build etcd 3.7.5", "contains the binaries"},
 			calls:    []string{"pull " + gcr, "pull " + quay, "pull " + k8s},
 		},
 		"only registry.k8s.io has the release": {
