@@ -20,6 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -96,7 +97,7 @@ func (r *runbookRunner) recordMembers(statuses []verify.MemberStatus) {
 	for i, m := range r.handover.Members {
 		status := &statuses[i]
 		status.InBackup = slices.Contains(oldIDs, status.Member)
-		logs, _ := filepath.Glob(filepath.Join(filepath.Dir(m.DataDir), "*.log")) // fails only if the path is a malformed pattern
+		logs := glob.In(filepath.Dir(m.DataDir), "*.log")
 		for _, log := range append(logs, filepath.Join(d.run.WorkDir(), m.Name+".log")) {
 			status.Log = append(status.Log, exitcause.FatalLines(log)...)
 		}

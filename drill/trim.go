@@ -8,14 +8,15 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
 // trimKept shrinks the data that is kept after a run. It removes redundant database copies and the space that etcd preallocated in its WAL
 // files.
-func (d *Drill) trimKept() error {
+func (d *Drill) trimKept() (err error) {
 	work := d.run.WorkDir()
-	copies, err := filepath.Glob(filepath.Join(work, dbCopyPrefix+"*"))
-	for _, path := range append(copies, d.checkedCopy()) {
+	for _, path := range append(glob.In(work, dbCopyPrefix+"*"), d.checkedCopy()) {
 		err = errors.Join(err, os.RemoveAll(path))
 	}
 	return errors.Join(err, filepath.WalkDir(work, func(path string, entry fs.DirEntry, err error) error {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
 // Credentials gives the user's scripts access to a secured cluster: the member and client certificates as files, and the root login.
@@ -76,8 +77,7 @@ func (c Credentials) Secrets() (secrets []string) {
 	if c.Root.Password != "" {
 		secrets = append(secrets, c.Root.Password)
 	}
-	keys, _ := filepath.Glob(filepath.Join(c.Dir, "*", "*-key.pem")) // the pattern is valid
-	for _, path := range keys {
+	for _, path := range glob.In(c.Dir, "*/*-key.pem") {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			continue

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/internal/blob"
@@ -211,18 +212,9 @@ func isSnapDir(dir string) bool {
 	if !isFile(filepath.Join(dir, "db")) {
 		return false
 	}
-	snapshots, _ := filepath.Glob(filepath.Join(globQuoted(dir), "*.snap")) // the pattern is valid
-	return len(snapshots) > 0 || strings.HasSuffix(filepath.ToSlash(dir), path.Dir(blob.DBFile)) ||
+	return len(glob.In(dir, "*.snap")) > 0 || strings.HasSuffix(filepath.ToSlash(dir), path.Dir(blob.DBFile)) ||
 		isWALDir(filepath.Join(filepath.Dir(dir), "wal"))
 }
 
 // isWALDir reports whether a directory contains WAL files.
-func isWALDir(dir string) bool {
-	logs, _ := filepath.Glob(filepath.Join(globQuoted(dir), "*.wal")) // the pattern is valid
-	return len(logs) > 0
-}
-
-// globQuoted escapes a path for use in a filepath.Glob pattern.
-func globQuoted(dir string) string {
-	return strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`).Replace(dir)
-}
+func isWALDir(dir string) bool { return len(glob.In(dir, "*.wal")) > 0 }

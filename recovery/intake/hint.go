@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -43,7 +44,7 @@ func (u *unpacker) splitProblem(s *splitFile) string {
 func (s *splitFile) operands() string {
 	if len(s.parts) > maxListedParts && s.prefix != "" {
 		wildcards := strings.Repeat("?", len(s.parts[0])-len(s.prefix))
-		if matches, err := filepath.Glob(globQuoted(s.prefix) + wildcards); err == nil && slices.Equal(matches, s.parts) {
+		if matches, err := filepath.Glob(glob.Quote(s.prefix) + wildcards); err == nil && slices.Equal(matches, s.parts) {
 			return recovery.QuotePath(s.prefix) + wildcards
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -40,7 +41,7 @@ func (r Received) extractCommand(layer int, entry string) string {
 	}
 	file := shell.Path(filepath.Join(r.Given, r.archive.relPath))
 	untar := `tar -xf - -C "$dir" -- ` + shell.Quote(entry) // tar -f would take a file name with a colon for a remote host
-	unzipEntry := " " + shell.Quote(globQuoted(entry)) + ` -d "$dir"`
+	unzipEntry := " " + shell.Quote(glob.Quote(entry)) + ` -d "$dir"`
 	decode := decodeCommand(r.Packing[:layer], file)
 	switch {
 	case r.Packing[layer] == "tar" && layer == 0:

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
@@ -21,11 +22,10 @@ func v2Keys(database string) int64 {
 	}
 	snap := filepath.Dir(database)
 	keys := map[string]bool{}
-	if files, _ := filepath.Glob(filepath.Join(snap, "*.snap")); len(files) > 0 {
+	if files := glob.In(snap, "*.snap"); len(files) > 0 {
 		addSnapshotKeys(keys, files[len(files)-1]) // the names start with the term and index, so the last is the newest
 	}
-	logs, _ := filepath.Glob(filepath.Join(filepath.Dir(snap), "wal", "*.wal"))
-	for _, log := range logs {
+	for _, log := range glob.In(filepath.Dir(snap), "wal/*.wal") {
 		if data, err := os.ReadFile(log); err == nil {
 			applyV2Log(keys, data)
 		}

@@ -11,7 +11,7 @@ import (
 func TestV2Keys(t *testing.T) {
 	fixture := "../../testdata/v2-etcd-3.5.35"
 	for without, want := range map[string]int64{"": 18, "member/snap": 18, "member/wal": 16, "member": 0} {
-		dir := t.TempDir()
+		dir := filepath.Join(t.TempDir(), "[prod]") // not a glob pattern
 		if err := os.CopyFS(dir, os.DirFS(fixture)); err != nil {
 			t.Fatal(err)
 		}
