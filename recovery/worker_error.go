@@ -7,7 +7,7 @@ import (
 )
 
 // ErrWorkerDied means that a worker process exited without sending a response.
-var ErrWorkerDied = errors.New("worker died")
+var ErrWorkerDied = errors.New("the helper process ended unexpectedly")
 
 // DeathKind classifies how a worker process died.
 type DeathKind string
@@ -38,13 +38,13 @@ type WorkerError struct {
 // Error returns the task, the kind of death, the exit status and the last output. If the file caused the crash, only the first line of Last
 // is included.
 func (e *WorkerError) Error() string {
-	text := fmt.Sprintf("%s: %v: %s (%s)", e.Verb, ErrWorkerDied, e.Kind, e.How)
+	text := fmt.Sprintf("%s: %v (%s, %s)", e.Verb, ErrWorkerDied, e.Kind, e.How)
 	lines := e.Last
 	if e.BlamesFile() && len(lines) > 1 {
 		lines = lines[:1]
 	}
 	if len(lines) > 0 {
-		text += "; last output: " + strings.Join(lines, " | ")
+		text += ". Last output: " + strings.Join(lines, " | ")
 	}
 	return text
 }

@@ -97,7 +97,7 @@ func (c *Choice) checkOtherJobs(jobs []*job, differ func(a, b *Backup) (bool, er
 				return err
 			}
 			if differs {
-				conflict = DisplayName(candidate.Name) + " has different data at the same revision"
+				conflict = DisplayName(candidate.Name) + " has different data than " + DisplayName(c.Newest.Name) + " at the same revision"
 			}
 		}
 		if conflict == "" {

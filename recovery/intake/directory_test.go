@@ -159,7 +159,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			at("etcd1-2026-12-14.db.gz", gzipped(t, two), copied), at("etcd2-2026-12-14.db.gz", gzipped(t, h.unrelated), copied),
 		}, ambiguous + "etcd2-2026-12-14.db.gz has different members", ""},
 		"of two jobs, with equal names, addresses and tokens": {[]packedFile{at("prod.db", two, 1), at("staging.db", h.twin, 1)},
-			ambiguous + "prod.db has different data at the same revision", ""},
+			ambiguous + "prod.db has different data than staging.db at the same revision", ""},
 		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.more, 4)},
 			ambiguous + "main/fri.db has different members than test/fri.db", ""},
 		"another one, long ago": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
@@ -323,5 +323,20 @@ func TestBackupsAreListed(t *testing.T) {
 		if got := strings.Join(names, " "); got != "b.tar.gz c.db a.db m1" {
 			t.Errorf("got %s, want b.tar.gz c.db a.db m1", got)
 		}
+	}
+}
+
+func TestLongSeriesOfUnrelatedArchivesIsIgnored(t *testing.T) {
+	at := time.Date(2024, 12, 1, 3, 0, 0, 0, time.UTC)
+	files := []packedFile{{name: "etcd.db", data: recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot), time: at}}
+	certificates := gzipped(t, tarred(t, packedFile{name: "ca.crt", data: []byte("not a backup")}))
+	for day := range 260 { // each file uses 1 MiB of maxTrialBytes
+		saved := at.Add(2*time.Hour).AddDate(0, 0, -day)
+		files = append(files, packedFile{name: fmt.Sprintf("pki-%d.tar.gz", saved.Unix()), data: certificates, time: saved})
+	}
+	dir := t.TempDir()
+	putFiles(t, dir, files)
+	if got, err := Receive(t.Context(), Offer{Path: dir, Dir: t.TempDir()}); err != nil || got.Inside != "etcd.db" {
+		t.Errorf("Receive() chose %q, %v, want etcd.db", got.Inside, err)
 	}
 }

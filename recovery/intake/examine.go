@@ -56,7 +56,8 @@ func (u *unpacker) examine(files []*Backup) ([]*Backup, error) {
 }
 
 // extractRecent extracts the compressed backups among the sorted files until maxTrialBytes is used up. After that, it extracts only the
-// newest compressed backup of each job.
+// newest compressed backup of each job. Archives without a database do not count as that backup, so a job that stores something else is
+// read in full and cannot be mistaken for a series of backups.
 func (u *unpacker) extractRecent(files []*Backup) {
 	const overheadBytes = 1 << 20 // counted for each file, because small files take time too
 	budget := maxTrialBytes
@@ -67,7 +68,7 @@ func (u *unpacker) extractRecent(files []*Backup) {
 		}
 		if budget > 0 || !seenJobs[backup.job] {
 			budget -= u.tryExtract(backup) + overheadBytes
-			seenJobs[backup.job] = true
+			seenJobs[backup.job] = seenJobs[backup.job] || backup.kind != kindForeign
 		}
 	}
 }

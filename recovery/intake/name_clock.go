@@ -18,7 +18,7 @@ var (
 	halfOfDay  = regexp.MustCompile(`(?i)^[-_. ]?([ap])\.?m([^a-z]|$)`)
 	zoneOffset = regexp.MustCompile(`(?i)^(?:[-_. ]?(?:UTC|GMT)|[_ ])?(?P<sign>[-+])(?P<hours>0\d|1[0-4])(?:[-:_]?(?P<minutes>00|30|45))?` +
 		`(\D|$)`)
-	zoneHours = regexp.MustCompile(`(?i)^[-_. ]?(?:UTC|GMT)(?P<sign>[-+])(?P<hours>\d)(?P<minutes>)(\D|$)`)
+	zoneHours = regexp.MustCompile(`(?i)^[-_. ]?(?:UTC|GMT)(?P<sign>[-+])(?P<hours>\d)(?:[-:_]?(?P<minutes>00|30|45))?(\D|$)`)
 	zoneUTC   = regexp.MustCompile(`(?i)^(?:Z|[-_. ]?(?:UTC|GMT))([^a-z]|$)`)
 )
 

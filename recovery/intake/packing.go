@@ -5,7 +5,6 @@ import (
 	"bufio"
 	"bytes"
 	"compress/bzip2"
-	"compress/gzip"
 	"compress/lzw"
 	"compress/zlib"
 	"encoding/base64"
@@ -48,7 +47,7 @@ func unlz4(r io.Reader) (io.Reader, error) { return &lz4Frames{in: bufio.NewRead
 // packings returns the supported formats that start with a magic number.
 func packings() []packing {
 	return []packing{
-		{name: "gz", magic: "\x1f\x8b", open: func(r io.Reader) (io.Reader, error) { return gzip.NewReader(r) }},
+		{name: "gz", magic: "\x1f\x8b", open: gunzip},
 		{name: "zst", magic: "\x28\xb5\x2f\xfd", open: unzstd},
 		{name: "xz", magic: "\xfd7zXZ\x00", open: func(r io.Reader) (io.Reader, error) { return xz.NewReader(r, 0) }},
 		{name: "bz2", magic: "BZh", open: func(r io.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},
@@ -166,8 +165,8 @@ func peel(from io.Reader) (p decodedStream, err error) {
 		if from, err = next.open(p.Reader); err != nil {
 			return p, err
 		}
-		if compressed, ok := from.(*gzip.Reader); ok {
-			p.timestamps = append(p.timestamps, exactTimestamp(compressed.ModTime, FromArchive))
+		if compressed, ok := from.(*gzipMembers); ok {
+			p.timestamps = append(p.timestamps, exactTimestamp(compressed.member.ModTime, FromArchive))
 		}
 	}
 	return p, nil // the caller enforces maxPackings

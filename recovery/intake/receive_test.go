@@ -34,6 +34,8 @@ func TestCompressedBackupIsExtracted(t *testing.T) {
 		"plain":                              {data, "", ""},
 		"gzip":                               {gzipped(t, data), "gz", ""},
 		"two gzips":                          {append(gzipped(t, data[:5000]), gzipped(t, data[5000:])...), "gz", ""},
+		"gzip padded with zeros":             {append(gzipped(t, data), make([]byte, 4096)...), "gz", ""},
+		"tar.gz padded with zeros":           {append(gzipped(t, archive), make([]byte, 4096)...), "gz tar", file.name},
 		"zstd":                               {zstded(t, data), "zst", ""},
 		"pzstd":                              {append(skipped, zstded(t, data)...), "zst", ""},
 		"lz4":                                {lz4ed(t, data), "lz4", ""},
@@ -173,7 +175,10 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...)
 	text := bytes.Repeat([]byte("not a backup\n"), 1000)
+	deflate64 := zipped(t, one, packedFile{name: "two.db", data: text})
+	deflate64[bytes.LastIndex(deflate64, []byte("PK\x01\x02"))+10] = 9 // the last entry's compression method
 	checkRejected(t, map[string]refusal{
+		"Deflate64 in a zip":   {deflate64, "failed to extract", "", false},
 		"text":                 {text, "is not an etcd backup: its content looks like text/plain", "", false},
 		"text in gzip":         {gzipped(t, text), "is not an etcd backup", "", false},
 		"text in gzip, cut":    {cut(gzipped(t, text)), "failed to extract", early, false},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"syscall"
 	"time"
 
 	bolt "go.etcd.io/bbolt"
@@ -86,7 +87,7 @@ func viewWithFlags(path string, mmapFlags int, view func(*bolt.Tx) error) error 
 		if errors.Is(err, bolterrors.ErrTimeout) {
 			return fmt.Errorf("open %s: another process has the database locked: %w", path, err)
 		}
-		if exitcause.Exhausted(err) {
+		if errors.As(err, new(syscall.Errno)) || exitcause.Exhausted(err) { // a failed system call says nothing about the content
 			return fmt.Errorf("open %s: %w", path, err)
 		}
 		if err != nil {
@@ -152,8 +153,8 @@ func describe(tx *bolt.Tx, source *recovery.Source, copyPath string) error {
 	}
 	source.Heartbeat = scanner.heartbeats.consensus()
 	if scanner.heartbeats.hasStopped() {
-		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd: "+
-			"the backup contains %d writes made after the last Kubernetes heartbeat (%s)",
+		source.Warnings = append(source.Warnings, fmt.Sprintf("Kubernetes no longer uses this etcd. "+
+			"The backup contains %d writes made after the last Kubernetes heartbeat (%s)",
 			scanner.heartbeats.currentGap, source.Heartbeat.Format("2 January 2006 15:04 MST")))
 		source.Heartbeat = time.Time{} // a stale heartbeat says nothing about the backup's age
 	}

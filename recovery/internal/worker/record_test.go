@@ -37,3 +37,9 @@ func TestDecodeRecordVerifiesRevision(t *testing.T) {
 		}
 	}
 }
+
+func TestFailedSystemCallIsNotCorruption(t *testing.T) {
+	if err := viewDatabase(t.TempDir()+"/missing", nil); err == nil || errors.Is(err, recovery.ErrBadStructure) {
+		t.Errorf("viewDatabase() = %v, want an error other than %v", err, recovery.ErrBadStructure)
+	}
+}
