@@ -74,6 +74,32 @@ var _ = Describe("restore of static pods", Label("cli", "etcd", "full"), func() 
 		cluster.expectKeys(ctx, "before")
 	})
 
+	It("leaves the pods stopped if an undo leaves the member without data", func(ctx SpecContext) {
+		cluster, backup := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		frozen := a.runKubelet("etcd")
+		manifest := filepath.Join(a.manifests, "etcd.yaml")
+
+		By("restoring a wiped member")
+		frozen.Lock()
+		unfreeze := sync.OnceFunc(frozen.Unlock)
+		defer unfreeze()
+		a.wipe()
+		p := a.restore(backup, "--yes")
+		Eventually(ctx, p.Err).Should(gbytes.Say("Starting etcd"))
+		unfreeze()
+		p.expectExit(ctx, 0)
+
+		By("undoing the restore")
+		a.restored(ctx, "--undo")
+		Expect(manifest).NotTo(BeAnExistingFile())
+
+		By("restoring it again")
+		a.restored(ctx, backup)
+		Expect(manifest).To(BeAnExistingFile())
+		cluster.expectKeys(ctx, "before")
+	})
+
 	It("clears an alarm that the backup contains, and needs no writable working directory", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		a := cluster[0]

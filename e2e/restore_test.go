@@ -62,6 +62,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 
 		dryRun := newUser().call(append([]string{"restore", "--manifest-dir", old[0].manifests, "--dry-run", "--yes"}, args...)...)
 		dryRun.expectExit(ctx, 0)
+		Expect(string(dryRun.Err.Contents())).To(ContainSubstring("--data-dir"), "a dry run without a local member lists the flags to add")
 		var runs []*invocation
 		for _, n := range cluster {
 			runs = append(runs, n.restore(dryRun.line()...))

@@ -31,6 +31,8 @@ type restoreCommand struct {
 	force          bool
 	yes            bool
 	undo           bool
+	// hasLocalMember is false in a dry run on a machine without an etcd member.
+	hasLocalMember bool
 }
 
 func newRestore() *cobra.Command {
@@ -104,6 +106,7 @@ func (c *restoreCommand) execute(cmd *cobra.Command, args []string) error {
 	if o.Local, err = c.discover(o.Backup); err != nil {
 		return err
 	}
+	c.hasLocalMember = o.Local.DataDir != ""
 	if o.Credentials, err = c.credentials(o.Local); err != nil {
 		return err
 	}
@@ -218,6 +221,10 @@ func (c *restoreCommand) printLine(backupFile string, plan restore.Plan, members
 		words = append(words, "--yes")
 	}
 	fmt.Println("etcd-drill restore", shell.Path(backupFile), shell.Join(words...))
+	if !c.hasLocalMember {
+		fmt.Fprintln(wrapped(os.Stderr), "On each node where etcd is not a static pod, also specify that node's --name and --data-dir, "+
+			"and --wal-dir if the node has a separate WAL directory.")
+	}
 	if own := c.nodeFlags(); own != "" {
 		if c.flagSet.Changed("data-dir") && !c.flagSet.Changed("wal-dir") {
 			own += ", and --wal-dir if the node has a separate WAL directory"

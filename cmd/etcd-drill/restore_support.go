@@ -110,7 +110,8 @@ func (c *restoreCommand) confirm(ctx context.Context, question string) error {
 		return nil
 	}
 	if !term.IsTerminal(int(os.Stdin.Fd())) {
-		return fmt.Errorf("%w: standard input is not a terminal, so nothing was changed. Add --yes to proceed", restore.ErrNotConfirmed)
+		return fmt.Errorf("standard input is not a terminal, so the operation was %w and nothing was changed. Add --yes to proceed",
+			restore.ErrNotConfirmed)
 	}
 	fmt.Fprintf(wrapped(os.Stderr), "%s [y/N] ", shell.Escape(question))
 	answers := make(chan bool, 1)
@@ -120,7 +121,7 @@ func (c *restoreCommand) confirm(ctx context.Context, question string) error {
 		return context.Cause(ctx)
 	case yes := <-answers:
 		if !yes {
-			return fmt.Errorf("%w, so nothing was changed", restore.ErrNotConfirmed)
+			return fmt.Errorf("the operation was %w, so nothing was changed", restore.ErrNotConfirmed)
 		}
 		return nil
 	}

@@ -315,3 +315,13 @@ func TestDataInAnEmptyDirectoryGetsItsOwner(t *testing.T) {
 		return err
 	}))
 }
+
+func TestRestoreLeavesUnrelatedFilesInTheWALDirectory(t *testing.T) {
+	h := newHost(t, "WAL elsewhere")
+	backup := filepath.Join(h.WALDir, "backup.db")
+	check(t, errors.Join(writeMember(h.Layout, "old"), os.WriteFile(backup, nil, 0o600)))
+	h.run(t, restore, "new")
+	if !exists(backup) {
+		t.Errorf("%s was moved", backup)
+	}
+}

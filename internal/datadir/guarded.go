@@ -88,7 +88,17 @@ func (d *Dir) move(from, to, aside place) error {
 	if err := d.moveEntries(from.member, to.member, filepath.Dir(aside.member), d.walEntry); err != nil {
 		return err
 	}
-	return d.moveEntries(from.wal, to.wal, aside.wal, walGuardName, storeName, "lost+found")
+	except := []string{walGuardName, storeName, "lost+found"}
+	if d.separateWAL && from.wal == d.wal { // the directory may also hold the user's files, such as the backup
+		names, _ := readNames(from.wal) // moveEntries reports the error
+		except = append(except, slices.DeleteFunc(names, isWALEntry)...)
+	}
+	return d.moveEntries(from.wal, to.wal, aside.wal, except...)
+}
+
+// isWALEntry reports whether etcd creates files with such a name in its WAL directory.
+func isWALEntry(name string) bool {
+	return slices.Contains([]string{".wal", ".tmp", ".broken"}, filepath.Ext(name))
 }
 
 func (d *Dir) moveEntries(from, to, aside string, except ...string) error {

@@ -22,7 +22,7 @@ func lockDirectory(path string) (*os.File, error) {
 	}
 	err = flock(dir)
 	if errors.Is(err, ErrLocked) || err == nil && !isAt(dir, path) { // the previous holder may have removed the directory
-		err = fmt.Errorf("%w: %s; wait for it to finish", ErrBusy, path)
+		err = fmt.Errorf("%w (%s); wait for that restore to finish", ErrBusy, path)
 	}
 	if err != nil {
 		return nil, errors.Join(err, dir.Close())

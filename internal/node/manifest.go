@@ -102,7 +102,7 @@ func readManifests(dir, home string) ([]manifest, error) {
 		case err == nil && m.isControlPlane():
 			manifests = append(manifests, m)
 		case err != nil && (m.isControlPlane() || entry.Name() == "etcd.yaml"):
-			return nil, fmt.Errorf("%w: %s is not a valid pod manifest: %w. Fix the file, or move it elsewhere",
+			return nil, fmt.Errorf("%w %s: %w. Fix the file, or move it elsewhere",
 				ErrBadManifest, shell.Path(m.path), err)
 		}
 	}
@@ -157,7 +157,7 @@ func (m manifest) settings(root string) (settings, error) {
 		err = m.mapToHost(s, root)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w. Stop etcd yourself, add --manifest-dir=%s, and specify the member with flags or ETCD_* variables",
+		return nil, fmt.Errorf("%w %s: %w. Stop etcd yourself, add --manifest-dir=%s, and specify the member with flags or ETCD_* variables",
 			ErrBadManifest, shell.Path(m.path), err, NoManifests)
 	}
 	return s, nil

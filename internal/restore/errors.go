@@ -40,6 +40,6 @@ var (
 	ErrOwnProcedure = errors.New("this distribution has its own restore procedure")
 	// ErrNotConfirmed means that the user did not agree to the change.
 	ErrNotConfirmed = errors.New("not confirmed")
-	// ErrNothingToUndo means that the data directory has no record of a restore.
-	ErrNothingToUndo = errors.New("there is no restore to undo")
+	// ErrNothingToUndo means that the data directory has no record of the restore, or that a later restore must be undone first.
+	ErrNothingToUndo = errors.New("cannot undo the restore")
 )

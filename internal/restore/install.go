@@ -95,6 +95,7 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 	}
 	op.linef("Restoring into a staging directory")
 	request := datadir.Request{Plan: s.plan.String(), Meta: s.job().Meta}
+	request.Meta[metaBackup] = b.file()
 	return op.dir.Stage(ctx, request, func(ctx context.Context, target datadir.Layout) error {
 		err := op.etcdutl.run(ctx, restoreArgs(b.source, s.plan, s.members, s.self, target.DataDir, target.WALDir))
 		if changed := b.received.Unchanged(); changed != nil {
@@ -108,7 +109,7 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 			return fmt.Errorf("cannot read the restored database: %w", err)
 		}
 		if staged[0].RestorePoint != s.plan.revision || !neverRan(s.plan, staged[0]) {
-			return fmt.Errorf("%w: the restored database's revision or member list does not match the plan. Use a different etcdutl (see --etcd)",
+			return fmt.Errorf("%w with the plan's revision and member list. Use a different etcdutl (see --etcd)",
 				recovery.ErrNotRestored)
 		}
 		return nil

@@ -136,7 +136,8 @@ func (op *operation) awaitCluster(ctx context.Context, j job) (cluster survey, e
 		serving, _ := cluster.serving(j)
 		switch {
 		case len(cluster.members) >= j.members.quorum() && !own.quorum:
-			return fmt.Errorf("%s are running, but %s is not serving clients; check `crictl logs`", namesOf(cluster.members), self.Name)
+			return fmt.Errorf("%s is not serving clients, although enough members are running for quorum: %s. Check `crictl logs`",
+				self.Name, namesOf(cluster.members))
 		case (!own.quorum || len(serving) < len(cluster.members)) && time.Now().Before(giveUp):
 			return errors.New("other members may still be starting")
 		}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
@@ -18,6 +20,7 @@ const (
 	metaMembers = "members" // the member list, as for --initial-cluster
 	metaName    = "name"    // the local member's name
 	metaAlarms  = "alarms"  // the IDs of the members that have an alarm in the backup, separated by spaces
+	metaBackup  = "backup"  // the absolute path of the backup file
 )
 
 // job is a restore or an undo in the data directory's journal.
@@ -32,6 +35,16 @@ func (j job) isRestore() bool { return j.Kind == datadir.Restore }
 
 // clusterID returns the ID of the cluster that the restore created.
 func (j job) clusterID() identity.ClusterID { return j.members.clusterID(j.plan) }
+
+// backupIn returns the file that the job restored if path is a directory that contains it, and path otherwise. The directory may have
+// received a newer backup since the job started.
+func (j job) backupIn(path string) string {
+	dir, err := filepath.Abs(path)
+	if file := j.Meta[metaBackup]; err == nil && strings.HasPrefix(file, dir+string(filepath.Separator)) {
+		return file
+	}
+	return path
+}
 
 // fits reports whether the job is a restore of the given backup and members.
 func (j job) fits(source recovery.Source, members Members) bool {
@@ -94,7 +107,7 @@ func readLocal(ctx context.Context, worker offline.Worker, layout datadir.Layout
 
 func parseJob(record datadir.Job) (job, error) {
 	plan, planErr := ParsePlan(record.Plan)
-	members, membersErr := ParseMembers([]string{record.Meta[metaMembers]})
+	members, membersErr := parsePairs(strings.Split(record.Meta[metaMembers], ","))
 	return job{Job: record, plan: plan, members: members}, errors.Join(planErr, membersErr)
 }
 

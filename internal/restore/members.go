@@ -33,8 +33,13 @@ type Members []Member
 // ParseMembers parses NAME=PEER-URL pairs. Each value may hold several pairs, as in --initial-cluster, and a name that is repeated gets
 // several peer URLs.
 func ParseMembers(values []string) (Members, error) {
+	return parsePairs(strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' || unicode.IsSpace(r) }))
+}
+
+// parsePairs parses one NAME=PEER-URL pair per element. A name may contain spaces.
+func parsePairs(pairs []string) (Members, error) {
 	var members Members
-	for _, pair := range strings.FieldsFunc(strings.Join(values, ","), func(r rune) bool { return r == ',' || unicode.IsSpace(r) }) {
+	for _, pair := range pairs {
 		name, url, found := strings.Cut(pair, "=")
 		if !found {
 			return nil, fmt.Errorf("%q is not in the form NAME=PEER-URL, for example a=https://10.0.0.1:2380", pair)
@@ -165,7 +170,8 @@ func (ms Members) local(name string, peerURLs []string) (Member, error) {
 	const remedy = "If names or addresses have changed since the backup, specify every member with --member NAME=PEER-URL"
 	switch {
 	case name == "" && len(peerURLs) == 0:
-		return Member{}, fmt.Errorf("%w: no name was specified. Add --name with one of %s", ErrUnknownMember, strings.Join(ms.names(), ", "))
+		return Member{}, fmt.Errorf("%w: no name was specified. Use --name to specify one of these members: %s",
+			ErrUnknownMember, strings.Join(ms.names(), ", "))
 	case i < 0:
 		return Member{}, fmt.Errorf("%w: %q is not in the member list %s. Check --name. %s",
 			ErrUnknownMember, cmp.Or(name, strings.Join(peerURLs, ",")), ms, remedy)

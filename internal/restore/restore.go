@@ -66,12 +66,13 @@ func (o Options) layout() datadir.Layout {
 type operation struct {
 	Options
 	printer
-	dir       *datadir.Dir // nil in a dry run
-	local     localData
-	etcdutl   Etcdutl
-	confirmed bool
-	exchanged bool // the exchange of the data has at least begun
-	noDataDir bool // the data directory was missing before open
+	dir         *datadir.Dir // nil in a dry run
+	local       localData
+	etcdutl     Etcdutl
+	confirmed   bool
+	exchanged   bool // the exchange of the data has at least begun
+	noDataDir   bool // the data directory was missing before open
+	keepStopped bool // an undo has left the member without data, so its static pods must not start
 }
 
 // Run restores the local member, continues an interrupted restore, or does nothing if the plan has been completed.
@@ -95,7 +96,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	}
 	defer func() { err = op.close(err) }()
 	if last := op.local.last(); last.isRestore() && last.plan == o.Plan && last.Phase != datadir.Staged && op.local.Pending != nil {
-		return op.resume(ctx, last, o.Backup)
+		return op.resume(ctx, last, last.backupIn(o.Backup))
 	}
 	if createdBy(o.Plan, op.local.live) && op.local.last().Phase != datadir.Exchanging {
 		// The journal has been deleted, or the member has received its data from the cluster.
@@ -187,9 +188,14 @@ func (op *operation) open(ctx context.Context) (err error) {
 // close releases the data directory. It returns the operation's error, together with any of its own.
 func (op *operation) close(err error) error {
 	if pods := op.Local.Pods; pods != nil && pods.Stopped() {
-		if op.confirmed && !op.isExchanging() {
+		stillEmpty := op.local.DB == "" && op.local.last().Kind == datadir.Undo && op.local.Pending == nil && !op.exchanged
+		switch {
+		case op.keepStopped || stillEmpty:
+			op.linef("The static pods are stopped, and their manifests are in %s. A restore starts them again. If you replace the member "+
+				"instead, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
+		case op.confirmed && !op.isExchanging():
 			err = errors.Join(err, pods.PutBack())
-		} else {
+		default:
 			op.linef("The static pods are stopped. Their manifests are in %s until the restore is finished or undone.",
 				shell.Path(pods.StoppedDir()))
 		}

@@ -62,7 +62,12 @@ func Undo(ctx context.Context, o Options) (err error) {
 
 // undoTarget returns the restore that an undo refers to. plan may be the zero value, which means the most recent restore.
 func (l localData) undoTarget(plan Plan) (job, error) {
-	if last := l.last(); plan.IsZero() || l.Pending != nil && last.plan == plan {
+	last := l.last()
+	// A canceled restore leaves no record, so repeating the command without a plan would undo the restore before it.
+	if _, hasEarlier := l.Undoable(); hasEarlier && plan.IsZero() && last.isRestore() && last.Phase == datadir.Staged {
+		return job{}, fmt.Errorf("%w. Run the restore again to finish it, or cancel it with --undo --plan %s", ErrUnfinished, last.plan)
+	}
+	if plan.IsZero() || l.Pending != nil && last.plan == plan {
 		plan = last.plan
 	} else if l.Pending != nil {
 		return job{}, unfinishedError(last)
@@ -72,14 +77,14 @@ func (l localData) undoTarget(plan Plan) (job, error) {
 		switch {
 		case !j.isRestore():
 		case j.plan == plan && later != nil && !j.Undone:
-			return job{}, fmt.Errorf("%w: the restore with plan %s came later, and must be undone first", ErrNothingToUndo, later.plan)
+			return job{}, fmt.Errorf("%w: a later restore (plan %s) must be undone first", ErrNothingToUndo, later.plan)
 		case j.plan == plan:
 			return j, nil
 		case !j.Undone && later == nil:
 			later = &j
 		}
 	}
-	return job{}, fmt.Errorf("%w. Check --data-dir and --plan", ErrNothingToUndo)
+	return job{}, fmt.Errorf("%w: no matching restore is recorded in this data directory. Check --data-dir and --plan", ErrNothingToUndo)
 }
 
 // cancel undoes a restore that was interrupted before it changed the member's data.
@@ -142,8 +147,8 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 	}
 	if j.Kept.DataDir == "" && j.Phase != datadir.Exchanging {
 		notices = append(notices, noticef(noticeNoOldData,
-			"This member had no data before the restore, and will have none afterward. Depending on its flags, etcd then fails to start or "+
-				"creates an empty cluster."))
+			"This member had no data before the restore, and will have none afterward. It will stay stopped, because etcd would fail to "+
+				"start or would create an empty cluster."))
 	}
 	return append(notices, noticef(noticeEveryNode,
 		"Run `etcd-drill restore --undo` on every node that was restored. The revision will go backward, so you must then restart "+
@@ -173,15 +178,16 @@ func (op *operation) installOld(ctx context.Context) error {
 	if kept := op.dir.Status().Pending.Kept; kept.DataDir != "" {
 		op.linef("The restored data is in %s. To read it, run `etcd-drill open %s`.", locate(kept), shell.Path(kept.DataDir))
 	}
-	if pods := op.Local.Pods; pods != nil {
+	switch pods := op.Local.Pods; {
+	case !hasData:
+		op.keepStopped = true // etcd could create an empty cluster
+	case pods != nil:
 		op.linef("Starting %s", list(pods.Names()))
 		if err := errors.Join(pods.StartEtcd(ctx), pods.Start(ctx)); err != nil {
 			return err
 		}
-		if hasData {
-			op.linef("The cluster may not have quorum yet. %s", node.BackOffAdvice)
-		}
-	} else if hasData {
+		op.linef("The cluster may not have quorum yet. %s", node.BackOffAdvice)
+	default:
 		op.showStart()
 	}
 	op.linef("Run `etcd-drill restore --undo` on every other node that was restored. Then restart all API servers, kubelets and " +
