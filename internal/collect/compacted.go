@@ -79,7 +79,7 @@ func (r Reader) PlanOfCompacted(
 }
 
 // closestBackup returns the backup that has the most keys in common with the member. It skips backups whose restore point is at or after
-// the first write to the restored cluster.
+// the first write to the restored cluster. If it skips all of them, it returns the first, so that the verifier reports the missing data.
 func (r Reader) closestBackup(
 	ctx context.Context, backups []recovery.Source, m *harness.Member, compaction Compaction,
 ) (best recovery.Source, err error) {
@@ -103,6 +103,7 @@ func (r Reader) closestBackup(
 	if _, err = ReadBack(ctx, client, spec); err != nil {
 		return best, err
 	}
+	best = backups[0]
 	bestMatches := -1
 	for i, source := range backups {
 		if source.RestorePoint >= compaction.First {

@@ -1,10 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -81,7 +83,7 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 			return fmt.Errorf("list alarms of %s: %w", m.Name(), err)
 		}
 		if got := collect.Alarms(list.Alarms); !slices.Equal(got, want) {
-			return violation(verify.Changed, m, "reports active alarms %q instead of %q", describeAlarms(got), describeAlarms(want))
+			return violation(verify.Changed, m, "reports %s, but should report %s", describeAlarms(got), describeAlarms(want))
 		}
 		// The put is in a branch that is never taken, so it creates no revision.
 		_, err = client.Txn(ctx).Else(clientv3.OpPut(keyPrefix+"alarm", "x")).Commit()
@@ -93,15 +95,16 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 			return violation(verify.Stray, m, "rejects writes after all alarms were disarmed: %v", err)
 		case !rejected && len(want) > 0:
 			return violation(verify.AcceptedInvalid, m,
-				"accepts a transaction with a put despite active alarms %q", describeAlarms(want))
+				"accepts a transaction with a put despite %s", describeAlarms(want))
 		}
 		return nil
 	})
 }
 
-func describeAlarms(alarms []ledger.Alarm) (texts []string) {
+func describeAlarms(alarms []ledger.Alarm) string {
+	var texts []string
 	for _, alarm := range alarms {
-		texts = append(texts, fmt.Sprintf("%s from %s", alarm.Type, alarm.Member))
+		texts = append(texts, fmt.Sprintf("a %s alarm for member %s", alarm.Type, alarm.Member))
 	}
-	return texts
+	return cmp.Or(strings.Join(texts, " and "), "no alarms")
 }

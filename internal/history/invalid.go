@@ -2,6 +2,7 @@ package history
 
 import (
 	"context"
+	"errors"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -33,7 +34,7 @@ func (h *History) sendInvalidChanges(ctx context.Context, learner *harness.Membe
 		return err
 	}
 	for _, change := range invalidChanges(leader, learner, unused) {
-		// Any error counts as a rejection. If it was a timeout instead and the change was applied, the member lists show it.
+		// Any error from the request counts as a rejection. If it was a timeout instead and the change was applied, the member lists show it.
 		err := h.send(ctx, leader, func(ctx context.Context, client *clientv3.Client) error {
 			ctx, cancel := context.WithTimeout(ctx, resignTimeout)
 			defer cancel()
@@ -41,6 +42,9 @@ func (h *History) sendInvalidChanges(ctx context.Context, learner *harness.Membe
 		})
 		if err == nil {
 			return violation(verify.AcceptedInvalid, leader, "accepted a request to %s", change.action)
+		}
+		if errors.Is(err, harness.ErrRuntime) { // the request was never sent
+			return err
 		}
 	}
 	return h.check(ctx, "invalid membership changes were rejected")

@@ -137,8 +137,8 @@ func (h *History) setAuth(ctx context.Context, enable bool) error {
 	return h.onEach(ctx, func(ctx context.Context, m *harness.Member, c *clientv3.Client) error {
 		enabled, _, err := collect.AuthStatus(ctx, c)
 		if err == nil && enabled != enable {
-			return violation(verify.Changed, m,
-				"reports authentication status enabled=%t instead of enabled=%t immediately after the change", enabled, enable)
+			state := map[bool]string{true: "enabled", false: "disabled"}
+			return violation(verify.Changed, m, "reports that authentication is %s immediately after it was %s", state[enabled], state[enable])
 		}
 		return err
 	})
@@ -175,7 +175,9 @@ func (h *History) checkDenied(ctx context.Context, when string, attempts []attem
 // does.
 func (h *History) checkAllowed(ctx context.Context) error {
 	attempts := []attempt{
-		{action: "read its key", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.Get(ctx, permittedKey)) }},
+		{action: "read a permitted key", send: func(ctx context.Context, c *clientv3.Client) error {
+			return errorOf(c.Get(ctx, permittedKey))
+		}},
 		{action: "list the members", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.MemberList(ctx)) }},
 		{action: "list the alarms", send: func(ctx context.Context, c *clientv3.Client) error { return errorOf(c.AlarmList(ctx)) }},
 	}

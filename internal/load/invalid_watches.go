@@ -96,7 +96,7 @@ func checkControlResponses(responses []*pb.WatchResponse) error {
 	}
 	for _, id := range []int64{firstWatchID, secondWatchID} {
 		if n := cancellations[id]; n != 1 {
-			return fmt.Errorf("%w: watch %d was reported as canceled %d times instead of once", errOtherWatchAffected, id, n)
+			return fmt.Errorf("%w (watch %d was reported as canceled %d times instead of once)", errOtherWatchAffected, id, n)
 		}
 	}
 	return result

@@ -32,7 +32,7 @@ func (o *Observer) checkWrite(granted grants, op operation, member string, sentA
 		delete(granted, op.lease)
 	case err == nil:
 	case isOneOf(err, validationErrors()...):
-		o.report(verify.WrongError, member, "rejected a valid %s with %q", op.kind, rpctypes.Error(err))
+		o.report(verify.WrongError, member, "rejected a valid %s request with %q", op.kind, rpctypes.Error(err))
 	default:
 		leased := slices.DeleteFunc(slices.Clone(op.edits), func(e edit) bool { return e.lease == 0 })
 		if len(leased) == 1 { // otherwise the error does not show which lease is missing

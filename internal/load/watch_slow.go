@@ -101,7 +101,7 @@ func (h *keyHistory) handle(resp *pb.WatchResponse) {
 	}
 	switch {
 	case resp.Canceled && resp.CompactRevision == 0:
-		observer.report(verify.WatchWrong, h.member, "canceled %s without a compaction revision", h.watcher)
+		observer.report(verify.WatchWrong, h.member, "canceled %s, but did not report a compaction revision", h.watcher)
 	case !resp.Canceled && (next < len(h.revisions) || resp.Fragment):
 		h.next[resp.WatchId] = next
 	}

@@ -63,8 +63,12 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 	err = await.Until(ctx, await.Condition{Name: endpoint + " to accept a write"}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
 		defer cancel()
-		if status, err := memberstatus.Read(ctx, client, endpoint); err != nil || status.Leader == 0 {
-			return errors.Join(err, errors.New("the member has no leader"))
+		status, err := memberstatus.Read(ctx, client, endpoint)
+		if err != nil {
+			return err
+		}
+		if status.Leader == 0 {
+			return errors.New("the member has no leader")
 		}
 		first.Sent = time.Now()
 		response, err := client.Txn(ctx).If(keyIsMissing).Then(clientv3.OpPut(key, runID)).Else(clientv3.OpGet(key)).Commit()
@@ -75,7 +79,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 		if !response.Succeeded {
 			first.Canary.Revision = response.Responses[0].GetResponseRange().Kvs[0].ModRevision
 		}
-		status, err := memberstatus.Read(ctx, client, endpoint)
+		status, err = memberstatus.Read(ctx, client, endpoint)
 		if err == nil {
 			first.Applied = status.Applied
 		}

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrLostWAL indicates that acknowledged writes are missing from the members' WALs. It wraps ErrNotServing.
-var ErrLostWAL = fmt.Errorf("acknowledged writes were lost during the restart: %w", ErrNotServing)
+var ErrLostWAL = fmt.Errorf("%w because acknowledged writes were lost during the restart", ErrNotServing)
 
 // DiagnoseLostWAL diagnoses err, a failure to restart the cluster after an outage that began at since. It returns an error that wraps
 // ErrLostWAL if a majority of the members restarted with fewer WAL entries than half the number of acknowledged writes. Otherwise it
@@ -27,7 +27,7 @@ func DiagnoseLostWAL(ctx context.Context, cluster *harness.Cluster, since time.T
 	var walEnds []string
 	for _, m := range cluster.Members() {
 		if index, restarted := readRestartIndex(ctx, m, since); restarted && 2*index < acknowledged {
-			walEnds = append(walEnds, fmt.Sprintf("%s ends at entry %d", m.Name(), index))
+			walEnds = append(walEnds, fmt.Sprintf("%s's WAL ends at entry %d", m.Name(), index))
 		}
 	}
 	if len(walEnds) <= cluster.Size()/2 {
@@ -57,10 +57,14 @@ func readRestartIndex(ctx context.Context, m *harness.Member, since time.Time) (
 func lastRestartIndex(log string, since time.Time) (index int64, restarted bool) {
 	for line := range strings.Lines(log) {
 		var start struct {
-			TS    time.Time `json:"ts"`
-			Index int64     `json:"commit-index"`
+			TS    string `json:"ts"`
+			Index int64  `json:"commit-index"`
 		}
-		if strings.Contains(line, `"restarting local member"`) && json.Unmarshal([]byte(line), &start) == nil && start.TS.After(since) {
+		if !strings.Contains(line, `"restarting local member"`) || json.Unmarshal([]byte(line), &start) != nil {
+			continue
+		}
+		// etcd writes the zone offset without a colon, unlike RFC 3339 (client/pkg/logutil/zap.go).
+		if at, err := time.Parse("2006-01-02T15:04:05Z0700", start.TS); err == nil && at.After(since) {
 			index = start.Index
 			restarted = true
 		}

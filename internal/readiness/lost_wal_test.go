@@ -8,7 +8,7 @@ import (
 func TestLastRestartIndexIgnoresRestartsBeforeOutage(t *testing.T) {
 	const log = `{"level":"info","ts":"2026-12-21T13:36:59.5Z","msg":"restarting local member","commit-index":3}
 {"level":"info","ts":"2026-12-21T13:37:00Z","msg":"ready to serve client requests"}
-{"level":"info","ts":"2026-12-21T13:37:18.9Z","msg":"restarting local member","commit-index":4231}
+{"level":"info","ts":"2026-12-21T15:37:18.900000+0200","msg":"restarting local member","commit-index":4231}
 panic: something
 `
 	for _, c := range []struct {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
@@ -80,12 +81,16 @@ func CanaryKey(runID string) string { return "etcd-drill/canary/" + runID }
 
 // WriteCanary writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
 func WriteCanary(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
-	canary := verify.Canary{Key: ledger.Key(CanaryKey(runID))}
+	key := CanaryKey(runID)
+	canary := verify.Canary{Key: ledger.Key(key)}
+	value := fmt.Sprint(runID, " ", time.Now().UnixNano()) // identifies this call, because a run writes the key after every recovery
+	put := putValue
 	err := await.Until(ctx, await.Condition{Name: "the first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
 		func(ctx context.Context) error {
 			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 			defer cancel()
-			response, err := probe.Client().Put(ctx, string(canary.Key), runID)
+			revision, err := put(ctx, probe.Client(), key, value)
+			put = putValueUnlessPresent // an attempt that timed out may have been applied
 			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
 				return await.Permanent(
 					fmt.Errorf("%w. The alarm was restored from the backup. Fix its cause, then run etcdctl alarm disarm", err),
@@ -95,10 +100,34 @@ func WriteCanary(ctx context.Context, probe *harness.Probe, runID string) (verif
 				return err
 			}
 			canary.Acknowledged = true
-			canary.Revision = response.Header.Revision
+			canary.Revision = revision
 			return nil
 		})
 	return canary, err
+}
+
+// putValue writes a key and returns the revision of the write.
+func putValue(ctx context.Context, kv clientv3.KV, key, value string) (int64, error) {
+	response, err := kv.Put(ctx, key, value)
+	if err != nil {
+		return 0, err
+	}
+	return response.Header.Revision, nil
+}
+
+// putValueUnlessPresent writes a key unless it already has the value. It returns the revision at which the key got the value.
+func putValueUnlessPresent(ctx context.Context, kv clientv3.KV, key, value string) (int64, error) {
+	isPresent := clientv3.Compare(clientv3.Value(key), "=", value)
+	response, err := kv.Txn(ctx).If(isPresent).Then(clientv3.OpGet(key)).Else(clientv3.OpPut(key, value)).Commit()
+	if err != nil {
+		return 0, err
+	}
+	if response.Succeeded {
+		if kvs := response.Responses[0].GetResponseRange().GetKvs(); len(kvs) > 0 {
+			return kvs[0].ModRevision, nil
+		}
+	}
+	return response.Header.Revision, nil
 }
 
 // WaitReplicated waits until a serializable read returns the canary key on every member. It returns the names of the members that have the

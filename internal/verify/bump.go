@@ -53,9 +53,12 @@ func (j *judge) bumpClaim() Claim {
 	rejecting := 0
 	var requested []int64
 	for _, m := range j.ev.Restored {
-		if m.Gap != nil && len(m.Gap.Answered) == 0 && m.Gap.WatchCompacted == j.ref.readAt() {
+		if m.Gap == nil {
+			continue
+		}
+		requested = m.Gap.Asked
+		if len(m.Gap.Answered) == 0 && m.Gap.WatchCompacted == j.ref.readAt() {
 			rejecting++
-			requested = m.Gap.Asked
 		}
 	}
 	last := fmt.Sprintf("the last acknowledged revision was %d", j.index.maxRevision)

@@ -47,11 +47,11 @@ func (r ExternalRecovery) causeTable() []cause {
 	return []cause{
 		failure(BadRunbook, onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode),
 			"Read runbook.log."),
-		failure(BadRunbook, r.StillOld, "etcd is still running on the old cluster's data: %s", stopOld),
+		failure(BadRunbook, r.StillOld, "members that are still running with the old cluster's data: %s", stopOld),
 		failure(Split, r.Elsewhere, "members with a different cluster ID than the other members: %s", restore),
 		failure(Split, slices.Concat(r.Alone, r.Apart), "members that formed a separate cluster: %s", restore),
-		failure(BadRunbook, r.Restarted, "etcd was started on the old cluster's data: %s", restore),
-		failure(BadRunbook, r.Unlinked, "the old process is still running on a deleted database file: %s",
+		failure(BadRunbook, r.Restarted, "members that were started with the old cluster's data: %s", restore),
+		failure(BadRunbook, r.Unlinked, "members whose old process is still running with a deleted database file: %s",
 			stopOld+" The member's data will change when it next restarts."),
 		failure(BadRunbook, r.StillListed, "the database still lists members of the old cluster: %s", restore),
 		failure(BadRunbook, onlyIf(r.Ignored > 0, fmt.Sprint(r.Ignored)), "etcd will ignore the next %s entries in its Raft log",
@@ -71,7 +71,7 @@ func (r ExternalRecovery) causeTable() []cause {
 			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore."),
 		noEvidence(r.Unreached, "not every member was compared, because there is no response from %s",
 			"Start these members, or specify their addresses."),
-		noEvidence(r.Refused, "not compared: %s", ""),
+		noEvidence(r.Refused, "not every member was compared: %s", ""),
 		{subjects: r.Better.subjects(), format: "%s more than the restored backup", kind: Hazard, outcome: Intact},
 	}
 }

@@ -14,7 +14,7 @@ type Use struct {
 func (u Use) And(v Use) *Use {
 	return &Use{
 		Done:     append(u.Done, v.Done...),
-		Undone:   strings.TrimSpace(u.Undone + " " + v.Undone),
+		Undone:   strings.Trim(u.Undone+"; "+v.Undone, "; "),
 		Breaches: append(u.Breaches, v.Breaches...),
 	}
 }

@@ -192,7 +192,7 @@ func (idx *ledgerIndex) add(e ledger.Entry) {
 		idx.grants.Add(grant{Lease: e.Lease, Earliest: earliest.UnixNano(), Acknowledged: acknowledged, TTL: e.TTLSeconds})
 	case e.Op == ledger.OpRevoke:
 		idx.leaseEntries.Add(e)
-		idx.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Revoked: true})
+		idx.grants.Add(grant{Lease: e.Lease, Earliest: e.Call.UnixNano(), Acknowledged: acknowledged, Revoked: true})
 	case !acknowledged:
 		idx.addUnknown(w)
 	case !e.Owns: // it changed no key

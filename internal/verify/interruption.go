@@ -172,7 +172,7 @@ func (l Leftover) findings(interruption Interruption) (found []Finding) {
 	when := "killed after " + l.After
 	switch {
 	case l.Number == 0:
-		when = "never started"
+		when = "recovery never started"
 	case interruption.PowerLoss:
 		when = "power lost after " + l.After
 	}

@@ -30,7 +30,7 @@ func TestJudgeInterruptionsReportsUnsafeStates(t *testing.T) {
 		texts = append(texts, string(f.Kind)+": "+f.Text)
 	}
 	want := []string{
-		"joins-empty: never started: etcd joins the restored members without the old keys, and all members report healthy",
+		"joins-empty: recovery never started: etcd joins the restored members without the old keys, and all members report healthy",
 		"starts-empty: killed after mkdir member/wal, then rerun: etcd starts empty and accepts writes",
 		"never-writes: killed after write member/snap/db: etcd starts and has a leader, but never accepts a write",
 		"never-led: power lost after sync member: etcd starts, but never has a leader",

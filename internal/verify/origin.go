@@ -251,7 +251,8 @@ func (j *judge) checkOrigin() {
 				"Either the backup command saved a different cluster, or the runbook restored a different file", plural(o.Keys, "key"))
 	case o.Duplicates > 0:
 		j.findings.fail(claimMembers, Finding{Kind: Twice, Key: o.DuplicateKey},
-			"the restore applied %s twice, starting with key %q: the incremental backups overlap", plural(o.Duplicates, "write"), o.DuplicateKey)
+			"the restore applied %s twice, starting with key %q, because the incremental backups overlap",
+			plural(o.Duplicates, "write"), o.DuplicateKey)
 	}
 	for _, m := range j.ev.Restored {
 		if o.Auth && m.State != nil && !m.State.Auth.Enabled {

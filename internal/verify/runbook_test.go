@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
@@ -130,6 +131,11 @@ func TestTheHashOfACompactedRevision(t *testing.T) {
 	w.members[1].HashKV++
 	if v := judged(t, w); v.Outcome != Intact {
 		t.Errorf("%s: %+v", v.Outcome, v.Findings)
+	}
+	for _, claim := range judged(t, w).Claims {
+		if strings.Contains(claim.Text, "HashKV equal") {
+			t.Errorf("got claim %q, but the hashes differ", claim.Text)
+		}
 	}
 	ev := w.evidence()
 	ev.Restored[1].Extent, ev.Restored[1].History, ev.Restored[1].Keyspace = HashOnly, nil, nil

@@ -6,8 +6,9 @@ import "fmt"
 const Inconsistent Kind = "inconsistent"
 
 // divergenceRemedy tells the operator how to repair a running cluster whose members have different data.
-const divergenceRemedy = "Save a snapshot of every member and decide which data is correct. Then replace the members with incorrect data " +
-	"one at a time: remove the member (etcdctl member remove), delete its data directory, and add it again (etcdctl member add)."
+const divergenceRemedy = "Save a snapshot of every member and decide which data is correct. Then replace each member that has " +
+	"incorrect data, one at a time. Remove it with etcdctl member remove, delete its data directory, add it again with " +
+	"etcdctl member add, and start it with --initial-cluster-state=existing."
 
 // MemberHash describes the data of one member of a running cluster: its HashKV at the restore point of a snapshot of that cluster, and its
 // revision at a Raft index.

@@ -51,7 +51,7 @@ func (r ExternalRecovery) sizeCauses() []Finding {
 	if r.Size.Waited != "" {
 		remedy += " If the members need more time, raise the time limit."
 	}
-	return []Finding{{Kind: TooFewMembers, Outcome: Damaged, Text: text, Do: remedy}}
+	return []Finding{{Kind: TooFewMembers, Outcome: Damaged, Text: "the cluster has " + text, Do: remedy}}
 }
 
 // expectedMembers returns the number of members that the claims count against.

@@ -189,6 +189,13 @@ func TestStateThatMayDiffer(t *testing.T) {
 		"a lease with a short checkpointed TTL": func(s *stateFixture) {
 			s.leases[0].Left, s.held[1], s.age = 3, s.held[1][1:], 3*time.Second
 		},
+		"a TTL that etcd raised to its minimum": func(s *stateFixture) {
+			s.ev.Format = 4
+			s.leases[0].TTL = 1
+			for i := range s.held {
+				s.held[i][0].TTL, s.held[i][0].Left = 2, 2
+			}
+		},
 		"an alarm that the drill disarmed": func(s *stateFixture) {
 			s.shown[1].Alarms = nil
 			s.ev.Disarmed = []ledger.Alarm{{Member: 11, Type: "NOSPACE"}}
@@ -324,5 +331,19 @@ func TestTruncatedStateIsSampled(t *testing.T) {
 	s.members[1].State.Alarms = append(s.members[1].State.Alarms, ledger.Alarm{Type: "CORRUPT", Member: 1})
 	if got := stateClaimOf(judged(t, s.world)); got.State != Disproved {
 		t.Errorf("corruption in a sampled claim: got %+v, want it to fail", got)
+	}
+}
+
+// TestRevokedLeaseOnOneMember checks that a lease may remain on one member only if the outcome of its revocation is unknown.
+func TestRevokedLeaseOnOneMember(t *testing.T) {
+	for outcome, want := range map[ledger.Outcome]Outcome{ledger.Unknown: Intact, ledger.Acknowledged: Damaged} {
+		s := newStateFixture()
+		s.keepOldCluster()
+		s.ev.Roster = nil
+		s.held[2] = []ledger.Lease{s.held[2][0], {ID: 7, TTL: 60, Left: 59}, s.held[2][1]}
+		s.entries = append(s.entries, ledger.Entry{Worker: 9, Op: ledger.OpRevoke, Lease: 7, Outcome: outcome})
+		if v := s.verdict(t); v.Outcome != want {
+			t.Errorf("revocation %s: got %s with findings %+v, want %s", outcome, v.Outcome, v.Findings, want)
+		}
 	}
 }

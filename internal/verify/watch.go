@@ -81,7 +81,7 @@ func (w Watch) cacheDifferenceText() string {
 	for _, key := range w.DifferingKeys {
 		keys = append(keys, fmt.Sprintf("%q", key))
 	}
-	return fmt.Sprintf("; its cache is out of sync with etcd for %s, including %s", plural(w.Differences, "key"), strings.Join(keys, " "))
+	return fmt.Sprintf("; its cache is out of sync with etcd for %s, including %s", plural(w.Differences, "key"), strings.Join(keys, ", "))
 }
 
 func (j *judge) watchClaim() Claim {

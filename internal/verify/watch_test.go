@@ -53,7 +53,7 @@ func TestSilentlyMissedEventsAreHazard(t *testing.T) {
 	informer.Differences = 2
 	informer.DifferingKeys = []ledger.Key{"a", "b"}
 	v = watched(t, false, informer)
-	differs := `is out of sync with etcd for 2 keys, including "a" "b"`
+	differs := `is out of sync with etcd for 2 keys, including "a", "b"`
 	if v.Outcome != Intact || len(v.Hazards) != 1 || !strings.Contains(v.Hazards[0].Text, differs) {
 		t.Errorf("got %s with hazards %+v, want intact with a hazard containing %q", v.Outcome, v.Hazards, differs)
 	}

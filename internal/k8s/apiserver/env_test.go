@@ -38,3 +38,13 @@ func TestFillReportClassifiesUnreadObjects(t *testing.T) {
 		}
 	}
 }
+
+func TestUndecodableKeyBelongsToAResourceThatIsStoredUnderADifferentName(t *testing.T) {
+	for path, name := range map[string]string{
+		"ingress/a/b": "ingresses", "controllers/a/b": "replicationcontrollers", "minions/a": "nodes", "services/endpoints/a/b": "endpoints",
+	} {
+		if !belongsTo(kubediff.Key{Path: path}, Resource{Name: name}) {
+			t.Errorf("%s does not belong to %s", path, name)
+		}
+	}
+}

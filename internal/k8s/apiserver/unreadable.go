@@ -9,6 +9,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // Unread is an etcd key whose object could not be read through the kube-apiserver.
@@ -67,5 +68,6 @@ func belongsTo(key kubediff.Key, r Resource) bool {
 	if key.Kind != "" {
 		return key.Kind == r.Kind && key.Group() == r.Group
 	}
-	return key.Resource() == r.Name || key.Resource() == r.String()
+	resource := recovery.ResourceOf(key.Path)
+	return resource == r.Name || resource == r.String()
 }

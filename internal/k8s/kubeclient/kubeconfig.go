@@ -83,5 +83,6 @@ func contextError(kubeconfig api.Config, problem string) error {
 	if len(kubeconfig.Contexts) == 0 {
 		return fmt.Errorf("%s; use --kubeconfig or $KUBECONFIG to specify a file that defines a context", problem)
 	}
-	return fmt.Errorf("%s; choose a context with --context: %s", problem, strings.Join(slices.Sorted(maps.Keys(kubeconfig.Contexts)), ", "))
+	return fmt.Errorf("%s; use --context to choose one of these contexts: %s",
+		problem, strings.Join(slices.Sorted(maps.Keys(kubeconfig.Contexts)), ", "))
 }

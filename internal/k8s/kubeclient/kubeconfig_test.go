@@ -20,8 +20,8 @@ func TestLoadErrors(t *testing.T) {
 	dir := t.TempDir()
 	path := write(t, dir, "config", twoContexts)
 	for _, c := range []struct{ path, variable, context, want string }{
-		{path, "", "", "no current-context; choose a context with --context: gone, mine"},
-		{path, "", "other", `no context "other"; choose a context with --context: gone, mine`},
+		{path, "", "", "no current-context; use --context to choose one of these contexts: gone, mine"},
+		{path, "", "other", `no context "other"; use --context to choose one of these contexts: gone, mine`},
 		{path, "", "gone", `"gone" refers to an undefined cluster`},
 		{"", path + ".none", "", "no kubeconfig found"},
 		{"", path + ".none", "mine", `no context "mine"; use --kubeconfig`},

@@ -88,7 +88,7 @@ func (s Settings) Hazards() (hazards []string) {
 func (s Settings) webhookHazard(w Webhooks) string {
 	for _, hook := range w.Webhooks {
 		service := hook.ClientConfig.Service
-		if hook.FailurePolicy == "Ignore" || service == nil || s.hasReadyEndpoint(*service) {
+		if hook.FailurePolicy == "Ignore" || len(hook.Rules) == 0 || service == nil || s.hasReadyEndpoint(*service) {
 			continue
 		}
 		blockedWrites := []string{}

@@ -42,6 +42,9 @@ func TestHazards(t *testing.T) {
 		"a ready endpoint":     {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", service)}, Slices: slice("true")}, ""},
 		"failures are ignored": {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Ignore", service)}}, ""},
 		"outside the cluster":  {kubediff.Settings{Webhooks: []kubediff.Webhooks{webhook("Fail", `{"url":"https://a.example"}`)}}, ""},
+		"no rules": {kubediff.Settings{Webhooks: []kubediff.Webhooks{
+			read[kubediff.Webhooks](t, `{"metadata":{"name":"guard"},"webhooks":[{"clientConfig":`+service+`}]}`),
+		}}, ""},
 		"another API server": {kubediff.Settings{Services: []kubediff.APIService{read[kubediff.APIService](t,
 			`{"metadata":{"name":"v1.metrics"},"spec":{"service":{"namespace":"shop","name":"gone"}}}`)}},
 			"v1.metrics is unavailable until shop/gone"},

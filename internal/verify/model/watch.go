@@ -58,7 +58,7 @@ func (j *judge) checkWatches(changes []ledger.Record, events []ledger.WatchEvent
 				continue
 			}
 			if i < next {
-				j.reportOrder(w, "the event for %q before the event for %q, which came first in the transaction", received[next-1].Record.Key, c.Key)
+				j.reportOrder(w, "the event for %q before the event for %q, which came first in the transaction", c.Key, received[next-1].Record.Key)
 			}
 			next = i + 1
 			j.checkEvent(w, c, received[i])
