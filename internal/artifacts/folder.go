@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
 )
@@ -38,6 +40,7 @@ func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	if err != nil {
 		return folder, nil, err
 	}
+	_ = unix.Flock(int(log.Fd()), unix.LOCK_EX) // tells Prune that the run is active; some file systems have no locks
 	return folder, &Events{Out: log, Notify: notify}, nil
 }
 

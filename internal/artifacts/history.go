@@ -2,6 +2,7 @@ package artifacts
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -15,7 +16,11 @@ import (
 // History reads the results of all runs under a directory. Subdirectories without a readable result are skipped.
 func History(dir string) (report.History, error) {
 	var runs []report.RunSummary
-	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+	root := filepath.Clean(dir) + string(filepath.Separator) // the separator makes WalkDir follow a symbolic link
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if path != root && (errors.Is(err, fs.ErrPermission) || errors.Is(err, fs.ErrNotExist)) {
+			return nil // the directory belongs to another user, or has just been removed
+		}
 		if err != nil || !entry.IsDir() {
 			return err
 		}
@@ -29,7 +34,7 @@ func History(dir string) (report.History, error) {
 		} else {
 			return nil
 		}
-		summary.Folder = path
+		summary.Folder = filepath.Clean(path)
 		summary.Reports = f.htmlReports()
 		if summary.At.IsZero() {
 			if events, err := ReadEvents(f.Events()); err == nil && len(events) > 0 {
@@ -39,7 +44,7 @@ func History(dir string) (report.History, error) {
 		runs = append(runs, summary)
 		return fs.SkipDir
 	})
-	return report.NewHistory(dir, Size(dir), runs), err
+	return report.NewHistory(dir, Size(root), runs), err
 }
 
 // htmlReports returns the paths of the HTML reports that exist for a run, or for the recovery methods of a comparison.

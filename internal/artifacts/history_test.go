@@ -136,3 +136,33 @@ func TestAHistoryNamesWhatFell(t *testing.T) {
 		}
 	}
 }
+
+// expectHistoryAfterOneRun stores a run in dir and checks that History lists it.
+func expectHistoryAfterOneRun(t *testing.T, dir string) {
+	t.Helper()
+	if err := WriteUnstarted(filepath.Join(dir, "run"), "run", report.Report{SchemaVersion: report.SchemaVersion}); err != nil {
+		t.Fatal(err)
+	}
+	if history, err := History(dir); err != nil || len(history.Runs) != 1 {
+		t.Errorf("History() = %+v, %v, want 1 run", history, err)
+	}
+}
+
+func TestHistorySkipsUnreadableDirectories(t *testing.T) {
+	if os.Geteuid() == 0 {
+		t.Skip("root can read every directory")
+	}
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "lost+found"), 0); err != nil {
+		t.Fatal(err)
+	}
+	expectHistoryAfterOneRun(t, dir)
+}
+
+func TestHistoryFollowsALinkToTheDirectory(t *testing.T) {
+	link := filepath.Join(t.TempDir(), ".drill")
+	if err := os.Symlink(t.TempDir(), link); err != nil {
+		t.Fatal(err)
+	}
+	expectHistoryAfterOneRun(t, link)
+}

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/sys/unix"
+
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
@@ -28,7 +30,8 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	}
 	for _, entry := range entries {
 		f := Folder(filepath.Join(dir, entry.Name()))
-		if !entry.IsDir() || !f.belongsTo(entry.Name()) || !f.finishedBefore(before) {
+		isOld := (f.belongsTo(entry.Name()) && f.finishedBefore(before)) || f.isOldComparison(entry.Name(), before)
+		if !entry.IsDir() || !isOld {
 			continue
 		}
 		size, err := f.removeEvidence(dryRun)
@@ -94,8 +97,28 @@ func (f Folder) belongsTo(runID string) bool {
 
 // finishedBefore reports whether the run has exited and logged its last event before the given time.
 func (f Folder) finishedBefore(at time.Time) bool {
-	info, err := os.Stat(f.Events())
+	log, err := os.Open(f.Events())
+	if err != nil {
+		return false
+	}
+	defer log.Close() //nolint:errcheck // the file is only read
+	// An observation has no work directory, so only the lock on its event log shows that it is still running.
+	if errors.Is(unix.Flock(int(log.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK) {
+		return false
+	}
+	info, err := log.Stat()
 	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()
+}
+
+// isOldComparison reports whether the directory holds the evidence of the comparison with the given ID, and the comparison finished before
+// the given time. A comparison has no event log of its own, and writes its result last.
+func (f Folder) isOldComparison(runID string, before time.Time) bool {
+	info, err := os.Stat(f.Comparison())
+	if err != nil || !info.ModTime().Before(before) || !exists(f.Routes()) {
+		return false
+	}
+	var comparison report.Comparison
+	return ReadJSON(f.Comparison(), &comparison) == nil && comparison.RunID == runID
 }
 
 // Size returns the total size of the files under a path. Unreadable files are ignored.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
 // The text of an event is for people, so a run is known by it only where a release wrote nothing else.
@@ -28,5 +30,42 @@ func TestPruneKnowsTheRunsOfEachRelease(t *testing.T) {
 	left, _ := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil || pruned.Folders != 2 || !slices.Equal(left, []string{filepath.Join(dir, "notes"), filepath.Join(dir, "renamed")}) {
 		t.Errorf("pruned %+v, %v; left %q", pruned, err, left)
+	}
+}
+
+func TestPruneSkipsARunUntilItClosesItsEventLog(t *testing.T) {
+	dir := t.TempDir()
+	_, events, err := Make(filepath.Join(dir, "0badcafe"), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	events.Run = "0badcafe"
+	if err := events.Emit(EventOpened, "run"); err != nil {
+		t.Fatal(err)
+	}
+	later := time.Now().Add(time.Hour)
+	if pruned, err := Prune(dir, later, false); err != nil || pruned.Folders != 0 {
+		t.Errorf("Prune() during the run = %+v, %v, want 0 directories", pruned, err)
+	}
+	if err := events.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if pruned, err := Prune(dir, later, false); err != nil || pruned.Folders != 1 {
+		t.Errorf("Prune() after the run = %+v, %v, want 1 directory", pruned, err)
+	}
+}
+
+func TestPruneRemovesTheEvidenceOfAComparison(t *testing.T) {
+	dir := t.TempDir()
+	f := Folder(filepath.Join(dir, "0badcafe"))
+	if err := WriteUnstarted(string(f.Route("db")), "1", report.Report{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := WriteJSON(f.Comparison(), report.Comparison{RunID: "0badcafe"}); err != nil {
+		t.Fatal(err)
+	}
+	pruned, err := Prune(dir, time.Now().Add(time.Hour), false)
+	if err != nil || pruned.Folders != 1 || exists(f.Routes()) || !exists(f.Comparison()) {
+		t.Errorf("Prune() = %+v, %v, want it to remove the methods' evidence and keep the result", pruned, err)
 	}
 }

@@ -28,6 +28,6 @@ func examineCluster(ctx context.Context, cfg host.Config) []Finding {
 		return []Finding{cluster, fatalFinding(etcd.What, err, "drills cannot run with --runtime kube")}
 	}
 	cluster.Detail = prepared.Engine + " is reachable at " + runtime.Engine().Host
-	etcd.Detail = fmt.Sprintf("a pod ran etcd %s from %s", prepared.Version, prepared.Origin)
+	etcd.Detail = fmt.Sprintf("a pod ran etcd %s (%s)", prepared.Version, prepared.Origin)
 	return []Finding{cluster, etcd}
 }

@@ -6,6 +6,7 @@ package doctor
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -44,7 +45,11 @@ type Diagnosis struct {
 // Examine runs all checks in sequence and removes everything that they create. runsDir is the parent of the run directories, and stateDir
 // holds the records of runs.
 func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
-	capacity, capacityErr := spec.MeasureRoom(".", spec.DefaultSpec())
+	measured := "."
+	if _, err := os.Stat(runsDir); err == nil { // it may be on a different file system
+		measured = runsDir
+	}
+	capacity, capacityErr := spec.MeasureRoom(measured, spec.DefaultSpec())
 	deadRunIDs, recordsErr := harness.DeadIDs(stateDir)
 	runsDir, dirErr := filepath.Abs(runsDir)
 	if err := errors.Join(capacityErr, recordsErr, dirErr); err != nil {

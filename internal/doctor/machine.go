@@ -60,12 +60,14 @@ func runsDirFinding(dir string) Finding {
 	return finding
 }
 
-// tryToWrite creates and removes a directory in dir.
+// tryToWrite creates and removes a directory in dir. It also removes dir if it had to create it.
 func tryToWrite(dir string) error {
+	if _, err := os.Lstat(dir); os.IsNotExist(err) {
+		defer os.Remove(dir) //nolint:errcheck // fails, as intended, if a run has started to use the directory
+	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	defer os.Remove(dir) //nolint:errcheck // fails, as intended, if the directory is not empty
 	trial, err := os.MkdirTemp(dir, "doctor-")
 	if err != nil {
 		return err
@@ -80,7 +82,7 @@ func leftoversFinding(runIDs []string) Finding {
 	finding := Finding{What: "no leftovers", State: Yes, Detail: "found no resources from interrupted runs", Impact: "nothing to clean up"}
 	if len(runIDs) > 0 {
 		finding.State = No
-		finding.Detail = "resources remain from interrupted runs: " + strings.Join(runIDs, " ")
+		finding.Detail = "resources remain from interrupted runs: " + strings.Join(runIDs, ", ")
 		finding.Impact = "these resources use space until the next run on the same runtime removes them"
 		finding.Remedy = "etcd-drill clean"
 	}

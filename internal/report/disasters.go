@@ -49,6 +49,8 @@ func (r Report) Mistake() string {
 	switch {
 	case r.Result() == Passed:
 		return ""
+	case r.Failure == "" && r.outcome() == verify.Intact:
+		return r.whyNotPassed()
 	case r.Failure != "" || r.outcome() != verify.Damaged:
 		return r.reason()
 	}

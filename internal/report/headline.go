@@ -6,7 +6,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// The parts of a backup check's title that say what is done with the backup.
+// The parts of a backup check's title that say what is done with the backup. A report stores its title only as text, so Headline looks for
+// these parts. It searches from the end, because the backup's name comes before them and may contain anything.
 const (
 	TitleRestoredAs   = ", restored as "
 	TitleComparedWith = ", compared with a running cluster"

@@ -10,7 +10,10 @@ type Interrupted struct {
 
 // interruptionAnswer answers "If interrupted?", the only question in the result of an interruption test.
 func (r Report) interruptionAnswer() answer {
-	a := answer{Question: "If interrupted?", Short: "UNKNOWN", Class: NoVerdict}
+	a := answer{Question: "If interrupted?", Short: "UNKNOWN", Class: NoVerdict, Text: r.reason()}
+	if len(r.Verdict.Claims) == 0 { // the run ended before anything was interrupted, for example because a member crashed
+		return a
+	}
 	switch r.outcome() {
 	case verify.Intact:
 		a.Short = "SAFE"
@@ -19,9 +22,8 @@ func (r Report) interruptionAnswer() answer {
 		a.Short = "UNSAFE"
 		a.Class = Failed
 	default:
-		a.Text = r.reason()
 		return a
 	}
-	a.Text = r.Verdict.Claims[0].Text // an interruption test has exactly one claim
+	a.Text = r.Verdict.Claims[0].Text // a completed interruption test has exactly one claim
 	return a
 }

@@ -78,7 +78,7 @@ func (l Leftovers) texts() []string {
 	if l.Unchecked != "" {
 		texts = append(texts, "Could not check for remaining resources: "+l.Unchecked)
 	} else if len(l.Names) > 0 {
-		texts = append(texts, fmt.Sprintf("Left behind: %s. Run `etcd-drill clean` to finish the cleanup.", strings.Join(l.Names, " ")))
+		texts = append(texts, fmt.Sprintf("Left behind: %s. Run `etcd-drill clean` to finish the cleanup.", strings.Join(l.Names, ", ")))
 	}
 	if len(l.Kept) > 0 {
 		texts = append(texts, fmt.Sprintf("%s uses %s. To delete it, run `rm -r %s` while no test is running.",
