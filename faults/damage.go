@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"syscall"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/boltpage"
 )
 
@@ -113,6 +115,9 @@ func changeWALRecord(data []byte, _, _ int) error {
 // corruptFile corrupts a local copy of the victim's file and replaces the original with it. It then reads the file back to confirm the
 // change.
 func corruptFile(ctx context.Context, v Victim, path string, corrupt corruptFunc) (err error) {
+	if separate := harness.WALName + "/" + filepath.Base(walPath); path == walPath && harness.Has(ctx, v.Disk(), separate) {
+		path = separate // the member runs with --wal-dir
+	}
 	file, err := os.CreateTemp("", "etcd-drill-damage-*")
 	if err != nil {
 		return err

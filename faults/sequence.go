@@ -21,6 +21,7 @@ func (s sequence) Traits() Traits {
 		names = append(names, traits.Name)
 		effects = append(effects, traits.Past)
 		commands = append(commands, traits.ByHand)
+		combined.Damages = traits.Damages || (combined.Damages && !traits.Destroys) // a wipe also deletes the corrupt files
 		combined.Destroys = combined.Destroys || traits.Destroys
 		combined.Pauses = combined.Pauses || traits.Pauses
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks

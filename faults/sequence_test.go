@@ -27,3 +27,15 @@ func TestSequenceDoesNotWaitForFaultThatFailedToStart(t *testing.T) {
 		t.Errorf("got error %v and %d calls to Took, want %v and 0 calls", err, failing.tookCalls, failing.hitErr)
 	}
 }
+
+func TestSequenceLeavesCorruptFilesUnlessItWipesThem(t *testing.T) {
+	for name, want := range map[string]bool{"kill,damage": true, "damage,kill": true, "damage,wipe": false, "pause,kill": false} {
+		fault, err := Parse(name, Count(1))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := fault.Traits().Damages; got != want {
+			t.Errorf("%s: Damages = %t, want %t", name, got, want)
+		}
+	}
+}

@@ -198,9 +198,9 @@ func (r *Runtime) Abilities(context.Context) (harness.Abilities, error) {
 	}
 	switch {
 	case r.info.OSType != "" && r.info.OSType != "linux":
-		abilities.Freeze = harness.Unsupported("the engine runs " + r.info.OSType + " containers, which cannot be paused")
+		abilities.Freeze = harness.Unsupported("the container engine runs " + r.info.OSType + " containers, which cannot be paused")
 	case r.info.CgroupDriver == "none":
-		abilities.Freeze = harness.Unsupported("the engine runs without cgroups, so it cannot pause containers")
+		abilities.Freeze = harness.Unsupported("the container engine runs without cgroups, so it cannot pause containers")
 	}
 	return abilities, nil
 }

@@ -21,7 +21,7 @@ import (
 var ErrNoEngine = errors.New("no container engine is available")
 
 // ErrNotPermitted indicates that the current user has no permission to use the container engine.
-var ErrNotPermitted = errors.New("no permission to use the container engine")
+var ErrNotPermitted = errors.New("this user is not permitted to use the container engine")
 
 // ConnectError describes a failure to connect to the container engine.
 type ConnectError struct {

@@ -94,7 +94,7 @@ func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 		err = harness.Unsupported("unknown signal")
 	}
 	if errdefs.IsNotImplemented(err) {
-		return harness.Unsupported("the engine reported: " + err.Error())
+		return harness.Unsupported("the container engine does not implement this operation (" + err.Error() + ")")
 	}
 	return err
 }

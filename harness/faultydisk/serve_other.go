@@ -7,7 +7,7 @@ import (
 	"io"
 )
 
-var errRequiresLinux = errors.New("disk fault injection requires Linux")
+var errRequiresLinux = errors.New("the FUSE file system requires Linux")
 
 // Unable returns the reason why this machine cannot mount faulty disks.
 func Unable() error { return errRequiresLinux }

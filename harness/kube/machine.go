@@ -129,7 +129,7 @@ func (r *Runtime) runNodeCommand(ctx context.Context, machine, action string) er
 	cmd.Env = append(os.Environ(), "NODE="+machine, "ACTION="+action)
 	cmd.WaitDelay = time.Second
 	output, err := cmd.CombinedOutput()
-	if err != nil {
+	if err != nil && !errors.Is(err, exec.ErrWaitDelay) { // ErrWaitDelay means that it succeeded and left a background process
 		return fmt.Errorf("%s node %s with --lose-node-command: %w: %s", action, machine, err, bytes.TrimSpace(output))
 	}
 	return nil

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 )
 
@@ -55,12 +57,15 @@ const corruptEvery = 5
 // for example with increments. If there are no new files, the backup has overwritten an earlier one, and the modified files are returned.
 func (s Store) latestFiles(before map[string]FileState) (newFiles []string, err error) {
 	current, err := s.Files()
+	earlier := slices.Collect(maps.Values(before))
 	var modifiedFiles []string
 	for path, state := range current {
-		if previous, existed := before[path]; !existed {
-			newFiles = append(newFiles, path)
-		} else if previous != state {
+		switch _, existed := before[path]; {
+		case slices.Contains(earlier, state): // unchanged, or an earlier backup that was renamed by a rotation
+		case existed:
 			modifiedFiles = append(modifiedFiles, path)
+		default:
+			newFiles = append(newFiles, path)
 		}
 	}
 	if len(newFiles) == 0 {
@@ -94,12 +99,24 @@ func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 		if len(matches) == 0 {
 			data[len(data)/2] ^= 1
 		}
-		if err := os.WriteFile(path, data, 0o600); err != nil {
+		if err := overwrite(path, data); err != nil {
 			return damaged, err
 		}
 		damaged++
 	}
 	return damaged, nil
+}
+
+// overwrite replaces the contents of a file, even if the file is read-only, and keeps its mode.
+func overwrite(path string, data []byte) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	if info.Mode()&0o200 != 0 {
+		return os.WriteFile(path, data, 0o600)
+	}
+	return errors.Join(os.Chmod(path, info.Mode()|0o200), os.WriteFile(path, data, 0o600), os.Chmod(path, info.Mode()))
 }
 
 // RunTruncated runs the backup command so that its writes fail partway, as on a full disk. tried is false if the command succeeded without

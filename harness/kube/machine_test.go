@@ -1,0 +1,33 @@
+package kube
+
+import (
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
+)
+
+func TestCloseRestartsMachinesBeforeItUsesTheAPIServer(t *testing.T) {
+	started := filepath.Join(t.TempDir(), "started")
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if _, err := os.Stat(started); err != nil {
+			t.Error("the API server was contacted before its node was started")
+		}
+		new(fakeAPIServer).ServeHTTP(w, r)
+	}))
+	defer server.Close()
+	client, err := kubeclient.NewLocal(server.URL, "", nil)
+	must(t, err)
+	runtime := &Runtime{api: client, cfg: Config{LoseNode: `touch "$NODE"`}}
+	s := &site{runtime: runtime, run: new(harness.Run), stoppedMachines: []string{started}}
+	must(t, s.Close(t.Context(), false))
+}
+
+func TestNodeCommandMayLeaveABackgroundProcess(t *testing.T) {
+	runtime := &Runtime{cfg: Config{LoseNode: "sleep 3 &"}}
+	must(t, runtime.runNodeCommand(t.Context(), "n1", actionStart))
+}
