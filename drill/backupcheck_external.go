@@ -86,6 +86,13 @@ func (c *backupCheck) compareCurrentKeys(ctx context.Context) error {
 func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 	backup := c.forComparison(c.contents)
 	if c.comparisonCluster != nil {
+		if c.comparisonCluster.From.Revision < c.source.RestorePoint { // a piped backup may have been taken after the status was read
+			current, err := external.Choose(ctx, c.comparisonCluster.Living)
+			if err != nil {
+				return err
+			}
+			c.comparisonCluster = current
+		}
 		listed := backup
 		listed.List = c.drill.folder.ChangedKeys()
 		if c.difference, err = c.comparisonCluster.ChangesSince(ctx, listed); err != nil {

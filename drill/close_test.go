@@ -79,3 +79,18 @@ func TestFailedCleanupKeepsRunRecord(t *testing.T) {
 		})
 	}
 }
+
+func TestTimeRestoreKeepsADirectoryThatItRejected(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "backup.db")
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := TimeRestore(ctx, Spec{Members: 1, UserBackup: &UserBackup{File: file}}, Options{Folder: filepath.Dir(file)}); err == nil {
+		t.Error("TimeRestore succeeded, want an error")
+	}
+	if _, err := os.Stat(file); err != nil {
+		t.Error(err)
+	}
+}

@@ -36,7 +36,7 @@ func (r *rehearsal) newHistory(cluster *harness.Cluster) *history.History {
 // runEarlyHistory moves the leadership, as every rehearsal does, and runs the episodes that would reject the workload's requests.
 func (d *Drill) runEarlyHistory(ctx context.Context, past *history.History) error {
 	if err := past.MoveLeader(ctx); err != nil {
-		return d.classifyEarlyFailure(ctx, fmt.Errorf("before the disaster: %w", err))
+		return d.classifyEarlyFailure(ctx, fmt.Errorf("transfer leadership before the disaster: %w", err))
 	}
 	return d.runEpisodes(ctx, []episode{
 		{name: spec.EpisodeAlarms, run: past.Alarms},

@@ -147,9 +147,9 @@ func notServing(ctx context.Context, state observe.State) verify.Incident {
 	if state.Down != nil {
 		text += " for " + time.Since(state.Down.Start).Round(time.Second).String()
 	}
-	text += " (" + limit + ")"
+	text += ", and the time limit (" + limit + ") expired"
 	if state.Err != nil {
-		text += ": " + state.Err.Error()
+		text += ". Last error: " + state.Err.Error()
 	}
 	finding := verify.Finding{Kind: verify.Dead, Outcome: verify.Damaged, Text: text}
 	return verify.Incident{Kind: verify.IncidentNotServing, Findings: []verify.Finding{finding}}

@@ -74,7 +74,7 @@ func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, 
 	}
 	entries, err := os.ReadDir(t.drill.storeDir())
 	if err != nil {
-		return fmt.Errorf("read backup store: %w", err)
+		return fmt.Errorf("read $DRILL_STORE: %w", err)
 	}
 	if len(entries) == 0 {
 		return &backupCommandError{reason: name + " exited with code 0 but wrote nothing to DRILL_STORE"}

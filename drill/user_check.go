@@ -48,7 +48,7 @@ func (s *runState) runUserCheck(ctx context.Context) {
 		return
 	}
 	if s.verdict.Outcome != verify.Intact {
-		s.userCheck = &report.OwnCheck{Undecided: "it did not run because the data is not intact"}
+		s.userCheck = &report.OwnCheck{Undecided: "the check did not run because the data is not intact"}
 		return
 	}
 	s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)
@@ -57,7 +57,7 @@ func (s *runState) runUserCheck(ctx context.Context) {
 // callUserCheck calls Options.Verify with its timeout, and converts the error that it returns to a result for the report.
 func (d *Drill) callUserCheck(ctx context.Context, cluster *harness.Cluster) *report.OwnCheck {
 	timeout := cmp.Or(d.opts.VerifyWithin, defaultVerifyTimeout)
-	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("it timed out after %s", timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, timeout, fmt.Errorf("the check timed out after %s", timeout))
 	defer cancel()
 	recovered, err := d.connectionSettings(ctx, cluster)
 	if err != nil {

@@ -8,12 +8,14 @@ import (
 	"maps"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
@@ -292,6 +294,22 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		p := newUser().run("check", backup, "--against", url)
 		p.expectExit(ctx, 0)
 		Expect(string(p.Out.Contents())).To(MatchRegexp(`Warning: .*running cluster .*no leader`))
+	})
+
+	It("accepts a piped backup that is taken after the check has started", Label("full"), func(ctx SpecContext) {
+		cluster := startCluster(ctx, drill.Spec{Members: 1})
+		pipe := tempPath("pipe")
+		Expect(syscall.Mkfifo(pipe, 0o600)).To(Succeed())
+		p := newUser().run("check", pipe, "--against", cluster.endpoints(ctx)[0])
+		var writer *os.File
+		Eventually(ctx, func() (err error) { // check opens the pipe after it has read the cluster's status
+			writer, err = os.OpenFile(pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
+			return err
+		}).Should(Succeed())
+		cluster.put(ctx, map[string]string{"/a": "1"})
+		must(writer.Write(must(os.ReadFile(cluster.snapshot(ctx)))))
+		Expect(writer.Close()).To(Succeed())
+		p.expectExit(ctx, 0)
 	})
 
 	DescribeTable("detects a cluster with the same revisions but different values", func(ctx SpecContext, compacted bool) {

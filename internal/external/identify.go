@@ -70,7 +70,7 @@ func advertises(list []*pb.Member, status fetch.MemberStatus) bool {
 
 // unexpectedMember returns a failed status for a server that is not the member that advertises its URL.
 func unexpectedMember(status fetch.MemberStatus) fetch.MemberStatus {
-	err := fmt.Errorf("unexpected member %s of cluster %s at %s", status.Member, status.Cluster, status.Endpoint)
+	err := fmt.Errorf("unexpected member %s of cluster %s responded at %s", status.Member, status.Cluster, status.Endpoint)
 	return failedStatus(status.Endpoint, err)
 }
 

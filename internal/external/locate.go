@@ -186,7 +186,7 @@ func (s *search) isSeparate(server fetch.MemberStatus) bool {
 
 // find returns the status of a member at an address of its own, or the reason why it has none.
 func (s *search) find(ctx context.Context, member *pb.Member) fetch.MemberStatus {
-	status := fetch.MemberStatus{Fault: "learners are not compared"}
+	status := fetch.MemberStatus{Fault: "it is a learner"}
 	if !member.IsLearner {
 		status = s.findVoter(ctx, member)
 	}
