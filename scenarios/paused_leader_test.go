@@ -17,9 +17,9 @@ import (
 var _ = Describe("a leader that resumes after a pause", Label("track-record", "issue:open#paused-leader", "version:3.7.4"), func() {
 	It("revokes leases that were just renewed, on etcd 3.7.4", func(ctx SpecContext) {
 		const tries = 20
-		for try := range tries {
-			if found := (knownBug{Members: 3}).try(ctx, resumePausedLeader); len(found) > 0 {
-				AddReportEntry("reproduced", fmt.Sprintf("run %d: %s", try+1, found[0].Text))
+		for attempt := range tries {
+			if found := (knownBug{Members: 3}).try(ctx, attempt, resumePausedLeader); len(found) > 0 {
+				AddReportEntry("reproduced", fmt.Sprintf("run %d: %s", attempt+1, found[0].Text))
 				return
 			}
 		}

@@ -16,9 +16,9 @@ import (
 var _ = Describe("the only voter that remains", Label("track-record", "issue:open#single-voter", "version:3.7.5"), func() {
 	It("serves a stale linearizable read after the leader is removed, on etcd 3.7.5", func(ctx SpecContext) {
 		const tries = 20
-		for try := range tries {
-			if found := (knownBug{Members: 2}).try(ctx, removeLeaderOfTwo); len(found) > 0 {
-				AddReportEntry("reproduced", fmt.Sprintf("run %d: %s", try+1, found[0].Text))
+		for attempt := range tries {
+			if found := (knownBug{Members: 2}).try(ctx, attempt, removeLeaderOfTwo); len(found) > 0 {
+				AddReportEntry("reproduced", fmt.Sprintf("run %d: %s", attempt+1, found[0].Text))
 				return
 			}
 		}

@@ -50,22 +50,31 @@ type knownBug struct {
 	Keys, ValueBytes, Workers int
 }
 
-// recordEntry names the report entries that form the table in docs/developers/track-record.md. A bug's first spec provides all columns
-// except the last, which comes from its second spec.
-const recordEntry = "track record"
+// The names of the report entries that form the table in docs/developers/track-record.md.
+const (
+	foundEntry = "track record: found" // all columns of a bug's row except the last
+	fixedEntry = "track record: fixed" // the last column; missing while the bug is open
+)
+
+// recordRow holds the report entries of one bug, by name.
+type recordRow map[string]string
 
 // If the specs of all bugs ran and passed, update the table in the documentation.
 var _ = ReportAfterSuite("track record", func(report Report) {
-	rows := map[string][]string{}
+	rows := map[string]recordRow{}
 	for _, spec := range report.SpecReports {
 		if !slices.Contains(spec.Labels(), "track-record") {
 			continue
 		}
 		for _, entry := range spec.ReportEntries {
-			if entry.Name == recordEntry {
-				issue := spec.ContainerHierarchyTexts[0]
-				rows[issue] = append(rows[issue], entry.StringRepresentation())
+			if entry.Name != foundEntry && entry.Name != fixedEntry {
+				continue
 			}
+			issue := spec.ContainerHierarchyTexts[0]
+			if rows[issue] == nil {
+				rows[issue] = recordRow{}
+			}
+			rows[issue][entry.Name] = entry.StringRepresentation()
 		}
 		if spec.State != types.SpecStatePassed {
 			return
@@ -78,7 +87,7 @@ var _ = ReportAfterSuite("track record", func(report Report) {
 })
 
 // writeRecord replaces the first table of the page.
-func writeRecord(page string, rows map[string][]string) error {
+func writeRecord(page string, rows map[string]recordRow) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
 		return err
@@ -94,10 +103,9 @@ func writeRecord(page string, rows map[string][]string) error {
 		}
 		written = true
 		for _, issue := range slices.Sorted(maps.Keys(rows)) {
-			slices.SortFunc(rows[issue], func(a, b string) int { return strings.Count(b, "|") - strings.Count(a, "|") })
 			repository, number, _ := strings.Cut(issue, "#")
-			lines = append(lines, fmt.Sprintf("| [%s](https://github.com/etcd-io/%s/issues/%s) | %s |\n",
-				issue, repository, number, strings.Join(append(rows[issue], "none yet")[:2], " | ")))
+			lines = append(lines, fmt.Sprintf("| [%s](https://github.com/etcd-io/%s/issues/%s) | %s | %s |\n",
+				issue, repository, number, rows[issue][foundEntry], cmp.Or(rows[issue][fixedEntry], "none yet")))
 		}
 	}
 	return os.WriteFile(page, []byte(strings.Join(lines, "")), 0o644)
@@ -118,9 +126,9 @@ func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 			It(b.Title+", and is found on etcd "+b.Broken, Label("version:"+b.Broken), func(ctx SpecContext) {
 				var found []drill.Finding
 				for run := range max(b.Tries, 1) {
-					found = b.try(ctx, reproduce)
+					found = b.try(ctx, run, reproduce)
 					if slices.ContainsFunc(found, b.isExpected) {
-						AddReportEntry(recordEntry, fmt.Sprintf("%s | %s | `%s` in run %d", b.Title, b.Broken, b.Finding, run+1))
+						AddReportEntry(foundEntry, fmt.Sprintf("%s | %s | `%s` in run %d", b.Title, b.Broken, b.Finding, run+1))
 						return
 					}
 				}
@@ -137,10 +145,14 @@ func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 			labels = nil
 		}
 		It("is not found on etcd "+fixed, labels, func(ctx SpecContext) {
-			for range fixedRuns {
-				Expect(b.try(ctx, reproduce)).To(BeEmpty())
+			runs := fixedRuns
+			if customEtcd != "" { // the build may have the bug, so it gets as many attempts as an affected release
+				runs = max(runs, b.Tries)
 			}
-			AddReportEntry(recordEntry, fmt.Sprintf("%s, %d runs", fixed, fixedRuns))
+			for run := range runs {
+				Expect(b.try(ctx, run, reproduce)).To(BeEmpty())
+			}
+			AddReportEntry(fixedEntry, fmt.Sprintf("%s, %d runs", fixed, runs))
 		})
 	})
 }
@@ -165,18 +177,24 @@ func (b knownBug) argsFor(version string) (args []string) {
 	return args
 }
 
-// try makes one attempt to reproduce the bug on a new cluster, and returns the findings.
-func (b knownBug) try(ctx SpecContext, reproduce func(t *trial)) []drill.Finding {
+// try makes one attempt to reproduce the bug on a new cluster, and returns the findings. Each attempt number has its own seed.
+func (b knownBug) try(ctx SpecContext, attempt int, reproduce func(t *trial)) []drill.Finding {
 	GinkgoHelper()
 	id := harness.NewRunID()
 	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
 	opts := options(id)
 	opts.Keep = drill.KeepNone
 	spec := withVersions(drill.Spec{
-		Members: max(b.Members, 1),
-		Fault:   b.fault().Name(), Lose: cmp.Or(b.Lose, faults.All), Route: cmp.Or(b.Route, recovery.RouteRestart),
-		Source: recovery.SavedSnapshot, Backup: drill.Before,
-		Keys: max(b.Keys, 1), ValueBytes: b.ValueBytes, Workers: max(b.Workers, 1), Seed: seed() + uint64(time.Now().UnixNano()),
+		Members:    max(b.Members, 1),
+		Fault:      b.fault().Name(),
+		Lose:       cmp.Or(b.Lose, faults.All),
+		Route:      cmp.Or(b.Route, recovery.RouteRestart),
+		Source:     recovery.SavedSnapshot,
+		Backup:     drill.Before,
+		Keys:       max(b.Keys, 1),
+		ValueBytes: b.ValueBytes,
+		Workers:    max(b.Workers, 1),
+		Seed:       seed() + uint64(attempt),
 	})
 	opts.EtcdArgs = b.argsFor(must(suite.runtime.Prepare(ctx, spec.Etcd)).Version)
 	d, err := drill.Open(ctx, spec, opts)
