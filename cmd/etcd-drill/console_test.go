@@ -13,7 +13,7 @@ func TestConsoleLogsOneLinePerPhase(t *testing.T) {
 asking the image for its version, 0s
 drill 2/3  3 members, quorum killed
 starting 3 members
-taking down members: kill m1 m2
+taking down m1, m2 (--fault kill)
 `, true: ""} {
 		file, err := os.Create(filepath.Join(t.TempDir(), "log"))
 		if err != nil {

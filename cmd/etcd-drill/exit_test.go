@@ -19,21 +19,21 @@ func TestErrorsBecomeTheDocumentedExitCodes(t *testing.T) {
 		err  error
 		want int
 	}{
-		"nothing wrong":        {nil, exitPassed},
-		"target missed":        {errorForResult(report.Failed), exitFailed},
-		"target not measured":  {errorForResult(report.NoVerdict), exitNoVerdict},
-		"targets met":          {errorForResult(report.Passed), exitPassed},
-		"hash does not match":  {source(recovery.ErrBadHash), exitFailed},
-		"structure is damaged": {source(recovery.ErrBadStructure), exitFailed},
-		"truncated":            {source(recovery.ErrTruncated), exitFailed},
-		"empty":                {source(recovery.ErrEmpty), exitFailed},
-		"not a database":       {source(recovery.ErrNotBolt), exitFailed},
-		"proved bad, beside the verdict of the drill that it ended": {
+		"no error":            {nil, exitPassed},
+		"target missed":       {errorForResult(report.Failed), exitFailed},
+		"target not measured": {errorForResult(report.NoVerdict), exitNoVerdict},
+		"targets met":         {errorForResult(report.Passed), exitPassed},
+		"hash does not match": {source(recovery.ErrBadHash), exitFailed},
+		"corrupt structure":   {source(recovery.ErrBadStructure), exitFailed},
+		"truncated":           {source(recovery.ErrTruncated), exitFailed},
+		"empty":               {source(recovery.ErrEmpty), exitFailed},
+		"not a database":      {source(recovery.ErrNotBolt), exitFailed},
+		"corrupt backup joined with NO VERDICT": {
 			errors.Join(source(recovery.ErrBadHash), errorForResult(report.NoVerdict)), exitFailed,
 		},
 		"unreadable":          {source(recovery.ErrUnreadable), exitNoVerdict},
 		"no space":            {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitNoVerdict},
-		"impossible":          {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
+		"usage error":         {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
 		"directory not empty": {fmt.Errorf("open drill: %w", drill.ErrNotEmpty), exitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -53,19 +53,19 @@ func TestAlreadyReported(t *testing.T) {
 	}{
 		"a result":                {errors.Join(nil, errorForResult(report.Failed)), true},
 		"a failure in the report": {errors.Join(markReported(failure, failure.Error()), errorForResult(report.NoVerdict)), true},
-		"more than the failure in the report": {
+		"reported failure joined with an unreported error": {
 			errors.Join(markReported(errors.Join(failure, noSpace), failure.Error()), errorForResult(report.NoVerdict)), false,
 		},
-		"no report, beside a result": {errors.Join(noSpace, errorForResult(report.Failed)), false},
-		"no report, beside a result, joined twice": {
+		"report write error joined with a result": {errors.Join(noSpace, errorForResult(report.Failed)), false},
+		"report write error joined with a result, nested": {
 			errors.Join(errors.Join(markReported(failure, failure.Error()), errors.Join(noSpace, errorForResult(report.Failed))), nil), false,
 		},
-		"no verdict":     {failure, false},
-		"two in a wrap":  {fmt.Errorf("%w: %w", drill.ErrUsage, failure), false},
-		"nothing at all": {nil, true},
+		"unreported error":   {failure, false},
+		"two wrapped errors": {fmt.Errorf("%w: %w", drill.ErrUsage, failure), false},
+		"no error":           {nil, true},
 	} {
 		if got := alreadyReported(c.err); got != c.want {
-			t.Errorf("%s: %v for %v, want %v", name, got, c.err, c.want)
+			t.Errorf("%s: alreadyReported(%v) = %t, want %t", name, c.err, got, c.want)
 		}
 	}
 }

@@ -113,7 +113,7 @@ func (i *inspection) advise(ambiguity string) {
 	case newest.Problem != "" && !newest.Damaged: // it may be intact, for example if it is split or encrypted
 		i.advice = name + " is the newest backup, but it could not be checked: " + shell.Escape(newest.Problem)
 		if firstUsable > 0 {
-			i.advice += "\nFix this problem first, because restoring an older backup loses more data.\n"
+			i.advice += "\nFix this problem first, because restoring an older backup loses more data. If you cannot, continue as follows.\n"
 		}
 	case firstUsable < 0:
 		i.advice = "None of the backups can be restored."
@@ -127,7 +127,8 @@ func (i *inspection) advise(ambiguity string) {
 	file := i.Restore
 	if database := filepath.Join(file, "snap", "db"); isFile(database) { // the member directory of a data directory
 		file = database
-		i.advice += "The backup is a member's database file. Before you restore, save a copy in a safe place and copy it to every node.\n"
+		i.advice += "The recommended backup is a member's database file. " +
+			"Before you restore, save a copy in a safe place and copy the file to every node.\n"
 	}
 	i.advice += fmt.Sprintf("Restore every member from %s. Use `etcd-drill restore`, or print the commands with: etcd-drill runbook %s",
 		intake.DisplayName(file), recovery.QuotePath(file))

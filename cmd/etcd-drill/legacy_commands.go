@@ -117,6 +117,9 @@ func (r renamedCommand) command() *cobra.Command {
 		}
 		var quoted strings.Builder
 		for _, word := range words {
+			if user, _, hasPassword := strings.Cut(word, ":"); hasPassword && strings.HasPrefix(word, "--user=") {
+				word = user + ":PASSWORD" // the notice ends up in logs
+			}
 			quoted.WriteString(" " + recovery.Quote(word))
 		}
 		announce(fmt.Sprintf("etcd-drill %s is deprecated. Use: etcd-drill%s", r.name, &quoted))

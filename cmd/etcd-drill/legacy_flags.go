@@ -187,11 +187,12 @@ func translateRehearse(flags *pflag.FlagSet) ([]string, error) {
 
 // translateEtcdFlags translates the first release's etcd selection flags to an --etcd flag. It returns nil if none of them is set.
 func translateEtcdFlags(flags *pflag.FlagSet) ([]string, error) {
-	var original string
+	var original, originalFlag string
 	for _, name := range []string{"etcd-version", "image", "binary"} {
 		value, _ := flags.GetString(name)
 		if value != "" && original != "" {
-			return nil, fmt.Errorf("%s and --%s %s both select an etcd build. Specify only one of them", original, name, value)
+			return nil, fmt.Errorf("--%s %s and --%s %s both select an etcd build. Specify only one of them",
+				originalFlag, original, name, value)
 		}
 		if value != "" && name == "binary" { // a relative path would be mistaken for an image name
 			var err error
@@ -199,7 +200,10 @@ func translateEtcdFlags(flags *pflag.FlagSet) ([]string, error) {
 				return nil, err
 			}
 		}
-		original = cmp.Or(value, original)
+		if value != "" {
+			original = value
+			originalFlag = name
+		}
 	}
 	if flags.Changed("etcd") && (original != "" || flags.Changed("restore-version")) {
 		return nil, errors.New("--etcd cannot be used with --etcd-version, --restore-version, --image or --binary")

@@ -343,3 +343,25 @@ func TestMissingBackupSetsTheGitHubOutputs(t *testing.T) {
 	d.expectExit(cmd, exitUsage)
 	d.expectSeries("outputs", "result=unproved")
 }
+
+func TestDeprecationNoticeOmitsPassword(t *testing.T) {
+	out := newJobDir(t).run("run --snapshot missing.db --user root:hunter2", exitUsage)
+	if strings.Contains(out, "hunter2") || !strings.Contains(out, "--user=root:PASSWORD") {
+		t.Errorf("want a notice with a placeholder for the password, got:\n%s", out)
+	}
+}
+
+func TestInspectCleansUpIfItsOutputIsClosed(t *testing.T) {
+	d := newJobDir(t)
+	temp := newJobDir(t)
+	d.write("a.db", validBackup(d))
+	reader, writer, err := os.Pipe()
+	d.check(err)
+	d.check(reader.Close())
+	cmd := d.command("inspect a.db")
+	cmd.Env = append(cmd.Env, "TMPDIR="+temp.path)
+	cmd.Stderr = writer
+	if err := errors.Join(cmd.Run(), writer.Close()); err != nil || len(temp.names()) > 0 {
+		t.Errorf("got error %v and temporary files %q, want neither", err, temp.names())
+	}
+}

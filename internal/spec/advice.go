@@ -47,14 +47,15 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 		add("writes that the member had not yet flushed to its database file (the last 100 ms, or more if it was killed under load)")
 	}
 	if n := len(source.Members); n > 0 {
-		add("member list: %d in the backup, %d in the restored cluster", n, members)
+		add("the member list (the backup lists %s, and the restored cluster has %d)", english.Plural(n, "member", ""), members)
 	}
 	if contents.Leases > 0 {
 		leases := int(contents.Leases)
-		add("remaining TTL of %s: %s restarts with its full TTL", english.Plural(leases, "lease", ""), english.PluralWord(leases, "it", "each"))
+		add("the remaining TTL of %s (%s lease restarts with its full TTL)",
+			english.Plural(leases, "lease", ""), english.PluralWord(leases, "the", "each"))
 	}
 	if source.AuthEnabled {
-		add("login tokens: clients must log in again")
+		add("login tokens (clients must log in again)")
 	}
 	return items
 }

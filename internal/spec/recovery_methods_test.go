@@ -44,7 +44,7 @@ func TestAClusterOfTwoHasNoMinorityToReplace(t *testing.T) {
 	spec.Members = 2
 	spec.Lose = "1"
 	spec.Route = recovery.RouteReplace
-	if got := spec.Impossible(); !strings.HasSuffix(got, "use --members 3, or --recovery snapshot") {
+	if got := spec.Impossible(); !strings.HasSuffix(got, "use --members 3 with --lose minority, or --recovery snapshot") {
 		t.Errorf("got %q, want the advice to use three members", got)
 	}
 }

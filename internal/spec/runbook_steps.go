@@ -94,7 +94,7 @@ func (p procedure) notes() []string {
 		}
 	}
 	if !distributionOf(p.source).OwnRestore {
-		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same copy everywhere: each run of "+
+		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same copy everywhere, because each run of "+
 			"etcd-drill runbook generates a new cluster token, and members with different tokens do not form a cluster.")
 	}
 	return notes
@@ -114,7 +114,7 @@ func (p procedure) bumpNotes() []string {
 		return []string{"The revision is not bumped (--no-bump). " + restartAdvice}
 	}
 	notes := []string{fmt.Sprintf("The revision is bumped by %d, so that watch clients detect the restore. This compacts the "+
-		"history: earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
+		"history, so earlier revisions can no longer be read. Use --no-bump to keep them.", bump)}
 	if p.source.Kubernetes {
 		notes = append(notes, KubernetesAdvice(bump, false, 0)...)
 	}
