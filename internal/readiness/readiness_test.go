@@ -30,7 +30,7 @@ func TestCanaryIsWrittenOnceIfItsResponseIsLost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer probe.Close() //nolint:errcheck // a close error does not affect the test
+	defer probe.Close()
 	probe.Client().KV = &lostResponseKV{KV: probe.Client().KV}
 	if canary, err := WriteCanary(t.Context(), probe, "run"); err != nil || canary.Revision != 2 {
 		t.Errorf("WriteCanary() = %+v, %v, want revision 2", canary, err)
