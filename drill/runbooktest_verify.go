@@ -16,8 +16,7 @@ import (
 func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
 	before := verify.LogPosition{Cluster: rec.Outage.cluster.ID(), Applied: t.statusBeforeFault.Applied}
-	after := verify.LogPosition{Cluster: rec.Restored.ID(), Applied: verify.LargestCluster(rec.runbook.Members)[0].Applied}
-	if after.Continues(before) {
+	if verify.RecoveredPosition(rec.runbook.Members).Continues(before) {
 		return t.verifyContinued(ctx)
 	}
 	newestFirst := append(slices.Clone(t.candidates), rec.Source)

@@ -54,6 +54,17 @@ func LargestCluster(members []MemberStatus) (largest []MemberStatus) {
 	return largest
 }
 
+// RecoveredPosition returns the log position of the largest cluster. It ignores members with a fault, because a survivor of the old cluster
+// can follow the leader of a restored cluster that reuses its token, while keeping its old position.
+func RecoveredPosition(members []MemberStatus) LogPosition {
+	for _, m := range LargestCluster(members) {
+		if m.Fault == "" {
+			return LogPosition{Cluster: m.Cluster, Applied: m.Applied}
+		}
+	}
+	return LogPosition{}
+}
+
 // Note stores the members' statuses and derives the alarms and the lists of members that do not respond, have no leader, or are outside the
 // largest cluster. A caller that does not expect a member to respond removes it from Missing afterwards.
 func (r *ExternalRecovery) Note(members []MemberStatus) {
