@@ -105,17 +105,17 @@ func (c *connection) connect(ctx context.Context, timeout time.Duration) error {
 		}
 		c.url = endpoint.Client
 	}
-	if err := c.waitForReady(ctx); err != nil {
+	if err := waitForReady(ctx, c.client, connectTimeout); err != nil {
 		return fmt.Errorf("connect to %s: %w", c.target.Name(), err)
 	}
 	return nil
 }
 
-// waitForReady waits up to connectTimeout for the gRPC connection to become ready.
-func (c *connection) waitForReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+// waitForReady waits until the client's gRPC connection is ready.
+func waitForReady(ctx context.Context, client *clientv3.Client, timeout time.Duration) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	conn := c.client.ActiveConnection()
+	conn := client.ActiveConnection()
 	conn.Connect() // harness.Dial sets the backoff; do not call ResetConnectBackoff, which races with gRPC's balancer
 	for {
 		state := conn.GetState()

@@ -16,6 +16,9 @@ import (
 // probeRequestTimeout is the timeout for one request of a probe. It is generous, because a write that times out aborts the probe.
 const probeRequestTimeout = 10 * time.Second
 
+// probeConnectTimeout is how long a probe waits for a connection to a member.
+const probeConnectTimeout = time.Minute
+
 // Probe is a short scripted test of an etcd feature that the workers do not cover, such as lease expiry or compaction.
 type Probe struct {
 	name string
@@ -35,6 +38,10 @@ type ProbeResult struct {
 // RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running.
 // The client must not retry requests.
 func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
+	// A write fails if the connection attempt that it waits for fails, and a busy member can need several attempts.
+	if err := waitForReady(ctx, client, probeConnectTimeout); err != nil {
+		return ProbeResult{Err: fmt.Errorf("connect to %s: %w", member, err)}
+	}
 	probers := make([]*prober, len(probes))
 	errs := make([]error, len(probes))
 	var wg sync.WaitGroup

@@ -78,7 +78,7 @@ func (l *Load) onAllMembers(ctx context.Context, do func(client *clientv3.Client
 
 // awaitClient is like readyClient, but waits for the member.
 func (c *connection) awaitClient(ctx context.Context) (client *clientv3.Client, err error) {
-	condition := await.Condition{Name: "a connection to " + c.target.Name(), Timeout: 6 * probeRequestTimeout}
+	condition := await.Condition{Name: "a connection to " + c.target.Name(), Timeout: probeConnectTimeout}
 	err = await.Until(ctx, condition, func(ctx context.Context) (err error) {
 		client, err = c.readyClient(ctx, probeRequestTimeout)
 		if errors.Is(err, rpctypes.ErrAuthFailed) {
