@@ -38,7 +38,7 @@ type ProbeResult struct {
 // RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running.
 // The client must not retry requests.
 func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
-	// A write fails if the connection attempt that it waits for fails, and a busy member can need several attempts.
+	// A lease grant fails if the connection attempt that it waits for fails, and a busy member can need several attempts.
 	if err := waitForReady(ctx, client, probeConnectTimeout); err != nil {
 		return ProbeResult{Err: fmt.Errorf("connect to %s: %w", member, err)}
 	}

@@ -27,8 +27,8 @@ func TestProbesSurviveAFailedConnectionAttempt(t *testing.T) {
 	defer func() { _ = client.Close() }()
 	defer time.AfterFunc(1500*time.Millisecond, func() { proxy.SetDelay(tcpproxy.Delay{}) }).Stop()
 
-	result := l.RunProbes(ctx, client, m.Name(), Probe{name: "put", run: func(ctx context.Context, p *prober) error {
-		_, err := p.put(ctx, "/use/key", "value", 0)
+	result := l.RunProbes(ctx, client, m.Name(), Probe{name: "grant", run: func(ctx context.Context, p *prober) error {
+		_, err := p.grant(ctx, 1, 60) // unlike a put, a grant does not wait for the connection
 		return err
 	}})
 	_, err = l.Stop(ctx)
