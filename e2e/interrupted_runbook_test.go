@@ -9,6 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -56,7 +57,14 @@ var _ = Describe("an interrupted user runbook", Label("cli", "etcd", "full"), fu
 	)
 
 	It("leaves an unsafe state if it moves the old data away first", func(ctx SpecContext) {
-		p := interruptRunbook(exampleRunbook("mistake-move-then-restore.sh"), "--old-data")
+		// The number of etcdutl's writes depends on timing. The wrapper exaggerates this: every run writes more than the previous one.
+		wrapper := filepath.Join(GinkgoT().TempDir(), "restore.sh")
+		Expect(os.WriteFile(wrapper, []byte(`#!/bin/sh
+seq 10 >>"$0.lines"
+while read -r line; do echo "$line"; done <"$0.lines" >"$DRILL_m1_DATA_DIR.progress"
+exec "$1"
+`), 0o700)).To(Succeed())
+		p := interruptRunbook(shell.Join(wrapper, exampleRunbook("mistake-move-then-restore.sh")), "--old-data")
 		p.expectExit(ctx, 1)
 		leftovers := p.leftovers()
 		Expect(leftovers[0].Start.Kind).To(Equal(verify.OldData))

@@ -54,7 +54,7 @@ type disk struct {
 	state      State
 	undoLogs   map[uint64]*undoLog // files with unsynced writes, by inode number
 	dirChanges []dirChange         // directory changes since the last sync
-	recording  recording
+	recorder   recorder
 
 	affectedOps  atomic.Int64        // operations delayed or failed since the state was set
 	freeBytes    int64               // space left while the disk is Full
@@ -114,6 +114,10 @@ func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno
 		d.changed.Wait()
 	}
 	if d.state == Fails {
+		return syscall.EIO
+	}
+	if d.recorder.wouldPassKillPoint(op) {
+		d.killCaller(ctx)
 		return syscall.EIO
 	}
 	errno := change()

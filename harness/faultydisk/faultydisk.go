@@ -43,6 +43,8 @@ type request struct {
 	SetState State `json:"state"`
 	// StartRecording starts recording operations. It points to the killAt argument of Mount.Watch.
 	StartRecording *int `json:"watch,omitempty"`
+	// KillPoint is the argument of Mount.WatchUntil. It accompanies StartRecording.
+	KillPoint *Point `json:"killPoint,omitempty"`
 	// StopRecording stops the recording and requests the recorded operations.
 	StopRecording bool `json:"watched,omitempty"`
 }
@@ -52,8 +54,8 @@ type response struct {
 	Error string `json:"error,omitempty"`
 	// AffectedOps is the number of operations that the disk has delayed or failed since its state was set.
 	AffectedOps int `json:"hindered,omitempty"`
-	// Recorded is set only in response to StopRecording.
-	Recorded []Operation `json:"made,omitempty"`
+	// Recording is set only in response to StopRecording.
+	Recording Recording `json:"recording,omitzero"`
 }
 
 // Mount is a mounted fault injection file system. It is safe for concurrent use.

@@ -153,6 +153,38 @@ func TestWatchKillsProcessAtOperation(t *testing.T) {
 	}
 }
 
+func TestWatchUntilDoesNotDependOnTheNumberOfWrites(t *testing.T) {
+	tests := []struct {
+		name     string
+		point    Point
+		wantLast string
+		wantOps  int
+	}{
+		{name: "directory change", point: Point{Anchor: Rename, Count: 1}, wantLast: "rename a b", wantOps: 6},
+		{name: "write", point: Point{Anchor: Create, Count: 1, Writes: 2}, wantLast: "write a", wantOps: 3},
+		{name: "fewer writes before the sync", point: Point{Anchor: Create, Count: 1, Writes: 9}, wantLast: "sync a", wantOps: 4},
+		{name: "fewer syncs", point: Point{Anchor: Create, Count: 1, Syncs: 9}, wantLast: "write a", wantOps: 5},
+		{name: "before the next change", point: Point{Anchor: Create, Count: 1, BeforeNextChange: true}, wantLast: "write a", wantOps: 5},
+	}
+	for _, tt := range tests {
+		t.Run(tt.name, func(t *testing.T) {
+			m, _, disk := open(t)
+			check(t, m.WatchUntil("m1", tt.point))
+			command := exec.CommandContext(t.Context(), "sh", "-c", "exec >a; echo 1; echo 2; sync a; echo 3; mv a b; mv b c")
+			command.Dir = disk
+			command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+			if err := command.Run(); err == nil {
+				t.Error("the script was not killed")
+			}
+			got, err := m.StopWatching("m1")
+			check(t, err)
+			if !got.Killed || len(got.Operations) != tt.wantOps || got.Operations[tt.wantOps-1].String() != tt.wantLast {
+				t.Errorf("got %+v, want a kill after operation %d, %q", got, tt.wantOps, tt.wantLast)
+			}
+		})
+	}
+}
+
 func TestDiskHangsAndFails(t *testing.T) {
 	m, _, disk := open(t)
 	file, err := os.Create(filepath.Join(disk, "db"))

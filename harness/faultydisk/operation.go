@@ -42,8 +42,28 @@ func (m *Mount) Watch(disk string, killAt int) error {
 	return err
 }
 
-// Watched stops the recording that Watch started and returns the operations.
-func (m *Mount) Watched(disk string) ([]Operation, error) {
+// WatchUntil is like Watch, but kills the process group at the given point. If the program performs fewer writes or syncs after the point's
+// anchor than the point specifies, it is killed when it attempts the next directory change.
+func (m *Mount) WatchUntil(disk string, point Point) error {
+	_, err := m.send(request{Disk: disk, StartRecording: new(int), KillPoint: &point})
+	return err
+}
+
+// Recording is the result of watching a disk.
+type Recording struct {
+	Operations []Operation `json:"operations,omitempty"`
+	// Killed is set if the program reached the moment at which it was to be killed.
+	Killed bool `json:"killed,omitempty"`
+}
+
+// StopWatching stops the recording that Watch or WatchUntil started, and returns it.
+func (m *Mount) StopWatching(disk string) (Recording, error) {
 	resp, err := m.send(request{Disk: disk, StopRecording: true})
-	return resp.Recorded, err
+	return resp.Recording, err
+}
+
+// Watched is like StopWatching, but returns only the operations.
+func (m *Mount) Watched(disk string) ([]Operation, error) {
+	recording, err := m.StopWatching(disk)
+	return recording.Operations, err
 }

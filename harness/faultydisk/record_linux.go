@@ -7,23 +7,36 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// recording collects a disk's operations and optionally kills the process that performs a given one; see Mount.Watch.
-type recording struct {
-	active bool
-	killAt int // number of the operation after which to kill, counting from 1; 0 for never
-	ops    []Operation
+// recorder collects a disk's operations and optionally kills the process that performs them. See Mount.Watch and Mount.WatchUntil.
+type recorder struct {
+	Recording
+	active    bool
+	killAt    int    // number of the operation after which to kill, counting from 1; 0 for never
+	killPoint *Point // the moment at which to kill; nil for never
+	progress  progress
 }
 
-// record appends an operation to the recording, if one is active. If this is operation number killAt, it also fails the disk and kills the
-// process group that performed the operation. The caller must hold d.mu.
+// wouldPassKillPoint reports whether op is the directory change that follows the kill point's anchor.
+func (r *recorder) wouldPassKillPoint(op Operation) bool {
+	return r.killPoint != nil && op.ChangesDirectory() && r.progress.now.sameAnchor(*r.killPoint)
+}
+
+// record appends an operation to the recording, if one is active, and kills the caller if it is time to. The caller must hold d.mu.
 func (d *disk) record(ctx context.Context, op Operation) {
-	if !d.recording.active {
+	r := &d.recorder
+	if !r.active {
 		return
 	}
-	d.recording.ops = append(d.recording.ops, op)
-	if len(d.recording.ops) != d.recording.killAt {
-		return
+	r.Operations = append(r.Operations, op)
+	r.progress.advance(op)
+	if len(r.Operations) == r.killAt || r.killPoint != nil && r.progress.now.reaches(*r.killPoint) {
+		d.killCaller(ctx)
 	}
+}
+
+// killCaller fails the disk and kills the process group that sent the current request. The caller must hold d.mu.
+func (d *disk) killCaller(ctx context.Context) {
+	d.recorder.Killed = true
 	d.state = Fails // block further changes by surviving processes
 	caller, ok := fuse.FromContext(ctx)
 	if !ok || caller.Pid == 0 { // the kernel, or a different PID namespace; Getpgid(0) would return this process's own group
@@ -35,17 +48,17 @@ func (d *disk) record(ctx context.Context, op Operation) {
 }
 
 // startRecording starts a new recording and discards any previous one.
-func (d *disk) startRecording(killAt int) {
+func (d *disk) startRecording(killAt int, killPoint *Point) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.recording = recording{active: true, killAt: killAt}
+	d.recorder = recorder{active: true, killAt: killAt, killPoint: killPoint}
 }
 
-// stopRecording stops the recording and returns its operations.
-func (d *disk) stopRecording() []Operation {
+// stopRecording stops the recording and returns it.
+func (d *disk) stopRecording() Recording {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	ops := d.recording.ops
-	d.recording = recording{}
-	return ops
+	recording := d.recorder.Recording
+	d.recorder = recorder{}
+	return recording
 }

@@ -66,9 +66,9 @@ func (d *disk) handle(req request) response {
 	var resp response
 	switch {
 	case req.StartRecording != nil:
-		d.startRecording(*req.StartRecording)
+		d.startRecording(*req.StartRecording, req.KillPoint)
 	case req.StopRecording:
-		resp.Recorded = d.stopRecording()
+		resp.Recording = d.stopRecording()
 	case req.SetState != "":
 		if err := d.setState(req.SetState); err != nil {
 			resp.Error = err.Error()

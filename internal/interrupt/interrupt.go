@@ -120,10 +120,11 @@ var ErrRecoveryFails = errors.New("the recovery fails even without an interrupti
 // with different member addresses. The lanes run in parallel.
 func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interruption, error) {
 	result := verify.Interruption{PowerLoss: f.PowerLoss, Beside: len(lanes[0].Members) - len(lanes[0].membersToRestore())}
-	numbers, err := f.findPoints(ctx, lanes[0])
+	existing, operations, err := f.recordFullRun(ctx, lanes[0])
 	if err != nil {
 		return result, err
 	}
+	numbers := interruptionPoints(existing, operations, f.PowerLoss)
 	result.Leftovers = make([]verify.Leftover, len(numbers))
 	var next atomic.Int64
 	f.done.Store(0)
@@ -137,7 +138,7 @@ func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interrupti
 					return nil
 				}
 				var err error
-				if result.Leftovers[i], err = f.testPoint(ctx, lane, numbers[i]); err != nil {
+				if result.Leftovers[i], err = f.testPoint(ctx, lane, operations, numbers[i]); err != nil {
 					return fmt.Errorf("interrupt the recovery at operation %d: %w", numbers[i], err)
 				}
 				f.done.Add(1)
@@ -151,22 +152,23 @@ func (f *Finder) Find(ctx context.Context, lanes ...Recovery) (verify.Interrupti
 // Progress reports the progress of a running Find: the number of interruption points tested so far, and their total number.
 func (f *Finder) Progress() (done, total int64) { return f.done.Load(), f.total.Load() }
 
-// findPoints runs the recovery to completion, checks that it restores all data, and returns the operations after which to interrupt it.
-func (f *Finder) findPoints(ctx context.Context, r Recovery) ([]int, error) {
+// recordFullRun runs the recovery to completion and checks that it restores all data. It returns the paths that existed before the
+// recovery, and the recovery's operations.
+func (f *Finder) recordFullRun(ctx context.Context, r Recovery) (existing []string, operations []faultydisk.Operation, err error) {
 	disk, err := f.prepareDisk(ctx, r)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	existing, err := listPaths(filepath.Join(f.backingDir, disk))
+	existing, err = listPaths(filepath.Join(f.backingDir, disk))
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	fullRun, err := f.run(ctx, r, disk, noKill)
+	fullRun, err := f.run(ctx, r, disk, nil)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	if fullRun.runErr != nil {
-		return nil, fmt.Errorf("%w: %w", ErrRecoveryFails, fullRun.runErr)
+		return nil, nil, fmt.Errorf("%w: %w", ErrRecoveryFails, fullRun.runErr)
 	}
 	ending, err := f.start(ctx, r, fullRun, "uninterrupted")
 	if err == nil && ending.Kind != verify.Complete {
@@ -175,17 +177,17 @@ func (f *Finder) findPoints(ctx context.Context, r Recovery) ([]int, error) {
 			err = fmt.Errorf("%w: %s", err, ending.Text)
 		}
 	}
-	return interruptionPoints(existing, fullRun.operations, f.PowerLoss), err
+	return existing, fullRun.operations, err
 }
 
-// testPoint interrupts the recovery after the operation with the given number. It tests two things that an operator might do next: start
-// the members right away, or run the recovery again and then start the members.
-func (f *Finder) testPoint(ctx context.Context, r Recovery, number int) (result verify.Leftover, err error) {
-	partial, err := f.interrupt(ctx, r, number)
+// testPoint interrupts the recovery after the operation that has the given number in the full run. It tests two things that an operator
+// might do next: start the members right away, or run the recovery again and then start the members.
+func (f *Finder) testPoint(ctx context.Context, r Recovery, fullRun []faultydisk.Operation, number int) (verify.Leftover, error) {
+	partial, err := f.interrupt(ctx, r, fullRun, number)
 	if err != nil {
-		return result, err
+		return verify.Leftover{}, err
 	}
-	result = verify.Leftover{Number: number, After: r.lastOperation(partial)}
+	result := verify.Leftover{Number: number, After: r.lastOperation(partial)}
 	// Starting the members uses up the disk. Its copy takes its place afterward, which keeps absolute paths in its files valid.
 	disk := filepath.Join(f.backingDir, partial.disk)
 	saved := disk + ".saved"
@@ -199,7 +201,7 @@ func (f *Finder) testPoint(ctx context.Context, r Recovery, number int) (result 
 	if err := os.Rename(saved, disk); err != nil {
 		return result, err
 	}
-	rerun, err := f.run(ctx, r, partial.disk, noKill)
+	rerun, err := f.run(ctx, r, partial.disk, nil)
 	if err != nil {
 		return result, err
 	}
@@ -221,23 +223,18 @@ type attempt struct {
 	succeeded  bool  // the recovery ran to its end without an interruption or an error
 }
 
-// Special operation numbers. Real operations are numbered from 1.
-const (
-	beforeStart = 0 // for interrupt: prepare the disk, but do not run the recovery
-	noKill      = 0 // for run and faultydisk.Mount.Watch: do not kill the recovery
-)
-
-// interrupt runs the recovery on a new disk and kills it right after the operation with the given number. If the number is
-// beforeStart, the recovery does not run at all.
-func (f *Finder) interrupt(ctx context.Context, r Recovery, number int) (attempt, error) {
+// interrupt runs the recovery on a new disk and kills it right after the operation that has the given number in the full run. Operations
+// are numbered from 1. If the number is 0, the recovery does not run at all.
+func (f *Finder) interrupt(ctx context.Context, r Recovery, fullRun []faultydisk.Operation, number int) (attempt, error) {
 	disk, err := f.prepareDisk(ctx, r)
 	if err != nil {
 		return attempt{}, err
 	}
-	if number == beforeStart {
+	if number == 0 {
 		return attempt{disk: disk}, nil
 	}
-	return f.run(ctx, r, disk, number)
+	point := killPoint(fullRun, number, f.PowerLoss)
+	return f.run(ctx, r, disk, &point)
 }
 
 // prepareDisk creates a simulated disk, prepares it for the recovery, and returns its name.
@@ -255,26 +252,34 @@ func (f *Finder) prepareDisk(ctx context.Context, r Recovery) (string, error) {
 	return disk, nil
 }
 
-// run runs the recovery on an existing disk and kills it after operation killAt, unless killAt is noKill.
-func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt int) (attempt, error) {
-	if err := f.mount.Watch(disk, killAt); err != nil {
+// run runs the recovery on an existing disk and kills it at killAt, unless killAt is nil.
+func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt *faultydisk.Point) (attempt, error) {
+	if err := f.watch(disk, killAt); err != nil {
 		return attempt{}, err
 	}
 	runErr := r.Run(ctx, filepath.Join(f.mountPoint, disk))
 	if ctx.Err() != nil {
 		return attempt{}, context.Cause(ctx)
 	}
-	operations, err := f.mount.Watched(disk)
+	recording, err := f.mount.StopWatching(disk)
 	if err != nil {
 		return attempt{}, err
 	}
-	if runErr != nil && len(operations) < killAt {
+	if runErr != nil && killAt != nil && !recording.Killed {
 		return attempt{}, runErr // the recovery failed by itself before it could be killed
 	}
 	mode := faultydisk.Works
-	if f.PowerLoss && killAt != noKill {
+	if f.PowerLoss && killAt != nil {
 		mode = faultydisk.LostPower
 	}
-	succeeded := killAt == noKill && runErr == nil
-	return attempt{disk: disk, operations: operations, runErr: runErr, succeeded: succeeded}, f.mount.Set(disk, mode)
+	succeeded := killAt == nil && runErr == nil
+	return attempt{disk: disk, operations: recording.Operations, runErr: runErr, succeeded: succeeded}, f.mount.Set(disk, mode)
+}
+
+// watch starts recording the disk's operations.
+func (f *Finder) watch(disk string, killAt *faultydisk.Point) error {
+	if killAt == nil {
+		return f.mount.Watch(disk, 0)
+	}
+	return f.mount.WatchUntil(disk, *killAt)
 }

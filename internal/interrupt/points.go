@@ -55,6 +55,26 @@ func interruptionPoints(existing []string, operations []faultydisk.Operation, po
 	return append(points, sample(pending)...)
 }
 
+// killPoint returns the moment after the operation with the given number, in a form that also applies to a run with more or fewer writes.
+// If the operation produces the last state before a directory change, the kill point is just before that change.
+func killPoint(operations []faultydisk.Operation, number int, powerLoss bool) faultydisk.Point {
+	point := faultydisk.PointAfter(operations[:number])
+	if operations[number-1].ChangesDirectory() {
+		return point
+	}
+	for _, op := range operations[number:] {
+		if op.ChangesDirectory() {
+			point.BeforeNextChange = true
+			break
+		}
+		// After a power loss, the state depends only on the syncs. Otherwise, it depends only on the writes.
+		if (op.Do == faultydisk.Sync) == powerLoss {
+			break
+		}
+	}
+	return point
+}
+
 // sample returns at most maxPointsPerLayout evenly spaced numbers, including the first and the last.
 func sample(numbers []int) []int {
 	if len(numbers) <= maxPointsPerLayout {

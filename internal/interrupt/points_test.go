@@ -57,3 +57,33 @@ func TestInterruptionPointsIncludeAnExchangeBetweenWrites(t *testing.T) {
 		t.Errorf("got points %v, want the points before and after the exchange", got)
 	}
 }
+
+func TestKillPointCountsFromTheLastDirectoryChange(t *testing.T) {
+	operations := []faultydisk.Operation{
+		{Do: faultydisk.Create, Path: "db"},
+		{Do: faultydisk.Write, Path: "db"},
+		{Do: faultydisk.Sync, Path: "db"},
+		{Do: faultydisk.Write, Path: "db"},
+		{Do: faultydisk.Sync, Path: "db"},
+		{Do: faultydisk.Rename, Path: "old", To: "saved"},
+		{Do: faultydisk.Rename, Path: "db", To: "old"},
+		{Do: faultydisk.Write, Path: "log"},
+	}
+	tests := []struct {
+		number    int
+		powerLoss bool
+		want      faultydisk.Point
+	}{
+		{number: 2, want: faultydisk.Point{Anchor: faultydisk.Create, Count: 1, Writes: 1}},
+		{number: 4, want: faultydisk.Point{Anchor: faultydisk.Create, Count: 1, Syncs: 1, Writes: 1, BeforeNextChange: true}},
+		{number: 6, want: faultydisk.Point{Anchor: faultydisk.Rename, Count: 1}},
+		{number: 8, want: faultydisk.Point{Anchor: faultydisk.Rename, Count: 2, Writes: 1}},
+		{number: 3, powerLoss: true, want: faultydisk.Point{Anchor: faultydisk.Create, Count: 1, Syncs: 1}},
+		{number: 5, powerLoss: true, want: faultydisk.Point{Anchor: faultydisk.Create, Count: 1, Syncs: 2, BeforeNextChange: true}},
+	}
+	for _, tt := range tests {
+		if got := killPoint(operations, tt.number, tt.powerLoss); got != tt.want {
+			t.Errorf("operation %d, power loss %t: got %+v, want %+v", tt.number, tt.powerLoss, got, tt.want)
+		}
+	}
+}

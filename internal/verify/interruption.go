@@ -17,7 +17,7 @@ type Interruption struct {
 
 // Leftover is the result for one partial data directory.
 type Leftover struct {
-	Number int    `json:"number"`          // the position of the last file operation, starting at 1; 0 if the recovery never started
+	Number int    `json:"number"`          // the last file operation's position in a full run, from 1; 0 if the recovery never started
 	After  string `json:"after,omitempty"` // a description of that operation
 	Start  Ending `json:"start"`           // the result of starting the members
 	// Again is the result of starting the members after the recovery was rerun. It is nil if the rerun failed without changing anything.
@@ -125,7 +125,7 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 		claim.Text += fmt.Sprintf("; %d still contained all of the old data", kinds[OldData])
 	}
 	if kinds[Waits] > 0 {
-		claim.Text += fmt.Sprintf("; on %d it waited for members that were not restored yet", kinds[Waits])
+		claim.Text += fmt.Sprintf("; on %d, etcd waited for members that had not been restored yet", kinds[Waits])
 	}
 	switch {
 	case tried == 0:
@@ -136,7 +136,7 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	case unsafe > 0:
 		v.Outcome = Damaged
 		claim.State = Disproved
-		claim.Text = fmt.Sprintf("etcd starts on %d of %s, but is missing data or does not accept writes", unsafe, partialDirectories(tried))
+		claim.Text = fmt.Sprintf("on %d of %s, etcd starts but is missing data or does not accept writes", unsafe, partialDirectories(tried))
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return cmp.Compare(unsafeRank(a.Kind), unsafeRank(b.Kind)) })
 	v.FindingCount = len(v.Findings)
