@@ -54,7 +54,8 @@ func hasSpareCapacity(members int, backupBytes int64, cpus int, freeMemoryBytes 
 	return cpus >= 2*(members+1) && freeMemoryBytes >= uint64(members+2)*uint64(backupBytes)
 }
 
-// wait takes the place of collect.Reader.Source for the evidence of the same recovery plan.
+// wait waits for the extraction to finish and copies its result into evidence, which must belong to the same recovery plan. It has the
+// signature of collect.Reader.Source, so that it can be used as reading.readBackup.
 func (x *extraction) wait(ctx context.Context, _ recovery.Source, evidence *verify.Source) (recovery.Contents, error) {
 	select {
 	case <-x.done:

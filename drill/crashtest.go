@@ -206,7 +206,7 @@ func (c *crashTest) killAndRestart(ctx context.Context) (*Outage, error) {
 	return outage, d.classifyFailure(ctx, err)
 }
 
-// maxIdleAttempts limits how often killWhileIdle checks that the cluster is idle before it kills the members anyway.
+// maxIdleAttempts limits how many times killWhileIdle checks that the cluster is idle before it kills the members anyway.
 const maxIdleAttempts = 3
 
 // killWhileIdle checks that no member applies its last Raft entry a second time after a crash. It kills all members when that entry is a

@@ -33,7 +33,8 @@ func (r *rehearsal) newHistory(cluster *harness.Cluster) *history.History {
 	})
 }
 
-// runEarlyHistory moves the leadership, as every rehearsal does, and runs the episodes that would reject the workload's requests.
+// runEarlyHistory transfers leadership, as every rehearsal does. It then runs the episodes that must precede the workload, because etcd
+// would reject the workload's requests during them.
 func (d *Drill) runEarlyHistory(ctx context.Context, past *history.History) error {
 	if err := past.MoveLeader(ctx); err != nil {
 		return d.classifyEarlyFailure(ctx, fmt.Errorf("transfer leadership before the disaster: %w", err))

@@ -36,9 +36,9 @@ type oldData struct {
 	disk   harness.Disk
 }
 
-// Inject injects the fault into victims that the seed selects. It blocks until the fault has taken effect and it has determined whether the
-// cluster lost quorum. If the fault wipes all members, or a runbook may modify the remaining ones, one data directory is first copied for
-// the fencing check, which later verifies that an old member cannot join the recovered cluster.
+// Inject injects the fault into victims that the seed selects. It waits for the fault to take effect, and then determines whether the
+// cluster lost quorum. If the fault destroys every member's data, or destroys some and a runbook may modify the rest, one data directory is
+// first copied for the fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
 	var logErr error

@@ -21,11 +21,12 @@ import (
 )
 
 const (
-	// findAttempts is how often the members are looked up before the observation is refused. One slow response must not cause a refusal.
+	// findAttempts is the number of attempts to look up the members before Observe fails, so that one slow response is not fatal.
 	findAttempts = 3
 	// startingGrace is how long to keep looking in a cluster that has just been created, whose members have not all published their URLs.
 	startingGrace = 30 * time.Second
-	// startTimeJitter is the largest difference between two start times of one process. The kernel derives its boot time from the clock.
+	// startTimeJitter is the largest difference between two readings of the same process's start time. The readings vary because the
+	// kernel derives its boot time from the wall clock.
 	startTimeJitter = 2 * time.Second
 )
 
@@ -107,7 +108,8 @@ func addresses(located external.Located) map[identity.MemberID]string {
 func (o *Observation) surveyRecovered(ctx context.Context, state observe.State) (external.Located, error) {
 	votersBefore := len(observe.VoterIDs(o.oldCluster.List))
 	afterDiffers := !slices.Equal(slices.Sorted(slices.Values(o.config.After)), slices.Sorted(slices.Values(o.config.Endpoints)))
-	// If After may ask for a smaller cluster, a server at a former address need not be a member that failed to join.
+	// If After differs from Endpoints, the recovered cluster may be smaller on purpose. A server that still runs at an old address is then
+	// not necessarily a member that failed to join.
 	wantVoters := o.config.Members
 	if !afterDiffers {
 		wantVoters = cmp.Or(wantVoters, votersBefore)

@@ -231,5 +231,5 @@ func describeStall(stall observe.Interruption) string {
 }
 
 func describePeriod(i observe.Interruption) string {
-	return fmt.Sprintf("%s at %s", max(i.Duration().Round(time.Second), time.Second), i.Start.Format(time.TimeOnly))
+	return fmt.Sprintf("%s starting at %s", max(i.Duration().Round(time.Second), time.Second), i.Start.Format(time.TimeOnly))
 }

@@ -115,7 +115,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 		written <- err
 	}()
 	if !r.result.People {
-		// The runbook is still working if it has a process other than etcd besides its own.
+		// The runbook is busy if it has more than one non-etcd process. The first is the script itself.
 		isBusy := func(ctx context.Context) bool { return len(d.scriptProcesses(ctx)) > 1 }
 		go func() {
 			idle <- userscript.WaitForeground(runCtx, r.handover.Endpoints, writable, d.opts.ReadyWithin, isBusy)

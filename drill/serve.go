@@ -112,7 +112,7 @@ func keepLeasesAlive(ctx context.Context, client *clientv3.Client) error {
 		return err
 	}
 	for _, lease := range list.Leases {
-		// With a context that can be canceled, the client would start one goroutine per lease. It drops the responses that nobody reads.
+		// With a context that can be canceled, the client would start one goroutine per lease. The client drops unread responses.
 		if _, err := client.KeepAlive(context.WithoutCancel(ctx), lease.ID); err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func (s *runState) runUserCheck(ctx context.Context) {
 		return
 	}
 	if s.verdict.Outcome != verify.Intact {
-		s.userCheck = &report.OwnCheck{Undecided: "the check did not run because the data is not intact"}
+		s.userCheck = &report.OwnCheck{Undecided: "the check did not run because the data verification did not pass"}
 		return
 	}
 	s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)

@@ -105,7 +105,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		f.sh(ctx, `on b snapshot save snapshot.db; on b watch --prefix "" | head -n 60 >/dev/null
 stop a b c; token=new; restore snapshot.db a b c; start a b c`)
 		p.expectExit(ctx, 0)
-		Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)acknowledged in the last.*Warning: no client could write for \d+s at`))
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`(?s)acknowledged in the last.*Warning: no client could write for \d+s starting at`))
 	})
 
 	It("does not mistake its own network outage for a cluster outage", Label("full"), func(ctx SpecContext) {

@@ -109,7 +109,7 @@ func changeWALRecord(data []byte, _, _ int) error {
 		}
 		offset = (end + lengthSize - 1) / lengthSize * lengthSize
 	}
-	return errors.New("cannot corrupt a record in the middle of the WAL: it contains too few records")
+	return errors.New("the WAL has too few records to corrupt one in the middle. Use --keys to write more data")
 }
 
 // corruptFile corrupts a local copy of the victim's file and replaces the original with it. It then reads the file back to confirm the

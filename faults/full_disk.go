@@ -28,8 +28,8 @@ func (fullDiskFault) Hit(ctx context.Context, v Victim) error {
 	return setDiskState(ctx, v, faultydisk.Full)
 }
 
-// Took waits until a write has failed and the victim has exited. Half of the victims are first asked to defragment their database, which
-// is what an operator tries when a disk is full.
+// Took waits until a write has failed and the victim has exited. With a probability of 50%, the victim is first asked to defragment its
+// database, which is what an operator tries when a disk is full.
 func (fullDiskFault) Took(ctx context.Context, v Victim) error {
 	if v.Random.IntN(2) == 0 {
 		_ = defragment(ctx, v) // it is expected to fail, because it needs space for a copy of the database

@@ -38,13 +38,13 @@ func (m *Member) Dropped(ctx context.Context) (int, error) {
 func (m *Member) Reaches(ctx context.Context, others []*Member) ([]bool, error) {
 	node, ok := m.node.(Filtering)
 	if !ok {
-		return nil, m.wrap("connect from", Unsupported("this runtime cannot test connections between members"))
+		return nil, m.wrap("test connections from", Unsupported("this runtime cannot test connections between members"))
 	}
 	reached, err := node.Reaches(ctx, nodesOf(others))
 	if err == nil && len(reached) != len(others) {
 		err = errors.New("the runtime did not return one result per peer")
 	}
-	return reached, m.wrap("connect from", err)
+	return reached, m.wrap("test connections from", err)
 }
 
 func nodesOf(members []*Member) (nodes []Node) {

@@ -7,7 +7,7 @@ import (
 )
 
 // ErrWorkerDied means that a worker process exited without sending a response.
-var ErrWorkerDied = errors.New("the helper process ended unexpectedly")
+var ErrWorkerDied = errors.New("the worker process exited unexpectedly")
 
 // DeathKind classifies how a worker process died.
 type DeathKind string

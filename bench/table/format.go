@@ -41,7 +41,7 @@ func describeMachine() (string, error) {
 // that the phases add up. Rows without runs are left out.
 func formatTables(rows []row) string {
 	restore := header("Backup", "Members", "Check the backup", "Restore", "Start and elect", "First read and write", "Total (RTO)")
-	cost := header("Backup", "Keys", "Members", "Duration", "Memory of etcd-drill", "Memory of etcd", "Peak disk", "Run directory", "Runs")
+	cost := header("Backup", "Keys", "Members", "Duration", "etcd-drill memory", "etcd memory", "Peak disk", "Run directory", "Runs")
 	for _, r := range rows {
 		if len(r.runs) == 0 {
 			continue

@@ -40,7 +40,7 @@ func main() {
 	flag.StringVar(&o.members, "members", "1,3", "cluster sizes, separated by commas")
 	flag.IntVar(&o.valueBytes, "value-size", 1024, "size of each value in bytes")
 	flag.IntVar(&o.count, "count", 3, "number of runs per row")
-	flag.DurationVar(&o.budget, "budget", time.Minute, "do not repeat a run if its row would then take longer than this")
+	flag.DurationVar(&o.budget, "budget", time.Minute, "time budget per row; a run is repeated only if it fits within the budget")
 	flag.StringVar(&o.binary, "binary", "build/etcd-drill", "path of etcd-drill")
 	flag.StringVar(&o.dir, "dir", os.TempDir(), "directory for the members' data, on the disk that you want to measure")
 	flag.BoolVar(&o.generate, "generate", false, "only generate the backups, which later runs reuse")
@@ -66,7 +66,7 @@ func (r row) String() string {
 	return fmt.Sprintf("%s, members=%d", formatSize(r.sizeBytes), r.members)
 }
 
-// run measures every row and prints the tables. A row that fails, for example because the disk is too small, is left out.
+// run measures every row and prints the tables. A row that fails, for example because the disk is too small, is omitted.
 func (o options) run(ctx context.Context) error {
 	rows, err := o.rows()
 	if err != nil {
@@ -121,7 +121,7 @@ func (o options) rows() ([]row, error) {
 	return rows, nil
 }
 
-// measureRow runs the check until the row has enough runs or has used its time.
+// measureRow runs the check until the row has enough runs, or another run would exceed the time budget.
 func (o options) measureRow(ctx context.Context, r *row) error {
 	if err := loadIntoPageCache(r.backup); err != nil {
 		return err

@@ -61,7 +61,7 @@ func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	flags.BoolVar(&d.spec.SeparateWAL, "separate-wal", false, "store the WAL outside the data directory (etcd's --wal-dir)")
 	flags.Uint64Var(&d.spec.Seed, "seed", 0, "random seed for reproducing an earlier run (default: random, shown in the report)")
 	flags.StringVar((*string)(&d.keep), "keep", string(keep),
-		`runs for which to keep the members' data directories: "failed", "all" or "none"`)
+		`keep the members' data directories for these runs: "failed", "all" or "none"`)
 	durationVar(flags, &d.timeout, "timeout", 15*time.Minute, "time limit for each test")
 	markAdvanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }

@@ -181,7 +181,7 @@ func (r backupRow) difference(first backupRow) string {
 }
 
 // extraKeysText points out that an older backup has more keys than the newest one, which may have been taken after keys were deleted by
-// mistake. It returns "" if it has no more.
+// mistake. It returns "" unless extra is positive.
 func extraKeysText(extra int64) string {
 	if extra <= 0 {
 		return ""

@@ -243,7 +243,7 @@ func showObservation(console *console, e drill.Event, ready string, test *observ
 	}
 }
 
-// removeReadyFile removes the ready file, so that a script that runs again does not mistake it for that of a new observation.
+// removeReadyFile removes the ready file, so that a later script does not take it as a sign that a new observation is ready.
 func removeReadyFile(path string) error {
 	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -33,7 +33,7 @@ func readPEM(origin, path string) ([]byte, error) {
 	return text, nil
 }
 
-// clientCertificate reads the files of --cert and --key.
+// clientCertificate loads the key pair that --cert and --key specify.
 func (c *connection) clientCertificate() (tls.Certificate, error) {
 	cert, err := readPEM(c.origin("cert"), c.cert)
 	if err != nil {

@@ -36,7 +36,8 @@ func (d *durationFlags) add(flags *pflag.FlagSet) {
 }
 
 const (
-	// drawnTimeout is the default of --timeout with --duration. The drawn rehearsals are short, and one that hangs must not use up the time.
+	// drawnTimeout is the default for --timeout with --duration. The rehearsals are short, and one that hangs must not consume the whole
+	// duration.
 	drawnTimeout = 5 * time.Minute
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
@@ -71,7 +72,7 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	return nil
 }
 
-// newExplorer returns the explorer for the settings that the flags leave open.
+// newExplorer returns an explorer that randomizes the settings that the user did not specify.
 func (r *rehearseCommand) newExplorer(flags *pflag.FlagSet, machine explore.Machine) (*explore.Explorer, error) {
 	// Drawn arguments are parsed like the user's, so the replay command cannot describe a different rehearsal.
 	var drawn rehearseCommand
@@ -87,7 +88,7 @@ func (r *rehearseCommand) newExplorer(flags *pflag.FlagSet, machine explore.Mach
 			return drill.Spec{}, err
 		}
 		if r.goals.RTO != nil && keepsQuorum(drawn.spec) {
-			return drill.Spec{}, errors.New("--rto requires a loss of quorum")
+			return drill.Spec{}, errors.New("--rto requires a rehearsal that causes quorum loss. Remove --rto or use --lose quorum")
 		}
 		if reason := drawn.spec.Impossible(); reason != "" {
 			return drill.Spec{}, errors.New(reason)
@@ -135,7 +136,7 @@ type exploration struct {
 	command  []string // the part of the replay command that all rehearsals share
 
 	reports  []report.Report
-	commands []string // replays each report
+	commands []string // the replay command for each report
 	passed   []explore.Rehearsal
 }
 

@@ -167,7 +167,7 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 		}
 	}
 	members := o.Members
-	o.Announce = func(plan restore.Plan, backupFile string) { c.printLine(backupFile, plan, members) }
+	o.Announce = func(plan restore.Plan, backupFile string) { c.printNodeCommand(backupFile, plan, members) }
 	return o, nil
 }
 
@@ -199,8 +199,8 @@ func (c *restoreCommand) discover(backup string) (node.Member, error) {
 	return member, nil
 }
 
-// printLine prints the command for the other nodes. It is the only thing on standard output, so that a script can capture it.
-func (c *restoreCommand) printLine(backupFile string, plan restore.Plan, members restore.Members) {
+// printNodeCommand prints the command for the other nodes. Nothing else goes to standard output, so that a script can capture it.
+func (c *restoreCommand) printNodeCommand(backupFile string, plan restore.Plan, members restore.Members) {
 	words := []string{"--plan", plan.String()}
 	for _, pair := range members.Pairs() {
 		words = append(words, "--member", pair)

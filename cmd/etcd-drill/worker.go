@@ -16,7 +16,7 @@ import (
 const (
 	// workerCommand opens untrusted database files in a separate process, because they can crash it.
 	workerCommand = "__worker"
-	// guardCommand kills a --verify script's process group if etcd-drill is killed.
+	// guardCommand kills the process group of a --verify script or of observe's command if etcd-drill is killed.
 	guardCommand = "__guard"
 )
 

@@ -122,7 +122,7 @@ func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin strin
 		}
 	}
 	if !release.IsVersion(etcd) {
-		return "", "", fmt.Errorf("cannot pull %s, which is not an etcd version, a directory or a local image: %w",
+		return "", "", fmt.Errorf("%s is not an etcd version, a directory or a local image, and cannot be pulled: %w",
 			etcd, errors.Join(errs...))
 	}
 	built, err := release.Build(ctx, request)

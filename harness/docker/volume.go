@@ -138,7 +138,7 @@ func (d *volume) Unlink(ctx context.Context) error {
 	// A running etcd may create a file before erase has verified that the directory is empty, so retry.
 	condition := await.Condition{Name: "the data directory to be removed", Timeout: unlinkTimeout}
 	if err := await.Until(ctx, condition, d.erase); err != nil {
-		return fmt.Errorf("unlink disk %s: %w", d.name, err)
+		return fmt.Errorf("delete data directory on disk %s: %w", d.name, err)
 	}
 	return nil
 }

@@ -182,7 +182,7 @@ func (d *Disk) Unlink(ctx context.Context) error {
 	condition := await.Condition{Name: d.Data() + " to be removed", Interval: time.Millisecond, Timeout: unlinkTimeout}
 	err := await.Until(ctx, condition, func(context.Context) error { return os.RemoveAll(d.Data()) })
 	if err != nil {
-		return fmt.Errorf("unlink disk %s: %w", d.name, err)
+		return fmt.Errorf("delete data directory on disk %s: %w", d.name, err)
 	}
 	return nil
 }

@@ -39,7 +39,7 @@ func (r *Runtime) connect(ctx context.Context, timeout time.Duration) (err error
 		}
 	}()
 	if err := r.api.Login(ctx); err != nil {
-		return fmt.Errorf("%w: log in to %s: %w", ErrNoCluster, r.api.Server, err)
+		return fmt.Errorf("%w: cannot log in to %s: %w", ErrNoCluster, r.api.Server, err)
 	}
 	r.defaultNamespace = cmp.Or(r.cfg.Namespace, r.api.Namespace)
 	api := r.api.WithTimeout(timeout)

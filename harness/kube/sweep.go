@@ -81,7 +81,8 @@ func (r *Runtime) remove(ctx context.Context, runID string) (removed int, err er
 // validRunID matches the run IDs that are safe to use in a label selector.
 var validRunID = regexp.MustCompile(`^[A-Za-z0-9_-]+$`)
 
-// Sweep removes the pods, Services, volumes and namespaces that are labeled with the run ID.
+// Sweep removes the pods, Services, volumes and namespaces that are labeled with the run ID, and uncordons the Kubernetes nodes that the
+// run has cordoned.
 func (r *Runtime) Sweep(ctx context.Context, id string) (int, error) {
 	if !validRunID.MatchString(id) {
 		return 0, fmt.Errorf("clean up run: invalid run ID %q", id)

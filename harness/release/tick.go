@@ -9,7 +9,7 @@ import (
 const tickInterval = time.Second
 
 // Tick passes the result of line to progress immediately and then every second, until stop is called. The elapsed time is rounded to whole
-// seconds. Once stop has returned, progress is not called again. It is safe to call stop more than once.
+// seconds. Once stop has returned, progress is not called again. It is safe to call stop more than once. progress must not be nil.
 func Tick(progress func(string), line func(elapsed time.Duration) string) (stop func()) {
 	start := time.Now()
 	stopping := make(chan struct{})

@@ -46,7 +46,7 @@ const (
 	EventDisarmed           EventName = "disarmed"            // the alarms from the backup were disarmed
 	EventWritten            EventName = "first-write"         // first acknowledged write
 	EventResumed            EventName = "resumed"             // an observed cluster accepts writes again; another outage may follow
-	EventAgreed             EventName = "agreed"              // every member has that write
+	EventAgreed             EventName = "agreed"              // every member has applied the first write
 	EventWatched            EventName = "watched"             // the watching clients' events were collected
 	EventFencing            EventName = "fencing"             // an old member is starting next to the new cluster
 	EventFenced             EventName = "fenced"              // the fencing check finished

@@ -30,7 +30,7 @@ func Make(path string, notify func(Event)) (Folder, *Events, error) {
 		return folder, nil, err
 	}
 	if len(entries) > 0 {
-		return folder, nil, fmt.Errorf("%w: %s contains %q. Empty it, or specify a different directory with --out",
+		return folder, nil, fmt.Errorf("%w: %s contains %q. Specify a new or empty directory with --out",
 			ErrNotEmpty, folder, entries[0].Name())
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
@@ -140,7 +140,7 @@ func Opener(path string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return os.Open(path) }
 }
 
-// Compressed returns the path that replaces a history, keyspace or lease file in the check of a large backup.
+// Compressed returns the path of the compressed form of a history, keyspace or lease file, which is used for large backups.
 func Compressed(path string) string {
 	return strings.TrimSuffix(path, ".jsonl") + ledgerfile.CompressedSuffix
 }

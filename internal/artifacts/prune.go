@@ -41,7 +41,7 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 		pruned.Folders++
 		pruned.Bytes += size
 	}
-	if pruned.Folders > 0 && !dryRun && exists(HistoryPage(dir)) { // it links to the removed reports
+	if pruned.Folders > 0 && !dryRun && exists(HistoryPage(dir)) { // the history page links to the removed reports
 		if _, err := WriteHistory(dir, ""); err != nil {
 			return pruned, fmt.Errorf("update the history after removing old runs: %w", err)
 		}

@@ -68,5 +68,5 @@ type DatabasesDifferError [2]string
 // Error implements error.
 func (e *DatabasesDifferError) Error() string {
 	return fmt.Sprintf("the databases of %s and %s contain different values, and there is no checksum to determine which is correct. "+
-		"Restore a snapshot instead", e[0], e[1])
+		"Use --recovery snapshot-before to restore a snapshot instead", e[0], e[1])
 }

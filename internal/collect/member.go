@@ -68,7 +68,7 @@ type Readback struct {
 func ReadBack(ctx context.Context, client *clientv3.Client, spec ReadSpec) (Readback, error) {
 	r := memberReader{client: client, spec: spec, digest: ledger.Digester(spec.DigestKey)}
 	if err := r.read(ctx); err != nil {
-		return r.result, fmt.Errorf("read back at revision %d: %w", spec.Revision, err)
+		return r.result, fmt.Errorf("read data at revision %d: %w", spec.Revision, err)
 	}
 	return r.result, nil
 }

@@ -82,8 +82,8 @@ func (d *Dir) exchangeGuarded(r *record, locks *lockSet) error {
 	return nil
 }
 
-// move moves a member's data entry by entry. It never replaces an entry. One that is in the way, which an etcd that failed to start may
-// have created, is moved to the slot aside.
+// move moves a member's data entry by entry. It never overwrites an entry. A conflicting entry, which a failed etcd start may have
+// left behind, is moved to aside.
 func (d *Dir) move(from, to, aside place) error {
 	if err := d.moveEntries(from.member, to.member, filepath.Dir(aside.member), d.walEntry); err != nil {
 		return err

@@ -115,7 +115,7 @@ func readJournal(path string) (j journal, err error) {
 
 func (j journal) validate() error {
 	if j.Version != journalVersion {
-		return fmt.Errorf("unknown version %d; use the release of etcd-drill that wrote it", j.Version)
+		return fmt.Errorf("unsupported format version %d; use the etcd-drill release that wrote the journal", j.Version)
 	}
 	records := slices.Clone(j.History)
 	if j.Pending != nil {

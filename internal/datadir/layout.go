@@ -79,7 +79,7 @@ func (p paths) check() error {
 		case err != nil:
 			return err
 		case info.Mode()&fs.ModeSymlink != 0, path != p.data && path != p.wal && isMountPoint(path):
-			return fmt.Errorf("%w: %s is a symbolic link or a mount point, which is allowed only for the data and WAL directories",
+			return fmt.Errorf("%w: %s is a symbolic link or a mount point; only the data and WAL directories may be links or mount points",
 				ErrLayout, path)
 		case !info.IsDir():
 			return fmt.Errorf("%w: %s is not a directory", ErrLayout, path)

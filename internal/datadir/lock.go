@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// lockDirectory locks a directory against other restores. The lock needs no file, and ends with the process.
+// lockDirectory locks a directory against other restores. No lock file is needed, and the lock is released when the process exits.
 func lockDirectory(path string) (*os.File, error) {
 	dir, err := os.Open(path)
 	if err != nil {

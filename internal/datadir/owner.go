@@ -40,8 +40,8 @@ func (p paths) findOwner() (owner, error) {
 	}
 }
 
-// giveToMember gives a new file to etcd's user, so that etcd can use what root creates. An unprivileged user cannot do that and keeps
-// the file, just as etcd would if that user ran it.
+// giveToMember changes a new file's owner to etcd's user, so that etcd can use files that root creates. An unprivileged user cannot
+// change the owner, so a permission error is ignored.
 func (d *Dir) giveToMember(path string) error {
 	if err := setOwner(path, d.owner); !errors.Is(err, fs.ErrPermission) {
 		return err
@@ -97,8 +97,8 @@ func (d *Dir) modelFor(staging place, path string, isDir bool) fs.FileInfo {
 func copyAttributes(path string, model fs.FileInfo) error {
 	want := ownerOf(model)
 	err := setOwner(path, want)
-	// It is harmless if the user cannot assign the group. So is a directory of another user, such as the root of a volume: etcd needs only
-	// to own its files.
+	// A permission error is harmless if only the group differs, or if the model is a directory that another user owns, such as the root of
+	// a volume. etcd needs to own only its files.
 	if errors.Is(err, fs.ErrPermission) {
 		if want.uid != os.Geteuid() && !model.IsDir() {
 			return fmt.Errorf("the member's data is owned by UID %d (%w); run the command as that user or as root", want.uid, err)

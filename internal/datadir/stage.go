@@ -151,7 +151,8 @@ func (d *Dir) Abort() error {
 	return d.save(journal{History: d.journal.History})
 }
 
-// discard removes a staging directory that the journal still refers to. The rename ensures that a crash cannot leave a part of it.
+// discard removes a staging directory that the journal still refers to. It renames the directory first, so that a crash cannot
+// leave partial data under the original name.
 func (d *Dir) discard(root string) error {
 	trash := root + discardedSuffix
 	if exists(root) {

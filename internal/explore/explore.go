@@ -56,11 +56,11 @@ type pair struct {
 }
 
 const (
-	// candidates is the number of valid rehearsals from which one is picked. A higher number would override the frequencies of the values.
+	// candidates is the number of valid rehearsals to choose from. With more, novelty would outweigh the weights in Dimension.Values.
 	candidates = 12
 	// maxAttempts limits the random draws in a search for valid rehearsals. Without fixed flags, about one draw in 100 is valid.
 	maxAttempts = 20000
-	// themeInterval is the distance between two themes after each has run once.
+	// themeInterval is how often a theme is used, in rehearsals, after every theme has run once.
 	themeInterval = 3
 	// randomStream separates the explorer's random numbers from those of a rehearsal with the same seed.
 	randomStream = 1 << 32

@@ -141,15 +141,15 @@ func flaws(s spec.Spec) (n int) {
 	lost, _ := s.Lose.Size(s.Members) // the spec is valid
 	restarts := s.RouteOrDefault() == recovery.RouteRestart
 	for _, flawed := range []bool{
-		// These faults test how the victims continue.
+		// These faults test how the affected members resume, which only the restart method exercises.
 		(fault.FaultyDisks || fault.Answers) && !restarts,
 		// A disk that is slow or hangs has no effect without writes.
 		fault.FaultyDisks && fault.ComesBack && s.Workload == spec.Idle,
 		// The victim falls behind only after enough writes.
 		strings.HasPrefix(s.Fault, "lag") && (s.EtcdFlag("snapshot-count") == "" || s.Workers < 8),
-		// Corruption matters only when a database is chosen, and it needs a database of several pages and one that is intact.
+		// Corruption matters only when a database copy is restored. The database must span several pages, and one copy must stay intact.
 		fault.Damages && (s.Source != recovery.DBCopy || lost == s.Members || s.Keys < 1000 || s.Workload == spec.Heavy),
-		// A single writer often has no write in flight during the fault, which a restore must prove.
+		// A restore's verdict requires a write in flight during the fault, and a single writer often has none.
 		s.Workers == 1 && s.RouteOrDefault().NeedsSource() && s.Workload != spec.Idle,
 		// Without later writes, the compaction leaves no history to compare with the ledger.
 		s.During == spec.Compaction && s.Workload == spec.Idle,

@@ -130,8 +130,8 @@ func (c *Cluster) whyUnwritable() string {
 	case !hasLeader:
 		return "Your running cluster does not accept writes because it has no leader. Fix this first."
 	case strings.Contains(alarms, "CORRUPT"):
-		return "Your running cluster rejects writes because of a CORRUPT alarm: its members hold different data. Fix this first. " +
-			"Start by saving a snapshot of every member."
+		return "Your running cluster rejects writes because of a CORRUPT alarm, which means that its members hold different data. " +
+			"Fix this first. Start by saving a snapshot of every member."
 	case strings.Contains(alarms, "NOSPACE"):
 		return "Your running cluster rejects writes because of a NOSPACE alarm. Fix this first: compact and defragment every member, or " +
 			"raise --quota-backend-bytes, and then run etcdctl alarm disarm."
@@ -168,7 +168,7 @@ func (c *Cluster) ComparisonWarnings() (warnings []string) {
 	return append(warnings, c.Warnings()...)
 }
 
-// RevisionsAfter returns how many revisions the most advanced member has after the given one.
+// RevisionsAfter returns how many revisions the most up-to-date member is ahead of the given revision.
 func (c *Cluster) RevisionsAfter(revision int64) int64 {
 	var highest int64
 	if c != nil {

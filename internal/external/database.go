@@ -24,9 +24,9 @@ type DatabaseFacts struct {
 	OnlyBumped bool
 }
 
-// ReadDatabase saves and inspects the database of the member that is compared with the backup, unless the member's status already rules out
-// the facts. The caller sets seemsCompacted if the member cannot serve the backup's revision; otherwise OnlyBumped does not matter. dir
-// holds the temporary copy.
+// ReadDatabase saves a temporary copy of a member's database in dir and inspects it. It uses the member that is compared with the backup,
+// and does nothing if that member's status already rules out both StillListed and OnlyBumped. The caller sets seemsCompacted if the member
+// cannot serve the backup's revision; otherwise OnlyBumped does not matter.
 func (r Restored) ReadDatabase(
 	ctx context.Context, source recovery.Source, worker offline.Worker, dir string, seemsCompacted bool,
 ) (facts DatabaseFacts, err error) {

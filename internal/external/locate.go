@@ -27,7 +27,7 @@ type Locator struct {
 // Located is a cluster whose members have been looked up one by one.
 type Located struct {
 	Restored
-	// Named is the number of members that the given URLs name, or 0 if a URL may stand for several members.
+	// Named is the number of members that the given URLs identify, or 0 if a URL may lead to several members.
 	Named int
 }
 
@@ -127,8 +127,8 @@ func (s *search) sampleGiven(ctx context.Context) {
 var errServerChanged = errors.New("the server changed")
 
 // sample opens new connections to the URL of a response, and returns the servers that they reach. The error is nil only if each of them is
-// the member that sent the response. It is fetch.ErrSeveralMembers if the server keeps changing. A single change proves no load balancer,
-// because a member may have been restored or replaced at that moment.
+// the member that sent the response. It is fetch.ErrSeveralMembers if the server keeps changing. A single change does not imply a load
+// balancer, because a member may have been restored or replaced at that moment.
 func (s *search) sample(ctx context.Context, response fetch.MemberStatus) (servers []fetch.MemberStatus, err error) {
 	switch {
 	case response.Fault != "":
@@ -259,7 +259,7 @@ func (s *search) tryAdvertised(ctx context.Context, member *pb.Member, url strin
 			return status, false
 		case !isMember(status):
 			return unexpectedMember(status), false
-		case s.locator.verified[url] != "": // a member that lacks the marker key must be compared, and not be taken for a stranger
+		case s.locator.verified[url] != "": // a known member must be compared even if it has lost the marker key
 			return status, true
 		}
 		if err := s.marked.confirm(ctx, s.given, status); err != nil {
@@ -301,8 +301,8 @@ func (s *search) separateClusters(ctx context.Context, wantVoters int) (servers 
 	return servers
 }
 
-// named returns Located.Named. A single URL names a member only if that is evident, because it could also be a load balancer in front of a
-// cluster that has not reached its size yet.
+// named returns Located.Named. A single URL counts as one member only if it is a member's sole advertised client URL. Otherwise it could be
+// a load balancer in front of a cluster that has not reached its full size yet.
 func (s *search) named() int {
 	urls := slices.Compact(slices.Sorted(slices.Values(s.given.Endpoints)))
 	if slices.ContainsFunc(urls, func(url string) bool { return s.locator.shared[url] }) {

@@ -42,7 +42,7 @@ func newRestored(
 	restored := Restored{Recovery: result}
 	result.Members = evidenceStatuses(members, source)
 	if errors.Is(surveyErr, fetch.ErrPassword) {
-		return restored, fmt.Errorf("%w. A restore reverts passwords to their state at the time of the backup", surveyErr)
+		return restored, fmt.Errorf("%w. A restore reverts passwords, so use the password that was valid when the backup was taken", surveyErr)
 	}
 	if surveyErr != nil {
 		return restored, surveyErr

@@ -95,7 +95,7 @@ func (h *History) checkAlarms(ctx context.Context, active []*pb.AlarmMember) err
 			return violation(verify.Stray, m, "rejects writes after all alarms were disarmed: %v", err)
 		case !rejected && len(want) > 0:
 			return violation(verify.AcceptedInvalid, m,
-				"accepts a transaction with a put despite %s", describeAlarms(want))
+				"accepts a transaction that contains a put, although it reports %s", describeAlarms(want))
 		}
 		return nil
 	})

@@ -1,5 +1,5 @@
-// Package history gives a cluster a past before the disaster: it changes the membership, moves the leadership, raises alarms, changes users
-// and starts a downgrade. After each change, it checks that every member agrees with what the cluster acknowledged.
+// Package history reconfigures a cluster before the disaster: it changes the membership, transfers leadership, raises alarms, changes users
+// and starts a downgrade. After each change, it checks that every member's state reflects the acknowledged changes.
 package history
 
 import (
@@ -92,7 +92,7 @@ func violation(kind verify.Kind, m *harness.Member, format string, args ...any) 
 	return &ViolationError{Incident: verify.Incident{Kind: verify.IncidentMisbehaved, Findings: []verify.Finding{finding}}}
 }
 
-// MoveLeader moves the leadership to a follower. It does nothing in a cluster with one member.
+// MoveLeader transfers leadership to a follower. It does nothing in a cluster with one member.
 func (h *History) MoveLeader(ctx context.Context) error {
 	if h.Cluster().Size() == 1 {
 		return nil
@@ -151,7 +151,7 @@ func (h *History) start(ctx context.Context, m *harness.Member) error {
 	if err != nil || h.seat(m).Learner {
 		return err
 	}
-	// A voter that takes itself for a learner would never become ready, so its list is checked first.
+	// A voter that wrongly considers itself a learner would never become ready, so its member list is checked first.
 	err = checkLists([]*harness.Member{m}, h.roster, "after "+m.Name()+" restarted", func(m *harness.Member) ([]ledger.MemberSeat, error) {
 		return collect.SettledMemberList(ctx, m, h.roster, h.Timeout)
 	})
@@ -186,7 +186,7 @@ func (h *History) pick(cluster *harness.Cluster) *harness.Member {
 	return cluster.Members()[h.Random.IntN(cluster.Size())]
 }
 
-// follower returns a random follower, or the leader if there is none.
+// follower returns a random follower, or the leader if the cluster has no followers.
 func (h *History) follower(ctx context.Context) (*harness.Member, error) {
 	voters := h.Cluster()
 	leader, err := voters.Leader(ctx, h.Timeout)

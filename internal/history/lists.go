@@ -13,7 +13,7 @@ import (
 )
 
 // CheckLists returns a *ViolationError unless every member lists exactly the cluster's members, as voters. All members must be ready. The
-// text when introduces the findings, for example "after the restart".
+// when argument is a phrase that introduces the findings, for example "after the restart".
 func CheckLists(ctx context.Context, cluster *harness.Cluster, when string, timeout time.Duration) error {
 	return checkLists(cluster.Members(), collect.ExpectedMembers(cluster), when, func(m *harness.Member) ([]ledger.MemberSeat, error) {
 		return collect.MemberList(ctx, m, timeout)

@@ -22,8 +22,8 @@ const (
 	unusedName  = "unused"  // only provides a peer URL
 )
 
-// Promote takes an additional member through its whole life. It joins as a learner, has its peer URLs updated, is promoted through a
-// follower, leads, is killed and restarted, and is removed.
+// Promote takes an additional member through its whole lifecycle. The member joins as a learner, has its peer URLs updated, is promoted
+// through a follower, becomes the leader, is killed and restarted, and is removed.
 func (h *History) Promote(ctx context.Context) error {
 	guest, err := h.addLearner(ctx, guestName)
 	if err != nil {
@@ -36,7 +36,7 @@ func (h *History) Promote(ctx context.Context) error {
 		func(ctx context.Context) error { return h.moveLeaderTo(ctx, guest) },
 		func(ctx context.Context) error { return h.moveLeaderTo(ctx, h.pick(h.Cluster().Without(guestName))) },
 		func(ctx context.Context) error { return h.restartAfterMissedChange(ctx, guest) },
-		// An update stores the whole entry again. Before the restart, it would hide a promotion that was not stored.
+		// This update must follow the restart: it rewrites the member's whole entry, which would hide a promotion that was not persisted.
 		func(ctx context.Context) error { return h.updateAndRevert(ctx, guest) },
 		func(ctx context.Context) error { return h.remove(ctx, guest) },
 	)
@@ -103,7 +103,7 @@ func (h *History) peerURL(name string) (string, error) {
 	return place.PeerURL, nil
 }
 
-// updateAndRevert gives a member a second peer URL and takes it away again.
+// updateAndRevert adds a second peer URL to a member and then removes it.
 func (h *History) updateAndRevert(ctx context.Context, m *harness.Member) error {
 	second, err := h.peerURL(unusedName)
 	if err != nil {
@@ -149,7 +149,7 @@ func (h *History) startAndPromote(ctx context.Context, m *harness.Member, choose
 // promote promotes a learner. A follower forwards the request to the leader with the client's token, but not with the name in the client's
 // certificate (server/etcdserver/cluster_util.go, promoteMemberHTTP), so the client logs in with a password.
 func (h *History) promote(ctx context.Context, via, learner *harness.Member) error {
-	return await.Until(ctx, await.Condition{Name: "the promotion", Timeout: h.Timeout}, func(context.Context) error {
+	return await.Until(ctx, await.Condition{Name: "the learner to be promoted", Timeout: h.Timeout}, func(context.Context) error {
 		err := h.cluster.PromoteAs(ctx, h.Root, via.Name(), learner.Name(), h.Timeout)
 		switch {
 		case errors.Is(err, harness.ErrNoLogin): // an election interrupted the login
@@ -235,7 +235,8 @@ func (h *History) forget(ctx context.Context, m *harness.Member) error {
 }
 
 const (
-	// resignTimeout is how long the leader is asked to remove itself. It covers the 5 seconds for which its peers must have been connected.
+	// resignTimeout is the timeout for the leader to remove itself, or to reject an invalid membership change. It covers the 5 seconds for
+	// which the leader's peers must have been connected.
 	resignTimeout = 10 * time.Second
 	// staleReadWindow is how long a removed leader is watched for stale reads, unless it exits earlier.
 	staleReadWindow = 3 * time.Second
@@ -243,7 +244,7 @@ const (
 	staleReadTimeout = 200 * time.Millisecond
 )
 
-// resign removes the leader through itself.
+// resign asks the leader to remove itself from the cluster.
 func (h *History) resign(ctx context.Context, leader *harness.Member) error {
 	other := h.pick(h.Cluster().Without(leader.Name()))
 	probe, err := leader.Probe(ctx)

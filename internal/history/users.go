@@ -18,7 +18,7 @@ import (
 const (
 	// restrictedName is the name of a temporary user and of its role, which may only access permittedKey.
 	restrictedName = "etcd-drill-restricted"
-	// passwordlessName is the name of a user without a password. It stays, so that the recovery must preserve it.
+	// passwordlessName is the name of a user without a password. The user is never deleted, so the recovery must preserve it.
 	passwordlessName = "etcd-drill-passwordless"
 
 	permittedKey = keyPrefix + "permitted"

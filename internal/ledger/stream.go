@@ -8,5 +8,6 @@ import (
 // Stream yields values in order and stops after the first error. It can be iterated repeatedly, each time from the start.
 type Stream[T any] = iter.Seq2[T, error]
 
-// ErrIncomplete indicates that a ledger has no closing line, because the drill crashed or the file was truncated. Entries may be missing.
-var ErrIncomplete = errors.New("the ledger is incomplete (no end marker)")
+// ErrIncomplete indicates that a stored stream has no end marker, because the drill crashed or the file was truncated. Values may be
+// missing.
+var ErrIncomplete = errors.New("the file is truncated (no end marker)")

@@ -109,8 +109,8 @@ type invalidOp struct {
 	onlyIfExecuted bool
 }
 
-// everywhere returns the requests that contain each operation: on its own, and at each kind of position in a transaction. Except for one,
-// the transactions also put a marker key, so that they go through Raft and leave a trace on a member that applies them.
+// everywhere returns the requests that contain each operation: on its own, and at each kind of position in a transaction. All but the
+// first transaction also put a marker key, so that they go through Raft and leave a trace on a member that applies them.
 func everywhere(ops ...invalidOp) (requests []testRequest) {
 	for _, o := range ops {
 		if send := alone(o.op); send != nil {

@@ -20,7 +20,7 @@ var (
 
 // The IDs of the watches that sendOnWatchStream creates before and after the request.
 const (
-	firstWatchID  = 0 // assigned by etcd; it is also the value of an unset ID, so a careless response can hit this watch
+	firstWatchID  = 0 // assigned by etcd; it is also the value of an unset ID, so a response without an ID is attributed to this watch
 	secondWatchID = 7
 	lastWatchID   = 8
 )

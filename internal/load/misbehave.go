@@ -90,7 +90,7 @@ func (l *Load) Misbehave(ctx context.Context) (stop func()) {
 		wg.Go(func() { l.queryTimeToLive(ctx, c) })
 		wg.Go(func() {
 			for ; ctx.Err() == nil; await.Sleep(ctx, idleWatchInterval) {
-				l.watchIdly(ctx, c)
+				l.checkIdleWatches(ctx, c)
 				c.invalidate()
 			}
 		})
@@ -102,8 +102,8 @@ func (l *Load) Misbehave(ctx context.Context) (stop func()) {
 	}
 }
 
-// sendInvalidRequests sends the invalid requests in random order to one member after another. After each, it checks that the next member
-// has applied none of them.
+// sendInvalidRequests sends the invalid requests in random order to each member in turn. Before it sends a request, it checks that the
+// member has applied none of the earlier ones.
 func (l *Load) sendInvalidRequests(ctx context.Context, connections []*connection) {
 	requests := invalidRequests()
 	random := rand.New(rand.NewPCG(l.options.Seed, uint64(len(requests))))
@@ -137,8 +137,8 @@ func (l *Load) sendInvalidRequests(ctx context.Context, connections []*connectio
 	}
 }
 
-// watchIdly checks a member's idle watches repeatedly, until they fail or ctx is done.
-func (l *Load) watchIdly(ctx context.Context, c *connection) {
+// checkIdleWatches checks a member's idle watches repeatedly, until they fail or ctx is done.
+func (l *Load) checkIdleWatches(ctx context.Context, c *connection) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	client, err := c.readyClient(ctx, readTimeout)
@@ -151,8 +151,8 @@ func (l *Load) watchIdly(ctx context.Context, c *connection) {
 	}
 }
 
-// whileOutOfSpace returns the request with a check that it is not rejected for lack of space if it is valid. At other times that error is
-// inconclusive, because the cluster may really have reached its quota.
+// whileOutOfSpace wraps a valid request so that ErrNoSpace is reported as a violation. It returns an invalid request unchanged. Outside
+// CheckOutOfSpace, that error is inconclusive, because the cluster may really have reached its quota.
 func (r testRequest) whileOutOfSpace(observer *Observer, member string) testRequest {
 	if r.want != nil {
 		return r

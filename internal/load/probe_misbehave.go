@@ -201,25 +201,25 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 	defer c.close()
 	client, err := c.awaitClient(ctx)
 	if err != nil {
-		return true // nothing was sent; admin.CheckLogins reports logins that fail
+		return true // nothing was sent, so nothing can be in flight
 	}
 	return p.load.options.Observer.tryAll(ctx, client, p.member, requests)
 }
 
-// probeAbandonedRequests sends transactions with ever longer deadlines until they succeed, so that the client gives up at every stage of
-// their execution. The member must survive that, and the ledger shows whether a write was applied in part.
+// probeAbandonedRequests sends transactions with increasing timeouts until they succeed, so that the client gives up at every stage of
+// their execution. The member must not crash, and the ledger shows whether a write was partially applied.
 func probeAbandonedRequests(ctx context.Context, p *prober) error {
 	const prefix = "/w00/" // the first worker's keys, which take a while to read
 	list := ledger.Read{Key: prefix, End: prefixEnd(prefix), Limit: 1, SortBy: ledger.FieldValue}
 	serializable := list
 	serializable.Serializable = true
 	for _, read := range []ledger.Read{serializable, list} {
-		untilPatient(ctx, func(ctx context.Context) error {
+		retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
 			_, _, err := sendReads(ctx, p.client, slices.Repeat([]ledger.Read{read}, 8))
 			return err
 		})
 	}
-	untilPatient(ctx, func(ctx context.Context) error {
+	retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
 		value := fmt.Sprint(p.seq)
 		_, err := p.write(ctx, operation{
 			kind:  ledger.OpTxn,
@@ -231,8 +231,8 @@ func probeAbandonedRequests(ctx context.Context, p *prober) error {
 	return nil
 }
 
-// untilPatient calls send with a timeout that grows from 0.1 ms to 200 ms, until it succeeds.
-func untilPatient(ctx context.Context, send func(context.Context) error) {
+// retryWithGrowingTimeout calls send until it succeeds. The timeout starts at 0.1 ms, and the retries stop when it reaches 200 ms.
+func retryWithGrowingTimeout(ctx context.Context, send func(context.Context) error) {
 	for timeout := 100 * time.Microsecond; timeout < 200*time.Millisecond; timeout += timeout / 2 {
 		requestCtx, cancel := context.WithTimeout(ctx, timeout)
 		err := send(requestCtx)

@@ -20,7 +20,7 @@ const (
 )
 
 // queryTimeToLive keeps asking a member for the remaining TTL of the lock holder's session lease, while writes are acknowledged. Only the
-// leader tracks that time. A member that is just gaining or losing that role must fail the query, rather than report a lease that never
+// leader tracks the TTL. A member that is gaining or losing leadership must fail the query, rather than report a lease that never
 // expires. Other responses are not judged, because the query is not linearizable.
 func (l *Load) queryTimeToLive(ctx context.Context, c *connection) {
 	var writes int64

@@ -19,8 +19,8 @@ const (
 	// stream. Three more puts then overflow the member's buffer of 128 responses (server/storage/mvcc/watchable_store.go, chanBufLen).
 	slowWatchCount = 64
 	slowValueBytes = 128 << 10
-	// resyncDelay gives the member time to look at the watches that are behind, which it does every 100 ms. If it takes longer, the probe
-	// only tests less.
+	// resyncDelay gives the member time to sync the watches that are behind, which it does every 100 ms. If the member takes longer, the
+	// probe covers fewer cases but does not fail.
 	resyncDelay = 150 * time.Millisecond
 	// Five puts of fragmentValueBytes, with their previous values, exceed the 2 MiB above which etcd fragments a response.
 	fragmentValueBytes = 256 << 10
@@ -132,7 +132,7 @@ func probeSlowWatches(ctx context.Context, p *prober) error {
 	if err := probeCompaction(ctx, p); err != nil {
 		return err
 	}
-	// The member must cancel this watch, but has no room for the response.
+	// The member must cancel this watch, even though the stream's buffer is too full for the response.
 	if err := stream.stream.Send(createMessage(h.watch(start + 1))); err != nil {
 		return err
 	}

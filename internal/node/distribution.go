@@ -20,7 +20,8 @@ func (e *DistributionError) Error() string {
 	return "etcd on this host is managed by " + e.Title + " (found " + e.Evidence + ")"
 }
 
-// distribution lists the paths that exist only on a distribution's control-plane nodes. Each has one that remains if etcd's data is lost.
+// distribution lists the paths that exist only on a distribution's control-plane nodes. At least one of them survives the loss of
+// etcd's data.
 type distribution struct {
 	name  string
 	title string

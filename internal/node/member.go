@@ -20,7 +20,7 @@ var (
 	ErrAmbiguous = errors.New("found conflicting static pod manifests")
 )
 
-// Member describes the etcd member on this host. All paths are absolute host paths, also if etcd runs in a container. A setting that is
+// Member describes the etcd member on this host. All paths are absolute host paths, even if etcd runs in a container. A setting that is
 // not configured is empty; etcd's defaults apply only to a manifest.
 type Member struct {
 	Name string
@@ -30,7 +30,7 @@ type Member struct {
 	DataDir    string
 	// WALDir is empty if the WAL is in the data directory.
 	WALDir string
-	// DefaultWALSpecified is set if WALDir is empty although it was specified, because it names the default location.
+	// DefaultWALSpecified is set if the default location was specified explicitly as the WAL directory. WALDir is then empty.
 	DefaultWALSpecified bool
 	// Client contains the files for connecting to the cluster's client URLs, and Peer those for its peer URLs.
 	Client Certificates
@@ -39,8 +39,8 @@ type Member struct {
 	Manifest string
 	// Image is the container image in the manifest.
 	Image string
-	// Pods controls the static pods. It is nil if the user stops and starts etcd. If Manifest is set nevertheless, the user has moved the
-	// manifest out of ManifestDir and must move it back.
+	// Pods controls the static pods. It is nil if the user stops and starts etcd. If it is nil but Manifest is set, the user has moved
+	// the manifest out of ManifestDir and must move it back.
 	Pods *StaticPods
 	// ManifestDir is the directory that the kubelet watches. It is set if Manifest is.
 	ManifestDir string

@@ -21,7 +21,7 @@ import (
 const (
 	// DefaultTimeout is the default for StaticPods.Timeout.
 	DefaultTimeout = 3 * time.Minute
-	// BackOffAdvice is for a user whose node has started its pods before the cluster has quorum.
+	// BackOffAdvice is the message to print if a node's pods have started before the cluster has quorum.
 	BackOffAdvice = "kube-apiserver on this node keeps restarting until etcd has quorum, and the kubelet delays each restart by up to " +
 		"5 minutes. To skip that delay, run `systemctl restart kubelet` on this node once etcd has quorum."
 
@@ -152,7 +152,7 @@ func (p *StaticPods) checkPeerPortsClosed(ctx context.Context) error {
 }
 
 // StartEtcd puts etcd's manifest back and waits until etcd's process runs. It does not wait for quorum. Call Start or PutBack afterwards,
-// also if it fails.
+// even if it fails.
 func (p *StaticPods) StartEtcd(ctx context.Context) error {
 	stopped, err := readManifests(p.StoppedDir(), p.dir)
 	if err != nil {

@@ -40,7 +40,7 @@ type Write struct {
 	Applied uint64
 }
 
-// Sighting is what a linearizable read at one of the given URLs revealed about the cluster there. It proves that the cluster had quorum.
+// Sighting describes the cluster at one of the given URLs, as seen by a linearizable read. It proves that the cluster had quorum.
 type Sighting struct {
 	URL     string
 	Cluster identity.ClusterID

@@ -75,7 +75,8 @@ func (o *Observer) tryLock(ctx context.Context, client *clientv3.Client, lease c
 	lockIsFree := clientv3.Compare(clientv3.CreateRevision(lockKey), "=", 0)
 	resp, err := client.Txn(ctx).If(lockIsFree).Then(clientv3.OpPut(lockKey, o.opts.RunID, clientv3.WithLease(lease))).Commit()
 	if err == nil && !resp.Succeeded {
-		return fmt.Errorf("another etcd-drill observe process is writing to this cluster or was killed less than %s ago", lockTTL)
+		return fmt.Errorf("another etcd-drill observe process is writing to this cluster or was killed less than %s ago. "+
+			"Stop that process or wait for it to finish", lockTTL)
 	}
 	return err
 }

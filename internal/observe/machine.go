@@ -11,7 +11,7 @@ import (
 const (
 	// briefGap is long enough for an outage if a majority is down, so that a quick restart of all members is detected.
 	briefGap = 300 * time.Millisecond
-	// idleGap makes the observer write by itself, to tell a cluster that rejects writes from a workload that is stuck.
+	// idleGap triggers a write by the observer itself, to distinguish a cluster that rejects writes from a workload that is stuck.
 	idleGap = 600 * time.Millisecond
 	// holdGap is long enough for the cluster to have been replaced.
 	holdGap = time.Second
@@ -29,7 +29,7 @@ type phase int
 const (
 	serving phase = iota // the current lineage serves clients
 	held                 // the workload is paused, because it is unknown which cluster will respond next
-	down                 // as held, and the interruption is long enough to be reported
+	down                 // like held, but the interruption is long enough to be reported
 )
 
 // workloadState is the stage that the workload has reached.
@@ -124,7 +124,8 @@ func (m *machine) admits(now time.Time) bool {
 	return m.phase == serving && m.current == m.original
 }
 
-// acknowledged records a write of the workload. It does not end an interruption, because it was admitted before.
+// acknowledged records an acknowledged workload write. The write does not end an interruption, because it was admitted before the
+// interruption began.
 func (m *machine) acknowledged(at time.Time, revision int64, putKey string) {
 	m.original.revision = max(m.original.revision, revision)
 	if putKey != "" && revision > m.original.newestPut.revision {
@@ -194,7 +195,8 @@ func (m *machine) sighted(before baseline, s Sighting, now time.Time) *writePlan
 	return &writePlan{lineage: target, sighting: s, canary: needsCanary}
 }
 
-// counts reports whether a response at the URL shows that the cluster serves clients. In the end, only the recovered cluster matters.
+// counts reports whether a response at the URL shows that the cluster serves clients. Once the workload has stopped, only the recovered
+// cluster's URLs count.
 func (m *machine) counts(url string) bool {
 	return m.workload != workloadStopped || slices.Contains(m.after, url)
 }

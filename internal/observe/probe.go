@@ -85,7 +85,7 @@ func (p *probe) step(ctx context.Context) (keep bool) {
 	return err == nil
 }
 
-// connect creates a client if there is none. It fails if the existing connection was lost, so that the machine learns of it at once.
+// connect creates a client if there is none. It fails if the existing connection was lost, so that the machine is notified immediately.
 func (p *probe) connect(ctx context.Context) (err error) {
 	if p.client == nil {
 		p.client, err = harness.DialContext(ctx, p.url, harness.Access{TLS: p.observer.opts.TLS, Login: p.observer.opts.Login})

@@ -36,8 +36,8 @@ type State struct {
 	Err     error
 	// Down is the interruption that is in progress, or nil if there is none or it is still too brief to be reported.
 	Down *Interruption
-	// Outages are the interruptions after which the cluster was replaced or a majority had restarted, and all long ones after the first of
-	// them. Stalls are the other long interruptions.
+	// Outages are the interruptions during which the cluster was replaced or a majority restarted. After the first outage, every long
+	// interruption also counts as an outage. Stalls are the remaining long interruptions.
 	Outages []Interruption
 	Stalls  []Interruption
 	// Replaced reports whether the current cluster was restored or recreated, rather than continuing from the original cluster's data.

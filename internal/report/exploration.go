@@ -100,7 +100,7 @@ func (s Summary) explorationLines() (lines []string) {
 
 // lines returns a table with one row per setting, followed by the skipped values.
 func (c Coverage) lines() []string {
-	lines := []string{fmt.Sprintf("Covered %s of setting values. Number of rehearsals that passed with each value:",
+	lines := []string{fmt.Sprintf("Covered %s of values from different settings. Number of rehearsals that passed with each value:",
 		pluralize(int64(c.Pairs), "pair"))}
 	width := 0
 	for _, setting := range c.Settings {

@@ -39,7 +39,7 @@ func (r Report) memberTable() (rows [][]string) {
 		})
 	}
 	if len(rows) > 0 {
-		rows = append([][]string{{"member", "cluster ID", "member ID", "leader", "revision", "raft index", "HashKV", "etcd", ""}}, rows...)
+		rows = append([][]string{{"member", "cluster ID", "member ID", "leader", "revision", "Raft index", "HashKV", "etcd", ""}}, rows...)
 	}
 	return rows
 }

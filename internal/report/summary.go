@@ -28,7 +28,7 @@ type Leftovers struct {
 	Unchecked string `json:"unchecked,omitempty"`
 	// Kept lists the data that was deliberately kept in the run directories.
 	Kept []KeptDir `json:"kept,omitempty"`
-	// Runs is the directory that contains this run and possibly others, with its total size.
+	// Runs is the directory that contains this run and possibly others, with its total size. The caller must quote its Path for the shell.
 	Runs KeptDir `json:"-"`
 }
 

@@ -77,7 +77,7 @@ func (s situation) checkUndone() error {
 	return nil
 }
 
-// checkRejoin refuses to restore a member with which the plan's cluster has already run. Raft relies on a member remembering its log and
+// checkRejoin refuses to restore a member that has already been part of the plan's cluster. Raft relies on a member remembering its log and
 // its votes, so such a member can crash or make the cluster lose acknowledged writes.
 func (s situation) checkRejoin() error {
 	if s.self.Name == "" {
@@ -146,7 +146,8 @@ func (s situation) oldWithQuorum() []sighting {
 	return nil
 }
 
-// checkOutsiders refuses while an old member runs that no node of the plan will stop, because it would keep serving its old data.
+// checkOutsiders refuses if a running member of the old cluster is not in the plan. No restore would stop that member, so it would keep
+// serving its old data.
 func (s situation) checkOutsiders() error {
 	outsiders := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.isAt(s.members.peerURLs()) })
 	if len(outsiders) == 0 {
@@ -159,8 +160,8 @@ func (s situation) checkOutsiders() error {
 func (s situation) checkUnidentified() error {
 	for _, u := range s.running.unidentified {
 		if u.serving && !s.force {
-			return fmt.Errorf("%w at %s: %w.\nIt may belong to a cluster that has quorum. Specify --cacert, --cert and --key so that it can be "+
-				"identified, stop the member, or add --force", ErrUnidentified, u.url, u.err)
+			return fmt.Errorf("%w at %s: %w.\nThe member may belong to a cluster that has quorum. Specify --cacert, --cert and --key so that "+
+				"it can be identified. Alternatively, stop the member or add --force", ErrUnidentified, u.url, u.err)
 		}
 	}
 	return nil
@@ -182,8 +183,7 @@ func (s situation) notices() []notice {
 	for _, members := range byCluster(s.running.of(otherCluster)) {
 		notices = append(notices, noticef(noticeOtherCluster,
 			"A different cluster (%s) is running on %s. It matches neither the backup nor this plan. This can happen when a node "+
-				"starts without its data. If you have already restored another node, run the command that it "+
-				"printed instead.",
+				"starts without its data. If you have already restored another node, run the --plan command that it printed instead.",
 			members[0].cluster, namesOf(members)))
 	}
 	for _, u := range s.running.unidentified {

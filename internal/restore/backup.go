@@ -28,12 +28,12 @@ type backup struct {
 	skipped  []notice // about the newer backups that are corrupt
 }
 
-// maxSkipped limits how many corrupt backups in a directory are passed over.
+// maxSkipped limits how many corrupt backups in a directory are skipped.
 const maxSkipped = 10
 
 // openBackup selects and verifies the backup. It writes to scratch only if the backup must be extracted.
 //
-// In a directory, it passes over backups that prove to be corrupt, and reports them in its notices. If it finds no intact one, it returns
+// In a directory, it skips backups that prove to be corrupt, and reports them in its notices. If it finds no intact one, it returns
 // the error about the newest.
 func (o Options) openBackup(ctx context.Context, scratch string) (backup, error) {
 	offer := intake.Offer{Path: o.Backup, Dir: scratch, MaxBytes: o.MaxBytes, Worker: o.Worker, Command: "restore"}
@@ -49,8 +49,8 @@ func (o Options) openBackup(ctx context.Context, scratch string) (backup, error)
 			return backup{}, firstErr
 		}
 		offer.Exclude = append(offer.Exclude, file)
-		skipped = append(skipped, noticef(noticeBackup, "The newer backup %s was skipped (%v), so more writes will be lost. "+
-			"If another node has an intact copy of it, use that instead.", shell.Path(file), corrupt.Fault))
+		skipped = append(skipped, noticef(noticeBackup, "The newer backup %s was skipped (%v). Restoring an older one loses more writes. "+
+			"If another node has an intact copy of the skipped backup, use that copy instead.", shell.Path(file), corrupt.Fault))
 		if err := removeIfPresent(scratch); err != nil {
 			return backup{}, errors.Join(firstErr, err)
 		}
@@ -69,7 +69,7 @@ func receive(ctx context.Context, offer intake.Offer) (b backup, err error) {
 		b.source, err = b.received.Check(ctx, offer.Worker, offline.InPlace())
 	}
 	if unusable := new(intake.UnusableCandidateError); errors.As(err, &unusable) && unusable.Path != offer.Path {
-		// If that candidate proves to be corrupt, report it as such, so that it is passed over.
+		// If that candidate proves to be corrupt, report it as such, so that it is skipped.
 		offer.Path = unusable.Path
 		if err := removeIfPresent(offer.Dir); err != nil {
 			return b, err

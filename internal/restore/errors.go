@@ -10,7 +10,7 @@ var (
 	ErrOtherBackup = errors.New("the backup does not match the plan")
 	// ErrOtherMembers means that the plan was created for a different member list.
 	ErrOtherMembers = errors.New("the member list does not match the plan")
-	// ErrStalePlan means that a revision has been seen that the plan's revision does not exceed.
+	// ErrStalePlan means that the plan's revision is not safely above the highest revision seen.
 	ErrStalePlan = errors.New("the plan's revision is too low")
 	// ErrPlanUndone means that the plan was undone on this node.
 	ErrPlanUndone = errors.New("the plan was undone on this node")
@@ -20,7 +20,7 @@ var (
 	ErrUnknownMember = errors.New("unknown member")
 	// ErrHasQuorum means that the old cluster is still working.
 	ErrHasQuorum = errors.New("the old cluster still has quorum")
-	// ErrOutsider means that an old member responds that the plan would not replace.
+	// ErrOutsider means that a member of the old cluster is running, and that the plan would not replace it.
 	ErrOutsider = errors.New("a member of the old cluster is still running but is not in the plan")
 	// ErrUnidentified means that a server responds at a member's address, but does not reveal its cluster.
 	ErrUnidentified = errors.New("cannot identify a running member")

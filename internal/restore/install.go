@@ -207,7 +207,7 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 		return err
 	}
 	op.showStart()
-	op.linef("The cluster will be available once %d of its %d members have been restored and started. Then verify it with "+
+	op.linef("The cluster will be available once a quorum of its members (%d of %d) has been restored and started. Then verify it with "+
 		"`etcd-drill check %s --restored CLIENT-URL` and restart its clients.", j.members.quorum(), len(j.members), shell.Path(backupFile))
 	return nil
 }

@@ -173,7 +173,7 @@ func (ms Members) local(name string, peerURLs []string) (Member, error) {
 		return Member{}, fmt.Errorf("%w: no name was specified. Use --name to specify one of these members: %s",
 			ErrUnknownMember, strings.Join(ms.names(), ", "))
 	case i < 0:
-		return Member{}, fmt.Errorf("%w: %q is not in the member list %s. Check --name. %s",
+		return Member{}, fmt.Errorf("%w: %q is not in the member list (%s). Check --name. %s",
 			ErrUnknownMember, cmp.Or(name, strings.Join(peerURLs, ",")), ms, remedy)
 	case len(peerURLs) > 0 && !slices.Equal(ms[i].PeerURLs, peerURLs):
 		return Member{}, fmt.Errorf("%w: %s has the peer URL %s on this node, but %s in the member list. %s",

@@ -15,7 +15,7 @@ func (s situation) lacksWAL() bool {
 }
 
 // checkWAL refuses if --wal-dir may have been forgotten, because etcd would then panic on its old WAL. --force does not override this,
-// since every rollback has that flag.
+// because every rollback of a cluster that has quorum needs that flag anyway.
 func (s situation) checkWAL() error {
 	if !s.lacksWAL() || s.walSpecified {
 		return nil
@@ -48,8 +48,8 @@ func (s situation) otherOwner() string {
 	return ""
 }
 
-// checkSamePlan refuses to repeat the last restore's line if another member seems to have been restored with a different plan. Such a
-// member is ahead of the backup, in a cluster that neither the backup nor this node has known.
+// checkSamePlan refuses to print the last restore's --plan command again if another member seems to have been restored with a different
+// plan. Such a member is ahead of the backup, in a cluster that is recorded neither in the backup nor on this node.
 func (s situation) checkSamePlan() error {
 	others := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool {
 		return m.isAt(s.self.PeerURLs) || !m.isAt(s.members.peerURLs()) || m.revision > 0 && m.revision <= s.source.RestorePoint ||

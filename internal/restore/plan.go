@@ -102,7 +102,7 @@ const revisionsPerSecond = 10_000
 // startRevision returns the revision at which a restored cluster starts: the highest revision seen plus the bump.
 //
 // If bump is 0, it uses recovery.UsualBump. That is not enough if the backup has been restored before and all data of that cluster is lost
-// or out of reach, because its clients have seen revisions that this node has not. The default therefore also grows with the time.
+// or out of reach, because its clients have seen revisions that this node has not. The default therefore also grows over time.
 func startRevision(highestSeen int64, bump uint64, now time.Time) (int64, error) {
 	var byClock int64
 	if bump == 0 {

@@ -191,8 +191,8 @@ func (op *operation) close(err error) error {
 		stillEmpty := op.local.DB == "" && op.local.last().Kind == datadir.Undo && op.local.Pending == nil && !op.exchanged
 		switch {
 		case op.keepStopped || stillEmpty:
-			op.linef("The static pods are stopped, and their manifests are in %s. A restore starts them again. If you replace the member "+
-				"instead, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
+			op.linef("The static pods are stopped, and their manifests are in %s. The next restore will start the pods. If you replace the "+
+				"member instead of restoring it, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
 		case op.confirmed && !op.isExchanging():
 			err = errors.Join(err, pods.PutBack())
 		default:

@@ -104,7 +104,7 @@ func (op *operation) showStart() {
 		shell.Path(op.Local.Manifest), shell.Path(op.Local.ManifestDir+string(filepath.Separator)))
 }
 
-// announce prints the line for the nodes that remain to be restored.
+// announce prints the command to run on the nodes that remain to be restored.
 func (op *operation) announce(j job, backupFile string) {
 	names := j.members.names()
 	if !op.DryRun {

@@ -126,8 +126,8 @@ func (s *survey) addMember(m sighting) {
 	}
 }
 
-// run identifies the members at the expected addresses and in those members' lists, and reads their state. A member of the cluster with
-// the ID skip is only identified.
+// run identifies the members at the expected addresses and in those members' lists, and reads their state. It does not read the state of
+// members whose cluster ID is skip.
 func (s *surveyor) run(ctx context.Context, skip identity.ClusterID) (survey, error) {
 	found := s.identify(ctx, s.addresses)
 	added := map[string][]string{} // members that joined after the backup
@@ -211,7 +211,7 @@ func (s *survey) classify(ctx context.Context, b backup, planned identity.Cluste
 // continues reports whether the member belongs to the cluster that the backup was taken from, or to one that was restored from it.
 //
 // IDs are not enough to tell. They depend only on the peer URLs and the token, so a node that starts on an empty data directory with its
-// original flags, as kubeadm's first node does, gets the old IDs again. Its data gives it away.
+// original flags, as kubeadm's first node does, gets the old IDs again. Only its data shows the difference.
 func (s sighting) continues(ctx context.Context, b backup) (bool, error) {
 	if s.quorum && s.revision > 0 && s.revision < b.source.RestorePoint {
 		return false, nil

@@ -106,7 +106,7 @@ func (op *operation) cancel(ctx context.Context, j job) error {
 	return nil
 }
 
-// showUndo prints what the undo will do, and the writes that it hides.
+// showUndo prints what the undo will do, including the writes that it rolls back.
 func (op *operation) showUndo(ctx context.Context, j job) error {
 	surveyor := surveyor{Credentials: op.Credentials}
 	surveyor.add(j.members.peerURLs(), nil)

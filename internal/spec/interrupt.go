@@ -37,7 +37,7 @@ func (s Spec) checkInterrupt() error {
 	case s.Route == recovery.RouteSeed, s.Route == recovery.RouteReplace:
 		return errors.New("--interrupt does not support adding members to a running cluster; use --recovery snapshot, db or force-new-cluster")
 	case s.RouteOrDefault() != recovery.RouteRestore && s.Interrupt == InterruptRunbook:
-		return errors.New("--interrupt runbook restores every member; use --recovery snapshot or db")
+		return errors.New("--interrupt runbook requires a recovery method that restores every member; use --recovery snapshot or db")
 	case s.TLS || s.Auth || s.RestoreMembers > 0:
 		return errors.New("--interrupt cannot be combined with --tls, --auth or --restore-members")
 	case s.SeparateWAL && s.Runbook == "":
@@ -45,7 +45,7 @@ func (s Spec) checkInterrupt() error {
 	case s.OldData && s.Runbook == "" && s.Interrupt == InterruptRestore:
 		return errors.New("--old-data requires a procedure that replaces existing data; use --runbook or --interrupt runbook")
 	case s.BackupCommand != "":
-		return errors.New("--interrupt restores a snapshot; omit --backup-command")
+		return errors.New("--interrupt cannot be combined with --backup-command, because it takes its own backup; omit --backup-command")
 	case s.Runbook != "" && s.Interrupt != InterruptRestore:
 		return errors.New("--runbook cannot be combined with --interrupt runbook; use --interrupt restore")
 	}

@@ -22,7 +22,7 @@ func TestCheckInterrupt(t *testing.T) {
 		{InterruptRestore, recovery.RouteReplace, faults.Minority, "adding members"},
 		{InterruptRestore, recovery.RouteRestart, faults.All, "--recovery restart"},
 		{InterruptRunbook, recovery.RouteRestore, faults.All, ""},
-		{InterruptRunbook, recovery.RouteForce, faults.Quorum, "--interrupt runbook restores every member"},
+		{InterruptRunbook, recovery.RouteForce, faults.Quorum, "--interrupt runbook requires a recovery method"},
 	} {
 		spec := DefaultSpec()
 		spec.Interrupt = c.interrupt

@@ -94,8 +94,8 @@ func (p procedure) notes() []string {
 		}
 	}
 	if !distributionOf(p.source).OwnRestore {
-		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same copy everywhere, because each run of "+
-			"etcd-drill runbook generates a new cluster token, and members with different tokens do not form a cluster.")
+		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same runbook on all hosts. Each run of "+
+			"etcd-drill runbook generates a new cluster token, and members with different tokens cannot form a cluster.")
 	}
 	return notes
 }

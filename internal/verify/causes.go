@@ -46,7 +46,7 @@ func (r ExternalRecovery) causeTable() []cause {
 	}
 	return []cause{
 		failure(BadRunbook, onlyIf(r.ExitCode != 0, r.Program), fmt.Sprintf("%%s exited with code %d", r.ExitCode),
-			"Read runbook.log."),
+			"Check runbook.log in the run directory for the cause."),
 		failure(BadRunbook, r.StillOld, "members that are still running with the old cluster's data: %s", stopOld),
 		failure(Split, r.Elsewhere, "members with a different cluster ID than the other members: %s", restore),
 		failure(Split, slices.Concat(r.Alone, r.Apart), "members that formed a separate cluster: %s", restore),
@@ -67,10 +67,10 @@ func (r ExternalRecovery) causeTable() []cause {
 		failure(BadRunbook, r.Leaderless, "no leader on %s, so writes are rejected",
 			"Start every member, and check that they can reach each other."),
 		failure(BadRunbook, r.Alarms, "active alarms: %s", disarm),
-		noEvidence(onlyIf(r.Old, "this same cluster"), "the backup was taken from %s, so the comparison does not test a restore",
+		noEvidence(onlyIf(r.Old, "the cluster being checked"), "the backup was taken from %s, so the comparison does not test a restore",
 			"Specify the backup from which the cluster was restored. A healthy cluster needs no restore."),
 		noEvidence(r.Unreached, "not every member was compared, because there is no response from %s",
-			"Start these members, or specify their addresses."),
+			"Start the members that did not respond, or specify their client URLs."),
 		noEvidence(r.Refused, "not every member was compared: %s", ""),
 		{subjects: r.Better.subjects(), format: "%s more than the restored backup", kind: Hazard, outcome: Intact},
 	}

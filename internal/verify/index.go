@@ -76,7 +76,8 @@ type grant struct {
 	Revoked      bool  // this is a revocation; Earliest is then the time at which it was sent
 }
 
-// byLeaseAndEarliest orders grants by lease, with the revocation of a lease before its grant.
+// byLeaseAndEarliest orders grants by lease and then by Earliest. A revocation sorts before the lease's grant only if it was sent within
+// one TTL of the grant.
 func byLeaseAndEarliest(a, b grant) int {
 	return cmp.Or(cmp.Compare(a.Lease, b.Lease), cmp.Compare(a.Earliest, b.Earliest))
 }

@@ -2,7 +2,8 @@ package verify
 
 import "time"
 
-// slowElection is far longer than a restored cluster needs to elect a leader after it starts: 6 s, or 12 s on an overloaded machine.
+// slowElection is the time without a leader above which checkLeader warns. A restored cluster normally elects a leader within 6 s of
+// starting, or 12 s on an overloaded machine.
 const slowElection = 30 * time.Second
 
 // checkLeader warns if the restored cluster took unusually long to elect a leader.

@@ -144,7 +144,7 @@ func (j *judge) checkWrite(w write, records []ledger.Record, gap bool) {
 		case c == nil:
 			clean = false
 			j.findings.fail(claimPrefix, Finding{Kind: Phantom, Key: r.Key, Revision: w.Rev},
-				"%q was changed at revision %d, but %s, which created that revision, did not change the key", r.Key, w.Rev, w)
+				"%q was changed at revision %d, but the write that created that revision (%s) did not change the key", r.Key, w.Rev, w)
 		default:
 			clean = j.checkChange(w, *c, *r) && clean
 		}

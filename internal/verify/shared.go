@@ -37,7 +37,7 @@ func (j *judge) checkShared() {
 			"the recovered cluster is empty: the workload's %s and all earlier data are lost", plural(j.loss.Writes, "write"))
 	default:
 		j.findings.skip(claimPrefix, Finding{Kind: NoEvidence, Revision: firstWrite},
-			"the recovered cluster is missing the workload's %s. Either it is empty, or it was restored from an earlier backup. "+
+			"the recovered cluster is missing the workload's %s. Either the cluster is empty, or it was restored from an earlier backup. "+
 				"Take the backup after the workload is ready", plural(j.loss.Writes, "write"))
 	}
 	if firstWrite <= j.index.maxRevision {

@@ -261,7 +261,7 @@ func (j *judge) stateSummary(want *baseline) string {
 	}
 	text += ", as in " + want.name
 	if j.stateCounts.expired > 0 {
-		text += fmt.Sprintf("; %s expired", plural(j.stateCounts.expired, "short lease"))
+		text += fmt.Sprintf("; %s expired", plural(j.stateCounts.expired, "short-lived lease"))
 	}
 	if auth.Cut {
 		text += fmt.Sprintf("; only the first %d users and roles were compared", ledger.MaxNames)

@@ -127,7 +127,7 @@ func TestExpiredLeasesAreCountedOnce(t *testing.T) {
 		s.held[i] = s.held[i][1:]
 	}
 	s.age = time.Minute
-	if got := stateClaimOf(s.verdict(t)).Text; !strings.Contains(got, "; 1 short lease expired") {
+	if got := stateClaimOf(s.verdict(t)).Text; !strings.Contains(got, "; 1 short-lived lease expired") {
 		t.Errorf("got claim %q, want it to count one expired lease", got)
 	}
 }

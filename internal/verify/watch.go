@@ -22,10 +22,10 @@ type Watch struct {
 	FirstHeard int64 `json:"firstHeard,omitempty"`
 	// Clusters lists the clusters that responded, in order.
 	Clusters []identity.ClusterID `json:"clusters"`
-	// Cancelled is the compact revision with which the watch was cancelled, or 0. Failure is any other reason why the watch stopped.
+	// Cancelled is the compact revision with which the watch was canceled, or 0. Failure is any other reason why the watch stopped.
 	Cancelled int64  `json:"cancelled,omitempty"`
 	Failure   string `json:"failure,omitempty"`
-	// Caches is set if the client keeps a cache like a Kubernetes informer and relists all keys when its watch is cancelled. Differences
+	// Caches is set if the client keeps a cache like a Kubernetes informer and relists all keys when its watch is canceled. Differences
 	// counts the keys that differ between the cache and the recovered cluster at revision Until.
 	Caches        bool         `json:"caches,omitempty"`
 	Differences   int64        `json:"differences,omitempty"`
@@ -42,7 +42,7 @@ func (w Watch) missedSilently() bool {
 	return noError && w.missed() > 0 && receivedNoneUpToLast
 }
 
-// checkWatches checks the clients that watched throughout the outage. After a revision bump, their watches must have been cancelled.
+// checkWatches checks the clients that watched throughout the outage. After a revision bump, their watches must have been canceled.
 // Without a bump, etcd sends them nothing until the new cluster passes their last revision. That is a hazard rather than data corruption
 // (etcd issues 14303 and 16028, Kubernetes issue 107457).
 func (j *judge) checkWatches() {
@@ -57,7 +57,7 @@ func (j *judge) checkWatches() {
 			continue
 		case bumped && w.Cancelled == 0:
 			j.findings.fail(claimWatch, Finding{Kind: Deaf, Revision: w.Last},
-				"the %s was not cancelled after the revision bump and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
+				"the %s was not canceled after the revision bump and missed %d of %s", w.Name, w.missed(), plural(w.Made, "change"))
 		case w.missedSilently():
 			j.findings.hazard("the %s silently missed %d of %s because it resumed at revision %d of the old cluster%s",
 				w.Name, w.missed(), plural(w.Made, "change"), w.Last+1, w.cacheDifferenceText())
@@ -103,7 +103,7 @@ func (j *judge) watchClaim() Claim {
 	}
 	text := plural(len(j.ev.Watches), "client") + " watched through the outage"
 	if cancelled > 0 {
-		text += fmt.Sprintf("; %d cancelled because the revision was compacted", cancelled)
+		text += fmt.Sprintf("; %d canceled because the revision was compacted", cancelled)
 	}
 	if silent > 0 {
 		text += fmt.Sprintf("; %d silently missed up to %s", silent, plural(missed, "change"))

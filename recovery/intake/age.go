@@ -7,7 +7,8 @@ import (
 )
 
 const (
-	// firstYear is the year before etcd 3.0. Archives and copy tools write earlier times, such as 1970 or 1980, for "unknown".
+	// firstYear is the earliest plausible year for a backup; etcd 3.0 was released in 2016. Archives and copy tools write earlier
+	// times, such as 1970 or 1980, for "unknown".
 	firstYear = 2015
 	// maxZoneOffset is the largest difference between a local time and UTC.
 	maxZoneOffset = 14 * time.Hour

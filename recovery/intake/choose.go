@@ -155,7 +155,7 @@ func (c *Choice) reportUnreadable(backups []*Backup, isIntended func(*Backup) bo
 		}
 	}
 	if count > maxUnreadableWarnings {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("%d paths in total cannot be read", count))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("a total of %d paths cannot be read", count))
 	}
 }
 

@@ -102,7 +102,7 @@ func (b *Backup) Extracted(r Received) {
 	b.updateTime()
 }
 
-// Found records the result of checking the backup.
+// Found records the result of checking or extracting the backup. An error becomes its Problem, without the remedy.
 func (b *Backup) Found(source recovery.Source, err error) {
 	b.Source = source
 	b.updateTime()

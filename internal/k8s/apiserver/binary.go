@@ -92,8 +92,8 @@ func CheckRequested(ctx context.Context, requested string) error {
 }
 
 // notInPathError returns an error that explains where to get the version. An empty version stands for the version of the user's cluster.
-// The backup's own image is suggested but never run automatically, because a backup is untrusted input. The same goes for running,
-// the result of runningBinary.
+// The backup's own image is suggested but never run automatically, because a backup is untrusted input. The same applies to the path
+// in running, which is the result of runningBinary.
 func notInPathError(version, image, running string) error {
 	wanted := "version " + version
 	release := "v" + strings.TrimPrefix(version, "v")
@@ -104,7 +104,7 @@ func notInPathError(version, image, running string) error {
 	case 1: // no patch number
 		release += ".0"
 	}
-	text := fmt.Sprintf("%s is not in $PATH; download https://dl.k8s.io/%s/bin/linux/%s/%s, run chmod +x on it, "+
+	text := fmt.Sprintf("%s is not in $PATH. Download https://dl.k8s.io/%s/bin/linux/%s/%s, make it executable, "+
 		"and pass its path to --%s", wanted, release, runtime.GOARCH, binaryName, binaryName)
 	if image != "" {
 		text += fmt.Sprintf(". Alternatively, pass the image recorded in the backup (%s:%s)", image, version)
@@ -146,7 +146,7 @@ func (s Search) fromImage(ctx context.Context, image string) (Binary, error) {
 		return Binary{}, err
 	}
 	if err := errors.Join(s.Images.CopyFromImage(ctx, image, pathInImage, file), file.Close()); err != nil {
-		return Binary{}, fmt.Errorf("%w: %w; pass the path of a binary to --kube-apiserver", ErrNoBinary, err)
+		return Binary{}, fmt.Errorf("%w: %w. Pass the path of a binary to --kube-apiserver instead", ErrNoBinary, err)
 	}
 	return inspectBinary(ctx, path)
 }

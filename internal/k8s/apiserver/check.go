@@ -84,7 +84,7 @@ type unreadableError struct{ Unread }
 
 func (e *unreadableError) Error() string {
 	if e.Encrypted {
-		return fmt.Sprintf("%s cannot be decrypted: %s; specify the cluster's EncryptionConfiguration with --encryption-provider-config",
+		return fmt.Sprintf("%s cannot be decrypted: %s. Specify the cluster's EncryptionConfiguration with --encryption-provider-config",
 			e.Path, e.Reason)
 	}
 	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Reason)

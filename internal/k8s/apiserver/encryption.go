@@ -47,7 +47,7 @@ func parseEncryption(text []byte) (document any, err error) {
 	case json.Unmarshal(text, &document) != nil, json.Unmarshal(text, &header) != nil:
 		return nil, errors.New("the file is not an EncryptionConfiguration; specify the file that your API servers use")
 	case document == nil:
-		return nil, errors.New("the file is empty")
+		return nil, errors.New("the file is empty; specify the file that your API servers use")
 	case header.Kind == "":
 		return nil, errors.New(`the field "kind" is missing; add the line "kind: EncryptionConfiguration"`)
 	case header.APIVersion == "":

@@ -59,7 +59,7 @@ func writableOrTemp(dir, kind, variable string) (string, error) {
 		err = fmt.Errorf("%s is not a private directory", private)
 	}
 	if err != nil {
-		return "", fmt.Errorf("cannot create the %s directory in the home directory or in the temporary directory (%w); set %s",
+		return "", fmt.Errorf("cannot create the %s directory under the home or temporary directory (%w). Set %s to a writable directory",
 			kind, err, variable)
 	}
 	return filepath.Join(private, kind), nil

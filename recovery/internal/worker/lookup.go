@@ -57,7 +57,7 @@ func lookup(task LookupTask) (Found, error) {
 	return found, nil
 }
 
-// containsPut reports whether one of the records of the put's revision has its key and value.
+// containsPut reports whether a record at the put's revision has the put's key and value.
 func containsPut(tx *bolt.Tx, put Put) bool {
 	records := tx.Bucket(schema.Key.Name()).Cursor()
 	first := mvcc.RevToBytes(mvcc.Revision{Main: put.Revision}, mvcc.NewRevBytes())

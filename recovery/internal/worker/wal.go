@@ -33,8 +33,8 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 	dir := filepath.Join(memberDir, "wal")
 	writes := 0
 	if _, err := os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		source.Warnings = append(source.Warnings, "the data directory has no WAL (see etcd's --wal-dir); if the member crashed, "+
-			"a restore loses the writes that are only in the WAL")
+		source.Warnings = append(source.Warnings, "the data directory has no WAL (etcd may use a separate --wal-dir). "+
+			"If the member crashed, a restore would lose any writes stored only in the WAL")
 		return
 	}
 	_ = catchPanic(func() error { // a restore does not need the WAL
