@@ -84,14 +84,16 @@ func (p *StaticPods) manifests() ([]manifest, error) {
 	return append(active, stopped...), err
 }
 
-// Stop moves the manifests away and waits until the pods have exited. If it fails or is canceled, it puts the manifests back.
+// Stop moves the manifests away and waits until the pods have exited. If it fails or is canceled, it puts the manifests back, unless
+// they had already been moved away before the call.
 //
 // It also restarts the kubelet, which discards its cached objects and any crash loop back-off, and then terminates the pods' processes.
 // Moving the manifests is not enough: a kubelet that has not reached an API server since it started, as after a reboot during the outage,
 // does not stop any pod (deletePod in pkg/kubelet/kubelet.go).
 func (p *StaticPods) Stop(ctx context.Context) (err error) {
+	wasStopped := p.Stopped()
 	defer func() {
-		if err != nil {
+		if err != nil && !wasStopped {
 			err = errors.Join(err, p.PutBack())
 		}
 	}()

@@ -196,6 +196,16 @@ func TestCancellationPutsManifestsBack(t *testing.T) {
 	n.expectUnchanged(t)
 }
 
+func TestFailedStopDoesNotStartPodsThatWereAlreadyStopped(t *testing.T) {
+	pods := newTestNode(t).pods(t)
+	check(t, pods.Stop(t.Context()))
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if err := pods.Stop(ctx); !errors.Is(err, context.Canceled) || !pods.Stopped() {
+		t.Errorf("got %v and stopped %t, want %v and the pods to stay stopped", err, pods.Stopped(), context.Canceled)
+	}
+}
+
 func TestManifestWrittenWhileStopped(t *testing.T) {
 	n := newTestNode(t)
 	pods := n.pods(t)

@@ -117,7 +117,7 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 }
 
 // exchange stops the static pods, if there are any, and puts the pending job's data in place. If it fails before it has changed the
-// member's data, it cancels the job and starts the pods again.
+// member's data, it cancels the job and starts the pods again, unless they must stay stopped.
 func (op *operation) exchange(ctx context.Context) (err error) {
 	pods := op.Local.Pods
 	if pods != nil && op.dir.Status().Pending.Phase != datadir.Exchanged {
@@ -141,7 +141,7 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		return fmt.Errorf("%w\nThe data was only partly replaced, so etcd may refuse to start. Run the command again to finish", err)
 	}
 	cleanupErr := op.dir.Abort()
-	if pods != nil {
+	if pods != nil && (errors.Is(err, errJoined) || !op.mustStayStopped()) {
 		cleanupErr = errors.Join(cleanupErr, pods.PutBack())
 	}
 	if cleanupErr != nil {

@@ -119,6 +119,12 @@ func (l localData) last() job {
 	return l.jobs[len(l.jobs)-1]
 }
 
+// emptiedByUndo reports whether the member has no data because the last job that changed its data was an undo.
+func (l localData) emptiedByUndo() bool {
+	changedData := l.Pending != nil && l.Pending.Phase != datadir.Staged
+	return l.DB == "" && !changedData && len(l.History) > 0 && l.History[len(l.History)-1].Kind == datadir.Undo
+}
+
 // earlierClusters returns the IDs of the clusters that restores on this node have created.
 func (l localData) earlierClusters() (ids []identity.ClusterID) {
 	for _, j := range l.jobs {

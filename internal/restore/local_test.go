@@ -40,3 +40,22 @@ func TestResumedRestoreUsesItsOwnFileFromADirectory(t *testing.T) {
 		}
 	}
 }
+
+func TestMemberStaysEmptyUntilARestoreChangesItsData(t *testing.T) {
+	undone := []datadir.Job{{Kind: datadir.Restore}, {Kind: datadir.Undo}}
+	tests := map[string]struct {
+		status datadir.Status
+		want   bool
+	}{
+		"after the undo":       {status: datadir.Status{History: undone}, want: true},
+		"next restore staged":  {status: datadir.Status{History: undone, Pending: &datadir.Job{Phase: datadir.Staged}}, want: true},
+		"next restore swapped": {status: datadir.Status{History: undone, Pending: &datadir.Job{Phase: datadir.Exchanged}}},
+		"old data is back":     {status: datadir.Status{History: undone, DB: "member/snap/db"}},
+		"never restored":       {},
+	}
+	for name, tt := range tests {
+		if got := (localData{Status: tt.status}).emptiedByUndo(); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}

@@ -188,9 +188,8 @@ func (op *operation) open(ctx context.Context) (err error) {
 // close releases the data directory. It returns the operation's error, together with any of its own.
 func (op *operation) close(err error) error {
 	if pods := op.Local.Pods; pods != nil && pods.Stopped() {
-		stillEmpty := op.local.DB == "" && op.local.last().Kind == datadir.Undo && op.local.Pending == nil && !op.exchanged
 		switch {
-		case op.keepStopped || stillEmpty:
+		case op.mustStayStopped():
 			op.linef("The static pods are stopped, and their manifests are in %s. The next restore will start the pods. If you replace the "+
 				"member instead of restoring it, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
 		case op.confirmed && !op.isExchanging():
@@ -205,6 +204,12 @@ func (op *operation) close(err error) error {
 		err = errors.Join(err, op.dir.Close())
 	}
 	return explainNoSpace(err)
+}
+
+// mustStayStopped reports whether an undo has left the member without data, and this operation has not replaced that data. If the static
+// pods started, etcd could create an empty cluster.
+func (op *operation) mustStayStopped() bool {
+	return op.keepStopped || op.local.emptiedByUndo() && !op.exchanged
 }
 
 // isExchanging reports whether an exchange has begun but has not been completed.

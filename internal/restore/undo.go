@@ -100,7 +100,7 @@ func (op *operation) cancel(ctx context.Context, j job) error {
 		return err
 	}
 	op.linef("The restore has been canceled.")
-	if op.Local.Pods != nil {
+	if op.Local.Pods != nil && !op.mustStayStopped() {
 		return op.Local.Pods.Start(ctx)
 	}
 	return nil
