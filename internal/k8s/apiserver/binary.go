@@ -73,7 +73,11 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 			return binary, nil
 		}
 	}
-	return Binary{}, notInPathError(version, s.Facts.Image, runningBinary(procDir))
+	var image string
+	if version == s.Facts.Version { // the backup's image is of no use if a different version was requested
+		image = s.Facts.Image
+	}
+	return Binary{}, notInPathError(version, image, runningBinary(procDir))
 }
 
 // CheckRequested validates a --kube-apiserver value before the backup is read. It returns an error if Find would fail for every backup. It
@@ -96,8 +100,8 @@ func CheckRequested(ctx context.Context, requested string) error {
 // in running, which is the result of runningBinary.
 func notInPathError(version, image, running string) error {
 	wanted := "version " + version
-	release := "v" + strings.TrimPrefix(version, "v")
-	switch strings.Count(version, ".") {
+	release := "v" + strings.TrimPrefix(trimSuffix(version), "v")
+	switch strings.Count(release, ".") {
 	case 0: // unknown version
 		wanted = "your cluster's version"
 		release = "VERSION"

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -72,6 +73,9 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	result.Objects = comparison.Same + len(comparison.Missing) - len(result.Unread)
 	result.Wrong = append(comparison.Lost, comparison.Changed...)
 	settings, err := server.Settings(ctx)
+	if err != nil && ctx.Err() == nil && slices.ContainsFunc(result.Unread, func(u Unread) bool { return u.Failed }) {
+		return result, nil // an unreadable object fails the check, and may be the reason why the settings cannot be listed
+	}
 	if err != nil {
 		return result, fmt.Errorf("read settings through kube-apiserver: %w", err)
 	}
@@ -90,20 +94,23 @@ func (e *unreadableError) Error() string {
 	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Reason)
 }
 
-// maxSuspects limits how many objects findUnreadable requests.
+// maxSuspects limits how many encrypted objects, and how many undecodable objects, findUnreadable requests.
 const maxSuspects = 10
 
 // findUnreadable requests the first few objects whose stored values look unreadable. It returns an *unreadableError for the first one
 // that the server fails to read.
 func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace, notReady *NotReadyError) error {
-	var suspects []kubediff.Key
+	var encrypted, undecodable []kubediff.Key
 	for _, key := range keyspace.Keys {
-		mayBlockCaches := key.UnknownEncoding && notReady.awaitsOnlyCaches()
-		suspicious := key.Encrypted || mayBlockCaches
-		if suspicious && key.IsExposed() && len(suspects) < maxSuspects {
-			suspects = append(suspects, key)
+		switch {
+		case !key.IsExposed():
+		case key.Encrypted:
+			encrypted = append(encrypted, key)
+		case key.UnknownEncoding && notReady.awaitsOnlyCaches():
+			undecodable = append(undecodable, key)
 		}
 	}
+	suspects := slices.Concat(encrypted[:min(len(encrypted), maxSuspects)], undecodable[:min(len(undecodable), maxSuspects)])
 	if len(suspects) == 0 {
 		return nil
 	}

@@ -66,7 +66,7 @@ func (f *Facts) readPod(pod kubediff.Message) {
 	if err != nil {
 		return
 	}
-	image := string(container.First(containerImage))
+	image, _, _ := strings.Cut(string(container.First(containerImage)), "@") // ignore a digest
 	if colon := strings.LastIndex(image, ":"); colon > strings.LastIndex(image, "/") {
 		if version := image[colon+1:]; isNewer(version, f.Version) {
 			f.Version = trimBuild(version)
@@ -110,10 +110,10 @@ func (f Facts) CheckVersion(binary Binary) error {
 	switch {
 	case server < backup:
 		return fmt.Errorf("kube-apiserver %s is too old for this backup of Kubernetes %s; use --kube-apiserver %s",
-			binary.Version, f.Version, f.Version)
+			binary.Version, f.Version, trimSuffix(f.Version))
 	case f.Exact && server > backup+1:
 		return fmt.Errorf("kube-apiserver %s is too new for this backup of Kubernetes %s (upgrades cannot skip a minor version); "+
-			"use --kube-apiserver %s", binary.Version, f.Version, f.Version)
+			"use --kube-apiserver %s", binary.Version, f.Version, trimSuffix(f.Version))
 	}
 	return nil
 }

@@ -99,7 +99,7 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	return resources, nil
 }
 
-// resourcesOf returns the listable resources of a group version. It returns none if the discovery request fails.
+// resourcesOf returns the listable resources of a group version. It returns none for an unreachable aggregated API server.
 func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []Resource, err error) {
 	var list struct {
 		Resources []struct {
@@ -109,7 +109,10 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []R
 		}
 	}
 	if err := c.Get(ctx, v.path(), &list); err != nil {
-		return nil, ctx.Err()
+		if c.isAggregated(ctx, v) {
+			return nil, nil
+		}
+		return nil, fmt.Errorf("list the resources of %s: %w", v.path(), err)
 	}
 	for _, r := range list.Resources {
 		// Component statuses are not stored in etcd. Listing them would contact the controller manager and the scheduler on this machine.
@@ -118,6 +121,15 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []R
 		}
 	}
 	return resources, nil
+}
+
+// isAggregated reports whether the group version is known to be served by a different API server.
+func (c *Client) isAggregated(ctx context.Context, v groupVersion) bool {
+	var apiService struct {
+		Spec struct{ Service *struct{} }
+	}
+	err := c.Get(ctx, "/apis/apiregistration.k8s.io/v1/apiservices/"+v.version+"."+v.group, &apiService)
+	return err == nil && apiService.Spec.Service != nil
 }
 
 // storageVersions maps the name of each custom resource to its storage version, if that version is served.
