@@ -122,15 +122,15 @@ func TestWrongDataAfterARunbookHasACure(t *testing.T) {
 	}
 }
 
-// TestTheHashOfACompactedRevision is about members that were compacted at the restored revision. One gives the hash that it had before, and
-// another one, which was started again, that of the present.
+// TestTheHashOfACompactedRevision covers members that were compacted at the restored revision. One returns the hash from before the
+// compaction. Another has been restarted, so it returns the current hash.
 func TestTheHashOfACompactedRevision(t *testing.T) {
 	w := alone(newWorld(seeded(3), ordinary))
 	w.ev.Runbook = &ExternalRecovery{ReadOnly: true}
 	w.ev.Source.HashFrom, w.members[0].HashFrom, w.members[1].HashFrom = 3, 3, -1
 	w.members[1].HashKV++
-	if v := judged(t, w); v.Outcome != Intact {
-		t.Errorf("%s: %+v", v.Outcome, v.Findings)
+	if v := judged(t, w); v.Outcome != Intact || !v.Compared.HashesSkipped {
+		t.Errorf("got %s, %+v, %+v, want intact with skipped hashes", v.Outcome, v.Compared, v.Findings)
 	}
 	for _, claim := range judged(t, w).Claims {
 		if strings.Contains(claim.Text, "HashKV equal") {

@@ -94,7 +94,7 @@ func (j *judge) watchClaim() Claim {
 		case w.missedSilently():
 			silent++
 			missed = max(missed, w.missed())
-		default:
+		case w.missed() == 0:
 			complete++
 		}
 		if w.Caches && w.Differences == 0 {
