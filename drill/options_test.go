@@ -17,3 +17,10 @@ func TestOpenListsAllMissingOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestTimeRestoreRequiresABackup(t *testing.T) {
+	_, err := TimeRestore(t.Context(), DefaultSpec(), Options{})
+	if !errors.Is(err, ErrUsage) || !strings.Contains(err.Error(), "UserBackup") {
+		t.Errorf("got %v, want a usage error about UserBackup", err)
+	}
+}

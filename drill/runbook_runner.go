@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -15,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -30,7 +30,7 @@ type runbookRunner struct {
 
 func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner {
 	rec.runbook = &verify.ExternalRecovery{
-		Program: filepath.Base(d.spec.Runbook),
+		Program: spec.CommandName(d.spec.Runbook),
 		People:  d.spec.Runbook == ByPeople,
 	}
 	return &runbookRunner{
@@ -161,7 +161,7 @@ func (r *runbookRunner) runUntilWritable(ctx context.Context, expected *harness.
 // execute runs the runbook and returns its exit code. The output goes to runbook.log in the run directory.
 func (r *runbookRunner) execute(ctx context.Context, writable <-chan struct{}) (exitCode int, err error) {
 	d := r.drill
-	script, err := d.newScript(ctx, d.spec.Runbook, d.runbookArgv, r.handover)
+	script, err := d.newScript(ctx, d.spec.Runbook, d.runbookArgv, cmp.Or(d.spec.RestoreEtcd, d.spec.Etcd), r.handover)
 	if err != nil {
 		return 0, err
 	}

@@ -33,7 +33,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 	if err != nil {
 		return err
 	}
-	script, err := d.newScript(ctx, d.spec.BackupCommand, d.backupArgv, handover)
+	script, err := d.newScript(ctx, d.spec.BackupCommand, d.backupArgv, d.spec.Etcd, handover)
 	if err != nil {
 		return err
 	}

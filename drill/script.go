@@ -69,13 +69,15 @@ func (d *Drill) newDataDir(ctx context.Context, member string) (string, error) {
 }
 
 // newScript prepares a user's script to run with the handover in its environment. The commandLine is the text that the user specified, and
-// argv is its parsed form. The caller sets the log file.
-func (d *Drill) newScript(ctx context.Context, commandLine string, argv []string, handover Handover) (userscript.Script, error) {
+// argv is its parsed form. The script finds the binaries of the given etcd build in its PATH. The caller sets the log file.
+func (d *Drill) newScript(
+	ctx context.Context, commandLine string, argv []string, etcd string, handover Handover,
+) (userscript.Script, error) {
 	site, ok := d.site.(harness.Workplace)
 	if !ok {
 		return userscript.Script{}, userscript.ErrNotLocal
 	}
-	binaries, err := site.Programs(ctx, d.spec.Etcd)
+	binaries, err := site.Programs(ctx, etcd)
 	if err != nil {
 		return userscript.Script{}, err
 	}

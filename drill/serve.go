@@ -47,7 +47,7 @@ func Serve(ctx context.Context, spec Spec, opts Options, ready func(ServedBackup
 	}
 	defer func() {
 		err = errors.Join(err, d.Close(ctx))
-		if d.folder.Exists() && !errors.Is(err, ErrNotEmpty) {
+		if d.folder.Exists() {
 			err = errors.Join(err, os.RemoveAll(string(d.folder)))
 		}
 	}()

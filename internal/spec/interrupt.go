@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -75,7 +74,7 @@ func (s Spec) interruptionTitle() string {
 	command := "etcdutl snapshot restore"
 	switch {
 	case s.Runbook != "":
-		command = filepath.Base(s.Runbook)
+		command = CommandName(s.Runbook)
 	case s.Interrupt == InterruptRunbook:
 		command = "the commands of etcd-drill runbook"
 	case s.Route == recovery.RouteForce:

@@ -28,6 +28,19 @@ func ResolveCommand(flag, command string) ([]string, error) {
 	return words, nil
 }
 
+// CommandName returns the short name of a user's command, for messages. It omits arguments and variable assignments, which may be secret.
+func CommandName(command string) string {
+	if _, err := os.Stat(command); err == nil { // a file whose path may contain spaces
+		return filepath.Base(command)
+	}
+	for word := range strings.FieldsSeq(command) {
+		if !assignmentPattern.MatchString(word) {
+			return filepath.Base(word)
+		}
+	}
+	return "the command"
+}
+
 // WorkingDir returns the directory in which a runbook or a backup command runs. A command with arguments runs in the current directory. A
 // command without arguments runs in the run's work directory, so that it does not find the files that it created in an earlier run.
 func WorkingDir(command, work string) (string, error) {

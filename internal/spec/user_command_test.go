@@ -75,3 +75,19 @@ func TestWorkingDir(t *testing.T) {
 		}
 	}
 }
+
+func TestCommandName(t *testing.T) {
+	withSpace := filepath.Join(t.TempDir(), "my restore.sh")
+	if err := os.WriteFile(withSpace, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for command, want := range map[string]string{
+		"./restore.sh --from /mnt/backups": "restore.sh",
+		"TOKEN=secret ./backup.sh":         "backup.sh",
+		withSpace:                          "my restore.sh",
+	} {
+		if got := CommandName(command); got != want {
+			t.Errorf("CommandName(%q) = %q, want %q", command, got, want)
+		}
+	}
+}
