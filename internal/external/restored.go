@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -40,6 +41,7 @@ func newRestored(
 ) (Restored, error) {
 	result := &verify.ExternalRecovery{}
 	restored := Restored{Recovery: result}
+	members = withUniqueNames(members)
 	result.Members = evidenceStatuses(members, source)
 	if errors.Is(surveyErr, fetch.ErrPassword) {
 		return restored, fmt.Errorf("%w. A restore reverts passwords, so use the password that was valid when the backup was taken", surveyErr)
@@ -104,7 +106,7 @@ func membersAhead(members []fetch.MemberStatus) (names []string) {
 func toStarted(members []fetch.MemberStatus) (started []harness.Started) {
 	for i, m := range members {
 		member := harness.Started{Seat: harness.Seat{Name: m.Name}, ID: m.Member, Endpoint: harness.Endpoint{Client: m.Endpoint}}
-		if !harness.ValidName(m.Name) { // the name is used for a directory
+		if !harness.ValidName(m.Name) || m.Name == artifacts.BaseName { // the name is used for a directory
 			member.Seat.Name = fmt.Sprintf("member-%d", i+1)
 		}
 		if urls := fetch.Listed(m.List, m.Member).GetPeerURLs(); len(urls) > 0 {

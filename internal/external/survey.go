@@ -124,7 +124,7 @@ func (c *Cluster) connectedPeers(ctx context.Context) (peers map[identity.Member
 
 // evidenceStatuses converts the statuses to the form that is stored as evidence and shown in the report.
 func evidenceStatuses(members []fetch.MemberStatus, backup recovery.Source) (statuses []verify.MemberStatus) {
-	for _, m := range members {
+	for _, m := range withUniqueNames(members) {
 		statuses = append(statuses, verify.MemberStatus{
 			Name:     cmp.Or(m.Name, m.Endpoint),
 			Endpoint: m.Endpoint,
@@ -141,6 +141,21 @@ func evidenceStatuses(members []fetch.MemberStatus, backup recovery.Source) (sta
 		})
 	}
 	return statuses
+}
+
+// withUniqueNames returns a copy of members in which the member ID is appended to a name that different members share. etcd does not
+// require unique names, and calls every member "default" unless it has --name, but the evidence identifies members by name.
+func withUniqueNames(members []fetch.MemberStatus) []fetch.MemberStatus {
+	unique := slices.Clone(members)
+	for i, m := range members {
+		sharesName := func(other fetch.MemberStatus) bool {
+			return other.Name == m.Name && other.Member != m.Member && other.Member != 0
+		}
+		if m.Name != "" && m.Member != 0 && slices.ContainsFunc(members, sharesName) {
+			unique[i].Name = m.Name + "-" + m.Member.String()
+		}
+	}
+	return unique
 }
 
 // displayName returns the member's name. A member that has never started has none, so its peer URL or its ID is used instead.

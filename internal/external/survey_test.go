@@ -170,3 +170,14 @@ func TestSeparateClusterAtAdvertisedURL(t *testing.T) {
 		t.Errorf("got %v, want ErrOtherCluster", err)
 	}
 }
+
+func TestMembersThatShareANameGetUniqueNames(t *testing.T) {
+	members := []fetch.MemberStatus{{Name: "default", Member: 0xa}, {Name: "default", Member: 0xb}, {Name: "m3", Member: 0xc}}
+	var names []string
+	for _, status := range evidenceStatuses(members, recovery.Source{}) {
+		names = append(names, status.Name)
+	}
+	if want := []string{"default-a", "default-b", "m3"}; !slices.Equal(names, want) {
+		t.Errorf("got names %q, want %q", names, want)
+	}
+}
