@@ -14,9 +14,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// watchCancelTimeout is how long a member without a leader may take to cancel a watch that requires one. etcd cancels it after three
+// watchCancelTimeout returns how long a member without a leader may take to cancel a watch that requires one. etcd cancels it after three
 // election timeouts (server/etcdserver/api/v3rpc/interceptor.go, monitorLeader).
-const watchCancelTimeout = 10 * time.Second
+func watchCancelTimeout(m *harness.Member) time.Duration {
+	return max(10*time.Second, 5*m.ElectionTimeout())
+}
 
 // errWatchOpen is the reason to keep waiting for a watch to be canceled.
 var errWatchOpen = errors.New("the watch is still open")
@@ -25,6 +27,7 @@ var errWatchOpen = errors.New("the watch is still open")
 // keep the other watch open. Each channel receives the error that ends its watch.
 type leaderlessWatches struct {
 	member        string
+	timeout       time.Duration // for the member to cancel the watch that requires a leader
 	requireLeader <-chan error
 	plain         <-chan error
 	cancel        context.CancelFunc
@@ -34,6 +37,7 @@ func startLeaderlessWatches(ctx context.Context, m *harness.Member, client *clie
 	ctx, cancel := context.WithCancel(ctx)
 	return leaderlessWatches{
 		member:        m.Name(),
+		timeout:       watchCancelTimeout(m),
 		requireLeader: startWatch(clientv3.WithRequireLeader(ctx), client),
 		plain:         startWatch(ctx, client),
 		cancel:        cancel,
@@ -69,7 +73,7 @@ func (w leaderlessWatches) violation(ctx context.Context, probe *harness.Probe) 
 		}
 	default:
 	}
-	err := await.Until(ctx, await.Condition{Name: "a watch to be canceled", Timeout: watchCancelTimeout}, func(ctx context.Context) error {
+	err := await.Until(ctx, await.Condition{Name: "a watch to be canceled", Timeout: w.timeout}, func(ctx context.Context) error {
 		select {
 		case <-w.requireLeader: //nolint:errcheck // any error means that the watch has ended
 			return nil
@@ -83,5 +87,5 @@ func (w leaderlessWatches) violation(ctx context.Context, probe *harness.Probe) 
 	if !errors.Is(err, errWatchOpen) || ctx.Err() != nil {
 		return ""
 	}
-	return fmt.Sprintf("%s had no leader for more than %s but did not cancel a watch that requires a leader", w.member, watchCancelTimeout)
+	return fmt.Sprintf("%s had no leader for more than %s but did not cancel a watch that requires a leader", w.member, w.timeout)
 }

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -36,9 +37,13 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	if m.exitExpected.Load() {
 		return Ending{}, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, exitCheckTimeout)
-	defer cancel()
-	exit, err := m.Wait(ctx)
+	exit, err := m.waitUpTo(ctx, exitCheckTimeout)
+	if errors.Is(err, context.DeadlineExceeded) {
+		// The runtime may merely be slow to respond. A member that has an address is running.
+		if _, endpointErr := m.Endpoint(ctx); endpointErr != nil {
+			exit, err = m.waitUpTo(ctx, slowExitCheckTimeout)
+		}
+	}
 	if err != nil {
 		return Ending{}, false // still running, or never started
 	}
@@ -53,8 +58,17 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	return ending, true
 }
 
+func (m *Member) waitUpTo(ctx context.Context, timeout time.Duration) (Exit, error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	return m.Wait(ctx)
+}
+
 // ExpectEnd marks the running process as expected to exit, for example because of an injected fault. Ended does not report that exit.
 func (m *Member) ExpectEnd() { m.exitExpected.Store(true) }
 
 // exitCheckTimeout is how long the runtime has to report that a process has exited. Ended blocks this long if the process is running.
 const exitCheckTimeout = 50 * time.Millisecond
+
+// slowExitCheckTimeout replaces exitCheckTimeout for a member that no longer has an address, and so has probably exited.
+const slowExitCheckTimeout = 5 * time.Second

@@ -88,8 +88,14 @@ type abortingWriter struct{}
 
 func (abortingWriter) Write([]byte) (int, error) { return 0, errFileExists }
 
-// Has reports whether the file exists in the disk's data directory. It reads only the beginning of the file.
-func Has(ctx context.Context, disk Disk, path string) bool {
-	err := disk.Fetch(ctx, path, abortingWriter{})
-	return err == nil || errors.Is(err, errFileExists)
+// Has reports whether the file exists in the disk's data directory. It also returns false if that cannot be determined.
+func Has(ctx context.Context, disk Disk, path string) bool { return CheckFile(ctx, disk, path) == nil }
+
+// CheckFile returns nil if the file exists in the disk's data directory, and an error that wraps fs.ErrNotExist if it does not. Any other
+// error means that the disk cannot be read. CheckFile reads only the beginning of the file.
+func CheckFile(ctx context.Context, disk Disk, path string) error {
+	if err := disk.Fetch(ctx, path, abortingWriter{}); !errors.Is(err, errFileExists) {
+		return err
+	}
+	return nil
 }

@@ -2,9 +2,11 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	"go.etcd.io/etcd/api/v3/authpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -60,7 +62,7 @@ func createRoles(ctx context.Context, client *clientv3.Client) error {
 		return err
 	}
 	_, err := client.RoleRevokePermission(ctx, editorName, forbiddenPrefix, clientv3.GetPrefixRangeEnd(forbiddenPrefix))
-	return err
+	return unlessRepeated(err, rpctypes.ErrPermissionNotGranted)
 }
 
 // createUsers creates three users and then changes each of them: the reader loses the editor role, the editor gets a new password, and the
@@ -69,7 +71,7 @@ func createUsers(ctx context.Context, client *clientv3.Client, root harness.Logi
 	if err := addUser(ctx, client, loginOf(readerName, root), readerName, editorName); err != nil {
 		return err
 	}
-	if _, err := client.UserRevokeRole(ctx, readerName, editorName); err != nil {
+	if _, err := client.UserRevokeRole(ctx, readerName, editorName); unlessRepeated(err, rpctypes.ErrRoleNotGranted) != nil {
 		return err
 	}
 	if err := addUser(ctx, client, previousLogin(editorName, root), readerName, editorName); err != nil {
@@ -82,12 +84,21 @@ func createUsers(ctx context.Context, client *clientv3.Client, root harness.Logi
 		return err
 	}
 	_, err := client.UserDelete(ctx, deletedName)
+	return unlessRepeated(err, rpctypes.ErrUserNotFound)
+}
+
+// unlessRepeated returns err, or nil if it is alreadyDone. The client retries a request whose response was lost, and etcd then responds
+// with alreadyDone if it has applied the first attempt.
+func unlessRepeated(err, alreadyDone error) error {
+	if errors.Is(err, alreadyDone) {
+		return nil
+	}
 	return err
 }
 
 // addRole creates a role and grants it the permission on each prefix.
 func addRole(ctx context.Context, client *clientv3.Client, name string, permission authpb.Permission_Type, prefixes ...string) error {
-	if _, err := client.RoleAdd(ctx, name); err != nil {
+	if _, err := client.RoleAdd(ctx, name); unlessRepeated(err, rpctypes.ErrRoleAlreadyExist) != nil {
 		return err
 	}
 	for _, prefix := range prefixes {
@@ -101,7 +112,7 @@ func addRole(ctx context.Context, client *clientv3.Client, name string, permissi
 
 // addUser creates a user and grants it the roles.
 func addUser(ctx context.Context, client *clientv3.Client, login harness.Login, roles ...string) error {
-	if _, err := client.UserAdd(ctx, login.User, login.Password); err != nil {
+	if _, err := client.UserAdd(ctx, login.User, login.Password); unlessRepeated(err, rpctypes.ErrUserAlreadyExist) != nil {
 		return err
 	}
 	for _, role := range roles {

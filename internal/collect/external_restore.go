@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -74,8 +75,12 @@ func (r Reader) matchBackup(
 	} else {
 		source.Compacted = max(source.Compacted, hash.CompactRevision)
 	}
-	if hash, err = client.HashKV(ctx, client.Endpoints()[0], hashRevision); err != nil {
-		return source, bump, false, nil // the member never had this revision
+	hash, err = client.HashKV(ctx, client.Endpoints()[0], hashRevision)
+	if errors.Is(err, rpctypes.ErrFutureRev) || errors.Is(err, rpctypes.ErrCompacted) {
+		return source, bump, false, nil // the member does not have this revision
+	}
+	if err != nil {
+		return source, bump, false, fmt.Errorf("read hash at revision %d: %w", hashRevision, err)
 	}
 	dir, err := os.MkdirTemp(r.TempDir, "compare-")
 	if err != nil {

@@ -43,6 +43,11 @@ type FenceCheck struct {
 // not be started.
 func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fence *verify.Fence, err error) {
 	before := fingerprintCluster(ctx, c.New, nil)
+	for i, m := range c.New.Members() {
+		if before[i].errText != "" { // the old member has not started yet, so it cannot be the cause
+			return nil, nil, fmt.Errorf("check fencing: read the state of %s: %s", m.Name(), before[i].errText)
+		}
+	}
 	if oldMember, err = c.Member.Return(ctx, c.Site, c.Disk); err != nil {
 		return nil, nil, err
 	}

@@ -2,11 +2,13 @@ package collect
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -92,7 +94,8 @@ func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, erro
 	if _, err := r.readToFiles(ctx, client, spec, artifacts.BaseName, verify.KeysOnly); err != nil {
 		return nil, err
 	}
-	if _, err := client.Compact(ctx, base.Revision, clientv3.WithCompactPhysical()); err != nil {
+	_, err = client.Compact(ctx, base.Revision, clientv3.WithCompactPhysical())
+	if err != nil && !errors.Is(err, rpctypes.ErrCompacted) { // the client may have retried a request that was applied
 		return nil, fmt.Errorf("compact at revision %d: %w", base.Revision, err)
 	}
 	return base, nil

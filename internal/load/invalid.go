@@ -72,6 +72,8 @@ func (o *Observer) try(ctx context.Context, client *clientv3.Client, member stri
 	case err == nil && r.want == nil:
 	case err == nil && errors.Is(r.want, rpctypes.ErrPermissionDenied):
 		o.report(verify.Unprotected, member, "accepted %s, although none of the user's roles allows it", r.name)
+	case err == nil && errors.Is(r.want, errWatchRejected): // etcd's reason for rejecting a watch is not a fixed text
+		o.report(verify.AcceptedInvalid, member, "accepted %s instead of rejecting it", r.name)
 	case err == nil:
 		o.report(verify.AcceptedInvalid, member, "accepted %s instead of rejecting it with %q", r.name, r.want)
 	case r.want != nil && isOneOf(err, r.want):

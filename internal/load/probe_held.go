@@ -108,6 +108,7 @@ func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err
 	const ttl = lockTTL * time.Second
 	var term uint64
 	var waitedInTerm time.Duration
+	var overdue bool // a violation has been reported
 	lastResponse := time.Now()
 	condition := await.Condition{
 		Name:     "lock " + a.keys.lock + " to expire",
@@ -133,11 +134,12 @@ func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err
 			waitedInTerm = 0
 		case waitedInTerm > ttl+expiryGracePeriod:
 			a.reportOverdueKey(ctx, a.keys.lock, clientv3.LeaseID(resp.Kvs[0].Lease), waitedInTerm-ttl)
+			overdue = true
 			return await.Permanent(errLockHeld)
 		}
 		return errLockHeld
 	})
-	if errors.Is(err, errLockHeld) {
+	if overdue {
 		return false, ctx.Err()
 	}
 	return err == nil, err

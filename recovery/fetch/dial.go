@@ -20,10 +20,18 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
+// connectTimeout limits a connection test for callers that have no deadline. A frozen member accepts a connection but never responds.
+const connectTimeout = 30 * time.Second
+
 // dial returns a client that accepts responses only from the given member, or from any member at its endpoint if the IDs are zero. It
 // tests the connection first, because the client would keep retrying and then report only that the connection failed.
 func (l Living) dial(ctx context.Context, member MemberStatus) (*clientv3.Client, error) {
-	if err := testConnection(ctx, member.Endpoint, l.tlsConfig(member.Endpoint)); err != nil {
+	testCtx, cancel := context.WithTimeoutCause(ctx, connectTimeout, fmt.Errorf("%w within %s", ErrUnreachable, connectTimeout))
+	defer cancel()
+	if err := testConnection(testCtx, member.Endpoint, l.tlsConfig(member.Endpoint)); err != nil {
+		if testCtx.Err() != nil && ctx.Err() == nil {
+			return nil, context.Cause(testCtx)
+		}
 		return nil, err
 	}
 	return harness.Dial(member.Endpoint, harness.Access{

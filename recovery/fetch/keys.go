@@ -1,6 +1,7 @@
 package fetch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -35,7 +36,12 @@ func (l Living) Keys(ctx context.Context, member MemberStatus) ledger.Stream[led
 		getPage := func(from string) (*clientv3.GetResponse, error) {
 			ctx, cancel := withKeyReadTimeout(ctx)
 			defer cancel()
-			return client.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithKeysOnly(), clientv3.WithSerializable(), clientv3.WithLimit(pageKeys))
+			page, err := client.Get(ctx, from,
+				clientv3.WithFromKey(), clientv3.WithKeysOnly(), clientv3.WithSerializable(), clientv3.WithLimit(pageKeys))
+			if err != nil {
+				return nil, cmp.Or(context.Cause(ctx), err)
+			}
+			return page, nil
 		}
 		for page, err := range keypage.Pages(keypage.FirstKey, getPage) {
 			if err != nil {

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -58,7 +59,7 @@ func Extract(ctx context.Context, w Worker, src recovery.Source, extraction Extr
 		}
 		*path = absolute
 		if _, err := os.Lstat(absolute); !errors.Is(err, fs.ErrNotExist) {
-			return recovery.Contents{}, fmt.Errorf("extract %s: output %s: %w", src.Path, absolute, errors.Join(err, fs.ErrExist))
+			return recovery.Contents{}, fmt.Errorf("extract %s: output %s: %w", src.Path, absolute, cmp.Or(err, fs.ErrExist))
 		}
 	}
 	var resp worker.Response
