@@ -212,7 +212,9 @@ func isSnapDir(dir string) bool {
 	if !isFile(filepath.Join(dir, "db")) {
 		return false
 	}
-	return len(glob.In(dir, "*.snap")) > 0 || strings.HasSuffix(filepath.ToSlash(dir), path.Dir(blob.DBFile)) ||
+	// Saved snapshots often have the extension .snap too, so only etcd's own names count (server/etcdserver/api/snap/snapshotter.go, save).
+	raftSnapshots := glob.In(dir, "????????????????-????????????????.snap")
+	return len(raftSnapshots) > 0 || strings.HasSuffix(filepath.ToSlash(dir), path.Dir(blob.DBFile)) ||
 		isWALDir(filepath.Join(filepath.Dir(dir), "wal"))
 }
 

@@ -57,6 +57,8 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			at("db-2026-12-18_03-00", one, copied), at("db-2026-12-19_03-00", two, copied), at("db-2026-12-20_03-00", three, copied),
 			{name: "db", link: "hard:db-2026-12-18_03-00"},
 		}, "db-2026-12-20_03-00", ""},
+		"an old db file next to .snap files": {[]packedFile{at("db", db(one), 0), at("etcd-2026-12-20.snap", three, 6)},
+			"etcd-2026-12-20.snap", ""},
 		"before and after noon": {[]packedFile{at("e-2026-12-20_03-00-PM.db", two, copied), at("e-2026-12-20_11-00-AM.db", one, copied)},
 			"e-2026-12-20_03-00-PM.db", ""},
 		"a folder for each day": {[]packedFile{at("2026/12/19/etcd.db", two, copied), at("2026/12/20/etcd.db", three, copied)},

@@ -83,7 +83,14 @@ func peekDatabase(tx *bolt.Tx, source *recovery.Source) error {
 	records := tx.Bucket(schema.Key.Name()).Cursor() // panics if the bucket is missing; viewDatabase reports that as corruption
 	now := time.Now()
 	renewals := heartbeats{}
-	for key, value := records.Last(); key != nil && source.Records < recentRecords; key, value = records.Prev() {
+	// The heartbeats must be added in revision order, so first find the oldest of the recent records.
+	var oldest []byte
+	key, _ := records.Last()
+	for n := 0; key != nil && n < recentRecords; n++ {
+		oldest = key
+		key, _ = records.Prev()
+	}
+	for key, value := records.Seek(oldest); key != nil && source.Records < recentRecords; key, value = records.Next() {
 		record, err := decodeRecord(key, value)
 		if err != nil {
 			return err
