@@ -10,9 +10,9 @@ import (
 	"github.com/moby/moby/client"
 )
 
-// containerIDPattern extracts the current container's ID from its mount table. Engines mount /etc/hostname and /etc/resolv.conf from a
-// directory that is named after the ID.
-var containerIDPattern = regexp.MustCompile(`containers/(?P<id>[0-9a-f]{64})/`)
+// containerIDPattern extracts the current container's ID from its mount table. Engines mount /etc/hostname from a directory that is
+// named after the ID. Other mounts are ignored, because the mount table of a host lists the directories of all its containers.
+var containerIDPattern = regexp.MustCompile(`containers/(?P<id>[0-9a-f]{64})/\S* /etc/hostname `)
 
 // currentContainerID returns the ID of the container that this process runs in, or "" if it does not run in one.
 func currentContainerID() string {
