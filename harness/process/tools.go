@@ -10,8 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -44,7 +46,9 @@ func (r *Runtime) locateTools(ctx context.Context, etcd string) (dir, origin str
 	}
 	// Link the binary and the tools into one cache directory under their standard names. The hash gives each combination its own directory.
 	sum := sha256.Sum256([]byte(etcd + etcdutl))
-	dir = filepath.Join(r.cfg.CacheDir, fmt.Sprintf("etcd-%s-%s-%s-%x", version, runtime.GOOS, runtime.GOARCH, sum[:4]))
+	prefix := fmt.Sprintf("etcd-%s-%s-%s-", version, runtime.GOOS, runtime.GOARCH)
+	removeStaleLinks(r.cfg.CacheDir, prefix)
+	dir = filepath.Join(r.cfg.CacheDir, fmt.Sprintf("%s%x", prefix, sum[:4]))
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", "", err
 	}
@@ -54,4 +58,19 @@ func (r *Runtime) locateTools(ctx context.Context, etcd string) (dir, origin str
 		}
 	}
 	return dir, fmt.Sprintf("%s, with etcdutl %s (%s)", etcd, version, toolsOrigin), nil
+}
+
+// removeStaleLinks removes the directories of earlier runs whose etcdutl link is dangling. The path of the embedded tools is valid only
+// while the process that created the link is running. Recent directories are kept, because that process may be in a different PID
+// namespace. Errors are ignored, because the directories contain only links.
+func removeStaleLinks(cacheDir, prefix string) {
+	for _, link := range glob.In(cacheDir, prefix+"*/etcdutl") {
+		info, err := os.Lstat(link)
+		if err != nil || time.Since(info.ModTime()) < 24*time.Hour {
+			continue
+		}
+		if _, err := os.Stat(link); errors.Is(err, fs.ErrNotExist) {
+			_ = os.RemoveAll(filepath.Dir(link))
+		}
+	}
 }
