@@ -139,7 +139,7 @@ func (r renamedCommand) commandLine(flags *pflag.FlagSet, args []string) ([]stri
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case !isPassedThrough(flag.Name):
-		case flag.Value.String() == "true":
+		case flag.Value.Type() == "bool" && flag.Value.String() == "true":
 			words = append(words, "--"+flag.Name)
 		default:
 			words = append(words, "--"+flag.Name+"="+flag.Value.String())

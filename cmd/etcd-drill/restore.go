@@ -241,5 +241,8 @@ func (c *restoreCommand) nodeFlags() string {
 			given = append(given, "--"+name)
 		}
 	}
+	if dir := c.flagSet.Lookup("manifest-dir"); dir.Changed && dir.Value.String() != node.NoManifests {
+		given = append(given, "--manifest-dir")
+	}
 	return english.WordSeries(given, "and")
 }

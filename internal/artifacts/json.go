@@ -13,17 +13,14 @@ func WriteJSON(path string, value any) error {
 	if err != nil {
 		return fmt.Errorf("write %s: %w", filepath.Base(path), err)
 	}
-	if err := os.WriteFile(path, append(text, '\n'), 0o600); err != nil {
-		return fmt.Errorf("write evidence: %w", err)
-	}
-	return nil
+	return os.WriteFile(path, append(text, '\n'), 0o600)
 }
 
 // ReadJSON decodes a JSON file into value.
 func ReadJSON(path string, value any) error {
 	text, err := os.ReadFile(path)
 	if err != nil {
-		return fmt.Errorf("read evidence: %w", err)
+		return err
 	}
 	if err := json.Unmarshal(text, value); err != nil {
 		return fmt.Errorf("read %s: %w", path, err)
