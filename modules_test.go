@@ -33,7 +33,7 @@ func TestEmbeddedEtcdUsesItsOwnLibraryVersions(t *testing.T) {
 	}
 	for _, module := range []string{"go.etcd.io/bbolt", "go.etcd.io/raft/v3", "google.golang.org/grpc"} {
 		if got := query("{{.Version}}", module); got != versions[module] {
-			t.Errorf("%s: got version %s, want %s as in the go.mod of etcd", module, got, versions[module])
+			t.Errorf("%s: got version %s, want %s as in etcd's go.mod", module, got, versions[module])
 		}
 	}
 }

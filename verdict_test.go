@@ -28,7 +28,7 @@ func TestOnlyVerifyProducesVerdicts(t *testing.T) {
 		for _, name := range p.GoFiles {
 			files = append(files, checker.parse(filepath.Join(p.Dir, name), nil))
 		}
-		for _, at := range checker.verdictAuthors(p.ImportPath, files) {
+		for _, at := range checker.verdictWrites(p.ImportPath, files) {
 			t.Errorf("%s constructs or changes a verdict; record evidence for verify.Judge instead", at)
 		}
 		checked++
@@ -38,7 +38,7 @@ func TestOnlyVerifyProducesVerdicts(t *testing.T) {
 	}
 }
 
-func TestVerdictAuthorsAreDetected(t *testing.T) {
+func TestVerdictWritesAreDetected(t *testing.T) {
 	checker := newTypeChecker(t)
 	for statement, want := range map[string]int{
 		"v = verify.Verdict{}":                       0,
@@ -51,7 +51,7 @@ func TestVerdictAuthorsAreDetected(t *testing.T) {
 		"v = v.WithFirst(verify.Finding{})":          1,
 	} {
 		source := `package p; import "` + verifyPackage + `"; type alias = verify.Verdict; func f(v verify.Verdict) { ` + statement + " }"
-		if got := checker.verdictAuthors("p", []*ast.File{checker.parse("p.go", []byte(source))}); len(got) != want {
+		if got := checker.verdictWrites("p", []*ast.File{checker.parse("p.go", []byte(source))}); len(got) != want {
 			t.Errorf("%s: got %d violations, want %d", statement, len(got), want)
 		}
 	}
@@ -90,8 +90,8 @@ func (c typeChecker) parse(path string, source []byte) *ast.File {
 	return file
 }
 
-// verdictAuthors returns the positions at which a package constructs or changes a verdict.
-func (c typeChecker) verdictAuthors(path string, files []*ast.File) []token.Position {
+// verdictWrites returns the positions at which a package constructs or changes a verdict.
+func (c typeChecker) verdictWrites(path string, files []*ast.File) []token.Position {
 	c.t.Helper()
 	info := &types.Info{Types: map[ast.Expr]types.TypeAndValue{}}
 	if _, err := (&types.Config{Importer: c.imports}).Check(path, c.files, files, info); err != nil {

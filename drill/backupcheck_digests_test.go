@@ -70,7 +70,7 @@ func digestsAfterExtracting(t *testing.T, backup UserBackup) report.Digests {
 	return check.report(nil).Digests
 }
 
-func TestReportOfAnAbortedRunHasItsExecutionAndBackup(t *testing.T) {
+func TestAbortedRunReportsExecutionAndBackupDigest(t *testing.T) {
 	folder, events, err := artifacts.Make(t.TempDir(), nil)
 	if err != nil {
 		t.Fatal(err)
@@ -86,9 +86,9 @@ func TestReportOfAnAbortedRunHasItsExecutionAndBackup(t *testing.T) {
 	}
 	r := (&runState{drill: d}).report(errors.New("aborted"))
 	if e := r.Execution; !e.StartedAt.Equal(events.At(EventOpened)) || e.Host != host || e.User == "" || r.Digests.Database != "c0ffee" {
-		t.Errorf("got %+v and %+v", e, r.Digests)
+		t.Errorf("got execution %+v and digests %+v, want the start time, host, user and database digest", e, r.Digests)
 	}
 	if e := NotBegun(DefaultSpec(), Options{}, errors.New("no etcd")).Execution; e.StartedAt.IsZero() || e.Host != host {
-		t.Errorf("a run that did not start has %+v", e)
+		t.Errorf("run that did not start: got execution %+v, want a start time and the host", e)
 	}
 }

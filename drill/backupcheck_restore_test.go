@@ -28,16 +28,16 @@ func TestAvailableEtcdFallsBackToDefault(t *testing.T) {
 		versions      map[string]string
 		etcd, warning string
 	}{
-		"the release is there":   {map[string]string{"3.6": "3.6.16", "": "3.7.4"}, "3.6", ""},
-		"the default takes over": {map[string]string{"": "3.7.4"}, "3.7.4", wantWarning},
-		"there is no etcd":       {nil, "", ""},
+		"release is available":    {map[string]string{"3.6": "3.6.16", "": "3.7.4"}, "3.6", ""},
+		"fallback to the default": {map[string]string{"": "3.7.4"}, "3.7.4", wantWarning},
+		"no etcd is available":    {nil, "", ""},
 	} {
 		etcd, warning, err := availableEtcd(t.Context(), fixedRuntime{versions: c.versions}, "3.6")
 		if etcd != c.etcd || warning != c.warning || (err != nil) != (c.etcd == "") {
 			t.Errorf("%s: got %q, %q, %v", name, etcd, warning, err)
 		}
 		if err != nil && (!errors.Is(err, ErrNoEtcd) || !strings.Contains(err.Error(), "cannot build etcd 3.6")) {
-			t.Errorf("%s: got %v", name, err)
+			t.Errorf("%s: got %v, want ErrNoEtcd with the build error", name, err)
 		}
 	}
 }

@@ -33,9 +33,9 @@ func TestRecoveryTimeStartsAfterChoosingBackup(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	folder := t.TempDir()
+	dir := t.TempDir()
 	for _, name := range []string{"etcd-2026-12-18.db", "etcd-2026-12-19.db"} {
-		if err := os.WriteFile(filepath.Join(folder, name), backup, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, name), backup, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -51,8 +51,8 @@ func TestRecoveryTimeStartsAfterChoosingBackup(t *testing.T) {
 	}}
 	d := &Drill{opts: Options{Progress: func(func() string) {}}, workspace: &workspace{events: events, run: run}}
 	check := &backupCheck{runState: runState{drill: d}}
-	err = check.extract(t.Context(), UserBackup{File: folder})
-	if want := "backup " + filepath.Join(folder, "etcd-2026-12-19.db"); err != nil || saving != want {
+	err = check.extract(t.Context(), UserBackup{File: dir})
+	if want := "backup " + filepath.Join(dir, "etcd-2026-12-19.db"); err != nil || saving != want {
 		t.Errorf("got first event %q, %v; want %q", saving, err, want)
 	}
 	if elapsed := events.At(EventSaving).Sub(events.At(EventChoosing)); elapsed <= 0 {

@@ -18,7 +18,7 @@ func TestAwaitFilledFailsWhenAllMembersExit(t *testing.T) {
 	removed := stubNode{wait: errors.New("no such container")}
 	for name, c := range map[string]struct {
 		m1, m2 stubNode
-		want   string // in the error
+		want   string // a substring of the error
 	}{
 		"all members exited":             {m1: dead, m2: dead, want: "panic: no such page"},
 		"all members exited or are gone": {m1: dead, m2: removed, want: "m2: no such container"},
@@ -52,7 +52,7 @@ func TestAwaitFilledFailsWhenAllMembersExit(t *testing.T) {
 				defer cancel()
 			}
 			if err = workload.AwaitFilled(ctx); err == nil || !strings.Contains(err.Error(), c.want) {
-				t.Errorf("got %v, want %q in it", err, c.want)
+				t.Errorf("got %v, want an error containing %q", err, c.want)
 			}
 		})
 	}

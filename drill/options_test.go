@@ -9,11 +9,11 @@ import (
 func TestOpenListsAllMissingOptions(t *testing.T) {
 	d, err := Open(t.Context(), DefaultSpec(), Options{})
 	if d != nil || !errors.Is(err, ErrUsage) {
-		t.Fatalf("got %v, %v", d, err)
+		t.Fatalf("got %v, %v; want nil, ErrUsage", d, err)
 	}
 	for _, name := range []string{"Runtime", "CacheDir", "Folder", "StateDir", "Worker"} {
 		if !strings.Contains(err.Error(), name) {
-			t.Errorf("%s is not named: %v", name, err)
+			t.Errorf("the error does not mention %s: %v", name, err)
 		}
 	}
 }

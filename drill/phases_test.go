@@ -36,7 +36,7 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 			check := &backupCheck{runState: runState{drill: d}, fetchStarted: true}
 			out := check.report(nil)
 			if out.RTO.Total != c.want || out.RTO.Gap != 0 || !out.RTO.Complete {
-				t.Errorf("%+v, want %s without a gap", out.RTO, c.want)
+				t.Errorf("got %+v, want %s without a gap", out.RTO, c.want)
 			}
 		})
 	}

@@ -15,7 +15,7 @@ func TestGaveUpIsLoggedOnlyAfterCancellation(t *testing.T) {
 		failure  error
 		want     bool
 	}{
-		"given up": {true, failure, true}, "a failure": {false, failure, false}, "complete before": {true, nil, false},
+		"canceled": {true, failure, true}, "failed": {false, failure, false}, "canceled after success": {true, nil, false},
 	} {
 		d := openTestDrill(t)
 		ctx, cancel := context.WithCancel(t.Context())

@@ -49,6 +49,6 @@ func TestKeptData(t *testing.T) {
 		{Path: methodBackup, SizeBytes: 1 << 20},
 	}
 	if got := KeptData(string(f)); !slices.Equal(got, want) {
-		t.Errorf("%+v, want %+v", got, want)
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

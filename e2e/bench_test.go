@@ -10,7 +10,7 @@ import (
 )
 
 var _ = Describe("a benchmark", Label("bench", "etcd", "full"), func() {
-	It("prints every restore with its phases, draws a chart, and leaves nothing else", func(ctx SpecContext) {
+	It("prints every restore with its phases, draws a chart, and leaves nothing else behind", func(ctx SpecContext) {
 		u := newUser()
 		chart := filepath.Join(u.home, "time.svg")
 		p := u.call("bench", "--sizes", "1MiB,2MiB", "--members", "1", "--count", "2", "--plot", chart)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/dataset"
 )
 
-// A backup with more than 20,000 records is stored compressed, and its keys are read in pages that follow from the backup.
+// A backup with more than 20,000 records is stored compressed, and its keys are read in pages derived from the backup.
 var _ = Describe("check of a large backup", Label("cli", "etcd"), func() {
 	var u user
 	var backup string
@@ -38,7 +38,7 @@ var _ = Describe("check of a large backup", Label("cli", "etcd"), func() {
 		})
 	}
 
-	It("names the key that the restore lost, also offline", Label("sabotage"), func(ctx SpecContext) {
+	It("reports the key that the restore lost, including when verified offline", Label("sabotage"), func(ctx SpecContext) {
 		p := u.run("check", backup, "--members", "1", "--etcd", brokenBuild("lose-key"))
 		p.expectExit(ctx, 1)
 		lostKey := ContainElement(And(HaveField("Kind", verify.Missing), HaveField("Text", ContainSubstring(`is missing "/benchmark/`))))

@@ -32,7 +32,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 	var good []byte
 	BeforeEach(func() { u, good = newUser(), must(os.ReadFile(kubernetesBackup)) })
 
-	It("restores a file on three members, answers the three questions, and leaves the file as it was", func(ctx SpecContext) {
+	It("restores a file on three members, answers the three questions, and leaves the file unchanged", func(ctx SpecContext) {
 		file := u.put("backup.db", good)
 		before := digest(file)
 		u.env = []string{envEtcd + "="}                                                // ignore the suite's etcd setting

@@ -23,7 +23,7 @@ import (
 //
 //	drill CODE ARGS...   runs etcd-drill, which must exit with this code
 //	json                 standard output holds one JSON document and nothing else
-//	[engine]             is true where the suite has a container engine
+//	[engine]             is true if the suite has a container engine
 var _ = Describe("the command line", Label("cli"), func() {
 	scripts := must(filepath.Glob("testdata/*.txtar"))
 

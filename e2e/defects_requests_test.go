@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// requestDefects returns the defects that show in the response to a single request.
+// requestDefects returns the defects that are visible in the response to a single request.
 func requestDefects() []TableEntry {
 	full := Label("full")
 	return []TableEntry{
@@ -19,7 +19,7 @@ func requestDefects() []TableEntry {
 			"more-forgotten": {verify.WrongRead, "more keys"},
 		}),
 		Entry("previous values", full, survivorSnapshot, map[string]wantFinding{"previous-is-new": {verify.WrongRead, "previous value"}}),
-		Entry("comparisons, kept leases and transactions of reads", full, defaultWorkload, map[string]wantFinding{
+		Entry("comparisons, puts that keep a lease, and read-only transactions", full, defaultWorkload, map[string]wantFinding{
 			"compare-first-key": {verify.WrongBranch, "all keys"}, "kept-lease-lost": {verify.WatchWrong, "lease"},
 			"txn-reads-locally": {verify.Rewound, "linearizable"},
 		}),

@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// upstreamDefects returns the defects that re-create bugs from etcd's changelog, or that only a client that misbehaves can notice. The
+// upstreamDefects returns the defects that re-create bugs from etcd's changelog, or that only a misbehaving client can observe. The
 // track record lists the upstream fixes.
 func upstreamDefects() []TableEntry {
 	full := Label("full")

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// shortRehearsal fixes the flags that make a drawn rehearsal slow.
+// shortRehearsal pins the flags whose randomly chosen values could make a rehearsal slow.
 func shortRehearsal(more ...string) []string {
 	return append(strings.Fields("-w json --seed 1 --fault kill --recovery snapshot-before --during= --history= --auth=false"), more...)
 }

@@ -70,9 +70,9 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 				hints = append(hints, string(hint.Out.Contents()))
 			}
 			Expect(hints[1]).To(MatchRegexp(`(?s)restart.*replace.*etcd-drill open.*etcd-drill restore`))
-			_, look, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
+			_, firstCommand, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
 			_, commands, _ := strings.Cut(hints[3], "\n")
-			return look + "\n" + commands
+			return firstCommand + "\n" + commands
 		}, ContainSubstring("etcdutl snapshot restore"), int64(100)),
 	)
 })
@@ -98,7 +98,7 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 1)
 	})
 
-	It("finds members that were restored from a newer backup than the first", func(ctx SpecContext) {
+	It("finds members that were restored from a newer backup than the given one", func(ctx SpecContext) {
 		old := startCluster(ctx, drill.Spec{Members: 3})
 		old.put(ctx, map[string]string{"/a": "1"})
 		first := old.snapshot(ctx)

@@ -43,12 +43,12 @@ var _ = Describe("an interrupted run", Label("crash", "etcd"), func() {
 
 	It("does not wait for stalled standard input", func(ctx SpecContext) {
 		u := newUser()
-		reads, writes, err := os.Pipe()
-		DeferCleanup(reads.Close)
-		DeferCleanup(writes.Close)
+		reader, writer, err := os.Pipe()
+		DeferCleanup(reader.Close)
+		DeferCleanup(writer.Close)
 		Expect(err).NotTo(HaveOccurred())
-		must(writes.Write(must(os.ReadFile(kubernetesBackup))[:10_000]))
-		u.stdin = reads
+		must(writer.Write(must(os.ReadFile(kubernetesBackup))[:10_000]))
+		u.stdin = reader
 		p := u.run("check", "-")
 		p.awaitEvent(ctx, drill.EventSaving)
 		p.Interrupt()
@@ -93,7 +93,7 @@ var _ = Describe("a killed run", Label("crash", "etcd"), func() {
 		active.put(ctx, map[string]string{"/still": "here"})
 	})
 
-	It("without a record is listed by clean, with the command that removes it", Label("full"), func(ctx SpecContext) {
+	It("is listed by clean with the command that removes it, if its record is missing", Label("full"), func(ctx SpecContext) {
 		u := newUser()
 		dead := u.call("rehearse", "--keys", "200000")
 		dead.out = filepath.Join(u.home, ".drill")
@@ -119,9 +119,9 @@ var _ = Describe("a killed run", Label("crash", "etcd"), func() {
 		dead.killAt(ctx, drill.EventFetched)
 		found := must(filepath.Glob(filepath.Join(dead.out, "work", "given", "*", "backup.db")))
 		Expect(found).To(HaveLen(1), "the killed run should leave the extracted backup")
-		unpacked := found[0]
-		Expect(bytes.Equal(must(os.ReadFile(unpacked)), good)).To(BeTrue(), "the extracted backup should be complete")
-		for path := unpacked; strings.HasPrefix(path, dead.out); path = filepath.Dir(path) {
+		extracted := found[0]
+		Expect(bytes.Equal(must(os.ReadFile(extracted)), good)).To(BeTrue(), "the extracted backup should be complete")
+		for path := extracted; strings.HasPrefix(path, dead.out); path = filepath.Dir(path) {
 			Expect(must(os.Stat(path)).Mode().Perm()&0o077).To(BeZero(), "%s should be private", path)
 		}
 		u.run("check", file).expectExit(ctx, 0)

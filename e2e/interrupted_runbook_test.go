@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// interruptRunbook interrupts the restore of a single member by a runbook, which may be followed by its arguments.
+// interruptRunbook interrupts a runbook while it restores a single member. The runbook string may include arguments.
 func interruptRunbook(runbook string, args ...string) *invocation {
 	GinkgoHelper()
 	if err := faultydisk.Unable(); err != nil {

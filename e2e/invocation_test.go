@@ -137,9 +137,9 @@ func (p *invocation) report() report.Report {
 }
 
 // expectNoCopies checks that the directory contains only text files, and thus no database, and that only the owner can access them.
-func expectNoCopies(folder string) {
+func expectNoCopies(dir string) {
 	GinkgoHelper()
-	everyFile(folder, func(path string, info fs.FileInfo) {
+	everyFile(dir, func(path string, info fs.FileInfo) {
 		if !info.Mode().IsRegular() {
 			Expect(info.Mode().Perm()).To(Equal(os.FileMode(0o700)), path)
 			return
@@ -268,7 +268,7 @@ func document(text []byte) map[string]any {
 	var doc map[string]any
 	Expect(decoder.Decode(&doc)).To(Succeed(), "%s", text)
 	_, err := decoder.Token()
-	Expect(err).To(MatchError(io.EOF), "something follows the document: %s", text)
+	Expect(err).To(MatchError(io.EOF), "unexpected data after the JSON document: %s", text)
 	return doc
 }
 

@@ -63,19 +63,19 @@ func (k kubernetesCluster) create(ctx context.Context, path, object string) {
 }
 
 // countConnections listens on a local address and counts the connections to it. It skips the spec if the address is in use.
-func countConnections(ctx context.Context, at string) (address string, connections *atomic.Int32) {
+func countConnections(ctx context.Context, listenAddress string) (address string, connections *atomic.Int32) {
 	GinkgoHelper()
 	var config net.ListenConfig
-	listening, err := config.Listen(ctx, "tcp", at)
+	listener, err := config.Listen(ctx, "tcp", listenAddress)
 	if errors.Is(err, syscall.EADDRINUSE) {
 		Skip(err.Error())
 	}
 	Expect(err).NotTo(HaveOccurred())
-	DeferCleanup(listening.Close)
+	DeferCleanup(listener.Close)
 	connections = &atomic.Int32{}
 	go func() {
 		for {
-			connection, err := listening.Accept()
+			connection, err := listener.Accept()
 			if err != nil {
 				return
 			}
@@ -83,7 +83,7 @@ func countConnections(ctx context.Context, at string) (address string, connectio
 			_ = connection.Close() // only the count matters
 		}
 	}()
-	return listening.Addr().String(), connections
+	return listener.Addr().String(), connections
 }
 
 const (
@@ -151,7 +151,7 @@ var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 		p.expectNothingLeft(ctx)
 	})
 
-	It("asks for the key of encrypted objects, and reads them with it", func(ctx SpecContext) {
+	It("asks for the encryption key, and uses it to read encrypted objects", func(ctx SpecContext) {
 		key := func(fill byte) string {
 			secret := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{fill}, 32))
 			path := filepath.Join(filepath.Dir(tempPath("x")), "encryption.yaml")

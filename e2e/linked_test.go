@@ -117,9 +117,9 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "
 	It("is distinguished from a restored one, although etcd serves it until the next restart", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
 		old := newStandalone(ctx, "old")
-		folder := tempPath("snapshots")
-		Expect(os.Mkdir(folder, 0o700)).To(Succeed())
-		backup := filepath.Join(folder, "backup.db")
+		backupDir := tempPath("snapshots")
+		Expect(os.Mkdir(backupDir, 0o700)).To(Succeed())
+		backup := filepath.Join(backupDir, "backup.db")
 		ctl := filepath.Join(binDir, "etcdctl")
 		stop := old.start(ctx, binDir, tempPath("old"))
 		command(ctx, ctl, "--endpoints", old.client, "put", "/a", "1")

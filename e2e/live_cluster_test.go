@@ -63,7 +63,7 @@ func (u user) startCluster(ctx context.Context, spec drill.Spec) liveCluster {
 	return liveCluster{Cluster: must(d.Start(ctx)), drill: d}
 }
 
-// client returns a client of the first member with full permissions.
+// client returns a client with full permissions that is connected to the first member.
 func (l liveCluster) client(ctx context.Context) *clientv3.Client {
 	GinkgoHelper()
 	client := must(l.Members()[0].Dial(ctx, harness.Patient))
@@ -198,7 +198,7 @@ func (l liveCluster) requestsSince(ctx context.Context, before map[string]int) m
 }
 
 var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
-	It("over TLS with authentication only reads it, and works after it has lost its quorum", Label("full"), func(ctx SpecContext) {
+	It("only reads from a cluster with TLS and authentication, and works after quorum is lost", Label("full"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 3, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		revision := must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision
@@ -243,7 +243,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 			`Would it come back\? +YES +2 keys on 3 of 3 members`))
 	})
 
-	It("counts what it would lose if a backup was restored", func(ctx SpecContext) {
+	It("counts the keys that restoring a backup would lose", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2", "/registry/pods/default/web": "3"})
 		backup := cluster.snapshot(ctx)
@@ -281,7 +281,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		}
 	})
 
-	It("says that the running cluster has lost its quorum, so that more may be lost", Label("full"), func(ctx SpecContext) {
+	It("warns that more writes may be lost if the running cluster has lost quorum", Label("full"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 3})
 		cluster.put(ctx, map[string]string{"/a": "1"})
 		backup := cluster.snapshot(ctx)

@@ -21,11 +21,11 @@ var _ = Describe("a nightly check", Label("cli", "etcd"), func() {
 		}
 		dir := filepath.Join(u.home, "backups")
 		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
-		save := func(age time.Duration, damage bool) string {
+		save := func(age time.Duration, corrupt bool) string {
 			GinkgoHelper()
 			saved := must(os.ReadFile(cluster.snapshot(ctx)))
 			at := time.Now().Add(-age)
-			if damage {
+			if corrupt {
 				saved[len(saved)/2] ^= 1
 			}
 			path := filepath.Join(dir, at.Format("etcd-20060102-150405.db"))
@@ -34,7 +34,7 @@ var _ = Describe("a nightly check", Label("cli", "etcd"), func() {
 			return path
 		}
 		metrics := filepath.Join(u.home, "etcd_drill.prom")
-		night := func(code int, want ...string) {
+		runCheck := func(code int, want ...string) {
 			GinkgoHelper()
 			check := u.put("check.sh", []byte("#!/bin/sh\netcdctl get /registry/ --prefix --keys-only | grep namespaces/a\n"))
 			Expect(os.Chmod(check, 0o700)).To(Succeed())
@@ -46,23 +46,23 @@ var _ = Describe("a nightly check", Label("cli", "etcd"), func() {
 		}
 
 		old := save(30*time.Hour, false)
-		night(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`,
+		runCheck(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`,
 			`etcd_drill_target_met{command="check",name="etcd_drill",target="rpo"} 0`)
 
 		Expect(os.Remove(old)).To(Succeed())
 		good := save(time.Hour, false)
-		night(0, `etcd_drill_passed{command="check",name="etcd_drill"} 1`,
+		runCheck(0, `etcd_drill_passed{command="check",name="etcd_drill"} 1`,
 			`etcd_drill_target_met{command="check",name="etcd_drill",target="rto"} 1`)
 
-		damaged := save(time.Minute, true)
-		night(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`)
+		corrupt := save(time.Minute, true)
+		runCheck(1, `etcd_drill_passed{command="check",name="etcd_drill"} 0`)
 
-		Expect(os.Remove(damaged)).To(Succeed())
+		Expect(os.Remove(corrupt)).To(Succeed())
 		Expect(os.Remove(good)).To(Succeed())
 		must(cluster.client(ctx).Delete(ctx, "/registry/namespaces/c"))
 		must(cluster.client(ctx).Delete(ctx, "/registry/secrets/c/", clientv3.WithPrefix()))
 		save(0, false)
-		night(0)
+		runCheck(0)
 
 		p := u.call("report", ".drill")
 		p.expectExit(ctx, 0)

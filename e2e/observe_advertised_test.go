@@ -11,19 +11,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// startMisadvertised starts member a as a cluster of one that advertises the client URL of x, as an etcd behind a forwarded port can.
+// startMisadvertised starts member a as a single-member cluster that advertises x's client URL, as can happen behind a forwarded port.
 const startMisadvertised = `members=a
 nohup etcd --name a --data-dir a.etcd --listen-client-urls "$(client a)" --advertise-client-urls "$(client x)" \
   --listen-peer-urls "$(peer a)" --initial-advertise-peer-urls "$(peer a)" --initial-cluster "$(initial_cluster)" >>a.log 2>&1 &
 echo $! >a.pid
 `
 
-// withNeighbor replaces the cluster of three with the misadvertised member a and an unrelated cluster x, which is at revision 2.
+// withNeighbor replaces the three-member cluster with the misadvertised member a and an unrelated cluster x, which is at revision 2.
 func withNeighbor(f *externalCluster) {
 	f.setup = "members=x; start x\n" + startMisadvertised + "put x /theirs; put a /mine"
 }
 
-// scan returns the revision of a member and the number of its keys that etcd-drill wrote.
+// scan returns a member's revision and the number of keys that etcd-drill wrote to it.
 func (f *externalCluster) scan(ctx context.Context, member string) (revision, keys int64) {
 	GinkgoHelper()
 	client := must(harness.DialContext(ctx, f.url(member), f.access))

@@ -80,7 +80,7 @@ func (f *externalCluster) sh(ctx context.Context, text string) {
 	Eventually(ctx, must(gexec.Start(cmd, GinkgoWriter, GinkgoWriter))).Should(gexec.Exit(0), text)
 }
 
-// dial returns a client of all members.
+// dial returns a client that is connected to all members.
 func (f *externalCluster) dial(ctx context.Context) *clientv3.Client {
 	GinkgoHelper()
 	client := must(clientv3.New(clientv3.Config{

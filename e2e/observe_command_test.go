@@ -21,7 +21,7 @@ import (
 // moreWrites is a script that waits until the workload has made further writes.
 const moreWrites = `on a watch --prefix etcd-drill/observe/ | head -n 60 >/dev/null`
 
-// oneMember starts a cluster of one, which is enough to test how the command is run.
+// oneMember starts a single-member cluster, which is enough to test how the command is run.
 func oneMember(f *externalCluster) {
 	f.preamble = "members=a"
 	f.setup = "start a; put a /mine"
@@ -85,7 +85,7 @@ var _ = Describe("observe -- COMMAND", Label("cli", "etcd", "process"), func() {
 		}
 	})
 
-	DescribeTable("leaves no process of a command that hangs", Label("full"), func(ctx SpecContext, end func(*invocation), code int) {
+	DescribeTable("kills all processes of a hanging command", Label("full"), func(ctx SpecContext, end func(*invocation), code int) {
 		f := newExternalCluster(ctx, oneMember)
 		p := f.observeCommand(f.url("a"), "(trap '' TERM; sleep 3600) & echo hanging; wait")
 		Eventually(ctx, p.Out).Should(gbytes.Say("hanging"))
@@ -114,7 +114,7 @@ var _ = Describe("observe -- COMMAND", Label("cli", "etcd", "process"), func() {
 		Expect(p.report().Verdict).To(BeDamaged(WithFinding(verify.Missing, "")))
 	})
 
-	It("passes a restore that follows a full return of the old cluster", Label("full"), func(ctx SpecContext) {
+	It("passes a restore after the old cluster has fully recovered", Label("full"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observeCommand(f.urls(), "stop a b c; start a b c; put a /mine; "+moreWrites+"; "+moreWrites+"\n"+correctRestore)
 		p.expectExit(ctx, 0)
@@ -126,7 +126,7 @@ var _ = Describe("observe -- COMMAND", Label("cli", "etcd", "process"), func() {
 		Expect(r.RTO.SignalAt.Add(r.RTO.Total)).To(BeTemporally("~", resumed[len(resumed)-1], time.Second))
 	})
 
-	It("judges the last of two restores", Label("full"), func(ctx SpecContext) {
+	It("verifies the second of two restores", Label("full"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx, oneMember)
 		p := f.observeCommand(f.url("a"), "on a snapshot save snapshot.db; stop a; rm -r a.etcd; token=empty; start a; "+awaitCanary+
 			"; stop a; token=new; restore snapshot.db a; start a")

@@ -41,7 +41,7 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 		{name: "through a Service", urls: func(ctx context.Context, f *externalCluster) string { return f.service(ctx, "a", "b", "c") }},
 		{
 			name:    "through forwarded ports",
-			changes: []func(*externalCluster){hidden},
+			changes: []func(*externalCluster){withUnreachableURLs},
 			urls:    func(ctx context.Context, f *externalCluster) string { return f.forwards(ctx) },
 		},
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// restoreAlone is a script that restores each member as a cluster of one.
+// restoreAlone is a script that restores each member as a single-member cluster.
 const restoreAlone = `on a snapshot save snapshot.db; stop a b c; token=new
 	for members in a b c; do restore snapshot.db "$members"; done
 	for members in a b c; do start "$members"; done`
@@ -25,13 +25,13 @@ const restoreAlone = `on a snapshot save snapshot.db; stop a b c; token=new
 // awaitCanary is a script that waits until observe has written to the recovered cluster at member a.
 const awaitCanary = "until on a get --prefix etcd-drill/ --keys-only | grep canary; do sleep 0.2; done"
 
-// hidden makes members a, b and c advertise URLs at which nothing listens, as pods do for a client outside their network.
-func hidden(f *externalCluster) {
+// withUnreachableURLs makes members a, b and c advertise URLs at which nothing listens, like pods seen from outside their network.
+func withUnreachableURLs(f *externalCluster) {
 	f.preamble = `advertised() { client "$(echo "$1" | tr abc def)"; }`
 }
 
-// service returns the URL of a load balancer that sends each connection to the next of the members that accepts it. With one member, it
-// acts as a forwarded port.
+// service returns the URL of a load balancer that forwards connections round-robin, skipping members that refuse them. With one member,
+// it acts as a forwarded port.
 func (f *externalCluster) service(ctx context.Context, members ...string) string {
 	return f.serviceAt(ctx, must(loopback.FreeAddress(ctx)), members...)
 }
@@ -101,7 +101,7 @@ func (p *invocation) expectTooFew(ctx context.Context, voters int) {
 
 var _ = Describe("observe before it is ready", Label("cli", "etcd", "process"), func() {
 	It("exits with code 2 if only one member is forwarded, and does not start the command", func(ctx SpecContext) {
-		f := newExternalCluster(ctx, hidden)
+		f := newExternalCluster(ctx, withUnreachableURLs)
 		p := f.observeCommand(f.service(ctx, "a"), "touch started")
 		p.expectExit(ctx, 2)
 		Expect(filepath.Join(f.dir, "started")).NotTo(BeAnExistingFile())
@@ -110,7 +110,7 @@ var _ = Describe("observe before it is ready", Label("cli", "etcd", "process"), 
 	})
 
 	It("refuses a Service or a proxy in front of unreachable members", Label("full"), func(ctx SpecContext) {
-		f := newExternalCluster(ctx, hidden)
+		f := newExternalCluster(ctx, withUnreachableURLs)
 		for _, url := range []string{f.service(ctx, "a", "b", "c"), f.proxy(ctx)} {
 			f.expectRefusal(ctx, drill.Observed{Endpoints: []string{url}}, drill.ErrMemberUnreachable)
 		}
@@ -151,7 +151,7 @@ var _ = Describe("observe through a Service", Label("cli", "etcd", "process", "f
 		Entry("if --after repeats its URL", true),
 	)
 
-	It("fails if each member restores itself as a cluster of one", func(ctx SpecContext) {
+	It("fails if each member restores itself as a single-member cluster", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		f.observeCommand(f.service(ctx, "a", "b", "c"), restoreAlone, "--complete-within", "20s").expectTooFew(ctx, 1)
 	})
@@ -171,14 +171,14 @@ var _ = Describe("observe through a Service", Label("cli", "etcd", "process", "f
 		Expect(p.report().Runbook.Elsewhere).NotTo(BeEmpty())
 	})
 
-	It("does not take a new Service in --after for a cluster of one", func(ctx SpecContext) {
+	It("does not treat a new Service in --after as the address of a single-member cluster", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		script := "on a snapshot save snapshot.db; stop a b c; members=d token=new; restore snapshot.db d; start d; put d /mine"
 		f.observeCommand(f.urls(), script, "--after", f.service(ctx, "d", "e", "f"), "--complete-within", "10s").expectTooFew(ctx, 1)
 	})
 
 	It("writes through a gRPC proxy if the members' URLs are given too", func(ctx SpecContext) {
-		f := newExternalCluster(ctx, hidden)
+		f := newExternalCluster(ctx, withUnreachableURLs)
 		f.observeCommand(f.proxy(ctx)+","+f.urls(), correctRestore).expectExit(ctx, 0)
 	})
 

@@ -17,14 +17,14 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 	It("has a working check command for each backup tool", func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
-		damaged := good[:len(good)/2]
+		truncated := good[:len(good)/2]
 		database := good[:len(good)-32]
 		text := []byte("text\n")
 		for name, data := range map[string][]byte{
 			"backup.db": good,
 			"etc/kubernetes/tmp/kubeadm-backup-etcd-2026-12-17-16-00-00/etcd/member/snap/db": database,
 			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797523200":             good,
-			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797436800":             damaged, // must not be selected
+			"var/lib/rancher/k3s/server/db/snapshots/etcd-snapshot-a-1797436800":             truncated, // must not be selected
 			"var/lib/rancher/rke2/server/db/snapshots/etcd-snapshot-a-1797523200.zip":        zipped("etcd-snapshot-a-1797523200", good),
 			"opt/rke/etcd-snapshots/2026-12-17T16:00:00Z_etcd.zip":                           zipped("backup/2026-12-17T16:00:00Z_etcd", good),
 			"db.snapshot":    good,
@@ -33,7 +33,7 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 			"home/core/assets/backup/static_kuberesources_2026-12-17_160000.tar.gz": gzipped(tarred("encryption-config", text)),
 			"Full-00000000-00012345-1797523200.gz":                                  gzipped(good),
 			"snapshots/db-2026-12-17_16-00":                                         good,
-			"snapshots/db-2026-12-17_09-30":                                         damaged,
+			"snapshots/db-2026-12-17_09-30":                                         truncated,
 			"bitnami/etcd/data/member/snap/db":                                      database,
 			"bitnami/etcd/data/member_id":                                           text,
 			"mnt/etcd-volume/member/snap/db":                                        database,

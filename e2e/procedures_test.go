@@ -56,7 +56,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b c; start a b c",
 			code:   1, wantOutput: "FAILED\n.*data is intact.*old cluster ID",
 		}),
-		Entry("restores with the old token while a host is off, which joins later", Label("full"), procedure{
+		Entry("restores with the old token while one host is down and rejoins later", Label("full"), procedure{
 			script: "on a snapshot save snapshot.db; stop a b c; restore snapshot.db a b; start a b; put a /mine; start c",
 			args:   []string{"--complete-within", "8s"},
 			code:   1, wantOutput: "FAILED(?s:.*)old cluster ID",
@@ -79,7 +79,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 				on y snapshot save copy.db; stop x y; members="a b c" token=new; restore copy.db a b c; start a b c`,
 			code: 1, wantOutput: "FAILED\n.*lease",
 		}),
-		Entry("restores a snapshot without some keys", Label("full"), procedure{
+		Entry("restores a snapshot that is missing some keys", Label("full"), procedure{
 			script: `on a snapshot save snapshot.db; stop a b c; members=x; restore snapshot.db x; start x; put x /mine
 				key=$(on x get --prefix etcd-drill/observe/ --keys-only | grep -a /k0 | head -n 1); on x del --prefix "${key%/k0*}/k0"
 				on x snapshot save altered.db; stop x; members="a b c" token=new; restore altered.db a b c; start a b c`,

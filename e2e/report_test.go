@@ -31,10 +31,10 @@ var _ = Describe("report", Label("cli", "etcd"), func() {
 
 		Expect(os.Rename(filepath.Join(u.home, reportPath(latest)), filepath.Join(u.home, "page.html"))).To(Succeed())
 		Expect(os.MkdirAll(filepath.Join(u.home, reportPath(latest), "in the way"), 0o700)).To(Succeed())
-		pageless := u.call("report")
-		pageless.expectExit(ctx, 1)
-		Expect(string(pageless.Out.Contents())).To(Equal(string(latest.Out.Contents())))
-		Expect(string(pageless.Err.Contents())).To(ContainSubstring("-o FILE"))
+		withoutHTML := u.call("report")
+		withoutHTML.expectExit(ctx, 1)
+		Expect(string(withoutHTML.Out.Contents())).To(Equal(string(latest.Out.Contents())))
+		Expect(string(withoutHTML.Err.Contents())).To(ContainSubstring("-o FILE"))
 
 		id := filepath.Base(filepath.Dir(reportPath(first)))
 		page := filepath.Join(u.home, "page.html")

@@ -35,7 +35,7 @@ type ownNode struct {
 	access    harness.Access
 	etcd      string
 	running   *gexec.Session
-	isPod     bool // an imitation of the kubelet runs etcd
+	isPod     bool // a fake kubelet runs etcd
 }
 
 // ownCluster is a cluster of local processes with fixed addresses.
@@ -202,7 +202,7 @@ func (n *ownNode) expectRefusal(ctx context.Context, code int, reason error, arg
 		p := n.restore(append(slices.Clone(args), "--yes")...)
 		p.expectExit(ctx, code)
 		Expect(string(p.Err.Contents())).To(ContainSubstring(reason.Error()))
-		Expect(p.Out.Contents()).To(BeEmpty(), "there should be no line for the other nodes")
+		Expect(p.Out.Contents()).To(BeEmpty(), "no command should be printed for the other nodes")
 	})
 }
 
@@ -234,7 +234,7 @@ func (n *ownNode) files() map[string]any {
 
 func inode(info fs.FileInfo) uint64 { return info.Sys().(*syscall.Stat_t).Ino }
 
-// line returns the arguments in the line that the command printed for the other nodes.
+// line returns the arguments of the command line that restore printed for the other nodes.
 func (p *invocation) line() []string {
 	GinkgoHelper()
 	words := strings.Fields(string(p.Out.Contents()))
@@ -243,7 +243,7 @@ func (p *invocation) line() []string {
 	return words[2:]
 }
 
-// plan returns the plan in the line that the command printed.
+// plan returns the value of --plan in the command line that restore printed.
 func (p *invocation) plan() string {
 	GinkgoHelper()
 	words := p.line()

@@ -92,7 +92,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		cluster[1:].stop(ctx)
 		must(io.WriteString(keyboard, "y\n"))
 		waiting.expectExit(ctx, 0)
-		Expect(filepath.Join(b.dataDir, "etcd-drill")).NotTo(BeADirectory(), "nothing should have been exchanged")
+		Expect(filepath.Join(b.dataDir, "etcd-drill")).NotTo(BeADirectory(), "the data directory should not have been swapped")
 
 		b.start()
 		cluster.expectKeys(ctx, "before", "later")
@@ -133,7 +133,7 @@ func (n *ownNode) answer(ctx context.Context, text string, args ...string) *invo
 	return p
 }
 
-// ask starts a restore whose standard input is a terminal, and waits for its question.
+// ask starts a restore whose standard input is a terminal, and waits for the confirmation prompt.
 func (n *ownNode) ask(ctx context.Context, args ...string) (_ *invocation, keyboard io.Writer) {
 	GinkgoHelper()
 	master := must(os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0))

@@ -60,7 +60,7 @@ var _ = Describe("restore catches a mistake:", Label("cli", "etcd", "full"), fun
 		c.start()
 		Eventually(ctx, func() string {
 			return string(c.restored(ctx, append(line, "--dry-run")...).Err.Contents())
-		}).Should(ContainSubstring("this node, running"), "the line should also be accepted while the member waits for quorum")
+		}).Should(ContainSubstring("this node, running"), "the printed command should also be accepted while the member waits for quorum")
 		c.kill()
 		c.restored(ctx, line...)
 		c.start()

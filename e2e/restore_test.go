@@ -53,7 +53,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		c.expectRefusal(ctx, 2, restore.ErrMemberLost, line...)
 	})
 
-	It("runs on all nodes in parallel with the line from a dry run, and with new addresses", Label("full"), func(ctx SpecContext) {
+	It("runs on all nodes in parallel with the command printed by a dry run, and with new addresses", Label("full"), func(ctx SpecContext) {
 		old, backup := startOwnCluster(ctx, "old")
 		cluster := newOwnCluster(ctx, "http", "x", "y", "z")
 		args := []string{backup, "--member", cluster.memberList(), "--force"}
@@ -140,12 +140,12 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		a.expectRefusal(ctx, 2, restore.ErrStalePlan, early.line()...)
 		restoreAgain()
 
-		By("finding it in the data that an undo has kept")
+		By("finding the highest revision in the data that --undo kept")
 		a.restored(ctx, "--undo")
 		restoreAgain()
 	})
 
-	It("repeats the line on the first node until its cluster has accepted writes", Label("full"), func(ctx SpecContext) {
+	It("prints the same command on the first node until its cluster has accepted writes", Label("full"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b")
 		a, b := cluster[0], cluster[1]
 		cluster.stop(ctx)
@@ -170,7 +170,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		b.expectNoChange(func() { b.restored(ctx, line...) })
 	})
 
-	It("only warns about the cluster that a wiped first node starts with the old IDs", Label("full"), func(ctx SpecContext) {
+	It("only warns if a wiped first node has started a new cluster with the old IDs", Label("full"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		oldID := must(a.client(ctx).Get(ctx, "x")).Header.ClusterId
@@ -196,7 +196,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		a.expectRefusal(ctx, 2, restore.ErrUnidentified, backup, "--dry-run")
 		a.expectRefusal(ctx, 2, restore.ErrHasQuorum, append(clientFlags, backup, "--dry-run")...)
 
-		By("using etcd's own certificates, which are not those of an etcd user")
+		By("using etcd's own certificates, which do not belong to an etcd user")
 		client := a.client(ctx)
 		must(client.UserAdd(ctx, "root", "secret"))
 		must(client.UserGrantRole(ctx, "root", "root"))
@@ -229,7 +229,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		Expect(must(a.client(ctx).MemberList(ctx)).Members).To(And(HaveLen(2), HaveEach(HaveField("IsLearner", false))))
 	})
 
-	It("restores from the member's own database, and names the kept file in the line", Label("full"), func(ctx SpecContext) {
+	It("restores from the member's own database, and refers to the kept file in the printed command", Label("full"), func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a", "b")
 		cluster.stop(ctx)
 		cluster[1].wipe()
@@ -238,7 +238,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "after", "before")
 	})
 
-	It("passes over corrupt backups in a directory, with a warning", Label("full"), func(ctx SpecContext) {
+	It("skips corrupt backups in a directory, with a warning", Label("full"), func(ctx SpecContext) {
 		cluster, intact := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		later := tempPath("later.db")

@@ -69,7 +69,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 	)
 })
 
-// startOn starts etcd on a data directory and returns a client.
+// startOn starts etcd with the given data directory and returns a client.
 func startOn(ctx context.Context, etcd, dataDir string) *clientv3.Client {
 	GinkgoHelper()
 	client := "http://" + must(loopback.FreeAddress(ctx))

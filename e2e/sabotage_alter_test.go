@@ -62,7 +62,7 @@ func alterations() []alteration {
 			inSource: "has no record of its delete of", onMember: "missing the delete",
 		},
 		{
-			// Back by more than one, so that a watch shows it behind later revisions.
+			// Subtract more than one, so that a watch delivers the event after events with higher revisions.
 			name: "a mod revision is changed", kind: verify.Changed, choose: (*candidates).plainPut,
 			apply:    rewrite(func(kv *mvccpb.KeyValue) { kv.ModRevision -= 5 }),
 			onMember: "mod revision",
@@ -87,29 +87,29 @@ func rewrite(edit func(*mvccpb.KeyValue)) func(*bolt.Bucket, target) error {
 			return err
 		}
 		edit(kv)
-		packed, err := proto.Marshal(kv)
+		encoded, err := proto.Marshal(kv)
 		if err != nil {
 			return err
 		}
-		return records.Put(t.record, packed)
+		return records.Put(t.record, encoded)
 	}
 }
 
 // addKey inserts a well-formed record for a key that no client wrote.
 func addKey(records *bolt.Bucket, t target) error {
-	revision := mainOf(t.record)
-	packed, err := proto.Marshal(&mvccpb.KeyValue{
+	revision := mainRevision(t.record)
+	encoded, err := proto.Marshal(&mvccpb.KeyValue{
 		Key: []byte(t.key), Value: []byte("from nowhere"), CreateRevision: revision, ModRevision: revision, Version: 1,
 	})
 	if err != nil {
 		return err
 	}
-	return records.Put(t.record, packed)
+	return records.Put(t.record, encoded)
 }
 
 const recordBytes = 17 // excluding the tombstone marker
 
-func mainOf(record []byte) int64 { return int64(binary.BigEndian.Uint64(record)) }
+func mainRevision(record []byte) int64 { return int64(binary.BigEndian.Uint64(record)) }
 
 func isTombstone(record []byte) bool { return len(record) > recordBytes }
 
@@ -150,9 +150,9 @@ func alter(path string, ledgerPath string, alterations []alteration) map[string]
 
 func gather(records *bolt.Bucket, ledgerPath string) (*candidates, error) {
 	m := &candidates{records: map[string][][]byte{}, taken: map[string]bool{}}
-	err := records.ForEach(func(record, packed []byte) error {
+	err := records.ForEach(func(record, encoded []byte) error {
 		kv := &mvccpb.KeyValue{}
-		err := proto.Unmarshal(packed, kv)
+		err := proto.Unmarshal(encoded, kv)
 		m.records[string(kv.Key)] = append(m.records[string(kv.Key)], slices.Clone(record))
 		return err
 	})
@@ -184,7 +184,7 @@ func (m *candidates) plainPut() (target, bool) {
 // lastDelete selects an acknowledged delete of a key that stayed deleted.
 func (m *candidates) lastDelete() (target, bool) {
 	return m.first(func(e ledger.Entry, _ ledger.Change, records [][]byte) bool {
-		return e.Op == ledger.OpDelete && len(records) > 1 && mainOf(records[len(records)-1]) == e.Revision
+		return e.Op == ledger.OpDelete && len(records) > 1 && mainRevision(records[len(records)-1]) == e.Revision
 	})
 }
 
@@ -227,7 +227,7 @@ func (m *candidates) first(fits func(ledger.Entry, ledger.Change, [][]byte) bool
 			if len(records) == 0 || m.taken[string(c.Key)] || m.leased(c.Key) || !fits(e, c, records) {
 				continue
 			}
-			if record := records[len(records)-1]; mainOf(record) == e.Revision && isTombstone(record) == c.Delete {
+			if record := records[len(records)-1]; mainRevision(record) == e.Revision && isTombstone(record) == c.Delete {
 				return target{key: string(c.Key), record: record}, true
 			}
 		}

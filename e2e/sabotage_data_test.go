@@ -18,7 +18,7 @@ import (
 )
 
 var _ = Describe("an altered database", Label("etcd", "sabotage"), func() {
-	// A db copy has no hash, so etcd restores any content, on all members alike. Only the ledger shows the alteration.
+	// A db copy has no hash, so etcd restores the same altered content on all members. Only the ledger reveals the alteration.
 	It("used as the backup fails the drill, with a finding for each key", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.DBCopy, drill.After))
 		untouched := s.proof.Source

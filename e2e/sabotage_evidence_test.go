@@ -20,7 +20,7 @@ import (
 
 // This spec is also the control for the other sabotage specs: without an alteration, the same drill is intact.
 var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
-	It("is judged intact again, and not once it is altered", func(ctx SpecContext) {
+	It("is judged intact again, unless it has been altered", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		verdict := s.finish(ctx, s.rebuild(ctx))
 		Expect(verdict).To(beIntact())
@@ -35,7 +35,7 @@ var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
 			"a value is different":                       (*evidence).changeDigest,
 			"a member has the old cluster ID":            (*evidence).staleCluster,
 			"a member lacks a lease":                     (*evidence).dropLease,
-			"users of a member were not read":            (*evidence).unreadState,
+			"a member's users were not read":             (*evidence).unreadState,
 		} {
 			e := readEvidence(copyOf(s.Folder()), verdict.RestorePoint)
 			outcome, expected := edit(e)
@@ -91,17 +91,17 @@ func (e *evidence) write() {
 	Expect(os.WriteFile(e.path("evidence.json"), must(json.Marshal(e.document)), 0o600)).To(Succeed())
 }
 
-// put returns the index of the middle one of the acknowledged single-key puts that the filter accepts.
+// put finds the acknowledged single-key puts that the filter accepts, and returns the ledger index of the middle one.
 func (e *evidence) put(accept func(ledger.Entry) bool) int {
 	GinkgoHelper()
-	var fit []int
+	var matches []int
 	for i, entry := range e.entries {
 		if entry.Op == ledger.OpPut && entry.Owns && accept(entry) {
-			fit = append(fit, i)
+			matches = append(matches, i)
 		}
 	}
-	Expect(fit).NotTo(BeEmpty(), "acknowledged puts to edit")
-	return fit[len(fit)/2]
+	Expect(matches).NotTo(BeEmpty(), "acknowledged puts to edit")
+	return matches[len(matches)/2]
 }
 
 func (e *evidence) kept(entry ledger.Entry) bool { return entry.Revision <= e.restorePoint }

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-var _ = Describe("the token of the lost cluster", Label("etcd", "sabotage", "full"), func() {
+var _ = Describe("the old cluster's token", Label("etcd", "sabotage", "full"), func() {
 	It("is rejected by a plan; a cluster restored with it is reported to have the old ID and to accept old members", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		old := s.proof.Down.Layout()

@@ -11,7 +11,7 @@ import (
 )
 
 var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), func() {
-	// check runs a check that must pass, and returns it with the output of its member.
+	// check runs a check that must pass, and returns the invocation and the member's logs.
 	check := func(ctx SpecContext, u user, flags ...string) (*invocation, string) {
 		backup := u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 		p := u.run("check", append([]string{backup, "--members", "1", "--etcd", etcdOn(u.choice)}, flags...)...)

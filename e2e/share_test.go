@@ -70,7 +70,7 @@ func TestEveryLongSpecIsInOneShare(t *testing.T) {
 func TestInvalidShareIsRejected(t *testing.T) {
 	for _, share := range []string{"2", "0/6", "7/6", "1/0", "a/b", "1/2/3"} {
 		if _, err := otherShares(Report{}, share); err == nil {
-			t.Errorf("%q was accepted", share)
+			t.Errorf("share %q: got no error, want one", share)
 		}
 	}
 }

@@ -104,7 +104,7 @@ func etcdOn(choice host.Choice) string {
 func requireEngine() {
 	GinkgoHelper()
 	if suite.runtime.Name() != string(host.Docker) {
-		Skip("needs a container engine: " + cmp.Or(suite.runtime.Why, "ETCD_DRILL_RUNTIME asks for none"))
+		Skip("needs a container engine: " + cmp.Or(suite.runtime.Why, "ETCD_DRILL_RUNTIME selects a different runtime"))
 	}
 }
 

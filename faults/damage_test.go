@@ -13,7 +13,7 @@ import (
 	"go.uber.org/zap"
 )
 
-// etcd repairs some kinds of corruption. The sizes vary where the middle of the WAL falls within a record, and the record's padding.
+// etcd repairs some kinds of corruption. The entry size varies the record's padding and where in a record the WAL's midpoint falls.
 func TestCorruptWALIsAChecksumMismatch(t *testing.T) {
 	for size := 1; size <= 16; size++ {
 		dir := filepath.Join(t.TempDir(), "wal")

@@ -79,7 +79,7 @@ func TestChooseIsDeterministic(t *testing.T) {
 			t.Fatalf("seed %d chose %v and then %v, want the same victims", seed, first, again)
 		}
 		if len(first) != 3 || !slices.IsSorted(first) {
-			t.Fatalf("seed %d chose %v, want 3 in the order of the members", seed, first)
+			t.Fatalf("seed %d chose %v, want 3 victims in member order", seed, first)
 		}
 		for _, name := range first {
 			seen[name] = true
@@ -93,7 +93,7 @@ func TestChooseIsDeterministic(t *testing.T) {
 func TestParse(t *testing.T) {
 	_, err := Parse("meteor", All)
 	if err == nil {
-		t.Fatal("an unknown fault was accepted")
+		t.Fatal("got no error for an unknown fault, want one")
 	}
 	for _, name := range append(Names(), "pause,kill") {
 		if fault, parseErr := Parse(name, All); parseErr != nil || fault.Name() != name {

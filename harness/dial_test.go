@@ -155,13 +155,13 @@ func TestDialRejectsSnapshotFromOtherCluster(t *testing.T) {
 	newCluster := startServer(t, "new")
 	proxy := newSwitchingProxy(t)
 	proxy.switchTo(old)
-	moves := 0
+	requests := 0
 	switchTo := func(
 		ctx context.Context, desc *grpc.StreamDesc, conn *grpc.ClientConn, method string, open grpc.Streamer, opts ...grpc.CallOption,
 	) (grpc.ClientStream, error) {
 		proxy.switchTo(newCluster)
 		conn.WaitForStateChange(ctx, connectivity.Ready) // a stream opened on the old connection would be retried
-		moves++
+		requests++
 		return open(ctx, desc, conn, method, append(opts, grpc.WaitForReady(true))...)
 	}
 	client, err := clientv3.New(clientv3.Config{
@@ -176,8 +176,8 @@ func TestDialRejectsSnapshotFromOtherCluster(t *testing.T) {
 	if err := calls()["snapshot"](ctx, client); !errors.Is(err, ErrForeignCluster) {
 		t.Errorf("got %v, want ErrForeignCluster", err)
 	}
-	if moves != 1 {
-		t.Errorf("got %d snapshot requests, want 1", moves)
+	if requests != 1 {
+		t.Errorf("got %d snapshot requests, want 1", requests)
 	}
 }
 
@@ -238,7 +238,7 @@ func (s *switchingProxy) connect(from net.Conn) {
 	go func() { _, _ = io.Copy(from, to) }()
 }
 
-// lateAuth is an auth server on which the login deadline expires just before it does on the client.
+// lateAuth is an auth server that reports an expired login deadline just before the client's own deadline expires.
 type lateAuth struct{ pb.UnimplementedAuthServer }
 
 func (lateAuth) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {

@@ -5,12 +5,12 @@ import (
 	"testing"
 )
 
-func TestBeforeTrace(t *testing.T) {
+func TestTrimStackTraces(t *testing.T) {
 	trace := []string{`{"level":"panic","msg":"no space"}`, "panic: no space", "", "goroutine 1 [running]:", "\tmain.go:31"}
 	for name, c := range map[string]struct{ lines, want []string }{
-		"a panic":                {trace, trace[:2]},
-		"a fault":                {[]string{"x", "fatal error: fault", "[signal SIGBUS]", "goroutine 7:"}, []string{"x", "fatal error: fault"}},
-		"none":                   {[]string{"{}", "etcd ended"}, []string{"{}", "etcd ended"}},
+		"panic":                  {trace, trace[:2]},
+		"fatal error":            {[]string{"x", "fatal error: fault", "[signal SIGBUS]", "goroutine 7:"}, []string{"x", "fatal error: fault"}},
+		"no stack trace":         {[]string{"{}", "etcd ended"}, []string{"{}", "etcd ended"}},
 		"panic before a restart": {append(slices.Clone(trace), "{}", "bad flag"), append(slices.Clone(trace), "{}", "bad flag")},
 	} {
 		if got := trimStackTraces(c.lines); !slices.Equal(got, c.want) {

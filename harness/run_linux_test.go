@@ -13,7 +13,7 @@ func preventRemoval(t *testing.T, dir string) (release func()) {
 	t.Helper()
 	if os.Getuid() == 0 { // root ignores permissions, but cannot remove a mount point
 		if err := unix.Mount("tmpfs", dir, "tmpfs", 0, "size=1m"); err != nil {
-			t.Skipf("root cannot mount here: %v", err)
+			t.Skipf("cannot mount a file system, even as root: %v", err)
 		}
 		return func() {
 			if err := unix.Unmount(dir, 0); err != nil {

@@ -80,10 +80,10 @@ func TestKilledRunIsFoundAndRemoved(t *testing.T) {
 	work := filepath.Join(dir, "work")
 	dead, err := DeadRuns(state)
 	if err != nil || len(dead) != 1 {
-		t.Fatalf("found %v, %v; want the one that was killed", dead, err)
+		t.Fatalf("got %v, %v, want the killed run", dead, err)
 	}
 	if dead[0].ID != id || dead[0].WorkDir != work || !slices.Equal(dead[0].Things, []string{"container c-1"}) {
-		t.Errorf("found %+v, want run %s with work directory %s and its container", dead[0], id, work)
+		t.Errorf("got %+v, want run %s with work directory %s and its container", dead[0], id, work)
 	}
 	if again, err := DeadRuns(state); err != nil || len(again) != 0 {
 		t.Errorf("got %v, %v, want no dead runs while the record is locked", again, err)
@@ -214,7 +214,7 @@ func TestLeaveKeepsRecordForCleanup(t *testing.T) {
 		}
 		dead, err := DeadRuns(state)
 		if err != nil || len(dead) != 1 {
-			t.Fatalf("found %v, %v; want the one that was left", dead, err)
+			t.Fatalf("got %v, %v, want the abandoned run", dead, err)
 		}
 		if err := dead[0].Bury(); err != nil {
 			t.Fatal(err)

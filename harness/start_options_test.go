@@ -46,7 +46,7 @@ func TestStartOptionsAffectPlacesAndFlags(t *testing.T) {
 				"--advertise-client-urls="+c.scheme+"://m1:2379",
 			) {
 				if !slices.Contains(flags, want) {
-					t.Errorf("the flags lack %s: %v", want, flags)
+					t.Errorf("flag %s is missing from %v", want, flags)
 				}
 			}
 			if extra := len(flags) - len(Flags(layout, layout.Seats[0], plain)); extra != len(c.flags) {
@@ -54,7 +54,7 @@ func TestStartOptionsAffectPlacesAndFlags(t *testing.T) {
 			}
 			for _, forbidden := range c.forbidden {
 				if slices.ContainsFunc(flags, func(flag string) bool { return strings.Contains(flag, forbidden) }) {
-					t.Errorf("the flags have %q: %v", forbidden, flags)
+					t.Errorf("unexpected %q in flags %v", forbidden, flags)
 				}
 			}
 		})
@@ -94,7 +94,7 @@ func TestCheckScheme(t *testing.T) {
 	for _, c := range []struct {
 		options  StartOptions
 		security *Security
-		fits     bool
+		valid    bool
 	}{
 		{StartOptions{}, nil, true},
 		{StartOptions{TLS: true}, security, true},
@@ -106,8 +106,8 @@ func TestCheckScheme(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = ClusterSpec{Layout: layout, Security: c.security}.checkScheme()
-		if (err == nil) != c.fits {
-			t.Errorf("options %+v, security %t: got %v, want success: %t", c.options, c.security != nil, err, c.fits)
+		if (err == nil) != c.valid {
+			t.Errorf("options %+v, security %t: got %v, want success: %t", c.options, c.security != nil, err, c.valid)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func submatches(t *testing.T, pattern, path string) []string {
 	return found
 }
 
-func TestStageOfATaggedRelease(t *testing.T) {
+func TestStageTaggedRelease(t *testing.T) {
 	const image = "registry.example/o/r:v1.2.3"
 	program := filepath.Join(t.TempDir(), "etcd-drill") // cmd/etcd-drill tests the real completions and man pages
 	must(t, os.WriteFile(program, []byte("#!/bin/sh\nif [ $1 = __man ]; then echo >\"$2/etcd-drill.1\"; fi\n"), 0o700))
@@ -129,7 +129,7 @@ func TestReleasedImageMatchesDockerfile(t *testing.T) {
 	}
 }
 
-func TestReleaseUsesTheGoVersionOfTheModule(t *testing.T) {
+func TestReleaseUsesModuleGoVersion(t *testing.T) {
 	want := submatches(t, `^go (\d+\.\d+)`, "../go.mod")[0] + ".x"
 	for _, workflow := range []string{"release.yml", "ci.yml"} {
 		if got := submatches(t, `go-version: (\S+)`, "../.github/workflows/"+workflow)[0]; got != want {

@@ -13,7 +13,7 @@ func routePlans(t *testing.T) map[Route]Plan {
 	t.Helper()
 	old := oldLayout()
 	plans := map[Route]Plan{}
-	for route, plan := range map[Route]func() (Plan, error){
+	for route, newPlan := range map[Route]func() (Plan, error){
 		RouteSeed: func() (Plan, error) {
 			return NewSeedPlan(goodSource(DBCopy, "/backup/m3's db"), old, "drill-0123456789abcdef",
 				WithDataDir(func(m string) string { return m + "-restored.etcd" }))
@@ -22,11 +22,11 @@ func routePlans(t *testing.T) map[Route]Plan {
 		RouteReplace: func() (Plan, error) { return NewReplacePlan(old, []string{"m1"}) },
 		RouteRestart: func() (Plan, error) { return NewRestartPlan(old, []string{"m1", "m3"}, []string{"m2"}) },
 	} {
-		made, err := plan()
+		p, err := newPlan()
 		if err != nil {
 			t.Fatal(err)
 		}
-		plans[route] = made
+		plans[route] = p
 	}
 	return plans
 }
@@ -44,14 +44,14 @@ func TestRoutesPredictClusterID(t *testing.T) {
 	old := oldLayout()
 	for route, plan := range routePlans(t) {
 		if plan.Route != route || !route.Known() {
-			t.Errorf("%s: the plan names %q", route, plan.Route)
+			t.Errorf("%s: got method %q, want the same known method", route, plan.Route)
 		}
 		if keeps := plan.ClusterID == old.ClusterID(); keeps != route.KeepsCluster() {
-			t.Errorf("%s: the plan leads to cluster %s, old is %s", route, plan.ClusterID, old.ClusterID())
+			t.Errorf("%s: got cluster ID %s and old ID %s, want them equal only if KeepsCluster is true", route, plan.ClusterID, old.ClusterID())
 		}
 		known := len(plan.Members) + len(plan.Joining)
 		if known != len(old.Seats) {
-			t.Errorf("%s: %d members of %d", route, known, len(old.Seats))
+			t.Errorf("%s: got %d members, want %d", route, known, len(old.Seats))
 		}
 	}
 	seed := routePlans(t)[RouteSeed]
@@ -74,7 +74,7 @@ func TestImpossibleRoutes(t *testing.T) {
 		},
 		"replace an unknown member": {func() (Plan, error) { return NewReplacePlan(old, []string{"m9"}) }, ErrBadLayout, "m9"},
 		"restart a minority":        {func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, nil) }, ErrNoQuorum, "1 of 3"},
-		"restart one twice": {
+		"restart a member twice": {
 			func() (Plan, error) { return NewRestartPlan(old, []string{"m2", "m2"}, nil) }, ErrBadLayout, `"m2" is listed twice`,
 		},
 		"restart a running member": {
@@ -83,17 +83,17 @@ func TestImpossibleRoutes(t *testing.T) {
 		"restart with an unknown running member": {
 			func() (Plan, error) { return NewRestartPlan(old, []string{"m2"}, []string{"m9"}) }, ErrBadLayout, `unknown member "m9"`,
 		},
-		"replace one twice": {
+		"replace a member twice": {
 			func() (Plan, error) { return NewReplacePlan(old, []string{"m2", "m2"}) }, ErrBadLayout, `"m2" is listed twice`,
 		},
-		"seed the old token": {
+		"seed with the old token": {
 			func() (Plan, error) { return NewSeedPlan(goodSource(DBCopy, "/x"), old, old.Token) }, ErrTokenReused, "etcd-cluster",
 		},
-		"seed without source": {func() (Plan, error) { return NewSeedPlan(Source{}, old, "t") }, ErrNoSource, "Check"},
+		"seed without a backup": {func() (Plan, error) { return NewSeedPlan(Source{}, old, "t") }, ErrNoSource, "Check"},
 		"seed without members": {
 			func() (Plan, error) { return NewSeedPlan(goodSource(DBCopy, "/x"), old, "t", WithSeats()) }, ErrBadLayout, "",
 		},
-		"seed with a later name twice": {
+		"seed with duplicate joining members": {
 			func() (Plan, error) {
 				return NewSeedPlan(goodSource(DBCopy, "/x"), old, "t", WithSeats(old.Seats[0], old.Seats[1], old.Seats[1]))
 			}, ErrBadLayout, "same name",

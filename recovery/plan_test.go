@@ -61,21 +61,21 @@ func checkGolden(t *testing.T, name, got string) {
 	}
 }
 
-func TestQuoteSurvivesAShell(t *testing.T) {
+func TestQuoteShellRoundTrip(t *testing.T) {
 	for _, word := range []string{"", "plain", "a b", "it's", `\x $HOME "q" *`, "m1=http://m1:2380,m2=http://m2:2380", "~"} {
 		out, err := exec.Command("/bin/sh", "-c", "printf %s "+Quote(word)).Output()
 		if err != nil || string(out) != word {
-			t.Errorf("%q became %q, %v", word, out, err)
+			t.Errorf("%q: got %q, %v; want it unchanged", word, out, err)
 		}
 	}
 }
 
-func TestQuotePathSurvivesAShell(t *testing.T) {
+func TestQuotePathShellRoundTrip(t *testing.T) {
 	for _, path := range []string{"-last.db", "my\nbackup", "a'\\\tb\x1b[31m", "caf\xe9.db", "копия.db"} {
 		quoted := QuotePath(path)
 		out, err := exec.Command("bash", "-c", "printf %s "+quoted).Output()
 		if err != nil || filepath.Clean(string(out)) != path || strings.HasPrefix(quoted, "-") || !IsPrintable(quoted) {
-			t.Errorf("%q became %q as %s, %v", path, out, quoted, err)
+			t.Errorf("%q: got %q (quoted as %s), %v; want the same path, quoted printably without a leading dash", path, out, quoted, err)
 		}
 	}
 }
@@ -124,21 +124,21 @@ func TestNewPlanErrors(t *testing.T) {
 		{"old token", good, "etcd-cluster", nil, ErrTokenReused},
 		{"old token on fewer members", good, "etcd-cluster", seats(old.Seats[0]), ErrTokenReused},
 		{"no token", good, "", nil, ErrTokenReused},
-		{"token of the source's members", known, "other", nil, ErrTokenReused},
-		{"nothing", Source{}, "t", nil, ErrNoSource},
-		{"unchecked", Source{Kind: DBCopy, Path: "/x"}, "t", nil, ErrNoSource},
-		{"odd kind", goodSource("tape", "/x"), "t", nil, ErrNoSource},
+		{"token of the backup's members", known, "other", nil, ErrTokenReused},
+		{"no backup", Source{}, "t", nil, ErrNoSource},
+		{"unchecked backup", Source{Kind: DBCopy, Path: "/x"}, "t", nil, ErrNoSource},
+		{"unknown kind", goodSource("tape", "/x"), "t", nil, ErrNoSource},
 		{"no members", good, "t", seats(), ErrBadLayout},
-		{"name twice", good, "t", seats(old.Seats[0], old.Seats[0]), ErrBadLayout},
-		{"huge", good, "t", seats(manySeats(10)...), ErrBadLayout},
-		{"URL twice", good, "t", seats(old.Seats[0], harness.Seat{Name: "m9", PeerURL: old.Seats[0].PeerURL}), ErrBadLayout},
-		{"URL is no URL", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "m1:2380"}), ErrBadLayout},
+		{"duplicate name", good, "t", seats(old.Seats[0], old.Seats[0]), ErrBadLayout},
+		{"too many members", good, "t", seats(manySeats(10)...), ErrBadLayout},
+		{"duplicate URL", good, "t", seats(old.Seats[0], harness.Seat{Name: "m9", PeerURL: old.Seats[0].PeerURL}), ErrBadLayout},
+		{"invalid URL", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "m1:2380"}), ErrBadLayout},
 		{"two URLs", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "http://m1:2380,http://m1:2381"}), ErrBadLayout},
 		{"name too long for a directory", good, "t",
 			seats(harness.Seat{Name: strings.Repeat("m", 300), PeerURL: "http://m1:2380"}), ErrBadLayout},
 		{"name escapes the directory", good, "t", seats(harness.Seat{Name: "../m1", PeerURL: "http://m1:2380"}), ErrBadLayout},
 		{"URL without port", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "http://m1"}), ErrBadLayout},
-		{"URL read differently", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "HTTP://m1:2380"}), ErrBadLayout},
+		{"non-canonical URL", good, "t", seats(harness.Seat{Name: "m1", PeerURL: "HTTP://m1:2380"}), ErrBadLayout},
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
@@ -169,7 +169,7 @@ func TestCommandsWithSeparateWAL(t *testing.T) {
 	}
 	for i, line := range plan.Commands() {
 		if want := "--wal-dir /wal/" + plan.Members[i].Name; !strings.HasSuffix(line, want) {
-			t.Errorf("%s does not end with %s", line, want)
+			t.Errorf("got %s, want suffix %s", line, want)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestCheckVersion(t *testing.T) {
 			t.Errorf("storage %q on etcd %q: got %v and warning %q, want %+v", c.storage, c.version, err, warning, c)
 		}
 		if blocksUpgrade := c.warned && c.storage == "3.7.0"; strings.Contains(warning, "older than 3.7 will fail") != blocksUpgrade {
-			t.Errorf("storage %q on etcd %q: the warning is %q", c.storage, c.version, warning)
+			t.Errorf("storage %q on etcd %q: got warning %q, want an upgrade warning only for storage 3.7", c.storage, c.version, warning)
 		}
 		if err != nil && !strings.Contains(err.Error(), "downgrade enable") {
 			t.Errorf("got %v, want downgrade instructions", err)
@@ -91,7 +91,7 @@ func TestNewPlanChecksClusterVersion(t *testing.T) {
 	}
 	for _, version := range []string{"3.5.35", "3.7.3"} {
 		if _, err := NewPlan(src, old, identity.FreshToken(), WithVersion(version)); err != nil {
-			t.Errorf("on %s: %v", version, err)
+			t.Errorf("on etcd %s: got %v, want no error", version, err)
 		}
 	}
 }

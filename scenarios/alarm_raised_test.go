@@ -24,7 +24,7 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 	type alarm struct {
 		oldArgs, newArgs []string
 		raise            func(ctx context.Context, cluster *harness.Cluster) error
-		refusal          error
+		wantErr          error
 	}
 	DescribeTable("the restored cluster serves reads, and rejects writes until the alarm is disarmed",
 		func(ctx SpecContext, a alarm) {
@@ -59,7 +59,7 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 			newCluster := must(d.Restore(ctx, plan, drill.WithNewArgs(a.newArgs...),
 				drill.BeforeFirstWrite(func(ctx context.Context, newCluster *drill.RestoredCluster) error {
 					for _, m := range newCluster.Members() {
-						Expect(put(ctx, m, "refused", 1)).To(MatchError(a.refusal), "%s should reject writes although the cause of the alarm is gone",
+						Expect(put(ctx, m, "refused", 1)).To(MatchError(a.wantErr), "%s should reject writes although the cause of the alarm is gone",
 							m.Name())
 						Expect(countKeys(ctx, m, "refused")).To(BeZero())
 					}
@@ -80,10 +80,10 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 				oldArgs: []string{"--quota-backend-bytes=2097152"},
 				newArgs: []string{"--quota-backend-bytes=67108864"},
 				raise:   func(context.Context, *harness.Cluster) error { return nil }, // the workload exceeds the quota
-				refusal: rpctypes.ErrNoSpace,
+				wantErr: rpctypes.ErrNoSpace,
 			}),
 		Entry("CORRUPT", Label("via:snapshot"), alarm{
-			raise: raiseCorrupt, refusal: rpctypes.ErrCorrupt,
+			raise: raiseCorrupt, wantErr: rpctypes.ErrCorrupt,
 		}),
 	)
 })

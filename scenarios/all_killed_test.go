@@ -132,8 +132,8 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 		Expect(clusterIDs(ctx, restarted.Cluster)).To(HaveEach(old.ID()))
 
 		By("verifying the data")
-		proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: restarted}
-		verdict := must(d.VerifyHealed(ctx, proof.Healed()))
+		evidence := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: restarted}
+		verdict := must(d.VerifyHealed(ctx, evidence.Healed()))
 		Expect(verdict).To(BeIntact())
 		Expect(verdict.Loss.Writes).To(BeZero())
 	})

@@ -40,17 +40,17 @@ var _ = Describe("quorum killed, authentication on", Label("etcd", "disaster:quo
 			survivor := must(old.Member(outage.Survivors[0]))
 			Expect(dialAs(ctx, d, survivor, d.Root())).Error().To(MatchError(harness.ErrNoLogin))
 
-			proof := salvage(ctx, d, load, outage, source)
+			evidence := backUpAfterOutage(ctx, d, load, outage, source)
 
 			By("planning the recovery")
-			proof.Plan = must(d.Plan(proof.Source, proof.Down, identity.FreshToken()))
+			evidence.Plan = must(d.Plan(evidence.Source, evidence.Down, identity.FreshToken()))
 
 			By("restoring the cluster")
-			proof.Restored = must(d.Restore(ctx, proof.Plan))
+			evidence.Restored = must(d.Restore(ctx, evidence.Plan))
 
 			By("verifying the data")
-			Expect(must(d.Verify(ctx, proof))).To(BeIntact())
-			expectReader(ctx, d, proof.Restored.Members()[0])
+			Expect(must(d.Verify(ctx, evidence))).To(BeIntact())
+			expectReader(ctx, d, evidence.Restored.Members()[0])
 		},
 		Entry("with root's certificate", Label("via:snapshot", "size:3"), recovery.SavedSnapshot),
 		Entry("with root's certificate, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5"),
@@ -59,23 +59,23 @@ var _ = Describe("quorum killed, authentication on", Label("etcd", "disaster:quo
 	)
 })
 
-// salvage takes a backup after the outage: a survivor's snapshot, or a copy of its database. It stops the workload and all members.
-func salvage(ctx context.Context, d *drill.Drill, load *drill.Load, outage *drill.Outage, source recovery.Kind) drill.Recovery {
+// backUpAfterOutage saves a survivor's snapshot or copies its database. It stops the workload and all members.
+func backUpAfterOutage(ctx context.Context, d *drill.Drill, load *drill.Load, outage *drill.Outage, source recovery.Kind) drill.Recovery {
 	GinkgoHelper()
-	proof := drill.Recovery{Outage: outage}
+	evidence := drill.Recovery{Outage: outage}
 	if source == recovery.SavedSnapshot {
 		By("saving a snapshot from a survivor")
-		proof.Source = must(d.BackupFromSurvivor(ctx, outage))
+		evidence.Source = must(d.BackupFromSurvivor(ctx, outage))
 	}
 
 	By("stopping the workload and the remaining members")
-	proof.Ledger = must(load.Stop(ctx))
-	proof.Down = must(d.StopAll(ctx, outage))
+	evidence.Ledger = must(load.Stop(ctx))
+	evidence.Down = must(d.StopAll(ctx, outage))
 	if source == recovery.DBCopy {
 		By("copying a member's database")
-		proof.Source = must(d.CopyDB(ctx, proof.Down, outage))
+		evidence.Source = must(d.CopyDB(ctx, evidence.Down, outage))
 	}
-	return proof
+	return evidence
 }
 
 // The credentials of a read-only user, and the key prefix that this user may read.
@@ -85,7 +85,7 @@ const (
 	readablePrefix = "shelf/"
 )
 
-// dialAs returns a client of the member that authenticates with the login. Its certificate has no common name.
+// dialAs returns a client for the member, authenticated with login. The client certificate has no common name.
 func dialAs(ctx context.Context, d *drill.Drill, m *harness.Member, login harness.Login) (*clientv3.Client, error) {
 	endpoint, err := m.Endpoint(ctx)
 	if err != nil {
@@ -115,7 +115,7 @@ func expectReader(ctx context.Context, d *drill.Drill, m *harness.Member) {
 	anonymous := must(dialAs(ctx, d, m, harness.Login{}))
 	defer anonymous.Close() //nolint:errcheck // all requests have completed
 	_, err := anonymous.Get(ctx, readablePrefix)
-	Expect(err).To(MatchError(rpctypes.ErrPermissionDenied), "anonymous access")
+	Expect(err).To(MatchError(rpctypes.ErrPermissionDenied), "anonymous access should be denied")
 
 	readerClient := must(dialAs(ctx, d, m, harness.Login{User: reader, Password: password}))
 	defer readerClient.Close() //nolint:errcheck // all requests have completed

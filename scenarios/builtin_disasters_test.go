@@ -68,7 +68,7 @@ func crashedOnClosedAuthBackend(runDir string) bool {
 // The example scripts from docs/authors.md back up and restore the cluster in each built-in disaster.
 var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full", "via:runbook"), func() {
 	for _, found := range spec.Disasters() {
-		It("survive: "+found.Text, Label("disaster:listed-"+found.Name), func(ctx SpecContext) {
+		It("recover from this disaster: "+found.Text, Label("disaster:listed-"+found.Name), func(ctx SpecContext) {
 			if suite.runtime.Name() != string(host.Process) {
 				Skip("user-supplied scripts require the process runtime")
 			}

@@ -21,7 +21,7 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 			spec.Fault = "kill"
 			spec.Lose = faults.All
 			spec.BumpRevision = 1_000_000_000
-			verdict, plan, newCluster := loseAndBump(ctx, spec)
+			verdict, plan, newCluster := restoreWithBump(ctx, spec)
 
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "clients should have seen revisions beyond the backup")
@@ -43,7 +43,7 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 
 	It("a bump that is smaller than the revisions that clients saw is detected", Label("via:small-bump", "size:1"),
 		func(ctx SpecContext) {
-			verdict, _, _ := loseAndBump(ctx, drill.Spec{
+			verdict, _, _ := restoreWithBump(ctx, drill.Spec{
 				Members: 1, Fault: "kill", Lose: faults.All, Source: recovery.SavedSnapshot, Backup: drill.Before,
 				BumpRevision: 1,
 			})
@@ -55,8 +55,8 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 		})
 })
 
-// loseAndBump kills all members and restores them from a snapshot with the spec's revision bump.
-func loseAndBump(ctx SpecContext, spec drill.Spec) (drill.Verdict, recovery.Plan, *drill.RestoredCluster) {
+// restoreWithBump kills all members and restores them from a snapshot with the spec's revision bump.
+func restoreWithBump(ctx SpecContext, spec drill.Spec) (drill.Verdict, recovery.Plan, *drill.RestoredCluster) {
 	GinkgoHelper()
 	d := openDrill(ctx, spec)
 

@@ -16,7 +16,7 @@ import (
 
 // Members were added to and removed from an etcd 3.5 cluster. etcd 3.5 does not persist all membership changes, so after an upgrade
 // removed members can reappear and voters can become learners again. A restore must take the membership from the plan alone.
-var _ = Describe("churned members", Label("etcd", "disaster:all-killed-after-churn", "full"), func() {
+var _ = Describe("membership churn", Label("etcd", "disaster:all-killed-after-churn", "full"), func() {
 	DescribeTable("the restored cluster has exactly the planned members, all of them voters, and accepts a new member",
 		Label("issue:etcd#20967", "issue:etcd#13196", "issue:k3s#13485", "issue:etcd#19557", "issue:etcd#20793", "via:snapshot", "size:3"),
 		func(ctx SpecContext) {
@@ -70,7 +70,7 @@ func churn(ctx context.Context, cluster *harness.Cluster) *harness.Cluster {
 	GinkgoHelper()
 	grown := addVoter(ctx, cluster, "m4")
 	shrunk := must(grown.Remove(ctx, "m2", "m1", timeout))
-	must(must(grown.Member("m1")).Wait(ctx)) // it exits when its peers report the removal
+	must(must(grown.Member("m1")).Wait(ctx)) // the removed member exits when its peers report the removal
 	return shrunk
 }
 

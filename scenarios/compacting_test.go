@@ -89,7 +89,7 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 
 	// Current etcd releases keep a tombstone at the compaction revision (server/storage/mvcc/key_index.go, compact). Older releases dropped
 	// it, which left a database in which no record has the newest revision.
-	It("the store keeps its revision when only the compaction revision records it",
+	It("the store keeps its revision when it is recorded only as the compaction revision",
 		Label("via:compacted-to-the-end", "issue:etcd#17780"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.DBCopy, Backup: drill.After,
@@ -180,7 +180,7 @@ func dropRecords(from, to string, revision int64) error {
 }
 
 // revokeLease revokes one of the workload's leases, which deletes its keys, and returns the revision of the tombstones. It records the
-// revocation in the ledger: without that entry, the evidence would be that of an etcd that lost the lease before its TTL had passed.
+// revocation in the ledger. Otherwise, the evidence would suggest that etcd lost the lease before its TTL had elapsed.
 func revokeLease(ctx context.Context, m *harness.Member, written drill.Ledger) int64 {
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))

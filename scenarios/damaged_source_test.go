@@ -39,7 +39,7 @@ var _ = Describe("all killed, and the snapshot is corrupt", Label("etcd", "disas
 			plan.SkipHashCheck = true
 
 			By("restoring the cluster and verifying the data")
-			verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
+			verdict := must(l.Verify(ctx, l.evidence(plan, must(l.Restore(ctx, plan)))))
 			expectOneCorruptValue(verdict)
 		})
 })

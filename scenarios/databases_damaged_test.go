@@ -23,7 +23,7 @@ import (
 // All members are down, and two of the three have corrupt files. The operator does not know which.
 var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged", "via:db", "size:3"), func() {
 	It("with a corrupt page, the intact database is found and restored", Label("short"), func(ctx SpecContext) {
-		l := loseDatabases(ctx, faults.Damage(faults.Quorum))
+		l := corruptDatabases(ctx, faults.Damage(faults.Quorum))
 
 		By("copying a member's database")
 		l.source = must(l.CopyDB(ctx, l.down, l.outage))
@@ -37,17 +37,17 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
 
 		By("restoring the cluster and verifying the data")
-		Expect(must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
+		Expect(must(l.Verify(ctx, l.evidence(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
 	})
 
 	It("with a corrupt value, no database is recommended, and restoring a corrupt one reports the key", func(ctx SpecContext) {
-		l := loseDatabases(ctx, faults.DamageValues(faults.Quorum))
+		l := corruptDatabases(ctx, faults.DamageValues(faults.Quorum))
 
 		By("copying a member's database")
 		_, err := l.CopyDB(ctx, l.down, l.outage)
-		var different *collect.DatabasesDifferError
-		Expect(errors.As(err, &different)).To(BeTrue(), "%v", err)
-		Expect(different[:]).To(ContainElement(BeElementOf(l.outage.Victims)))
+		var differErr *collect.DatabasesDifferError
+		Expect(errors.As(err, &differErr)).To(BeTrue(), "%v", err)
+		Expect(differErr[:]).To(ContainElement(BeElementOf(l.outage.Victims)))
 
 		l.source = must(databaseOf(ctx, must(l.old.Member(l.outage.Victims[0]))))
 
@@ -55,13 +55,13 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
 
 		By("restoring the cluster and verifying the data")
-		verdict := must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))
+		verdict := must(l.Verify(ctx, l.evidence(plan, must(l.Restore(ctx, plan)))))
 		expectOneCorruptValue(verdict)
 	})
 
 	const timeout = 5 * time.Minute // fails the spec if a member starts despite its corrupt WAL
 	It("with a corrupt WAL, the member does not start, and a database is restored", SpecTimeout(timeout), func(ctx SpecContext) {
-		l := loseDatabases(ctx, faults.DamageLog(faults.Quorum))
+		l := corruptDatabases(ctx, faults.DamageLog(faults.Quorum))
 		for _, name := range l.outage.Victims {
 			m := must(l.old.Member(name))
 			Expect(m.Start(ctx)).To(Succeed())
@@ -76,12 +76,12 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 		plan := must(l.Plan(l.source, l.down, identity.FreshToken()))
 
 		By("restoring the cluster and verifying the data")
-		Expect(must(l.Verify(ctx, l.proof(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
+		Expect(must(l.Verify(ctx, l.evidence(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
 	})
 })
 
-// loseDatabases injects the fault into a three-member cluster under load, and then stops the remaining members.
-func loseDatabases(ctx SpecContext, fault faults.Fault) *lostCluster {
+// corruptDatabases injects the fault into a three-member cluster under load, and then stops the remaining members.
+func corruptDatabases(ctx SpecContext, fault faults.Fault) *lostCluster {
 	GinkgoHelper()
 	l := &lostCluster{Drill: openDrill(ctx, drill.Spec{
 		Members: 3, Fault: fault.Name(), Lose: fault.Target(), Source: recovery.DBCopy, Backup: drill.After,

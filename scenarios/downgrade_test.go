@@ -35,7 +35,7 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 			Expect(found.DowngradeInfo.GetEnabled()).To(BeTrue(), "the snapshot should preserve the downgrade")
 
 			By("verifying the data")
-			Expect(must(l.Verify(ctx, l.proof(plan, newCluster)))).To(BeIntact())
+			Expect(must(l.Verify(ctx, l.evidence(plan, newCluster)))).To(BeIntact())
 
 			if cancelled { // above the target version, a downgrade stays enabled until it is cancelled
 				Expect(must(status(ctx, newCluster.Cluster)).DowngradeInfo.GetEnabled()).To(BeTrue())
@@ -60,7 +60,7 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 			newCluster := must(l.Restore(ctx, plan))
 
 			By("verifying the data")
-			Expect(must(l.Verify(ctx, l.proof(plan, newCluster)))).To(BeIntact())
+			Expect(must(l.Verify(ctx, l.evidence(plan, newCluster)))).To(BeIntact())
 
 			By("upgrading to etcd 3.6")
 			upgraded := must(upgrade(ctx, newCluster.Cluster, "3.6"))

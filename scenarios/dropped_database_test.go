@@ -29,9 +29,9 @@ var _ = Describe("all killed, and a database copied without a restore", Label("e
 			Expect(m.Disk().Put(ctx, "member/snap/db", l.source.Path)).To(Succeed())
 			Expect(copied.Start(ctx)).To(Succeed())
 			Eventually(ctx, func() (string, error) { return m.Said(ctx, "elected leader") }).ShouldNot(BeEmpty())
-			writing, cancel := context.WithTimeout(ctx, 5*time.Second)
+			writeCtx, cancel := context.WithTimeout(ctx, 5*time.Second)
 			defer cancel()
-			Expect(put(writing, m, "copied", 1)).NotTo(Succeed())
+			Expect(put(writeCtx, m, "copied", 1)).NotTo(Succeed())
 			must(m.Kill(ctx))
 
 			By("planning the recovery")

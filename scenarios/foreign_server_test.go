@@ -44,7 +44,7 @@ var _ = Describe("restored as root", Label("etcd", "disaster:restored-as-root", 
 
 			place := must(l.old.Site().Place(plan.Members[0].Name))
 			place.DataDir = filepath.Join(home, plan.Members[0].DataDir)
-			etcd := filepath.Join(home, "etcd") // the cache belongs to root
+			etcd := filepath.Join(home, "etcd") // the cache is owned by root
 			Expect(os.WriteFile(etcd, must(os.ReadFile(filepath.Join(binDir, "etcd"))), 0o755)).To(Succeed())
 			start := func() *gexec.Session {
 				cmd := exec.Command(etcd, harness.Flags(plan.Layout, plan.Layout.Seats[0], place)...)
@@ -60,7 +60,7 @@ var _ = Describe("restored as root", Label("etcd", "disaster:restored-as-root", 
 			Expect(refused.ExitCode()).NotTo(BeZero())
 			Expect(refused.Err).To(gbytes.Say("permission denied"))
 
-			By("changing the owner and starting etcd again")
+			By("changing the owner and restarting etcd")
 			Expect(chown(place.DataDir, user)).To(Succeed())
 			Eventually(ctx, start().Err).Should(gbytes.Say("ready to serve client requests"))
 		})

@@ -123,7 +123,7 @@ func (p *phase) report() string {
 	if e == nil {
 		return "the drill has not started"
 	}
-	return fmt.Sprintf("the drill is at %q (%s) for %s", e.Name, e.Text, time.Since(e.At).Round(time.Millisecond))
+	return fmt.Sprintf("the drill has been in phase %q (%s) for %s", e.Name, e.Text, time.Since(e.At).Round(time.Millisecond))
 }
 
 // logTail is the number of bytes from the end of each etcd log that a failure report includes.
@@ -146,7 +146,7 @@ func attachEvidence(dir string) error {
 		if err != nil {
 			return err
 		}
-		name := "log of etcd " + filepath.Base(filepath.Dir(path))
+		name := "etcd log of " + filepath.Base(filepath.Dir(path))
 		AddReportEntry(name, string(text[max(0, len(text)-logTail):]), ReportEntryVisibilityFailureOrVerbose)
 	}
 	return nil

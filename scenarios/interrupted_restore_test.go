@@ -22,7 +22,7 @@ import (
 // A restore is interrupted, and etcd is started on the partial data directory. The entries match the table in docs/runbook.md. If an entry
 // fails because an unsafe state no longer occurs, etcd has been fixed and the table needs an update.
 var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-restore"), func() {
-	DescribeTable("by etcdutl directly into the data directory leaves unsafe states",
+	DescribeTable("leaves unsafe states when etcdutl restores directly into the data directory",
 		func(ctx SpecContext, members int, wantKinds ...verify.Kind) {
 			verdict := runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRestore, Members: members, Fault: "kill"})
 			found := map[verify.Kind]bool{}
@@ -40,7 +40,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 			verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),
 	)
 
-	DescribeTable("by the commands of etcd-drill runbook leaves no unsafe state",
+	DescribeTable("leaves no unsafe state with the commands from etcd-drill runbook",
 		func(ctx SpecContext, fault string) {
 			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, Members: 3, Fault: fault})).To(BeIntact())
 		},
@@ -50,7 +50,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 		Entry("when it is killed, with etcd 3.5", Label("size:3", "version:3.5"), "kill"),
 	)
 
-	DescribeTable("by the commands of etcd-drill runbook on old data leaves no unsafe state",
+	DescribeTable("leaves no unsafe state with the commands from etcd-drill runbook when old data is present",
 		func(ctx SpecContext, fault string) {
 			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, OldData: true, Members: 3, Fault: fault})).To(BeIntact())
 		},
@@ -67,7 +67,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 // runInterrupted interrupts a restore at every file change in turn, and returns the verdict.
 func runInterrupted(ctx SpecContext, s drill.Spec) drill.Verdict {
 	GinkgoHelper()
-	skipUnlessSupported(ctx, faults.LosePower(faults.All)) // both need fault-injecting disks
+	skipUnlessSupported(ctx, faults.LosePower(faults.All)) // interruptions also need fault-injecting disks
 	id := harness.NewRunID()
 	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
 	s.Lose = cmp.Or(s.Lose, faults.All)

@@ -31,8 +31,8 @@ var _ = Describe("an interrupted save", Label("etcd", "disaster:interrupted-save
 		Label("issue:etcd#10298", "issue:etcd#13166", "issue:talos#14212", "via:frozen-server"), func(ctx SpecContext) {
 			skipUnlessSupported(ctx, faults.Pause(faults.All))
 			m, client := startLargeMember(ctx)
-			saving, cancel := context.WithCancel(ctx)
-			err := interruptedSave(saving, client, func() {
+			saveCtx, cancel := context.WithCancel(ctx)
+			err := interruptedSave(saveCtx, client, func() {
 				Expect(m.Signal(ctx, harness.Freeze)).To(Succeed())
 				cancel()
 			})

@@ -20,8 +20,8 @@ import (
 
 // One of two survivors was frozen for a while and resumes after the quorum is lost, so it cannot catch up. It still saves a snapshot
 // without an error.
-var _ = Describe("quorum killed, and a survivor that lags", Label("etcd", "disaster:quorum-killed-beside-a-laggard"), func() {
-	It("has an older snapshot, so the other survivor is chosen",
+var _ = Describe("quorum killed, one survivor lagging", Label("etcd", "disaster:quorum-killed-beside-a-laggard"), func() {
+	It("the lagging survivor has an older snapshot, so the other survivor is chosen",
 		Label("via:best-snapshot", "size:5", "issue:etcd#17638"), func(ctx SpecContext) {
 			skipUnlessSupported(ctx, faults.Pause(faults.Leader))
 			d := openDrill(ctx, drill.Spec{Members: 5, Fault: "kill", Lose: faults.Quorum})

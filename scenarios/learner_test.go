@@ -15,7 +15,7 @@ import (
 )
 
 // All members are killed while one of them is a learner, and the only snapshot was saved from that learner.
-var _ = Describe("all killed, one a learner", Label("etcd", "disaster:all-killed-learner"), func() {
+var _ = Describe("all killed, including a learner", Label("etcd", "disaster:all-killed-learner"), func() {
 	It("a learner's snapshot restores every write, all restored members vote, and a new learner can join and be promoted",
 		Label("via:snapshot", "size:3", "issue:etcd#19557", "issue:etcd#20793"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{

@@ -19,7 +19,7 @@ import (
 )
 
 // Keys are attached to leases whose owners are gone. A restore resets every lease to its full TTL, so such keys can remain for that long.
-var _ = Describe("all killed, leases running", Label("etcd", "disaster:all-killed-leased"), func() {
+var _ = Describe("all killed, with active leases", Label("etcd", "disaster:all-killed-leased"), func() {
 	It("a lease is reset to its full TTL, can be kept alive, and deletes its keys when it is revoked",
 		Label("via:snapshot", "size:3", "issue:etcd#9395", "issue:etcd#13294", "issue:etcd#17132", "issue:kubernetes#86812"),
 		func(ctx SpecContext) {

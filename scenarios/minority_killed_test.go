@@ -9,7 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// The largest minority is killed. etcd tolerates this without a restore.
+// The largest possible minority is killed. etcd tolerates this without a restore.
 var _ = Describe("loss of a minority", Label("etcd", "disaster:tolerable-loss"), func() {
 	DescribeTable("the quorum is kept, writes continue, and no acknowledged write is lost", Label("via:no-restore"),
 		func(ctx SpecContext, size int) {

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The largest minority loses its disks permanently. These members cannot rejoin under their old IDs, so they are removed and replaced.
+// The largest possible minority permanently loses its disks. These members cannot rejoin with their old IDs and are removed and replaced.
 var _ = Describe("loss of a minority of disks", Label("etcd", "disaster:tolerable-wiped"), func() {
 	DescribeTable("the lost members are replaced while writes continue, and no acknowledged write is lost", Label("via:replace"),
 		func(ctx SpecContext, size int) {
@@ -38,8 +38,8 @@ var _ = Describe("loss of a minority of disks", Label("etcd", "disaster:tolerabl
 			Expect(clusterIDs(ctx, grown.Cluster)).To(HaveEach(cluster.ID()))
 
 			By("verifying the data")
-			proof := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: grown}
-			verdict := must(d.VerifyHealed(ctx, proof.Healed()))
+			evidence := drill.Recovery{Ledger: written, Outage: outage, Plan: plan, Restored: grown}
+			verdict := must(d.VerifyHealed(ctx, evidence.Healed()))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},

@@ -23,7 +23,7 @@ var _ = Describe("one member restored into a running cluster",
 				cluster, victim, snapshot := wipeOneMember(ctx, true)
 
 				By("restoring a single member")
-				restoreAlone(ctx, cluster.Site(), victim, cluster.Layout(), snapshot.Path)
+				restoreMember(ctx, cluster.Site(), victim, cluster.Layout(), snapshot.Path)
 				Expect(victim.Start(ctx)).To(Succeed())
 				Expect(victim.AwaitReady(ctx, cluster.ID(), timeout)).To(Succeed(), "etcd should report the member as healthy")
 				reference := must(drill.LineageOf(ctx, others(cluster, victim)[0]))
@@ -39,7 +39,7 @@ var _ = Describe("one member restored into a running cluster",
 				fresh := harness.Layout{Token: identity.FreshToken(), Seats: cluster.Layout().Seats}
 
 				By("restoring a single member")
-				restoreAlone(ctx, cluster.Site(), victim, fresh, snapshot.Path)
+				restoreMember(ctx, cluster.Site(), victim, fresh, snapshot.Path)
 				Expect(victim.Start(ctx)).To(Succeed())
 				Expect(victim.AwaitReady(ctx, fresh.ClusterID(), 5*time.Second)).NotTo(Succeed(), "the member must not serve clients")
 				Eventually(ctx, func() (string, error) { return victim.Said(ctx, "cluster ID mismatch") }).ShouldNot(BeEmpty())
@@ -93,8 +93,8 @@ func others(cluster *harness.Cluster, except *harness.Member) []*harness.Member 
 	return slices.DeleteFunc(cluster.Members(), func(m *harness.Member) bool { return m == except })
 }
 
-// restoreAlone runs etcdutl snapshot restore for a single wiped member with the given layout. etcd-drill's own plans never do this.
-func restoreAlone(ctx context.Context, site harness.Site, m *harness.Member, layout harness.Layout, backup string) {
+// restoreMember runs etcdutl snapshot restore for a single wiped member with the given layout. etcd-drill's own plans never do this.
+func restoreMember(ctx context.Context, site harness.Site, m *harness.Member, layout harness.Layout, backup string) {
 	GinkgoHelper()
 	place := must(site.Place(m.Name()))
 	Expect(m.Disk().Run(ctx, harness.Command{

@@ -32,7 +32,7 @@ var _ = Describe("a different version", Label(
 			newCluster := must(l.Restore(ctx, plan))
 
 			By("verifying the data")
-			Expect(must(l.Verify(ctx, l.proof(plan, newCluster)))).To(BeIntact())
+			Expect(must(l.Verify(ctx, l.evidence(plan, newCluster)))).To(BeIntact())
 			Expect(must(status(ctx, newCluster.Cluster)).Version).To(Equal(l.RestorePrepared().Version))
 			Eventually(ctx, func() (string, error) { // etcd checks every 4s whether it can upgrade its storage
 				found, err := status(ctx, newCluster.Cluster)
@@ -111,7 +111,7 @@ func loseAll(ctx SpecContext, kind recovery.Kind, before ...func(ctx context.Con
 	return l
 }
 
-func (l *lostCluster) proof(plan recovery.Plan, newCluster *drill.RestoredCluster) drill.Recovery {
+func (l *lostCluster) evidence(plan recovery.Plan, newCluster *drill.RestoredCluster) drill.Recovery {
 	return drill.Recovery{Ledger: l.written, Source: l.source, Outage: l.outage, Down: l.down, Plan: plan, Restored: newCluster}
 }
 

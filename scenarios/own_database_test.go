@@ -38,7 +38,7 @@ var _ = Describe("all killed, and every member restored from its own database", 
 				Expect(m.Disk().Erase(ctx)).To(Succeed())
 
 				By("restoring a single member")
-				restoreAlone(ctx, old.Site(), m, layout, database)
+				restoreMember(ctx, old.Site(), m, layout, database)
 				disks[m.Name()] = m.Disk()
 			}
 

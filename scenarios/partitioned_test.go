@@ -15,8 +15,8 @@ import (
 
 // A network partition splits the cluster. All members keep running and remain reachable by clients.
 var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
-	DescribeTable("without a quorum on any side loses no acknowledged write",
-		func(ctx SpecContext, size int, groups []int, reached []string) {
+	DescribeTable("loses no acknowledged write when no side has a quorum",
+		func(ctx SpecContext, size int, groups []int, wantMatrix []string) {
 			fault := faults.Partition(groups...)
 			skipUnlessSupported(ctx, fault)
 			d := openDrill(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
@@ -31,7 +31,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveLostQuorum())
-			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(reached))
+			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(wantMatrix))
 
 			By("healing the fault")
 			Expect(d.Heal(ctx, outage)).To(Succeed())
@@ -48,7 +48,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 	)
 
 	DescribeTable("leaves the majority accepting writes, and the minority catches up",
-		func(ctx SpecContext, size, minority int, reached []string) {
+		func(ctx SpecContext, size, minority int, wantMatrix []string) {
 			fault := faults.Partition(minority)
 			skipUnlessSupported(ctx, fault)
 			d := openDrill(ctx, drill.Spec{Members: size, Fault: "partition", Lose: fault.Target()})
@@ -63,7 +63,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			By("injecting the fault")
 			outage := must(d.Inject(ctx, cluster, fault))
 			Expect(outage).To(HaveKeptQuorum())
-			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(reached))
+			Expect(connectivityMatrix(ctx, cluster, outage)).To(Equal(wantMatrix))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed(), "the majority must continue to accept writes")
 
 			By("healing the fault")

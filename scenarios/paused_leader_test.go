@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// This open bug has no upstream issue, so it is not a knownBug with a row in the track record's table.
+// This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
 var _ = Describe("a leader that resumes after a pause", Label("track-record", "issue:open#paused-leader", "version:3.7.4"), func() {
 	It("revokes leases that were just renewed, on etcd 3.7.4", func(ctx SpecContext) {
 		const tries = 20
@@ -23,7 +23,7 @@ var _ = Describe("a leader that resumes after a pause", Label("track-record", "i
 				return
 			}
 		}
-		Fail("no lease was revoked early")
+		Fail("the bug was not reproduced: no lease was revoked early")
 	})
 })
 
@@ -59,7 +59,7 @@ func resumePausedLeader(t *trial) {
 	Expect(renewAll()).To(Succeed())
 	Expect(t.drill.Heal(t.ctx, outage)).To(Succeed())
 
-	// A revocation that the old leader appended to its own log is discarded, and times out after 7s. The next ones then follow.
+	// A revocation that the old leader appended to its own log is discarded, and times out after 7s. The remaining ones follow.
 	for time.Since(renewedAt) < ttl-time.Second {
 		left := len(must(client.Leases(t.ctx)).Leases)
 		if age := time.Since(renewedAt); left < leaseCount && age < ttl {

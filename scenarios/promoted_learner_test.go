@@ -10,8 +10,8 @@ import (
 )
 
 // A member joined as a learner and was promoted, as kubeadm does. Only a restart shows whether the promotion was persisted.
-// The defect promotion-forgotten of e2e/testdata/defects.patch fails this scenario.
-var _ = Describe("all killed, one a promoted learner", Label("etcd", "disaster:all-killed-promoted"), func() {
+// This scenario detects the promotion-forgotten defect in e2e/testdata/defects.patch.
+var _ = Describe("all killed, including a promoted learner", Label("etcd", "disaster:all-killed-promoted"), func() {
 	It("every member is a voter after the restart, and nothing is lost",
 		Label("via:restart", "size:3", "issue:etcd#19557"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{Members: 2, Fault: "kill", Lose: faults.All, Backup: drill.Before})

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The smallest majority is killed at the same time. Its disks survive, and the remaining members can only serve reads.
+// A bare majority of the members is killed at the same time. Their disks survive, and the remaining members can only serve reads.
 var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func() {
 	// drill.Open validates the spec's fault before anything starts. The fault itself is passed to Inject.
 	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point",
@@ -132,8 +132,8 @@ var _ = Describe("quorum killed", Label("etcd", "disaster:quorum-killed"), func(
 			}
 
 			By("verifying the data")
-			proof := drill.Recovery{Ledger: written, Outage: outage, Down: down, Plan: plan, Restored: newCluster}
-			verdict := must(d.VerifyHealed(ctx, proof.Healed()))
+			evidence := drill.Recovery{Ledger: written, Outage: outage, Down: down, Plan: plan, Restored: newCluster}
+			verdict := must(d.VerifyHealed(ctx, evidence.Healed()))
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Claims).To(ContainElement(And(HaveField("Name", "fence"), HaveField("State", "proved"))))
 		})

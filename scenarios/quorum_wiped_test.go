@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The smallest majority is lost permanently, including its disks.
+// A bare majority of the members is lost permanently, including their disks.
 var _ = Describe("quorum wiped", Label("etcd", "disaster:quorum-wiped"), func() {
 	DescribeTable("a snapshot saved from a survivor restores every write up to its restore point", Label("via:snapshot"),
 		func(ctx SpecContext, size int) {

@@ -15,7 +15,7 @@ import (
 )
 
 // All members of a restored cluster are killed right after they start. Any restored state that exists only in memory would be lost.
-var _ = Describe("quorum killed, and all again", Label("etcd", "disaster:quorum-killed-then-all"), func() {
+var _ = Describe("quorum killed, then all restored members killed", Label("etcd", "disaster:quorum-killed-then-all"), func() {
 	It("a restored cluster keeps its identity and every write up to its restore point when it is killed and restarted",
 		Label("via:snapshot", "size:3", "issue:etcd#7834", "issue:etcd#13766"), func(ctx SpecContext) {
 			d := openDrill(ctx, withDisaster("quorum-killed", drill.Spec{Members: 3, Source: recovery.SavedSnapshot, Backup: drill.After}))

@@ -18,8 +18,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// etcd-drill restore uses its embedded etcdutl regardless of the server's version. A wrong etcdutl can produce data that works until the
-// next upgrade, so the restored cluster is upgraded through every later version.
+// etcd-drill restore uses its embedded etcdutl regardless of the server's version. The wrong etcdutl can produce data that works until
+// the next upgrade, so the restored cluster is upgraded through every later version.
 var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 	"etcd", "disaster:back-on-another-version", "via:snapshot", "size:3", "full",
 ), func() {
@@ -61,7 +61,7 @@ var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 				Expect(cluster.Start(ctx)).To(Succeed())
 				Expect(cluster.AwaitReady(ctx, timeout)).To(Succeed())
 				Eventually(ctx, versionOf(cluster)).Should(Equal(version + ".0"))
-				if version != "3.5" { // which has no storage version
+				if version != "3.5" { // etcd 3.5 has no storage version
 					Eventually(ctx, storageOf(cluster)).Should(Equal(version + ".0"))
 				}
 				Expect(namesOf(ctx, cluster)).To(ConsistOf(layout.Names()))
@@ -78,7 +78,7 @@ var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 	)
 })
 
-// restoreWithCommand runs etcd-drill restore for each member, as its user would, and returns the restored cluster's layout.
+// restoreWithCommand runs etcd-drill restore for each member, as an operator would, and returns the restored cluster's layout.
 func restoreWithCommand(ctx context.Context, cluster *harness.Cluster, backup string) harness.Layout {
 	GinkgoHelper()
 	var plan []string // the flag and its value, once the first member has printed them

@@ -52,22 +52,22 @@ var _ = Describe("rolled back in place", Label("etcd", "issue:etcd#15548", "disa
 			before := must(drill.LineageOf(ctx, oldMembers[2]))
 
 			By("replacing the first member")
-			rollOver(ctx, oldMembers[0], newMembers[0]) // two old members remain and have a leader
-			Eventually(ctx, refusals(oldMembers[1:]...)).Should(BeNumerically(">", 0), "the old leader should request hashes")
-			Eventually(ctx, refusals(newMembers[0])).Should(BeNumerically(">", 0), "the restored member should request hashes at startup")
+			replaceMember(ctx, oldMembers[0], newMembers[0]) // two old members remain and have a leader
+			Eventually(ctx, hashRejections(oldMembers[1:]...)).Should(BeNumerically(">", 0), "the old leader should request hashes")
+			Eventually(ctx, hashRejections(newMembers[0])).Should(BeNumerically(">", 0), "the restored member should request hashes at startup")
 
 			By("replacing the second member")
-			rollOver(ctx, oldMembers[1], newMembers[1]) // two restored members elect a leader
+			replaceMember(ctx, oldMembers[1], newMembers[1]) // two restored members elect a leader
 			for _, m := range newMembers[:2] {
 				Expect(m.AwaitReady(ctx, newCluster.ID(), timeout)).To(Succeed())
 			}
-			atBoot := must(refusals(newMembers[:2]...)(ctx))
-			Eventually(ctx, refusals(newMembers[:2]...)).Should(BeNumerically(">", atBoot), "the new leader should request hashes")
+			atStartup := must(hashRejections(newMembers[:2]...)(ctx))
+			Eventually(ctx, hashRejections(newMembers[:2]...)).Should(BeNumerically(">", atStartup), "the new leader should request hashes")
 			Expect(before.Continues(ctx, oldMembers[2])).To(Succeed(), "the last old member should be unchanged")
 			expectNoAlarm(ctx, oldMembers[2], newMembers[0], newMembers[1])
 
 			By("replacing the last member")
-			rollOver(ctx, oldMembers[2], newMembers[2])
+			replaceMember(ctx, oldMembers[2], newMembers[2])
 			Expect(newCluster.AwaitReady(ctx, timeout)).To(Succeed())
 			reference := must(drill.LineageOf(ctx, newMembers[0]))
 			Expect(reference.Revision).To(Equal(snapshot.RestorePoint))
@@ -96,16 +96,16 @@ func corruptionChecks(ctx context.Context) []string {
 	}
 }
 
-// rollOver stops the old member and starts the new one in its place.
-func rollOver(ctx context.Context, old, restored *harness.Member) {
+// replaceMember stops the old member and starts the new one in its place.
+func replaceMember(ctx context.Context, old, restored *harness.Member) {
 	GinkgoHelper()
 	must(old.Stop(ctx, timeout))
 	Expect(restored.Start(ctx)).To(Succeed())
 }
 
-// refusals returns a function that counts the hash requests rejected for a cluster ID mismatch in the members' logs
+// hashRejections returns a function that counts the hash requests rejected for a cluster ID mismatch in the members' logs
 // (server/etcdserver/corrupt.go, HashByRev).
-func refusals(members ...*harness.Member) func(context.Context) (int, error) {
+func hashRejections(members ...*harness.Member) func(context.Context) (int, error) {
 	return func(ctx context.Context) (count int, err error) {
 		for _, m := range members {
 			logs, err := m.Logs(ctx)
@@ -130,8 +130,8 @@ func expectNoAlarm(ctx context.Context, members ...*harness.Member) {
 		client := must(m.Dial(ctx, harness.Patient))
 		status, err := client.Status(ctx, client.Endpoints()[0])
 		_ = client.Close() // the request has completed
-		for _, complaint := range must(status, err).Errors {
-			Expect(complaint).NotTo(ContainSubstring("CORRUPT"), m.Name())
+		for _, statusErr := range must(status, err).Errors {
+			Expect(statusErr).NotTo(ContainSubstring("CORRUPT"), m.Name())
 		}
 	}
 }

@@ -16,13 +16,13 @@ import (
 var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-separate-wal"), func() {
 	DescribeTable("a restore with --wal-dir recovers every write up to its restore point",
 		func(ctx SpecContext, size int) {
-			d, proof := planSeparateWAL(ctx, size)
+			d, evidence := planSeparateWAL(ctx, size)
 
 			By("restoring the cluster")
-			proof.Restored = must(d.Boot(ctx, must(d.Rebuild(ctx, proof.Plan))))
+			evidence.Restored = must(d.Boot(ctx, must(d.Rebuild(ctx, evidence.Plan))))
 
 			By("verifying the data")
-			Expect(must(d.Verify(ctx, proof))).To(BeIntact())
+			Expect(must(d.Verify(ctx, evidence))).To(BeIntact())
 		},
 		Entry("3 members", Label("via:snapshot", "size:3"), 3),
 		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5"), 1),
@@ -30,23 +30,23 @@ var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-
 
 	It("a start without --wal-dir is refused, because etcd would create a new WAL as a member of the lost cluster",
 		Label("issue:etcd#9109", "via:forgotten-flag", "size:1"), func(ctx SpecContext) {
-			d, proof := planSeparateWAL(ctx, 1)
+			d, evidence := planSeparateWAL(ctx, 1)
 
 			By("restoring the cluster")
-			restored := must(d.Rebuild(ctx, proof.Plan))
-			lost := proof.Down.Cluster
-			forgotten := harness.ClusterSpec{Layout: lost.Layout(), Disks: restored.Disks, Generation: 7, Etcd: proof.Plan.Version}
-			Expect(harness.Prepare(ctx, lost.Site(), forgotten)).Error().To(And(
+			restored := must(d.Rebuild(ctx, evidence.Plan))
+			lost := evidence.Down.Cluster
+			withoutFlag := harness.ClusterSpec{Layout: lost.Layout(), Disks: restored.Disks, Generation: 7, Etcd: evidence.Plan.Version}
+			Expect(harness.Prepare(ctx, lost.Site(), withoutFlag)).Error().To(And(
 				MatchError(harness.ErrNoLog), MatchError(ContainSubstring(`found it in "`+harness.WALName)),
 			))
 
 			By("starting etcd on a copy, which it accepts without a warning")
-			forgotten.Disks = nil
-			m := must(harness.Prepare(ctx, lost.Site(), forgotten)).Members()[0]
+			withoutFlag.Disks = nil
+			m := must(harness.Prepare(ctx, lost.Site(), withoutFlag)).Members()[0]
 			Expect(restored.Disks[m.Name()].CopyTo(ctx, m.Disk())).To(Succeed())
 			Expect(m.Start(ctx)).To(Succeed())
 			Expect(m.AwaitReady(ctx, lost.ID(), timeout)).To(Succeed())
-			Expect(must(drill.LineageOf(ctx, m)).Revision).To(Equal(proof.Source.RestorePoint), "the data should be complete")
+			Expect(must(drill.LineageOf(ctx, m)).Revision).To(Equal(evidence.Source.RestorePoint), "the data should be complete")
 		})
 })
 
@@ -65,17 +65,17 @@ func planSeparateWAL(ctx SpecContext, size int) (*drill.Drill, drill.Recovery) {
 	Expect(load.AwaitFilled(ctx)).To(Succeed())
 
 	By("saving a snapshot")
-	proof := drill.Recovery{Source: must(d.Backup(ctx, old))}
+	evidence := drill.Recovery{Source: must(d.Backup(ctx, old))}
 	Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 
 	By("injecting the fault")
-	proof.Outage = must(d.Inject(ctx, old, faults.Kill(faults.All)))
+	evidence.Outage = must(d.Inject(ctx, old, faults.Kill(faults.All)))
 
 	By("stopping the workload and the remaining members")
-	proof.Ledger = must(load.Stop(ctx))
-	proof.Down = must(d.StopAll(ctx, proof.Outage))
+	evidence.Ledger = must(load.Stop(ctx))
+	evidence.Down = must(d.StopAll(ctx, evidence.Outage))
 
 	By("planning the recovery")
-	proof.Plan = must(d.Plan(proof.Source, proof.Down, identity.FreshToken()))
-	return d, proof
+	evidence.Plan = must(d.Plan(evidence.Source, evidence.Down, identity.FreshToken()))
+	return d, evidence
 }

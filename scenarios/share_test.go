@@ -12,7 +12,8 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// share returns the specs that process index of shares runs. The processes are the pods of an Indexed Job and do not communicate.
+// share splits specs among shares processes and returns the specs for the process with the given index. The processes are the pods of an
+// Indexed Job and do not communicate.
 func share(specs []string, index, shares int) (selected []string) {
 	for i, spec := range slices.Sorted(slices.Values(specs)) {
 		if i%shares == index {

@@ -12,8 +12,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// This open bug has no upstream issue, so it is not a knownBug with a row in the track record's table.
-var _ = Describe("the only voter that remains", Label("track-record", "issue:open#single-voter", "version:3.7.5"), func() {
+// This open bug has no upstream issue, so it is not a knownBug with a row in the track record table.
+var _ = Describe("the last remaining voter", Label("track-record", "issue:open#single-voter", "version:3.7.5"), func() {
 	It("serves a stale linearizable read after the leader is removed, on etcd 3.7.5", func(ctx SpecContext) {
 		const tries = 20
 		for attempt := range tries {
@@ -22,7 +22,7 @@ var _ = Describe("the only voter that remains", Label("track-record", "issue:ope
 				return
 			}
 		}
-		Fail("no read was stale")
+		Fail("the bug was not reproduced: no read was stale")
 	})
 })
 

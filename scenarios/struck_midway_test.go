@@ -16,16 +16,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// The disaster strikes while a member is being added, or during the restore.
+// The fault is injected while a member is being added, or during the restore.
 var _ = Describe("quorum killed during another operation", Label("etcd", "disaster:bad-moment", "via:snapshot", "size:3"), func() {
-	It("a new member joins: the restored cluster has the planned members only", func(ctx SpecContext) {
+	It("if a member was joining, the restored cluster has only the planned members", func(ctx SpecContext) {
 		dir := runDrillDuring(ctx, drill.MemberAdd)
 		var source recovery.Source
 		Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(dir, "source", "source.json"))), &source)).To(Succeed())
 		Expect(source.Members).To(HaveLen(4), "the snapshot should list the new member")
 	})
 
-	It("the restore is killed: it is repeated from the same snapshot", func(ctx SpecContext) {
+	It("if the restore is killed, it is repeated from the same snapshot", func(ctx SpecContext) {
 		dir := runDrillDuring(ctx, drill.Restoring)
 		events := string(must(os.ReadFile(filepath.Join(dir, "events.jsonl"))))
 		Expect(strings.Count(events, `"event":"planned"`)).To(Equal(2))

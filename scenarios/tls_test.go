@@ -25,17 +25,17 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: source, Backup: drill.After, TLS: true,
 			})
 			old, load, outage := loseQuorum(ctx, d)
-			proof := salvage(ctx, d, load, outage, source)
+			evidence := backUpAfterOutage(ctx, d, load, outage, source)
 
 			By("planning the recovery")
-			proof.Plan = must(d.Plan(proof.Source, proof.Down, identity.FreshToken()))
+			evidence.Plan = must(d.Plan(evidence.Source, evidence.Down, identity.FreshToken()))
 
 			By("restoring the cluster")
-			proof.Restored = must(d.Restore(ctx, proof.Plan))
+			evidence.Restored = must(d.Restore(ctx, evidence.Plan))
 
 			By("verifying the data")
-			Expect(must(d.Verify(ctx, proof))).To(BeIntact())
-			Expect(peerURLs(ctx, proof.Restored.Members()[0])).To(And(
+			Expect(must(d.Verify(ctx, evidence))).To(BeIntact())
+			Expect(peerURLs(ctx, evidence.Restored.Members()[0])).To(And(
 				ConsistOf(old.Layout().Seats[0].PeerURL, old.Layout().Seats[1].PeerURL, old.Layout().Seats[2].PeerURL),
 				HaveEach(HavePrefix("https://")),
 			))
@@ -50,13 +50,13 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After, TLS: true,
 			})
 			old, load, outage := loseQuorum(ctx, d)
-			proof := salvage(ctx, d, load, outage, recovery.SavedSnapshot)
+			evidence := backUpAfterOutage(ctx, d, load, outage, recovery.SavedSnapshot)
 
 			By("restoring m4 at a new address, with the certificate of the member that it replaces")
 			replaced := old.Layout().Seats[2]
 			moved := must(harness.NewLayout(harness.StartOptions{TLS: true}.Places(old.Site()), 4, "")).Seats[3]
 			Expect(d.Security().Certify(moved.Name, hostOf(replaced))).To(Succeed())
-			plan := must(recovery.NewPlan(proof.Source, old.Layout(), identity.FreshToken(),
+			plan := must(recovery.NewPlan(evidence.Source, old.Layout(), identity.FreshToken(),
 				recovery.WithSeats(append(slices.Clone(old.Layout().Seats[:2]), moved)...)))
 
 			By("restoring the cluster")
@@ -70,14 +70,14 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 			peers := newCluster.Members()[:2]
 			newcomer := newCluster.Members()[2]
 			for _, m := range peers {
-				Expect(m.AwaitReady(ctx, newCluster.ID(), timeout)).To(Succeed(), "two of three are a quorum")
+				Expect(m.AwaitReady(ctx, newCluster.ID(), timeout)).To(Succeed(), "two of three members should form a quorum")
 				Eventually(ctx, func() (string, error) { return m.Said(ctx, "x509: certificate is valid for "+hostOf(replaced)) }).ShouldNot(BeEmpty())
 			}
 			Expect(newcomer.AwaitReady(ctx, newCluster.ID(), 3*time.Second)).NotTo(Succeed(),
 				"the drill's client should also reject the certificate")
-			const follows = "elected leader" // raft, node.go
-			Expect(must(newcomer.Said(ctx, follows))).To(BeEmpty())
-			Expect(must(peers[0].Said(ctx, follows))).NotTo(BeEmpty())
+			const electedLeader = "elected leader" // raft, node.go
+			Expect(must(newcomer.Said(ctx, electedLeader))).To(BeEmpty())
+			Expect(must(peers[0].Said(ctx, electedLeader))).NotTo(BeEmpty())
 
 			By("restarting m4 with a certificate for its new address")
 			must(newcomer.Stop(ctx, timeout))
@@ -90,7 +90,7 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 			Expect(restarted.Start(ctx)).To(Succeed())
 			Expect(restarted.AwaitReady(ctx, timeout)).To(Succeed())
 			reference := must(drill.LineageOf(ctx, peers[0]))
-			Expect(reference.Revision).To(Equal(proof.Source.RestorePoint))
+			Expect(reference.Revision).To(Equal(evidence.Source.RestorePoint))
 			Expect(reference.Continues(ctx, restarted.Members()[0])).To(Succeed())
 		})
 })

@@ -86,7 +86,7 @@ var _ = ReportAfterSuite("track record", func(report Report) {
 	Expect(writeRecord("../docs/developers/track-record.md", rows)).To(Succeed())
 })
 
-// writeRecord replaces the first table of the page.
+// writeRecord replaces the first table on the page.
 func writeRecord(page string, rows map[string]recordRow) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -227,7 +227,7 @@ type trial struct {
 
 func (t *trial) member(index int) *harness.Member { return t.cluster.Members()[index] }
 
-// client returns a new client of one member.
+// client returns a new client for one member.
 func (t *trial) client(m *harness.Member) *clientv3.Client {
 	client := must(m.Dial(t.ctx, harness.Patient))
 	t.clients = append(t.clients, client)
@@ -379,7 +379,7 @@ func (t *trial) nextRevision(m *harness.Member) int64 {
 	return must(t.client(m).Get(t.ctx, "k")).Header.Revision + 1
 }
 
-// writesForSnapshot is enough missed writes for a member to need a Raft snapshot. etcd keeps 5000 entries for slow followers.
+// writesForSnapshot is the number of missed writes that forces a Raft snapshot. etcd keeps 5000 entries for slow followers.
 const writesForSnapshot = 12_000
 
 // lag freezes a member, calls write, and thaws the member.
@@ -399,7 +399,7 @@ func (t *trial) awaitSnapshot(m *harness.Member) {
 	Eventually(func() (string, error) { return m.Said(t.ctx, "applied snapshot") }).WithTimeout(timeout).ShouldNot(BeEmpty())
 }
 
-// defragment starts to defragment a member. The returned channel is closed when the request completes or fails.
+// defragment starts defragmenting a member. The returned channel is closed when the request completes or fails.
 func (t *trial) defragment(m *harness.Member) <-chan struct{} {
 	client := t.client(m)
 	done := make(chan struct{})

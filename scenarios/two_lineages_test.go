@@ -16,7 +16,7 @@ import (
 
 // A survivor was restarted with --force-new-cluster. While it is briefly down, the old majority returns with a quorum and the same cluster
 // ID. Each side accepts writes that the other never sees.
-var _ = Describe("two lineages", Label("etcd", "disaster:forced-then-old-majority"), func() {
+var _ = Describe("two diverged histories", Label("etcd", "disaster:forced-then-old-majority"), func() {
 	It("differ in revision and hash but not in cluster ID, and the old majority's writes are lost",
 		Label("via:force-new-cluster", "size:3"), func(ctx SpecContext) {
 			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Route: recovery.RouteForce})
@@ -84,7 +84,7 @@ func stepsBefore(steps []recovery.Step, before recovery.Verb) []recovery.Step {
 	return steps
 }
 
-// put writes n keys below the prefix through this member.
+// put writes n keys under the prefix through this member.
 func put(ctx context.Context, m *harness.Member, prefix string, n int) error {
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {

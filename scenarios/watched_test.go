@@ -13,7 +13,7 @@ import (
 
 // Clients are watching when all members are killed, and they reconnect when the restored cluster appears at the same addresses. They have
 // seen writes that the backup does not contain.
-var _ = Describe("all killed, watched", Label("etcd", "disaster:all-killed-watched", "size:3"), func() {
+var _ = Describe("all killed, with active watches", Label("etcd", "disaster:all-killed-watched", "size:3"), func() {
 	DescribeTable("clients that watch through the disaster",
 		func(ctx SpecContext, spec drill.Spec, expect func(drill.Verdict, *drill.Watching)) {
 			spec.Members = 3
@@ -85,7 +85,7 @@ const million = 1_000_000
 func expectMissedEvents(verdict drill.Verdict, watching *drill.Watching) {
 	GinkgoHelper()
 	Expect(verdict).To(BeIntact(), "the data should be intact although the watchers miss events")
-	Expect(verdict.Hazards).To(HaveLen(4), "3 watchers and an informer")
+	Expect(verdict.Hazards).To(HaveLen(4), "the 3 watchers and the informer should each be reported")
 	for _, seen := range watching.Seen {
 		Expect(seen.Cancelled).To(BeZero(), seen.Name)
 		Expect(seen.Last).To(BeNumerically(">", verdict.RestorePoint), seen.Name)

@@ -28,17 +28,17 @@ import (
 var (
 	size          = flag.String("size", "1GiB", "size of the backup")
 	valueSize     = flag.Int("value-size", 1024, "size of each value in bytes")
-	binary        = flag.String("binary", "../../build/etcd-drill", "path of etcd-drill")
-	clientAddress = flag.String("client-address", "", "host and port for the clients of the manual restore (default: a free address)")
-	peerAddress   = flag.String("peer-address", "", "host and port for the peers of the manual restore (default: a free address)")
+	binary        = flag.String("binary", "../../build/etcd-drill", "path to etcd-drill")
+	clientAddress = flag.String("client-address", "", "client host and port of the manually restored member (default: a free address)")
+	peerAddress   = flag.String("peer-address", "", "peer host and port of the manually restored member (default: a free address)")
 )
 
 // timeout limits each wait for the manually restored member.
 const timeout = 10 * time.Minute
 
-// BenchmarkCheckAgainstManualRestore reports the median of how many times as long etcd-drill check takes as the manual procedure: etcdutl
+// BenchmarkCheckAgainstManualRestore reports the median ratio of the time of etcd-drill check to that of the manual procedure: etcdutl
 // snapshot restore, starting etcd, one write and etcdctl endpoint hashkv. The goal is at most 2 for 1 GiB. Both use one member and the same
-// etcd, and read the backup from the page cache. Only the time of the check includes stopping the member and removing its data.
+// etcd, and read the backup from the page cache. Only the check's time includes stopping the member and removing its data.
 func BenchmarkCheckAgainstManualRestore(b *testing.B) {
 	s := newSetup(b)
 	_, _ = s.timeCheck(b) // loads the backup and the binary into the page cache

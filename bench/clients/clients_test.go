@@ -24,10 +24,10 @@ func TestMain(m *testing.M) {
 // runDuration is how long each workload runs.
 const runDuration = 3 * time.Second
 
-// BenchmarkWritesBesideClients alternates between a workload without readers and watchers and one with them, on the same cluster. The
+// BenchmarkWritesWithReaders alternates between a workload without readers and watchers and one with them, on the same cluster. The
 // metrics are throughput ratios: 0.8 means that the readers and watchers reduce the write rate by 20%. The ratio based on CPU time is less
 // sensitive to other processes on the machine.
-func BenchmarkWritesBesideClients(b *testing.B) {
+func BenchmarkWritesWithReaders(b *testing.B) {
 	cluster := startCluster(b)
 	var writersOnly, withReaders measurement
 	for b.Loop() {

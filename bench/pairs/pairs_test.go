@@ -27,10 +27,10 @@ type timings struct {
 	total    float64
 }
 
-// BenchmarkDrillBesideHand reports ratios: 0.5 means that a drill takes half as long as the script. "recovery" is the time from the start
+// BenchmarkDrillVsManual reports ratios: 0.5 means that a drill takes half as long as the script. "recovery" is the time from the start
 // of the snapshot to the first acknowledged write on the restored cluster. "total" is the time from the start of the command to the
 // verdict.
-func BenchmarkDrillBesideHand(b *testing.B) {
+func BenchmarkDrillVsManual(b *testing.B) {
 	timeDrill(b) // warms up the container engine
 	var drill, manual timings
 	runs := []func(){func() { drill.add(timeDrill(b)) }, func() { manual.add(timeScript(b)) }}

@@ -22,11 +22,11 @@ import (
 var (
 	size      = flag.String("size", "1GiB", "size of the backup")
 	valueSize = flag.Int("value-size", 4096, "size of each value in bytes")
-	binary    = flag.String("binary", "../../build/etcd-drill", "path of etcd-drill")
+	binary    = flag.String("binary", "../../build/etcd-drill", "path to etcd-drill")
 )
 
 // BenchmarkRestoreAgainstEtcdutl reports how many times as long etcd-drill restore takes as etcdutl snapshot restore. The goal is at most
-// 2. etcd-drill also verifies the backup's structure, bumps the revision, and syncs and exchanges the data. Both use the same etcdutl and
+// 2. etcd-drill also verifies the backup's structure, bumps the revision, and syncs and swaps in the data. Both use the same etcdutl and
 // read the backup from the page cache.
 func BenchmarkRestoreAgainstEtcdutl(b *testing.B) {
 	sizeBytes, err := humanize.ParseBytes(*size)

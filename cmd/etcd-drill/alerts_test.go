@@ -68,7 +68,7 @@ func TestAlertTestsUseRealSeries(t *testing.T) {
 	d.check(err)
 	d.check(yaml.Unmarshal(text, &unit))
 	if len(unit.Tests) != len(situations) {
-		t.Errorf("%d rule tests for %d situations, want %v", len(unit.Tests), len(situations), len(situations))
+		t.Errorf("got %d rule tests for %d situations, want %v", len(unit.Tests), len(situations), len(situations))
 	}
 	for _, test := range unit.Tests {
 		tested := map[string]string{}
@@ -111,7 +111,7 @@ func TestDocumentedCronLine(t *testing.T) {
 	d.check(err)
 	entry := regexp.MustCompile(`(?m)^\d+ \d+ \* \* \* +(.*)$`).FindStringSubmatch(string(page))
 	if entry == nil || strings.Contains(entry[1], "%") {
-		t.Fatalf("the page needs a crontab entry without %%, which cron treats as a newline: %q", entry)
+		t.Fatalf("want a crontab entry without %%, which cron treats as a newline; got %q", entry)
 	}
 	const (
 		backups   = "var/backups/etcd"
@@ -122,16 +122,16 @@ func TestDocumentedCronLine(t *testing.T) {
 	}
 	d.check(os.Symlink(program(t).Path, d.join("usr/local/bin/etcd-drill")))
 	d.write(backups+"/etcd.db", validBackup(d))
-	night := func(code int, passed string) {
+	runJob := func(code int, passed string) {
 		cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", strings.ReplaceAll(" "+entry[1], " /", ` "$HOME"/`))
 		cmd.Dir = d.path
 		cmd.Env = []string{"PATH=/usr/bin:/bin", "SHELL=/bin/sh", "HOME=" + d.path, programEnv + "=1"}
 		d.expectExit(cmd, code)
 		d.expectSeries(collector+"/etcd_drill.prom", `etcd_drill_passed{command="check",name="etcd_drill"} `+passed)
 	}
-	night(exitPassed, "1")
+	runJob(exitPassed, "1")
 	d.check(os.RemoveAll(d.join(backups)))
-	night(exitUsage, "0")
+	runJob(exitUsage, "0")
 	if runs := d.history(drillsDir); len(runs) != 2 {
 		t.Errorf("the history has %d rows, want 2", len(runs))
 	}

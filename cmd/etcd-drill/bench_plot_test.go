@@ -21,27 +21,27 @@ func TestBenchChartShowsMedians(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var picture struct {
-		Marks []string `xml:"text"`
-		Lines []struct {
+	var chart struct {
+		Labels []string `xml:"text"`
+		Lines  []struct {
 			Name string `xml:"text"`
 			Line struct {
 				Points string `xml:"points,attr"`
 			} `xml:"polyline"`
 		} `xml:"g"`
 	}
-	if err := xml.Unmarshal(text, &picture); err != nil {
-		t.Fatalf("%v in %s", err, text)
+	if err := xml.Unmarshal(text, &chart); err != nil {
+		t.Fatalf("parse the chart: %v\n%s", err, text)
 	}
 	for i, want := range []struct{ name, points string }{
 		{"members=1", "620,102.5 "},
 		{"members=3/etcd=a&b", "172,185 620,20 "},
 	} {
-		if got := picture.Lines[i]; got.Name != want.name || got.Line.Points != want.points {
+		if got := chart.Lines[i]; got.Name != want.name || got.Line.Points != want.points {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
-	if len(picture.Marks) != 5+5+2 || picture.Marks[4] != "80" || picture.Marks[9] != "4" {
-		t.Errorf("the axes have %q, want %v and %q and %q", picture.Marks, 5+5+2, "80", "4")
+	if len(chart.Labels) != 5+5+2 || chart.Labels[4] != "80" || chart.Labels[9] != "4" {
+		t.Errorf("got axis labels %q, want %v labels with the maximums %q and %q", chart.Labels, 5+5+2, "80", "4")
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ours, locks and foreign list the contents of the test cache. A trailing slash marks a directory.
-func ours() []string {
+// cachedFiles, lockFiles and otherFiles list the contents of the test cache.
+func cachedFiles() []string {
 	return []string{
 		"etcd-3.7.3-linux-amd64/etcd", "etcd-3.7.3-linux-amd64/etcdctl", "etcd-3.7.3-linux-amd64/etcdutl",
 		"etcd-3.6.0-rc.5-linux-arm64/etcd",
@@ -23,18 +23,18 @@ func ours() []string {
 	}
 }
 
-func locks() []string {
+func lockFiles() []string {
 	return []string{"etcd-3.7.3-linux-amd64.lock", "image-0a1b2c3d.lock"}
 }
 
-func foreign() []string {
+func otherFiles() []string {
 	return []string{
 		"thesis.tex", "photos/cat.jpg", "etcd-v3.5.9-linux-amd64/etcd", "etcd-3.6.0-linux-arm64/notes", "datasets/mine.db",
 		"asked/answer.txt", "etcd", "lock",
 	}
 }
 
-func fill(t *testing.T, dir string, names ...string) {
+func createFiles(t *testing.T, dir string, names ...string) {
 	t.Helper()
 	for _, name := range names {
 		path := filepath.Join(dir, name)
@@ -44,7 +44,7 @@ func fill(t *testing.T, dir string, names ...string) {
 	}
 }
 
-// filesIn lists the files of a tree in order.
+// filesIn returns the sorted relative paths of all files under dir.
 func filesIn(t *testing.T, dir string) (files []string) {
 	t.Helper()
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
@@ -68,28 +68,28 @@ func sorted(names ...string) []string {
 
 func TestCleanCacheKeepsOtherFiles(t *testing.T) {
 	dir := t.TempDir()
-	fill(t, dir, slices.Concat(ours(), locks(), foreign())...)
+	createFiles(t, dir, slices.Concat(cachedFiles(), lockFiles(), otherFiles())...)
 	counted, err := cleanCache(dir, true)
-	if err != nil || len(filesIn(t, dir)) != len(slices.Concat(ours(), locks(), foreign())) {
-		t.Fatalf("a dry run left %q, %v", filesIn(t, dir), err)
+	if err != nil || len(filesIn(t, dir)) != len(slices.Concat(cachedFiles(), lockFiles(), otherFiles())) {
+		t.Fatalf("after a dry run: got files %q and error %v, want all files and no error", filesIn(t, dir), err)
 	}
 	removed, err := cleanCache(dir, false)
-	if err != nil || removed != counted || removed != len(ours()) {
-		t.Errorf("removed %d, in a dry run %d, want %d, %v", removed, counted, len(ours()), err)
+	if err != nil || removed != counted || removed != len(cachedFiles()) {
+		t.Errorf("got %d removed and %d counted in the dry run, want %d for both (error: %v)", removed, counted, len(cachedFiles()), err)
 	}
-	if got, want := filesIn(t, dir), sorted(slices.Concat(locks(), foreign())...); !slices.Equal(got, want) {
-		t.Errorf("left are %q, want %q", got, want)
+	if got, want := filesIn(t, dir), sorted(slices.Concat(lockFiles(), otherFiles())...); !slices.Equal(got, want) {
+		t.Errorf("got remaining files %q, want %q", got, want)
 	}
 	if _, err := os.Stat(filepath.Join(dir, "etcd-3.7.3-linux-amd64")); err == nil {
-		t.Error("the empty folder of a build stays")
+		t.Error("the empty build directory was not removed")
 	}
 }
 
 func TestCleanCacheFailsWhileLocked(t *testing.T) {
-	for _, held := range locks() {
+	for _, held := range lockFiles() {
 		t.Run(held, func(t *testing.T) {
 			dir := t.TempDir()
-			fill(t, dir, slices.Concat(ours(), locks())...)
+			createFiles(t, dir, slices.Concat(cachedFiles(), lockFiles())...)
 			lock, err := os.Open(filepath.Join(dir, held))
 			if err != nil {
 				t.Fatal(err)
@@ -99,10 +99,10 @@ func TestCleanCacheFailsWhileLocked(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := cleanCache(dir, false); !errors.Is(err, errCacheInUse) {
-				t.Errorf("got %v", err)
+				t.Errorf("got %v, want errCacheInUse", err)
 			}
-			if got := len(filesIn(t, dir)); got != len(ours())+len(locks()) {
-				t.Errorf("%d files are left, want %v", got, len(ours())+len(locks()))
+			if got := len(filesIn(t, dir)); got != len(cachedFiles())+len(lockFiles()) {
+				t.Errorf("got %d remaining files, want %v", got, len(cachedFiles())+len(lockFiles()))
 			}
 		})
 	}
@@ -110,6 +110,6 @@ func TestCleanCacheFailsWhileLocked(t *testing.T) {
 
 func TestCleanMissingCache(t *testing.T) {
 	if removed, err := cleanCache(filepath.Join(t.TempDir(), "none"), false); err != nil || removed != 0 {
-		t.Errorf("%d removed, %v, want 0", removed, err)
+		t.Errorf("got %d, %v; want 0, nil", removed, err)
 	}
 }

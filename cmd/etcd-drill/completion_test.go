@@ -11,14 +11,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
-// TestBashCompletesValues runs the script for bash without the package bash-completion, as on a new server.
+// TestBashCompletesValues runs the bash completion script without the bash-completion package, as on a new server.
 func TestBashCompletesValues(t *testing.T) {
 	t.Parallel()
 	script, err := program(t, "completion", "bash").Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := os.Executable()
+	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -29,16 +29,16 @@ func TestBashCompletesValues(t *testing.T) {
 		"rehearse --disaster second":  {"second-restore"},
 		"check a.db --runtime ":       {"auto", "docker", "kube", "process"},
 		"inspect -w j":                {"json"},
-		"inspect --write-out simple ": nil, // names of files
+		"inspect --write-out simple ": nil, // falls back to file names
 	} {
 		bash := exec.CommandContext(t.Context(), "bash", "--norc", "-c", string(script)+fmt.Sprintf(`
 etcd-drill() { %s=1 %s "$@"; }
 COMP_TYPE=9 COMP_LINE=%q COMP_POINT=${#COMP_LINE}
 __start_etcd-drill
-printf '%%s\n' "${COMPREPLY[@]}"`, programEnv, own, "etcd-drill "+line))
+printf '%%s\n' "${COMPREPLY[@]}"`, programEnv, self, "etcd-drill "+line))
 		out, err := bash.Output()
 		if got := strings.Fields(string(out)); err != nil || !slices.Equal(slices.Sorted(slices.Values(got)), want) {
-			t.Errorf("%s: %v, %q, want %q", line, err, got, want)
+			t.Errorf("%s: got error %v and completions %q, want %q", line, err, got, want)
 		}
 	}
 }

@@ -71,7 +71,7 @@ func TestUnusableTLSVariablesOnlyBreakHTTPS(t *testing.T) {
 			}
 			for _, urls := range []string{"https://127.0.0.1:1", "http://127.0.0.1:1,https://127.0.0.1:2"} {
 				if _, err := c.runningCluster(urls); err == nil || !strings.Contains(err.Error(), variable) {
-					t.Errorf("%v, %s: the error does not mention %s: %v, want %q", env, urls, variable, err, variable)
+					t.Errorf("%v, %s: invalid %s: got %v, want an error containing %q", env, urls, variable, err, variable)
 				}
 			}
 		}
@@ -89,6 +89,6 @@ func TestTLSFlagsAreNeverIgnored(t *testing.T) {
 func TestValidTLSVariablesAreLoadedForHTTP(t *testing.T) {
 	cluster, err := parseConnection(t, certificateEnv(t)).runningCluster("http://127.0.0.1:1")
 	if err != nil || cluster.TLS == nil {
-		t.Errorf("got %+v, %v", cluster, err)
+		t.Errorf("got %+v, %v; want a TLS configuration", cluster, err)
 	}
 }

@@ -50,10 +50,10 @@ func TestLinksInDocs(t *testing.T) {
 
 // anchors returns the link anchors that GitHub generates for a page's headings.
 func anchors(page string) []string {
-	left := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
+	punctuation := regexp.MustCompile(`[^\p{L}\p{N} _-]`)
 	var found []string
 	for _, heading := range regexp.MustCompile(`(?m)^#+ (.*)$`).FindAllStringSubmatch(page, -1) {
-		found = append(found, "#"+strings.ReplaceAll(left.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-"))
+		found = append(found, "#"+strings.ReplaceAll(punctuation.ReplaceAllString(strings.ToLower(heading[1]), ""), " ", "-"))
 	}
 	return found
 }
@@ -64,7 +64,7 @@ func TestCommandsInDocs(t *testing.T) {
 	command := regexp.MustCompile("(?m)(?:^|\\$ |`|\\| )(?:[a-z.]*/)?etcd-drill( [^`|>#\n]*)")
 	for path, text := range pages(t) {
 		if strings.Contains(path, "/changes/") {
-			continue // they name commands of earlier versions
+			continue // these pages mention commands from earlier versions
 		}
 		shown := strings.ReplaceAll(strings.Join(code.FindAllString(text, -1), "\n"), "\\\n", " ")
 		for _, match := range command.FindAllStringSubmatch(shown, -1) {

@@ -33,6 +33,6 @@ func TestDurationFlag(t *testing.T) {
 	durationVar(flags, &none, "none", 0, "a time")
 	durationVar(flags, &some, "some", time.Minute, "a time")
 	if usage := flags.FlagUsages(); some != time.Minute || strings.Count(usage, "default") != 1 || !strings.Contains(usage, "default 1m0s") {
-		t.Errorf("got %s and %q, want %v and %q", some, usage, time.Minute, "default 1m0s")
+		t.Errorf("got value %s and usage %q, want %v and exactly one default, %q", some, usage, time.Minute, "default 1m0s")
 	}
 }

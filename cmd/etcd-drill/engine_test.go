@@ -27,13 +27,13 @@ type fakeEngine struct {
 
 	host              string
 	connections       atomic.Int32
-	sawTestcontainers atomic.Bool // whether the client of testcontainers has sent a request
+	sawTestcontainers atomic.Bool // whether the testcontainers client has sent a request
 }
 
 // start serves the engine on a Unix socket until the test ends.
 func (e *fakeEngine) start(t *testing.T) *fakeEngine {
 	t.Helper()
-	dir, err := os.MkdirTemp("", "engine") //nolint:usetesting // the path of t.TempDir can be too long for a socket
+	dir, err := os.MkdirTemp("", "engine") //nolint:usetesting // t.TempDir's path can be too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}

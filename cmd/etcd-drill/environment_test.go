@@ -65,6 +65,6 @@ func withLimit(cmd *exec.Cmd, limit string) *exec.Cmd {
 func requireContains(t *testing.T, output, text string) {
 	t.Helper()
 	if !strings.Contains(output, text) {
-		t.Fatalf("the output does not contain %q:\n%.4000s\nwant %q", text, output, text)
+		t.Fatalf("%q is missing; got output\n%.4000s\nwant it to contain %q", text, output, text)
 	}
 }

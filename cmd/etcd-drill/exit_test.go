@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-func TestErrorsBecomeTheDocumentedExitCodes(t *testing.T) {
-	source := func(fault error) error {
+func TestErrorsMapToDocumentedExitCodes(t *testing.T) {
+	backupError := func(fault error) error {
 		return fmt.Errorf("recover: %w", &recovery.SourceError{Path: "backup.db", Fault: fault})
 	}
 	for name, c := range map[string]struct {
@@ -23,22 +23,22 @@ func TestErrorsBecomeTheDocumentedExitCodes(t *testing.T) {
 		"target missed":       {errorForResult(report.Failed), exitFailed},
 		"target not measured": {errorForResult(report.NoVerdict), exitNoVerdict},
 		"targets met":         {errorForResult(report.Passed), exitPassed},
-		"hash does not match": {source(recovery.ErrBadHash), exitFailed},
-		"corrupt structure":   {source(recovery.ErrBadStructure), exitFailed},
-		"truncated":           {source(recovery.ErrTruncated), exitFailed},
-		"empty":               {source(recovery.ErrEmpty), exitFailed},
-		"not a database":      {source(recovery.ErrNotBolt), exitFailed},
+		"hash does not match": {backupError(recovery.ErrBadHash), exitFailed},
+		"corrupt structure":   {backupError(recovery.ErrBadStructure), exitFailed},
+		"truncated":           {backupError(recovery.ErrTruncated), exitFailed},
+		"empty":               {backupError(recovery.ErrEmpty), exitFailed},
+		"not a database":      {backupError(recovery.ErrNotBolt), exitFailed},
 		"corrupt backup joined with NO VERDICT": {
-			errors.Join(source(recovery.ErrBadHash), errorForResult(report.NoVerdict)), exitFailed,
+			errors.Join(backupError(recovery.ErrBadHash), errorForResult(report.NoVerdict)), exitFailed,
 		},
-		"unreadable":          {source(recovery.ErrUnreadable), exitNoVerdict},
+		"unreadable":          {backupError(recovery.ErrUnreadable), exitNoVerdict},
 		"no space":            {fmt.Errorf("open drill: %w", drill.ErrNoSpace), exitNoVerdict},
 		"usage error":         {fmt.Errorf("%w: 0 members", drill.ErrUsage), exitUsage},
 		"directory not empty": {fmt.Errorf("open drill: %w", drill.ErrNotEmpty), exitUsage},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := exitCode(context.Background(), c.err); got != c.want {
-				t.Errorf("exit code %d for %v, want %d", got, c.err, c.want)
+				t.Errorf("got exit code %d for %v, want %d", got, c.err, c.want)
 			}
 		})
 	}

@@ -8,14 +8,14 @@ import (
 func TestEarlyInputDoesNotEndGame(t *testing.T) {
 	typed, keyboard := io.Pipe()
 	entered := notifyOnEnter(typed)
-	for range 2 { // the second is read after the first was passed on, or not
+	for range 2 { // the second write returns only after the first line has been delivered or dropped
 		if _, err := keyboard.Write([]byte("\n")); err != nil {
 			t.Fatal(err)
 		}
 	}
 	select {
 	case <-entered:
-		t.Error("an earlier line ends the game")
+		t.Error("a line that was typed earlier ended the game")
 	default:
 	}
 	if err := keyboard.Close(); err != nil {

@@ -4,7 +4,7 @@ import (
 	"testing"
 )
 
-// No shell expands the ~ of --data-dir=~/etcd-new.
+// Shells do not expand the ~ in --data-dir=~/etcd-new.
 func TestExpandHome(t *testing.T) {
 	t.Setenv("HOME", "/home/me")
 	for arg, want := range map[string]string{
@@ -12,7 +12,7 @@ func TestExpandHome(t *testing.T) {
 		"--etcd=~/old,~/new":            "--etcd=/home/me/old,/home/me/new",
 		"--runbook=~/restore.sh ~/a.db": "--runbook=/home/me/restore.sh /home/me/a.db",
 		"--canary=~/time":               "--canary=~/time", // a key
-		"~/a.db":                        "~/a.db",          // a file of this name, because a shell has expanded any other
+		"~/a.db":                        "~/a.db",          // a literal file name, or the shell would have expanded it
 	} {
 		if got := expandHome([]string{arg}); got[0] != want {
 			t.Errorf("%s: got %q, want %q", arg, got, want)

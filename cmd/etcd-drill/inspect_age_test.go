@@ -45,7 +45,7 @@ func TestInspectReportsTheAgeSource(t *testing.T) {
 }
 
 // The files have no dates and were copied together, so only their revisions give the order.
-func TestInspectFindsTheNewestBeyondItsLimit(t *testing.T) {
+func TestInspectFindsNewestBackupBeyondFileLimit(t *testing.T) {
 	t.Parallel()
 	cmd := program(t, "inspect", ".", "-w", "json")
 	backup{name: "newest.db", values: "abcd"}.write(t, cmd.Dir)
@@ -57,7 +57,7 @@ func TestInspectFindsTheNewestBeyondItsLimit(t *testing.T) {
 		backup{name: fmt.Sprintf("copy%d.db", i), values: "abc"}.write(t, cmd.Dir)
 	}
 	if found := runInspectJSON(t, cmd); found.Restore != "newest.db" || found.Older != 1 {
-		t.Errorf("restore %q, %d older, want %q and 1", found.Restore, found.Older, "newest.db")
+		t.Errorf("got Restore %q and Older %d, want %q and 1", found.Restore, found.Older, "newest.db")
 	}
 }
 
@@ -81,7 +81,7 @@ func TestInspectHintJoinsASplitBackup(t *testing.T) {
 	_, hint, _ := strings.Cut(string(out), "Join the parts first: ")
 	hint, _, _ = strings.Cut(hint, "\n")
 	if cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(hint, "etcd-drill inspect") {
-		t.Fatalf("got %v\n%s\nwant %v and %q", err, out, exitNoVerdict, "etcd-drill inspect")
+		t.Fatalf("got %v\n%s\nwant exit code %v and a hint containing %q", err, out, exitNoVerdict, "etcd-drill inspect")
 	}
 	if advice := string(out[strings.LastIndex(strings.TrimSpace(string(out)), "\n"):]); !strings.Contains(advice, hint) {
 		t.Errorf("got the advice %q, want the command that joins the parts", advice)
@@ -97,6 +97,6 @@ func TestInspectEscapesNames(t *testing.T) {
 	backup{name: "a\x1b[2J\nx.db", values: "abcd", member: "m1"}.write(t, cmd.Dir)
 	backup{name: "b\x1b[2J\nx.db", values: "abc", member: "m2"}.write(t, cmd.Dir)
 	if out, err := cmd.CombinedOutput(); strings.Contains(string(out), "\x1b") || strings.Contains(string(out), "\nx.db") {
-		t.Errorf("%v\n%q", err, out)
+		t.Errorf("got error %v and output %q, want the file names escaped", err, out)
 	}
 }

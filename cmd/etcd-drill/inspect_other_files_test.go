@@ -41,7 +41,7 @@ func TestInspectDeduplicatesBackups(t *testing.T) {
 		}
 		backup{name: "b/1.db", values: "abc"}.write(t, cmd.Dir)
 		if out, err := cmd.Output(); err != nil || strings.Count(string(out), "\n") != 3 {
-			t.Errorf("%q: %v\n%s", args, err, out)
+			t.Errorf("%q: got %v\n%s\nwant 3 lines that list the backup once", args, err, out)
 		}
 	}
 }

@@ -22,14 +22,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// backup describes a generated backup. Every revision from 2 on puts a distinct key, so only compaction removes records.
+// backup describes a generated backup. Each revision, starting at 2, puts a distinct key, so only compaction removes records.
 type backup struct {
 	name      string
-	values    string // one letter for each revision from 2 on; a space for a record that a compaction has removed, + for a bump by a billion
+	values    string // one letter per revision, starting at 2; a space is a compacted record, and + bumps the revision by a billion
 	compacted int64
-	unhashed  bool   // a copy of the database file
-	member    string // the names of its members; each name has an ID of its own
-	index     uint64 // of the raft log; 0 for none
+	unhashed  bool   // has no checksum, like a copy of the database file
+	member    string // space-separated member names; each gets a distinct ID
+	index     uint64 // the consistent index; 0 for none
 }
 
 func (b backup) write(t *testing.T, dir string) {
@@ -44,18 +44,18 @@ func (b backup) write(t *testing.T, dir string) {
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
 		records, err := tx.CreateBucket([]byte("key"))
-		meta, failed := tx.CreateBucket([]byte("meta"))
-		if err = errors.Join(err, failed); err != nil {
+		meta, metaErr := tx.CreateBucket([]byte("meta"))
+		if err = errors.Join(err, metaErr); err != nil {
 			return err
 		}
 		for _, name := range strings.Fields(b.member) {
-			members, failed := tx.CreateBucketIfNotExists([]byte("members"))
-			if err = errors.Join(err, failed); err != nil {
+			members, bucketErr := tx.CreateBucketIfNotExists([]byte("members"))
+			if err = errors.Join(err, bucketErr); err != nil {
 				return err
 			}
 			id := crc32.ChecksumIEEE([]byte(name))
-			seat := fmt.Sprintf(`{"id":%d,"peerURLs":["http://%s:2380"],"name":%q}`, id, name, name)
-			err = members.Put(fmt.Appendf(nil, "%016x", id), []byte(seat))
+			memberJSON := fmt.Sprintf(`{"id":%d,"peerURLs":["http://%s:2380"],"name":%q}`, id, name, name)
+			err = members.Put(fmt.Appendf(nil, "%016x", id), []byte(memberJSON))
 		}
 		main := 1
 		for _, value := range b.values {
@@ -65,11 +65,11 @@ func (b backup) write(t *testing.T, dir string) {
 				continue
 			}
 			main++
-			record, failed := proto.Marshal(&mvccpb.KeyValue{
+			record, marshalErr := proto.Marshal(&mvccpb.KeyValue{
 				Key: revision(main), Value: []byte(string(value)), CreateRevision: int64(main), ModRevision: int64(main), Version: 1,
 			})
 			if value != ' ' {
-				err = errors.Join(err, failed, records.Put(revision(main), record))
+				err = errors.Join(err, marshalErr, records.Put(revision(main), record))
 			}
 		}
 		if b.index > 0 {
@@ -81,8 +81,8 @@ func (b backup) write(t *testing.T, dir string) {
 		return err
 	})
 	data := []byte(nil)
-	failed := db.Close()
-	if err = errors.Join(err, failed); err == nil {
+	closeErr := db.Close()
+	if err = errors.Join(err, closeErr); err == nil {
 		data, err = os.ReadFile(path)
 	}
 	if err == nil && !b.unhashed {
@@ -112,11 +112,11 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			[]backup{{name: "a", values: "abcde"}, {name: "b", values: "axc"}}, exitNoVerdict, "a",
 			"diverges at revision 3\nNo backup is recommended...a or b",
 		},
-		"restored in place since": {
+		"restored in place between the backups": {
 			[]backup{{name: "2026-12-18.db", values: "abcdefgh", member: "m1"}, {name: "2026-12-19.db", values: "abcdexy", member: "m1"}},
 			exitPassed, "2026-12-19.db", "\nWarning: ...2026-12-18.db...9...\nRestore every member from 2026-12-19.db. ",
 		},
-		"with another user, which raises only the raft index": {
+		"a new user, which advances only the Raft index": {
 			[]backup{{name: "a", values: "abc", member: "m1", index: 20}, {name: "b", values: "abc", member: "m1", index: 22}}, exitPassed, "b",
 			"no difference\nRestore every member from b. ",
 		},
@@ -124,7 +124,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitPassed, "b",
 			"no history in common\nRestore every member from b. ",
 		},
-		"a copy without a checksum that has more": {
+		"a newer copy without a checksum": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitPassed, "copy",
 			"Warning: ...checksum...\nRestore every member from copy. ",
 		},
@@ -132,11 +132,11 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db"}}, exitNoVerdict, "2026-12-19.db",
 			"Restore every member from 2026-12-18.db. ",
 		},
-		"the newest is damaged": {
+		"the newest is corrupt": {
 			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: "cut"}}, exitFailed, "2026-12-19.db",
 			"2026-12-19.db is the newest backup, but it cannot be restored.\nRestore every member from 2026-12-18.db. ",
 		},
-		"an older one is damaged": {
+		"an older one is corrupt": {
 			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitPassed, "2026-12-19.db",
 			recovery.ErrTruncated.Error(),
 		},
@@ -163,8 +163,8 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 	}
 }
 
-// TestTheCommandsAgreeOnTheNewestBackup uses copies from before and after a restore.
-func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
+// TestCommandsAgreeOnNewestBackup uses copies from before and after a restore.
+func TestCommandsAgreeOnNewestBackup(t *testing.T) {
 	t.Parallel()
 	for _, command := range []string{"inspect", "runbook", "check"} {
 		cmd := program(t, command, ".")
@@ -173,7 +173,7 @@ func TestTheCommandsAgreeOnTheNewestBackup(t *testing.T) {
 		backup{name: "Mon.db", values: "abcdexy", member: "m1"}.write(t, cmd.Dir)
 		out, _ := cmd.CombinedOutput() // the exit code is checked below
 		if cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(string(out), "Sun.db or Mon.db") {
-			t.Errorf("%s: got %v\n%s\nwant %v and %q", command, cmd.ProcessState, out, exitNoVerdict, "Sun.db or Mon.db")
+			t.Errorf("%s: got %v\n%s\nwant exit code %v and %q", command, cmd.ProcessState, out, exitNoVerdict, "Sun.db or Mon.db")
 		}
 	}
 }
@@ -207,15 +207,15 @@ func TestInspectQuotesLineBreaks(t *testing.T) {
 	out, err := cmd.Output()
 	for _, want := range []string{"\n$'my\\nbackup'  ", ` etcd-drill runbook $'my\nbackup'`, "\n-last.db       "} {
 		if err != nil || !strings.Contains(string(out), want) {
-			t.Errorf("%q is missing: %v\n%s\nwant %q", want, err, out, want)
+			t.Errorf("%q is missing: got %v\n%s\nwant output containing %q", want, err, out, want)
 		}
 	}
 }
 
 func TestInspectWarnsOfACorruptCluster(t *testing.T) {
-	one := backupRow{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
-	if warnings := one.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
-		t.Errorf("warnings: %q, want 1 and CORRUPT", warnings)
+	row := backupRow{Source: &recovery.Source{Alarms: []ledger.Alarm{{Type: "CORRUPT"}}}}
+	if warnings := row.warnings(); len(warnings) != 1 || !strings.Contains(warnings[0], "CORRUPT") {
+		t.Errorf("got warnings %q, want one that mentions CORRUPT", warnings)
 	}
 }
 
@@ -245,7 +245,7 @@ func TestInterruptedInspectShowsPartialResults(t *testing.T) {
 	_ = cmd.Wait() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != exitInterrupted || !strings.Contains(out.String(), "\nmonday  ") ||
 		!strings.Contains(out.String(), "interrupted after checking 1 of 2 backups") {
-		t.Errorf("exit code %d, %s", code, out.String())
+		t.Errorf("got exit code %d and output\n%s\nwant exitInterrupted and the result for the first backup", code, out.String())
 	}
 }
 
@@ -262,7 +262,7 @@ func TestTempDirErrorIsNotBlamedOnBackup(t *testing.T) {
 	output := string(out)
 	if code := cmd.ProcessState.ExitCode(); err == nil || code != exitNoVerdict || !strings.Contains(output, missing) ||
 		!strings.Contains(output, "$TMPDIR") || strings.Contains(output, backup) {
-		t.Errorf("exit code %d, %s", code, output)
+		t.Errorf("got exit code %d and output\n%s\nwant exitNoVerdict and an error about $TMPDIR, not about the backup", code, output)
 	}
 }
 

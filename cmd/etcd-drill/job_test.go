@@ -37,7 +37,7 @@ func TestMetricsFollowTheExitCode(t *testing.T) {
 		d := newJobDir(t)
 		j := jobIn(d, "m.prom")
 		if code, err := j.run(t.Context(), passThen(func() error { return c.err })); code != c.code || !errors.Is(err, c.err) {
-			t.Errorf("exit code %d (%v), want %d", code, err, c.code)
+			t.Errorf("got exit code %d (%v), want %d", code, err, c.code)
 		}
 		j.abort() // a signal that arrives now does not change the exit code
 		d.expectSeries("m.prom", c.series)
@@ -54,7 +54,7 @@ func TestPanicReplacesTheMetrics(t *testing.T) {
 		d.expectSeries("m.prom", `etcd_drill_passed{command="check",name="m"} 0`)
 	}()
 	code, err := jobIn(d, "m.prom").run(t.Context(), passThen(func() error { panic("bug") }))
-	t.Errorf("run returned %d, %v", code, err)
+	t.Errorf("run returned %d, %v; want a panic", code, err)
 }
 
 func TestFileCreatedDuringTheTestIsNotOverwritten(t *testing.T) {
@@ -64,7 +64,7 @@ func TestFileCreatedDuringTheTestIsNotOverwritten(t *testing.T) {
 		return nil
 	}))
 	if code != exitNoVerdict || !errors.Is(err, errNotMetrics) || d.read("m.prom") != "precious" {
-		t.Errorf("exit code %d (%v), file %q, want %v and %q", code, err, d.read("m.prom"), exitNoVerdict, "precious")
+		t.Errorf("got exit code %d (%v) and file content %q, want %v and %q", code, err, d.read("m.prom"), exitNoVerdict, "precious")
 	}
 }
 

@@ -26,7 +26,7 @@ func TestMissingAPIServerFailsEarly(t *testing.T) {
 	} {
 		err := execute(line)
 		if !errors.Is(err, apiserver.ErrNoBinary) || !strings.Contains(err.Error(), want) || exitCode(t.Context(), err) != exitNoVerdict {
-			t.Errorf("%s: %v, want %q", line, err, want)
+			t.Errorf("%s: got %v, want ErrNoBinary with %q", line, err, want)
 		}
 	}
 	if left, err := filepath.Glob(drillsDir); err != nil || left != nil {

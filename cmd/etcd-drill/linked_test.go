@@ -7,16 +7,16 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-func TestTheLinkedEtcdIsTheDefault(t *testing.T) {
+func TestEmbeddedEtcdIsDefaultVersion(t *testing.T) {
 	if got := linked.Etcd().Version; got != release.Default {
-		t.Errorf("etcd %s is linked, and the default is %s", got, release.Default)
+		t.Errorf("got embedded etcd %s, want the default version %s", got, release.Default)
 	}
 }
 
-// Its import has cobra accept the beginnings of commands, which would become names of ours that we must keep.
+// Importing etcd's commands enables cobra's prefix matching. If it stayed on, we would have to keep supporting every abbreviation.
 func TestCommandsAreNotAbbreviated(t *testing.T) {
 	t.Parallel()
 	if out, err := program(t, "versio").CombinedOutput(); err == nil {
-		t.Errorf("etcd-drill versio printed %q", out)
+		t.Errorf("etcd-drill versio succeeded with output %q, want an error", out)
 	}
 }

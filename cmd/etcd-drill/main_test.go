@@ -10,26 +10,26 @@ import (
 
 func TestRepeatedSignalsAreDebounced(t *testing.T) {
 	for name, c := range map[string]struct {
-		after time.Duration // the first signal
-		leave bool
+		delay    time.Duration // between the two signals
+		wantQuit bool
 	}{
-		"GNU timeout signals the program, and then its group": {after: time.Millisecond},
-		"the user presses Ctrl-C again":                       {after: signalDebounce, leave: true},
+		"GNU timeout signals the process, and then its group": {delay: time.Millisecond},
+		"the user presses Ctrl-C again":                       {delay: signalDebounce, wantQuit: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				signals := make(chan os.Signal)
-				interrupted := 0
-				left := 0
-				go handleSignals(signals, func() { interrupted++ }, func() { left++ })
+				interrupts := 0
+				quits := 0
+				go handleSignals(signals, func() { interrupts++ }, func() { quits++ })
 				signals <- syscall.SIGTERM
-				<-time.After(c.after)
+				<-time.After(c.delay)
 				signals <- syscall.SIGTERM
 				synctest.Wait()
-				if interrupted != 1 || (left == 1) != c.leave {
-					t.Errorf("interrupted %d times, left %d times, want 1", interrupted, left)
+				if interrupts != 1 || (quits == 1) != c.wantQuit {
+					t.Errorf("got %d interrupts and %d quits, want 1 interrupt, and a quit only after signalDebounce", interrupts, quits)
 				}
-				if !c.leave {
+				if !c.wantQuit {
 					close(signals)
 				}
 			})

@@ -23,13 +23,13 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 		}},
 	}
 	failed := passed
-	late := time.Second
+	rtoTarget := time.Second
 	failed.Verdict.Outcome = verify.Damaged
 	rejected := passed
 	rejected.OwnCheck = &report.OwnCheck{Failure: "exit code 1"}
 	for name, c := range map[string]struct {
-		drillBatch []report.Report
-		want       []string
+		reports []report.Report
+		want    []string
 	}{
 		"passed": {[]report.Report{passed}, []string{
 			`etcd_drill_passed{command="check",name="m"} 1`,
@@ -40,14 +40,14 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 			`etcd_drill_keys{command="check",name="m"} 5`,
 		}},
 		"one of two failed": {[]report.Report{passed, failed}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
-		"a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &late})}, []string{
+		"a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget})}, []string{
 			`etcd_drill_passed{command="check",name="m"} 0`,
 			`etcd_drill_target_met{command="check",name="m",target="rto"} 0`,
 		}},
-		"a failed --verify script outranks a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &late}), rejected}, []string{
+		"a failed --verify script outranks a missed target": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget}), rejected}, []string{
 			`etcd_drill_failure{command="check",name="m",reason="verification"} 1`,
 		}},
-		"the help texts of earlier releases": {[]report.Report{passed.Hold(report.Goals{RTO: &late})}, []string{
+		"the help texts of earlier releases": {[]report.Report{passed.Hold(report.Goals{RTO: &rtoTarget})}, []string{
 			"# HELP etcd_drill_passed 1 if the last test passed, 0 if it failed or has no verdict.",
 			"# HELP etcd_drill_last_run_timestamp_seconds When the last test ended.",
 			"# HELP etcd_drill_target_met 1 if the target was met, 0 if it was missed or not measured.",
@@ -56,10 +56,10 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 			"# HELP etcd_drill_lost_writes Acknowledged writes that the recovery lost.",
 			"# HELP etcd_drill_keys Keys of the recovered cluster.",
 		}},
-		"it could not begin": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
+		"the drill could not start": {[]report.Report{{Failure: "no etcd"}}, []string{`etcd_drill_passed{command="check",name="m"} 0`}},
 	} {
 		file := filepath.Join(t.TempDir(), "etcd_drill.prom")
-		summary := report.NewSummary(c.drillBatch, 0, report.Leftovers{})
+		summary := report.NewSummary(c.reports, 0, report.Leftovers{})
 		if err := (metricsFile{path: file, command: "check", name: "m"}).write(summary.Metrics(time.Unix(1000, 0))); err != nil {
 			t.Fatal(err)
 		}
@@ -69,11 +69,11 @@ func TestMetricsReportTheWorstDrill(t *testing.T) {
 		}
 		for _, line := range c.want {
 			if !strings.Contains(string(text), line+"\n") {
-				t.Errorf("%s: no %s in\n%s\nwant %q", name, line, text, line+"\n")
+				t.Errorf("%s: %s is missing; got\n%s\nwant the line %q", name, line, text, line+"\n")
 			}
 		}
 		if problems, err := promlint.New(bytes.NewReader(text)).Lint(); err != nil || len(problems) > 0 {
-			t.Errorf("%s: %v, %v", name, problems, err)
+			t.Errorf("%s: got lint problems %v and error %v, want neither", name, problems, err)
 		}
 	}
 }

@@ -78,7 +78,7 @@ func (d jobDir) expectExit(cmd *exec.Cmd, want int) string {
 	d.t.Helper()
 	out, err := cmd.CombinedOutput()
 	if code := cmd.ProcessState.ExitCode(); code != want {
-		d.t.Fatalf("%q: exit code %d (%v), want %d:\n%s", cmd.Args[1:], code, err, want, out)
+		d.t.Fatalf("%q: got exit code %d (%v), want %d:\n%s", cmd.Args[1:], code, err, want, out)
 	}
 	return string(out)
 }
@@ -135,7 +135,7 @@ func TestEveryFailureReplacesTheMetrics(t *testing.T) {
 			}
 			d.expectSeries("m.prom", `etcd_drill_passed{command="`+command+`",name="m"} 0`)
 			if info, err := os.Stat(d.join("m.prom")); err != nil || info.Mode().Perm() != 0o644 {
-				t.Errorf("node exporter cannot read the file: %v, %v, want %v", info, err, 0o644)
+				t.Errorf("node exporter cannot read the file: got %v, %v; want mode %v", info, err, 0o644)
 			}
 		})
 	}
@@ -167,13 +167,13 @@ func TestSignalsReplaceTheMetrics(t *testing.T) {
 		_, err = input.Write(append([]byte(validBackup(d)), make([]byte, 4<<20)...))
 		d.check(errors.Join(err, cmd.Process.Signal(signal)))
 		if err := cmd.Wait(); cmd.ProcessState.ExitCode() != code {
-			t.Errorf("%s: %v, want exit code %d", signal, err, code)
+			t.Errorf("%s: got %v, want exit code %d", signal, err, code)
 		}
 		d.expectSeries("m.prom", `etcd_drill_passed{command="check",name="m"} 0`)
 	}
 }
 
-func TestHelpAndDryRunsLeaveTheMetrics(t *testing.T) {
+func TestHelpAndDryRunsDoNotChangeMetrics(t *testing.T) {
 	for line, code := range map[string]int{
 		"check missing.db --metrics m.prom --help":         exitPassed,
 		"check -h --metrics m.prom":                        exitPassed,
@@ -188,7 +188,8 @@ func TestHelpAndDryRunsLeaveTheMetrics(t *testing.T) {
 		d.write("m.prom", lastNight)
 		d.run(line, code)
 		if d.read("m.prom") != lastNight || len(d.names()) != 1 {
-			t.Errorf("%s changed the directory: %q\n%s\nwant %v and 1", line, d.names(), d.read("m.prom"), lastNight)
+			t.Errorf("%s changed the directory: got files %q and metrics\n%s\nwant only the metrics file, with\n%v",
+				line, d.names(), d.read("m.prom"), lastNight)
 		}
 	}
 }
@@ -226,7 +227,7 @@ func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
 		d.run(line, exitUsage)
 		for name, text := range files {
 			if d.read(name) != text {
-				t.Fatalf("%s overwrote %s, want %v", line, name, text)
+				t.Fatalf("%s overwrote %s, want it to still contain %v", line, name, text)
 			}
 		}
 		if after := d.names(); !slices.Equal(after, before) {
@@ -303,20 +304,20 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 		}
 		runs := d.history(drillsDir)
 		if len(runs) != rows {
-			t.Fatalf("%s: %d rows, want %d", c.line, len(runs), rows)
+			t.Fatalf("%s: got %d rows, want %d", c.line, len(runs), rows)
 		}
 		last := runs[rows-1]
 		if last.Result == report.Passed || last.At.IsZero() || !strings.Contains(d.run("report .drill", exitPassed), c.reason) {
-			t.Errorf("%s: got %+v, want %q", c.line, last, c.reason)
+			t.Errorf("%s: got %+v, want a timestamped row that did not pass, with reason %q", c.line, last, c.reason)
 		}
 		d.run("report "+runs[0].Folder, exitNoVerdict)
 	}
 	if !strings.Contains(d.read(".drill/history.html"), "missing.crt") {
-		t.Error("the history page does not show the reason")
+		t.Error("the HTML history does not show the reason")
 	}
 	d.run("check missing.db --metrics m.prom --out runs/1", exitUsage)
 	if runs := d.history("runs"); len(runs) != 1 || runs[0].Result != report.NoVerdict {
-		t.Errorf("history of --out: %+v, want 1 and %v", runs, report.NoVerdict)
+		t.Errorf("got --out history %+v, want one run with result %v", runs, report.NoVerdict)
 	}
 }
 

@@ -71,7 +71,7 @@ func TestReplayCommandDescribesTheDrawnRehearsal(t *testing.T) {
 	}
 }
 
-func TestGivenFlagsStayFixed(t *testing.T) {
+func TestExplicitFlagsStayFixed(t *testing.T) {
 	_, drawn := drawRehearsals(t, capableMachine, 30, "--seed 2 --members 3 --fault kill --auth=false --etcd-flag snapshot-count=7")
 	for _, r := range drawn {
 		if s := r.Spec; s.Members != 3 || s.Fault != "kill" || s.Auth || s.EtcdFlag("snapshot-count") != "7" {
@@ -101,19 +101,19 @@ func TestUnsupportedValuesAreSkipped(t *testing.T) {
 
 func TestShardsSplitOneSequence(t *testing.T) {
 	const shards = 3
-	_, whole := drawRehearsals(t, capableMachine, 4*shards, "--seed 4")
+	_, all := drawRehearsals(t, capableMachine, 4*shards, "--seed 4")
 	for index := range shards + 1 { // 0 is the same shard as the last one
 		_, part := drawRehearsals(t, capableMachine, 4, "--seed 4 --shard "+strconv.Itoa(index)+"/3")
 		for i, r := range part {
-			if want := whole[i*shards+(index+shards-1)%shards]; r.Spec != want.Spec {
+			if want := all[i*shards+(index+shards-1)%shards]; r.Spec != want.Spec {
 				t.Errorf("shard %d, rehearsal %d: got %v, want %v", index, i+1, r.Args, want.Args)
 			}
 		}
 	}
 }
 
-// Ten minutes hold about 20 rehearsals on a slow machine.
-func TestRareSituationsComeEarly(t *testing.T) {
+// A slow machine runs about 20 rehearsals in ten minutes.
+func TestRareSituationsAreDrawnEarly(t *testing.T) {
 	situations := map[string]func(drill.Spec) bool{
 		"a stalled leader": func(s drill.Spec) bool { return s.Fault == "hang-disk" && s.Lose == faults.Leader && s.Members >= 3 },
 		"a full disk":      func(s drill.Spec) bool { return s.Fault == "full-disk" && s.During == drill.Defragmentation },
@@ -128,7 +128,7 @@ func TestRareSituationsComeEarly(t *testing.T) {
 		_, drawn := drawRehearsals(t, capableMachine, 10, "--seed "+strconv.Itoa(seed))
 		for name, occurs := range situations {
 			if !slices.ContainsFunc(drawn, func(r explore.Rehearsal) bool { return occurs(r.Spec) }) {
-				t.Errorf("seed %d: the first %d rehearsals lack %s", seed, len(drawn), name)
+				t.Errorf("seed %d: the first %d rehearsals do not include %s", seed, len(drawn), name)
 			}
 		}
 	}
@@ -146,7 +146,7 @@ func TestEveryValueIsDrawn(t *testing.T) {
 }
 
 func TestNewCombinationsArePreferred(t *testing.T) {
-	// Only --load and --auth are left. Independent draws would repeat one of their six combinations in 98% of the sequences.
+	// Only --load and --auth can vary. Independent draws would repeat one of their six combinations in 98% of the sequences.
 	fixed := "--members 3 --fault wipe --lose quorum --during= --recovery snapshot --survivors stop --history= --workers 8 --keys 300 " +
 		"--value-size 64 --tls=false --separate-wal=false --restore-members 0 --bump-revision 9 --etcd-flag snapshot-count=9 " +
 		"--etcd-flag snapshot-catchup-entries=9 --etcd-flag election-timeout=900 --etcd-flag backend-batch-limit=9 " +

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// TestLatestRunIsByStartTime uses copied run directories, whose modification times are meaningless.
-func TestLatestRunIsByStartTime(t *testing.T) {
+// TestLatestRunIsChosenByStartTime uses copied run directories, whose modification times are meaningless.
+func TestLatestRunIsChosenByStartTime(t *testing.T) {
 	const early, late = `{"at":"2026-12-20T00:00:00Z","event":"opened"}`, `{"at":"2026-12-21T00:00:00Z","event":"opened"}`
 	for name, c := range map[string]struct {
 		last map[string]string // files of the latest run

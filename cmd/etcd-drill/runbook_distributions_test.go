@@ -22,7 +22,7 @@ func writeSnapshotWithKey(t *testing.T, dir, key string) {
 	t.Helper()
 	path := filepath.Join(dir, "backup.db")
 	backup{name: "backup.db", values: "abc", member: "cp1", unhashed: true}.write(t, dir)
-	change(t, path, func(tx *bolt.Tx) error {
+	modifyBackup(t, path, func(tx *bolt.Tx) error {
 		record, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), CreateRevision: 5, ModRevision: 5, Version: 1})
 		revision := append(binary.BigEndian.AppendUint64(nil, 5), '_', 0, 0, 0, 0, 0, 0, 0, 0)
 		return errors.Join(err, tx.Bucket([]byte("key")).Put(revision, record))
@@ -75,7 +75,7 @@ func TestRunbookWithADatabaseCopy(t *testing.T) {
 	for distribution, want := range map[string]int{"k3s": exitNoVerdict, "openshift": exitNoVerdict, "talos": exitPassed} {
 		cmd := program(t, "runbook", "copy.db", "--for", distribution)
 		backup{name: "copy.db", values: "abc", unhashed: true}.write(t, cmd.Dir)
-		out, _ := cmd.Output() // the exit code is checked
+		out, _ := cmd.Output() // the exit code is checked below
 		code := cmd.ProcessState.ExitCode()
 		if code != want || (want == exitPassed) != strings.Contains(string(out), " --recover-skip-hash-check") {
 			t.Errorf("%s: got exit code %d, want %d, with steps only if they skip the hash check\n%s", distribution, code, want, out)
@@ -83,7 +83,7 @@ func TestRunbookWithADatabaseCopy(t *testing.T) {
 	}
 }
 
-func TestK3sRunbookLeavesTheClusterToTheUser(t *testing.T) {
+func TestK3sRunbookOnlyPrintsInstructions(t *testing.T) {
 	t.Parallel()
 	h := newTestHost(t)
 	snapshot, err := filepath.Abs("../../recovery/testdata/k3s-snapshot")

@@ -31,7 +31,7 @@ type testHost struct {
 	t       *testing.T
 	dir     string
 	bin     string // comes first in PATH
-	peerURL string // of the local member b
+	peerURL string // the peer URL of the local member, b
 	env     []string
 }
 
@@ -122,7 +122,7 @@ func (h *testHost) files() map[string]string {
 	return files
 }
 
-// expectNoChange runs text, which must print want and change no file. It returns the error of the shell.
+// expectNoChange runs text, which must print want and change no file. It returns the shell's error.
 func (h *testHost) expectNoChange(text, want string) error {
 	h.t.Helper()
 	before := h.files()
@@ -131,7 +131,7 @@ func (h *testHost) expectNoChange(text, want string) error {
 		h.t.Errorf("the files changed from\n%v\nto\n%v\n%s", before, after, out)
 	}
 	if !strings.Contains(out, want) {
-		h.t.Errorf("the output lacks %q:\n%s", want, out)
+		h.t.Errorf("the output does not contain %q:\n%s", want, out)
 	}
 	return err
 }

@@ -97,7 +97,7 @@ func TestRunbookWaitsForEtcdToStop(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The lock is released when the script says that it is waiting.
+	// The lock is released when the script reports that it is waiting.
 	h.mustRun("set -o pipefail; run() { ETCD_DRILL_WAIT=600 " + script + "}\n" +
 		"run_after_lock() { read -r _ <locked; run; }; mkfifo locked\n" +
 		"run_after_lock | { flock data/member/snap/db sh -c 'echo >locked; grep -q Waiting'; cat; }")
@@ -167,7 +167,7 @@ func TestRunbookExtractsWithoutTouchingExistingFiles(t *testing.T) {
 	}
 }
 
-func TestRunbookAsksForAnExtractionThatItCannotDo(t *testing.T) {
+func TestRunbookAsksUserToExtractNestedArchive(t *testing.T) {
 	t.Parallel()
 	h := newTestHost(t)
 	h.mustRun("tar -cf inner.tar backup.db && tar -cf outer.tar inner.tar")
@@ -206,7 +206,7 @@ func TestRunbookShowsWarningsBeforeAnyCommand(t *testing.T) {
 	h := newTestHost(t)
 	backup{name: "torn", values: "ab de", unhashed: true}.write(t, h.dir)
 	if header, _, _ := strings.Cut(h.runbook("torn"), "\n{\n"); !strings.Contains(header, "\n# Warning: revision 4") {
-		t.Errorf("the header lacks the warning:\n%s\nwant %q", header, "\n# Warning: revision 4")
+		t.Errorf("got header\n%s\nwant it to contain %q", header, "\n# Warning: revision 4")
 	}
 }
 
@@ -219,6 +219,6 @@ func TestPastedDryRunDoesNothing(t *testing.T) {
 	}
 	// Without a PATH, any command that the shell tried to run would only print an error.
 	if out := h.mustRun("PATH=/nonexistent\n" + string(printed)); out != "" {
-		t.Errorf("the shell ran commands:\n%s\nwant %q", out, "")
+		t.Errorf("the shell ran commands: got output\n%s\nwant %q", out, "")
 	}
 }

@@ -9,8 +9,8 @@ import (
 	bolt "go.etcd.io/bbolt"
 )
 
-// change modifies a backup without a checksum.
-func change(t *testing.T, path string, update func(*bolt.Tx) error) {
+// modifyBackup modifies a backup that has no checksum.
+func modifyBackup(t *testing.T, path string, update func(*bolt.Tx) error) {
 	t.Helper()
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
@@ -21,13 +21,13 @@ func change(t *testing.T, path string, update func(*bolt.Tx) error) {
 	}
 }
 
-// TestRunbookRequiresMemberNames covers members that joined as learners: etcd 3.5.1 to 3.5.19 stores neither that they were promoted
-// nor their names (etcd-io/etcd#19557). Without them a cluster of three would come back with one member.
+// TestRunbookRequiresMemberNames covers members that joined as learners: etcd 3.5.1 to 3.5.19 stores neither their promotion
+// nor their names (etcd-io/etcd#19557). If they were omitted, a three-member cluster would be restored with one member.
 func TestRunbookRequiresMemberNames(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
-	change(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
+	modifyBackup(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("members")).Put([]byte("0000000000000002"), []byte(`{"id":2,"peerURLs":["http://m2:2380"],"isLearner":true}`))
 	})
 	cmd := program(t, "runbook", "backup.db")
@@ -35,7 +35,7 @@ func TestRunbookRequiresMemberNames(t *testing.T) {
 	out, _ := cmd.CombinedOutput() // the exit code is checked below
 	if code := cmd.ProcessState.ExitCode(); code != exitNoVerdict || strings.Contains(string(out), "snapshot restore") ||
 		!strings.Contains(string(out), ": --member NAME=http://m2:2380 --member m1=http://m1:2380\n") {
-		t.Errorf("exit code %d\n%s", code, out)
+		t.Errorf("got exit code %d and output\n%s\nwant exitNoVerdict, a --member hint and no restore command", code, out)
 	}
 }
 
@@ -44,7 +44,7 @@ func TestRunbookCancelsDowngrade(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
-	change(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
+	modifyBackup(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
 		cluster, err := tx.CreateBucket([]byte("cluster"))
 		return errors.Join(err, cluster.Put([]byte("downgrade"), []byte(`{"enabled":true,"target-version":"3.6.0"}`)))
 	})
@@ -59,7 +59,7 @@ func TestBackupTooNewForEtcd(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	backup{name: "backup.db", values: "abc", member: "m1", unhashed: true}.write(t, dir)
-	change(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
+	modifyBackup(t, filepath.Join(dir, "backup.db"), func(tx *bolt.Tx) error {
 		return tx.Bucket([]byte("meta")).Put([]byte("storageVersion"), []byte("3.7.0"))
 	})
 	for command, want := range map[string]int{"runbook": exitNoVerdict, "check": exitFailed} {
@@ -68,7 +68,7 @@ func TestBackupTooNewForEtcd(t *testing.T) {
 		out, _ := cmd.CombinedOutput() // the exit code is checked below
 		if code := cmd.ProcessState.ExitCode(); code != want || !strings.Contains(string(out), "etcd 3.6") ||
 			!strings.Contains(string(out), "Restore on etcd 3.7") {
-			t.Errorf("%s: exit code %d\n%s", command, code, out)
+			t.Errorf("%s: unexpected exit code %d, or no advice to restore on etcd 3.7:\n%s", command, code, out)
 		}
 	}
 }

@@ -44,7 +44,7 @@ func newLifeline(t *testing.T) lifeline {
 	return l
 }
 
-// script returns a script that starts an ordinary child, one without environment and one in a new session, and then runs the last line.
+// script returns a script that starts three children (ordinary, with an empty environment, and in a new session) and then runs last.
 func (l lifeline) script(t *testing.T, last string) string {
 	t.Helper()
 	return writeScript(t, "#!/bin/sh\nexec 3>'"+l.path+"'\nsleep 90 &\nenv -i sleep 90 &\nsetsid sh -c 'sleep 90 &'\n"+last+"\n")
@@ -97,7 +97,7 @@ func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
 	requireExit(t, clean, exitPassed)
 	l.requireAllExited(t)
 	if left, err := os.ReadDir(tmp); err != nil || len(left) > 0 {
-		t.Errorf("TMPDIR contains %v (%v)", left, err)
+		t.Errorf("TMPDIR contains %v (%v), want nothing", left, err)
 	}
 }
 
@@ -115,7 +115,7 @@ func TestVerifyOutputIsBounded(t *testing.T) {
 		}
 		output := strings.Join(failed.Output, "\n")
 		if len(output) > 16<<10 || !strings.HasSuffix(output, "the reason") || strings.Contains(output, "\x1b") {
-			t.Errorf("%s: got %d bytes: %.100q", name, len(output), output)
+			t.Errorf("%s: got %d bytes: %.100q, want at most 16 KiB, the last line and no terminal escapes", name, len(output), output)
 		}
 	}
 }
@@ -151,7 +151,7 @@ func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
 	}
 	for _, entry := range entries {
 		if info, err := entry.Info(); err != nil || info.Mode()&fs.ModePerm&0o077 != 0 {
-			t.Errorf("other users can access %s (%v), want 0", entry.Name(), err)
+			t.Errorf("other users can access %s (%v), want no group or other permissions", entry.Name(), err)
 		}
 	}
 }
@@ -168,6 +168,6 @@ func TestGameDayShellDoesNotInheritCertificates(t *testing.T) {
 		t.Fatal(err)
 	}
 	if value, err := os.ReadFile(seen); err != nil || len(value) > 0 {
-		t.Errorf("ETCDCTL_CACERT is %q (%v)", value, err)
+		t.Errorf("ETCDCTL_CACERT is %q (%v), want it to be empty", value, err)
 	}
 }

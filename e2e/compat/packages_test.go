@@ -21,7 +21,7 @@ var (
 	unsupportedNotice = regexp.MustCompile(`not part of the supported API|not intended for use outside|will not be extended`)
 )
 
-func TestEachPackageSaysWhetherItIsPublic(t *testing.T) {
+func TestEachPackageDocumentsWhetherItIsPublic(t *testing.T) {
 	out, err := exec.CommandContext(t.Context(), "go", "list", "-f", "{{if ne .Name \"main\"}}{{.Dir}}{{end}}", "../../...").Output()
 	if err != nil {
 		t.Fatal(err)

@@ -36,7 +36,7 @@ func TestRestoreExample(t *testing.T) {
 	c.awaitRollout()
 	c.expectValue("after the restore", pods()...)
 
-	t.Log("A volume is replaced while the init container and the backup are there")
+	t.Log("A volume is replaced while the init container and the backup are present")
 	c.kubectl("rollout", "undo", "statefulset/etcd")
 	c.awaitRollout()
 	c.replaceVolume("etcd-2")
@@ -56,7 +56,7 @@ func TestObserveFailsSeparateClusters(t *testing.T) {
 	c.kubectl("scale", "statefulset/etcd", "--replicas=0")
 	c.kubectl("wait", "--for=delete", "pods", "--selector=app=etcd", "--timeout", waitTimeout.String())
 
-	// Each pod restores itself as a cluster of one, into a new volume at the path of the old one.
+	// Each pod restores itself as a single-member cluster, into a new volume at the path of the old one.
 	c.patch(`
 spec:
   replicas: 3

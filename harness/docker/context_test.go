@@ -69,7 +69,7 @@ func TestCorruptDockerConfigIsReported(t *testing.T) {
 		t.Setenv("DOCKER_HOST", c.host)
 		t.Setenv("DOCKER_CONTEXT", c.context)
 		if _, err := currentContext(); errors.Is(err, ErrConfig) != c.reported || err != nil && !strings.Contains(err.Error(), path) {
-			t.Errorf("%+v: got %v", c, err)
+			t.Errorf("%+v: got %v, want ErrConfig with the file's path if and only if reported is set", c, err)
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // asOtherUser is set in the child process that runs as a user without access to the socket.
-const asOtherUser = "ETCD_DRILL_TEST_AS_STRANGER"
+const asOtherUser = "ETCD_DRILL_TEST_AS_OTHER_USER"
 
 func TestNewReportsNoEngine(t *testing.T) {
 	missing := filepath.Join(t.TempDir(), "none.sock")

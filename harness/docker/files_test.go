@@ -32,6 +32,6 @@ func TestArchiveIsPrivateToUser(t *testing.T) {
 		t.Errorf("the archive lacks %v", want)
 	}
 	if err := writeArchive(io.Discard, "nobody", "key.pem", 0, strings.NewReader("")); err == nil {
-		t.Error("a non-numeric user was accepted")
+		t.Error("got no error for a non-numeric user, want one")
 	}
 }

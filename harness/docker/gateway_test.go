@@ -87,7 +87,7 @@ func TestInvalidGatewaysAreTolerated(t *testing.T) {
 			t.Errorf("gateway %s: %v", gateway, err)
 		}
 		if removed, err := r.Sweep(t.Context(), run.ID()); removed != 1 || err != nil || len(engine.networks) != 0 {
-			t.Errorf("gateway %s: removed %d, %d left, %v, want 1 removed and none left", gateway, removed, len(engine.networks), err)
+			t.Errorf("gateway %s: got %d removed, %d left, error %v, want 1 removed and none left", gateway, removed, len(engine.networks), err)
 		}
 	}
 }

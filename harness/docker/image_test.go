@@ -211,7 +211,7 @@ func TestDirectoryIsImportedOnceForAllUsers(t *testing.T) {
 
 func TestUnusableBinaryIsRejected(t *testing.T) {
 	_, api := newImageEngine(t)
-	for wantErrs, corrupt := range map[string]func(path string) error{
+	for wantErr, corrupt := range map[string]func(path string) error{
 		"etcdutl is not an executable file": func(path string) error { return os.Chmod(path, 0o600) },
 		"list the shared libraries of": func(path string) error { // a binary whose loader is missing
 			binary, err := os.ReadFile("/bin/sh")
@@ -223,8 +223,8 @@ func TestUnusableBinaryIsRejected(t *testing.T) {
 	} {
 		dir := fakeBinaries(t, t.TempDir(), binariesOf("3.7.5"))
 		check(t, corrupt(filepath.Join(dir, "etcdutl")))
-		if _, err := runtimeOn(t, api, dir).Prepare(t.Context(), ""); err == nil || !strings.Contains(err.Error(), wantErrs) {
-			t.Errorf("got %v, want it to contain %q", err, wantErrs)
+		if _, err := runtimeOn(t, api, dir).Prepare(t.Context(), ""); err == nil || !strings.Contains(err.Error(), wantErr) {
+			t.Errorf("got %v, want it to contain %q", err, wantErr)
 		}
 	}
 }

@@ -77,7 +77,7 @@ func interrupted(t *testing.T, record, kind string, do func(context.Context) err
 	go func() { done <- do(ctx) }()
 	check(t, await.Until(t.Context(), await.Condition{Name: "a recorded " + kind, Interval: time.Millisecond},
 		func(context.Context) error {
-			if !slices.ContainsFunc(recordedResources(t, record), func(note string) bool { return strings.HasPrefix(note, kind+" ") }) {
+			if !slices.ContainsFunc(recordedResources(t, record), func(entry string) bool { return strings.HasPrefix(entry, kind+" ") }) {
 				return errors.New("not recorded yet")
 			}
 			return nil
@@ -192,12 +192,12 @@ func TestNothingIsExposed(t *testing.T) {
 			}
 			networks := found.Container.NetworkSettings.Networks
 			if len(networks) != 1 || networks[s.network.name] == nil {
-				t.Errorf("the node is in networks %v", networks)
+				t.Errorf("got networks %v, want only the site's network", networks)
 			}
 			network, err := s.runtime.engine.NetworkInspect(t.Context(), s.network.id, client.NetworkInspectOptions{})
 			check(t, err)
 			if network.Network.Internal == s.network.published {
-				t.Errorf("internal: %t, published: %t", network.Network.Internal, s.network.published)
+				t.Errorf("got internal %t and published %t, want them to differ", network.Network.Internal, s.network.published)
 			}
 			if reported := len(s.Assumed()) > 0; reported != s.network.published {
 				t.Errorf("got assumptions %q, want one only if ports are published", s.Assumed())
@@ -225,7 +225,7 @@ func TestTestcontainersIsRestricted(t *testing.T) {
 	created, err := s.NewNode(t.Context(), harness.NodeSpec{Name: "m2", Disk: disk})
 	check(t, err)
 	if err := created.Start(t.Context()); err == nil || !strings.Contains(err.Error(), "is missing from the container engine") {
-		t.Errorf("starting a node without an image returned %v", err)
+		t.Errorf("Start without an image: got %v, want an error about the missing image", err)
 	}
 }
 
@@ -240,7 +240,7 @@ func TestStartErrorIncludesEngineReason(t *testing.T) {
 	check(t, os.Remove(dir))
 	err = created.Start(t.Context())
 	if err == nil || !strings.Contains(err.Error(), "m1") || !strings.Contains(err.Error(), dir) {
-		t.Errorf("starting a node without its disk returned %v", err)
+		t.Errorf("Start without a disk: got %v, want an error with the node name and the directory", err)
 	}
 	if _, err := os.Stat(dir); err == nil {
 		t.Error("the engine created the missing directory")
@@ -261,7 +261,7 @@ func TestStartErrorIncludesLog(t *testing.T) {
 	check(t, err)
 	err = n.Start(t.Context())
 	if err == nil || !strings.Contains(err.Error(), s.network.id[:12]) || !strings.Contains(err.Error(), "etcd Version") {
-		t.Errorf("starting a node without its network returned %v", err)
+		t.Errorf("Start without a network: got %v, want an error with the network ID and the node's log", err)
 	}
 }
 

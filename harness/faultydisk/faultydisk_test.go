@@ -143,10 +143,10 @@ func TestWatchKillsProcessAtOperation(t *testing.T) {
 	}
 	want := []string{"mkdir a", "create a/b", "resize a/b", "write a/b", "sync a/b", "resize a/b", "rename a/b a/c", "unlink a/c", "rmdir a"}
 	if ops, killed := script(0); killed || !slices.Equal(ops, want) {
-		t.Errorf("operations %q, want %q", ops, want)
+		t.Errorf("got operations %q, want %q", ops, want)
 	}
 	if applied, killed := script(4); !killed || !slices.Equal(applied, want[:4]) {
-		t.Errorf("killed %t after %q, want %q", killed, applied, want[:4])
+		t.Errorf("got killed %t after %q, want a kill after %q", killed, applied, want[:4])
 	}
 	if remaining := tree(t, filepath.Join(dir, "m1")); !maps.Equal(remaining, map[string]string{"a": "", "a/b": "text\n"}) {
 		t.Errorf("got %v, want only the effects of the first four operations", remaining)

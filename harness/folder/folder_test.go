@@ -32,7 +32,7 @@ func TestFailedCopyLeavesNoDataDirectory(t *testing.T) {
 	}
 }
 
-func TestNoLinkLeadsOutOfTheDataDirectory(t *testing.T) {
+func TestSymlinksCannotEscapeDataDirectory(t *testing.T) {
 	root, err := Open(t.TempDir())
 	check(t, err)
 	d, err := root.NewDisk("d1")

@@ -29,7 +29,7 @@ func TestDeprecatedEtcdSettings(t *testing.T) {
 		"an image":                      {host.Config{}.WithDefaults(image, ""), image, host.Docker},
 		"a binary":                      {host.Config{}.WithDefaults("", binary), binary, host.Process},
 		"both":                          {host.Config{}.WithDefaults(image, binary), image, ""},
-		"both, on an engine":            {host.Config{Choice: host.Docker}.WithDefaults(image, binary), image, host.Docker},
+		"both, on Docker":               {host.Config{Choice: host.Docker}.WithDefaults(image, binary), image, host.Docker},
 		"both, as processes":            {host.Config{Choice: host.Process}.WithDefaults(image, binary), binary, host.Process},
 		"both, on Kubernetes":           {host.Config{Choice: host.Kube}.WithDefaults(image, binary), "", host.Kube},
 		"Etcd already set":              {host.Config{Etcd: "3.6.16"}.WithDefaults(image, ""), "3.6.16", host.Auto},

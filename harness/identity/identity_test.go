@@ -12,7 +12,7 @@ const vectorToken Token = "vector"
 func TestMemberIDMatchesEtcd(t *testing.T) {
 	// etcd logs the local member's ID, but lists the other IDs without their URLs.
 	if got, want := ComputeMemberID([]string{"http://127.0.0.1:23801"}, vectorToken), MemberID(0xdaf18c95c0888394); got != want {
-		t.Errorf("member ID is %s, etcd's is %s", got, want)
+		t.Errorf("got member ID %s, want %s", got, want)
 	}
 	others := []MemberID{
 		ComputeMemberID([]string{"http://127.0.0.1:23802"}, vectorToken),
@@ -20,14 +20,14 @@ func TestMemberIDMatchesEtcd(t *testing.T) {
 	}
 	slices.Sort(others)
 	if want := []MemberID{0x71a36e70bc37290a, 0x73c6b86ff554ad22}; !slices.Equal(others, want) {
-		t.Errorf("the other members are %s, etcd's are %s", others, want)
+		t.Errorf("got other member IDs %s, want %s", others, want)
 	}
 }
 
 func TestClusterIDMatchesEtcd(t *testing.T) {
 	members := []MemberID{0xdaf18c95c0888394, 0x71a36e70bc37290a, 0x73c6b86ff554ad22}
 	if got, want := ComputeClusterID(members), ClusterID(0xc11229f97d70b35a); got != want {
-		t.Errorf("cluster ID is %s, etcd's is %s", got, want)
+		t.Errorf("got cluster ID %s, want %s", got, want)
 	}
 }
 
@@ -77,7 +77,7 @@ func TestJSONKeepsEveryBit(t *testing.T) {
 		t.Fatal(err)
 	}
 	if string(text) != `{"Cluster":"ffffffffffffffff","Member":"8000000000000001"}` {
-		t.Errorf("encoded as %s", text)
+		t.Errorf("got %s, want the IDs as hexadecimal strings", text)
 	}
 	var got ids
 	if err := json.Unmarshal(text, &got); err != nil || got != want {

@@ -29,7 +29,7 @@ func open(cfg kube.Config) func(t *testing.T) harness.Runtime {
 	}
 }
 
-func TestOwnNamespaces(t *testing.T) {
+func TestDedicatedNamespaces(t *testing.T) {
 	t.Parallel()
 	runtimetest.Suite{Open: open(kube.Config{PodTemplate: "../../deploy/network.yaml"}), Other: os.Getenv("ETCD_DRILL_OTHER_VERSION")}.Run(t)
 }

@@ -92,8 +92,8 @@ func TestMutualTLS(t *testing.T) {
 		{"a peer", m1, member(ours, "m2"), ours, ours, "m1", nil, nil},
 		{"wrong name", m1, client(ours), ours, ours, "m2", errors.ErrUnsupported, &misnamed},
 		{"wrong address", m1, client(ours), ours, ours, "127.0.0.2", errors.ErrUnsupported, &misnamed},
-		{"a server of another run", member(theirs, "m1"), client(ours), ours, ours, "m1", errors.ErrUnsupported, &unknown},
-		{"a client of another run", m1, client(theirs), ours, ours, "m1", &unknown, errors.ErrUnsupported},
+		{"server from a different run", member(theirs, "m1"), client(ours), ours, ours, "m1", errors.ErrUnsupported, &unknown},
+		{"client from a different run", m1, client(theirs), ours, ours, "m1", &unknown, errors.ErrUnsupported},
 		{"client certificate on the server", client(ours), client(ours), ours, ours, "root", errors.ErrUnsupported, errors.ErrUnsupported},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -90,7 +90,7 @@ func TestProcessesLiveAsLongAsTheHarness(t *testing.T) {
 	exited := await.Condition{Name: "the child to exit", Interval: 5 * time.Millisecond}
 	check(t, await.Until(t.Context(), exited, func(context.Context) error {
 		if isRunning(pid, "sleep") {
-			return errors.New("it outlived the harness")
+			return errors.New("the child outlived the harness")
 		}
 		return nil
 	}))

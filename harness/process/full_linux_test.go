@@ -24,7 +24,7 @@ func TestFullDiskIsReported(t *testing.T) {
 	small := t.TempDir()
 	err := unix.Mount("tmpfs", small, "tmpfs", 0, "size=40m,mode=700")
 	if errors.Is(err, unix.EPERM) {
-		t.Skip("root may not mount in this container")
+		t.Skip("mounting is not permitted in this container, even as root")
 	}
 	check(t, err)
 	defer func() { check(t, unix.Unmount(small, 0)) }()

@@ -42,8 +42,8 @@ func newRun(t *testing.T, work string) *harness.Run {
 	return run
 }
 
-// Sweep must spare an etcd of a run whose directory has the same prefix, an etcd that belongs to no run, and a process that only reads one
-// of the run's files.
+// Sweep must not kill an etcd from a different run whose directory has the same prefix, an etcd that belongs to no run, or a process that
+// only reads one of the run's files.
 func TestSweepKillsEtcdWithoutEnvironment(t *testing.T) {
 	rt := newRuntime(t)
 	dir := t.TempDir()
@@ -56,10 +56,10 @@ func TestSweepKillsEtcdWithoutEnvironment(t *testing.T) {
 		args   []string
 		killed bool
 	}{
-		{"etcd of the run", "etcd", []string{"--data-dir", data}, true},
-		{"etcd of the run, flag with =", "etcd", []string{"--data-dir=" + data}, true},
-		{"etcd of another run", "etcd", []string{"--data-dir", filepath.Join(other.WorkDir(), "data")}, false},
-		{"etcd of no run", "etcd", []string{"--data-dir", filepath.Join(dir, "data")}, false},
+		{"this run's etcd", "etcd", []string{"--data-dir", data}, true},
+		{"this run's etcd, flag with =", "etcd", []string{"--data-dir=" + data}, true},
+		{"another run's etcd", "etcd", []string{"--data-dir", filepath.Join(other.WorkDir(), "data")}, false},
+		{"unrelated etcd", "etcd", []string{"--data-dir", filepath.Join(dir, "data")}, false},
 		{"reader", "tail", []string{"-f", filepath.Join(data, "log")}, false},
 	} {
 		pid, path := startWithoutEnv(t, c.binary, c.args...)

@@ -26,7 +26,7 @@ func sleeper(t *testing.T, name string) (pid int) {
 		_ = cmd.Process.Kill() // it may have been swept
 		_ = cmd.Wait()
 	})
-	// Linux shows the arguments of a process a moment after its start.
+	// On Linux, a process's arguments become visible only shortly after it has started.
 	check(t, await.Until(t.Context(), await.Condition{Name: "the process name", Interval: time.Millisecond}, func(context.Context) error {
 		if !isRunning(cmd.Process.Pid, name) {
 			return errors.New("not visible yet")

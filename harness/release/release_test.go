@@ -60,7 +60,7 @@ func TestConcurrentBuildsCompileOnce(t *testing.T) {
 	for _, call := range [][]string{{built.Etcd, "--version"}, {built.Etcdutl, "version"}, {built.Etcdctl, "version"}} {
 		printed, err := exec.CommandContext(t.Context(), call[0], call[1:]...).Output()
 		if version, _ := ParseVersion(string(printed)); version != testVersion {
-			t.Errorf("%s printed %q, %v", call, printed, err)
+			t.Errorf("%s: got %q, %v, want the requested version", call, printed, err)
 		}
 	}
 	if !seen.mentions("building etcd "+testVersion+" from module source: ") || !seen.mentions("waiting for another run to release") {
@@ -99,7 +99,7 @@ func TestCancelledBuildLeavesNothing(t *testing.T) {
 	// A surviving compiler has the staging directory, which is inside the cache directory, on its command line.
 	condition := await.Condition{Name: "the compilers to exit"}
 	if err := await.Until(t.Context(), condition, func(context.Context) error {
-		if running := processesBelow(t, dir); len(running) > 0 {
+		if running := processesMentioning(t, dir); len(running) > 0 {
 			return fmt.Errorf("still running: %s", running)
 		}
 		return nil
@@ -122,8 +122,8 @@ func checkCacheContents(t *testing.T, dir, key string) {
 	}
 }
 
-// processesBelow finds processes by their command lines. Where there is no /proc it finds none.
-func processesBelow(t *testing.T, dir string) []string {
+// processesMentioning returns the command lines that contain dir. On systems without /proc, it returns nothing.
+func processesMentioning(t *testing.T, dir string) []string {
 	t.Helper()
 	lines, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {
@@ -167,16 +167,16 @@ func TestBuildErrorsExplainWhatIsMissing(t *testing.T) {
 	}
 }
 
-func TestOutputCountsLinesAndKeepsTheLast(t *testing.T) {
+func TestOutputCountsLinesAndKeepsTail(t *testing.T) {
 	o := &buildOutput{}
 	for _, part := range []string{strings.Repeat("x\n", keepBytes), "noi", "se\nlast", " words\n"} {
 		if n, err := o.Write([]byte(part)); n != len(part) || err != nil {
-			t.Fatalf("got %d, %v", n, err)
+			t.Fatalf("got %d, %v, want a complete write", n, err)
 		}
 	}
 	last := strings.TrimSpace(string(o.text))
 	if o.lines.Load() != keepBytes+2 || !strings.HasSuffix(last, "x\nnoise\nlast words") || len(last) > keepBytes {
-		t.Errorf("counted %d, kept %d bytes: …%q", o.lines.Load(), len(last), last[len(last)-30:])
+		t.Errorf("got %d lines and %d bytes ending in %q, want a full count and the tail", o.lines.Load(), len(last), last[len(last)-30:])
 	}
 }
 
@@ -196,7 +196,7 @@ func TestLockIsExclusiveAndCancelable(t *testing.T) {
 		t.Errorf("second holder: got %v, want context.Canceled", err)
 	}
 	if !seen.mentions(path) {
-		t.Errorf("the waiting was not reported: %q", seen.lines)
+		t.Errorf("got progress %q, want a message about waiting for the lock", seen.lines)
 	}
 	if err := unlock(); err != nil {
 		t.Fatal(err)

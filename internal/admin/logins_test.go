@@ -75,8 +75,8 @@ func TestLoginCheckerDetectsDefects(t *testing.T) {
 		"a deleted user": {func(g *fakeAuthServer) {
 			g.passwords[deletedName] = []string{loginOf(deletedName, root).Password}
 		}, verify.Unprotected, "deleted user"},
-		"no permission is checked": {func(g *fakeAuthServer) { g.allowAll = true }, verify.Unprotected, "none of the user's roles"},
-		"no permission is known":   {func(g *fakeAuthServer) { g.denyAll = true }, verify.Denied, "roles allow it"},
+		"permissions not enforced": {func(g *fakeAuthServer) { g.allowAll = true }, verify.Unprotected, "none of the user's roles"},
+		"lost permissions":         {func(g *fakeAuthServer) { g.denyAll = true }, verify.Denied, "roles allow it"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -11,19 +11,19 @@ import (
 // The shortcut must never hide a difference. A file that differs, is unreadable or was not collected must be left to verify.Judge.
 func TestMarkIdentical(t *testing.T) {
 	for name, c := range map[string]struct {
-		source            bool // there is one
+		source            bool // whether the evidence includes a backup
 		member            string
 		extent            verify.Extent
-		history, keyspace bool // are the same
+		history, keyspace bool // expected SameHistory and SameKeyspace
 	}{
-		"same":                  {source: true, member: "content", history: true, keyspace: true},
-		"other":                 {source: true, member: "Content"},
-		"cut":                   {source: true, member: "conten"},
-		"not there":             {source: true},
-		"keys only":             {source: true, member: "content", extent: verify.KeysOnly, keyspace: true},
-		"hash only":             {source: true, member: "content", extent: verify.HashOnly},
-		"same without source":   {member: "content", history: true, keyspace: true},
-		"others without source": {member: "Content"},
+		"identical":            {source: true, member: "content", history: true, keyspace: true},
+		"different":            {source: true, member: "Content"},
+		"truncated":            {source: true, member: "conten"},
+		"missing":              {source: true},
+		"keys only":            {source: true, member: "content", extent: verify.KeysOnly, keyspace: true},
+		"hash only":            {source: true, member: "content", extent: verify.HashOnly},
+		"identical, no backup": {member: "content", history: true, keyspace: true},
+		"different, no backup": {member: "Content"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := Folder(t.TempDir())

@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
+func TestHistoryIncludesRunsFromEachRelease(t *testing.T) {
 	dir := t.TempDir()
 	for _, release := range []string{"0efc070", "c787beb", "a24684d"} {
 		if err := os.Rename(extract(t, release), filepath.Join(dir, release)); err != nil {
@@ -28,7 +28,7 @@ func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
 	for _, run := range history.Runs {
 		results[run.Result]++
 		if run.At.IsZero() || run.Test == "" || (run.Reason == "") != (run.Result == report.Passed) {
-			t.Errorf("%+v", run)
+			t.Errorf("got %+v, want a time, a test name, and a reason only if the run did not pass", run)
 		}
 	}
 	if want := map[report.Result]int{report.Passed: 6, report.Failed: 7, report.NoVerdict: 1}; !reflect.DeepEqual(results, want) {
@@ -36,7 +36,7 @@ func TestAHistoryHasTheRunsOfEachRelease(t *testing.T) {
 	}
 }
 
-func TestAHistoryOutlivesItsEvidence(t *testing.T) {
+func TestHistorySurvivesPruning(t *testing.T) {
 	dir := t.TempDir()
 	own := filepath.Join(extract(t, "a24684d"), "own")
 	stored, err := Folder(own).readReport()
@@ -52,15 +52,15 @@ func TestAHistoryOutlivesItsEvidence(t *testing.T) {
 	}
 	pruned, err := Prune(dir, time.Now().Add(time.Hour), false)
 	if err != nil || pruned.Folders != 1 {
-		t.Errorf("pruned %+v, %v", pruned, err)
+		t.Errorf("Prune() = %+v, %v, want 1 directory", pruned, err)
 	}
 	before.Runs[0].Reports = nil // the only difference
 	after, err := History(dir)
 	if err != nil || !reflect.DeepEqual(after.Runs, before.Runs) || after.Size > 20<<10 {
-		t.Errorf("%d bytes are left, %v:\n%+v, before\n%+v", after.Size, err, after.Runs, before.Runs)
+		t.Errorf("got %d bytes, %v, and runs\n%+v\nwant at most 20 KiB and runs\n%+v", after.Size, err, after.Runs, before.Runs)
 	}
 	if pruned, err := Prune(dir, time.Now().Add(time.Hour), false); err != nil || pruned.Folders != 0 {
-		t.Errorf("pruned again: %+v, %v", pruned, err)
+		t.Errorf("second Prune() = %+v, %v, want 0 directories", pruned, err)
 	}
 }
 
@@ -114,8 +114,8 @@ func TestHistoryListsTheReportsOfAComparison(t *testing.T) {
 	}
 }
 
-func TestAHistoryNamesWhatFell(t *testing.T) {
-	night := func(day int, given string, secrets, namespaces int64) report.RunSummary {
+func TestHistoryReportsDecreasedObjectCounts(t *testing.T) {
+	nightlyRun := func(day int, given string, secrets, namespaces int64) report.RunSummary {
 		return report.Report{
 			Phases: []report.Phase{{StartedAt: time.Date(2026, 12, day, 3, 0, 0, 0, time.UTC)}},
 			Backup: &report.Backup{Given: given, Inside: "x.db", Keys: 1000, Kubernetes: &ledger.Kubernetes{Resources: []ledger.Resource{
@@ -124,7 +124,7 @@ func TestAHistoryNamesWhatFell(t *testing.T) {
 		}.Past()
 	}
 	history := report.NewHistory("", 0, []report.RunSummary{
-		night(3, "/a", 37, 4), night(1, "/a", 410, 5), night(2, "/a", 412, 5), night(2, "/b", 1, 1),
+		nightlyRun(3, "/a", 37, 4), nightlyRun(1, "/a", 410, 5), nightlyRun(2, "/a", 412, 5), nightlyRun(2, "/b", 1, 1),
 	})
 	last := history.Runs[3]
 	if want := []string{"namespaces: 5 → 4", "secrets: 412 → 37"}; !reflect.DeepEqual(last.Fell, want) {
@@ -132,7 +132,7 @@ func TestAHistoryNamesWhatFell(t *testing.T) {
 	}
 	for _, run := range history.Runs[:3] {
 		if len(run.Fell) > 0 {
-			t.Errorf("%+v", run)
+			t.Errorf("got %+v, want no decreased counts", run)
 		}
 	}
 }

@@ -6,19 +6,19 @@ import (
 	"time"
 )
 
-// TestTheTimeWithoutAWriteIsKnownWhenTheRunIsGivenUp is about a time limit, or a user who gives up.
-func TestTheTimeWithoutAWriteIsKnownWhenTheRunIsGivenUp(t *testing.T) {
+// If a timeout or the user aborts the run, the time without an acknowledged write is a lower bound on the RTO.
+func TestAbortedRunReportsLowerBoundOnRTO(t *testing.T) {
 	lost := []EventName{EventSignalled, EventObserved}
 	for name, c := range map[string]struct {
-		events []EventName // one each second
+		events []EventName // one per second
 		want   time.Duration
 	}{
-		"no write":                {append(lost, EventPlanned, EventGaveUp), 3 * time.Second},
-		"no write by a runbook":   {append(lost, EventStopping, EventHandedOver, EventGaveUp), 2 * time.Second}, // a second until it was lost
-		"a write":                 {append(lost, EventHandedOver, EventRead, EventWritten, EventGaveUp), 3 * time.Second},
-		"not given up":            {append(lost, EventHandedOver), 0},
-		"the quorum was not lost": {[]EventName{EventSignalled, EventGaveUp}, 0},
-		"not handed over":         {[]EventName{EventReady, EventGaveUp}, 0},
+		"no write":          {append(lost, EventPlanned, EventGaveUp), 3 * time.Second},
+		"runbook, no write": {append(lost, EventStopping, EventHandedOver, EventGaveUp), 2 * time.Second}, // includes 1s until quorum loss
+		"runbook, write":    {append(lost, EventHandedOver, EventRead, EventWritten, EventGaveUp), 3 * time.Second},
+		"not aborted":       {append(lost, EventHandedOver), 0},
+		"quorum not lost":   {[]EventName{EventSignalled, EventGaveUp}, 0},
+		"no handover":       {[]EventName{EventReady, EventGaveUp}, 0},
 	} {
 		e := &Events{Out: io.Discard}
 		for second, event := range c.events {
@@ -27,12 +27,12 @@ func TestTheTimeWithoutAWriteIsKnownWhenTheRunIsGivenUp(t *testing.T) {
 			}
 		}
 		if got := e.Recovery().AtLeast; got != c.want {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
 
-func TestTheTimeOfAStepEndsWithTheFirstRecovery(t *testing.T) {
+func TestStepDurationCoversOnlyFirstRecovery(t *testing.T) {
 	var began time.Time
 	e := &Events{Out: io.Discard}
 	for _, event := range []struct {
@@ -49,6 +49,6 @@ func TestTheTimeOfAStepEndsWithTheFirstRecovery(t *testing.T) {
 	}
 	rto := e.Recovery()
 	if len(rto.Parts) != 3 || rto.Parts[1].Name != "start etcd" || rto.Parts[1].Duration != 2*time.Second || rto.Gap != 0 {
-		t.Errorf("%+v", rto)
+		t.Errorf(`got %+v, want 3 parts without a gap, with "start etcd" second and lasting 2s`, rto)
 	}
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// The text of an event is for people, so a run is known by it only where a release wrote nothing else.
-func TestPruneKnowsTheRunsOfEachRelease(t *testing.T) {
+// Event text is meant for humans, so Prune takes the run ID from it only if the release did not write a run field.
+func TestPruneRecognizesRunsFromEachRelease(t *testing.T) {
 	dir := t.TempDir()
 	for run, log := range map[string]string{
 		"00000001": `{"event":"opened","text":"run 00000001, seed 7"}`,
@@ -29,7 +29,7 @@ func TestPruneKnowsTheRunsOfEachRelease(t *testing.T) {
 	pruned, err := Prune(dir, time.Now().Add(time.Hour), false)
 	left, _ := filepath.Glob(filepath.Join(dir, "*"))
 	if err != nil || pruned.Folders != 2 || !slices.Equal(left, []string{filepath.Join(dir, "notes"), filepath.Join(dir, "renamed")}) {
-		t.Errorf("pruned %+v, %v; left %q", pruned, err, left)
+		t.Errorf("Prune() = %+v, %v, leaving %q; want 2 directories pruned, leaving notes and renamed", pruned, err, left)
 	}
 }
 

@@ -47,14 +47,14 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 				t.Fatal(err)
 			}
 			if got := result.Agreement(); got != c.want {
-				t.Errorf("%q, want %q", got, c.want)
+				t.Errorf("got %q, want %q", got, c.want)
 			}
 			if got := result.Report.Verdict.Outcome; got == verify.Damaged != (c.verdict == verify.Damaged) {
 				t.Errorf("got outcome %s, want damaged only if the stored verdict is", got)
 			}
 		})
 	}
-	t.Run("nothing but a report", func(t *testing.T) {
+	t.Run("report only", func(t *testing.T) {
 		f := Folder(t.TempDir())
 		passed := report.Report{SchemaVersion: report.SchemaVersion, Verdict: verify.Verdict{Outcome: verify.Intact}}
 		if err := WriteJSON(f.report(), passed); err != nil {
@@ -64,7 +64,7 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 			t.Errorf("got %v, want an error that mentions the file", err)
 		}
 	})
-	t.Run("no JSON", func(t *testing.T) {
+	t.Run("invalid JSON", func(t *testing.T) {
 		f := minimalRun(t)
 		if err := os.WriteFile(f.verdict(), []byte("intact"), 0o600); err != nil {
 			t.Fatal(err)

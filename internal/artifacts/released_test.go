@@ -40,11 +40,11 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 		recoveries, err := filepath.Glob(filepath.Join(dir, "compare/routes/*"))
 		hasComparison := release == "0efc070" || release == "c787beb"
 		if err != nil || hasComparison && len(recoveries) != 6 {
-			t.Errorf("%s: recoveries %q, %v", release, recoveries, err)
+			t.Errorf("%s: got recoveries %q, %v, want 6 if the release stored a comparison", release, recoveries, err)
 		}
 		for _, run := range recoveries {
 			if result, err := JudgeAgain(run); err != nil || result.Before != verify.Intact || result.Report.Verdict.Outcome != verify.Intact {
-				t.Errorf("%s: %v, %s, %+v", run, err, result.Agreement(), result.Report.Verdict.Findings)
+				t.Errorf("%s: got error %v, %s, findings %+v; want intact", run, err, result.Agreement(), result.Report.Verdict.Findings)
 			}
 		}
 	}
@@ -58,7 +58,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 		t.Fatal(err)
 	}
 	if got := result.Report.Result(); got != want || !result.Early && result.newOutcome != result.Before {
-		t.Errorf("result %s, want %s; %s: %+v", got, want, result.Agreement(), result.Report.Verdict.Findings)
+		t.Errorf("got result %s, want %s; %s: %+v", got, want, result.Agreement(), result.Report.Verdict.Findings)
 	}
 	var page, text strings.Builder
 	document, err := json.Marshal(result.Report)
@@ -75,18 +75,18 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 		t.Fatal(err)
 	}
 	if left, err := os.ReadFile(old); err != nil || result.Older && string(left) != "the page of that release" {
-		t.Errorf("the old page was replaced, although it shows more: %v", err)
+		t.Errorf("the original HTML report, which has more detail, was replaced: %v", err)
 	}
 }
 
 func extract(t *testing.T, release string) string {
 	t.Helper()
-	packed, err := os.Open(filepath.Join("testdata", release+".tar.zst"))
+	compressed, err := os.Open(filepath.Join("testdata", release+".tar.zst"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer packed.Close() //nolint:errcheck // read-only
-	plain, err := zstd.NewReader(packed)
+	defer compressed.Close() //nolint:errcheck // read-only
+	plain, err := zstd.NewReader(compressed)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func extract(t *testing.T, release string) string {
 	tar := exec.CommandContext(t.Context(), "tar", "-C", dir, "-xf", "-")
 	tar.Stdin = io.Reader(plain)
 	if out, err := tar.CombinedOutput(); err != nil {
-		t.Fatalf("unpack: %v: %s", err, out)
+		t.Fatalf("extract: %v: %s", err, out)
 	}
 	return filepath.Join(dir, release)
 }

@@ -25,13 +25,13 @@ func TestUnstartedRunStaysInTheHistoryAfterPruning(t *testing.T) {
 		t.Errorf("storing a second report: got %v, want ErrNotEmpty", err)
 	}
 	if pruned, err := Prune(dir, time.Now().Add(time.Hour), false); err != nil || pruned.Folders != 1 {
-		t.Errorf("pruned %+v, %v", pruned, err)
+		t.Errorf("Prune() = %+v, %v, want 1 directory", pruned, err)
 	}
 	history, err := History(dir)
 	if err != nil || len(history.Runs) != 1 {
-		t.Fatalf("%+v, %v", history, err)
+		t.Fatalf("History() = %+v, %v, want 1 run", history, err)
 	}
 	if run := history.Runs[0]; !run.At.Equal(at) || run.Result != report.NoVerdict || run.Reason != unstarted.Failure {
-		t.Errorf("%+v", run)
+		t.Errorf("got %+v, want no verdict, with the original start time and failure", run)
 	}
 }

@@ -22,7 +22,7 @@ func startMemberWithManyKeys(t *testing.T) *loadtest.Member {
 	for w := range 32 {
 		writers.Go(func() {
 			for i := w; i < manyKeys; i += 32 {
-				if _, err := client.Put(ctx, manyKey(i), "v"); err != nil {
+				if _, err := client.Put(ctx, nthKey(i), "v"); err != nil {
 					t.Error(err)
 				}
 			}
@@ -32,14 +32,14 @@ func startMemberWithManyKeys(t *testing.T) *loadtest.Member {
 	return m
 }
 
-func manyKey(i int) string { return fmt.Sprintf("k%05d\x00\xff", i) }
+func nthKey(i int) string { return fmt.Sprintf("k%05d\x00\xff", i) }
 
 func TestReadBackReadsAllPages(t *testing.T) {
 	v, err := readBack(t.Context(), startMemberWithManyKeys(t).Dial(t), manyKeys+1, 0)
 	check(t, err)
 	for i, p := range v.keys {
-		if string(p.Key) != manyKey(i) {
-			t.Fatalf("key %d: got %q, want %q", i, p.Key, manyKey(i))
+		if string(p.Key) != nthKey(i) {
+			t.Fatalf("key %d: got %q, want %q", i, p.Key, nthKey(i))
 		}
 	}
 	if v.Keys != manyKeys || v.Records != manyKeys || v.MemberID == 0 {
@@ -54,7 +54,7 @@ func TestPageStartsDoNotChangeResult(t *testing.T) {
 	check(t, err)
 	var everyHundredth []string
 	for i := 0; i < manyKeys; i += 100 {
-		everyHundredth = append(everyHundredth, manyKey(i))
+		everyHundredth = append(everyHundredth, nthKey(i))
 	}
 	readWith := func(starts []string, streamErr error) (got memberData, err error) {
 		got.Readback, err = ReadBack(t.Context(), client, ReadSpec{
@@ -81,7 +81,7 @@ func TestPageStartsDoNotChangeResult(t *testing.T) {
 		"none":            nil,
 		"existing keys":   everyHundredth,
 		"missing keys":    {"a", "k00100", "k00100\x00", "z"},
-		"unusable starts": {"", "\x00", manyKey(500), manyKey(500), manyKey(7), "\x00", manyKey(900)},
+		"unusable starts": {"", "\x00", nthKey(500), nthKey(500), nthKey(7), "\x00", nthKey(900)},
 	} {
 		got, err := readWith(starts, nil)
 		if err != nil || !slices.Equal(got.keys, want.keys) || got.HashKV != want.HashKV {

@@ -68,7 +68,7 @@ func TestReadState(t *testing.T) {
 	})
 	check(t, err)
 	if !reflect.DeepEqual(leases, want) {
-		t.Errorf("leases %+v\nwant   %+v", leases, want)
+		t.Errorf("got leases  %+v\nwant leases %+v", leases, want)
 	}
 	wantState := ledger.State{
 		Auth: ledger.Auth{

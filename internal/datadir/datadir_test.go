@@ -72,7 +72,7 @@ func TestInterruptedJobIsSafeAndCanBeFinished(t *testing.T) {
 					}
 					for _, leftover := range []string{startGuardName, "etcd-drill-", stagingName, "/incoming", "conflict", newSuffix + " "} {
 						if all := listing(t, h.root); strings.Contains(all, leftover) {
-							t.Fatalf("%s is left after step %d:\n%s", leftover, steps, all)
+							t.Fatalf("%s was left behind after step %d:\n%s", leftover, steps, all)
 						}
 					}
 				}
@@ -300,7 +300,7 @@ func TestOwnerAndPermissionsAreKept(t *testing.T) {
 	}
 }
 
-func TestDataInAnEmptyDirectoryGetsItsOwner(t *testing.T) {
+func TestRestoredDataInheritsOwnerOfEmptyDirectory(t *testing.T) {
 	if os.Geteuid() != 0 {
 		t.Skip("changing the owner requires root")
 	}

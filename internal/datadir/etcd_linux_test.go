@@ -243,7 +243,7 @@ func (s *server) opened(path string) func(context.Context) error {
 	}
 }
 
-// An etcd that passed the start guard before it was placed must not bootstrap a new member, which would remove the WAL directory.
+// An etcd that started just before the start guard was placed must not bootstrap a new member, which would remove the WAL directory.
 func TestWALGuardAloneStopsEtcd(t *testing.T) {
 	forEachMethod(t, func(t *testing.T, h host) {
 		d := h.open(t)

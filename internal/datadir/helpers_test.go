@@ -25,7 +25,7 @@ func wantError(t *testing.T, err, want error) {
 	}
 }
 
-// host is a member's directories, and the way in which a test opens them.
+// host describes a member's directories and how a test opens them.
 type host struct {
 	Layout
 	root       string

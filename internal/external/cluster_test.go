@@ -7,12 +7,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-func TestAMemberIsAskedAtOneEndpoint(t *testing.T) {
-	a, again := fetch.MemberStatus{Endpoint: "a", Member: 1}, fetch.MemberStatus{Endpoint: "a2", Member: 1}
+func TestDedupeByMemberKeepsOneEndpointPerMember(t *testing.T) {
+	a, duplicate := fetch.MemberStatus{Endpoint: "a", Member: 1}, fetch.MemberStatus{Endpoint: "a2", Member: 1}
 	b := fetch.MemberStatus{Endpoint: "b", Member: 2}
-	mute, deaf := fetch.MemberStatus{Endpoint: "m", Fault: "mute"}, fetch.MemberStatus{Endpoint: "d", Fault: "deaf"}
-	got := dedupeByMember([]fetch.MemberStatus{mute, a, again, b, deaf})
-	if want := []fetch.MemberStatus{mute, a, b, deaf}; !reflect.DeepEqual(got, want) {
-		t.Errorf("%+v, want %+v", got, want)
+	failed1, failed2 := fetch.MemberStatus{Endpoint: "m", Fault: "mute"}, fetch.MemberStatus{Endpoint: "d", Fault: "deaf"}
+	got := dedupeByMember([]fetch.MemberStatus{failed1, a, duplicate, b, failed2})
+	if want := []fetch.MemberStatus{failed1, a, b, failed2}; !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

@@ -57,8 +57,8 @@ func (m *guardedMember) Watch(stream pb.Watch_WatchServer) error {
 	return stream.Send(&pb.WatchResponse{Header: header, Created: true, Canceled: true})
 }
 
-// pair serves member a of cluster 9 at revision 20, and a second server with this header at the URL that member b advertises. It returns
-// the options to connect to a.
+// pair starts member a of cluster 9 at revision 20, and a second server that responds with the given header at member b's advertised URL.
+// It returns the options for connecting to a.
 func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (target fetch.Living, second *guardedMember, secondURL string) {
 	t.Helper()
 	list := []*pb.Member{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}
@@ -128,21 +128,21 @@ func locate(t *testing.T, locator *Locator, target fetch.Living, wantVoters int)
 	return located
 }
 
-// knowing returns a Locator that has verified member b at the URL before.
-func knowing(url string) *Locator {
+// verifiedLocator returns a Locator that has already verified member b at the URL.
+func verifiedLocator(url string) *Locator {
 	return &Locator{verified: map[string]string{url: "b"}, shared: map[string]bool{}}
 }
 
 func TestLocateAtVerifiedURL(t *testing.T) {
 	t.Run("a member with different data is still compared", func(t *testing.T) {
 		target, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
-		if located := locate(t, knowing(url), target, 2); located.Cluster.Size() != 2 {
+		if located := locate(t, verifiedLocator(url), target, 2); located.Cluster.Size() != 2 {
 			t.Errorf("got members %+v, want both", located.Recovery.Members)
 		}
 	})
 	t.Run("a separate cluster is reported without a login", func(t *testing.T) {
 		target, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
-		located := locate(t, knowing(url), target, 3)
+		located := locate(t, verifiedLocator(url), target, 3)
 		if len(located.Recovery.Elsewhere) != 1 || second.logins.Load() > 0 {
 			t.Errorf("got members %+v after %d logins, want one elsewhere and no login", located.Recovery.Members, second.logins.Load())
 		}
@@ -167,7 +167,7 @@ func TestLocateIgnoresURLThatSeveralMembersAdvertise(t *testing.T) {
 	}
 }
 
-func TestLocateTellsLoadBalancerFromReplacedServer(t *testing.T) {
+func TestLocateDistinguishesLoadBalancerFromReplacedServer(t *testing.T) {
 	own := &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}
 	other := &pb.ResponseHeader{ClusterId: 8, MemberId: 5}
 	for name, c := range map[string]struct {
@@ -196,15 +196,15 @@ func TestLocateTellsLoadBalancerFromReplacedServer(t *testing.T) {
 func TestLocateCountsNamedMembers(t *testing.T) {
 	target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
 	if named := locate(t, &Locator{}, target, 0).Named; named != 1 {
-		t.Errorf("a member's own URL names %d members, want 1", named)
+		t.Errorf("member's own URL: got %d identified members, want 1", named)
 	}
 	second.list[0].ClientURLs = []string{closed(t)}
 	if named := locate(t, &Locator{}, target, 0).Named; named != 0 {
-		t.Errorf("a URL that may be a load balancer names %d members, want 0", named)
+		t.Errorf("URL that may be a load balancer: got %d identified members, want 0", named)
 	}
 	target.Endpoints = append(target.Endpoints, url, closed(t))
 	if named := locate(t, &Locator{}, target, 0).Named; named != 3 {
-		t.Errorf("three URLs name %d members, want 3", named)
+		t.Errorf("three URLs: got %d identified members, want 3", named)
 	}
 }
 

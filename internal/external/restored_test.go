@@ -13,25 +13,25 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-func TestTheClusterOfTheBackupItself(t *testing.T) {
+func TestInspectRestoredDetectsOriginalCluster(t *testing.T) {
 	const end, index = 100, 300
 	backup := recovery.Source{RestorePoint: end, RaftIndex: index, Members: []ledger.MemberSeat{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}}
 	for name, c := range map[string]struct {
-		applied []uint64
-		own     bool
+		applied  []uint64
+		original bool
 	}{
-		"as it was":                       {[]uint64{index + 9, index + 9}, true},
+		"not restored":                    {[]uint64{index + 9, index + 9}, true},
 		"after --force-new-cluster":       {[]uint64{index + 9}, true},
 		"restored with the same token":    {[]uint64{9, 9}, false},
-		"one of two restored in this way": {[]uint64{index + 9, 9}, false},
+		"one of two restored, same token": {[]uint64{index + 9, 9}, false},
 	} {
 		i := 0
 		_, urls := cluster(t, 1, make([]int64, len(c.applied)), func(m *member) {
 			m.header.Revision, m.applied = end+2, c.applied[i]
 			i++
 		})
-		if seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Recovery.Old != c.own {
-			t.Errorf("%s: %+v, %v", name, seen.Recovery, err)
+		if seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, backup); err != nil || seen.Recovery.Old != c.original {
+			t.Errorf("%s: got %+v, %v, want Old to be %t", name, seen.Recovery, err, c.original)
 		}
 	}
 }
@@ -52,48 +52,48 @@ func TestNoLeaderAndAlarms(t *testing.T) {
 		seen, err := InspectRestored(t.Context(), living, recovery.Source{})
 		if err != nil || (len(seen.Recovery.Leaderless) > 0) != (c.leader == 0) ||
 			(len(seen.Recovery.Alarms) > 0) != (c.leader > 0 && c.errors != nil) {
-			t.Errorf("%s: %+v, %v", name, seen.Recovery, err)
+			t.Errorf("%s: got %+v, %v, want the member's missing leader or alarms, if any", name, seen.Recovery, err)
 		}
 		running, err := Choose(t.Context(), living)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if got := running.Taken().Halted; (got == "") != (c.halted == "") || !strings.Contains(got, c.halted) {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: got %q, want it to mention %q", name, got, c.halted)
 		}
 	}
 }
 
-func TestALearnerAloneIsNotCompared(t *testing.T) {
+func TestLoneLearnerIsNotCompared(t *testing.T) {
 	_, urls := cluster(t, 9, []int64{20}, func(m *member) { m.learner, m.list = true, nil })
 	if _, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls}, recovery.Source{}); !errors.Is(err, errOnlyLearners) {
-		t.Error(err)
+		t.Errorf("got %v, want errOnlyLearners", err)
 	}
 }
 
-func TestMembersThatWereNotRestoredAlike(t *testing.T) {
+func TestMembersAheadDetectsDifferentBackups(t *testing.T) {
 	at := func(name string, revision int64, applied uint64) fetch.MemberStatus {
 		return fetch.MemberStatus{Name: name, Revision: revision, Applied: applied, Settled: true}
 	}
 	for name, c := range map[string]struct {
-		members []fetch.MemberStatus // the highest revision first
+		members []fetch.MemberStatus // sorted by descending revision
 		want    []string
 	}{
-		"alike":                  {[]fetch.MemberStatus{at("m1", 50, 7), at("m2", 50, 7)}, nil},
+		"identical":              {[]fetch.MemberStatus{at("m1", 50, 7), at("m2", 50, 7)}, nil},
 		"one is behind":          {[]fetch.MemberStatus{at("m1", 50, 7), at("m2", 49, 6)}, nil},
 		"from different backups": {[]fetch.MemberStatus{at("m3", 50, 7), at("m1", 33, 7)}, []string{"m3"}},
 	} {
 		if got := membersAhead(c.members); !slices.Equal(got, c.want) {
-			t.Errorf("%s: %q", name, got)
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestAVotingMemberThatNeverStartedIsMissing(t *testing.T) {
+func TestUnstartedVotingMemberIsReportedMissing(t *testing.T) {
 	list, urls := cluster(t, 9, []int64{20, 20}, func(m *member) { m.links = []uint64{} })
 	*list[1] = pb.Member{ID: 2, PeerURLs: []string{"http://b:2380"}}
 	seen, err := InspectRestored(t.Context(), fetch.Living{Endpoints: urls[:1]}, recovery.Source{})
 	if err != nil || !slices.Equal(seen.Recovery.Missing, []string{"http://b:2380"}) {
-		t.Errorf("%+v, %v", seen.Recovery, err)
+		t.Errorf("got %+v, %v, want http://b:2380 to be missing", seen.Recovery, err)
 	}
 }

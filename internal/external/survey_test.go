@@ -147,13 +147,13 @@ func TestSeparateClustersFail(t *testing.T) {
 	_, one := cluster(t, 8, []int64{90}, nil)
 	_, other := cluster(t, 9, []int64{20, 20}, nil)
 	target := fetch.Living{Endpoints: append(one, other...)}
-	seen, restored := InspectRestored(t.Context(), target, recovery.Source{})
+	seen, inspectErr := InspectRestored(t.Context(), target, recovery.Source{})
 	if len(seen.Recovery.Members) != 3 {
 		t.Errorf("got %+v, want 3 members", seen.Recovery)
 	}
-	chosen, running := Choose(t.Context(), target)
+	chosen, chooseErr := Choose(t.Context(), target)
 	want := "2 separate clusters: a (" + one[0] + ") with cluster ID 8; a (" + other[0] + ") and b"
-	for _, err := range []error{restored, running} {
+	for _, err := range []error{inspectErr, chooseErr} {
 		v, found := chosen.Inconsistency(err)
 		if !found || v.Findings[0].Outcome != verify.Damaged || !strings.Contains(v.Findings[0].Text, want) {
 			t.Errorf("got %+v for %v, want a failure that contains %q", v, err, want)

@@ -23,7 +23,7 @@ func TestTokenWarnings(t *testing.T) {
 	}
 }
 
-func TestReachableSkipsLoopbackURLsOfRemoteMembers(t *testing.T) {
+func TestCandidateURLsSkipLoopbackURLsOfRemoteMembers(t *testing.T) {
 	remote := "https://10.0.0.2:2379"
 	local := []string{"http://localhost:2379", "http://0.0.0.0:2379", "http://[::1]:2379"}
 	if got := candidateURLs(append(local, remote), []string{"https://10.0.0.1:2379"}); !slices.Equal(got, []string{remote}) {
@@ -40,11 +40,11 @@ func TestOriginalClusterIsRecognizedByRaftIndex(t *testing.T) {
 		member fetch.MemberStatus
 		old    bool
 	}{
-		"the old cluster":             {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 140}, true},
-		"the old one, once restored":  {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 71}, true},
-		"restored with the old token": {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 16}, false},
-		"restored with a new token":   {fetch.MemberStatus{Member: 8, Revision: 110, Applied: 140}, false},
-		"started empty":               {fetch.MemberStatus{Member: 7, Revision: 3, Applied: 9}, false},
+		"old cluster":                   {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 140}, true},
+		"old cluster, restored earlier": {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 71}, true},
+		"restored with the old token":   {fetch.MemberStatus{Member: 7, Revision: 110, Applied: 16}, false},
+		"restored with a new token":     {fetch.MemberStatus{Member: 8, Revision: 110, Applied: 140}, false},
+		"started empty":                 {fetch.MemberStatus{Member: 7, Revision: 3, Applied: 9}, false},
 	} {
 		if got := isBackupOrigin([]fetch.MemberStatus{c.member}, source); got != c.old {
 			t.Errorf("%s: got %t, want %t", name, got, c.old)

@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-func opened(text string) func() (io.ReadCloser, error) {
+func opener(text string) func() (io.ReadCloser, error) {
 	return func() (io.ReadCloser, error) { return io.NopCloser(strings.NewReader(text)), nil }
 }
 
@@ -54,11 +54,11 @@ func TestEntriesRoundTrip(t *testing.T) {
 	if err := w.End(); err != nil {
 		t.Fatal(err)
 	}
-	stream := ledger.ReadEntries(opened(out.String()))
+	stream := ledger.ReadEntries(opener(out.String()))
 	for range 2 { // a stream can be read again
 		got, err := collect(stream)
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Fatalf("%v: %+v", err, got)
+			t.Fatalf("got error %v and entries %+v, want %+v", err, got, want)
 		}
 	}
 	if err := w.Append(entry(1, 3)); err == nil {
@@ -66,7 +66,7 @@ func TestEntriesRoundTrip(t *testing.T) {
 	}
 }
 
-func TestConcurrentAppendsKeepLinesWhole(t *testing.T) {
+func TestConcurrentAppendsDoNotInterleave(t *testing.T) {
 	var out bytes.Buffer
 	w := ledger.NewWriter(&out)
 	var group sync.WaitGroup
@@ -88,14 +88,14 @@ func TestConcurrentAppendsKeepLinesWhole(t *testing.T) {
 	if err := w.End(); err != nil {
 		t.Fatal(err)
 	}
-	got, err := collect(ledger.ReadEntries(opened(out.String())))
+	got, err := collect(ledger.ReadEntries(opener(out.String())))
 	if err != nil || len(got) != 1600 {
-		t.Fatalf("%d entries, %v", len(got), err)
+		t.Fatalf("got %d entries and error %v, want 1600 entries", len(got), err)
 	}
 }
 
-// TestTruncatedLedgerIsUnended truncates a ledger at every byte. It must never be read as complete.
-func TestTruncatedLedgerIsUnended(t *testing.T) {
+// TestTruncatedLedgerIsIncomplete truncates a ledger at every byte. It must never be read as complete.
+func TestTruncatedLedgerIsIncomplete(t *testing.T) {
 	var out bytes.Buffer
 	w := ledger.NewWriter(&out)
 	for seq := range int64(3) {
@@ -108,7 +108,7 @@ func TestTruncatedLedgerIsUnended(t *testing.T) {
 	}
 	whole := out.String()
 	for at := range len(whole) {
-		if _, err := collect(ledger.ReadEntries(opened(whole[:at]))); !errors.Is(err, ledger.ErrIncomplete) {
+		if _, err := collect(ledger.ReadEntries(opener(whole[:at]))); !errors.Is(err, ledger.ErrIncomplete) {
 			t.Fatalf("truncated at byte %d of %d: got error %v, want ErrIncomplete", at, len(whole), err)
 		}
 	}
@@ -126,7 +126,7 @@ func TestMalformedLineErrors(t *testing.T) {
 		good + `{"r":2,"k":true}` + "\n":                    "line 2",
 		good + `{"r":2,"k":"a",}` + "\n":                    "line 2",
 	} {
-		if _, err := collect(ledger.ReadRecords(opened(text))); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := collect(ledger.ReadRecords(opener(text))); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: got error %v, want one containing %q", text, err, want)
 		}
 	}
@@ -154,11 +154,11 @@ func TestRecordsAndKeyValuesRoundTrip(t *testing.T) {
 		if err := errors.Join(write(&history, records), write(&keyspace, pairs)); err != nil {
 			t.Fatal(err)
 		}
-		gotRecords, err := collect(ledger.ReadRecords(opened(history.String())))
+		gotRecords, err := collect(ledger.ReadRecords(opener(history.String())))
 		if err != nil || !slices.Equal(gotRecords, records) {
 			t.Fatalf("error %v: got %+v, want %+v", err, gotRecords, records)
 		}
-		gotPairs, err := collect(ledger.ReadKeyValues(opened(keyspace.String())))
+		gotPairs, err := collect(ledger.ReadKeyValues(opener(keyspace.String())))
 		if err != nil || !slices.Equal(gotPairs, pairs) {
 			t.Fatalf("error %v: got %+v, want %+v", err, gotPairs, pairs)
 		}
@@ -185,10 +185,10 @@ func streamOf[T any](values []T) ledger.Stream[T] {
 	}
 }
 
-// failing is a writer that fails after a fixed number of bytes.
-type failing struct{ left int }
+// failingWriter is a writer that fails after a fixed number of bytes.
+type failingWriter struct{ left int }
 
-func (f *failing) Write(p []byte) (int, error) {
+func (f *failingWriter) Write(p []byte) (int, error) {
 	if f.left -= len(p); f.left < 0 {
 		return 0, errFull
 	}
@@ -198,9 +198,9 @@ func (f *failing) Write(p []byte) (int, error) {
 var errFull = errors.New("no space left")
 
 func TestWriteErrorIsSticky(t *testing.T) {
-	w := ledger.NewWriter(&failing{left: 10})
+	w := ledger.NewWriter(&failingWriter{left: 10})
 	if err := w.Append(entry(1, 1)); err != nil {
-		t.Fatalf("the first entry is only buffered: %v", err)
+		t.Fatalf("got error %v, want none because the first entry is only buffered", err)
 	}
 	for _, err := range []error{w.Flush(), w.Append(entry(1, 2)), w.Flush(), w.End()} {
 		if !errors.Is(err, errFull) {
@@ -224,9 +224,9 @@ func TestSortIsStableBeyondMemory(t *testing.T) {
 		for i := range items {
 			items[i] = item{Rank: (i * 7919) % 13, Place: i, Text: strings.Repeat("x", i%3)}
 		}
-		made := 0
+		spills := 0
 		sorted, err := ledger.Sort(streamOf(items), byRank, func() (ledger.Spill, error) {
-			made++
+			spills++
 			return os.CreateTemp(t.TempDir(), "spill")
 		})
 		if err != nil {
@@ -239,25 +239,25 @@ func TestSortIsStableBeyondMemory(t *testing.T) {
 				t.Fatalf("%d items: not in order: %v", count, err)
 			}
 		}
-		if wanted := min(1, count/20_000); made != wanted {
-			t.Errorf("%d items: got %d spills, want %d", count, made, wanted)
+		if want := min(1, count/20_000); spills != want {
+			t.Errorf("%d items: got %d spills, want %d", count, spills, want)
 		}
 	}
 }
 
-func TestSortPassesErrorsOn(t *testing.T) {
+func TestSortPropagatesErrors(t *testing.T) {
 	many := make([]item, 50_000)
 	if _, err := ledger.Sort(streamOf(many), byRank, func() (ledger.Spill, error) { return nil, errFull }); !errors.Is(err, errFull) {
-		t.Errorf("no scratch: %v", err)
+		t.Errorf("failing spill: got error %v, want errFull", err)
 	}
 	broken := func(yield func(item, error) bool) { yield(item{}, errFull) }
 	if _, err := ledger.Sort(broken, byRank, nil); !errors.Is(err, errFull) {
-		t.Errorf("broken stream: %v", err)
+		t.Errorf("failing stream: got error %v, want errFull", err)
 	}
 }
 
-// TestSorterWithoutScratchYieldsNoValue matters because Add returns no error: a caller must not mistake some of the values for all.
-func TestSorterWithoutScratchYieldsNoValue(t *testing.T) {
+// TestSorterYieldsNoValuesIfSpillFails matters because Add returns no error: a caller must not mistake a partial result for a full one.
+func TestSorterYieldsNoValuesIfSpillFails(t *testing.T) {
 	for _, count := range []int{20_000, 50_000} {
 		sorter := ledger.NewSorter(byRank, func() (ledger.Spill, error) { return nil, errFull })
 		for range count {
@@ -272,7 +272,7 @@ func TestSorterWithoutScratchYieldsNoValue(t *testing.T) {
 }
 
 func TestDigest(t *testing.T) {
-	// RFC 4231, test case 2, cut to 16 bytes.
+	// RFC 4231, test case 2, truncated to 16 bytes.
 	if got := ledger.Digest([]byte("Jefe"), []byte("what do ya want for nothing?")); got != "5bdcc146bf60754e6a042426089575c7" {
 		t.Errorf("got digest %s, want the RFC 4231 value", got)
 	}

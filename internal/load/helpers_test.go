@@ -91,7 +91,7 @@ func checkHistory(t *testing.T, records []ledger.Record, entries []ledger.Entry)
 			continue
 		}
 		if e.Outcome != ledger.Acknowledged {
-			t.Errorf("entry w%d s%d owns revision %d and is %s", e.Worker, e.Seq, e.Revision, e.Outcome)
+			t.Errorf("entry w%d s%d owns revision %d, but its outcome is %s", e.Worker, e.Seq, e.Revision, e.Outcome)
 		}
 		if other, taken := owners[e.Revision]; taken {
 			t.Errorf("revision %d is owned by w%d s%d and by w%d s%d", e.Revision, other.Worker, other.Seq, e.Worker, e.Seq)

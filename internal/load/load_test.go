@@ -53,11 +53,11 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	unowned := checkHistory(t, v.records, entries)
 	for _, rev := range unowned {
 		if !slices.ContainsFunc(entries, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke && e.Revision == rev }) {
-			t.Errorf("no write owns revision %d, and no lease was revoked there", rev)
+			t.Errorf("revision %d belongs to neither a write nor a lease revocation", rev)
 		}
 	}
 	if owning := l.RevisionsCreated(); owning+int64(len(unowned)) != revision-1 { // a new store starts at revision 1
-		t.Errorf("%d writes own a revision, %d belong to leases, but the store is at %d", owning, len(unowned), revision)
+		t.Errorf("got %d revisions from writes and %d from leases, but the store is at revision %d", owning, len(unowned), revision)
 	}
 	for rev := int64(2); rev <= revision; rev++ { // a new store starts at revision 1
 		if _, found := slices.BinarySearchFunc(v.records, rev, compareRevision); !found {
@@ -68,7 +68,7 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	checkLeasesAttached(t, entries, v)
 }
 
-func TestPauseWritesStopsTheRevision(t *testing.T) {
+func TestRevisionDoesNotAdvanceWhileWritesArePaused(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
 	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: newMemLedger(), Keys: 100, DigestKey: digestKey(), RequestTimeout: time.Hour})
@@ -178,9 +178,9 @@ func TestWorkloadSurvivesRestartAtNewAddress(t *testing.T) {
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	m.Kill(t)
-	dead := l.Tally()
+	atKill := l.Tally()
 	m.Start(t)
-	awaitMore(t, l, dead.Acknowledged+200)
+	awaitAcknowledged(t, l, atKill.Acknowledged+200)
 	tally, err := l.Stop(ctx)
 	check(t, err)
 
@@ -204,7 +204,7 @@ func TestWorkloadSurvivesRestartAtNewAddress(t *testing.T) {
 				return c.Key == first.Key && c.Digest == first.Digest
 			})
 		}) {
-			t.Errorf("revision %d is explained by no unknown entry and no revoked lease: %+v", rev, groups[rev])
+			t.Errorf("revision %d matches neither a write with an unknown outcome nor a revoked lease: %+v", rev, groups[rev])
 		}
 	}
 }
@@ -219,12 +219,12 @@ func leaseBefore(records []ledger.Record, r ledger.Record) (lease int64) {
 	return lease
 }
 
-// awaitMore waits until the given total number of writes has been acknowledged.
-func awaitMore(t *testing.T, l *Load, acknowledged int64) {
+// awaitAcknowledged waits until the given total number of writes has been acknowledged.
+func awaitAcknowledged(t *testing.T, l *Load, acknowledged int64) {
 	t.Helper()
 	check(t, await.Until(t.Context(), await.Condition{Name: "more writes"}, func(context.Context) error {
 		if l.Tally().Acknowledged < acknowledged {
-			return errors.New("too few")
+			return errors.New("too few writes")
 		}
 		return nil
 	}))
@@ -340,12 +340,12 @@ func TestStartRejectsInvalidOptions(t *testing.T) {
 	m := &unreachableTarget{}
 	b := newMemLedger()
 	for name, o := range map[string]Options{
-		"no member":        {Ledger: b},
-		"no ledger":        {Targets: []Target{m}},
-		"unknown":          {Targets: []Target{m}, Ledger: b, Profile: "reads"},
-		"negative":         {Targets: []Target{m}, Ledger: b, Keys: -1},
-		"small value":      {Targets: []Target{m}, Ledger: b, ValueBytes: 8},
-		"fractional lease": {Targets: []Target{m}, Ledger: b, LeaseTTL: 1500 * time.Millisecond},
+		"no member":       {Ledger: b},
+		"no ledger":       {Targets: []Target{m}},
+		"unknown profile": {Targets: []Target{m}, Ledger: b, Profile: "reads"},
+		"negative keys":   {Targets: []Target{m}, Ledger: b, Keys: -1},
+		"small value":     {Targets: []Target{m}, Ledger: b, ValueBytes: 8},
+		"fractional TTL":  {Targets: []Target{m}, Ledger: b, LeaseTTL: 1500 * time.Millisecond},
 	} {
 		if _, err := Start(context.Background(), o); err == nil || !strings.HasPrefix(err.Error(), "start workload: ") {
 			t.Errorf("%s: got %v, want a validation error", name, err)
@@ -387,7 +387,7 @@ func TestWriteToDifferentClusterIsUnknown(t *testing.T) {
 	check(t, err)
 	check(t, await.Until(ctx, await.Condition{Name: "writes"}, func(context.Context) error {
 		if l.Tally().Unknown < 4 {
-			return errors.New("too few")
+			return errors.New("too few writes")
 		}
 		return nil
 	}))

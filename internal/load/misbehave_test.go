@@ -28,8 +28,8 @@ func checkKinds(t *testing.T, observer *Observer, want ...verify.Kind) {
 	}
 }
 
-// TestEveryRequestGetsItsResult guards against a request that tests nothing because etcd's response is always inconclusive.
-func TestEveryRequestGetsItsResult(t *testing.T) {
+// TestEveryRequestIsConclusive guards against a request that tests nothing because etcd's response is always inconclusive.
+func TestEveryRequestIsConclusive(t *testing.T) {
 	ctx := t.Context()
 	member := loadtest.StartMember(t)
 	client := member.Dial(t)

@@ -84,11 +84,11 @@ func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.M
 		address = listener.Addr().String()
 		return tcpproxy.Start(listener, server), nil
 	}
-	front, err := connect()
+	proxy, err := connect()
 	if err != nil {
 		return 0, err
 	}
-	defer func() { _ = front.Close() }()
+	defer func() { _ = proxy.Close() }()
 	client, err := harness.Dial("http://"+address, harness.Access{})
 	if err != nil {
 		return 0, err
@@ -100,14 +100,14 @@ func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.M
 	}
 	for range 1 + rand.IntN(2) {
 		<-time.After(time.Duration(rand.IntN(10)) * time.Millisecond)
-		if err := front.Close(); err != nil {
+		if err := proxy.Close(); err != nil {
 			return 0, err
 		}
-		again, err := connect()
+		restarted, err := connect()
 		if err != nil {
 			return 0, err
 		}
-		front = again
+		proxy = restarted
 	}
 	err = w.Await(ctx, recorder.LatestRevision())
 	return recorder.End(w).Last, err

@@ -108,7 +108,7 @@ func TestCompactionCancelsWatcherAndInformerRelists(t *testing.T) {
 	select {
 	case <-both.plain.Done():
 	case <-ctx.Done():
-		t.Fatal("the watcher was not cancelled")
+		t.Fatal("the watcher was not canceled")
 	}
 	if s := both.plain.State(); s.CompactRevision != compactRevision || len(s.OtherClusterRevisions) != 0 || s.Error != "" {
 		t.Errorf("watcher: got %+v, want a watch canceled at revision %d without events", s, compactRevision)
@@ -168,8 +168,8 @@ func TestNewWatcherFailsWithCanceledContext(t *testing.T) {
 	}
 }
 
-// TestWatchAtFutureRevisionIsNotSilent watches from the next revision while there are no writes, as happens on a member without quorum.
-func TestWatchAtFutureRevisionIsNotSilent(t *testing.T) {
+// TestWatchAtFutureRevisionIsNotStalled watches from the next revision while there are no writes, as happens on a member without quorum.
+func TestWatchAtFutureRevisionIsNotStalled(t *testing.T) {
 	m := loadtest.StartMember(t)
 	client := m.Dial(t)
 	last := writeKeys(t, t.Context(), client, "old", 3)
@@ -177,7 +177,7 @@ func TestWatchAtFutureRevisionIsNotSilent(t *testing.T) {
 	check(t, err)
 	defer w.Close()
 	check(t, w.Await(t.Context(), last))
-	if silence := w.summary().Stall; silence.Revision != 0 {
-		t.Errorf("got %+v, want no silence", silence)
+	if stall := w.summary().Stall; stall.Revision != 0 {
+		t.Errorf("got %+v, want no stall", stall)
 	}
 }

@@ -129,7 +129,7 @@ func TestManifestMovedByUser(t *testing.T) {
 	for _, path := range []string{"/etc/kubernetes/stopped/etcd.yaml", "/etc/kubernetes/etcd.yaml.off"} {
 		root := newRoot(t, map[string]string{path: etcdManifest})
 		if m := discover(t, Options{Root: root}); m.Manifest != root+path || m.DataDir != root+"/mnt/etcd" || m.Pods != nil {
-			t.Errorf("%s: got %+v, want the manifest's member without control of the pods", path, m)
+			t.Errorf("%s: got %+v, want the manifest's member with nil Pods", path, m)
 		}
 		if m := discover(t, Options{Root: root, Name: "m", DataDir: "/data"}); m.Manifest != "" || m.DataDir != "/data" {
 			t.Errorf("%s: got %+v, want the member that the flags describe", path, m)
@@ -145,7 +145,7 @@ func TestManifestDirectory(t *testing.T) {
 	})
 	for dir, isWatched := range map[string]bool{"": true, root + "/srv/pods": true, root + "/root/saved": false} {
 		if m := discover(t, Options{Root: root, ManifestDir: dir}); (m.Pods != nil) != isWatched || m.ManifestDir != root+"/srv/pods" {
-			t.Errorf("%q: got %+v, want control of the pods: %t", dir, m, isWatched)
+			t.Errorf("%q: got %+v, want (Pods != nil) = %t", dir, m, isWatched)
 		}
 	}
 }
@@ -191,7 +191,7 @@ func TestDistributions(t *testing.T) {
 		_, err := Discover(test.o)
 		var got *DistributionError
 		if test.want == "" && err != nil || test.want != "" && (!errors.As(err, &got) || got.Distribution != test.want) {
-			t.Errorf("%+v: got %v", test, err)
+			t.Errorf("%+v: got %v, want distribution %q", test, err, test.want)
 		}
 	}
 }

@@ -21,7 +21,7 @@ import (
 // shortTimeout is for waits that are expected to fail.
 const shortTimeout = time.Second
 
-// testNode is a root directory with a control plane. Its processes are real, but its proc directory lists only those of the test.
+// testNode is a root directory with a control plane. Its processes are real, but its proc directory lists only the test's own.
 type testNode struct {
 	root   string
 	before map[string]string

@@ -41,7 +41,7 @@ func (s *simulation) wait(d time.Duration) {
 	s.tick(s.now)
 }
 
-// see reports a sighting and carries out the resulting plan. It reports whether there was one.
+// see reports a sighting and carries out the resulting plan. It reports whether there was a plan.
 func (s *simulation) see(url string, sighting Sighting) bool {
 	s.now = s.now.Add(time.Millisecond)
 	sighting.URL = url
@@ -68,7 +68,7 @@ func (s *simulation) expect(outages, stalls int, replaced bool) {
 			len(got.Outages), len(got.Stalls), got.Replaced, outages, stalls, replaced)
 	}
 	if s.admits(s.now) == replaced {
-		s.t.Errorf("the workload must run if and only if the original cluster serves, but replaced is %t", replaced)
+		s.t.Errorf("the workload must run if and only if the original cluster is serving, but replaced is %t", replaced)
 	}
 }
 
@@ -161,7 +161,7 @@ func TestSecondOutage(t *testing.T) {
 	s.see("a", marked)
 	s.expect(3, 0, true)
 	if s.switches != 1 {
-		t.Error("a restart of the restored cluster was taken for another restore")
+		t.Error("a restart of the restored cluster was mistaken for a second restore")
 	}
 	s.wait(5 * time.Second)
 	s.see("a", restored(2))
@@ -185,7 +185,7 @@ func TestSeparateClusterIsFollowedOnlyWhileTheOriginalIsGone(t *testing.T) {
 	s.expect(2, 0, false)
 }
 
-func TestOnlyAfterURLsCountInTheEnd(t *testing.T) {
+func TestOnlyAfterURLsAreFollowedOnceTheWorkloadStops(t *testing.T) {
 	s := newSimulation(t, "b")
 	s.loseMajority(5 * time.Second)
 	if s.see("a", restored(3)) {

@@ -7,10 +7,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// memoryLedger is a ledger in memory.
+// memoryLedger is an in-memory ledger.
 type memoryLedger struct{ entries []ledger.Entry }
 
-func (k *memoryLedger) Append(e ledger.Entry) error { k.entries = append(k.entries, e); return nil }
+func (m *memoryLedger) Append(e ledger.Entry) error { m.entries = append(m.entries, e); return nil }
 func (*memoryLedger) Flush() error                  { return nil }
 func (*memoryLedger) End() error                    { return nil }
 
@@ -30,7 +30,7 @@ func TestGuardedLedger(t *testing.T) {
 		want ledger.Outcome
 	}{
 		"a later revision":              {response(3, 4, 12), ledger.Acknowledged},
-		"a response that was overtaken": {response(1, 4, 9), ledger.Acknowledged},
+		"an out-of-order response":      {response(1, 4, 9), ledger.Acknowledged},
 		"an earlier revision afterward": {response(3, 4, 9), ledger.Unknown},
 		"no response":                   {ledger.Entry{Outcome: ledger.Unknown}, ledger.Unknown},
 	} {

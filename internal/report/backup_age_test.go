@@ -20,20 +20,20 @@ func TestResultStatesTheAgeSource(t *testing.T) {
 			r.Backup.Against = against
 			r = r.Hold(Goals{RPO: &limit})
 			if target := r.Targets[0]; r.Result() != Failed || *target.Measured != int64(12*time.Hour) {
-				t.Errorf("%s: %s", source, target.text())
+				t.Errorf("%s: got %s, want a missed target with an age of 12h", source, target.text())
 			}
 			var text, page strings.Builder
 			if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), want) {
 				t.Errorf("%s: got %v\n%s\nwant %q", source, err, text.String(), want)
 			}
 			if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), want) {
-				t.Errorf("%s is missing in the HTML report: %v, want %q", source, err, want)
+				t.Errorf("%s: got error %v, want an HTML report that contains %q", source, err, want)
 			}
 		}
 	}
 }
 
-// Earlier releases preferred the modification time to a name that was less than 14 hours older.
+// Earlier releases preferred the modification time to a timestamp in the name that was less than 14 hours older.
 func TestStoredRunKeepsItsAge(t *testing.T) {
 	r := backupSample()
 	r.Phases = []Phase{{Name: PhaseTake, StartedAt: begin(), Duration: time.Second}}

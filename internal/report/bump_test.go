@@ -17,6 +17,6 @@ func TestSmallBumpIsNotCorruption(t *testing.T) {
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged})
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("with a key that is missing: %+v, want CORRUPT", a)
+		t.Errorf("with a missing key: got %+v, want CORRUPT", a)
 	}
 }

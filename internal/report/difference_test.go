@@ -14,7 +14,7 @@ func TestDifferenceAnswer(t *testing.T) {
 		short      string
 		lines      []string
 	}{
-		"nothing": {Difference{}, "none", []string{"no keys have changed in the running cluster since the backup"}},
+		"no changes": {Difference{}, "none", []string{"no keys have changed in the running cluster since the backup"}},
 		"report from an earlier release": {
 			Difference{Changes: Changes{New: 7}, Revisions: 9, Keys: keys}, "7 keys",
 			[]string{

@@ -24,7 +24,7 @@ func TestExplorationToleratesFewRehearsalsWithoutVerdict(t *testing.T) {
 	} {
 		all := slices.Concat(drills(c.passed, verify.Intact), drills(c.noVerdict, verify.Inconclusive), drills(c.failed, verify.Damaged))
 		if got := (Summary{Drills: all, Exploration: c.exploration}).Result(); got != c.want {
-			t.Errorf("%+v: got %s", c, got)
+			t.Errorf("%+v: got %s, want %s", c, got, c.want)
 		}
 	}
 }

@@ -16,7 +16,7 @@ func TestUnusedBackupHeadline(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.HasPrefix(text.String(), "title\nPASSED\nThe backup was not used: the cluster resumed from its old data.\n") {
-		t.Error(text.String())
+		t.Errorf("got:\n%s\nwant a headline stating that the backup was not used", text.String())
 	}
 }
 
@@ -37,9 +37,9 @@ func TestCausesAppearInResult(t *testing.T) {
 	if err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r})); err != nil {
 		t.Fatal(err)
 	}
-	for _, says := range []string{first.Text, first.Do, "bind: address already in use", "connection refused", "41"} {
-		if !strings.Contains(text.String(), says) || !strings.Contains(page.String(), says) {
-			t.Errorf("want %q in:\n%s", says, text.String())
+	for _, want := range []string{first.Text, first.Do, "bind: address already in use", "connection refused", "41"} {
+		if !strings.Contains(text.String(), want) || !strings.Contains(page.String(), want) {
+			t.Errorf("want %q in:\n%s", want, text.String())
 		}
 	}
 }
@@ -55,7 +55,7 @@ func TestCorruptionTakesPrecedence(t *testing.T) {
 	}}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "a key is gone") {
-		t.Error(err, text.String())
+		t.Errorf("got error %v and:\n%s\nwant the finding about the missing key", err, text.String())
 	}
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
 		t.Errorf("got %+v, want CORRUPT", a)
@@ -63,7 +63,7 @@ func TestCorruptionTakesPrecedence(t *testing.T) {
 	r.Verdict.Findings = r.Verdict.Findings[1:]
 	r.Verdict.FindingCount = 1
 	if a := r.recoveryAnswer(); a.Short != "PARTLY" || !strings.Contains(a.Text, "no response from m3") {
-		t.Errorf("with all data: %+v, want PARTLY and %q", a, "no response from m3")
+		t.Errorf("without missing data: got %+v, want PARTLY and %q", a, "no response from m3")
 	}
 }
 
@@ -74,7 +74,7 @@ func TestMemberExitIsNotCorruption(t *testing.T) {
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged})
 	if a := r.recoveryAnswer(); a.Short != "CORRUPT" {
-		t.Errorf("with a key that is missing: %+v, want CORRUPT", a)
+		t.Errorf("with a missing key: got %+v, want CORRUPT", a)
 	}
 }
 
@@ -85,7 +85,7 @@ func TestMatchingDataWithoutVerdict(t *testing.T) {
 	if a := r.recoveryAnswer(); a.Text != "its own backup. "+
 		"At the backup's revision, the cluster had the same data (40 keys on 1 of 1 members). "+
 		"Run `etcd-drill check BACKUP --against URL` to count the changes since then" {
-		t.Error(a.Text)
+		t.Errorf("got %q, want the finding, the comparison result and the advice to run check", a.Text)
 	}
 }
 
@@ -96,10 +96,10 @@ func TestClientsAreNotRestartedOnAClusterWithoutTheData(t *testing.T) {
 		Verdict: verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.NotRestored, Outcome: verify.Damaged}}},
 	}
 	if got := r.nextSteps(); len(got) > 0 {
-		t.Errorf("%q", got)
+		t.Errorf("got next steps %q, want none", got)
 	}
 	r.Verdict = verify.Verdict{Outcome: verify.Intact}
 	if got := r.nextSteps(); len(got) != 1 {
-		t.Errorf("after a good restore: %q, want 1", got)
+		t.Errorf("after a successful restore: got next steps %q, want one", got)
 	}
 }

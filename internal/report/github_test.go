@@ -11,10 +11,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
-// pipelineRun has a drill of every result.
+// pipelineRun returns a run with a drill for each possible result.
 func pipelineRun() report.Summary {
 	missed := lossyDrill().Hold(goals(time.Minute, 0, 94))
-	unmeasured := loneDrill().Hold(report.Goals{RTO: ptr(time.Minute)})
+	unmeasured := singleMemberDrill().Hold(report.Goals{RTO: ptr(time.Minute)})
 	unmeasured.Verdict.Compared.Members = 1
 	drills := []report.Report{intactDrill(), missed, damagedDrill(), failedDrill(), unmeasured}
 	return report.NewSummary(drills, 0, report.Leftovers{Names: []string{}})
@@ -39,7 +39,7 @@ func TestOutputsReportWorstDrill(t *testing.T) {
 	}
 }
 
-// hostileRun returns a run whose texts contain Markdown, terminal escapes and workflow commands.
+// hostileRun returns a run whose text fields contain Markdown, terminal escapes and workflow commands.
 func hostileRun() report.Summary {
 	p := withText("x\n::error::y%0A]]>&<b>|@all`*[a](b)\x1b\xff")
 	p.Report.Verdict.Findings[0].Key = ledger.Key("<script>\x00")
@@ -50,16 +50,16 @@ func TestGitHubOutputIsEscaped(t *testing.T) {
 	run := hostileRun()
 	annotations := render(t, func(w io.Writer) error { return report.WriteAnnotations(w, run) })
 	if lines := strings.Count(annotations, "\n"); lines != 3 {
-		t.Errorf("%d lines for a drill and two warnings: %q, want 3", lines, annotations)
+		t.Errorf("got %d lines (%q), want 3: one for the drill and two for its warnings", lines, annotations)
 	}
 	if strings.Contains(annotations, "%0A") {
-		t.Errorf("a line break is made: %q", annotations)
+		t.Errorf("the annotations contain an encoded line break: %q", annotations)
 	}
 	page := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, run) })
 	_, text, _ := strings.Cut(page, "\n\n")
 	for line := range strings.Lines(text) {
 		if !strings.HasPrefix(line, "    ") || strings.ContainsAny(line, "\x1b\x00") {
-			t.Errorf("a line of the summary is no plain text: %q", line)
+			t.Errorf("a line of the summary is not plain text: %q", line)
 		}
 	}
 }
@@ -67,11 +67,11 @@ func TestGitHubOutputIsEscaped(t *testing.T) {
 func TestGitHubWriteErrors(t *testing.T) {
 	run := pipelineRun()
 	for name, err := range map[string]error{
-		"markdown": report.WriteMarkdown(full{}, run), "annotations": report.WriteAnnotations(full{}, run),
-		"outputs": report.WriteOutputs(full{}, run),
+		"markdown": report.WriteMarkdown(failingWriter{}, run), "annotations": report.WriteAnnotations(failingWriter{}, run),
+		"outputs": report.WriteOutputs(failingWriter{}, run),
 	} {
 		if !errors.Is(err, io.ErrShortWrite) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: got %v, want %v", name, err, io.ErrShortWrite)
 		}
 	}
 }

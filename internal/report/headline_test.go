@@ -59,7 +59,7 @@ func textAt(t *testing.T, r Report, width int) string {
 	return out.String()
 }
 
-func TestFailureIsProblemThenRemedy(t *testing.T) {
+func TestFailureShowsProblemBeforeRemedy(t *testing.T) {
 	r := Report{
 		Title:   "backup a.db, not restored",
 		RunID:   "1",
@@ -77,7 +77,7 @@ How long?`
 	}
 }
 
-func TestComparisonAsksOnlyWhatItAnswers(t *testing.T) {
+func TestComparisonOmitsIrrelevantQuestions(t *testing.T) {
 	hazard := verify.Finding{Kind: verify.Hazard, Text: "the cluster is small", Do: "Use --members 3."}
 	for outcome, wantRemedy := range map[verify.Outcome]bool{verify.Intact: true, verify.Damaged: false} {
 		r := Report{Backup: &Backup{ComparedOnly: true}, Verdict: verify.Verdict{Outcome: outcome, Hazards: []verify.Finding{hazard}}}
@@ -107,7 +107,7 @@ func TestEveryKindOfFindingHasALabel(t *testing.T) {
 		}
 	}
 	if kinds != len(findingLabels()) {
-		t.Errorf("found %d kinds for %d labels", kinds, len(findingLabels()))
+		t.Errorf("got %d kinds, want %d, one per label", kinds, len(findingLabels()))
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 func TestHistoryShowsWhyARunDidNotPass(t *testing.T) {
 	passed := Report{RunID: "1", Verdict: verify.Verdict{Outcome: verify.Intact}, RTO: RTO{Complete: true, Total: time.Minute}}
 	if reason := passed.Past().Reason; reason != "" {
-		t.Errorf("a run that passed has the reason %q", reason)
+		t.Errorf("got reason %q for a run that passed, want none", reason)
 	}
 	rto := time.Second
 	rejected := passed
@@ -58,7 +58,7 @@ func TestDateAxisHasAFewDistinctLabels(t *testing.T) {
 		charts := newHistoryCharts([]historyRow{{RunSummary: RunSummary{At: start}}, {RunSummary: RunSummary{At: start.Add(length)}}})
 		labels := mapSlice(charts.Dates, func(mark tick) string { return mark.Text })
 		if n := len(labels); n < 2 || n > maxDateTicks || len(slices.Compact(labels)) != n {
-			t.Errorf("%s has the labels %q", length, labels)
+			t.Errorf("%s: got labels %q, want 2 to %d distinct labels", length, labels, maxDateTicks)
 		}
 	}
 }
@@ -77,12 +77,12 @@ func TestChartPlacesValuesOnItsScale(t *testing.T) {
 		c := charts.Charts[i]
 		got := mapSlice(c.Points, func(p point) percent { return p.Y })
 		if top := c.Levels[len(c.Levels)-1]; top != (level{Y: 0, Text: want.top}) || !slices.Equal(got, want.values) {
-			t.Errorf("%s has the top level %+v and points at %v, want %+v", c.Title, top, got, want)
+			t.Errorf("%s: got top level %+v and points at %v, want %+v", c.Title, top, got, want)
 		}
 	}
 	x := mapSlice(charts.Results, func(p point) percent { return p.X })
 	if share := (x[1] - x[0]) / (x[2] - x[0]); share < 0.24 || share > 0.26 {
-		t.Errorf("the runs are at %v, want the second a quarter of the way", x)
+		t.Errorf("got runs at %v, want the second one a quarter of the way from the first to the last", x)
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 func TestJUnitMatchesResult(t *testing.T) {
 	for _, c := range []struct {
 		drill report.Report
-		want  string // the elements of the result; empty if it passed
+		want  string // the result's expected XML; empty if the drill passed
 	}{
 		{intactDrill(), ""},
 		{damagedDrill(), `name="result"><failure message="`},
@@ -20,7 +20,7 @@ func TestJUnitMatchesResult(t *testing.T) {
 	} {
 		got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, c.drill) })
 		if c.want == "" && (strings.Contains(got, "<failure") || strings.Contains(got, "<error") || !strings.Contains(got, `name="result"`)) {
-			t.Errorf("an intact drill is %s", got)
+			t.Errorf("got %s, want a passing test case for an intact drill", got)
 		}
 		if !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)

@@ -11,12 +11,12 @@ import (
 // TestPartialRecoveryDoesNotPass covers backups that restore intact but must not pass.
 func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	if got := backupSample().Result(); got != Passed {
-		t.Fatalf("the sample is %s, want %v", got, Passed)
+		t.Fatalf("unmodified sample: got %s, want %v", got, Passed)
 	}
 	partly := backupSample()
 	partly.Backup.V2Keys = 40
 	if got := partly.Result(); got != Failed {
-		t.Errorf("keys of the v2 API would be lost: %s, want %v", got, Failed)
+		t.Errorf("with lost v2 API keys: got %s, want %v", got, Failed)
 	}
 	other := backupSample()
 	allowed := 100 * time.Hour
@@ -24,10 +24,10 @@ func TestPartialRecoveryDoesNotPass(t *testing.T) {
 	other.Phases = []Phase{{Name: PhaseTake, StartedAt: begin()}}
 	other.Backup.Heartbeat = begin().Add(-time.Hour)
 	if got := other.Result(); got != NoVerdict {
-		t.Errorf("the backup of another cluster: %s, want %v", got, NoVerdict)
+		t.Errorf("backup of a different cluster: got %s, want %v", got, NoVerdict)
 	}
 	if got := other.Hold(Goals{RPO: &allowed}).Targets[0]; got.Met || !strings.Contains(got.text(), "not from the running cluster") {
-		t.Errorf("the backup of another cluster: %s", got.text())
+		t.Errorf("backup of a different cluster: got %s, want an unmeasured target", got.text())
 	}
 }
 
@@ -55,6 +55,6 @@ func TestEachKindOfFindingHasOneLine(t *testing.T) {
 		r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Kind(kind), Outcome: verify.Damaged})
 	}
 	if got := r.findingLines(); len(got) != maxShownFindings {
-		t.Errorf("%d lines, want %v", len(got), maxShownFindings)
+		t.Errorf("got %d lines, want %v", len(got), maxShownFindings)
 	}
 }

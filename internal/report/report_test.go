@@ -37,7 +37,7 @@ func golden(t *testing.T, name, got string) {
 	}
 }
 
-// render calls a writer of the package and returns what it wrote.
+// render calls one of the package's Write functions and returns its output.
 func render(t *testing.T, write func(io.Writer) error) string {
 	t.Helper()
 	var out bytes.Buffer
@@ -66,7 +66,7 @@ func TestRunGoldenFiles(t *testing.T) {
 
 func TestOutcomeGoldenFiles(t *testing.T) {
 	for name, drill := range map[string]report.Report{
-		"damaged.txt": damagedDrill(), "failed.txt": failedDrill(), "lone.txt": loneDrill(),
+		"damaged.txt": damagedDrill(), "failed.txt": failedDrill(), "lone.txt": singleMemberDrill(),
 	} {
 		golden(t, name, text(t, drill, report.Style{}))
 	}
@@ -83,13 +83,13 @@ func TestJoinedErrorsAreSeparated(t *testing.T) {
 func TestFindingCannotInjectLines(t *testing.T) {
 	for line := range strings.Lines(text(t, damagedDrill(), report.Style{})) {
 		if strings.HasPrefix(line, "PASSED") {
-			t.Errorf("a finding's text made a line of its own: %q", line)
+			t.Errorf("a finding's text injected a line: %q", line)
 		}
 	}
 }
 
 func TestJSONRoundTrip(t *testing.T) {
-	for _, want := range []report.Report{intactDrill(), lossyDrill(), damagedDrill(), failedDrill(), loneDrill()} {
+	for _, want := range []report.Report{intactDrill(), lossyDrill(), damagedDrill(), failedDrill(), singleMemberDrill()} {
 		want.Verdict.Loss.Window = 3 * time.Nanosecond
 		encoded, err := json.Marshal(want)
 		if err != nil {
@@ -120,7 +120,7 @@ func TestJSONArraysAreNeverNull(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(string(encoded), "null") {
-			t.Errorf("%s: %s", name, encoded)
+			t.Errorf("%s: got %s, want no null values", name, encoded)
 		}
 	}
 }
@@ -131,7 +131,7 @@ func TestEveryFieldHasAStableName(t *testing.T) {
 		for i := range typ.NumField() {
 			name, _, _ := strings.Cut(typ.Field(i).Tag.Get("json"), ",")
 			if name == "" || strings.ToLower(name[:1]) != name[:1] {
-				t.Errorf("%s.%s has the JSON name %q, want %v", typ.Name(), typ.Field(i).Name, name, name[:1])
+				t.Errorf("%s.%s has the JSON name %q, want one that starts in lowercase", typ.Name(), typ.Field(i).Name, name)
 			}
 		}
 	}
@@ -152,13 +152,13 @@ func TestReadRejectsUnknownSchema(t *testing.T) {
 func TestNewRTO(t *testing.T) {
 	rto := report.NewRTO(signalAt(), steps())
 	if want := 5300 * time.Millisecond; !rto.Complete || rto.Total != want {
-		t.Errorf("total is %s (complete: %t), want %s", rto.Total, rto.Complete, want)
+		t.Errorf("got total %s (complete: %t), want %s", rto.Total, rto.Complete, want)
 	}
 	if want := 200 * time.Millisecond; rto.Gap != want {
-		t.Errorf("gap is %s, want %s", rto.Gap, want)
+		t.Errorf("got gap %s, want %s", rto.Gap, want)
 	}
-	if cut := report.NewRTO(signalAt(), steps()[:4]); cut.Complete || cut.Total != 0 || cut.Gap != 0 {
-		t.Errorf("a recovery without a write has the total %s and the gap %s", cut.Total, cut.Gap)
+	if partial := report.NewRTO(signalAt(), steps()[:4]); partial.Complete || partial.Total != 0 || partial.Gap != 0 {
+		t.Errorf("recovery without a write: got total %s and gap %s, want an incomplete RTO with neither", partial.Total, partial.Gap)
 	}
 }
 
@@ -180,16 +180,16 @@ func TestSummaryOutcome(t *testing.T) {
 	}
 }
 
-// full is a writer that always fails.
-type full struct{}
+// failingWriter is a writer that always fails.
+type failingWriter struct{}
 
-func (full) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
+func (failingWriter) Write([]byte) (int, error) { return 0, io.ErrShortWrite }
 
 func TestWriteErrors(t *testing.T) {
 	for name, err := range map[string]error{
-		"text":    report.WriteText(full{}, intactDrill(), report.Style{}),
-		"json":    report.WriteJSON(full{}, report.Summary{}),
-		"summary": report.WriteSummary(full{}, report.Summary{Left: report.Leftovers{Unchecked: "no answer"}}),
+		"text":    report.WriteText(failingWriter{}, intactDrill(), report.Style{}),
+		"json":    report.WriteJSON(failingWriter{}, report.Summary{}),
+		"summary": report.WriteSummary(failingWriter{}, report.Summary{Left: report.Leftovers{Unchecked: "no answer"}}),
 	} {
 		if !errors.Is(err, io.ErrShortWrite) {
 			t.Errorf("%s: got %v, want %v", name, err, io.ErrShortWrite)

@@ -25,7 +25,7 @@ func TestInconsistentClusterHeadline(t *testing.T) {
 		t.Errorf("want %q in:\n%s", want, text.String())
 	}
 	if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), "<h1><strong>"+headline) {
-		t.Error(err, page.String())
+		t.Errorf("got error %v and:\n%s\nwant the headline as the main heading", err, page.String())
 	}
 	r.Verdict.Findings = append(r.Verdict.Findings, verify.Finding{Kind: verify.Missing, Outcome: verify.Damaged, Text: "lost"})
 	r.Verdict.FindingCount = 2
@@ -39,6 +39,6 @@ func TestLostQuorumHeadline(t *testing.T) {
 	r.Backup.Taken = &SnapshotOrigin{Halted: "Your running cluster takes no writes: b does not answer."}
 	var text strings.Builder
 	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "\nPASSED\n"+r.Backup.Taken.Halted+"\n") {
-		t.Error(err, text.String())
+		t.Errorf("got error %v and:\n%s\nwant PASSED followed by the lost quorum headline", err, text.String())
 	}
 }

@@ -18,7 +18,7 @@ func TestSummaryExplainsKeptData(t *testing.T) {
 		left.Kept = kept
 		var text strings.Builder
 		if err := report.WriteSummary(&text, report.Summary{Left: left}); err != nil || strings.TrimLeft(text.String(), "\n") != want {
-			t.Errorf("%v, %q, want %q", err, text.String(), want)
+			t.Errorf("got error %v and %q, want %q", err, text.String(), want)
 		}
 	}
 }

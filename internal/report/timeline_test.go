@@ -16,7 +16,7 @@ func begin() time.Time           { return time.Date(2026, 1, 2, 12, 0, 0, 0, tim
 func second(n float64) time.Time { return begin().Add(time.Duration(n * float64(time.Second))) }
 func whole() span                { return span{begin(), second(buckets)} }
 
-// call is a write from one second to another.
+// call returns a write that starts and returns at the given times, in seconds.
 func call(from, to float64, outcome ledger.Outcome, revision int64) ledger.Entry {
 	return ledger.Entry{Call: second(from), Return: second(to), Outcome: outcome, Revision: revision, Owns: revision > 0}
 }
@@ -37,7 +37,7 @@ func TestClientStates(t *testing.T) {
 		call(1.1, 1.2, ledger.Acknowledged, 3), call(1.3, 1.4, ledger.Refused, 0),
 		call(2.1, 2.2, ledger.Refused, 0),
 		call(3.1, 6.5, ledger.Unknown, 0), call(4.5, 4.6, ledger.Acknowledged, 4),
-		call(159.9, 200, ledger.Unknown, 0), // it returned when the drill was over
+		call(159.9, 200, ledger.Unknown, 0), // returned after the drill had ended
 	).states()
 	want := map[int]string{
 		0: clientsServed, 1: clientsPartly, 2: clientsRefused, 3: clientsUnserved, 4: clientsPartly, 5: clientsUnserved, 6: clientsUnserved,
@@ -45,13 +45,13 @@ func TestClientStates(t *testing.T) {
 	}
 	for at, state := range want {
 		if states[at] != state {
-			t.Errorf("second %d: %s, want %s", at, states[at], state)
+			t.Errorf("second %d: got %s, want %s", at, states[at], state)
 		}
 	}
 	writes := histogramOf(Report{}, whole(), call(1, 3.5, ledger.Unknown, 0), call(3.6, 4.5, ledger.Unknown, 0))
 	parts := timeline{span: whole()}.clients(writes)
 	if len(parts) != 1 || parts[0].X != percent(100)/buckets || parts[0].Width != percent(400)/buckets {
-		t.Errorf("equal neighbours are not one part: %+v, want 1 and %v and %v", parts, percent(100)/buckets, percent(400)/buckets)
+		t.Errorf("got %+v, want adjacent equal states merged into one part at %v, width %v", parts, percent(100)/buckets, percent(400)/buckets)
 	}
 }
 
@@ -61,7 +61,7 @@ func TestLongestWriteGap(t *testing.T) {
 		entries  []ledger.Entry
 		from, to float64
 	}{
-		"none answered":    {nil, 10, 60},
+		"no responses":     {nil, 10, 60},
 		"before the first": {[]ledger.Entry{call(40, 41, ledger.Acknowledged, 2)}, 10, 41},
 		"between": {[]ledger.Entry{
 			call(10, 11, ledger.Acknowledged, 2), call(12, 40, ledger.Unknown, 0), call(41, 50, ledger.Acknowledged, 3),
@@ -70,7 +70,7 @@ func TestLongestWriteGap(t *testing.T) {
 		"out of order":   {[]ledger.Entry{call(10, 50, ledger.Acknowledged, 3), call(10, 11, ledger.Acknowledged, 2)}, 10, 50},
 	} {
 		if got := histogramOf(Report{}, load, c.entries...).longest; got != (span{second(c.from), second(c.to)}) {
-			t.Errorf("%s: %s to %s", name, got.From, got.To)
+			t.Errorf("%s: got %s to %s, want %s to %s", name, got.From, got.To, second(c.from), second(c.to))
 		}
 	}
 }
@@ -82,21 +82,21 @@ func TestLostWritesHaveLowestRevisions(t *testing.T) {
 		entries = append(entries, call(1, 2, ledger.Acknowledged, revision))
 	}
 	entries = append(entries, call(1, 2, ledger.Unknown, 0))
-	borrowed := call(1, 2, ledger.Acknowledged, 101)
-	borrowed.Owns, borrowed.Worker = false, 77 // a no-op delete reports the revision of an earlier write
-	lost := histogramOf(r, whole(), append(entries, borrowed)...).lost
+	noop := call(1, 2, ledger.Acknowledged, 101)
+	noop.Owns, noop.Worker = false, 77 // a no-op delete reports the revision of an earlier write
+	lost := histogramOf(r, whole(), append(entries, noop)...).lost
 	if len(lost) != maxShownLost {
-		t.Fatalf("%d listed, want %v", len(lost), maxShownLost)
+		t.Fatalf("got %d lost writes, want %v", len(lost), maxShownLost)
 	}
 	for i, e := range lost {
 		if e.Revision != int64(101+i) || e.Worker == 77 {
-			t.Errorf("place %d holds revision %d of worker %d, want %v", i, e.Revision, e.Worker, int64(101+i))
+			t.Errorf("index %d: got revision %d from worker %d, want revision %v", i, e.Revision, e.Worker, int64(101+i))
 		}
 	}
 }
 
-// drillOf returns a drill of 3 members that lose quorum at second 50.
-func drillOf() (Report, Transitions) {
+// quorumLossDrill returns a drill of 3 members that lose quorum at second 50.
+func quorumLossDrill() (Report, Transitions) {
 	ids := map[string]identity.MemberID{"m1": 1, "m2": 2, "m3": 3}
 	return Report{
 		Spec:   Spec{Members: 3},
@@ -110,50 +110,50 @@ func drillOf() (Report, Transitions) {
 }
 
 func TestMemberLanes(t *testing.T) {
-	fresh, turns := drillOf()
-	kept, keptTurns := drillOf()
+	fresh, transitions := quorumLossDrill()
+	kept, keptTransitions := quorumLossDrill()
 	kept.Identity.NewCluster = 1
-	keptTurns.AllDown = time.Time{}
+	keptTransitions.AllDown = time.Time{}
 	kept.Identity.NewMembers = map[string]identity.MemberID{"m1": 9, "m2": 2, "m3": 3}
 	healed := kept
-	healedTurns := Transitions{Healed: second(70)}
+	healedTransitions := Transitions{Healed: second(70)}
 	joining := fresh
-	joiningTurns := turns
-	joiningTurns.Joined = map[string]time.Time{"m10": second(120), "m2": second(100)}
-	ended := fresh
-	endedTurns := Transitions{AllDown: second(60)}
-	ended.Identity.NewMembers = nil
+	joiningTransitions := transitions
+	joiningTransitions.Joined = map[string]time.Time{"m10": second(120), "m2": second(100)}
+	aborted := fresh
+	abortedTransitions := Transitions{AllDown: second(60)}
+	aborted.Identity.NewMembers = nil
 	for name, c := range map[string]struct {
-		report Report
-		turns  Transitions
-		want   []string
+		report      Report
+		transitions Transitions
+		want        []string
 	}{
-		"restored": {fresh, turns, []string{
+		"restored": {fresh, transitions, []string{
 			"m1: starting 0-10, old 10-50, hit 50-80, new 80-160", "m2: starting 0-10, old 10-60, stopped 60-80, new 80-160",
 			"m3: starting 0-10, old 10-50, hit 50-160", "m10: new 80-160",
 		}},
-		"one after the other": {joining, joiningTurns, []string{
+		"one after the other": {joining, joiningTransitions, []string{
 			"m1: starting 0-10, old 10-50, hit 50-80, new 80-160", "m2: starting 0-10, old 10-60, stopped 60-100, new 100-160",
 			"m3: starting 0-10, old 10-50, hit 50-160", "m10: new 120-160",
 		}},
-		"quorum kept": {kept, keptTurns, []string{
+		"quorum kept": {kept, keptTransitions, []string{
 			"m1: starting 0-10, old 10-50, hit 50-80, new 80-160", "m2: starting 0-10, old 10-160",
 			"m3: starting 0-10, old 10-50, hit 50-80, new 80-160",
 		}},
-		"healed": {healed, healedTurns, []string{
+		"healed": {healed, healedTransitions, []string{
 			"m1: starting 0-10, old 10-50, hit 50-70, new 70-160", "m2: starting 0-10, old 10-160",
 			"m3: starting 0-10, old 10-50, hit 50-70, new 70-160",
 		}},
-		"never came back": {ended, endedTurns, []string{
+		"never recovered": {aborted, abortedTransitions, []string{
 			"m1: starting 0-10, old 10-50, hit 50-160", "m2: starting 0-10, old 10-60, stopped 60-160", "m3: starting 0-10, old 10-50, hit 50-160",
 		}},
 	} {
 		var got []string
-		for _, lane := range newTimeline(c.report, c.turns).members(c.report, c.turns) {
+		for _, lane := range newTimeline(c.report, c.transitions).members(c.report, c.transitions) {
 			got = append(got, laneText(lane))
 		}
 		if strings.Join(got, "\n") != strings.Join(c.want, "\n") {
-			t.Errorf("%s:\n%s\nwant\n%s", name, strings.Join(got, "\n"), strings.Join(c.want, "\n"))
+			t.Errorf("%s: got\n%s\nwant\n%s", name, strings.Join(got, "\n"), strings.Join(c.want, "\n"))
 		}
 	}
 }
@@ -178,12 +178,12 @@ func TestTicksAreRoundAndFew(t *testing.T) {
 			texts = append(texts, mark.Text)
 		}
 		if text := strings.Join(texts, " "); !strings.Contains(text, want) || len(ticks) > 8 {
-			t.Errorf("%s: %q, want %q in it", length, text, want)
+			t.Errorf("%s: got %q, want at most 8 ticks that include %q", length, text, want)
 		}
 	}
 }
 
-// On a phone a row is 300 pixels wide, and a letter 7.
+// On a phone, a row is 300 pixels wide and a character is 7 pixels wide.
 func TestTicksDoNotOverlapOnAPhone(t *testing.T) {
 	for length := 10 * time.Millisecond; length < 100*time.Hour; length = length * 13 / 10 {
 		line := timeline{span: span{begin(), begin().Add(length)}, signal: begin().Add(length / 3)}
@@ -195,7 +195,7 @@ func TestTicksDoNotOverlapOnAPhone(t *testing.T) {
 			width := percent(len([]rune(mark.Text))) * 7 / 3
 			from := mark.X - map[string]percent{"middle": width / 2, "end": width}[mark.Anchor]
 			if from < end {
-				t.Errorf("%s: %q begins at %s, and the text before it ends at %s", length, mark.Text, from, end)
+				t.Errorf("%s: %q begins at %s, but the previous label ends at %s", length, mark.Text, from, end)
 			}
 			end = from + width
 		}
@@ -210,9 +210,9 @@ func TestTimelineStartsAfterPreparation(t *testing.T) {
 	}}
 	line := newTimeline(r, Transitions{Started: second(302)})
 	if want := (span{second(301), second(304)}); line.span != want {
-		t.Errorf("it covers %v, want %v", line.span, want)
+		t.Errorf("got span %v, want %v", line.span, want)
 	}
 	if lanes := line.phases(r); len(lanes) != 1 || lanes[0].Name != PhaseRecover {
-		t.Errorf("its phases are %+v, want 1 and %v", lanes, PhaseRecover)
+		t.Errorf("got phases %+v, want only %v", lanes, PhaseRecover)
 	}
 }

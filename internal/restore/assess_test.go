@@ -59,11 +59,11 @@ func TestRefusals(t *testing.T) {
 		want    error
 		forced  error // with --force
 	}{
-		"nothing is running":    {arrange: func(*situation) {}},
-		"an old survivor":       {arrange: func(s *situation) { s.see("b", oldCluster) }},
-		"an old quorum":         {arrange: func(s *situation) { s.see("b", oldCluster).quorum = true }, want: ErrHasQuorum},
-		"a partitioned old two": {arrange: func(s *situation) { s.see("b", oldCluster); s.see("c", oldCluster) }},
-		"an old majority that cannot be asked": {
+		"nothing is running":          {arrange: func(*situation) {}},
+		"an old survivor":             {arrange: func(s *situation) { s.see("b", oldCluster) }},
+		"an old quorum":               {arrange: func(s *situation) { s.see("b", oldCluster).quorum = true }, want: ErrHasQuorum},
+		"two partitioned old members": {arrange: func(s *situation) { s.see("b", oldCluster); s.see("c", oldCluster) }},
+		"an old majority that cannot be queried": {
 			arrange: func(s *situation) { s.see("b", oldCluster).clientURL = ""; s.see("c", oldCluster).clientURL = "" },
 			want:    ErrHasQuorum,
 		},
@@ -144,7 +144,7 @@ func TestNotices(t *testing.T) {
 		"an old survivor":     {func(s *situation) { s.see("b", oldCluster) }, []noticeKind{noticeOldMembers}},
 		"a forced rollback":   {func(s *situation) { s.force = true; s.see("b", oldCluster).quorum = true }, []noticeKind{noticeForced}},
 		"another cluster":     {func(s *situation) { s.see("a", otherCluster) }, []noticeKind{noticeOtherCluster}},
-		"data like the file":  {arrange: localRevision(100, true)},
+		"same data as backup": {arrange: localRevision(100, true)},
 		"newer data":          {localRevision(101, true), []noticeKind{noticeNewerData}},
 		"a different history": {localRevision(101, false), []noticeKind{noticeOtherData}},
 		"newer data in a running member": {

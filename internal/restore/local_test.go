@@ -50,7 +50,7 @@ func TestMemberStaysEmptyUntilARestoreChangesItsData(t *testing.T) {
 		"after the undo":       {status: datadir.Status{History: undone}, want: true},
 		"next restore staged":  {status: datadir.Status{History: undone, Pending: &datadir.Job{Phase: datadir.Staged}}, want: true},
 		"next restore swapped": {status: datadir.Status{History: undone, Pending: &datadir.Job{Phase: datadir.Exchanged}}},
-		"old data is back":     {status: datadir.Status{History: undone, DB: "member/snap/db"}},
+		"old data put back":    {status: datadir.Status{History: undone, DB: "member/snap/db"}},
 		"never restored":       {},
 	}
 	for name, tt := range tests {

@@ -76,7 +76,8 @@ func TestQuorumRefusalSuggestsThePlan(t *testing.T) {
 		}
 		before, after, _ := strings.Cut(s.refusal().Error(), replaceAdvice(s.self))
 		if strings.Contains(before, "--plan") == isBackupCluster || strings.Contains(after, "--plan") != isBackupCluster {
-			t.Errorf("backup's cluster %t: got %v", isBackupCluster, s.refusal())
+			t.Errorf("isBackupCluster = %t: got %v, want --plan after the replace advice if true, before it if false",
+				isBackupCluster, s.refusal())
 		}
 	}
 }
@@ -101,14 +102,14 @@ func TestDataRestoredFromTheBackupSharesItsHistory(t *testing.T) {
 	}
 }
 
-func TestInterruptionSaysWhatChanged(t *testing.T) {
+func TestInterruptionReportsWhatChanged(t *testing.T) {
 	messages := map[string]bool{"": true}
 	for _, op := range []operation{{}, {confirmed: true}, {confirmed: true, exchanged: true}} {
 		var log bytes.Buffer
 		op.printer = printer{w: &log}
 		op.showFailure(context.Canceled)
 		if messages[log.String()] {
-			t.Errorf("confirmed %t, exchanged %t: got %q, want a message of its own", op.confirmed, op.exchanged, &log)
+			t.Errorf("confirmed %t, exchanged %t: got %q, want a distinct message", op.confirmed, op.exchanged, &log)
 		}
 		messages[log.String()] = true
 	}

@@ -25,7 +25,7 @@ func testSource() recovery.Source {
 	return recovery.Source{SHA256: strings.Repeat("ab", 32), RestorePoint: 100, LastRecord: 100}
 }
 
-func TestPlanDetectsTypingErrors(t *testing.T) {
+func TestPlanDetectsTypos(t *testing.T) {
 	plan := Plan{backup: "0123456789abcdef", members: "01234567", nonce: "0123456789ab", revision: 1_000_000_100}
 	text := plan.String()
 	if got, err := ParsePlan(" " + text + "\r\n"); got != plan || err != nil {
@@ -79,7 +79,7 @@ func TestStartRevision(t *testing.T) {
 		}
 	}
 	if got := start(100, now.AddDate(9000, 0, 0)); got >= 1e14 {
-		t.Errorf("a wrong clock leads to revision %d", got)
+		t.Errorf("clock far in the future: got revision %d, want less than 1e14", got)
 	}
 	if got, err := startRevision(100, 50, now); got != 150 || err != nil {
 		t.Errorf("an explicit bump: got %d, %v, want 150", got, err)
@@ -91,7 +91,7 @@ func TestStartRevision(t *testing.T) {
 	}
 }
 
-func TestMemberListDoesNotDependOnItsSpelling(t *testing.T) {
+func TestMemberListIgnoresOrderAndFormatting(t *testing.T) {
 	listed, notices, err := membersOf([]ledger.MemberSeat{
 		{Name: "b", PeerURLs: []string{"http://b:2380"}, Learner: true},
 		{PeerURLs: []string{"http://c:2380"}},
@@ -136,7 +136,7 @@ func TestLocalMember(t *testing.T) {
 	} {
 		got, err := members.local(test.name, strings.Fields(test.peerURL))
 		if got.Name != test.want || errors.Is(err, ErrUnknownMember) != (test.want == "") {
-			t.Errorf("%+v: got %v, %v", test, got, err)
+			t.Errorf("%+v: got %v, %v, want member %q", test, got, err, test.want)
 		}
 	}
 }

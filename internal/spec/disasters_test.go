@@ -23,8 +23,8 @@ func TestEveryDisasterIsPossibleAndDocumented(t *testing.T) {
 			t.Errorf("docs/authors.md lacks the row %s", row)
 		}
 		s.BackupCommand = ""
-		if needs := d.Skip(s) != ""; needs != (d.Variation == CutBackup || d.Variation == DamagedBackup) {
-			t.Errorf("%s without a backup command: got skipped = %t, want %t", d.Name, needs, !needs)
+		if skipped := d.Skip(s) != ""; skipped != (d.Variation == CutBackup || d.Variation == DamagedBackup) {
+			t.Errorf("%s without a backup command: got skipped = %t, want %t", d.Name, skipped, !skipped)
 		}
 	}
 	if _, err := FindDisaster("flood"); err == nil || !strings.Contains(err.Error(), "quorum-killed") {

@@ -14,7 +14,7 @@ func TestCheckInterrupt(t *testing.T) {
 		interrupt Interruption
 		route     recovery.Route
 		lose      faults.Target
-		refused   string // a substring of the expected error
+		wantErr   string // a substring of the expected error
 	}{
 		{InterruptRestore, recovery.RouteRestore, faults.All, ""},
 		{InterruptRestore, recovery.RouteSeed, faults.All, "adding members"},
@@ -30,8 +30,8 @@ func TestCheckInterrupt(t *testing.T) {
 		spec.Lose = c.lose
 		spec.Backup = Before
 		err := spec.Check()
-		if c.refused == "" && err != nil || c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused)) {
-			t.Errorf("--interrupt %s, %s: got %v, want %q", c.interrupt, c.route, err, c.refused)
+		if c.wantErr == "" && err != nil || c.wantErr != "" && (err == nil || !strings.Contains(err.Error(), c.wantErr)) {
+			t.Errorf("--interrupt %s, %s: got %v, want %q", c.interrupt, c.route, err, c.wantErr)
 		}
 	}
 }

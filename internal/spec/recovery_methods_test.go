@@ -24,13 +24,13 @@ func TestPossibleRecoveryMethods(t *testing.T) {
 		spec.Fault = c.fault
 		spec.Lose = c.lose
 		var possible []string
-		for _, w := range RecoveryMethods() {
-			reason := w.Apply(spec).Impossible()
+		for _, method := range RecoveryMethods() {
+			reason := method.Apply(spec).Impossible()
 			if reason == "" {
-				possible = append(possible, w.Name)
+				possible = append(possible, method.Name)
 			}
 			if strings.Contains(reason, "usage") {
-				t.Errorf("%s, %s: got %q, want a reason without the ErrUsage prefix", name, w.Name, reason)
+				t.Errorf("%s, %s: got %q, want a reason without the ErrUsage prefix", name, method.Name, reason)
 			}
 		}
 		if got := strings.Join(possible, " "); got != c.want {

@@ -17,7 +17,7 @@ func TestRunbookRejectsInvalidMemberNames(t *testing.T) {
 		seats := []harness.Seat{{Name: names[0], PeerURL: "http://a:2380"}, {Name: names[1], PeerURL: "http://b:2380"}}
 		_, err := Runbook{Backup: "backup.db", DataDir: "/data", Members: seats}.newProcedure(intake.Received{}, source)
 		if !errors.Is(err, recovery.ErrBadLayout) || !strings.Contains(err.Error(), "--member NAME=PEER-URL") {
-			t.Errorf("%q: got %v, want a bad layout and the remedy", names, err)
+			t.Errorf("%q: got %v, want ErrBadLayout with a remedy", names, err)
 		}
 	}
 }
@@ -35,7 +35,7 @@ func TestRunbookBump(t *testing.T) {
 		"Kubernetes":           {kubernetes: true, want: recovery.UsualBump, note: "compacts the history"},
 		"small for Kubernetes": {runbook: Runbook{BumpRevision: 100}, kubernetes: true, want: 100, note: "--bump-revision 1000000000"},
 		"no bump":              {runbook: Runbook{NoBump: true}, kubernetes: true, note: "silently miss changes"},
-		"first version":        {runbook: Runbook{Etcd: "3.5.10"}, want: recovery.UsualBump, note: "compacts the history"},
+		"oldest supported":     {runbook: Runbook{Etcd: "3.5.10"}, want: recovery.UsualBump, note: "compacts the history"},
 		"too old":              {runbook: Runbook{Etcd: "3.5.9"}, note: "requires etcd 3.5.10"},
 		"too old, requested":   {runbook: Runbook{Etcd: "3.4.37", BumpRevision: 5}, err: ErrUsage},
 		"compacted far ahead":  {restorePoint: recovery.UsualBump + 7, want: 2 * recovery.UsualBump, note: "bumped by 2000000000"},

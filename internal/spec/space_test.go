@@ -11,9 +11,9 @@ import (
 func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 	spec := DefaultSpec()
 	base := spec.requiredDiskBytes()
-	if least := uint64(3 * 2 * 128 << 20); base < least || base > 2*least {
+	if minimum := uint64(3 * 2 * 128 << 20); base < minimum || base > 2*minimum {
 		t.Errorf("got %d MiB for the default drill, want %d to %d MiB (two WAL segments in each of 6 directories)",
-			base>>20, least>>20, least>>19)
+			base>>20, minimum>>20, minimum>>19)
 	}
 	more := spec
 	bigger := spec
@@ -26,7 +26,7 @@ func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 	}
 }
 
-func TestCheckRoomReportsInsufficientSpace(t *testing.T) {
+func TestCheckResourcesReportsInsufficientSpace(t *testing.T) {
 	dir := t.TempDir()
 	spec := DefaultSpec()
 	spec.Keys = 1 << 30 // a petabyte
@@ -45,7 +45,7 @@ func TestCheckRoomReportsInsufficientSpace(t *testing.T) {
 	}
 }
 
-func TestCheckRoomFailsForMissingDirectory(t *testing.T) {
+func TestCheckResourcesFailsForMissingDirectory(t *testing.T) {
 	if err := CheckResources(t.TempDir()+"/none", DefaultSpec(), harness.Abilities{}); err == nil || errors.Is(err, ErrNoSpace) {
 		t.Errorf("got %v, want an error other than ErrNoSpace", err)
 	}

@@ -28,29 +28,29 @@ func TestRunbookProgram(t *testing.T) {
 	for name, c := range map[string]struct {
 		runbook string
 		args    []string // expected arguments after the executable
-		refused string
+		wantErr string
 	}{
 		"script":             {runbook: "good.sh", args: []string{}},
-		"no first line":      {runbook: "./bare.sh", args: []string{bare}},
+		"no shebang":         {runbook: "./bare.sh", args: []string{bare}},
 		"command":            {runbook: "cat restore.yml --check", args: []string{"restore.yml", "--check"}},
 		"in $PATH":           {runbook: "true", args: []string{}},
-		"a shell's variable": {runbook: "BACKUP=a ./good.sh restore.yml", args: []string{"BACKUP=a", good, "restore.yml"}},
-		"variable, missing":  {runbook: "BACKUP=a ./missing.sh", refused: "no such file: ./missing.sh"},
-		"variable alone":     {runbook: "BACKUP=a", refused: "no command"},
-		"directory":          {runbook: dir, refused: "is a directory"},
-		"not executable":     {runbook: "./plain.sh --fast", refused: "chmod +x ./plain.sh"},
-		"Windows, arguments": {runbook: "./crlf.sh --fast", refused: "CRLF"},
-		"Windows":            {runbook: write("crlf.sh", strings.ReplaceAll(script, "\n", "\r\n")), refused: "CRLF"},
-		"another machine":    {runbook: write("far.sh", "#!/opt/none/bash\n"), refused: "/opt/none/bash"},
-		"not there":          {runbook: "missing.sh", refused: "no such file"},
-		"no such program":    {runbook: "no-such-program restore.yml", refused: "no-such-program"},
-		"quotes":             {runbook: `sh -c "exit 0"`, refused: "shell syntax"},
+		"env variable":       {runbook: "BACKUP=a ./good.sh restore.yml", args: []string{"BACKUP=a", good, "restore.yml"}},
+		"variable, missing":  {runbook: "BACKUP=a ./missing.sh", wantErr: "no such file: ./missing.sh"},
+		"variable alone":     {runbook: "BACKUP=a", wantErr: "no command"},
+		"directory":          {runbook: dir, wantErr: "is a directory"},
+		"not executable":     {runbook: "./plain.sh --fast", wantErr: "chmod +x ./plain.sh"},
+		"Windows, arguments": {runbook: "./crlf.sh --fast", wantErr: "CRLF"},
+		"Windows":            {runbook: write("crlf.sh", strings.ReplaceAll(script, "\n", "\r\n")), wantErr: "CRLF"},
+		"bad interpreter":    {runbook: write("far.sh", "#!/opt/none/bash\n"), wantErr: "/opt/none/bash"},
+		"missing script":     {runbook: "missing.sh", wantErr: "no such file"},
+		"no such command":    {runbook: "no-such-program restore.yml", wantErr: "no-such-program"},
+		"quotes":             {runbook: `sh -c "exit 0"`, wantErr: "shell syntax"},
 	} {
 		got, err := ResolveRunbook(c.runbook)
 		switch {
-		case c.refused != "":
-			if err == nil || !strings.Contains(err.Error(), c.refused) {
-				t.Errorf("%s: got %q, %v; want an error with %q", name, got, err, c.refused)
+		case c.wantErr != "":
+			if err == nil || !strings.Contains(err.Error(), c.wantErr) {
+				t.Errorf("%s: got %q, %v; want an error with %q", name, got, err, c.wantErr)
 			}
 		case err != nil || !slices.Equal(got[1:], c.args) || !filepath.IsAbs(got[0]):
 			t.Errorf("%s: got %q, %v; want an absolute path and %q", name, got, err, c.args)

@@ -14,7 +14,7 @@ import (
 
 func TestLocalProcessesAreKilledForEveryRuntime(t *testing.T) {
 	for name, sweeper := range map[string]Sweeper{
-		"available runtime":   {Runtimes: []harness.Runtime{&late{}}},
+		"available runtime":   {Runtimes: []harness.Runtime{&lateRuntime{}}},
 		"unavailable runtime": {Absent: map[string]error{"late": errors.New("the engine is down")}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -54,8 +54,8 @@ func startNamed(t *testing.T, runID string) *exec.Cmd {
 	return cmd
 }
 
-// terminate sends SIGTERM and returns the signal that the process died of.
+// terminate sends SIGTERM and returns the signal that terminated the process.
 func terminate(cmd *exec.Cmd) syscall.Signal {
-	_ = errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()) // the state has the outcome
+	_ = errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()) // ProcessState holds the result
 	return cmd.ProcessState.Sys().(syscall.WaitStatus).Signal()
 }

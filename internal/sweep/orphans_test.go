@@ -13,21 +13,21 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 )
 
-// traced is a runtime on which each of the given runs has one container.
-type traced struct {
+// tracedRuntime is a runtime on which each of the given runs has one container.
+type tracedRuntime struct {
 	harness.Runtime
 	traces []harness.Trace
 }
 
-func (t traced) Name() string { return "traced" }
+func (t tracedRuntime) Name() string { return "traced" }
 
-func (t traced) Traces(context.Context) ([]harness.Trace, error) { return t.traces, nil }
+func (t tracedRuntime) Traces(context.Context) ([]harness.Trace, error) { return t.traces, nil }
 
-func (t traced) Left(_ context.Context, id string) ([]string, error) {
+func (t tracedRuntime) Left(_ context.Context, id string) ([]string, error) {
 	return []string{"container of " + id}, nil
 }
 
-func (t traced) Sweep(context.Context, string) (int, error) { return 1, nil }
+func (t tracedRuntime) Sweep(context.Context, string) (int, error) { return 1, nil }
 
 func TestOrphansAreDeadRunsWithoutRecord(t *testing.T) {
 	stateDir := t.TempDir()
@@ -44,7 +44,7 @@ func TestOrphansAreDeadRunsWithoutRecord(t *testing.T) {
 	running := open(otherStateDir)
 	recorded := open(stateDir)
 	lost := open(otherStateDir)
-	runtime := traced{}
+	runtime := tracedRuntime{}
 	for _, run := range []*harness.Run{running, recorded, lost} {
 		runtime.traces = append(runtime.traces, harness.Trace{RunID: run.ID(), WorkDir: run.WorkDir(), Made: time.Now()})
 	}

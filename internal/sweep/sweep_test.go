@@ -11,15 +11,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// late is a runtime whose engine creates one resource just after the first sweep.
-type late struct {
+// lateRuntime is a runtime whose engine creates one resource just after the first sweep.
+type lateRuntime struct {
 	harness.Runtime
 	sweeps, created int
 }
 
-func (l *late) Name() string { return "late" }
+func (l *lateRuntime) Name() string { return "late" }
 
-func (l *late) Sweep(context.Context, string) (int, error) {
+func (l *lateRuntime) Sweep(context.Context, string) (int, error) {
 	l.sweeps++
 	if l.sweeps == 1 {
 		l.created = 1
@@ -30,9 +30,9 @@ func (l *late) Sweep(context.Context, string) (int, error) {
 	return removed, nil
 }
 
-func TestResourceCreatedAfterDeathIsSwept(t *testing.T) {
+func TestResourceCreatedAfterRunExitIsSwept(t *testing.T) {
 	state := t.TempDir()
-	runtime := &late{}
+	runtime := &lateRuntime{}
 	record := filepath.Join(state, "0123abcd.jsonl")
 	lines := `{"workDir":"` + filepath.Join(t.TempDir(), "gone") + `","runtime":"late"}` + "\n" + `{"kind":"network","name":"n"}` + "\n"
 	if err := os.WriteFile(record, []byte(lines), 0o600); err != nil {
@@ -55,38 +55,38 @@ func TestFutureRecordDoesNotBlockSweep(t *testing.T) {
 	if err := errors.Join(os.WriteFile(record, []byte(lines), 0o600), os.Chtimes(record, tomorrow, tomorrow)); err != nil {
 		t.Fatal(err)
 	}
-	swept, err := Sweeper{Runtimes: []harness.Runtime{&late{}}, StateDir: state}.Dead(t.Context(), "")
+	swept, err := Sweeper{Runtimes: []harness.Runtime{&lateRuntime{}}, StateDir: state}.Dead(t.Context(), "")
 	if err != nil || len(swept) != 1 || swept[0].Removed != 1 {
 		t.Errorf("got %+v, %v; want 1 resource removed", swept, err)
 	}
 }
 
-// resident is a runtime on the given engine that has no leftover resources.
-type resident struct {
+// engineRuntime is a runtime on the given engine that has no leftover resources.
+type engineRuntime struct {
 	harness.Runtime
 	engine harness.Engine
 }
 
-func (r resident) Name() string { return "resident" }
+func (r engineRuntime) Name() string { return "resident" }
 
-func (r resident) Engine() harness.Engine { return r.engine }
+func (r engineRuntime) Engine() harness.Engine { return r.engine }
 
-func (r resident) Sweep(context.Context, string) (int, error) { return 0, nil }
+func (r engineRuntime) Sweep(context.Context, string) (int, error) { return 0, nil }
 
 func TestRunIsSweptOnlyOnItsEngine(t *testing.T) {
-	ran := harness.Engine{ID: "A", Host: "unix:///a"}
+	original := harness.Engine{ID: "A", Host: "unix:///a"}
 	for _, c := range []struct {
 		recorded, current harness.Engine
 		swept, force      bool
 	}{
-		{recorded: ran, current: ran, swept: true},
-		{recorded: ran, current: harness.Engine{ID: "A", Host: "tcp://a"}, swept: true},
-		{recorded: ran, current: harness.Engine{ID: "B", Host: "unix:///a"}},
-		{recorded: ran, current: harness.Engine{Host: "unix:///a"}},
+		{recorded: original, current: original, swept: true},
+		{recorded: original, current: harness.Engine{ID: "A", Host: "tcp://a"}, swept: true},
+		{recorded: original, current: harness.Engine{ID: "B", Host: "unix:///a"}},
+		{recorded: original, current: harness.Engine{Host: "unix:///a"}},
 		{recorded: harness.Engine{Host: "unix:///a"}, current: harness.Engine{Host: "unix:///a"}, swept: true},
 		{recorded: harness.Engine{Host: "unix:///a"}, current: harness.Engine{Host: "unix:///b"}},
-		{recorded: harness.Engine{}, current: ran, swept: true}, // older versions recorded no engine
-		{recorded: ran, current: harness.Engine{ID: "B", Host: "unix:///b"}, force: true, swept: true},
+		{recorded: harness.Engine{}, current: original, swept: true}, // older versions recorded no engine
+		{recorded: original, current: harness.Engine{ID: "B", Host: "unix:///b"}, force: true, swept: true},
 	} {
 		state := t.TempDir()
 		run, err := harness.NewRun(harness.RunConfig{
@@ -98,7 +98,7 @@ func TestRunIsSweptOnlyOnItsEngine(t *testing.T) {
 		if err := run.Leave(false); err != nil {
 			t.Fatal(err)
 		}
-		sweeper := Sweeper{Runtimes: []harness.Runtime{resident{engine: c.current}}, StateDir: state}
+		sweeper := Sweeper{Runtimes: []harness.Runtime{engineRuntime{engine: c.current}}, StateDir: state}
 		sweep := sweeper.Dead
 		if c.force {
 			sweep = sweeper.Forced

@@ -12,7 +12,7 @@ import (
 // A listener stands in for etcd. The error must include the reason whether the wait gives up or the context times out first.
 func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 	errTimeout := errors.New("it took too long")
-	for name, ready := range map[string]time.Duration{"given up": time.Second, "timeout": 8 * time.Second} {
+	for name, ready := range map[string]time.Duration{"wait gives up": time.Second, "timeout": 8 * time.Second} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeoutCause(t.Context(), 6*time.Second, errTimeout)
@@ -49,7 +49,7 @@ func startsAfter(t *testing.T, delay time.Duration) (endpoint string) {
 
 // A listener stands in for etcd.
 func TestRunbookThatKeepsEtcdInForeground(t *testing.T) {
-	endpoint := startsAfter(t, 1500*time.Millisecond) // after it was seen down
+	endpoint := startsAfter(t, 1500*time.Millisecond) // late enough to be seen as down first
 	writable := make(chan struct{})
 	idle := func(context.Context) bool { return false }
 	lingering := make(chan error, 1)

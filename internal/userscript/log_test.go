@@ -12,14 +12,14 @@ func TestLogIsBounded(t *testing.T) {
 		"one long line": `head -c 20000000 /dev/zero | tr '\0' x; echo`,
 		"many lines":    `yes "$(printf %0999d 0)" | head -n 20000`,
 		"many steps":    `yes "::step::$(printf %0999d 0)" | head -n 5000`,
-		"cut secret":    `head -c 8185 /dev/zero | tr '\0' x; echo hunter2hunter2`,
+		"split secret":  `head -c 8185 /dev/zero | tr '\0' x; echo hunter2hunter2`,
 	} {
 		var stepBytes atomic.Int64
 		p := program(t, "echo first; "+lines+"; printf last")
 		p.Secrets = []string{"hunter2hunter2"}
 		p.Step = func(name string) { stepBytes.Add(int64(len(name))) }
 		if code, err := p.Run(t.Context()); code != 0 || err != nil {
-			t.Fatalf("%s: exit code %d, %v", name, code, err)
+			t.Fatalf("%s: got exit code %d, %v; want 0", name, code, err)
 		}
 		data, err := os.ReadFile(p.Log)
 		if err != nil {
@@ -27,10 +27,10 @@ func TestLogIsBounded(t *testing.T) {
 		}
 		log := string(data)
 		if len(log) > 4<<20 || stepBytes.Load() > 1<<20 {
-			t.Errorf("%s: the log has %d bytes, and the steps have %d", name, len(log), stepBytes.Load())
+			t.Errorf("%s: got %d bytes of log and %d bytes of step names, want at most 4 MiB and 1 MiB", name, len(log), stepBytes.Load())
 		}
 		if !strings.HasPrefix(log, "first\n") || !strings.HasSuffix(log, "\nlast") || strings.Contains(log, "hunter") {
-			t.Errorf("%s: the log starts with %.20q and ends with %q", name, log, log[max(len(log)-40, 0):])
+			t.Errorf("%s: got log %.20q ... %q, want the first and last lines and no secret", name, log, log[max(len(log)-40, 0):])
 		}
 	}
 }
@@ -38,7 +38,7 @@ func TestLogIsBounded(t *testing.T) {
 func TestRunReturnsAfterLongUnterminatedLine(t *testing.T) {
 	for _, length := range []string{"4095", "8190", "8191", "8192", "12287"} {
 		if code, err := program(t, "head -c "+length+` /dev/zero | tr '\0' x`).Run(t.Context()); code != 0 || err != nil {
-			t.Errorf("%s bytes: exit code %d, %v", length, code, err)
+			t.Errorf("%s bytes: got exit code %d, %v; want 0", length, code, err)
 		}
 	}
 }

@@ -54,7 +54,7 @@ func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 	}
 }
 
-func TestCutTruncatesFiles(t *testing.T) {
+func TestFileSizeLimitTruncatesFiles(t *testing.T) {
 	p := program(t, "head -c 100000 /dev/zero >backup.db")
 	p.Command = WithFileSizeLimit(p.Command)
 	if code, err := p.Run(t.Context()); code == 0 || err != nil {
@@ -65,7 +65,7 @@ func TestCutTruncatesFiles(t *testing.T) {
 	}
 }
 
-func TestRunCutDetectsSkippedBackup(t *testing.T) {
+func TestRunTruncatedDetectsSkippedBackup(t *testing.T) {
 	for lines, want := range map[string]bool{
 		"exit 0": false,
 		"head -c 100000 /dev/zero >new || exit 0":              true,

@@ -67,7 +67,7 @@ func TestLostGrantIsLostWrite(t *testing.T) {
 	}
 }
 
-// TestMissingLeaseNeedsRecordedRevocation judges a source that lacks a lease whose TTL had not passed. Only a revocation that etcd may have
+// TestMissingLeaseNeedsRecordedRevocation judges a backup that lacks a lease that had not yet expired. Only a revocation that etcd may have
 // applied explains this. Without one, etcd has lost the lease.
 func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {
 	now := time.Unix(1_700_000_000, 0)
@@ -117,10 +117,10 @@ func TestMemberExitIsReported(t *testing.T) {
 	}
 }
 
-// TestWorkloadStartsOnExistingData starts the ledger on a cluster that has data. Keys of that base must be restored too.
+// TestWorkloadStartsOnExistingData starts the ledger on a cluster that already has keys. Those keys must be restored too.
 func TestWorkloadStartsOnExistingData(t *testing.T) {
 	whole, history, keyspace := small()
-	half := func() *world {
+	build := func() *world {
 		w := *whole.world
 		w.keepOldCluster()
 		w.history = nil
@@ -135,7 +135,7 @@ func TestWorkloadStartsOnExistingData(t *testing.T) {
 		}
 		return &w
 	}
-	if v := judged(t, half()); v.Outcome != Intact {
+	if v := judged(t, build()); v.Outcome != Intact {
 		t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 	}
 	for name, c := range map[string]struct {
@@ -144,9 +144,9 @@ func TestWorkloadStartsOnExistingData(t *testing.T) {
 	}{
 		"lost":    {func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] }, Missing},
 		"changed": {func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "other"; return keys }, Changed},
-		"renewed": {func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Version++; return keys }, Changed},
+		"version": {func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Version++; return keys }, Changed},
 	} {
-		w := half()
+		w := build()
 		for i := range w.members {
 			w.members[i].keyspace = c.change(w.members[i].keyspace)
 		}

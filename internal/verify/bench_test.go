@@ -34,7 +34,7 @@ func benchKey(i int) ledger.Key { return ledger.Key(fmt.Sprintf("bench/key-%08d"
 func benchDigest(i int) string { return fmt.Sprintf("%032x", i) }
 
 func benchRecord(i int) ledger.Record {
-	round := i / benchKeys // 7919 and benchKeys share no factor, so each round writes each key once
+	round := i / benchKeys // 7919 and benchKeys are coprime, so each round writes each key once
 	first := i % benchKeys
 	return ledger.Record{
 		Rev: int64(i) + 2, Key: benchKey(i), Digest: benchDigest(i), Create: int64(first) + 2, Mod: int64(i) + 2, Version: int64(round) + 1,
@@ -136,7 +136,7 @@ func fileScratch(tb testing.TB) ledger.Scratch {
 	}
 }
 
-// samplePeak returns the greatest RssAnon seen, in KiB.
+// samplePeak returns the highest RssAnon seen, in KiB.
 func samplePeak(stop <-chan struct{}) int64 {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()

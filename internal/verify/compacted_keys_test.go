@@ -23,7 +23,7 @@ func newScript(restorePoint, compacted int64) script {
 	return script{w}
 }
 
-// wrote adds an entry; revision 0 makes it unknown.
+// wrote adds a ledger entry. Revision 0 means that its outcome is unknown.
 func (s script) wrote(worker int, rev int64, changes ...ledger.Change) {
 	at := time.Unix(1_700_000_000+int64(len(s.entries)), 0).UTC()
 	e := ledger.Entry{
@@ -40,6 +40,7 @@ func (s script) wrote(worker int, rev int64, changes ...ledger.Change) {
 func put(key ledger.Key, digest string) ledger.Change { return ledger.Change{Key: key, Digest: digest} }
 func del(key ledger.Key) ledger.Change                { return ledger.Change{Key: key, Delete: true} }
 
+// holds sets the history and keyspace of the backup and all members, and returns the verdict.
 func (s script) holds(records []ledger.Record, pairs []ledger.KeyValue) Verdict {
 	s.everywhere(func([]ledger.Record) []ledger.Record { return records }, func([]ledger.KeyValue) []ledger.KeyValue { return pairs })
 	v, err := Judge(s.evidence(), Output{Scratch: inMemory})
@@ -66,7 +67,7 @@ func TestBelowTheCompactionPoint(t *testing.T) {
 	a1 := ledger.KeyValue{Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}
 	b1 := ledger.KeyValue{Key: "b", Digest: "b1", Create: 3, Mod: 3, Version: 1}
 	other := ledger.KeyValue{Key: "a", Digest: "tampered", Create: 2, Mod: 4, Version: 2}
-	nobody := ledger.KeyValue{Key: "n", Digest: "x", Create: 2, Mod: 2, Version: 1}
+	phantom := ledger.KeyValue{Key: "n", Digest: "x", Create: 2, Mod: 2, Version: 1}
 	future := ledger.KeyValue{Key: "n", Digest: "x", Create: 6, Mod: 6, Version: 1}
 	c := keyValueOf(record)
 	if v := build().holds(history, []ledger.KeyValue{a2, c}); v.Outcome != Intact {
@@ -81,8 +82,8 @@ func TestBelowTheCompactionPoint(t *testing.T) {
 		{"stale", []ledger.KeyValue{a1, c}, want{Damaged, Changed, "", "a", 4}},
 		{"changed", []ledger.KeyValue{other, c}, want{Damaged, Changed, "", "a", 4}},
 		{"undeleted", []ledger.KeyValue{a2, b1, c}, want{Damaged, Undeleted, "", "b", 5}},
-		{"phantom", []ledger.KeyValue{a2, c, nobody}, want{Damaged, Phantom, "", "n", 2}},
-		{"without its history", []ledger.KeyValue{a2, c, future}, want{Damaged, Phantom, "", "n", 6}},
+		{"phantom", []ledger.KeyValue{a2, c, phantom}, want{Damaged, Phantom, "", "n", 2}},
+		{"key without a history record", []ledger.KeyValue{a2, c, future}, want{Damaged, Phantom, "", "n", 6}},
 	} {
 		t.Run(test.name, func(t *testing.T) { mustFind(t, build().holds(history, test.pairs), test.want) })
 	}
@@ -154,7 +155,7 @@ func (s script) unknown(worker int) script {
 	return s
 }
 
-// TestUnknownDeletesAreCounted deletes and puts one key in turn.
+// TestUnknownDeletesAreCounted alternately puts and deletes one key.
 func TestUnknownDeletesAreCounted(t *testing.T) {
 	history := []ledger.Record{
 		{Rev: 2, Key: "a", Digest: "a1", Create: 2, Mod: 2, Version: 1}, {Rev: 3, Key: "a", Delete: true},
@@ -176,7 +177,7 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 	}
 	one := build(func(s script) { s.wrote(2, 0, del("a")) })
 	mustFind(t, one.holds(history, keyspace), want{Damaged, Phantom, "", "a", 5})
-	late := build(func(s script) { s.wrote(1, 0, del("a")); s.wrote(2, 0, del("a")) }) // worker 1 had seen revision 4 before
+	late := build(func(s script) { s.wrote(1, 0, del("a")); s.wrote(2, 0, del("a")) }) // worker 1 has already seen revision 4
 	if v := late.holds(history, keyspace); v.Outcome != Intact {
 		t.Errorf("each delete above its worker's last revision: got findings %+v, want none", v.Findings)
 	}
@@ -186,8 +187,8 @@ func TestUnknownDeletesAreCounted(t *testing.T) {
 	mustFind(t, part.holds(history, keyspace), want{Damaged, Torn, "", "a", 5})
 }
 
-// TestTombstoneTakenOutOfAnUnknownTransaction removes a record so that only the gap in the sub-revisions reveals it.
-func TestTombstoneTakenOutOfAnUnknownTransaction(t *testing.T) {
+// TestTombstoneRemovedFromUnknownTransaction removes a record so that only the gap in the sub-revisions reveals it.
+func TestTombstoneRemovedFromUnknownTransaction(t *testing.T) {
 	s := newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
 	s.wrote(2, 0, del("a"), del("b"))
@@ -203,7 +204,7 @@ func TestTombstoneTakenOutOfAnUnknownTransaction(t *testing.T) {
 	mustFind(t, s.holds(history, []ledger.KeyValue{keyValueOf(history[2])}), want{Damaged, Torn, "", "a", 3})
 }
 
-func TestHistoryHasNoHoles(t *testing.T) {
+func TestHistoryHasNoGaps(t *testing.T) {
 	s := newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
 	s.wrote(1, 4, put("a", "a2"))

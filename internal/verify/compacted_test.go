@@ -22,12 +22,12 @@ func compacted() *world {
 		m.history = nil
 		m.keyspace = append([]ledger.KeyValue{written}, m.keyspace...)
 	}
-	w.misread = true // the members have the hash of their own revision
+	w.misread = true // the members report the hash at their own revision
 	return w
 }
 
-// on applies change to every member's keys, except for the key of the first write.
-func (w *world) on(change func(keys []ledger.KeyValue) []ledger.KeyValue) {
+// changeKeys applies change to every member's keys, except for the key of the first write.
+func (w *world) changeKeys(change func(keys []ledger.KeyValue) []ledger.KeyValue) {
 	for i := range w.members {
 		m := &w.members[i]
 		m.keyspace = append(m.keyspace[:1:1], change(slices.Clone(m.keyspace[1:]))...)
@@ -46,18 +46,18 @@ func TestRunbookCompactsRestoredCluster(t *testing.T) {
 		want   want
 	}{
 		{"a value differs", func(w *world) {
-			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
+			w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
 		}, want{outcome: Damaged, kind: Changed, member: "m1", key: "k00"}},
 		{"a key is not in the backup", func(w *world) {
-			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
+			w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue {
 				return append(keys, ledger.KeyValue{Key: "z", Create: 2, Mod: 2, Version: 1})
 			})
 		}, want{outcome: Damaged, kind: Phantom, member: "m1", key: "z"}},
-		{"a key was deleted, or is lost", func(w *world) {
-			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
+		{"a key was deleted or lost", func(w *world) {
+			w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
 		}, want{outcome: Inconclusive, kind: NoEvidence}},
-		{"a key was written again", func(w *world) {
-			w.on(func(keys []ledger.KeyValue) []ledger.KeyValue {
+		{"a key was overwritten", func(w *world) {
+			w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue {
 				keys[0].Mod = w.ev.Canary.Revision
 				keys[0].Digest = "x"
 				return keys
@@ -86,7 +86,7 @@ func TestRunbookCompactsRestoredCluster(t *testing.T) {
 				}
 			}
 		}
-		w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
+		w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue { return keys[1:] })
 		if v := judged(t, w); v.Outcome != Intact {
 			t.Errorf("got %s with findings %+v, want intact", v.Outcome, v.Findings)
 		}
@@ -105,9 +105,9 @@ func TestRunbookCompactsContinuedCluster(t *testing.T) {
 		t.Fatalf("got %s, findings %+v, compared %+v; want intact", v.Outcome, v.Findings, v.Compared)
 	}
 	w := build()
-	w.on(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
+	w.changeKeys(func(keys []ledger.KeyValue) []ledger.KeyValue { keys[0].Digest = "x"; return keys })
 	mustFind(t, judged(t, w), want{outcome: Damaged, kind: Changed, key: "k00"})
 	w = build()
-	w.on(func([]ledger.KeyValue) []ledger.KeyValue { return nil })
+	w.changeKeys(func([]ledger.KeyValue) []ledger.KeyValue { return nil })
 	mustFind(t, judged(t, w), want{outcome: Inconclusive, kind: NoEvidence})
 }

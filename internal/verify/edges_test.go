@@ -26,14 +26,14 @@ func TestNothingComparedIsInconclusive(t *testing.T) {
 	compacted.ev.Source.Compacted = 4
 	mustFind(t, compacted.holds(nil, keyspace), want{Inconclusive, NoEvidence, "", "", 0})
 
-	elsewhere, history, keyspace := small() // every member was read at another revision
+	elsewhere, history, keyspace := small() // every member was read at a different revision
 	for i := range elsewhere.members {
 		elsewhere.members[i].ReadAt = 3
 	}
 	v := elsewhere.holds(history, keyspace)
 	mustFind(t, v, want{Inconclusive, NoEvidence, "", "", 0})
 	if v.Compared.Members != 0 {
-		t.Errorf("compared: %+v", v.Compared)
+		t.Errorf("got %+v, want no members compared", v.Compared)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestPartialTransactions(t *testing.T) {
 
 func TestLostDeleteOfAnAbsentKeyResurrectsNothing(t *testing.T) {
 	s, history, keyspace := small()
-	s.wrote(1, 5, put("a", "a2")) // a is in the history, but deleted at R
+	s.wrote(1, 5, put("a", "a2")) // a is in the history, but deleted at the restore point
 	s.wrote(1, 6, del("a"))
 	if v := s.holds(history, keyspace); v.Outcome != Intact || v.Loss.Writes != 2 || v.Loss.Resurrected != 0 {
 		t.Errorf("got loss %+v, want no resurrected key", v.Loss)
@@ -196,9 +196,9 @@ func TestLedgerWithSequenceGaps(t *testing.T) {
 		tamper func(all []ledger.Entry) []ledger.Entry
 		want   Outcome
 	}{
-		"whole":           {func(all []ledger.Entry) []ledger.Entry { return all }, Intact},
-		"lost write gone": {func(all []ledger.Entry) []ledger.Entry { return slices.Delete(all, last-2, last-1) }, Inconclusive},
-		"lost write twice": {
+		"intact":        {func(all []ledger.Entry) []ledger.Entry { return all }, Intact},
+		"entry removed": {func(all []ledger.Entry) []ledger.Entry { return slices.Delete(all, last-2, last-1) }, Inconclusive},
+		"entry duplicated": {
 			func(all []ledger.Entry) []ledger.Entry { return slices.Insert(all, last, all[last]) }, Inconclusive},
 		"empty line": {func(all []ledger.Entry) []ledger.Entry { return append(all, ledger.Entry{}) }, Inconclusive},
 	} {
@@ -211,7 +211,7 @@ func TestLedgerWithSequenceGaps(t *testing.T) {
 	}
 }
 
-// TestUnknownDeletesAreReassigned has two transactions in flight. Both can explain the first revision, but only one the second.
+// TestUnknownDeletesAreReassigned has two transactions in flight. Both can explain the first revision, but only one can explain the second.
 func TestUnknownDeletesAreReassigned(t *testing.T) {
 	s := newScript(8, 0)
 	s.wrote(1, 2, put("a", "a1"))

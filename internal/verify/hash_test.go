@@ -9,7 +9,7 @@ import (
 func TestHashKVContradictsData(t *testing.T) {
 	for name, c := range map[string]struct {
 		tamper func(*world)
-		says   string
+		want   string
 	}{
 		"no history":          {func(w *world) { w.members[1].history = nil }, "although the HashKV values match"},
 		"a key is missing":    {func(w *world) { w.members[1].keyspace = w.members[1].keyspace[1:] }, "although the HashKV values match"},
@@ -18,14 +18,14 @@ func TestHashKVContradictsData(t *testing.T) {
 		for _, bySource := range []bool{false, true} {
 			w := newWorld(seeded(3), ordinary)
 			if bySource {
-				w = alone(w)
+				w = backupOnly(w)
 			}
 			w.misread = true
 			c.tamper(w)
 			v := judged(t, w)
-			if v.Outcome != Damaged || v.Findings[0].Member != "m2" || !strings.Contains(v.Findings[0].Text, c.says) {
+			if v.Outcome != Damaged || v.Findings[0].Member != "m2" || !strings.Contains(v.Findings[0].Text, c.want) {
 				t.Errorf("%s, backup only %t: got %s with %+v, want damaged with a finding for m2 containing %q",
-					name, bySource, v.Outcome, v.Findings[:1], c.says)
+					name, bySource, v.Outcome, v.Findings[:1], c.want)
 			}
 		}
 	}

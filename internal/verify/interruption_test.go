@@ -6,20 +6,20 @@ import (
 )
 
 func TestJudgeInterruptionsReportsUnsafeStates(t *testing.T) {
-	fine := []Leftover{
+	safe := []Leftover{
 		{Start: Ending{Kind: Refused}, Again: &Ending{Kind: Complete}},
 		{Number: 1, After: "mkdir member", Start: Ending{Kind: Complete}},
 		{Number: 2, After: "create member/snap/db", Start: Ending{Kind: Waits}},
 		{Number: 5, After: "mkdir staging", Start: Ending{Kind: OldData}},
 	}
-	if v := judgeInterruptions([]Interruption{{Leftovers: fine}}); v.Outcome != Intact || v.FindingCount != 0 {
-		t.Errorf("%+v", v)
+	if v := judgeInterruptions([]Interruption{{Leftovers: safe}}); v.Outcome != Intact || v.FindingCount != 0 {
+		t.Errorf("only safe states: got %+v, want intact without findings", v)
 	}
 	if v := judgeInterruptions(nil); v.Outcome != Inconclusive {
-		t.Errorf("nothing was tried, and the verdict is %s", v.Outcome)
+		t.Errorf("no interruptions: got %s, want inconclusive", v.Outcome)
 	}
 	v := judgeInterruptions([]Interruption{
-		{Leftovers: append(slices.Clone(fine), Leftover{Number: 3, After: "write member/snap/db", Start: Ending{Kind: Mute}},
+		{Leftovers: append(slices.Clone(safe), Leftover{Number: 3, After: "write member/snap/db", Start: Ending{Kind: Mute}},
 			Leftover{Number: 4, After: "mkdir member/wal", Start: Ending{Kind: Refused}, Again: &Ending{Kind: Empty}})},
 		{Beside: 2, PowerLoss: true, Leftovers: []Leftover{
 			{Start: Ending{Kind: Empty, Member: "m1"}}, {Number: 1, After: "sync member", Start: Ending{Kind: Idle}},
@@ -36,6 +36,6 @@ func TestJudgeInterruptionsReportsUnsafeStates(t *testing.T) {
 		"never-led: power lost after sync member: etcd starts, but never has a leader",
 	}
 	if v.Outcome != Damaged || !slices.Equal(texts, want) {
-		t.Errorf("%s, findings %q", v.Outcome, texts)
+		t.Errorf("got %s with findings %q, want damaged with %q", v.Outcome, texts, want)
 	}
 }

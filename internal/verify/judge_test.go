@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-// failer is what *testing.T and *rapid.T share.
+// failer is implemented by both *testing.T and *rapid.T.
 type failer interface {
 	Helper()
 	Fatalf(format string, args ...any)
@@ -28,7 +28,7 @@ func TestUntouchedWorldIsIntact(t *testing.T) {
 		spec.compact = rapid.Bool().Draw(t, "compact")
 		v := judged(t, newWorld(roll, spec))
 		if v.Outcome == Damaged || (v.Outcome != Intact && !spec.compact) {
-			t.Fatalf("%s: %+v", v.Outcome, v.Findings)
+			t.Fatalf("got %s with findings %+v, want intact (or inconclusive if compacted)", v.Outcome, v.Findings)
 		}
 	})
 }

@@ -27,7 +27,7 @@ func upTo(history []ledger.Record, revision int64) []ledger.Record {
 	return slices.DeleteFunc(slices.Clone(history), func(r ledger.Record) bool { return r.Rev > revision })
 }
 
-// replayed returns the history of a store to which these changes were applied one by one, from the revision on.
+// replayed applies the records one by one to an empty store at revision from, and returns the resulting history.
 func replayed(history []ledger.Record, from int64) []ledger.Record {
 	s := newStore()
 	s.rev = from
@@ -56,14 +56,14 @@ func TestFindOrigin(t *testing.T) {
 			// Putting and then deleting a key leaves the keyspace unchanged.
 			same := slices.Equal(keyspaceAt(t, old, found.Revision), keys)
 			if !same || found.Revision < revision || found.Renumbered || found.Duplicates > 0 || found.Known != int64(len(keys)) {
-				t.Fatalf("seed %d: want revision %d of %d, got %+v", seed, revision, last, found)
+				t.Fatalf("seed %d: got %+v, want revision %d of %d", seed, found, revision, last)
 			}
 			if len(keys) < 3 {
 				continue
 			}
 			lacking := slices.Delete(slices.Clone(keys), 1, 2)
 			if found = findOrigin(t, old, upTo(old, revision), lacking); found.Revision < revision-len64(old)/8 {
-				t.Errorf("seed %d, one key missing: want revision %d, got %+v", seed, revision, found)
+				t.Errorf("seed %d, one key missing: got %+v, want revision %d", seed, found, revision)
 			}
 		}
 	}
@@ -91,7 +91,7 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	again = replayed(slices.Concat(base, overlap, rest), 1)
 	found = findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
 	if !found.Renumbered || found.Duplicates != int64(puts) || found.DuplicateKey == "" || found.Revision != last {
-		t.Errorf("want %d duplicate puts, got %+v", puts, found)
+		t.Errorf("got %+v, want %d duplicate puts", found, puts)
 	}
 }
 

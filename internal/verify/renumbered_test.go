@@ -15,7 +15,7 @@ func TestKeysThatArePutAgainMayHaveLowerRevisions(t *testing.T) {
 			findings: newFindings(Format),
 		}
 		if j.checkCanary(); j.findings.count != found {
-			t.Errorf("renumbered %v: %d findings", renumbered, j.findings.count)
+			t.Errorf("renumbered %v: got %d findings, want %d", renumbered, j.findings.count, found)
 		}
 		if renumbered && (len(j.findings.hazards) != 1 || !strings.Contains(j.findings.hazards[0].Text, "--bump-revision")) {
 			t.Errorf("got hazards %+v, want a warning about watches", j.findings.hazards)

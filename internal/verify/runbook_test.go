@@ -10,24 +10,24 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
-// TestABackupOfTheRestoredClusterItself is about a cluster that was recovered with --force-new-cluster, or saved after its restore. It
-// has the IDs of the backup without a mistake.
-func TestABackupOfTheRestoredClusterItself(t *testing.T) {
-	w := alone(newWorld(seeded(3), ordinary))
+// TestBackupOfRestoredClusterIsInconclusive covers a cluster that was recovered with --force-new-cluster, or backed up after its
+// restore. Such a cluster legitimately has the same IDs as the backup.
+func TestBackupOfRestoredClusterIsInconclusive(t *testing.T) {
+	w := backupOnly(newWorld(seeded(3), ordinary))
 	w.ev.Runbook = &ExternalRecovery{ReadOnly: true, Old: true}
 	w.ev.Identity.OldMembers = []identity.MemberID{w.members[0].ID}
 	v := judged(t, w)
 	mustFind(t, v, want{Inconclusive, NoEvidence, "", "", 0})
 	if c := claimNamed(t, v, claimIdentity); v.FindingCount > 1 || c.State != LeftOut {
-		t.Errorf("%+v, %+v", c, v.Findings)
+		t.Errorf("got claim %+v and findings %+v, want a skipped claim and one finding", c, v.Findings)
 	}
 	w.members[0].keyspace = w.members[0].keyspace[1:]
 	if v := judged(t, w); v.Outcome != Damaged {
-		t.Errorf("other data: %+v", v)
+		t.Errorf("different data: got %+v, want damaged", v)
 	}
 }
 
-// TestStoredRunsKeepTheirVerdicts is about what earlier releases noted of a restore.
+// TestStoredRunsKeepTheirVerdicts judges recovery records in the formats that earlier releases stored.
 func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 	for stored, want := range map[string]Outcome{
 		`{"exitCode": 3}`:                                Damaged,
@@ -61,7 +61,7 @@ func TestStoredRunsKeepTheirVerdicts(t *testing.T) {
 			t.Fatal(err)
 		}
 		if v := judged(t, w); v.Outcome != want {
-			t.Errorf("%s: %s, want %s: %+v", stored, v.Outcome, want, v.Findings)
+			t.Errorf("%s: got %s, want %s; findings %+v", stored, v.Outcome, want, v.Findings)
 		}
 	}
 }
@@ -77,11 +77,11 @@ func TestEachCauseHasItsOwnLine(t *testing.T) {
 		"members that formed a separate cluster: m1", "no response from m2, m3", "a learner", "a default token",
 	}
 	if !slices.Equal(texts, want) {
-		t.Errorf("%q", texts)
+		t.Errorf("got %q, want %q", texts, want)
 	}
 }
 
-func TestMembersOutsideTheLargestClusterAreNamed(t *testing.T) {
+func TestMembersOutsideTheLargestClusterAreReported(t *testing.T) {
 	member := func(name string, cluster, id, leader uint64) MemberStatus {
 		return MemberStatus{Name: name, Cluster: identity.ClusterID(cluster), Member: identity.MemberID(id), Leader: identity.MemberID(leader)}
 	}
@@ -93,39 +93,39 @@ func TestMembersOutsideTheLargestClusterAreNamed(t *testing.T) {
 		third MemberStatus
 		want  ExternalRecovery
 	}{
-		"one cluster":                {member("m3", 7, 3, 1), ExternalRecovery{}},
-		"another cluster ID":         {member("m3", 8, 3, 3), ExternalRecovery{Elsewhere: []string{"m3"}}},
-		"alone, with the same ID":    {member("m3", 7, 3, 3), ExternalRecovery{Apart: []string{"m3"}}},
-		"a member ID that is taken":  {member("m3", 7, 1, 1), ExternalRecovery{Apart: []string{"m3"}}},
-		"no leader":                  {member("m3", 7, 3, 0), ExternalRecovery{Leaderless: []string{"m3"}}},
-		"no answer":                  {silent, ExternalRecovery{Missing: []string{"m3"}}},
-		"only an answer to members":  {silentElsewhere, ExternalRecovery{Elsewhere: []string{"m3"}}},
-		"no room for another change": {full, ExternalRecovery{Alarms: []string{"NOSPACE"}}},
+		"one cluster":               {member("m3", 7, 3, 1), ExternalRecovery{}},
+		"different cluster ID":      {member("m3", 8, 3, 3), ExternalRecovery{Elsewhere: []string{"m3"}}},
+		"separate, same cluster ID": {member("m3", 7, 3, 3), ExternalRecovery{Apart: []string{"m3"}}},
+		"duplicate member ID":       {member("m3", 7, 1, 1), ExternalRecovery{Apart: []string{"m3"}}},
+		"no leader":                 {member("m3", 7, 3, 0), ExternalRecovery{Leaderless: []string{"m3"}}},
+		"no response":               {silent, ExternalRecovery{Missing: []string{"m3"}}},
+		"only member list responds": {silentElsewhere, ExternalRecovery{Elsewhere: []string{"m3"}}},
+		"NOSPACE alarm":             {full, ExternalRecovery{Alarms: []string{"NOSPACE"}}},
 	} {
 		var got ExternalRecovery
 		got.Note([]MemberStatus{member("m1", 7, 1, 1), member("m2", 7, 2, 1), c.third})
 		if got.Members = nil; !reflect.DeepEqual(got, c.want) {
-			t.Errorf("%s: %+v", name, got)
+			t.Errorf("%s: got %+v, want %+v", name, got, c.want)
 		}
 	}
 }
 
-func TestWrongDataAfterARunbookHasACure(t *testing.T) {
+func TestWrongDataAfterRunbookHasRemedy(t *testing.T) {
 	w := newWorld(seeded(3), ordinary)
 	w.members[0].keyspace = w.members[0].keyspace[1:]
 	if v := judged(t, w); v.Findings[0].Do != "" {
-		t.Errorf("the drill has restored it: %+v", v.Findings[0])
+		t.Errorf("restored by the drill: got %+v, want no remedy", v.Findings[0])
 	}
 	w.ev.Runbook = &ExternalRecovery{Program: "restore.sh"}
 	if v := judged(t, w); v.Findings[0].Do == "" {
-		t.Errorf("%+v", v.Findings[0])
+		t.Errorf("restored by a runbook: got %+v, want a remedy", v.Findings[0])
 	}
 }
 
 // TestTheHashOfACompactedRevision covers members that were compacted at the restored revision. One returns the hash from before the
 // compaction. Another has been restarted, so it returns the current hash.
 func TestTheHashOfACompactedRevision(t *testing.T) {
-	w := alone(newWorld(seeded(3), ordinary))
+	w := backupOnly(newWorld(seeded(3), ordinary))
 	w.ev.Runbook = &ExternalRecovery{ReadOnly: true}
 	w.ev.Source.HashFrom, w.members[0].HashFrom, w.members[1].HashFrom = 3, 3, -1
 	w.members[1].HashKV++
@@ -140,6 +140,6 @@ func TestTheHashOfACompactedRevision(t *testing.T) {
 	ev := w.evidence()
 	ev.Restored[1].Extent, ev.Restored[1].History, ev.Restored[1].Keyspace = HashOnly, nil, nil
 	if v, err := Judge(ev, Output{Scratch: inMemory}); v.Outcome != Inconclusive || err != nil {
-		t.Errorf("nothing else was read: %s: %+v, %v", v.Outcome, v.Findings, err)
+		t.Errorf("only the hash was read: got %s, findings %+v, error %v; want inconclusive", v.Outcome, v.Findings, err)
 	}
 }

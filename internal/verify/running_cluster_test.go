@@ -16,16 +16,16 @@ func TestRunningClusterDivergence(t *testing.T) {
 		"different revision": {[]MemberHash{quiet("a", 50), quiet("b", 50), quiet("c", 40)}, "member c differs from a and b"},
 		"the first differs":  {[]MemberHash{quiet("a", 40), quiet("b", 50), quiet("c", 50)}, "member a differs from b and c"},
 		"different hash":     {[]MemberHash{busy("a", 77), busy("b", 77), busy("c", 78)}, "member c differs from a and b"},
-		"two of two":         {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
-		"two of five": {[]MemberHash{busy("a", 1), busy("b", 77), busy("c", 77), busy("d", 2), busy("e", 77)},
+		"one of two differs": {[]MemberHash{quiet("a", 50), quiet("b", 40)}, "member b differs from a"},
+		"two of five differ": {[]MemberHash{busy("a", 1), busy("b", 77), busy("c", 77), busy("d", 2), busy("e", 77)},
 			"members a and d differ from b, c and e"},
-		"one is unreadable":      {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
-		"later Raft index":       {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
-		"other compaction point": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
-		"members being written":  {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
+		"one is unreadable":  {[]MemberHash{{Member: "a", Fault: "no answer"}, quiet("b", 50), quiet("c", 40)}, "member c differs from b"},
+		"later Raft index":   {[]MemberHash{quiet("a", 50), {Member: "b", Fault: "x", Applied: index + 1, Revision: 51}}, none},
+		"compaction differs": {[]MemberHash{busy("a", 77), {Member: "b", HashKV: 78, From: 20}}, none},
+		"writes in progress": {[]MemberHash{{Member: "a", Fault: "x", Revision: 50}, {Member: "b", Fault: "x", Revision: 51}}, none},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := alone(newWorld(seeded(3), ordinary))
+			w := backupOnly(newWorld(seeded(3), ordinary))
 			w.ev.Living = c.living
 			v := judged(t, w)
 			got := none
@@ -36,7 +36,7 @@ func TestRunningClusterDivergence(t *testing.T) {
 				c.want = "Your running cluster is inconsistent: " + c.want + ". Fix this first. " + divergenceRemedy
 			}
 			if got != c.want || (v.Outcome == Damaged) != (c.want != none) {
-				t.Errorf("%s: %q, want %q", v.Outcome, got, c.want)
+				t.Errorf("got %s with finding %q, want %q", v.Outcome, got, c.want)
 			}
 		})
 	}

@@ -97,7 +97,7 @@ func TestSharedClusterIdentity(t *testing.T) {
 	}{
 		"new":  {func(*Evidence) {}, Intact, 0},
 		"same": {sameID, Damaged, 0},
-		"same, others added anew": {func(ev *Evidence) {
+		"same, other members re-added": {func(ev *Evidence) {
 			sameID(ev)
 			ev.Identity.Rejoined = true
 		}, Intact, 1},
@@ -106,7 +106,8 @@ func TestSharedClusterIdentity(t *testing.T) {
 	} {
 		v := judgeShared(t, newWorld(seeded(4), ordinary), c.change)
 		if v.Outcome != c.outcome || len(v.Hazards) != 1+c.hazards {
-			t.Errorf("%s: %s, %s: %+v", name, v.Outcome, fmt.Sprint(v.Hazards), v.Findings)
+			t.Errorf("%s: got %s, hazards %s, findings %+v; want %s with %d hazards",
+				name, v.Outcome, fmt.Sprint(v.Hazards), v.Findings, c.outcome, 1+c.hazards)
 		}
 	}
 }

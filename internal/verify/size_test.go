@@ -10,7 +10,7 @@ func TestExpectedSize(t *testing.T) {
 		{Name: "a", Member: 1},
 		{Name: "b", Member: 2},
 		{Name: "c", Member: 3, Learner: true},
-		{Name: "http://d:2379", Fault: "no response"}, // a given URL that belongs to no known member
+		{Name: "http://d:2379", Fault: "no response"}, // a user-specified URL that belongs to no known member
 	}
 	for name, c := range map[string]struct {
 		recovery ExternalRecovery

@@ -15,7 +15,7 @@ type stateFixture struct {
 	*world
 	source ledger.State
 	leases []ledger.Lease
-	shown  []ledger.State // by the members
+	shown  []ledger.State // as reported by each member
 	held   [][]ledger.Lease
 	age    time.Duration
 }
@@ -115,7 +115,7 @@ func TestElectionExtendsLeases(t *testing.T) {
 			}
 		}
 		if v := s.verdict(t); v.Outcome != want {
-			t.Errorf("%d s left of %d: %s", left, ttl, v.Outcome)
+			t.Errorf("%d of %d seconds left: got %s, want %s", left, ttl, v.Outcome, want)
 		}
 	}
 }
@@ -139,7 +139,7 @@ func TestStateOfAMember(t *testing.T) {
 		tamper func(s *stateFixture)
 		want   want
 	}{
-		{"auth switched off", func(s *stateFixture) { s.shown[1].Auth.Enabled = false }, want{Damaged, Changed, "m2", "", 0}},
+		{"auth disabled", func(s *stateFixture) { s.shown[1].Auth.Enabled = false }, want{Damaged, Changed, "m2", "", 0}},
 		{"auth revision", func(s *stateFixture) { s.shown[1].Auth.Revision = 6 }, want{Damaged, Changed, "m2", "", 0}},
 		{"user gone", func(s *stateFixture) { s.shown[1].Auth.Users = s.shown[1].Auth.Users[1:] }, want{Damaged, Missing, "m2", "", 0}},
 		{"unexpected user", func(s *stateFixture) { s.shown[1].Auth.Users = append(s.shown[1].Auth.Users, ledger.User{Name: "zoe"}) },
@@ -164,11 +164,11 @@ func TestStateOfAMember(t *testing.T) {
 		{"lease gone", func(s *stateFixture) { s.held[1] = s.held[1][1:] }, want{Damaged, Missing, "m2", "", 0}},
 		{"unexpected lease", func(s *stateFixture) { s.held[1] = append(s.held[1], ledger.Lease{ID: 10, TTL: 5, Left: 5}) },
 			want{Damaged, Stray, "m2", "", 0}},
-		{"lease granted for less", func(s *stateFixture) { s.held[1][0].TTL = 59 }, want{Damaged, Changed, "m2", "", 0}},
+		{"shorter granted TTL", func(s *stateFixture) { s.held[1][0].TTL = 59 }, want{Damaged, Changed, "m2", "", 0}},
 		{"remaining TTL too long", func(s *stateFixture) { s.held[1][0].Left = 60 + 50 + 2 }, want{Damaged, Changed, "m2", "", 0}},
 		{"key not attached", func(s *stateFixture) { s.held[1][0].Keys = []ledger.Key{"b"} }, want{Damaged, Missing, "m2", "a", 0}},
 		{"key attached", func(s *stateFixture) { s.held[1][1].Keys = []ledger.Key{"c"} }, want{Damaged, Stray, "m2", "c", 0}},
-		{"lease of a key not in the source", func(s *stateFixture) { s.leases[0].TTL = 0 }, want{Damaged, Missing, "", "a", 0}},
+		{"key's lease missing from the backup", func(s *stateFixture) { s.leases[0].TTL = 0 }, want{Damaged, Missing, "", "a", 0}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			s := newStateFixture()
@@ -176,7 +176,7 @@ func TestStateOfAMember(t *testing.T) {
 			v := s.verdict(t)
 			mustFind(t, v, test.want)
 			if got := stateClaimOf(v); got.State != Disproved {
-				t.Errorf("claim %+v", got)
+				t.Errorf("got claim %+v, want it to fail", got)
 			}
 		})
 	}
@@ -204,13 +204,13 @@ func TestStateThatMayDiffer(t *testing.T) {
 		"a newer schema":             func(s *stateFixture) { s.shown[1].StorageVersion = "3.10.0" },
 		"no schema version":          func(s *stateFixture) { s.shown[1].StorageVersion = "" },
 		"a downgrade that has ended": func(s *stateFixture) { s.source.DowngradeTo = "3.5.0" },
-		"a storage version that the downgrade of the source has lowered": func(s *stateFixture) {
+		"a storage version lowered by a downgrade in the backup": func(s *stateFixture) {
 			s.source.StorageVersion = "3.6.0"
 			s.source.DowngradeTo = "3.5.0"
 			s.shown[0].StorageVersion = "3.5.0"
 			s.shown[1].StorageVersion = "3.6.0"
 		},
-		"an auth store never used": func(s *stateFixture) {
+		"an unused auth store": func(s *stateFixture) {
 			s.source.Auth = ledger.Auth{}
 			for i := range s.shown {
 				s.shown[i].Auth = ledger.Auth{Revision: 1}
@@ -260,9 +260,9 @@ func TestStateOfContinuedCluster(t *testing.T) {
 	}
 }
 
-// TestWritesBetweenTheReadingOfTwoMembers has etcd apply a grant and a put with a lease after m1 was read and before m3 is. A refused
+// TestWritesBetweenReadsOfTwoMembers has etcd apply a grant and a put with a lease after m1 was read and before m3 is. A refused
 // grant creates no lease, so in that case the lease is unexpected.
-func TestWritesBetweenTheReadingOfTwoMembers(t *testing.T) {
+func TestWritesBetweenReadsOfTwoMembers(t *testing.T) {
 	for outcome, want := range map[ledger.Outcome]Outcome{ledger.Unknown: Intact, ledger.Refused: Damaged} {
 		s := newStateFixture()
 		s.keepOldCluster()
@@ -274,7 +274,7 @@ func TestWritesBetweenTheReadingOfTwoMembers(t *testing.T) {
 			t.Errorf("grant %s: got %s with findings %+v, want %s", outcome, v.Outcome, v.Findings, want)
 		}
 		if text := stateClaimOf(v).Text; want == Intact && !strings.HasPrefix(text, "3/3 members: 2 leases, auth on") {
-			t.Error(text)
+			t.Errorf("got claim %q, want it to count 2 leases on 3/3 members", text)
 		}
 	}
 }

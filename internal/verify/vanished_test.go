@@ -7,23 +7,23 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// TestVanishedLeasedKey puts a leased key below the compaction point. It may be absent only if the lease can have expired.
+// TestVanishedLeasedKey puts a leased key below the compaction point. It may be absent only if the lease could have expired.
 func TestVanishedLeasedKey(t *testing.T) {
 	for name, c := range map[string]struct {
-		ttl    int64
-		struck time.Duration // after the grant
-		held   bool
-		want   Outcome
+		ttl     int64
+		faultAt time.Duration // after the grant
+		held    bool
+		want    Outcome
 	}{
-		"TTL has passed":                         {ttl: 60, struck: time.Hour, want: Intact},
-		"TTL has not passed":                     {ttl: 3600, struck: time.Minute, want: Damaged},
+		"TTL has passed":                         {ttl: 60, faultAt: time.Hour, want: Intact},
+		"TTL has not passed":                     {ttl: 3600, faultAt: time.Minute, want: Damaged},
 		"fault time unknown":                     {ttl: 3600, want: Intact},
-		"lease still exists":                     {ttl: 60, struck: time.Hour, held: true, want: Damaged},
+		"lease still exists":                     {ttl: 60, faultAt: time.Hour, held: true, want: Damaged},
 		"lease still exists, fault time unknown": {ttl: 60, held: true, want: Damaged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newScript(6, 5)
-			s.granted(7, c.ttl, c.struck)
+			s.granted(7, c.ttl, c.faultAt)
 			s.wrote(1, 2, ledger.Change{Key: "a", Digest: "a1", Lease: 7})
 			s.wrote(1, 3, put("b", "b1"))
 			s.wrote(1, 6, put("c", "c1"))
@@ -55,9 +55,9 @@ func TestVanishedLeasedKey(t *testing.T) {
 
 // TestTheLastRevisionIsAnExpiry deletes a leased key after the last acknowledged write, so that only the fault bounds its time.
 func TestTheLastRevisionIsAnExpiry(t *testing.T) {
-	for struck, want := range map[time.Duration]Outcome{2 * time.Hour: Intact, time.Minute: Damaged, 0: Intact} {
+	for faultAt, want := range map[time.Duration]Outcome{2 * time.Hour: Intact, time.Minute: Damaged, 0: Intact} {
 		s := newScript(4, 0)
-		s.granted(7, 3600, struck)
+		s.granted(7, 3600, faultAt)
 		s.wrote(1, 2, ledger.Change{Key: "a", Digest: "a1", Lease: 7})
 		s.wrote(1, 3, put("b", "b1"))
 		history := []ledger.Record{
@@ -66,19 +66,19 @@ func TestTheLastRevisionIsAnExpiry(t *testing.T) {
 			{Rev: 4, Key: "a", Delete: true},
 		}
 		if v := s.holds(history, []ledger.KeyValue{keyValueOf(history[1])}); v.Outcome != want {
-			t.Errorf("fault after %s: got unexpected outcome %s with findings %+v", struck, v.Outcome, v.Findings)
+			t.Errorf("fault after %s: got unexpected outcome %s with findings %+v", faultAt, v.Outcome, v.Findings)
 		}
 	}
 }
 
 // granted adds a lease grant and injects the fault the given time after it. 0 leaves the fault time unknown.
-func (s script) granted(lease, ttl int64, struck time.Duration) {
+func (s script) granted(lease, ttl int64, faultAt time.Duration) {
 	at := time.Unix(1_700_000_000, 0).UTC()
 	s.entries = append(s.entries, ledger.Entry{
 		Worker: 1, Op: ledger.OpGrant, Lease: lease, TTLSeconds: ttl, Call: at, Return: at, Outcome: ledger.Acknowledged, Revision: 1,
 	})
 	s.ev.Outage.SignalAt = time.Time{}
-	if struck > 0 {
-		s.ev.Outage.SignalAt = at.Add(struck)
+	if faultAt > 0 {
+		s.ev.Outage.SignalAt = at.Add(faultAt)
 	}
 }

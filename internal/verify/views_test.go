@@ -7,7 +7,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// small is a drill of three revisions: a put, a transaction that deletes it and puts another, one more put.
+// small returns a drill with three revisions: a put, a transaction that deletes that key and puts a second one, and a final put.
 func small() (s script, history []ledger.Record, keyspace []ledger.KeyValue) {
 	s = newScript(4, 0)
 	s.wrote(1, 2, put("a", "a1"))
@@ -22,7 +22,7 @@ func small() (s script, history []ledger.Record, keyspace []ledger.KeyValue) {
 	return s, history, []ledger.KeyValue{keyValueOf(history[2]), keyValueOf(history[3])}
 }
 
-// TestMemberHistories tampers with what a watch on m2 shows.
+// TestMemberHistories tampers with the history that a watch on m2 returns.
 func TestMemberHistories(t *testing.T) {
 	phantom := ledger.Record{Rev: 5, Key: "p", Digest: "p", Create: 5, Mod: 5, Version: 1}
 	for _, test := range []struct {
@@ -37,7 +37,7 @@ func TestMemberHistories(t *testing.T) {
 		{"phantom in a revision", func(h []ledger.Record) []ledger.Record {
 			return slices.Insert(h, 1, ledger.Record{Rev: 2, Sub: 1, Key: "p", Digest: "p", Create: 2, Mod: 2, Version: 1})
 		}, want{Damaged, Phantom, "m2", "p", 2}},
-		{"phantom below", func(h []ledger.Record) []ledger.Record {
+		{"phantom at the start", func(h []ledger.Record) []ledger.Record {
 			return slices.Insert(h, 0, ledger.Record{Rev: 1, Key: "p", Digest: "p", Create: 1, Mod: 1, Version: 1})
 		}, want{Damaged, Phantom, "m2", "p", 1}},
 		{"value", func(h []ledger.Record) []ledger.Record { h[0].Digest = "x"; return h }, want{Damaged, Changed, "m2", "a", 2}},
@@ -85,7 +85,7 @@ func TestSourceAgainstLedger(t *testing.T) {
 			k[1].Lease = 7
 			return h, k
 		}, want{Damaged, Changed, "", "c", 4}},
-		{"change that was not asked for", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
+		{"unrequested change", func(h []ledger.Record, k []ledger.KeyValue) ([]ledger.Record, []ledger.KeyValue) {
 			h = append(h, ledger.Record{Rev: 4, Sub: 1, Key: "p", Digest: "p", Create: 4, Mod: 4, Version: 1})
 			return h, append(k, keyValueOf(h[4]))
 		}, want{Damaged, Phantom, "", "p", 4}},

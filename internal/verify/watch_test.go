@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// deafWatch returns a client that saw revision 9 of the old cluster and missed the new cluster's changes up to that revision.
-func deafWatch() Watch {
+// lossyWatch returns a client that saw revision 9 of the old cluster and missed the new cluster's changes up to that revision.
+func lossyWatch() Watch {
 	return Watch{
 		Name: "watcher on m1", Last: 9, Made: 8, Until: 12, Heard: 3, FirstHeard: 10, Clusters: []identity.ClusterID{1, 2},
 	}
@@ -20,7 +20,7 @@ func cancelledWatch() Watch {
 	return Watch{Name: "watcher on m1", Last: 9, Made: 3, Until: 1007, Clusters: []identity.ClusterID{1}, Cancelled: 1004}
 }
 
-// watched judges a small drill with one client that watched.
+// watched judges a small drill with one watching client.
 func watched(t *testing.T, bump bool, seen Watch) Verdict {
 	t.Helper()
 	s, history, keyspace := small()
@@ -38,7 +38,7 @@ func watchClaimOf(v Verdict) Claim {
 }
 
 func TestSilentlyMissedEventsAreHazard(t *testing.T) {
-	v := watched(t, false, deafWatch())
+	v := watched(t, false, lossyWatch())
 	if v.Outcome != Intact || len(v.Hazards) != 1 || v.FindingCount != 0 {
 		t.Fatalf("got %s, hazards %+v, findings %+v; want intact with one hazard", v.Outcome, v.Hazards, v.Findings)
 	}
@@ -48,7 +48,7 @@ func TestSilentlyMissedEventsAreHazard(t *testing.T) {
 	if c := watchClaimOf(v); c.State != Proved || !strings.Contains(c.Text, "1 silently missed up to 5 changes") {
 		t.Errorf("got claim %+v, want it to pass and count 5 missed changes", c)
 	}
-	informer := deafWatch()
+	informer := lossyWatch()
 	informer.Caches = true
 	informer.Differences = 2
 	informer.DifferingKeys = []ledger.Key{"a", "b"}
@@ -59,19 +59,19 @@ func TestSilentlyMissedEventsAreHazard(t *testing.T) {
 	}
 }
 
-func TestWatchesThatAreNoHazard(t *testing.T) {
+func TestHarmlessWatches(t *testing.T) {
 	for name, c := range map[string]struct {
 		bump   bool
 		change func(w *Watch)
 	}{
 		"cancelled by a bump":    {true, func(w *Watch) { *w = cancelledWatch() }},
-		"listed again":           {true, func(w *Watch) { *w = cancelledWatch(); w.Caches, w.Heard, w.FirstHeard = true, 2, 1006 }},
+		"relisted":               {true, func(w *Watch) { *w = cancelledWatch(); w.Caches, w.Heard, w.FirstHeard = true, 2, 1006 }},
 		"received everything":    {false, func(w *Watch) { w.Heard, w.FirstHeard, w.Last = 8, 5, 4 }},
 		"cancelled without bump": {false, func(w *Watch) { w.Heard, w.FirstHeard, w.Cancelled = 0, 0, 6 }},
 		"complete, with cache":   {false, func(w *Watch) { w.Heard, w.FirstHeard, w.Last, w.Caches = 8, 5, 4, true }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := deafWatch()
+			w := lossyWatch()
 			c.change(&w)
 			v := watched(t, c.bump, w)
 			if v.Outcome != Intact || len(v.Hazards) != 0 || watchClaimOf(v).State != Proved {
@@ -101,12 +101,12 @@ func TestWatchViolations(t *testing.T) {
 		"no changes to receive": {false, func(w *Watch) { w.Made, w.Heard = 0, 0 }, want{Inconclusive, TooLittle, "", "", 0}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := deafWatch()
+			w := lossyWatch()
 			c.change(&w)
 			v := watched(t, c.bump, w)
 			mustFind(t, v, c.want)
 			if len(v.Hazards) != 0 || watchClaimOf(v).State == Proved {
-				t.Errorf("hazards %+v, claim %+v", v.Hazards, watchClaimOf(v))
+				t.Errorf("got hazards %+v and claim %+v, want no hazards and a claim that does not pass", v.Hazards, watchClaimOf(v))
 			}
 		})
 	}

@@ -161,7 +161,7 @@ func newWorld(roll dice, spec worldSpec) *world {
 		}
 		luck := roll(12)
 		if e.Op == ledger.OpGrant {
-			luck = max(luck, 1) // a refused grant would have to take the lease back
+			luck = max(luck, 1) // a refused grant would require undoing the lease
 		}
 		w.entries = append(w.entries, s.play(e, luck))
 	}
@@ -203,7 +203,7 @@ func (s *store) play(e ledger.Entry, luck int) ledger.Entry {
 	return e
 }
 
-// fill completes the evidence around an untouched recovery to three members.
+// fill adds the remaining evidence for a correct recovery of three members.
 func (w *world) fill(s *store, restorePoint int64) {
 	plan := map[string]identity.MemberID{"m1": 21, "m2": 22, "m3": 23}
 	w.ev = Evidence{
@@ -285,7 +285,7 @@ func (w *world) evidence() Evidence {
 	return ev
 }
 
-// agrees reports whether the data that a member has matches the backup.
+// agrees reports whether a member's data matches the backup.
 func (w *world) agrees(m memberData) bool {
 	return (m.history == nil || slices.Equal(m.history, w.history)) && (m.keyspace == nil || slices.Equal(m.keyspace, w.keyspace))
 }

@@ -21,7 +21,7 @@ func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
 	image := content[:len(content)-sha256.Size]
 	hash := content[len(content)-sha256.Size:]
 	if sum := sha256.Sum256(image); !bytes.Equal(hash, sum[:]) || len(image) < size || len(image) > 2*size {
-		t.Errorf("%d bytes, hash %x, want %x", len(image), hash, sum)
+		t.Errorf("got %d bytes with checksum %x, want 4 to 8 MiB with checksum %x", len(image), hash, sum)
 	}
 	if err := os.WriteFile(path, nil, 0o600); err != nil {
 		t.Fatal(err)

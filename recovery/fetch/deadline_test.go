@@ -30,7 +30,7 @@ func TestWrapDeadline(t *testing.T) {
 			"noticed by the server":    {later, status.Error(codes.DeadlineExceeded, "deadline"), true},
 			"noticed by the context":   {later, context.DeadlineExceeded, true},
 			"reset at the deadline":    {soon, reset, true},
-			"reset long before":        {later, reset, false},
+			"reset before deadline":    {later, reset, false},
 			"reset without a deadline": {t.Context(), reset, false},
 			"canceled by the caller":   {canceled, reset, false},
 			"a broken stream":          {soon, status.Error(codes.Unavailable, "the server went away"), false},

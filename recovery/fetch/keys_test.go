@@ -33,17 +33,17 @@ func TestKeysAreReadPageByPage(t *testing.T) {
 	for pair, err := range l.Keys(ctx, all[0]) {
 		revision := int64(n/perTxn + 2)
 		if err != nil || string(pair.Key) != fmt.Sprintf("key/%06d", n) || pair.Mod != revision || pair.Create != revision || pair.Version != 1 {
-			t.Fatalf("key number %d: %+v, %v", n, pair, err)
+			t.Fatalf("key %d: got %+v, %v; want version 1 at revision %d", n, pair, err, revision)
 		}
 		n++
 	}
 	if n != pageKeys+perTxn {
-		t.Errorf("%d keys", n)
+		t.Errorf("got %d keys, want %d", n, pageKeys+perTxn)
 	}
 	all[0].Cluster++
 	for _, err := range l.Keys(ctx, all[0]) {
 		if !errors.Is(err, harness.ErrForeignCluster) {
-			t.Errorf("keys of another cluster: %v", err)
+			t.Errorf("different cluster: got %v, want ErrForeignCluster", err)
 		}
 	}
 }

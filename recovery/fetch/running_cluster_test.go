@@ -33,12 +33,12 @@ func TestChoose(t *testing.T) {
 		members []MemberStatus
 		want    string
 	}{
-		"a follower before the leader":       {[]MemberStatus{leader, follower}, "b"},
+		"prefers a follower to the leader":   {[]MemberStatus{leader, follower}, "b"},
 		"the most advanced follower":         {[]MemberStatus{leader, follower, ahead}, "c"},
-		"no follower that lags":              {[]MemberStatus{leader, lagging}, "a"},
-		"no learner":                         {[]MemberStatus{leader, learner}, "a"},
-		"no member with an alarm":            {[]MemberStatus{leader, alarmed}, "a"},
-		"no member without a leader":         {[]MemberStatus{leader, leaderless}, "a"},
+		"skips a lagging follower":           {[]MemberStatus{leader, lagging}, "a"},
+		"skips a learner":                    {[]MemberStatus{leader, learner}, "a"},
+		"skips a member with an alarm":       {[]MemberStatus{leader, alarmed}, "a"},
+		"skips a member without a leader":    {[]MemberStatus{leader, leaderless}, "a"},
 		"the only responding member":         {[]MemberStatus{leaderless, unreachable}, "c"},
 		"the most advanced unhealthy member": {[]MemberStatus{leaderless, alarmed}, "c"},
 		"a single member":                    {[]MemberStatus{leader}, "a"},
@@ -244,21 +244,21 @@ func TestSurveyExplainsConnectionErrors(t *testing.T) {
 		want     error
 		contains string
 	}{
-		"closed port":                  {"http://" + recoverytest.FreeAddress(t), nil, ErrUnreachable, "check the endpoint"},
-		"closed port, TLS":             {"https://" + recoverytest.FreeAddress(t), good, ErrUnreachable, "check the endpoint"},
-		"no response":                  {"http://" + listenSilently(t), nil, ErrUnreachable, "within 5s"},
-		"one of two listens":           {closedAndSilent, nil, ErrUnreachable, "within 5s"},
-		"no response, TLS":             {"https://" + listenSilently(t), good, ErrUnreachable, "cluster has a leader"},
-		"an expired member":            {"https://" + late, good, ErrUntrusted, "expired"},
-		"an expired client":            {"https://" + here, old, ErrUnwelcome, "expired"},
-		"a different CA":               {"https://" + here, foreign, ErrUntrusted, "--cacert"},
-		"no authority":                 {"https://" + here, nil, ErrUntrusted, "--cacert"},
-		"a different host":             {"https://" + elsewhere, good, ErrUntrusted, "127.0.0.1"},
-		"a client of a different CA":   {"https://" + here, mixed, ErrUnwelcome, "check --cert and --key"},
-		"a client without certificate": {"https://" + here, anonymous, ErrUnwelcome, "check --cert and --key"},
-		"https to a plain server":      {"https://" + plain, good, ErrUnreachable, "use http:// instead"},
-		"http to a TLS server":         {"http://" + here, nil, ErrUnreachable, "use https:// instead"},
-		"unknown host":                 {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
+		"closed port":                {"http://" + recoverytest.FreeAddress(t), nil, ErrUnreachable, "check the endpoint"},
+		"closed port, TLS":           {"https://" + recoverytest.FreeAddress(t), good, ErrUnreachable, "check the endpoint"},
+		"no response":                {"http://" + listenSilently(t), nil, ErrUnreachable, "within 5s"},
+		"one closed, one silent":     {closedAndSilent, nil, ErrUnreachable, "within 5s"},
+		"no response, TLS":           {"https://" + listenSilently(t), good, ErrUnreachable, "cluster has a leader"},
+		"expired server certificate": {"https://" + late, good, ErrUntrusted, "expired"},
+		"expired client certificate": {"https://" + here, old, ErrUnwelcome, "expired"},
+		"a different CA":             {"https://" + here, foreign, ErrUntrusted, "--cacert"},
+		"no CA":                      {"https://" + here, nil, ErrUntrusted, "--cacert"},
+		"a different host":           {"https://" + elsewhere, good, ErrUntrusted, "127.0.0.1"},
+		"client from a different CA": {"https://" + here, mixed, ErrUnwelcome, "check --cert and --key"},
+		"no client certificate":      {"https://" + here, anonymous, ErrUnwelcome, "check --cert and --key"},
+		"https to a plain server":    {"https://" + plain, good, ErrUnreachable, "use http:// instead"},
+		"http to a TLS server":       {"http://" + here, nil, ErrUnreachable, "use https:// instead"},
+		"unknown host":               {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -57,7 +57,7 @@ func TestSaveVerifiesStream(t *testing.T) {
 		want   error
 	}{
 		{"complete", [][]byte{page, sumOf(page)}, succeed, nil},
-		{"without its hash", [][]byte{page}, succeed, recovery.ErrNoHash},
+		{"without a checksum", [][]byte{page}, succeed, recovery.ErrNoHash},
 		{"with a page missing", [][]byte{page, sumOf(append(page, page...))}, succeed, recovery.ErrBadHash},
 		{"restarted", [][]byte{page, page, sumOf(page)}, succeed, recovery.ErrBadHash},
 		{"empty", [][]byte{nil}, succeed, recovery.ErrEmpty},
@@ -95,7 +95,7 @@ func TestSaveVerifiesStream(t *testing.T) {
 			err = Save(ctx, client, filepath.Join(dir, "snapshot"), opts...)
 			if c.want == nil {
 				if err != nil {
-					t.Errorf("got %v for a good stream", err)
+					t.Errorf("got %v, want no error", err)
 				}
 				return
 			}
@@ -162,7 +162,7 @@ func TestSaveAndCopyAreComplete(t *testing.T) {
 		t.Fatal(err)
 	}
 	if size := int64(len(recoverytest.ReadAll(t, saved))); size != progress || size == 0 {
-		t.Errorf("saved %d bytes, last progress %d", size, progress)
+		t.Errorf("got %d bytes saved and %d reported as progress, want them equal and non-zero", size, progress)
 	}
 	server.Stop()
 	if err := Copy(ctx, localDisk{Dir: server.Dir}, copied); err != nil {

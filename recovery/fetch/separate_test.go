@@ -52,7 +52,7 @@ func TestSeparateErrorNames(t *testing.T) {
 	}}
 	for _, want := range []string{"2 separate clusters", "a (http://1) and c (http://3)", "b (http://2) with cluster ID 8"} {
 		if !strings.Contains(err.Names(), want) {
-			t.Errorf("%s lacks %q", err.Names(), want)
+			t.Errorf("got %s, want it to contain %q", err.Names(), want)
 		}
 	}
 	if !errors.Is(err, ErrOtherCluster) {

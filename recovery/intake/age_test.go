@@ -69,8 +69,8 @@ func TestBackupTime(t *testing.T) {
 		"name in the future":      {one("etcd-2099-01-01.db", data), "", copied, FromModified},
 		"no zone, 14 hours":       {one("etcd-2025-12-20_01-00.db", data), "", copied, FromModified},
 		"no zone, over 14 hours":  {one("etcd-2025-12-20_00-00.db", data), "", december(20, 0), FromName},
-		"date alone, same day":    {one("etcd-2025-12-20.db", data), "", copied, FromModified},
-		"date alone, day before":  {one("etcd-2025-12-19.db", data), "", endOf(19), FromName},
+		"date only, same day":     {one("etcd-2025-12-20.db", data), "", copied, FromModified},
+		"date only, day before":   {one("etcd-2025-12-19.db", data), "", endOf(19), FromName},
 		"day first":               {one("etcd-18-12-2025_01-15-00.db", data), "", december(18, 1).Add(15 * time.Minute), FromName},
 		"ambiguous":               {one("etcd-05-12-2025_01-15-00.db", data), "", copied, FromModified},
 		"modified in 1970":        {[]packedFile{fileAt("a.db", data, time.Unix(1, 0))}, "", time.Time{}, ""},
@@ -107,7 +107,7 @@ func TestBackupTime(t *testing.T) {
 			}
 			received, err := Receive(t.Context(), Offer{Path: filepath.Join(dir, c.given), Dir: t.TempDir()})
 			if err != nil || !received.Saved.Equal(c.want) {
-				t.Errorf("saved %s, %v; want %s", received.Saved, err, c.want)
+				t.Errorf("got save time %s, %v; want %s", received.Saved, err, c.want)
 			}
 			if got := received.Time(recovery.Source{}); !got.At.Equal(c.want) || got.Source != c.source {
 				t.Errorf("got %v, want %s from %q", got, c.want, c.source)
@@ -116,17 +116,17 @@ func TestBackupTime(t *testing.T) {
 	}
 }
 
-func TestStreamHasOnlyTheTimesInsideIt(t *testing.T) {
+func TestStreamUsesOnlyEmbeddedTimestamps(t *testing.T) {
 	data := recoverytest.ReadAll(t, "../testdata/k3s-snapshot")
 	for want, stream := range map[time.Time][]byte{{}: data, december(1, 3): tarred(t, fileAt("a.db", data, december(1, 3)))} {
 		received, err := Receive(t.Context(), Offer{Path: "2025-01-01", Stream: bytes.NewReader(stream), Dir: t.TempDir()})
 		if err != nil || !received.Saved.Equal(want) {
-			t.Errorf("saved %s, %v; want %s", received.Saved, err, want)
+			t.Errorf("got save time %s, %v; want %s", received.Saved, err, want)
 		}
 	}
 }
 
-func TestEvidenceInsideTheBackupComesFirst(t *testing.T) {
+func TestTimestampInBackupDataTakesPrecedence(t *testing.T) {
 	received := Received{timestamps: []timestamp{exactTimestamp(december(1, 3), FromName)}}
 	at := december(20, 3)
 	for want, source := range map[BackupTime]recovery.Source{

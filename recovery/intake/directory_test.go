@@ -42,14 +42,14 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		warns string // a substring of the only warning; empty for none
 	}{
 		// One job.
-		"k3s, installed anew": {[]packedFile{
+		"k3s, reinstalled": {[]packedFile{
 			at("etcd-snapshot-a-1797476400", one, copied), at("etcd-snapshot-a-1797562800", two, copied),
 			at("etcd-snapshot-a-1797649200", h.unrelated, copied),
 		}, "etcd-snapshot-a-1797649200", "etcd-snapshot-a-1797562800 has different members"},
-		"etcd began empty, and has keys again": {[]packedFile{
+		"etcd restarted empty and has keys again": {[]packedFile{
 			at("etcd-2026-12-18.db", three, copied), at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.again, copied),
 		}, "etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
-		"etcd began empty": {[]packedFile{at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.wiped, copied)},
+		"etcd restarted empty": {[]packedFile{at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.wiped, copied)},
 			"etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
 		"restored with a new token": {[]packedFile{at("etcd-2026-12-19.db.gz", gzipped(t, two), copied),
 			at("etcd-2026-12-20.db.gz", gzipped(t, h.anew), copied)}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz has different members"},
@@ -61,30 +61,30 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			"etcd-2026-12-20.snap", ""},
 		"before and after noon": {[]packedFile{at("e-2026-12-20_03-00-PM.db", two, copied), at("e-2026-12-20_11-00-AM.db", one, copied)},
 			"e-2026-12-20_03-00-PM.db", ""},
-		"a folder for each day": {[]packedFile{at("2026/12/19/etcd.db", two, copied), at("2026/12/20/etcd.db", three, copied)},
+		"one directory per day": {[]packedFile{at("2026/12/19/etcd.db", two, copied), at("2026/12/20/etcd.db", three, copied)},
 			"2026/12/20/etcd.db", ""},
 		"a day without a backup": {[]packedFile{at("2026-12-19/etcd.db", two, 5), at("2026-12-20/backup.log", page, 6)},
 			"2026-12-19/etcd.db", ""},
-		"users changed, and no key": {[]packedFile{at("a.db", h.day[4], 0), at("b.db", four, 0)}, "a.db", ""},
+		"only users changed": {[]packedFile{at("a.db", h.day[4], 0), at("b.db", four, 0)}, "a.db", ""},
 
-		// The last file of a job is corrupt.
-		"empty": {[]packedFile{yesterday, at("etcd-2026-12-20.db", nil, 6)}, "etcd-2026-12-20.db: backup is empty", ""},
-		"zeros": {[]packedFile{yesterday, at("etcd-2026-12-20.db", make([]byte, 9000), 6)}, "etcd-2026-12-20.db: backup is empty", ""},
-		"cut":   {[]packedFile{yesterday, at("etcd-2026-12-20.db", four[:9000], 6)}, "etcd-2026-12-20.db: backup is truncated", ""},
+		// A job's newest file is corrupt.
+		"empty":     {[]packedFile{yesterday, at("etcd-2026-12-20.db", nil, 6)}, "etcd-2026-12-20.db: backup is empty", ""},
+		"zeros":     {[]packedFile{yesterday, at("etcd-2026-12-20.db", make([]byte, 9000), 6)}, "etcd-2026-12-20.db: backup is empty", ""},
+		"truncated": {[]packedFile{yesterday, at("etcd-2026-12-20.db", four[:9000], 6)}, "etcd-2026-12-20.db: backup is truncated", ""},
 		"a flipped bit": {[]packedFile{yesterday, at("etcd-2026-12-20.db", flipped(four, 9000), 6)},
 			"etcd-2026-12-20.db: checksum mismatch", ""},
-		"cut in gzip":     {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", cut(gzipped(t, four)), 6)}, "archive is corrupt", ""},
-		"gzip of nothing": {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", gzipped(t, nil), 6)}, "20.db.gz: backup is empty", ""},
-		"an error page":   {[]packedFile{yesterday, at("etcd-2026-12-20.db", page, 6)}, "etcd-2026-12-20.db is not an etcd backup", ""},
-		"encrypted":       {[]packedFile{yesterday, at("etcd-2026-12-20.db.age", encryptedFile, 6)}, "db.age is encrypted with age", ""},
+		"truncated gzip": {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", cut(gzipped(t, four)), 6)}, "archive is corrupt", ""},
+		"empty gzip":     {[]packedFile{yesterday, at("etcd-2026-12-20.db.gz", gzipped(t, nil), 6)}, "20.db.gz: backup is empty", ""},
+		"an error page":  {[]packedFile{yesterday, at("etcd-2026-12-20.db", page, 6)}, "etcd-2026-12-20.db is not an etcd backup", ""},
+		"encrypted":      {[]packedFile{yesterday, at("etcd-2026-12-20.db.age", encryptedFile, 6)}, "db.age is encrypted with age", ""},
 		"a link to a volume that is not mounted": {[]packedFile{yesterday, {name: "etcd-2026-12-20.db", link: "/gone/etcd-2026-12-20.db"}},
 			"symbolic link to /gone/etcd-2026-12-20.db", ""},
 		"an archive without a database": {[]packedFile{
 			at("backup-2026-12-19.tar.gz", gzipped(t, tarred(t, at("a.db", one, 0))), 5),
 			at("backup-2026-12-20.tar.gz", gzipped(t, tarred(t, other("ca.crt"))), 6),
 		}, "backup-2026-12-20.tar.gz/ca.crt is not an etcd backup", ""},
-		"an older one": {[]packedFile{yesterday, at("etcd-2026-12-18.db", nil, 4)}, yesterday.name, ""},
-		"every one":    {[]packedFile{at("mon.db", nil, 0), at("tue.db", nil, 1)}, "tue.db: backup is empty", ""},
+		"only an older file": {[]packedFile{yesterday, at("etcd-2026-12-18.db", nil, 4)}, yesterday.name, ""},
+		"all files":          {[]packedFile{at("mon.db", nil, 0), at("tue.db", nil, 1)}, "tue.db: backup is empty", ""},
 
 		// Several members take backups, and one of them failed.
 		"nodes": {[]packedFile{
@@ -95,7 +95,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			at("cp1/etcd-2026-12-20.db", two, copied), at("cp2/etcd-2026-12-20.db", flipped(three, 9000), copied),
 			at("cp2/etcd-2026-12-19.db", one, copied),
 		}, "cp1/etcd-2026-12-20.db", "cp2/etcd-2026-12-20.db cannot be restored (checksum mismatch)"},
-		"nodes, the third one's cluster is unknown": {[]packedFile{
+		"nodes, one file from an unknown cluster": {[]packedFile{
 			at("etcd-cp1-20261220-030001.db", two, copied), at("etcd-cp2-20261220-030002.db", two, copied),
 			at("etcd-cp3-20261220-030003.db", nil, copied),
 		}, ambiguous + "etcd-cp3-20261220-030003.db cannot be restored, and its cluster is unknown: backup is empty", ""},
@@ -115,9 +115,9 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		}, "m0/backup-2026-12-20_030012/snapshot_2026-12-20_030012.db", ""},
 
 		// Data directories.
-		"a stopped member beside its backup": {[]packedFile{at("member/snap/db", db(three), 1), at("etcd-backup.snapshot", two, 1)},
+		"a stopped member next to its backup": {[]packedFile{at("member/snap/db", db(three), 1), at("etcd-backup.snapshot", two, 1)},
 			"member/snap/db", ""},
-		"members of different moments": {[]packedFile{at("m1/member/snap/db", db(two), 1), at("m2/member/snap/db", db(three), 1)},
+		"members at different revisions": {[]packedFile{at("m1/member/snap/db", db(two), 1), at("m2/member/snap/db", db(three), 1)},
 			"m2/member/snap/db", ""},
 		"kubeadm": {[]packedFile{
 			at("kubeadm-backup-etcd-2026-12-20-18-02-44/etcd/member/snap/db", db(one), copied),
@@ -128,18 +128,18 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			at("etcd-2026-12-20_03:00:08/member/snap/db", db(h.wiped), copied), at("etcd-2026-12-20_03:00:08/snapshot.db", two, copied),
 			at("etcd-2026-12-19_03:00:08/member/snap/db", db(h.wiped), copied), at("etcd-2026-12-19_03:00:08/snapshot.db", one, copied),
 		}, "etcd-2026-12-20_03:00:08/snapshot.db", ""},
-		"put aside before a restore": {[]packedFile{at("member/snap/db", db(one), 1), at("member.bak/snap/db", db(three), 1), log},
+		"moved aside before a restore": {[]packedFile{at("member/snap/db", db(one), 1), at("member.bak/snap/db", db(three), 1), log},
 			"member/snap/db", ""},
-		"put aside, with the day": {[]packedFile{at("member/snap/db", db(one), 1), at("member-20261215/snap/db", db(three), 1),
+		"moved aside, with a date": {[]packedFile{at("member/snap/db", db(one), 1), at("member-20261215/snap/db", db(three), 1),
 			other("member-20261215/wal/0.wal")}, "member/snap/db", ""},
-		"k3s, put aside": {[]packedFile{at("etcd-old-1797476400/member/snap/db", db(four), 3),
+		"k3s, moved aside": {[]packedFile{at("etcd-old-1797476400/member/snap/db", db(four), 3),
 			at("snapshots/etcd-snapshot-a-1797562800", two, 4)}, "snapshots/etcd-snapshot-a-1797562800", ""},
-		"nothing but what was put aside": {[]packedFile{at("member.bak/snap/db", db(one), 1), log, other("README")}, "member.bak/snap/db", ""},
+		"only a moved-aside directory": {[]packedFile{at("member.bak/snap/db", db(one), 1), log, other("README")}, "member.bak/snap/db", ""},
 
 		// Names without a time.
 		"one after another":       {[]packedFile{at("mon.db", one, 0), at("tue.db", two, 1), at("wed.db", three, 2)}, "wed.db", ""},
-		"copied at once":          {[]packedFile{at("a.db", three, 0), at("b.db", one, 0), at("c.db", two, 0)}, "a.db", ""},
-		"copied at once, packed":  {[]packedFile{at("a.gz", gzipped(t, three), 0), at("b.gz", gzipped(t, one), 0)}, "a.gz", ""},
+		"copied together":         {[]packedFile{at("a.db", three, 0), at("b.db", one, 0), at("c.db", two, 0)}, "a.db", ""},
+		"copied together, gzip":   {[]packedFile{at("a.gz", gzipped(t, three), 0), at("b.gz", gzipped(t, one), 0)}, "a.gz", ""},
 		"an old copy, made later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), at("copy.db", one, 6)}, "etcd-2026-12-20.db", ""},
 		"an old copy, made hours later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), {"copy.db", one, "", monday().Add(150 * time.Hour)}},
 			ambiguous + "etcd-2026-12-20.db has a higher revision", ""},
@@ -147,7 +147,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			ambiguous + "tue.db has a higher revision", ""},
 		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.again, 3)},
 			"thu.db", "tue.db has a higher revision"},
-		"the last one is damaged": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
+		"the newest file is corrupt": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
 			"tue.db or mon.db" + ambiguous + "tue.db cannot be restored, and its cluster is unknown: backup is empty", ""},
 		"an error message, rotated": {[]packedFile{at("etcd.db.1", one, 5), at("etcd.db", []byte("Error: deadline exceeded\n"), 6)},
 			ambiguous + "etcd.db cannot be restored, and its cluster is unknown: not an etcd backup", ""},
@@ -155,34 +155,34 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			"etcd.db.gz.aa is part of a split file", ""},
 
 		// Two clusters.
-		"of two jobs": {[]packedFile{at("main/a.db", two, 1), at("events/a.db", h.unrelated, 1)},
+		"two jobs": {[]packedFile{at("main/a.db", two, 1), at("events/a.db", h.unrelated, 1)},
 			ambiguous + "events/a.db has different members", ""},
-		"of two jobs, packed": {[]packedFile{
+		"two jobs, compressed": {[]packedFile{
 			at("etcd1-2026-12-14.db.gz", gzipped(t, two), copied), at("etcd2-2026-12-14.db.gz", gzipped(t, h.unrelated), copied),
 		}, ambiguous + "etcd2-2026-12-14.db.gz has different members", ""},
-		"of two jobs, with equal names, addresses and tokens": {[]packedFile{at("prod.db", two, 1), at("staging.db", h.twin, 1)},
+		"two jobs with the same names, addresses and tokens": {[]packedFile{at("prod.db", two, 1), at("staging.db", h.twin, 1)},
 			ambiguous + "prod.db has different data than staging.db at the same revision", ""},
 		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.more, 4)},
 			ambiguous + "main/fri.db has different members than test/fri.db", ""},
-		"another one, long ago": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
+		"a different cluster's old backup": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
 			"old.db has different members"},
 
 		// Other files next to a backup.
-		"an empty log":      {[]packedFile{yesterday, at("etcd-backup.log", nil, 6)}, yesterday.name, ""},
-		"a mark of success": {[]packedFile{yesterday, at("last-backup", nil, 6)}, yesterday.name, ""},
+		"an empty log":     {[]packedFile{yesterday, at("etcd-backup.log", nil, 6)}, yesterday.name, ""},
+		"a success marker": {[]packedFile{yesterday, at("last-backup", nil, 6)}, yesterday.name, ""},
 		"a checksum and a key": {[]packedFile{yesterday, at(yesterday.name+".sha256", page, 6), at("etcd-ca.key", page, 6)},
 			yesterday.name, ""},
-		"an encrypted key":              {[]packedFile{yesterday, at("etcd-ca.key.age", encryptedFile, 6)}, yesterday.name, ""},
-		"a link to the newest":          {[]packedFile{yesterday, {name: "latest", link: yesterday.name}}, yesterday.name, ""},
-		"a link to nothing":             {[]packedFile{yesterday, {name: "latest", link: "gone"}}, yesterday.name, "latest cannot be read"},
-		"old versions of a file server": {[]packedFile{yesterday, at(".snapshot/etcd-2026-12-20.db", four[:9000], 6)}, yesterday.name, ""},
-		"a save in progress":            {[]packedFile{yesterday, at("etcd-2026-12-20.db.part", four[:9000], 6)}, yesterday.name, ""},
-		"a copy in progress":            {[]packedFile{yesterday, at(".etcd-2026-12-20.db.Xa81Zq", four[:9000], 6)}, yesterday.name, ""},
+		"an encrypted key":      {[]packedFile{yesterday, at("etcd-ca.key.age", encryptedFile, 6)}, yesterday.name, ""},
+		"a link to the newest":  {[]packedFile{yesterday, {name: "latest", link: yesterday.name}}, yesterday.name, ""},
+		"a dangling link":       {[]packedFile{yesterday, {name: "latest", link: "gone"}}, yesterday.name, "latest cannot be read"},
+		"file server snapshots": {[]packedFile{yesterday, at(".snapshot/etcd-2026-12-20.db", four[:9000], 6)}, yesterday.name, ""},
+		"a save in progress":    {[]packedFile{yesterday, at("etcd-2026-12-20.db.part", four[:9000], 6)}, yesterday.name, ""},
+		"a copy in progress":    {[]packedFile{yesterday, at(".etcd-2026-12-20.db.Xa81Zq", four[:9000], 6)}, yesterday.name, ""},
 		"a download in progress": {[]packedFile{yesterday, at("etcd-2026-12-20.db.6eF3a1B2", four[:9000], 6)},
 			ambiguous + "etcd-2026-12-20.db.6eF3a1B2 cannot be restored, and its cluster is unknown", ""},
-		"thumbnails of Windows": {[]packedFile{yesterday, at("Thumbs.db", []byte("\xd0\xcf\x11\xe0"), 6)}, yesterday.name, ""},
-		"the database of k3s":   {[]packedFile{yesterday, at("state.db", []byte("SQLite format 3\x00\x10"), 6)}, yesterday.name, ""},
-		"no backup":             {[]packedFile{other("a"), other("b")}, "no etcd backup in /", ""},
+		"Windows thumbnails":  {[]packedFile{yesterday, at("Thumbs.db", []byte("\xd0\xcf\x11\xe0"), 6)}, yesterday.name, ""},
+		"k3s SQLite database": {[]packedFile{yesterday, at("state.db", []byte("SQLite format 3\x00\x10"), 6)}, yesterday.name, ""},
+		"no backup":           {[]packedFile{other("a"), other("b")}, "no etcd backup in /", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -197,13 +197,13 @@ func TestNewestBackupInDirectory(t *testing.T) {
 				t.Errorf("got %q, %v; want %s", received.Inside, err, c.want)
 			}
 			if warnings := strings.Join(received.notes, "\n"); !strings.Contains(warnings, c.warns) || (warnings != "") != (c.warns != "") {
-				t.Errorf("warnings %q, want %q", warnings, c.warns)
+				t.Errorf("got warnings %q, want %q", warnings, c.warns)
 			}
 		})
 	}
 }
 
-// putFiles writes files with their times.
+// putFiles writes files and sets their modification times.
 func putFiles(t *testing.T, dir string, files []packedFile) {
 	t.Helper()
 	for _, f := range files {

@@ -52,9 +52,9 @@ func restored(t *testing.T, ctx context.Context, data []byte, layout harness.Lay
 type history struct {
 	day               [5][]byte // one cluster, with more revisions each day; the last day only changes users
 	again, anew, more []byte    // a cluster restored from the first day, with the old token and with a new one
-	wiped             []byte    // a cluster started without data, with the first one's names, addresses and token
+	wiped             []byte    // a cluster started without data, with the first cluster's names, addresses and token
 	unrelated         []byte    // an unrelated cluster
-	twin              []byte    // an unrelated cluster with the first one's names, addresses and token
+	twin              []byte    // an unrelated cluster with the first cluster's names, addresses and token
 }
 
 func historyOf(t *testing.T, ctx context.Context) (h history) {

@@ -64,7 +64,7 @@ func TestNamesOfOneJob(t *testing.T) {
 		{"Full-00000000-00012345-1765987200.gz", "Full-00000000-00054321-1765990800.gz"},
 	} {
 		if a, b := parseName(names[0]).job, parseName(names[1]).job; a != b {
-			t.Errorf("%q: jobs %q and %q", names, a, b)
+			t.Errorf("%q: got jobs %q and %q, want the same job", names, a, b)
 		}
 	}
 }

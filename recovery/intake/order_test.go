@@ -70,11 +70,11 @@ func TestChoiceFollowsTheAgeRule(t *testing.T) {
 			at("e-2025-12-24.tar", tarred(t, fileAt("a.db", newer, december(24, 3)))),
 			at("e-2025-12-25.tar", tarred(t, fileAt("a.db", older, december(1, 3)))),
 		}, "e-2025-12-24.tar/a.db"},
-		"heartbeats across a restore":   {[]packedFile{at("before.db", before), at("after.db", after)}, "after.db"},
-		"heartbeats against file times": {[]packedFile{at("before.db", before), fileAt("after.db", after, december(21, 3))}, "after.db"},
-		"heartbeats against names":      {[]packedFile{at("2025-12-22.db", before), at("2025-12-21.db", after)}, "2025-12-21.db"},
-		"heartbeats of two clusters":    {[]packedFile{at("prod.db", before), at("staging.db", unrelated)}, ambiguous},
-		"copy without a heartbeat":      {[]packedFile{at("a.db", older), at("b.db", before)}, "b.db"},
+		"heartbeats across a restore": {[]packedFile{at("before.db", before), at("after.db", after)}, "after.db"},
+		"heartbeats override mtimes":  {[]packedFile{at("before.db", before), fileAt("after.db", after, december(21, 3))}, "after.db"},
+		"heartbeats override names":   {[]packedFile{at("2025-12-22.db", before), at("2025-12-21.db", after)}, "2025-12-21.db"},
+		"heartbeats of two clusters":  {[]packedFile{at("prod.db", before), at("staging.db", unrelated)}, ambiguous},
+		"copy without a heartbeat":    {[]packedFile{at("a.db", older), at("b.db", before)}, "b.db"},
 		"one member's backup is corrupt": {
 			[]packedFile{at("a/2025-12-20.db", before), at("b/2025-12-20.db", nil), at("b/2025-12-19.db", older)}, "a/2025-12-20.db",
 		},
@@ -115,7 +115,7 @@ func TestUnreadablePathsAreReported(t *testing.T) {
 			asNobody(t)
 			received, err := Receive(t.Context(), Offer{Path: dir, Dir: scratch})
 			if mayHideNewer != errors.Is(err, fs.ErrPermission) || mayHideNewer != (len(received.notes) == 0) || recovery.ProvedBad(err) {
-				t.Errorf("got %q, warnings %q, %v", received.Inside, received.notes, err)
+				t.Errorf("got %q, warnings %q, %v; want an error if it may be newer, else a warning", received.Inside, received.notes, err)
 			}
 			if listed := Backups(t.Context(), dir); len(listed) != 2 {
 				t.Errorf("listed %d paths, want the unreadable one too", len(listed))
@@ -138,9 +138,9 @@ func TestNewestOfManyFiles(t *testing.T) {
 	}
 	received, err := Receive(t.Context(), Offer{Path: dir, Dir: t.TempDir()})
 	if err != nil || received.Inside != name(0) {
-		t.Errorf("got %q, %v", received.Inside, err)
+		t.Errorf("got %q, %v; want %s", received.Inside, err, name(0))
 	}
 	if listed := Backups(t.Context(), dir); filepath.Base(listed[0].Name) != name(0) {
-		t.Errorf("listed %s first", listed[0].Name)
+		t.Errorf("got %s first, want %s", listed[0].Name, name(0))
 	}
 }

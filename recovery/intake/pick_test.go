@@ -44,19 +44,19 @@ func TestTheBackupOfEveryToolIsFound(t *testing.T) {
 			},
 			inside: "snapshot_2026-12-17_160000.db", form: FormSnapshot,
 		},
-		"data directory of Bitnami": {
+		"Bitnami data directory": {
 			files:  []packedFile{db(t, "data/member/snap/db", 0), other("data/member/wal/0.wal"), other("data/member_id")},
 			inside: "data/member/snap/db", form: FormDirectory,
 		},
-		"data directory of k3s": {
+		"k3s data directory": {
 			files:  []packedFile{db(t, "member/snap/db", 0), db(t, "member/snap/0000000000000010.snap.db", 0), other("name"), other("config")},
 			inside: "member/snap/db", form: FormDirectory,
 		},
-		"snapshots of k3s, copied in another order": {
+		"k3s snapshots, copied out of order": {
 			files:  []packedFile{db(t, "etcd-snapshot-a-1797523200", 7), db(t, "etcd-snapshot-a-1797609600", 6), db(t, "on-demand-a-1797500000", 8)},
 			inside: "etcd-snapshot-a-1797609600", form: FormSnapshot,
 		},
-		"snapshots of Bitnami, copied in another order": {
+		"Bitnami snapshots, copied out of order": {
 			files:  []packedFile{db(t, "db-2026-12-17_09-30", 6), db(t, "db-2026-12-17_16-00", 5)},
 			inside: "db-2026-12-17_16-00", form: FormSnapshot,
 		},
@@ -80,7 +80,7 @@ func TestTheBackupIsFoundAmongOtherFiles(t *testing.T) {
 			files:  []packedFile{db(t, "m1/member/snap/db", 0), db(t, "m2/member/snap/db", 0)},
 			inside: "m1/member/snap/db", form: FormDirectory,
 		},
-		"a stopped member beside its backup": {
+		"a stopped member next to its backup": {
 			files:  []packedFile{db(t, "member/snap/db", 1), db(t, "etcd-backup.snapshot", 0)},
 			inside: "member/snap/db", form: FormDirectory,
 		},
@@ -89,7 +89,7 @@ func TestTheBackupIsFoundAmongOtherFiles(t *testing.T) {
 			files: []packedFile{other("a.sha256"), {"a.age", []byte("age-encryption.org/v1\n"), "", monday()}},
 			err:   "a.age is encrypted with age; ",
 		},
-		"a backup in an archive beside text": {
+		"an archived backup next to a text file": {
 			files:  []packedFile{other("readme"), {"a.tar", tarred(t, db(t, "a.db", 0)), "", monday()}},
 			inside: "a.tar/a.db", form: FormSnapshot,
 		},
@@ -120,7 +120,7 @@ func checkReceived(t *testing.T, cases map[string]receiveCase) {
 				received, err := Receive(t.Context(), Offer{Path: given, Dir: t.TempDir(), Worker: offlinetest.Worker(t)})
 				if c.err != "" {
 					if err == nil || !strings.Contains(err.Error(), c.err) || recovery.ProvedBad(err) {
-						t.Errorf("got %v, want an error with %q that proves no corruption", err, c.err)
+						t.Errorf("got %v, want an error with %q that does not indicate corruption", err, c.err)
 					}
 					return
 				}
@@ -143,7 +143,7 @@ func TestIncrementalTar(t *testing.T) {
 	}
 	received, err := Receive(t.Context(), Offer{Path: given, Dir: t.TempDir()})
 	if err != nil || received.Inside != "etcd/a.db" {
-		t.Errorf("got %+v, %v", received, err)
+		t.Errorf("got %+v, %v; want etcd/a.db", received, err)
 	}
 }
 

@@ -31,31 +31,31 @@ func TestCompressedBackupIsExtracted(t *testing.T) {
 		packing string
 		inside  string
 	}{
-		"plain":                              {data, "", ""},
-		"gzip":                               {gzipped(t, data), "gz", ""},
-		"two gzips":                          {append(gzipped(t, data[:5000]), gzipped(t, data[5000:])...), "gz", ""},
-		"gzip padded with zeros":             {append(gzipped(t, data), make([]byte, 4096)...), "gz", ""},
-		"tar.gz padded with zeros":           {append(gzipped(t, archive), make([]byte, 4096)...), "gz tar", file.name},
-		"zstd":                               {zstded(t, data), "zst", ""},
-		"pzstd":                              {append(skipped, zstded(t, data)...), "zst", ""},
-		"lz4":                                {lz4ed(t, data), "lz4", ""},
-		"two lz4 frames":                     {append(lz4ed(t, data[:5000]), lz4ed(t, data[5000:])...), "lz4", ""},
-		"zlib":                               {zlibbed(t, data), "zlib", ""},
-		"lzw":                                {lzwed(t, data), "lzw", ""},
-		"base64":                             {base64d(data), "base64", ""},
-		"gzip in base64":                     {base64d(gzipped(t, data)), "base64 gz", ""},
-		"signed chunks":                      {chunked(data, signature), "aws-chunked", ""},
-		"unsigned chunks":                    {chunked(data, ""), "aws-chunked", ""},
-		"zip":                                {zipped(t, packedFile{name: "on-demand-k0-1784.zip", data: data}), "zip", "on-demand-k0-1784.zip"},
-		"tar":                                {archive, "tar", file.name},
-		"tar.gz":                             {gzipped(t, archive), "gz tar", file.name},
-		"tar.zst":                            {zstded(t, archive), "zst tar", file.name},
-		"Windows path that leads out":        {zipped(t, packedFile{name: `..\..\one.db`, data: data}), "zip", "one.db"},
-		"gzip in tar":                        {tarred(t, packedFile{name: "one.db.gz", data: gzipped(t, data)}), "tar gz", "one.db.gz"},
-		"tgz in zip":                         {zipped(t, packedFile{name: "a", data: gzipped(t, archive)}), "zip gz tar", "a/" + file.name},
-		"zip in gzip":                        {gzipped(t, zipped(t, file)), "gz zip", file.name},
-		"absolute path":                      {tarred(t, packedFile{name: "/var/one.db", data: data}), "tar", "var/one.db"},
-		"path that leads out of the archive": {tarred(t, packedFile{name: "../../one.db", data: data}), "tar", "one.db"},
+		"plain":                    {data, "", ""},
+		"gzip":                     {gzipped(t, data), "gz", ""},
+		"two gzips":                {append(gzipped(t, data[:5000]), gzipped(t, data[5000:])...), "gz", ""},
+		"gzip padded with zeros":   {append(gzipped(t, data), make([]byte, 4096)...), "gz", ""},
+		"tar.gz padded with zeros": {append(gzipped(t, archive), make([]byte, 4096)...), "gz tar", file.name},
+		"zstd":                     {zstded(t, data), "zst", ""},
+		"pzstd":                    {append(skipped, zstded(t, data)...), "zst", ""},
+		"lz4":                      {lz4ed(t, data), "lz4", ""},
+		"two lz4 frames":           {append(lz4ed(t, data[:5000]), lz4ed(t, data[5000:])...), "lz4", ""},
+		"zlib":                     {zlibbed(t, data), "zlib", ""},
+		"lzw":                      {lzwed(t, data), "lzw", ""},
+		"base64":                   {base64d(data), "base64", ""},
+		"gzip in base64":           {base64d(gzipped(t, data)), "base64 gz", ""},
+		"signed chunks":            {chunked(data, signature), "aws-chunked", ""},
+		"unsigned chunks":          {chunked(data, ""), "aws-chunked", ""},
+		"zip":                      {zipped(t, packedFile{name: "on-demand-k0-1784.zip", data: data}), "zip", "on-demand-k0-1784.zip"},
+		"tar":                      {archive, "tar", file.name},
+		"tar.gz":                   {gzipped(t, archive), "gz tar", file.name},
+		"tar.zst":                  {zstded(t, archive), "zst tar", file.name},
+		"Windows path traversal":   {zipped(t, packedFile{name: `..\..\one.db`, data: data}), "zip", "one.db"},
+		"gzip in tar":              {tarred(t, packedFile{name: "one.db.gz", data: gzipped(t, data)}), "tar gz", "one.db.gz"},
+		"tgz in zip":               {zipped(t, packedFile{name: "a", data: gzipped(t, archive)}), "zip gz tar", "a/" + file.name},
+		"zip in gzip":              {gzipped(t, zipped(t, file)), "gz zip", file.name},
+		"absolute path":            {tarred(t, packedFile{name: "/var/one.db", data: data}), "tar", "var/one.db"},
+		"path traversal":           {tarred(t, packedFile{name: "../../one.db", data: data}), "tar", "one.db"},
 	} {
 		for _, streamed := range []bool{false, true} {
 			label := name + " in a file"
@@ -73,13 +73,13 @@ func TestCompressedBackupIsExtracted(t *testing.T) {
 					t.Fatal(err)
 				}
 				if received.Form != FormSnapshot || strings.Join(received.Packing, " ") != c.packing || received.Inside != c.inside {
-					t.Errorf("got %+v", received)
+					t.Errorf("got %+v, want a snapshot with packing %q and inner path %q", received, c.packing, c.inside)
 				}
 				if recoverytest.DigestOf(t, received.Path) != kubernetesSHA256 {
 					t.Error("the extracted database differs from the original")
 				}
 				if !bytes.Equal(recoverytest.ReadAll(t, in.Path), c.data) {
-					t.Error("the given file was changed")
+					t.Error("the input file was modified")
 				}
 				checkPrivate(t, received.Path, in)
 			})
@@ -95,17 +95,17 @@ func TestXzAndBzip2(t *testing.T) {
 			t.Fatal(err)
 		}
 		if recoverytest.DigestOf(t, received.Path) != want || !slices.Equal(received.Packing, []string{packing}) {
-			t.Errorf("%s: got %+v", packing, received)
+			t.Errorf("%s: got %+v, want the original snapshot and that packing", packing, received)
 		}
 	}
 }
 
-func TestADataDirectoryThatWasZippedOnWindowsIsFound(t *testing.T) {
+func TestDataDirectoryZippedOnWindowsIsFound(t *testing.T) {
 	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	archive := zipped(t, other(`etcd\member\wal\0.wal`), packedFile{name: `etcd\member\snap\db`, data: data})
 	received, err := Receive(t.Context(), Offer{Path: "-", Stream: bytes.NewReader(archive), Dir: t.TempDir()})
 	if err != nil || received.Form != FormDirectory || received.Inside != "etcd/member/snap/db" {
-		t.Errorf("got %+v, %v", received, err)
+		t.Errorf("got %+v, %v; want a data directory with etcd/member/snap/db", received, err)
 	}
 }
 
@@ -121,7 +121,7 @@ func checkPrivate(t *testing.T, path string, in Offer) {
 	for what, mode := range map[string]os.FileMode{path: 0o600, in.Dir: 0o700} {
 		info, err := os.Stat(what)
 		if err != nil || info.Mode().Perm() != mode {
-			t.Errorf("%s: %v, %v, want %v", what, info.Mode(), err, mode)
+			t.Errorf("%s: got mode %v, %v; want %v", what, info.Mode(), err, mode)
 		}
 	}
 }
@@ -150,23 +150,23 @@ func TestCorruptBackupIsProvedBad(t *testing.T) {
 	one := packedFile{name: "one.db", data: data}
 	padded := append(tarred(t, one), make([]byte, 1<<20)...) // as tar writes for tapes
 	checkRejected(t, map[string]refusal{
-		"nothing":                {nil, "backup is empty", early, true},
-		"zeros":                  {make([]byte, 1<<20), "backup is empty: it contains only zeros", "", true},
-		"an empty tar":           {tarred(t), "backup is empty", "", true},
-		"a snapshot cut":         {data[:400_000], "backup is truncated", early, true},
-		"a cut snapshot in gzip": {gzipped(t, data[:400_000]), "backup is truncated", "", true},
-		"base64 cut":             {base64d(data)[:77*4000], "backup is truncated", early, true},
-		"gzip cut":               {cut(gzipped(t, data)), "archive is corrupt", early, true},
-		"zstd cut":               {cut(zstded(t, data)), "archive is corrupt", early, true},
-		"xz cut":                 {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.xz")), "archive is corrupt", early, true},
-		"bzip2 cut":              {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.bz2")), "failed to extract", "", false},
-		"lz4 cut":                {cut(lz4ed(t, data)), "failed to extract", early, false},
-		"tar cut":                {cut(tarred(t, one)), "archive is corrupt", early, true},
-		"gzip with a bad sum":    {flipped(gzipped(t, data), 8), "archive is corrupt", "", true},
-		"zstd with a bad sum":    {flipped(zstded(t, data), 2), "archive is corrupt", "", true},
-		"zip with a bad bit":     {flipped(zipped(t, one), 40_000), "archive is corrupt", "", true},
-		"tar.gz with a bad sum":  {flipped(gzipped(t, tarred(t, one)), 8), "archive is corrupt", "", true},
-		"tar.zst, a bad sum":     {flipped(zstded(t, padded), 2), "archive is corrupt", "", true},
+		"empty":                   {nil, "backup is empty", early, true},
+		"zeros":                   {make([]byte, 1<<20), "backup is empty: it contains only zeros", "", true},
+		"an empty tar":            {tarred(t), "backup is empty", "", true},
+		"truncated snapshot":      {data[:400_000], "backup is truncated", early, true},
+		"truncated, then gzipped": {gzipped(t, data[:400_000]), "backup is truncated", "", true},
+		"truncated base64":        {base64d(data)[:77*4000], "backup is truncated", early, true},
+		"truncated gzip":          {cut(gzipped(t, data)), "archive is corrupt", early, true},
+		"truncated zstd":          {cut(zstded(t, data)), "archive is corrupt", early, true},
+		"truncated xz":            {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.xz")), "archive is corrupt", early, true},
+		"truncated bzip2":         {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.bz2")), "failed to extract", "", false},
+		"truncated lz4":           {cut(lz4ed(t, data)), "failed to extract", early, false},
+		"truncated tar":           {cut(tarred(t, one)), "archive is corrupt", early, true},
+		"gzip, bad checksum":      {flipped(gzipped(t, data), 8), "archive is corrupt", "", true},
+		"zstd, bad checksum":      {flipped(zstded(t, data), 2), "archive is corrupt", "", true},
+		"zip, flipped bit":        {flipped(zipped(t, one), 40_000), "archive is corrupt", "", true},
+		"tar.gz, bad checksum":    {flipped(gzipped(t, tarred(t, one)), 8), "archive is corrupt", "", true},
+		"tar.zst, bad checksum":   {flipped(zstded(t, padded), 2), "archive is corrupt", "", true},
 	})
 }
 
@@ -181,16 +181,16 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 		"Deflate64 in a zip":   {deflate64, "failed to extract", "", false},
 		"text":                 {text, "is not an etcd backup: its content looks like text/plain", "", false},
 		"text in gzip":         {gzipped(t, text), "is not an etcd backup", "", false},
-		"text in gzip, cut":    {cut(gzipped(t, text)), "failed to extract", early, false},
+		"truncated gzip text":  {cut(gzipped(t, text)), "failed to extract", early, false},
 		"text in tar":          {tarred(t, packedFile{name: "notes", data: text}), "notes is not an etcd backup", "", false},
 		"a hole, then text":    {append(make([]byte, 1<<20), text...), "is not an etcd backup", "", false},
-		"zip cut":              {cut(zipped(t, one)), "failed to extract", "", false},
+		"truncated zip":        {cut(zipped(t, one)), "failed to extract", "", false},
 		"a link in tar":        {tarred(t, packedFile{name: "one.db", link: "/etc/shadow"}), "no etcd backup in /", "", false},
-		"a link in a zip":      {zipped(t), "is not an etcd backup", "", false},
-		"more than is allowed": {gzipped(t, make([]byte, 3<<20)), "--max-unpacked", "", false},
-		"tar.gz without end":   {gzipped(t, append(padded, make([]byte, 2<<20)...)), "--max-unpacked", "", false},
+		"empty zip":            {zipped(t), "is not an etcd backup", "", false},
+		"over the size limit":  {gzipped(t, make([]byte, 3<<20)), "--max-unpacked", "", false},
+		"tar.gz, huge padding": {gzipped(t, append(padded, make([]byte, 2<<20)...)), "--max-unpacked", "", false},
 		"large window":         {zstded(t, data, zstd.WithWindowSize(zstd.MaxWindowSize)), "zstd -dc --long=31", "", false},
-		"packed 9 times":       {gzippedRepeatedly(t, data, 9), "more than 8 archives", "", false},
+		"gzipped 9 times":      {gzippedRepeatedly(t, data, 9), "more than 8 archives", "", false},
 	})
 }
 
@@ -236,7 +236,7 @@ func checkRejected(t *testing.T, refusals map[string]refusal) {
 					t.Errorf("got %v (proved bad: %t), want %s", err, recovery.ProvedBad(err), want)
 				}
 				if !strings.Contains(err.Error(), in.Path) || strings.Contains(err.Error(), in.Dir) {
-					t.Errorf("%v does not name the given file", err)
+					t.Errorf("got %v, want it to mention the input file and not the scratch directory", err)
 				}
 			})
 		}
@@ -257,15 +257,15 @@ func TestConcurrentWriteIsDetected(t *testing.T) {
 	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	for name, c := range map[string]struct {
 		given    []byte
-		sameTime bool // the file system's clock is too coarse to show it
+		sameTime bool // the file system's clock is too coarse to reveal the write
 		write    func(path string) error
 	}{
-		"packed, and grows": {gzipped(t, data), true, func(path string) error { return appendTo(path, "more") }},
-		"plain, and grows":  {data[:500_000], true, func(path string) error { return appendTo(path, "more") }},
-		"plain, and another takes its place": {data, true, func(path string) error {
+		"compressed, appended to": {gzipped(t, data), true, func(path string) error { return appendTo(path, "more") }},
+		"plain, appended to":      {data[:500_000], true, func(path string) error { return appendTo(path, "more") }},
+		"plain, replaced": {data, true, func(path string) error {
 			return errors.Join(os.WriteFile(path+".new", data, 0o600), os.Rename(path+".new", path))
 		}},
-		"plain, and one bit of it changes": {data, false, func(path string) error {
+		"plain, one bit flipped": {data, false, func(path string) error {
 			file, err := os.OpenFile(path, os.O_RDWR, 0)
 			if err != nil {
 				return err
@@ -273,7 +273,7 @@ func TestConcurrentWriteIsDetected(t *testing.T) {
 			_, err = file.WriteAt([]byte{data[600] ^ 1}, 600)
 			return errors.Join(err, file.Close(), os.Chtimes(path, time.Time{}, time.Now().Add(time.Second)))
 		}},
-		"plain, and goes": {data, false, os.Remove},
+		"plain, removed": {data, false, os.Remove},
 	} {
 		t.Run(name, func(t *testing.T) {
 			worker := offlinetest.Worker(t)
@@ -387,7 +387,7 @@ func TestReceiveDataDirectory(t *testing.T) {
 				t.Fatal(err)
 			}
 			if received.Form != FormDirectory || received.Kind != recovery.DBCopy {
-				t.Errorf("got %+v", received)
+				t.Errorf("got %+v, want a database copy from a data directory", received)
 			}
 			source, err := received.Check(ctx, worker)
 			if err != nil || source.RestorePoint != revision || !bytes.Equal(recoverytest.ReadAll(t, received.Path), db) {

@@ -86,7 +86,7 @@ func TestSplitZipArchiveCanBeJoined(t *testing.T) {
 			_, err := Receive(t.Context(), Offer{Path: filepath.Join(dir, given), Dir: t.TempDir()})
 			received, err := Receive(t.Context(), Offer{Path: "-", Stream: bytes.NewReader(joinedByHint(t, err)), Dir: t.TempDir()})
 			if err != nil || recoverytest.DigestOf(t, received.Path) != kubernetesSHA256 {
-				t.Errorf("%s: %v", given, err)
+				t.Errorf("%s: got error %v or different content, want the original snapshot", given, err)
 			}
 		}
 	}
@@ -132,7 +132,7 @@ func TestOtherPartsDoNotHideABackup(t *testing.T) {
 		dir := t.TempDir()
 		putFiles(t, dir, append(others, fileAt("etcd.db.gz", whole, monday())))
 		if received, err := Receive(t.Context(), Offer{Path: dir, Dir: t.TempDir()}); err != nil || received.Inside != "etcd.db.gz" {
-			t.Errorf("%s: got %q, %v", name, received.Inside, err)
+			t.Errorf("%s: got %q, %v; want etcd.db.gz", name, received.Inside, err)
 		}
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// digested saves a snapshot and checks it.
-func digested(t *testing.T, client *clientv3.Client) Digested {
+// saveWithDigests saves a snapshot, checks it, and writes its record digests.
+func saveWithDigests(t *testing.T, client *clientv3.Client) Digested {
 	t.Helper()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "snapshot.db")
@@ -28,28 +28,28 @@ func digested(t *testing.T, client *clientv3.Client) Digested {
 // put writes a key and returns the revision.
 func put(t *testing.T, client *clientv3.Client, key, value string) int64 {
 	t.Helper()
-	done, err := client.Put(t.Context(), key, value)
+	resp, err := client.Put(t.Context(), key, value)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return done.Header.Revision
+	return resp.Header.Revision
 }
 
 func TestCompareSameClusterAcrossCompaction(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, 50)
-	first := digested(t, server.Client)
+	first := saveWithDigests(t, server.Client)
 	last := put(t, server.Client, "key/00002", "later")
-	second := digested(t, server.Client)
+	second := saveWithDigests(t, server.Client)
 	if _, err := server.Client.Compact(ctx, last, clientv3.WithCompactPhysical()); err != nil {
 		t.Fatal(err)
 	}
-	third := digested(t, server.Client)
+	third := saveWithDigests(t, server.Client)
 
 	want := Common{Until: first.Source.RestorePoint, Records: first.Source.Records}
 	if got, err := Compare(first, second); err != nil || got != want || !got.SameOrigin(first.Source.Records) {
-		t.Errorf("before the compaction: %+v, %v, want %+v", got, err, want)
+		t.Errorf("before the compaction: got %+v, %v; want %+v", got, err, want)
 	}
 	if got := callDeprecated(t, first, second); got != (deprecatedResults{continues: true, sameOrigin: true}) {
 		t.Errorf("the deprecated functions returned %+v, want continues and sameOrigin", got)
@@ -80,8 +80,8 @@ func callDeprecated(t *testing.T, older, newer Digested) (a deprecatedResults) {
 	return a
 }
 
-// Both clusters have the same name, URL and token, and so the same member ID.
-func TestSnapshotsOfARebuiltClusterHaveTwoHistories(t *testing.T) {
+// Both clusters have the same name, URL and token, and therefore the same member ID.
+func TestCompareDetectsRebuiltCluster(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	layout := recoverytest.Layout(t, 1)
 	var saved [2]Digested
@@ -91,7 +91,7 @@ func TestSnapshotsOfARebuiltClusterHaveTwoHistories(t *testing.T) {
 		for _, kv := range [][2]string{{"same", ""}, {"key", value}, {"same", ""}} {
 			put(t, server.Client, kv[0], kv[1])
 		}
-		saved[i] = digested(t, server.Client)
+		saved[i] = saveWithDigests(t, server.Client)
 		server.Stop()
 	}
 	if saved[0].Source.Members[0].ID != saved[1].Source.Members[0].ID {
@@ -106,7 +106,7 @@ func TestSnapshotsOfARebuiltClusterHaveTwoHistories(t *testing.T) {
 	}
 }
 
-func TestRevisionsThatABumpSkipsAreNotLost(t *testing.T) {
+func TestRevisionsBetweenExcludesBump(t *testing.T) {
 	older := recovery.Source{RestorePoint: 31}
 	for want, newer := range map[int64]recovery.Source{
 		9: {RestorePoint: 40},
@@ -114,7 +114,7 @@ func TestRevisionsThatABumpSkipsAreNotLost(t *testing.T) {
 		6: {RestorePoint: 1_000_037, BumpedFrom: 20, BumpedTo: 1_000_035}, // a compaction has removed the last 15 records before the bump
 	} {
 		if n := RevisionsBetween(older, newer); n != want {
-			t.Errorf("%d revisions, want %d", n, want)
+			t.Errorf("got %d revisions, want %d", n, want)
 		}
 	}
 }

@@ -50,7 +50,7 @@ func corruptions() []corruption {
 	}
 }
 
-func TestEveryVariantIsInTheTable(t *testing.T) {
+func TestCorruptionsCoverAllVariants(t *testing.T) {
 	var listed, known []string
 	for _, d := range corruptions() {
 		listed = append(listed, d.variant)
@@ -61,7 +61,7 @@ func TestEveryVariantIsInTheTable(t *testing.T) {
 	slices.Sort(listed)
 	slices.Sort(known)
 	if !slices.Equal(listed, known) {
-		t.Errorf("the table has %q, the variants are %q", listed, known)
+		t.Errorf("got variants %q in the table, want %q", listed, known)
 	}
 }
 
@@ -84,7 +84,7 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 		for _, corruption := range corruptions() {
 			t.Run(mode.name+"/"+corruption.variant, func(t *testing.T) {
 				worker := testWorker(t, "serve")
-				path := spoiledCopy(t, mode.good, spoil.Of(corruption.variant))
+				path := corruptCopy(t, mode.good, spoil.Of(corruption.variant))
 				before := recoverytest.DigestOf(t, path)
 				want := mode.want(corruption)
 				source, err := Check(ctx, worker, mode.kind, path, mode.opts...)
@@ -92,7 +92,7 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 					t.Errorf("got %v (proved bad: %t), want %v", err, recovery.ProvedBad(err), want)
 				}
 				if err == nil && source.RestorePoint != b.Live.Revision {
-					t.Errorf("restore point %d, want %d", source.RestorePoint, b.Live.Revision)
+					t.Errorf("got restore point %d, want %d", source.RestorePoint, b.Live.Revision)
 				}
 				unverified := !strings.HasSuffix(mode.name, "snapshot")
 				if err == nil && slices.Contains(source.Warnings, recovery.NoChecksum) != unverified {
@@ -100,7 +100,7 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 				}
 				var sourceErr *recovery.SourceError
 				if want != nil && (!errors.As(err, &sourceErr) || sourceErr.Path != path) {
-					t.Errorf("%v does not name the file", err)
+					t.Errorf("got %v, want a SourceError with the file's path", err)
 				}
 				if err != nil {
 					t.Log(err)
@@ -117,7 +117,7 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 func TestCheckWarnsAboutCorruptMetaPage(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 20)
-	touchByte(t, b.DB, 20)
+	flipBit(t, b.DB, 20)
 	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
 	if err != nil || len(source.Warnings) != 2 || !strings.Contains(source.Warnings[0], "meta page 0") {
 		t.Errorf("got %v and warnings %q, want one about the meta page and NoChecksum", err, source.Warnings)
@@ -133,7 +133,7 @@ func TestCheckUnreadablePath(t *testing.T) {
 		}
 	}
 	if _, err := Check(t.Context(), worker, "tape", "x"); err == nil {
-		t.Error("an unknown kind was accepted")
+		t.Error("got no error for an unknown kind, want one")
 	}
 	recoverytest.AssertEmpty(t, worker.Scratch)
 }
@@ -183,14 +183,14 @@ func TestWorkerPanicProvesCorruption(t *testing.T) {
 	_, err := Check(ctx, worker, recovery.DBCopy, b.DB)
 	var workerErr *recovery.WorkerError
 	if !errors.Is(err, recovery.ErrBadStructure) || !errors.As(err, &workerErr) || len(workerErr.Last) == 0 {
-		t.Errorf("got %v, want a dead worker and ErrBadStructure", err)
+		t.Errorf("got %v, want a WorkerError and ErrBadStructure", err)
 	}
 	t.Log(err)
 	recoverytest.AssertEmpty(t, worker.Scratch)
 }
 
 // After an unfinished compaction, a server reports the scheduled compaction point, which can also raise its revision.
-func TestCheckCountsAScheduledCompaction(t *testing.T) {
+func TestCheckAccountsForScheduledCompaction(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 60)
 	scheduled := b.Live.Revision + 5
@@ -201,12 +201,12 @@ func TestCheckCountsAScheduledCompaction(t *testing.T) {
 		t.Fatal(err)
 	}
 	if source.RestorePoint != scheduled || source.Compacted != scheduled || source.Keys != int64(len(b.Live.Keyspace)) {
-		t.Errorf("got %+v, want revision and compaction %d", source, scheduled)
+		t.Errorf("got %+v, want restore point and compaction revision %d", source, scheduled)
 	}
 }
 
 // A copy taken while etcd was writing can be torn even though all its pages are valid.
-func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
+func TestCheckWarnsAboutMissingRevision(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 60)
 	worker := testWorker(t, "serve")
@@ -245,7 +245,7 @@ func TestCheckWarnsOfARevisionWithoutARecord(t *testing.T) {
 	}
 }
 
-func TestCheckWarnsOfALearner(t *testing.T) {
+func TestCheckWarnsAboutLearner(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 10)
 	db, err := bolt.Open(b.DB, 0o600, nil)

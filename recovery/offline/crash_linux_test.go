@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// die crashes or hangs the worker process in one of the ways that a corrupt file or an exhausted machine can.
+// die crashes or hangs the worker process in one of the ways that a corrupt file or resource exhaustion can.
 func die(mode string) {
 	fmt.Fprintln(os.Stderr, "about to die of", mode)
 	switch mode {
@@ -72,7 +72,7 @@ func TestWorkerDeathKinds(t *testing.T) {
 	}
 	for mode, want := range map[string]struct {
 		kind   recovery.DeathKind
-		bad    bool // the death proves that the file is corrupt
+		bad    bool // the crash proves that the file is corrupt
 		output string
 	}{
 		"panic":    {recovery.DeathPanic, true, "in a goroutine that nobody can recover"},

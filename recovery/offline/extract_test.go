@@ -27,15 +27,15 @@ func TestExtractMatchesServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			if source.RestorePoint != b.Live.Revision || source.Compacted != b.Live.Compacted || source.Compacted == 0 {
-				t.Errorf("restore point %d, compacted %d; the server says %d and %d",
+				t.Errorf("got restore point %d and compaction revision %d, want %d and %d",
 					source.RestorePoint, source.Compacted, b.Live.Revision, b.Live.Compacted)
 			}
 			if source.Keys != int64(len(b.Live.Keyspace)) || source.Records <= int64(len(b.Live.History)) {
-				t.Errorf("%d keys in %d records; the server shows %d keys and %d events above the compaction",
+				t.Errorf("got %d keys in %d records, want %d keys and more records than the %d events after the compaction",
 					source.Keys, source.Records, len(b.Live.Keyspace), len(b.Live.History))
 			}
 			if source.StorageVersion != "3.7.0" || !slices.Equal(source.MemberIDs(), []identity.MemberID{b.Member}) {
-				t.Errorf("storage version %q, members %v; want 3.7.0 and %v", source.StorageVersion, source.MemberIDs(), b.Member)
+				t.Errorf("got storage version %q, members %v; want 3.7.0 and %v", source.StorageVersion, source.MemberIDs(), b.Member)
 			}
 			x := Extraction{DigestKey: recoverytest.DigestKey(),
 				History: filepath.Join(t.TempDir(), "history"), Keyspace: filepath.Join(t.TempDir(), "keyspace"),
@@ -45,16 +45,16 @@ func TestExtractMatchesServer(t *testing.T) {
 				t.Fatal(err)
 			}
 			if contents.HashKV != b.Live.Hash.Hash || contents.CompactRevision != b.Live.Hash.CompactRevision {
-				t.Errorf("HashKV %d compacted at %d; the server says %d at %d", contents.HashKV, contents.CompactRevision,
+				t.Errorf("got HashKV %d compacted at %d, want %d at %d", contents.HashKV, contents.CompactRevision,
 					b.Live.Hash.Hash, b.Live.Hash.CompactRevision)
 			}
-			sameLines(t, collect(t, ledger.ReadRecords(openerOf(x.History))), b.Live.History)
-			sameLines(t, collect(t, ledger.ReadKeyValues(openerOf(x.Keyspace))), b.Live.Keyspace)
+			assertSameLines(t, collect(t, ledger.ReadRecords(openerOf(x.History))), b.Live.History)
+			assertSameLines(t, collect(t, ledger.ReadKeyValues(openerOf(x.Keyspace))), b.Live.Keyspace)
 			if contents.Records != int64(len(b.Live.History)) || contents.Keys != int64(len(b.Live.Keyspace)) {
 				t.Errorf("got %+v, want %d records and %d keys", contents, len(b.Live.History), len(b.Live.Keyspace))
 			}
 			if after := recoverytest.DigestOf(t, path); after != before || after != source.SHA256 {
-				t.Errorf("digest was %s, is %s, manifest says %s", before, after, source.SHA256)
+				t.Errorf("got digest %s before, %s after and %s in the manifest, want all equal", before, after, source.SHA256)
 			}
 			recoverytest.AssertEmpty(t, worker.Scratch)
 		})
@@ -72,7 +72,7 @@ func TestExtractRejectsChangedBackup(t *testing.T) {
 	dir := t.TempDir()
 	x := Extraction{DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
 		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s")}
-	touchByte(t, b.DB, -1)
+	flipBit(t, b.DB, -1)
 	if _, err := Extract(ctx, worker, source, x); !errors.Is(err, recovery.ErrSourceChanged) {
 		t.Errorf("got %v, want ErrSourceChanged", err)
 	}
@@ -95,7 +95,7 @@ func TestKubernetesSnapshotIsRecognized(t *testing.T) {
 	dir := t.TempDir()
 	source, err := Check(ctx, worker, recovery.SavedSnapshot, recoverytest.KubernetesSnapshot)
 	if want := time.Date(2026, 11, 22, 10, 1, 13, 0, time.UTC); !source.Heartbeat.Equal(want) {
-		t.Errorf("newest heartbeat %s, want %s", source.Heartbeat, want)
+		t.Errorf("got newest heartbeat %s, want %s", source.Heartbeat, want)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestKubernetesSnapshotIsRecognized(t *testing.T) {
 	}
 	if sum != contents.Kubernetes.Objects || sum != source.Keys || counts["configmaps"] != 206 || counts["secrets"] != 80 ||
 		counts["services"] != 1 || counts["apiservices.apiregistration.k8s.io"] != 21 {
-		t.Errorf("%d objects of %d keys: %v", sum, source.Keys, counts)
+		t.Errorf("got %d objects and %d keys, with unexpected counts %v", sum, source.Keys, counts)
 	}
 }
 

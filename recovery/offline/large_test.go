@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-// The backup has more live keys than a sorter holds in memory, so every sort uses its spill.
+// The backup has more live keys than a sorter holds in memory, so every sort spills to disk.
 func TestLargeBackupMatchesServer(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	server, _ := recoverytest.StartSingle(t, ctx)
@@ -64,7 +64,7 @@ func TestLargeBackupMatchesServer(t *testing.T) {
 	if contents.HashKV != hash.Hash {
 		t.Errorf("got HashKV %d, want %d", contents.HashKV, hash.Hash)
 	}
-	sameLines(t, collect(t, ledgerfile.Read[ledger.KeyValue](file("keyspace"))), want)
+	assertSameLines(t, collect(t, ledgerfile.Read[ledger.KeyValue](file("keyspace"))), want)
 	if leases := collect(t, ledgerfile.Read[ledger.Lease](file("leases"))); len(leases) != 1 || len(leases[0].Keys) != len(want) {
 		t.Errorf("got %d leases, want one with %d keys", len(leases), len(want))
 	}

@@ -36,7 +36,7 @@ func TestLookup(t *testing.T) {
 		changed := slices.Clone(puts)
 		change(&changed[len(changed)/2])
 		if got, err := Contains(ctx, w, path, changed); got != (name == "nothing") || err != nil {
-			t.Errorf("%s changed: got %v, %v", name, got, err)
+			t.Errorf("%s changed: got %v, %v; want true only if nothing changed", name, got, err)
 		}
 	}
 
@@ -44,6 +44,6 @@ func TestLookup(t *testing.T) {
 	recoverytest.Check(t, err)
 	member := members.Members[0]
 	if urls, err := ClientURLs(ctx, w, path); err != nil || !slices.Equal(urls[identity.MemberID(member.ID)], member.ClientURLs) {
-		t.Errorf("got %v, %v, want %v", urls, err, member.ClientURLs)
+		t.Errorf("got %v, %v; want %v", urls, err, member.ClientURLs)
 	}
 }

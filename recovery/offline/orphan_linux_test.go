@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/internal/recoverytest"
 )
 
-func TestAWorkerDiesWithItsParent(t *testing.T) {
+func TestWorkerExitsWithParent(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	binary, err := os.Executable()
 	if err != nil {
@@ -43,15 +43,15 @@ func TestAWorkerDiesWithItsParent(t *testing.T) {
 		t.Fatalf("worker %d: %v", worker, err)
 	}
 	err = await.Until(ctx, await.Condition{Name: "the worker to exit"}, func(context.Context) error {
-		return isGone(worker)
+		return checkExited(worker)
 	})
 	if err != nil {
 		t.Error(errors.Join(err, syscall.Kill(worker, syscall.SIGKILL)))
 	}
 }
 
-// isGone returns an error while the process is running. A zombie counts as gone.
-func isGone(pid int) error {
+// checkExited returns an error while the process is running. A zombie counts as exited.
+func checkExited(pid int) error {
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err == nil && !regexp.MustCompile(`\) [ZX] `).Match(stat) {
 		return fmt.Errorf("process %d is still running: %s", pid, stat)

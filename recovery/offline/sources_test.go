@@ -13,8 +13,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/spoil"
 )
 
-// bothKinds contains a snapshot and a database copy of the same history, and the server's view of that history.
-type bothKinds struct {
+// backupPair contains a snapshot and a database copy of the same history, and the server's view of that history.
+type backupPair struct {
 	Snapshot string
 	DB       string
 	Member   identity.MemberID
@@ -22,12 +22,12 @@ type bothKinds struct {
 }
 
 // makeBackups fills a single-member cluster with about the given number of keys and takes both kinds of backup.
-func makeBackups(t *testing.T, ctx context.Context, keys int) bothKinds {
+func makeBackups(t *testing.T, ctx context.Context, keys int) backupPair {
 	t.Helper()
 	server, layout := recoverytest.StartSingle(t, ctx)
 	recoverytest.Fill(t, ctx, server.Client, keys)
 	dir := t.TempDir()
-	b := bothKinds{
+	b := backupPair{
 		Snapshot: filepath.Join(dir, "saved snapshot.db"), DB: filepath.Join(dir, "copy.db"),
 		Member: layout.MemberID(layout.Seats[0]),
 	}
@@ -49,21 +49,21 @@ func collect[T any](t *testing.T, stream ledger.Stream[T]) []T {
 	return values
 }
 
-// sameLines checks that got equals want and is not empty.
-func sameLines[T comparable](t *testing.T, got, want []T) {
+// assertSameLines checks that got equals want and is not empty.
+func assertSameLines[T comparable](t *testing.T, got, want []T) {
 	t.Helper()
 	if len(got) != len(want) || len(want) == 0 {
-		t.Errorf("%d lines, want %d and at least one", len(got), len(want))
+		t.Errorf("got %d lines, want %d (must not be 0)", len(got), len(want))
 	}
 	for i := range min(len(got), len(want)) {
 		if got[i] != want[i] {
-			t.Fatalf("line %d is %+v, want %+v", i, got[i], want[i])
+			t.Fatalf("line %d: got %+v, want %+v", i, got[i], want[i])
 		}
 	}
 }
 
-// spoiledCopy writes a read-only, corrupted copy of a backup and returns its path.
-func spoiledCopy(t *testing.T, good string, variant spoil.Variant) string {
+// corruptCopy writes a read-only, corrupted copy of a backup and returns its path.
+func corruptCopy(t *testing.T, good string, variant spoil.Variant) string {
 	t.Helper()
 	data, err := variant.Spoil(recoverytest.ReadAll(t, good))
 	path := filepath.Join(t.TempDir(), "source")
@@ -72,8 +72,8 @@ func spoiledCopy(t *testing.T, good string, variant spoil.Variant) string {
 	return path
 }
 
-// touchByte flips a bit of the byte at the given offset. A negative offset counts from the end.
-func touchByte(t *testing.T, path string, offset int) {
+// flipBit flips a bit of the byte at the given offset. A negative offset counts from the end.
+func flipBit(t *testing.T, path string, offset int) {
 	t.Helper()
 	data := recoverytest.ReadAll(t, path)
 	data[(offset+len(data))%len(data)] ^= 1

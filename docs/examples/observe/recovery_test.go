@@ -1,4 +1,4 @@
-// Package operator tests how an operator recovers its etcd after the loss of a quorum.
+// Package operator tests how an operator recovers its etcd after losing quorum.
 package operator
 
 import (
@@ -23,7 +23,7 @@ func TestOperator(t *testing.T) {
 }
 
 var _ = Describe("the operator", func() {
-	It("recovers etcd after the loss of a quorum", func(ctx SpecContext) {
+	It("recovers etcd after losing quorum", func(ctx SpecContext) {
 		observation, err := drill.Observe(ctx, drill.Observed{
 			Endpoints: strings.Split(os.Getenv("ETCDCTL_ENDPOINTS"), ","), // TLS and Login can also be set
 			Folder:    filepath.Join("reports", time.Now().Format("150405")),

@@ -39,7 +39,7 @@ exit 1
 // malformedConfig is validConfig with one replacement.
 type malformedConfig struct {
 	old, new string
-	reason   string // part of the error with a real kube-apiserver
+	reason   string // expected substring of the error when a real kube-apiserver is used
 }
 
 func malformedConfigs() map[string]malformedConfig {
@@ -65,7 +65,7 @@ func malformedConfigs() map[string]malformedConfig {
 	}
 }
 
-// startupFailure starts a server that must fail, and returns the content of all files that it left, and the error.
+// startupFailure starts a server that must fail, and returns the contents of the files that it left behind, along with the error.
 func startupFailure(t *testing.T, program, config string) (files string, failure error) {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "encryption.yaml")
@@ -86,7 +86,7 @@ func startupFailure(t *testing.T, program, config string) (files string, failure
 	}
 	entries, err := os.ReadDir(dir)
 	if err != nil || failure == nil {
-		t.Fatalf("got %v and %v", failure, err)
+		t.Fatalf("got startup error %v and ReadDir error %v, want only a startup error", failure, err)
 	}
 	for _, entry := range entries {
 		content, err := os.ReadFile(filepath.Join(dir, entry.Name()))
@@ -98,7 +98,7 @@ func startupFailure(t *testing.T, program, config string) (files string, failure
 	return files, failure
 }
 
-// requireNoKey fails if the text contains eight consecutive characters of the key, or of the key encoded again.
+// requireNoKey fails if the text contains eight consecutive characters of the key, or of its base64 encoding.
 func requireNoKey(t *testing.T, text string) {
 	t.Helper()
 	forms := []string{testKey}

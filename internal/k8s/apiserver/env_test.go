@@ -39,7 +39,7 @@ func TestFillReportClassifiesUnreadObjects(t *testing.T) {
 	}
 }
 
-func TestUndecodableKeyBelongsToAResourceThatIsStoredUnderADifferentName(t *testing.T) {
+func TestBelongsToHandlesDifferentStorageNames(t *testing.T) {
 	for path, name := range map[string]string{
 		"ingress/a/b": "ingresses", "controllers/a/b": "replicationcontrollers", "minions/a": "nodes", "services/endpoints/a/b": "endpoints",
 	} {

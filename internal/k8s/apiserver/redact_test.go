@@ -29,7 +29,7 @@ func TestKeysAreRedactedInEveryEncoding(t *testing.T) {
 			string(value), string(value[:7]), strconv.Quote(string(value)), hex.EncodeToString(value), fmt.Sprint(value), fmt.Sprintf("%#v", value),
 		} {
 			if rest := strings.ReplaceAll(secrets.redact(encoded), redacted, ""); strings.Trim(rest, `"[]{}byte`) != "" {
-				t.Errorf("%q remains of %q", rest, encoded)
+				t.Errorf("got %q left over after redacting %q, want nothing", rest, encoded)
 			}
 		}
 	}

@@ -27,6 +27,6 @@ func TestFailedDiscoveryIsIgnoredOnlyForAggregatedGroups(t *testing.T) {
 		t.Errorf("aggregated group: got %v, want no error", err)
 	}
 	if _, err := client.resourcesOf(t.Context(), groupVersion{group: "apps", version: "v1"}); err == nil {
-		t.Error("built-in group: got no error")
+		t.Error("built-in group: got no error, want one")
 	}
 }

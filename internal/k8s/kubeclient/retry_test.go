@@ -75,7 +75,7 @@ func TestRetriesLikeKubectl(t *testing.T) {
 	}
 }
 
-// Behind a load balancer, the first connection keeps leading to the API server that is shutting down.
+// Behind a load balancer, the first connection stays pinned to the API server that is shutting down.
 func TestRetryUsesNewConnection(t *testing.T) {
 	dir := t.TempDir()
 	write(t, dir, "credential", credential(t, fields{"token": "t"}))

@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 )
 
-// fields is a part of a kubeconfig or of another JSON document.
+// fields is a JSON object, such as a section of a kubeconfig.
 type fields = map[string]any
 
 func check(t *testing.T, err error) {
@@ -127,6 +127,6 @@ func expectResponse(t *testing.T, client *Client, want string) {
 	t.Helper()
 	var got string
 	if err := client.Get(t.Context(), "/version", &got); err != nil || got != want {
-		t.Errorf("got the response %q, %v; want %q", got, err, want)
+		t.Errorf("got response %q, %v; want %q", got, err, want)
 	}
 }

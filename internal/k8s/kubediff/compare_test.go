@@ -15,7 +15,7 @@ func configMap(name string, revision int64, uid string) kubediff.Object {
 	return kubediff.Object{Resource: "configmaps", Namespace: "shop", Name: name, UID: uid, Revision: revision}
 }
 
-func reading(revision int64, keys ...kubediff.Key) kubediff.Keyspace {
+func keyspace(revision int64, keys ...kubediff.Key) kubediff.Keyspace {
 	return kubediff.Keyspace{Revision: revision, Keys: keys}
 }
 
@@ -37,7 +37,7 @@ func kindsOf(c kubediff.Comparison) []string {
 func TestCompare(t *testing.T) {
 	a5 := key("configmaps/shop/a", 5, "ua")
 	a7 := key("configmaps/shop/a", 7, "ua")
-	sealed := key("secrets/shop/s", 6, "")
+	encrypted := key("secrets/shop/s", 6, "")
 	secret := kubediff.Object{Resource: "secrets", Namespace: "shop", Name: "s", UID: "us", Revision: 6}
 	older := secret
 	older.Revision = 4
@@ -47,29 +47,29 @@ func TestCompare(t *testing.T) {
 		listed []kubediff.Object
 		want   []string
 	}{
-		"listed as it is":              {reading(9, a5), reading(9, a5), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
-		"not listed":                   {reading(9, a5), reading(9, a5), nil, []string{missing}},
-		"listed in an old state":       {reading(9, a7), reading(9, a7), []kubediff.Object{configMap("a", 5, "ua")}, []string{changed}},
-		"listed from a lost future":    {reading(9, a5), reading(9, a5), []kubediff.Object{configMap("a", 12, "ua")}, []string{changed}},
-		"listed and gone":              {reading(9), reading(9), []kubediff.Object{configMap("a", 5, "ua")}, []string{lost}},
-		"listed, from a lost future":   {reading(9), reading(9), []kubediff.Object{configMap("b", 12, "ub")}, []string{lost}},
-		"the name of another object":   {reading(9, a5), reading(9, a5), []kubediff.Object{configMap("a", 3, "old")}, []string{lost, missing}},
-		"the revision of another":      {reading(9, a5), reading(9, a5), []kubediff.Object{configMap("b", 5, "ub")}, []string{lost, missing}},
-		"written meanwhile, new state": {reading(5, a5), reading(7, a7), []kubediff.Object{configMap("a", 7, "ua")}, []string{same}},
-		"written meanwhile, old state": {reading(5, a5), reading(7, a7), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
-		"created meanwhile":            {reading(5), reading(7, a7), []kubediff.Object{configMap("a", 7, "ua")}, nil},
-		"written twice meanwhile":      {reading(5, a5), reading(7, a7), []kubediff.Object{configMap("a", 6, "ua")}, nil},
-		"written and deleted":          {reading(5), reading(9), []kubediff.Object{configMap("a", 7, "ua")}, nil},
-		"deleted before it was listed": {reading(5, a5), reading(6), nil, nil},
-		"created after it was listed":  {reading(5), reading(7, a7), nil, nil},
-		"encrypted":                    {reading(9, sealed), reading(9, sealed), []kubediff.Object{secret}, []string{same}},
-		"encrypted, in an old state":   {reading(9, sealed), reading(9, sealed), []kubediff.Object{older}, []string{changed}},
-		"stored nowhere":               {reading(9), reading(9), []kubediff.Object{{Resource: "componentstatuses", Name: "etcd-0"}}, nil},
+		"listed unchanged":             {keyspace(9, a5), keyspace(9, a5), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
+		"not listed":                   {keyspace(9, a5), keyspace(9, a5), nil, []string{missing}},
+		"listed in an old state":       {keyspace(9, a7), keyspace(9, a7), []kubediff.Object{configMap("a", 5, "ua")}, []string{changed}},
+		"listed at a later revision":   {keyspace(9, a5), keyspace(9, a5), []kubediff.Object{configMap("a", 12, "ua")}, []string{changed}},
+		"listed but not stored":        {keyspace(9), keyspace(9), []kubediff.Object{configMap("a", 5, "ua")}, []string{lost}},
+		"not stored, later revision":   {keyspace(9), keyspace(9), []kubediff.Object{configMap("b", 12, "ub")}, []string{lost}},
+		"same name, different UID":     {keyspace(9, a5), keyspace(9, a5), []kubediff.Object{configMap("a", 3, "old")}, []string{lost, missing}},
+		"same revision, other object":  {keyspace(9, a5), keyspace(9, a5), []kubediff.Object{configMap("b", 5, "ub")}, []string{lost, missing}},
+		"concurrent write, new state":  {keyspace(5, a5), keyspace(7, a7), []kubediff.Object{configMap("a", 7, "ua")}, []string{same}},
+		"concurrent write, old state":  {keyspace(5, a5), keyspace(7, a7), []kubediff.Object{configMap("a", 5, "ua")}, []string{same}},
+		"concurrent create":            {keyspace(5), keyspace(7, a7), []kubediff.Object{configMap("a", 7, "ua")}, nil},
+		"two concurrent writes":        {keyspace(5, a5), keyspace(7, a7), []kubediff.Object{configMap("a", 6, "ua")}, nil},
+		"written and deleted":          {keyspace(5), keyspace(9), []kubediff.Object{configMap("a", 7, "ua")}, nil},
+		"deleted before it was listed": {keyspace(5, a5), keyspace(6), nil, nil},
+		"created after it was listed":  {keyspace(5), keyspace(7, a7), nil, nil},
+		"encrypted":                    {keyspace(9, encrypted), keyspace(9, encrypted), []kubediff.Object{secret}, []string{same}},
+		"encrypted, in an old state":   {keyspace(9, encrypted), keyspace(9, encrypted), []kubediff.Object{older}, []string{changed}},
+		"resource that is not stored":  {keyspace(9), keyspace(9), []kubediff.Object{{Resource: "componentstatuses", Name: "etcd-0"}}, nil},
 		"listed in two groups": {
-			reading(9), reading(9), []kubediff.Object{configMap("a", 5, "ua"), configMap("a", 5, "ua")}, []string{lost},
+			keyspace(9), keyspace(9), []kubediff.Object{configMap("a", 5, "ua"), configMap("a", 5, "ua")}, []string{lost},
 		},
-		"without an object": {
-			reading(9, key("ranges/serviceips", 5, "")), reading(9, key("ranges/serviceips", 5, "")), nil, nil,
+		"key that is not an object": {
+			keyspace(9, key("ranges/serviceips", 5, "")), keyspace(9, key("ranges/serviceips", 5, "")), nil, nil,
 		},
 	} {
 		if got := kindsOf(kubediff.Compare(c.before, c.after, c.listed)); !slices.Equal(got, c.want) {

@@ -50,7 +50,7 @@ func expectSameAsJSON[T ledgerfile.Value](t *testing.T, name string) {
 	}
 }
 
-func TestDamagedCompressedFileIsDetected(t *testing.T) {
+func TestCorruptCompressedFileIsDetected(t *testing.T) {
 	want := randomValues[ledger.Record](20)
 	path := write(t, ledgerfile.CompressedSuffix, want)
 	intact, err := os.ReadFile(path)

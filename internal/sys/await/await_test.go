@@ -22,7 +22,7 @@ func TestUntilReturnsWhenTheConditionHolds(t *testing.T) {
 	}
 }
 
-func TestUntilNamesConditionAndLastReason(t *testing.T) {
+func TestUntilReportsConditionAndLastReason(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		reason := errors.New("the port is closed")
 		err := Until(t.Context(), Condition{Name: "m1 ready", Interval: time.Millisecond, Timeout: 20 * time.Millisecond},
@@ -31,7 +31,7 @@ func TestUntilNamesConditionAndLastReason(t *testing.T) {
 			t.Errorf("got %v, want it to wrap DeadlineExceeded and %v", err, reason)
 		}
 		if err == nil || !strings.Contains(err.Error(), "wait for m1 ready") {
-			t.Errorf("error does not name the condition: %v", err)
+			t.Errorf("got %v, want an error that includes the condition's name", err)
 		}
 	})
 }

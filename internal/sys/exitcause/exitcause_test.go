@@ -17,15 +17,15 @@ func TestCause(t *testing.T) {
 		"full disk, panic": {2, "panic: failed to write: No space left on device", "disk is full"},
 		"full disk, log":   {1, "warn: apply request took too long\n{\"level\":\"fatal\",\"ts\":\"2026-12-2", "suggests a full disk"},
 		"killed":           {137, "info: serving client traffic insecurely", "killed externally"},
-		"few files": {1, "fatal: file descriptor limit of etcd process is too low, and should be at least: " +
+		"file limit": {1, "fatal: file descriptor limit of etcd process is too low, and should be at least: " +
 			"current open file descriptor limit: 64, expected minimum: 150", "ulimit -n"},
-		"few threads":  {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
-		"no memory":    {2, "fatal error: runtime: out of memory", "memory"},
-		"panic":        {2, "panic: freepages: failed to get all reachable pages", ""},
-		"etcd quota":   {1, "fatal: etcdserver: mvcc: database space exceeded", ""},
-		"invalid flag": {2, "flag provided but not defined: -nope", ""},
-		"segmentation": {139, "", ""},
-		"no output":    {1, "", ""},
+		"thread limit":  {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
+		"out of memory": {2, "fatal error: runtime: out of memory", "memory"},
+		"panic":         {2, "panic: freepages: failed to get all reachable pages", ""},
+		"etcd quota":    {1, "fatal: etcdserver: mvcc: database space exceeded", ""},
+		"invalid flag":  {2, "flag provided but not defined: -nope", ""},
+		"segfault":      {139, "", ""},
+		"no output":     {1, "", ""},
 	} {
 		if got := Cause(c.code, c.last); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-var seed = flag.Uint64("seed", 1, "seed of the random names")
+var seed = flag.Uint64("seed", 1, "seed for the random names")
 
 // hostileNames returns random names. If a shell interprets one, it creates a file or prints a different word.
 func hostileNames(count int) []string {
@@ -75,7 +75,7 @@ func TestShellsReadQuotedNamesUnchanged(t *testing.T) {
 				t.Fatalf("the shell read %d words, want %d", len(got), len(names))
 			}
 			for i, name := range names {
-				if shell == "dash" && !IsPrintable(name) { // older versions do not know $'...'
+				if shell == "dash" && !IsPrintable(name) { // older versions do not support $'...'
 					continue
 				}
 				if got[i] != name {

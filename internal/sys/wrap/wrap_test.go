@@ -27,7 +27,7 @@ func TestLine(t *testing.T) {
 			"1) If most members still have their data, restart them",
 			"1) If most members still have their\n   data, restart them",
 		},
-		"color takes no room": {
+		"color codes have no width": {
 			"\x1b[32mPASSED\x1b[0m and exactly forty columns of text",
 			"\x1b[32mPASSED\x1b[0m and exactly forty columns of text",
 		},
@@ -94,7 +94,7 @@ func TestLineKeepsEveryWordWithinTheWidth(t *testing.T) {
 		}
 		for _, got := range lines {
 			if Columns(got) > width || strings.Count(got, "`")%2 != 0 {
-				t.Fatalf("%q at width %d has the line %q", line, width, got)
+				t.Fatalf("%q at width %d: got line %q, want it to fit and to keep backticks paired", line, width, got)
 			}
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// run is the history of clients of a correct etcd. Each test changes one thing.
+// run is a client history recorded against a correct etcd. Each test changes one thing.
 type run struct {
 	writes  []ledger.Entry
 	answers ledger.ClientHistory
@@ -24,8 +24,8 @@ const (
 	b1 = ledger.SharedPrefix + "b/1"
 )
 
-// sound returns a run with every kind of write. Lease 7 is revoked at revision 8, which deletes b/1.
-func sound() *run {
+// correctRun returns a run with every kind of write. Lease 7 is revoked at revision 8, which deletes b/1.
+func correctRun() *run {
 	start := time.Unix(1000, 0)
 	put := func(key ledger.Key, digest string, lease int64) ledger.Change {
 		return ledger.Change{Key: key, Digest: digest, Lease: lease}
@@ -53,7 +53,7 @@ func sound() *run {
 		{Op: ledger.OpRevoke, Outcome: ledger.Acknowledged, Revision: 8, Lease: 7, Call: start},
 		prefix,
 	}
-	r.events = soundEvents(start.Add(time.Minute).UnixNano())
+	r.events = correctEvents(start.Add(time.Minute).UnixNano())
 	all := func(revision int64, pairs ...ledger.KeyValue) ledger.Read {
 		return ledger.Read{
 			Member: "m2", Key: ledger.SharedPrefix, End: "/hot0", Floor: revision, Revision: revision, At: revision,
@@ -80,8 +80,8 @@ func pair(key ledger.Key, digest string, create, mod, version, lease int64) ledg
 	return ledger.KeyValue{Key: key, Digest: digest, Create: create, Mod: mod, Version: version, Lease: lease}
 }
 
-// soundEvents returns the events that both watches receive in the run that sound returns.
-func soundEvents(received int64) (events []ledger.WatchEvent) {
+// correctEvents returns the events that both watches receive in the run that correctRun returns.
+func correctEvents(received int64) (events []ledger.WatchEvent) {
 	gone := func(key ledger.Key) ledger.KeyValue { return ledger.KeyValue{Key: key} }
 	for _, c := range []struct {
 		revision int64
@@ -135,7 +135,7 @@ func (r *run) dropEvents(revision int64, key ledger.Key) {
 }
 
 func TestCorrectRunHasNoViolations(t *testing.T) {
-	result := sound().judge(t)
+	result := correctRun().judge(t)
 	want := verify.Clients{Reads: 4, Transactions: 2, Watches: 2, Events: 20}
 	if !reflect.DeepEqual(result, want) {
 		t.Errorf("got %+v, want all responses checked and no violations", result)
@@ -144,16 +144,16 @@ func TestCorrectRunHasNoViolations(t *testing.T) {
 
 func TestViolationKinds(t *testing.T) {
 	for name, c := range violationCases() {
-		r := sound()
+		r := correctRun()
 		c.change(r)
 		result := r.judge(t)
 		if len(result.Violations) == 0 || slices.ContainsFunc(result.Violations, func(b verify.Violation) bool { return b.Kind != c.rule }) {
-			t.Errorf("%s: found %v, want only %s", name, result.Violations, c.rule)
+			t.Errorf("%s: got %v, want only %s", name, result.Violations, c.rule)
 		}
 	}
 }
 
-// violationCase is a misbehavior of a member and the kind of violation that it must produce.
+// violationCase pairs a member's misbehavior with the kind of violation that it must produce.
 type violationCase struct {
 	rule   verify.Kind
 	change func(*run)
@@ -162,15 +162,15 @@ type violationCase struct {
 //nolint:funlen // a table
 func violationCases() map[string]violationCase {
 	return map[string]violationCase{
-		"a read from before a write that was acknowledged": {verify.Rewound, func(r *run) { r.reads[0].Floor = 5 }},
+		"a read that predates an acknowledged write": {verify.Rewound, func(r *run) { r.reads[0].Floor = 5 }},
 		"a read with the newest revision and older keys": {verify.StaleRead, func(r *run) {
 			r.reads[2].Pairs = r.reads[0].Pairs
 			r.reads[2].Count = 3
 		}},
 		"a read with a value that was never written": {verify.WrongRead, func(r *run) { r.reads[0].Pairs[1].Digest = "x" }},
 		"a read with a wrong count":                  {verify.WrongRead, func(r *run) { r.reads[1].Count = 9 }},
-		"then although the guard does not hold":      {verify.WrongBranch, func(r *run) { r.writes[4].If.Number = 1 }},
-		"else although the guard holds":              {verify.WrongBranch, func(r *run) { r.writes[5].If.Number = 1 }},
+		"then branch although the guard is false":    {verify.WrongBranch, func(r *run) { r.writes[4].If.Number = 1 }},
+		"else branch although the guard is true":     {verify.WrongBranch, func(r *run) { r.writes[5].If.Number = 1 }},
 		"a delete by prefix that leaves a key": {verify.KeysLeft, func(r *run) {
 			r.dropEvents(9, a2)
 			r.reads[3].Pairs = r.reads[2].Pairs[1:]
@@ -205,10 +205,10 @@ func violationCases() map[string]violationCase {
 		"a watch that misses a write with unknown outcome": {verify.WatchGap, func(r *run) {
 			r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
 		}},
-		"watches that miss a part of a transaction": {verify.WatchGap, func(r *run) { r.dropEvents(5, "/w00/k") }},
-		"a watch with a wrong value":                {verify.WatchWrong, func(r *run) { r.events[0].Record.Digest = "x" }},
-		"a watch with a wrong version":              {verify.WatchWrong, func(r *run) { r.events[0].Record.Version = 2 }},
-		"a watch with a wrong previous value":       {verify.WatchWrong, func(r *run) { r.events[6].PrevKV.Digest = "x" }},
+		"watches that miss part of a transaction": {verify.WatchGap, func(r *run) { r.dropEvents(5, "/w00/k") }},
+		"a watch with a wrong value":              {verify.WatchWrong, func(r *run) { r.events[0].Record.Digest = "x" }},
+		"a watch with a wrong version":            {verify.WatchWrong, func(r *run) { r.events[0].Record.Version = 2 }},
+		"a watch with a wrong previous value":     {verify.WatchWrong, func(r *run) { r.events[6].PrevKV.Digest = "x" }},
 		"watches that get no previous values": {verify.WatchWrong, func(r *run) {
 			for i := range r.events {
 				r.events[i].PrevKV = ledger.KeyValue{}
@@ -229,7 +229,7 @@ func violationCases() map[string]violationCase {
 			r.events[at], r.events[at+2] = r.events[at+2], r.events[at]
 		}},
 		"an event that a watch filters out": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
-		"a watch of one key that misses its change": {verify.WatchGap, func(r *run) {
+		"a single-key watch that misses a change": {verify.WatchGap, func(r *run) {
 			r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
 		}},
 		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].ProtocolError = "x" }},
@@ -246,7 +246,7 @@ func violationCases() map[string]violationCase {
 
 // TestUnknownDeletesAreNotLeaseExpiry deletes one key and then the rest of its prefix. Both writes have an unknown outcome.
 func TestUnknownDeletesAreNotLeaseExpiry(t *testing.T) {
-	r := sound()
+	r := correctRun()
 	del := func(keys ...ledger.Key) {
 		e := ledger.Entry{Op: ledger.OpDelete, Outcome: ledger.Unknown, Worker: 2}
 		for _, key := range keys {
@@ -276,7 +276,7 @@ func TestUnknownDeletesAreNotLeaseExpiry(t *testing.T) {
 // TestTwoRevocationsAtOneRevision moves b/1 from lease 7 to lease 5 and revokes both. Lease 5 deletes the key,
 // lease 7 deletes nothing, and both responses have revision 8.
 func TestTwoRevocationsAtOneRevision(t *testing.T) {
-	r := sound()
+	r := correctRun()
 	then := ledger.KeyValue{Key: b1, Digest: "v3", Create: 3, Mod: 3, Version: 1, Lease: 7}
 	now := ledger.KeyValue{Key: b1, Digest: "v7", Create: 3, Mod: 7, Version: 2, Lease: 5}
 	grant := r.writes[0]
@@ -289,14 +289,14 @@ func TestTwoRevocationsAtOneRevision(t *testing.T) {
 	}
 	r.writes = slices.Insert(slices.Insert(r.writes, 8, revoke), 0, grant)
 	for i := range r.events {
-		switch told := &r.events[i]; told.Record.Rev {
+		switch event := &r.events[i]; event.Record.Rev {
 		case 7:
-			told.PrevKV = then
-			told.Record = ledger.Record{
+			event.PrevKV = then
+			event.Record = ledger.Record{
 				Rev: 7, Key: b1, Digest: now.Digest, Create: now.Create, Mod: now.Mod, Version: now.Version, Lease: now.Lease,
 			}
 		case 8:
-			told.PrevKV = now
+			event.PrevKV = now
 		}
 	}
 	if result := r.judge(t); len(result.Violations) != 0 {
@@ -306,7 +306,7 @@ func TestTwoRevocationsAtOneRevision(t *testing.T) {
 
 // TestUnknownChangesAreNotJudged removes the watch events for a lease revocation.
 func TestUnknownChangesAreNotJudged(t *testing.T) {
-	r := sound()
+	r := correctRun()
 	r.dropEvents(8, b1)
 	result := r.judge(t)
 	if len(result.Violations) > 0 || result.Unchecked == 0 {
@@ -316,7 +316,7 @@ func TestUnknownChangesAreNotJudged(t *testing.T) {
 
 // TestSingleKeyWatchDoesNotDefineOrder deletes two keys with one lease. The first watch covers only the second key.
 func TestSingleKeyWatchDoesNotDefineOrder(t *testing.T) {
-	r := sound()
+	r := correctRun()
 	r.writes = slices.Delete(r.writes, 6, 7) // a2 keeps its lease
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Revision == 9 })
 	r.reads = r.reads[:1]
@@ -332,7 +332,7 @@ func TestSingleKeyWatchDoesNotDefineOrder(t *testing.T) {
 	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
 	for _, b := range r.judge(t).Violations {
 		if b.Kind == verify.WatchOrder {
-			t.Errorf("found %+v", b)
+			t.Errorf("got %+v, want no ordering violation", b)
 		}
 	}
 }

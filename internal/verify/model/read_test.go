@@ -9,8 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// orders returns a model with three keys at revision 9. The last two have the same version and create revision.
-func orders() *model {
+// threeKeyModel returns a model with three keys at revision 9. The last two have the same version and create revision.
+func threeKeyModel() *model {
 	m := newModel(ledger.InitialState{Revision: 1})
 	m.rev = 9
 	for _, s := range []state{
@@ -31,22 +31,22 @@ func TestExpectedResponseOrder(t *testing.T) {
 		want []ledger.Key
 		more bool
 	}{
-		{"greatest key first", ledger.Read{Descending: true}, []ledger.Key{b1, a2, a1}, false},
-		{"by version, equal ones as they came", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.KeyValue{{Key: b1}, {Key: a2}}},
+		{"descending by key", ledger.Read{Descending: true}, []ledger.Key{b1, a2, a1}, false},
+		{"by version, ties in response order", ledger.Read{SortBy: ledger.FieldVersion, Pairs: []ledger.KeyValue{{Key: b1}, {Key: a2}}},
 			[]ledger.Key{b1, a2, a1}, false},
-		{"either of a tie", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
+		{"tie at the limit", ledger.Read{SortBy: ledger.FieldVersion, Limit: 1, Pairs: []ledger.KeyValue{{Key: b1}}}, []ledger.Key{b1}, true},
 		{"newest first", ledger.Read{SortBy: ledger.FieldModified, Descending: true, Limit: 2}, []ledger.Key{a1, a2}, true},
-		{"last created", ledger.Read{SortBy: ledger.FieldCreated, Limit: 1}, []ledger.Key{a1}, true},
+		{"earliest created", ledger.Read{SortBy: ledger.FieldCreated, Limit: 1}, []ledger.Key{a1}, true},
 		{"by value", ledger.Read{SortBy: ledger.FieldValue}, []ledger.Key{a1, b1, a2}, false},
-		{"a limit after the bounds", ledger.Read{Modified: ledger.Bounds{Min: 4, Max: 6}, Limit: 2}, []ledger.Key{a2, b1}, false},
+		{"limit applied after the filter", ledger.Read{Modified: ledger.Bounds{Min: 4, Max: 6}, Limit: 2}, []ledger.Key{a2, b1}, false},
 		{"created at one revision", ledger.Read{Created: ledger.Bounds{Min: 4, Max: 4}, Limit: 1}, []ledger.Key{a2}, true},
-		{"a count", ledger.Read{CountOnly: true, Limit: 1}, nil, false},
+		{"count only", ledger.Read{CountOnly: true, Limit: 1}, nil, false},
 	} {
 		c.read.Key = ledger.SharedPrefix
 		c.read.End = "/hot0"
-		got, certain := orders().expectedResponse(c.read, 9)
+		got, certain := threeKeyModel().expectedResponse(c.read, 9)
 		if !certain || got.Count != 3 || got.More != c.more || len(got.Pairs) != len(c.want) {
-			t.Errorf("%s: got %+v, %t", c.name, got, certain)
+			t.Errorf("%s: got %+v, certain=%t; want keys %v, count 3, more=%t, certain=true", c.name, got, certain, c.want, c.more)
 			continue
 		}
 		for i, key := range c.want {
@@ -58,7 +58,7 @@ func TestExpectedResponseOrder(t *testing.T) {
 }
 
 func TestExpectedResponseIsUncertain(t *testing.T) {
-	m := orders()
+	m := threeKeyModel()
 	m.keys[a2].states[0].valuePrefix = ""
 	m.keys[b1].states[0].pair.Create = 0
 	m.keys[b1].states[0].pair.Version = 0
@@ -66,7 +66,7 @@ func TestExpectedResponseIsUncertain(t *testing.T) {
 		"unknown value":           {SortBy: ledger.FieldValue},
 		"unknown version":         {SortBy: ledger.FieldVersion},
 		"unknown create revision": {Created: ledger.Bounds{Min: 3}},
-		"keys that follow":        {End: ledger.FromKey, Limit: 4},
+		"open-ended range":        {End: ledger.FromKey, Limit: 4},
 	} {
 		read.Key = ledger.SharedPrefix
 		if read.End == "" {
@@ -78,7 +78,7 @@ func TestExpectedResponseIsUncertain(t *testing.T) {
 	}
 	fromKey := ledger.Read{Key: a1, End: ledger.FromKey, Limit: 2, Count: 40}
 	if got, certain := m.expectedResponse(fromKey, 9); !certain || !got.More || got.Count != 40 {
-		t.Errorf("the first of more keys: got %+v, %t", got, certain)
+		t.Errorf("first page of an open-ended range: got %+v, certain=%t; want count 40, more=true, certain=true", got, certain)
 	}
 }
 
@@ -96,7 +96,7 @@ func TestReadInTransactionSeesItsPuts(t *testing.T) {
 	previous.ChangedLater = first.ChangedLater
 	previous.Pairs = first.Pairs
 	last.Pairs = []ledger.KeyValue{after}
-	r := sound()
+	r := correctRun()
 	r.reads = slices.Insert(r.reads, 1, first, previous, last)
 	if result := r.judge(t); len(result.Violations) > 0 || result.Reads != 7 {
 		t.Errorf("got %+v, want the reads checked and no violations", result)
@@ -128,13 +128,13 @@ func TestGuardCoversItsRange(t *testing.T) {
 		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: ">", Digest: "v9"}, true, true},
 		{ledger.Guard{Key: a2, Field: ledger.FieldValue, Is: "<", Digest: "nobody knows"}, false, false},
 	} {
-		if holds, certain := orders().evaluateGuard(c.guard); certain != c.certain || certain && holds != c.holds {
-			t.Errorf("%+v: got %t, %t", c.guard, holds, certain)
+		if holds, certain := threeKeyModel().evaluateGuard(c.guard); certain != c.certain || certain && holds != c.holds {
+			t.Errorf("%+v: got holds=%t, certain=%t, want %t, %t", c.guard, holds, certain, c.holds, c.certain)
 		}
 	}
 	missing := ledger.Guard{Key: none, Field: ledger.FieldVersion, Is: "=", Number: 1}
 	guards := []ledger.Guard{{Key: a1, Field: ledger.FieldModified, Is: "=", Number: 9}, missing}
-	if holds, certain := orders().evaluate(guards); holds || !certain {
+	if holds, certain := threeKeyModel().evaluate(guards); holds || !certain {
 		t.Errorf("one of two guards is false: got holds=%t, certain=%t, want false, true", holds, certain)
 	}
 }

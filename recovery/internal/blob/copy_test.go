@@ -19,7 +19,7 @@ func TestCopyAndHash(t *testing.T) {
 		hash := NewTrailingHash()
 		n, err := CopyAndHash(&out, hash, iotest.DataErrReader(bytes.NewReader(data)))
 		if err != nil || n != int64(size) || !bytes.Equal(out.Bytes(), data) {
-			t.Errorf("%d bytes: the copy of %d bytes differs; error: %v", size, n, err)
+			t.Errorf("%d bytes: got %d bytes and error %v, want an identical copy", size, n, err)
 		}
 		if want := fmt.Sprintf("%x", sha256.Sum256(data)); hash.Digest() != want {
 			t.Errorf("%d bytes: got digest %s, want %s", size, hash.Digest(), want)

@@ -36,11 +36,11 @@ func TestTrailingHashIgnoresWriteBoundaries(t *testing.T) {
 // In a truncated snapshot, the last 32 bytes are user data rather than a checksum.
 func TestFaultDoesNotLeakTrailer(t *testing.T) {
 	secret := []byte("a secret with thirty-two letters")
-	body := NewTrailingHash()
-	if _, err := body.Write(append(make([]byte, 512), secret...)); err != nil {
+	hasher := NewTrailingHash()
+	if _, err := hasher.Write(append(make([]byte, 512), secret...)); err != nil {
 		t.Fatal(err)
 	}
-	if fault, why := body.Fault(512 + 32); !errors.Is(fault, recovery.ErrBadHash) || strings.Contains(why, hex.EncodeToString(secret)) {
+	if fault, why := hasher.Fault(512 + 32); !errors.Is(fault, recovery.ErrBadHash) || strings.Contains(why, hex.EncodeToString(secret)) {
 		t.Errorf("got %v (%s), want ErrBadHash without the data", fault, why)
 	}
 }

@@ -43,8 +43,8 @@ func TestReadCanaryUsesLastWrite(t *testing.T) {
 		"never written": {nil, false},
 		"deleted":       {[]string{last, deleted}, false},
 		"written again": {[]string{old, deleted, last}, true},
-		"no time":       {[]string{last, "yes"}, false},
-		"from tomorrow": {[]string{old, time.Now().Add(24 * time.Hour).Format(time.RFC3339)}, false},
+		"not a time":    {[]string{last, "yes"}, false},
+		"in the future": {[]string{old, time.Now().Add(24 * time.Hour).Format(time.RFC3339)}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db, err := bolt.Open(filepath.Join(t.TempDir(), "db"), 0o600, nil)

@@ -21,16 +21,16 @@ func TestHeartbeatOf(t *testing.T) {
 		value []byte
 		want  time.Time
 	}{
-		"binary":                 {"/registry/leases/kube-node-lease/a", object, renewed},
-		"JSON":                   {"/registry/leases/kube-node-lease/a", text, renewed},
-		"under another prefix":   {"/tenant/leases/kube-node-lease/a", object, renewed},
-		"never renewed":          {"/registry/leases/kube-node-lease/a", append([]byte("k8s\x00"), field(2, field(2, nil))...), time.Time{}},
-		"truncated":              {"/registry/leases/kube-node-lease/a", object[:len(object)-3], time.Time{}},
-		"text":                   {"/registry/leases/kube-node-lease/a", []byte("k8s"), time.Time{}},
-		"another kind of object": {"/registry/pods/default/a", object, time.Time{}},
+		"binary":                {"/registry/leases/kube-node-lease/a", object, renewed},
+		"JSON":                  {"/registry/leases/kube-node-lease/a", text, renewed},
+		"different prefix":      {"/tenant/leases/kube-node-lease/a", object, renewed},
+		"never renewed":         {"/registry/leases/kube-node-lease/a", append([]byte("k8s\x00"), field(2, field(2, nil))...), time.Time{}},
+		"truncated":             {"/registry/leases/kube-node-lease/a", object[:len(object)-3], time.Time{}},
+		"text":                  {"/registry/leases/kube-node-lease/a", []byte("k8s"), time.Time{}},
+		"object is not a Lease": {"/registry/pods/default/a", object, time.Time{}},
 	} {
 		if got := heartbeatOf([]byte(c.key), c.value); !got.Equal(c.want) {
-			t.Errorf("%s: %s, want %s", name, got, c.want)
+			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
 }
@@ -46,7 +46,7 @@ func TestHeartbeatsIgnoreOneFastClock(t *testing.T) {
 	}{
 		"one node, and its scheduler": {map[string]time.Duration{"kube-node-lease/a": 2 * time.Hour, "kube-system/scheduler": time.Hour},
 			time.Hour},
-		"one of three is ahead": {
+		"one of three clocks is ahead": {
 			map[string]time.Duration{
 				"kube-node-lease/a": 30 * time.Hour, "kube-node-lease/b": 30 * time.Hour, "kube-node-lease/c": 22 * time.Hour,
 				"kube-system/scheduler-c": 22 * time.Hour,
@@ -63,7 +63,7 @@ func TestHeartbeatsIgnoreOneFastClock(t *testing.T) {
 			found.add([]byte("/registry/leases/"+key), lease(ago), now)
 		}
 		if got := now.Sub(found.consensus()); got != c.want {
-			t.Errorf("%s: %s ago, want %s", name, got, c.want)
+			t.Errorf("%s: got %s ago, want %s", name, got, c.want)
 		}
 	}
 }

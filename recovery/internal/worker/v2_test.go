@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// The data directory in testdata was written by etcd 3.5.35 with --enable-v2. It has 18 keys, a directory, the deletion of one key and of a
-// directory with two keys, and two keys with generated names, for which the WAL records only the directory.
+// The data directory in testdata was written by etcd 3.5.35 with --enable-v2. It has 18 keys and a directory, and it records the deletion
+// of one key and of a directory with two keys. It also has two keys with generated names, for which the WAL records only the directory.
 func TestV2Keys(t *testing.T) {
 	fixture := "../../testdata/v2-etcd-3.5.35"
 	for without, want := range map[string]int64{"": 18, "member/snap": 18, "member/wal": 16, "member": 0} {
@@ -21,7 +21,7 @@ func TestV2Keys(t *testing.T) {
 			}
 		}
 		if got := v2Keys(filepath.Join(dir, "member/snap/db")); got != want {
-			t.Errorf("without %q: %d keys, want %d", without, got, want)
+			t.Errorf("without %q: got %d keys, want %d", without, got, want)
 		}
 	}
 	if got := v2Keys(filepath.Join(fixture, "member/snap/copy.db")); got != 0 {
