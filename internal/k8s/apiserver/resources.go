@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 )
 
 // Resource is an API resource that the server can list.
@@ -99,7 +102,8 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	return resources, nil
 }
 
-// resourcesOf returns the listable resources of a group version. It returns none for an unreachable aggregated API server.
+// resourcesOf returns the listable resources of a group version. It returns none for a group that no longer exists, and for
+// an unreachable aggregated API server.
 func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []Resource, err error) {
 	var list struct {
 		Resources []struct {
@@ -109,7 +113,7 @@ func (c *Client) resourcesOf(ctx context.Context, v groupVersion) (resources []R
 		}
 	}
 	if err := c.Get(ctx, v.path(), &list); err != nil {
-		if c.isAggregated(ctx, v) {
+		if kubeclient.IsStatus(err, http.StatusNotFound) || c.isAggregated(ctx, v) {
 			return nil, nil
 		}
 		return nil, fmt.Errorf("list the resources of %s: %w", v.path(), err)

@@ -15,7 +15,7 @@ func TestFailedDiscoveryIsIgnoredOnlyForAggregatedGroups(t *testing.T) {
 		case "/apis/apiregistration.k8s.io/v1/apiservices/v1.apps":
 			fmt.Fprint(w, `{"spec":{}}`)
 		default:
-			http.NotFound(w, r)
+			http.Error(w, "failed", http.StatusInternalServerError)
 		}
 	}))
 	defer server.Close()
