@@ -55,7 +55,7 @@ func TestRecoveryTimeStartsAfterChoosingBackup(t *testing.T) {
 	if want := "backup " + filepath.Join(dir, "etcd-2026-12-19.db"); err != nil || saving != want {
 		t.Errorf("got first event %q, %v; want %q", saving, err, want)
 	}
-	if elapsed := events.At(EventSaving).Sub(events.At(EventChoosing)); elapsed <= 0 {
+	if elapsed := events.At(EventSaving).Sub(events.At(EventChoosing)); elapsed <= 0 || events.At(EventChoosing).IsZero() {
 		t.Errorf("choosing the backup took %s, want a positive duration", elapsed)
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"runtime"
 	"strings"
-	"time"
 
 	"github.com/onsi/gomega/gexec"
 
@@ -95,7 +94,7 @@ var _ = Describe("a dynamically linked binary, as built by go install", Label("c
 		Expect(must(program.ImportedLibraries())).NotTo(BeEmpty(), "this test needs a C compiler")
 		u.env = []string{"PATH=/nowhere", envEtcd + "="}
 		call := u.run("check", absolute(kubernetesBackup), "--etcd", release.Default)
-		Eventually(call, time.Minute).Should(gexec.Exit(0))
+		Eventually(call, specTimeout).Should(gexec.Exit(0))
 		Expect(call.report().Runtime.EtcdOrigin).To(Equal(linked().Origin()))
 	})
 })

@@ -37,7 +37,7 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 	It("removes its own keys after Ctrl-C, as well as the keys of a killed observer", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		u := newUser()
-		f.observe(ctx, u, f.urls()).Kill().Wait()
+		f.observe(ctx, u, f.urls()).Kill().Wait(specTimeout)
 		client := f.dial(ctx)
 		Expect(must(client.Get(ctx, "etcd-drill/observe/", clientv3.WithPrefix(), clientv3.WithCountOnly())).Count).To(BeNumerically(">", 50))
 		otherLease := must(client.Grant(ctx, 3600))

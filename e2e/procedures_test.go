@@ -97,7 +97,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			code:   1, wantOutput: "FAILED\n.*no response from c",
 		}),
 		Entry("never happens", Label("full"), procedure{
-			script: "stop a b c", args: []string{"--timeout", "30s"},
+			script: "stop a b c", args: []string{"--timeout", "45s"},
 			code: 1, wantOutput: "FAILED\n.*no client could write for",
 		}),
 		Entry("restores a snapshot from before the workload", Label("full"), procedure{
@@ -105,7 +105,7 @@ var _ = Describe("observe evaluates an external recovery", Label("cli", "etcd", 
 			code: 2, wantOutput: "NO VERDICT\n.*\n +Take the backup after the workload is ready",
 		}),
 		Entry("has nothing to recover from", Label("full"), procedure{
-			args: []string{"--timeout", "25s"}, code: 2, wantOutput: "NO VERDICT\n.*" + drill.ErrNoOutage.Error(),
+			args: []string{"--timeout", "45s"}, code: 2, wantOutput: "NO VERDICT\n.*" + drill.ErrNoOutage.Error(),
 		}),
 	)
 

@@ -44,7 +44,7 @@ var _ = Describe("an interrupted save", Label("etcd", "disaster:interrupted-save
 			skipUnlessSupported(ctx, faults.Pause(faults.All))
 			m, client := startLargeMember(ctx)
 			err := interruptedSave(ctx, client, func() { Expect(m.Signal(ctx, harness.Freeze)).To(Succeed()) },
-				fetch.WithStallLimit(time.Second))
+				fetch.WithStallLimit(10*time.Second)) // long enough for the first bytes to arrive on a busy machine
 			Expect(err).To(MatchError(fetch.ErrStalled))
 			Expect(err).To(MatchError(ContainSubstring("different member")), "the error should suggest a different member")
 		})

@@ -96,7 +96,8 @@ func TestInspectEscapesNames(t *testing.T) {
 	cmd := program(t, "inspect", ".")
 	backup{name: "a\x1b[2J\nx.db", values: "abcd", member: "m1"}.write(t, cmd.Dir)
 	backup{name: "b\x1b[2J\nx.db", values: "abc", member: "m2"}.write(t, cmd.Dir)
-	if out, err := cmd.CombinedOutput(); strings.Contains(string(out), "\x1b") || strings.Contains(string(out), "\nx.db") {
+	out, err := cmd.CombinedOutput()
+	if !strings.Contains(string(out), "x.db") || strings.Contains(string(out), "\x1b") || strings.Contains(string(out), "\nx.db") {
 		t.Errorf("got error %v and output %q, want the file names escaped", err, out)
 	}
 }

@@ -74,6 +74,13 @@ func TestProcessesLiveAsLongAsTheHarness(t *testing.T) {
 	pid, err := strconv.Atoi(strings.TrimSpace(line))
 	check(t, err)
 
+	check(t, await.Until(t.Context(), await.Condition{Name: "the child to start", Timeout: time.Minute}, func(context.Context) error {
+		if !isRunning(pid, "sleep") {
+			return errors.New("it is not running")
+		}
+		return nil
+	}))
+
 	// A parent-death signal that is tied to a terminated thread would arrive within this time.
 	survives := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
 	begin := time.Now()

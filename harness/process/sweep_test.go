@@ -47,10 +47,10 @@ func isRunning(pid int, name string) bool {
 }
 
 func TestSweepKillsOnlyProcessesOfRun(t *testing.T) {
-	const run = "0badf00d"
+	run := harness.NewRunID()
 	rt := newRuntime(t)
 	ours := subprocess.Name(run, "m1")
-	others := subprocess.Name("feedf00d", "m1")
+	others := subprocess.Name(harness.NewRunID(), "m1")
 	pid := sleeper(t, ours)
 	other := sleeper(t, others)
 	traces, err := rt.Traces(t.Context())

@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -38,9 +39,11 @@ func cluster(t *testing.T, id uint64, revisions []int64, change func(*member)) (
 // closed returns a URL at which nothing listens.
 func closed(t *testing.T) string {
 	t.Helper()
-	server := httptest.NewServer(nil)
-	server.Close()
-	return server.URL
+	address, err := loopback.FreeAddress(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "http://" + address
 }
 
 func TestSurveyIncludesAdvertisedMembers(t *testing.T) {

@@ -19,6 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 	"github.com/etcd-drill/etcd-drill/internal/verify/model"
 )
@@ -75,13 +76,15 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 // watchWithDisconnects runs one watch, drops its connection once or twice, and returns the last revision that it received.
 func watchWithDisconnects(ctx context.Context, recorder *Recorder, m *loadtest.Member, from int64) (last int64, err error) {
 	server := strings.TrimPrefix(m.URL(), "http://")
-	address := "127.0.0.1:0"
+	address, err := loopback.FreeAddress(ctx)
+	if err != nil {
+		return 0, err
+	}
 	connect := func() (*tcpproxy.Proxy, error) {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
 		if err != nil {
 			return nil, err
 		}
-		address = listener.Addr().String()
 		return tcpproxy.Start(listener, server), nil
 	}
 	proxy, err := connect()

@@ -24,7 +24,7 @@ func TestUnusedBackupHeadline(t *testing.T) {
 func TestCausesAppearInResult(t *testing.T) {
 	run := verify.ExternalRecovery{Program: "restore.sh"}
 	run.Note([]verify.MemberStatus{
-		{Name: "m1", Cluster: 7, Member: 1, Leader: 1, Revision: 41},
+		{Name: "m1", Cluster: 7, Member: 1, Leader: 1, Revision: 987654},
 		{Name: "m2", Fault: "connection refused", Log: []string{"listen tcp 127.0.0.1:2380: bind: address already in use"}},
 	})
 	dead := verify.Verdict{Outcome: verify.Damaged, Findings: []verify.Finding{{Kind: verify.Dead, Text: "no leader"}}, FindingCount: 1}
@@ -37,7 +37,7 @@ func TestCausesAppearInResult(t *testing.T) {
 	if err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r})); err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{first.Text, first.Do, "bind: address already in use", "connection refused", "41"} {
+	for _, want := range []string{first.Text, first.Do, "bind: address already in use", "connection refused", "987654"} {
 		if !strings.Contains(text.String(), want) || !strings.Contains(page.String(), want) {
 			t.Errorf("want %q in:\n%s", want, text.String())
 		}

@@ -82,7 +82,7 @@ func TestJoinedErrorsAreSeparated(t *testing.T) {
 
 func TestFindingCannotInjectLines(t *testing.T) {
 	for line := range strings.Lines(text(t, damagedDrill(), report.Style{})) {
-		if strings.HasPrefix(line, "PASSED") {
+		if strings.HasPrefix(line, "INTACT") {
 			t.Errorf("a finding's text injected a line: %q", line)
 		}
 	}

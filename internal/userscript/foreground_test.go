@@ -7,18 +7,23 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
 // A listener stands in for etcd. The error must include the reason whether the wait gives up or the context times out first.
 func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 	errTimeout := errors.New("it took too long")
-	for name, ready := range map[string]time.Duration{"wait gives up": time.Second, "timeout": 8 * time.Second} {
+	for name, limit := range map[string]struct{ ready, total time.Duration }{
+		"wait gives up": {ready: time.Second, total: time.Minute},
+		"timeout":       {ready: time.Minute, total: 6 * time.Second},
+	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			ctx, cancel := context.WithTimeoutCause(t.Context(), 6*time.Second, errTimeout)
+			ctx, cancel := context.WithTimeoutCause(t.Context(), limit.total, errTimeout)
 			defer cancel()
 			endpoints := []string{startsAfter(t, 1500*time.Millisecond), startsAfter(t, time.Hour), startsAfter(t, time.Hour)}
-			err := WaitForeground(ctx, endpoints, make(chan struct{}), ready, func(context.Context) bool { return true })
+			err := WaitForeground(ctx, endpoints, make(chan struct{}), limit.ready, func(context.Context) bool { return true })
 			if err == nil || !strings.Contains(err.Error(), "1 of 3 members") || !strings.Contains(err.Error(), "Start all members") ||
 				errors.Is(err, errTimeout) != (name == "timeout") {
 				t.Errorf("got %v, want advice to start all members, and the context's cause only after a timeout", err)
@@ -30,21 +35,18 @@ func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 // startsAfter returns an endpoint that starts listening after the delay.
 func startsAfter(t *testing.T, delay time.Duration) (endpoint string) {
 	t.Helper()
-	var config net.ListenConfig
-	listener, err := config.Listen(t.Context(), "tcp", "127.0.0.1:0")
+	address, err := loopback.FreeAddress(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := listener.Close(); err != nil {
-		t.Fatal(err)
-	}
 	timer := time.AfterFunc(delay, func() {
-		if again, err := config.Listen(t.Context(), "tcp", listener.Addr().String()); err == nil {
-			t.Cleanup(func() { _ = again.Close() })
+		var config net.ListenConfig
+		if listener, err := config.Listen(t.Context(), "tcp", address); err == nil {
+			t.Cleanup(func() { _ = listener.Close() })
 		}
 	})
 	t.Cleanup(func() { timer.Stop() })
-	return "http://" + listener.Addr().String()
+	return "http://" + address
 }
 
 // A listener stands in for etcd.

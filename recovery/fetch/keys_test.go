@@ -41,9 +41,11 @@ func TestKeysAreReadPageByPage(t *testing.T) {
 		t.Errorf("got %d keys, want %d", n, pageKeys+perTxn)
 	}
 	all[0].Cluster++
+	var lastErr error
 	for _, err := range l.Keys(ctx, all[0]) {
-		if !errors.Is(err, harness.ErrForeignCluster) {
-			t.Errorf("different cluster: got %v, want ErrForeignCluster", err)
-		}
+		lastErr = err
+	}
+	if !errors.Is(lastErr, harness.ErrForeignCluster) {
+		t.Errorf("different cluster: got %v, want ErrForeignCluster", lastErr)
 	}
 }

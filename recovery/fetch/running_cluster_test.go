@@ -81,10 +81,11 @@ func TestSurveySaveAndHashes(t *testing.T) {
 	if len(hashes) != 1 || !strings.Contains(hashes[0].Fault, "delay writes") {
 		t.Errorf("got %+v, want one result that skips the large database", hashes)
 	}
-	if err := l.Save(ctx, best, path+".2"); !errors.Is(err, harness.ErrForeignCluster) {
+	dir := t.TempDir()
+	if err := l.Save(ctx, best, filepath.Join(dir, "foreign.db")); !errors.Is(err, harness.ErrForeignCluster) {
 		t.Errorf("got %v, want ErrForeignCluster", err)
 	}
-	recoverytest.AssertEmpty(t, t.TempDir())
+	recoverytest.AssertEmpty(t, dir)
 }
 
 func TestHashesAtCompactionRevision(t *testing.T) {

@@ -132,8 +132,8 @@ func TestCheckUnreadablePath(t *testing.T) {
 			t.Errorf("%s: got %v, want ErrUnreadable", path, err)
 		}
 	}
-	if _, err := Check(t.Context(), worker, "tape", "x"); err == nil {
-		t.Error("got no error for an unknown kind, want one")
+	if _, err := Check(t.Context(), worker, "tape", "x"); err == nil || !strings.Contains(err.Error(), "unknown kind") {
+		t.Errorf("got %v, want an error about the unknown kind", err)
 	}
 	recoverytest.AssertEmpty(t, worker.Scratch)
 }
