@@ -72,4 +72,10 @@ exec "$1"
 		Expect(p.report().Verdict.Findings).To(HaveEach(HaveField("Kind", verify.StartsEmpty)))
 		p.expectNothingLeft(ctx)
 	})
+
+	It("leaves an unsafe state if the power is lost between two renames", func(ctx SpecContext) {
+		p := interruptRunbook(exampleRunbook("mistake-move-then-restore.sh"), "--old-data", "--fault", "lose-power")
+		p.expectExit(ctx, 1)
+		Expect(p.leftovers()).To(ContainElement(And(HaveField("After", HavePrefix("rename ")), HaveField("Start.Kind", verify.Empty))))
+	})
 })

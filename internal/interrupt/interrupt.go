@@ -84,7 +84,7 @@ type Finder struct {
 	WorkDir string
 	// LogDir receives one subdirectory with the members' logs for each unsafe state.
 	LogDir string
-	// PowerLoss discards everything that the recovery had not synced when it was killed.
+	// PowerLoss simulates a power loss instead of a kill. See interruptionPoints.
 	PowerLoss bool
 	// Keys is the number of keys in the backup.
 	Keys int64
@@ -234,7 +234,11 @@ func (f *Finder) interrupt(ctx context.Context, r Recovery, fullRun []faultydisk
 		return attempt{disk: disk}, nil
 	}
 	point := killPoint(fullRun, number, f.PowerLoss)
-	return f.run(ctx, r, disk, &point)
+	partial, err := f.run(ctx, r, disk, &point)
+	if err == nil && f.PowerLoss && fullRun[number-1].Do == faultydisk.Sync { // see interruptionPoints
+		err = f.mount.Set(disk, faultydisk.LostPower)
+	}
+	return partial, err
 }
 
 // prepareDisk creates a simulated disk, prepares it for the recovery, and returns its name.
@@ -268,12 +272,9 @@ func (f *Finder) run(ctx context.Context, r Recovery, disk string, killAt *fault
 	if runErr != nil && killAt != nil && !recording.Killed {
 		return attempt{}, runErr // the recovery failed by itself before it could be killed
 	}
-	mode := faultydisk.Works
-	if f.PowerLoss && killAt != nil {
-		mode = faultydisk.LostPower
-	}
 	succeeded := killAt == nil && runErr == nil
-	return attempt{disk: disk, operations: recording.Operations, runErr: runErr, succeeded: succeeded}, f.mount.Set(disk, mode)
+	result := attempt{disk: disk, operations: recording.Operations, runErr: runErr, succeeded: succeeded}
+	return result, f.mount.Set(disk, faultydisk.Works)
 }
 
 // watch starts recording the disk's operations.

@@ -15,11 +15,24 @@ import (
 // database takes thousands of writes.
 const maxPointsPerLayout = 8
 
-// interruptionPoints returns the numbers of the operations after which the disk is in a new state. Operations are numbered from 1, and 0
-// stands for a recovery that never started. existing lists the paths that were on the disk before. With powerLoss, only synced data counts.
+// interruptionPoints returns the numbers of the operations after which to interrupt a recovery. Operations are numbered from 1, and 0
+// stands for a recovery that never started. existing lists the paths that were on the disk before.
+//
+// A power loss can discard everything since the last sync, but the system may also have written it back by then. With powerLoss, the
+// points are therefore the syncs, after which unsynced changes are discarded, and the directory changes, after which they are kept.
+func interruptionPoints(existing []string, operations []faultydisk.Operation, powerLoss bool) []int {
+	points := newStates(existing, operations, false)
+	if !powerLoss {
+		return points
+	}
+	points = slices.DeleteFunc(points, func(number int) bool { return number == 0 || !operations[number-1].ChangesDirectory() })
+	return slices.Sorted(slices.Values(append(points, newStates(existing, operations, true)...)))
+}
+
+// newStates returns the numbers of the operations after which the disk is in a new state. With powerLoss, only synced data counts.
 //
 // Consecutive states with the same files at the same paths differ only in how much has been written, so only a sample of them is returned.
-func interruptionPoints(existing []string, operations []faultydisk.Operation, powerLoss bool) []int {
+func newStates(existing []string, operations []faultydisk.Operation, powerLoss bool) []int {
 	files := fileTree{}
 	for i, path := range existing {
 		content := -1 - i // differs from all other files and from all operation numbers

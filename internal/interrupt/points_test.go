@@ -23,7 +23,7 @@ func TestInterruptionPointsSkipDuplicateStates(t *testing.T) {
 	if got, want := interruptionPoints(nil, operations, false), []int{0, 1, 2, 4, 5, 7, 8}; !slices.Equal(got, want) {
 		t.Errorf("got points %v, want %v", got, want)
 	}
-	if got, want := interruptionPoints(nil, operations, true), []int{0, 6, 9, 10}; !slices.Equal(got, want) {
+	if got, want := interruptionPoints(nil, operations, true), []int{0, 1, 2, 4, 6, 7, 9, 10}; !slices.Equal(got, want) {
 		t.Errorf("with power loss: got points %v, want %v", got, want)
 	}
 }
