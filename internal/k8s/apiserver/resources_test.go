@@ -1,7 +1,7 @@
 package apiserver
 
 import (
-	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"testing"
@@ -11,9 +11,9 @@ func TestFailedDiscoveryIsIgnoredOnlyForAggregatedGroups(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/apis/apiregistration.k8s.io/v1/apiservices/v1.metrics.k8s.io":
-			fmt.Fprint(w, `{"spec":{"service":{"name":"metrics-server"}}}`)
+			_, _ = io.WriteString(w, `{"spec":{"service":{"name":"metrics-server"}}}`)
 		case "/apis/apiregistration.k8s.io/v1/apiservices/v1.apps":
-			fmt.Fprint(w, `{"spec":{}}`)
+			_, _ = io.WriteString(w, `{"spec":{}}`)
 		default:
 			http.Error(w, "failed", http.StatusInternalServerError)
 		}
