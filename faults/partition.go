@@ -86,8 +86,16 @@ func (f partitionFault) Took(ctx context.Context, v Victim) error {
 }
 
 func (partitionFault) Heal(ctx context.Context, v Victim) error {
-	if _, err := v.Endpoint(ctx); err != nil { // the victim has exited, which also removed its packet filter rules
-		return v.Start(ctx)
+	_, endpointErr := v.Endpoint(ctx)
+	if endpointErr == nil {
+		return v.Cut(ctx, nil, nil)
 	}
-	return v.Cut(ctx, nil, nil)
+	// The victim has probably exited, and it starts without packet filter rules. Confirm the exit, because starting a victim that is
+	// still running would leave the rules in place.
+	waitCtx, cancel := context.WithTimeout(ctx, effectTimeout)
+	defer cancel()
+	if _, err := v.Wait(waitCtx); err != nil && waitCtx.Err() != nil {
+		return endpointErr
+	}
+	return v.Start(ctx)
 }
