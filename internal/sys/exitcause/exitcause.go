@@ -43,8 +43,7 @@ func Cause(code int, output string) string {
 	return ""
 }
 
-// Silent reports whether a process exited without logging a reason, which etcd normally does. If the machine terminated another process
-// at the same time, it probably terminated this one too, before the reason reached the log.
+// Silent reports whether output contains neither a panic nor a fatal error. etcd normally logs one of them before it exits on its own.
 func Silent(output string) bool {
 	output = strings.ToLower(output)
 	return !strings.Contains(output, "panic") && !strings.Contains(output, "fatal")
@@ -57,7 +56,7 @@ func CauseOf(err error) string {
 	for _, e := range exitErrors(err) {
 		cause := Cause(e.Code, e.Output)
 		if cause == "" && Silent(e.Output) {
-			continue
+			continue // if the machine terminated another process, it probably terminated this one too, before it could log a reason
 		}
 		if cause == "" {
 			return ""
