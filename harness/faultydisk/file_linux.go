@@ -51,7 +51,7 @@ func (f *file) Allocate(ctx context.Context, offset, size uint64, mode uint32) s
 	if f.disk.inState(Full) {
 		return f.countFailure(syscall.ENOSPC)
 	}
-	end := int64(offset + size)
+	end := int64(offset + size) // allocating overwrites nothing but may grow the file, so it is rolled back like a change of size
 	return f.countFailure(f.change(ctx, Allocate, span{begin: end, end: end}, func() syscall.Errno {
 		errno := f.LoopbackFile.Allocate(ctx, offset, size, mode)
 		if errno == 0 {

@@ -61,7 +61,8 @@ func (s *server) handleRequests(requests *json.Decoder, responses *json.Encoder)
 	}
 }
 
-// handle performs the request's action, if any. Every response includes the number of affected operations.
+// handle performs the request's action, if any. Every response includes the number of operations that the disk has delayed or failed since
+// its state was set.
 func (d *disk) handle(req request) response {
 	var resp response
 	switch {

@@ -31,7 +31,7 @@ func TestCloseDoesNotWaitForOtherMountNamespaces(t *testing.T) {
 			_ = holder.Wait() // it was killed
 		}
 	})
-	open(t)
+	open(t) // its cleanup is the test: it closes the mount while holder still has a copy, and must not hang
 	if err := holder.Start(); err != nil {
 		t.Skipf("cannot create a mount namespace: %v", err)
 	}

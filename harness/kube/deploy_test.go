@@ -34,7 +34,7 @@ func TestNightly(t *testing.T) {
 	if !succeeded || !strings.Contains(log, "PASSED") || !strings.Contains(log, "Would it come back?") {
 		t.Errorf("valid backup: got success %t, want a passed job\n%s", succeeded, log)
 	}
-	copy(content[len(content)/2:], make([]byte, 8192))
+	copy(content[len(content)/2:], make([]byte, 8192)) // corrupt the backup by zeroing 8 KiB in the middle
 	d.upload("etcd-2026-01-02.db", content)
 	succeeded, log = d.run("etcd-drill", "damaged")
 	if succeeded || !strings.Contains(log, "FAILED") {
@@ -126,14 +126,21 @@ func (d *deployment) path(o object) string {
 }
 
 // run creates a Job from the CronJob, waits for it, and returns whether it succeeded and its pod's output.
-func (d *deployment) run(cron, name string) (succeeded bool, log string) {
+func (d *deployment) run(cronJob, name string) (succeeded bool, log string) {
+	d.t.Helper()
+	d.createJob(cronJob, name)
+	succeeded = d.awaitJob(name)
+	return succeeded, d.jobLog(name)
+}
+
+// createJob creates a Job from the CronJob's template.
+func (d *deployment) createJob(cronJob, name string) {
 	d.t.Helper()
 	ctx := d.t.Context()
-	jobs := d.path(object{APIVersion: "batch/v1", Kind: "Job"})
 	var found struct {
 		Spec struct{ JobTemplate map[string]any }
 	}
-	must(d.t, d.runtime.api.Get(ctx, d.path(object{APIVersion: "batch/v1", Kind: "CronJob"})+"/"+cron, &found))
+	must(d.t, d.runtime.api.Get(ctx, d.path(object{APIVersion: "batch/v1", Kind: "CronJob"})+"/"+cronJob, &found))
 	job := found.Spec.JobTemplate
 	job["apiVersion"] = "batch/v1"
 	job["kind"] = "Job"
@@ -141,8 +148,14 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 	text, err := json.Marshal(job)
 	must(d.t, err)
 	d.create(text)
+}
+
+// awaitJob waits for the Job to finish and reports whether it succeeded.
+func (d *deployment) awaitJob(name string) (succeeded bool) {
+	d.t.Helper()
+	jobs := d.path(object{APIVersion: "batch/v1", Kind: "Job"})
 	finished := await.Condition{Name: "job " + name + " to finish", Interval: time.Second, Timeout: 5 * time.Minute}
-	err = await.Until(ctx, finished, func(ctx context.Context) error {
+	err := await.Until(d.t.Context(), finished, func(ctx context.Context) error {
 		var job struct {
 			Status struct{ Succeeded, Failed int }
 		}
@@ -156,6 +169,13 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 		return nil
 	})
 	must(d.t, err)
+	return succeeded
+}
+
+// jobLog returns the output of all containers in the Job's pods, including any errors from reading it.
+func (d *deployment) jobLog(name string) (log string) {
+	d.t.Helper()
+	ctx := d.t.Context()
 	var pods struct {
 		Items []struct {
 			Metadata metadata
@@ -170,7 +190,7 @@ func (d *deployment) run(cron, name string) (succeeded bool, log string) {
 			log += fmt.Sprintf("%s\n%v", text, err)
 		}
 	}
-	return succeeded, log
+	return log
 }
 
 func must(t *testing.T, err error) {

@@ -53,15 +53,15 @@ func (n *node) LoseMachine(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := n.site.takeDown(ctx, proc.pod.node); err != nil {
+	if err := n.site.takeDown(ctx, proc.pod.machine); err != nil {
 		return err
 	}
-	timeoutErr := fmt.Errorf("node %s is still Ready after %s", proc.pod.node, nodeLossTimeout)
+	timeoutErr := fmt.Errorf("node %s is still Ready after %s", proc.pod.machine, nodeLossTimeout)
 	if n.site.runtime.cfg.LoseNode == "" { // cordoning a node does not stop its pods
 		if err := n.Signal(ctx, harness.Kill); err != nil {
 			return err
 		}
-		timeoutErr = fmt.Errorf("etcd on node %s did not exit within %s of SIGKILL", proc.pod.node, nodeLossTimeout)
+		timeoutErr = fmt.Errorf("etcd on node %s did not exit within %s of SIGKILL", proc.pod.machine, nodeLossTimeout)
 	}
 	waitCtx, cancel := context.WithTimeoutCause(ctx, nodeLossTimeout, timeoutErr)
 	defer cancel()
@@ -78,7 +78,7 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 	members := 0
 	for _, other := range s.Nodes() {
 		other.mu.Lock()
-		if other.proc != nil && other.proc.isRunning() && other.proc.pod.node == machine {
+		if other.proc != nil && other.proc.isRunning() && other.proc.pod.machine == machine {
 			members++
 		}
 		other.mu.Unlock()

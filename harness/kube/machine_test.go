@@ -22,6 +22,7 @@ func TestCloseRestartsMachinesBeforeItUsesTheAPIServer(t *testing.T) {
 	defer server.Close()
 	client, err := kubeclient.NewLocal(server.URL, "", nil)
 	must(t, err)
+	// The stopped machine's name is a file path, so that starting the machine creates the file that the server checks for.
 	runtime := &Runtime{api: client, cfg: Config{LoseNode: `touch "$NODE"`}}
 	s := &site{runtime: runtime, run: new(harness.Run), stoppedMachines: []string{started}}
 	must(t, s.Close(t.Context(), false))

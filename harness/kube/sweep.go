@@ -12,10 +12,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
+// closeTimeout limits each of the two steps of closing a site: restarting stopped machines and removing the run's resources.
+const closeTimeout = 2 * time.Minute
+
+// Resource kinds, as they appear in API paths.
 const (
-	closeTimeout = 2 * time.Minute
-	claims       = "persistentvolumeclaims"
-	namespaces   = "namespaces"
+	claims     = "persistentvolumeclaims"
+	namespaces = "namespaces"
 )
 
 // kinds returns the resource kinds that runs create, in the order in which they are removed.

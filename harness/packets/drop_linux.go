@@ -59,7 +59,7 @@ func drop(rules Rules) error {
 }
 
 // dropRule returns the expressions that count and drop the given percentage of packets for an address; 0 means all packets. They match the
-// IP version first, because the table handles both versions.
+// IP version first, because the table handles both versions. offset4 and offset6 locate the address in an IPv4 and an IPv6 header.
 func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.Any {
 	version := byte(unix.NFPROTO_IPV4)
 	offset := offset4
@@ -91,7 +91,7 @@ func dropRule(address netip.Addr, offset4, offset6 uint32, percent int) []expr.A
 	return append(match, &expr.Counter{}, &expr.Verdict{Kind: expr.VerdictDrop})
 }
 
-// countDropped returns the number of packets that the current rules have dropped.
+// countDropped returns the number of packets that the current From and To rules have dropped. The rules for Rules.All have no counter.
 func countDropped() (count uint64, err error) {
 	conn, err := nftables.New()
 	if err != nil {

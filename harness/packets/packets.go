@@ -19,7 +19,7 @@ import (
 type Request struct {
 	// Drop replaces the rules of an earlier request; nil keeps them.
 	Drop *Rules `json:"drop,omitempty"`
-	// Count requests the number of packets that the current rules have dropped.
+	// Count requests the number of packets that the current From and To rules have dropped. Packets dropped by Rules.All are not counted.
 	Count bool `json:"count,omitempty"`
 	// Reach lists the addresses to test with a TCP connection.
 	Reach []netip.AddrPort `json:"reach,omitempty"`
