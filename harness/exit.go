@@ -47,7 +47,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	if err != nil {
 		return Ending{}, false // still running, or never started
 	}
-	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.LastLines(context.WithoutCancel(ctx), 5)}
+	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.LastLines(context.WithoutCancel(ctx), endingLogLines)}
 	if strings.Contains(ending.Log, RemovedNotice) {
 		return Ending{}, false // a member is expected to exit after it has been removed from the cluster
 	}
@@ -66,6 +66,9 @@ func (m *Member) waitUpTo(ctx context.Context, timeout time.Duration) (Exit, err
 
 // ExpectEnd marks the running process as expected to exit, for example because of an injected fault. Ended does not report that exit.
 func (m *Member) ExpectEnd() { m.exitExpected.Store(true) }
+
+// endingLogLines is the number of lines that Ending.Log takes from the end of the member's log.
+const endingLogLines = 5
 
 // exitCheckTimeout is how long the runtime has to report that a process has exited. Ended blocks this long if the process is running.
 const exitCheckTimeout = 50 * time.Millisecond

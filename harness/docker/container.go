@@ -99,5 +99,6 @@ func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
 
 // settings returns the endpoint settings that attach a container to the network, with hostname as its alias unless that is empty.
 func (n siteNetwork) settings(hostname string) *network.EndpointSettings {
+	// strings.Fields yields no alias for an empty host name, and one alias otherwise.
 	return &network.EndpointSettings{NetworkID: n.id, Aliases: strings.Fields(hostname)}
 }

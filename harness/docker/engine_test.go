@@ -77,7 +77,8 @@ func TestNewReportsMissingPermission(t *testing.T) {
 	child := exec.CommandContext(t.Context(), "/proc/self/exe", "-test.run=^"+t.Name()+"$", "-test.v")
 	child.Dir = dir
 	child.Env = []string{asOtherUser + "=1", "DOCKER_HOST=" + host, "HOME=/nonexistent"}
-	child.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: 65534, Gid: 65534}}
+	const nobody = 65534 // the conventional user and group ID without privileges
+	child.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: nobody, Gid: nobody}}
 	output, err := child.CombinedOutput()
 	if err != nil || !strings.Contains(string(output), "--- PASS: "+t.Name()) {
 		t.Errorf("as another user: %v\n%s", err, output)
@@ -93,6 +94,7 @@ func listen(t *testing.T, socket string) *net.UnixListener {
 	return listener
 }
 
+// wantError checks that docker.New fails with an error that wraps want and whose message contains all parts.
 func wantError(t *testing.T, want error, parts ...string) {
 	t.Helper()
 	_, err := docker.New(t.Context(), docker.Config{CacheDir: t.TempDir()})

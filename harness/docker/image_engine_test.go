@@ -22,11 +22,12 @@ type imageEngine struct {
 	arch     string
 	refs     map[string]string            // reference → ID
 	binaries map[string]map[string]string // ID → binary name → version
+	// registry maps a reference to the handler for its pull. Other references fail as if the registry were unreachable.
 	registry map[string]func(w http.ResponseWriter, r *http.Request, e *imageEngine)
 
-	calls      []string          // in order: "pull REF", "import", "run BINARY" or "remove"
-	containers map[string]string // name → output
-	imported   map[string]tar.Header
+	calls      []string              // in order: "pull REF", "import", "run BINARY" or "remove"
+	containers map[string]string     // name → output; empty if the image lacks the binary
+	imported   map[string]tar.Header // path → entry of an imported archive
 }
 
 func newImageEngine(t *testing.T) (*imageEngine, *client.Client) {
@@ -145,7 +146,10 @@ func (e *imageEngine) importImage(w http.ResponseWriter, r *http.Request) {
 		e.imported[header.Name] = *header
 		if name, ok := strings.CutPrefix(header.Name, "usr/local/bin/"); ok && name != "" {
 			content, _ := io.ReadAll(archive)
-			binaries[name] = string(content) + binaries[strings.TrimPrefix(header.Linkname, binDir)]
+			binaries[name] = string(content)
+			if header.Typeflag == tar.TypeLink { // a hard link has no content of its own
+				binaries[name] = binaries[strings.TrimPrefix(header.Linkname, binDir)]
+			}
 		}
 	}
 	e.addImage(ref, binaries)
@@ -209,6 +213,7 @@ func (e *imageEngine) container(w http.ResponseWriter, r *http.Request, path []s
 		reply(w, map[string]int{"StatusCode": 0})
 	case path[1] == "logs":
 		text := e.containers[path[0]]
+		// A log frame starts with the stream type, three bytes of padding and a big-endian uint32 length. This length fits in one byte.
 		frame := append([]byte{byte(stdcopy.Stdout), 0, 0, 0, 0, 0, 0, byte(len(text))}, text...)
 		_, _ = w.Write(frame)
 	}

@@ -27,6 +27,9 @@ const (
 	importedPrefix = "etcd-drill/etcd:"
 )
 
+// imageDigestLength is the number of hexadecimal digits of the content's SHA-256 digest that an imported image's name includes.
+const imageDigestLength = 16
+
 // loadDir imports the binaries in dir as an image, unless the engine already has it, and returns the image name. The source describes the
 // binaries in progress messages.
 func (r *Runtime) loadDir(ctx context.Context, dir, source string) (string, error) {
@@ -40,7 +43,7 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 	if err := write(digest); err != nil {
 		return "", err
 	}
-	sum := hex.EncodeToString(digest.Sum(nil))[:16]
+	sum := hex.EncodeToString(digest.Sum(nil))[:imageDigestLength]
 	unlock, err := release.Lock(ctx, filepath.Join(r.cfg.CacheDir, "image-"+sum+".lock"), r.cfg.Progress)
 	if err != nil {
 		return "", err
@@ -59,7 +62,7 @@ func (r *Runtime) loadOnce(ctx context.Context, prefix, source string, write fun
 
 // importImage creates an image from a root file system. This is a single request that has not changed since API 1.21 and also works on
 // Podman. It starts no container and needs neither the classic builder nor BuildKit.
-func (r *Runtime) importImage(ctx context.Context, ref, label string, write func(io.Writer) error) error {
+func (r *Runtime) importImage(ctx context.Context, ref, contentDigest string, write func(io.Writer) error) error {
 	body, writer := io.Pipe()
 	done := make(chan struct{})
 	go func() {
@@ -71,7 +74,7 @@ func (r *Runtime) importImage(ctx context.Context, ref, label string, write func
 		<-done
 	}()
 	response, err := r.engine.ImageImport(ctx, client.ImageImportSource{Source: body, SourceName: "-"}, ref, client.ImageImportOptions{
-		Changes: []string{"LABEL " + labelImage + "=" + label, "ENV PATH=/usr/local/bin", `CMD ["etcd"]`},
+		Changes: []string{"LABEL " + labelImage + "=" + contentDigest, "ENV PATH=/usr/local/bin", `CMD ["etcd"]`},
 	})
 	if err == nil {
 		err = readMessages(response, func() {})

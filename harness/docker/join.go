@@ -25,12 +25,12 @@ func currentContainerID() string {
 
 // joinNetwork connects the container that this process runs in to the network, and reports whether the process now has an address on it. It
 // returns false if the process does not run in a container of this engine, or if that container shares another one's network namespace.
-func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
+func (r *Runtime) joinNetwork(ctx context.Context, networkID string) bool {
 	id := currentContainerID()
 	if id == "" {
 		return false
 	}
-	if _, err := r.engine.NetworkConnect(ctx, network, client.NetworkConnectOptions{Container: id}); err != nil {
+	if _, err := r.engine.NetworkConnect(ctx, networkID, client.NetworkConnectOptions{Container: id}); err != nil {
 		r.cfg.Log.Info("cannot connect the etcd-drill container to the members' network", "error", err)
 		return false
 	}
@@ -43,7 +43,7 @@ func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
 		return false
 	}
 	for _, endpoint := range inspected.Container.NetworkSettings.Networks {
-		if endpoint.NetworkID == network && hasIP(localAddrs, endpoint.IPAddress) {
+		if endpoint.NetworkID == networkID && hasIP(localAddrs, endpoint.IPAddress) {
 			return true
 		}
 	}
@@ -52,8 +52,8 @@ func (r *Runtime) joinNetwork(ctx context.Context, network string) bool {
 
 // disconnectAll disconnects all containers from a network, including those that were added by joinNetwork. It ignores a network or
 // container that no longer exists, because a caller would take a NotFound error to mean that the network has been removed.
-func (r *Runtime) disconnectAll(ctx context.Context, network string) error {
-	inspected, err := r.engine.NetworkInspect(ctx, network, client.NetworkInspectOptions{})
+func (r *Runtime) disconnectAll(ctx context.Context, networkID string) error {
+	inspected, err := r.engine.NetworkInspect(ctx, networkID, client.NetworkInspectOptions{})
 	if isNotFound(err) {
 		return nil
 	}
@@ -62,7 +62,7 @@ func (r *Runtime) disconnectAll(ctx context.Context, network string) error {
 	}
 	var errs []error
 	for id := range inspected.Network.Containers {
-		_, err := r.engine.NetworkDisconnect(ctx, network, client.NetworkDisconnectOptions{Container: id, Force: true})
+		_, err := r.engine.NetworkDisconnect(ctx, networkID, client.NetworkDisconnectOptions{Container: id, Force: true})
 		if !isNotFound(err) {
 			errs = append(errs, err)
 		}

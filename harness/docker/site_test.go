@@ -52,7 +52,8 @@ func TestInterruptedOpenLeavesNothing(t *testing.T) {
 		if err != nil && !errors.Is(err, context.Canceled) {
 			t.Errorf("interrupted Open: got %v, want context.Canceled", err)
 		}
-		late := await.Until(t.Context(), await.Condition{Name: "a late resource", Interval: 50 * time.Millisecond, Timeout: time.Second},
+		// This wait is expected to time out: it succeeds only if a resource appears.
+		waitErr := await.Until(t.Context(), await.Condition{Name: "a late resource", Interval: 50 * time.Millisecond, Timeout: time.Second},
 			func(ctx context.Context) error {
 				remaining, err := s.runtime.Left(ctx, run.ID())
 				if err == nil && len(remaining) == 0 {
@@ -60,7 +61,7 @@ func TestInterruptedOpenLeavesNothing(t *testing.T) {
 				}
 				return err
 			})
-		if late == nil {
+		if waitErr == nil {
 			t.Error("a resource appeared after the site was closed")
 		}
 		_, err = s.runtime.Sweep(t.Context(), run.ID())
@@ -185,7 +186,7 @@ func TestNothingIsExposed(t *testing.T) {
 			}
 			want := 0
 			if s.network.published {
-				want = 2
+				want = 2 // the client port and the peer port
 			}
 			if published != want {
 				t.Errorf("%d ports are published, want %d", published, want)
@@ -291,6 +292,7 @@ func startNode(t *testing.T, s *site, name string, args ...string) *node {
 	return created.(*node)
 }
 
+// recordedResources returns the entries of the run record file, each as "kind name".
 func recordedResources(t *testing.T, record string) (recorded []string) {
 	t.Helper()
 	text, err := os.ReadFile(record)

@@ -120,10 +120,13 @@ func (d *volume) copyTo(ctx context.Context, target *volume) error {
 	if err == nil {
 		return nil
 	}
-	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	cleanupCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), partialCopyEraseTimeout)
 	defer cancel()
-	return errors.Join(err, target.erase(cleanup))
+	return errors.Join(err, target.erase(cleanupCtx))
 }
+
+// partialCopyEraseTimeout limits the cleanup after a failed copy, which ignores cancellation.
+const partialCopyEraseTimeout = time.Minute
 
 // Erase replaces the data directory with an empty one.
 func (d *volume) Erase(ctx context.Context) error {

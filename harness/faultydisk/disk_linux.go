@@ -68,11 +68,11 @@ type undoLog struct {
 	records []undoRecord
 }
 
-// undoRecord holds the bytes that a write replaced and the previous size of the file.
+// undoRecord holds the data needed to roll back one change to a file's content.
 type undoRecord struct {
-	offset int64
-	size   int64
-	bytes  []byte
+	offset int64  // position of bytes in the file
+	size   int64  // size of the whole file before the change
+	bytes  []byte // the content that the change replaced
 }
 
 // switchState changes the state, resets the count of affected operations and picks a random amount of free space for the Full state. For

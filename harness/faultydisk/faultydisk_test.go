@@ -26,18 +26,20 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func open(t *testing.T) (m *Mount, dir, path string) {
+// open mounts a file system with one disk, m1, and skips the test if that is not possible. It returns the mount, its backing directory,
+// where no faults apply, and the path of m1 under the mount point.
+func open(t *testing.T) (m *Mount, dir, disk string) {
 	t.Helper()
 	if err := Unable(); err != nil {
 		t.Skip(err)
 	}
 	dir = t.TempDir()
-	path = t.TempDir()
+	mountPoint := t.TempDir()
 	check(t, os.Mkdir(filepath.Join(dir, "m1"), 0o700))
-	m, err := Open(t.Context(), os.Args[0], dir, path, "etcd-drill-test")
+	m, err := Open(t.Context(), os.Args[0], dir, mountPoint, "etcd-drill-test")
 	check(t, err)
 	t.Cleanup(func() { check(t, m.Close()) })
-	return m, dir, filepath.Join(path, "m1")
+	return m, dir, filepath.Join(mountPoint, "m1")
 }
 
 func TestPowerLossDiscardsUnsyncedWrites(t *testing.T) {
@@ -54,13 +56,14 @@ func TestPowerLossDiscardsUnsyncedWrites(t *testing.T) {
 	write(6, " and not")
 	check(t, file.Truncate(3))
 	check(t, os.Rename(file.Name(), filepath.Join(disk, "renamed")))
-	names, err := os.Open(disk)
+	diskRoot, err := os.Open(disk)
 	check(t, err)
-	check(t, errors.Join(names.Sync(), names.Close())) // persists the new name, but not the writes
+	check(t, errors.Join(diskRoot.Sync(), diskRoot.Close())) // persists the new name, but not the writes
 	check(t, file.Close())
 	check(t, m.Set("m1", LostPower))
 	text, err := os.ReadFile(filepath.Join(dir, "m1", "renamed"))
-	if check(t, err); string(text) != "synced" {
+	check(t, err)
+	if string(text) != "synced" {
 		t.Errorf("got %q, want only the synced content", text)
 	}
 }
