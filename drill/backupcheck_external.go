@@ -93,9 +93,9 @@ func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 			}
 			c.comparisonCluster = current
 		}
-		listed := backup
-		listed.List = c.drill.folder.ChangedKeys()
-		if c.difference, err = c.comparisonCluster.ChangesSince(ctx, listed); err != nil {
+		withKeyList := backup
+		withKeyList.List = c.drill.folder.ChangedKeys()
+		if c.difference, err = c.comparisonCluster.ChangesSince(ctx, withKeyList); err != nil {
 			return err
 		}
 	}

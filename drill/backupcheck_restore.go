@@ -23,9 +23,9 @@ const (
 	maxInformerKeys = 100_000
 )
 
-// restore adapts the spec to the fetched backup, restores it and starts the new cluster. If planned is not nil, it is called when the
-// drill has planned a restore of its own.
-func (c *backupCheck) restore(ctx context.Context, planned func(context.Context) error) error {
+// restore adapts the spec to the fetched backup, restores it and starts the new cluster. If afterPlan is not nil, it is called between
+// planning and restoring. It is not called if a runbook performs the restore.
+func (c *backupCheck) restore(ctx context.Context, afterPlan func(context.Context) error) error {
 	d := c.drill
 	rec := &c.recovery
 	etcd, err := c.chooseEtcd(ctx)
@@ -46,8 +46,8 @@ func (c *backupCheck) restore(ctx context.Context, planned func(context.Context)
 	if rec.Plan, err = c.plan(); err != nil {
 		return err
 	}
-	if planned != nil {
-		if err := planned(ctx); err != nil {
+	if afterPlan != nil {
+		if err := afterPlan(ctx); err != nil {
 			return err
 		}
 	}

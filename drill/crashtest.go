@@ -120,7 +120,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 		err = errors.Join(err, stopErr, c.workload.spill.Close())
 	}()
 	underLoad, whileIdle := c.probes()
-	before, err := c.exercise(ctx, underLoad)
+	beforeKill, err := c.exercise(ctx, underLoad)
 	if err != nil {
 		return err
 	}
@@ -131,11 +131,11 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err := c.workload.running.StopWriting(ctx); err != nil {
 		return err
 	}
-	after, err := c.probe(ctx, whileIdle...)
+	afterRestart, err := c.probe(ctx, whileIdle...)
 	if err != nil {
 		return err
 	}
-	healed.probes = before.And(*after)
+	healed.probes = beforeKill.And(*afterRestart)
 	if healed.Ledger, err = c.workload.Stop(ctx); err != nil {
 		return err
 	}
@@ -171,7 +171,7 @@ func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.
 	var result *verify.Use
 	group, groupCtx := errgroup.WithContext(ctx)
 	if size > maxConcurrentDefragBytes {
-		group.SetLimit(1)
+		group.SetLimit(1) // defragment after the probes have finished
 	}
 	group.Go(func() (err error) {
 		result, err = c.probe(groupCtx, probes...)

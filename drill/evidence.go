@@ -46,6 +46,7 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	}
 	var contents recovery.Contents
 	group, ctx := errgroup.WithContext(ctx)
+	// The members' keys are requested in the pages into which a large backup is divided, so the backup has to be read first.
 	sourceRead := make(chan struct{})
 	if evidence.Source != nil && r.reader.Large {
 		r.reader.SourceRead = sourceRead

@@ -18,7 +18,7 @@ type episode struct {
 	run  func(context.Context) error
 }
 
-// newHistory returns the history of the original cluster.
+// newHistory returns the History that runs the episodes of Spec.History on the original cluster before the disaster.
 func (r *rehearsal) newHistory(cluster *harness.Cluster) *history.History {
 	d := r.drill
 	return history.New(cluster, history.Config{

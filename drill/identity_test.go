@@ -8,7 +8,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// If the other members are added with new IDs, their old instances cannot rejoin.
+// TestOneMemberMayKeepItsID checks that Rejoined is set only if exactly one of several members keeps its old ID. The other members were
+// then added with new IDs, so their old instances cannot rejoin. The old cluster has the IDs 1, 2 and 3.
 func TestOneMemberMayKeepItsID(t *testing.T) {
 	cluster := func(members ...identity.MemberID) *harness.Cluster {
 		var started []harness.Started
@@ -20,13 +21,18 @@ func TestOneMemberMayKeepItsID(t *testing.T) {
 	for _, c := range []struct {
 		restored *harness.Cluster
 		want     bool
-	}{{cluster(1, 8, 9), true}, {cluster(1, 2, 3), false}, {cluster(7, 8, 9), false}, {cluster(1), false}} {
-		p := Recovery{
+	}{
+		{cluster(1, 8, 9), true},  // one old ID
+		{cluster(1, 2, 3), false}, // only old IDs
+		{cluster(7, 8, 9), false}, // only new IDs
+		{cluster(1), false},       // no member was added
+	} {
+		r := Recovery{
 			Down:     &Down{Cluster: cluster(1, 2, 3)},
 			Restored: &RestoredCluster{Cluster: c.restored},
 			runbook:  &verify.ExternalRecovery{},
 		}
-		if got := p.identityAfterOutage().Rejoined; got != c.want {
+		if got := r.identityAfterOutage().Rejoined; got != c.want {
 			t.Errorf("%v: got Rejoined %t, want %t", c.restored.Members(), got, c.want)
 		}
 	}

@@ -25,7 +25,8 @@ func terminalWidth(out *os.File) int {
 	return width
 }
 
-// pathsWithSpaces returns the arguments and the working directory, if they contain spaces. Messages often include them without quotes.
+// pathsWithSpaces returns the arguments and the working directory, if they contain spaces. Messages often include such paths without
+// quotes, and a line must not be wrapped inside them.
 func pathsWithSpaces(args []string) (paths []string) {
 	dir, _ := os.Getwd() // if it is unknown, messages do not include it
 	for _, path := range append(argumentValues(args), dir) {

@@ -25,10 +25,10 @@ func screenOf(t *testing.T, cmd *exec.Cmd, columns uint16) string {
 	}
 	master, err := os.OpenFile("/dev/ptmx", os.O_RDWR|unix.O_NOCTTY, 0)
 	check(err)
-	defer master.Close() //nolint:errcheck // everything has been read
-	check(unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0))
+	defer master.Close()                                                 //nolint:errcheck // everything has been read
+	check(unix.IoctlSetPointerInt(int(master.Fd()), unix.TIOCSPTLCK, 0)) // as in unlockpt(3)
 	check(unix.IoctlSetWinsize(int(master.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: 24, Col: columns}))
-	number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN)
+	number, err := unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN) // as in ptsname(3)
 	check(err)
 	tty, err := os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0)
 	check(err)
@@ -40,8 +40,8 @@ func screenOf(t *testing.T, cmd *exec.Cmd, columns uint16) string {
 	_ = cmd.Wait()                  // the caller examines only the output
 	var screen []string
 	for line := range strings.SplitSeq(string(output), "\r\n") {
-		states := strings.Split(line, eraseLine)
-		screen = append(screen, states[len(states)-1])
+		redraws := strings.Split(line, eraseLine) // only the text after the last erasure stays visible
+		screen = append(screen, redraws[len(redraws)-1])
 	}
 	return strings.Join(screen, "\n")
 }
@@ -49,9 +49,10 @@ func screenOf(t *testing.T, cmd *exec.Cmd, columns uint16) string {
 func TestOutputIsWrappedOnlyOnATerminal(t *testing.T) {
 	t.Parallel()
 	const columns = 60
+	const truncatedSize = 9000 // in bytes; ends in the middle of a database page
 	for _, c := range []struct {
 		args     []string
-		unbroken string
+		unbroken string // text that must stay on one line
 	}{
 		{[]string{"check", "--against", "https://a:2379"}, "`etcd-drill check BACKUP --against https://a:2379`"},
 		{[]string{"check", "cut off.db", "--runtime", "process", "--quiet", "--out", "my run"}, "my run/report.html"},
@@ -62,7 +63,7 @@ func TestOutputIsWrappedOnlyOnATerminal(t *testing.T) {
 			cmd.Env = append(cmd.Env, "ETCD_DRILL_STATE_DIR="+t.TempDir(), "CI=")
 			backup{name: "the last backup.db", values: "abc", member: "m1"}.write(t, cmd.Dir)
 			backup{name: "cut off.db", values: "abc", member: "m1"}.write(t, cmd.Dir)
-			if err := os.Truncate(cmd.Dir+"/cut off.db", 9000); err != nil {
+			if err := os.Truncate(cmd.Dir+"/cut off.db", truncatedSize); err != nil {
 				t.Fatal(err)
 			}
 			return cmd

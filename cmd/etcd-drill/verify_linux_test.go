@@ -44,10 +44,11 @@ func newLifeline(t *testing.T) lifeline {
 	return l
 }
 
-// script returns a script that starts three children (ordinary, with an empty environment, and in a new session) and then runs last.
-func (l lifeline) script(t *testing.T, last string) string {
+// script returns a script that opens the pipe as file descriptor 3, starts three children (ordinary, with an empty environment, and in a
+// new session) and then runs lastCommand.
+func (l lifeline) script(t *testing.T, lastCommand string) string {
 	t.Helper()
-	return writeScript(t, "#!/bin/sh\nexec 3>'"+l.path+"'\nsleep 90 &\nenv -i sleep 90 &\nsetsid sh -c 'sleep 90 &'\n"+last+"\n")
+	return writeScript(t, "#!/bin/sh\nexec 3>'"+l.path+"'\nsleep 90 &\nenv -i sleep 90 &\nsetsid sh -c 'sleep 90 &'\n"+lastCommand+"\n")
 }
 
 func (l lifeline) requireAllExited(t *testing.T) {
