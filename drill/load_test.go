@@ -14,13 +14,13 @@ import (
 )
 
 func TestAwaitFilledFailsWhenAllMembersExit(t *testing.T) {
-	dead := stubNode{exited: true, exit: harness.Exit{Code: 137}}
-	removed := stubNode{wait: errors.New("no such container")}
+	dead := stubNode{exited: true, exit: harness.Exit{Code: exitSIGKILL}}
+	removed := stubNode{waitErr: errors.New("no such container")}
 	for name, c := range map[string]struct {
 		m1, m2 stubNode
 		want   string // a substring of the error
 	}{
-		"all members exited":             {m1: dead, m2: dead, want: "panic: no such page"},
+		"all members exited":             {m1: dead, m2: dead, want: stubLogLine},
 		"all members exited or are gone": {m1: dead, m2: removed, want: "m2: no such container"},
 		"one member keeps running":       {m1: dead, want: context.DeadlineExceeded.Error()},
 	} {

@@ -36,6 +36,9 @@ const (
 	CommandFailed = verify.CommandFailed
 )
 
+// defaultCompleteTimeout is the default of Observed.CompleteWithin.
+const defaultCompleteTimeout = 2 * time.Minute
+
 // Observed configures Observe.
 type Observed struct {
 	// Endpoints are the client URLs of the members, or of a Service, load balancer or proxy in front of them. Writes go only to Endpoints and
@@ -101,7 +104,7 @@ func Observe(ctx context.Context, config Observed) (*Observation, error) {
 	if config.Members < 0 {
 		return nil, fmt.Errorf("observe: %w: the number of members must not be negative", ErrUsage)
 	}
-	config.CompleteWithin = cmp.Or(config.CompleteWithin, 2*time.Minute)
+	config.CompleteWithin = cmp.Or(config.CompleteWithin, defaultCompleteTimeout)
 	if len(config.After) == 0 {
 		config.After = config.Endpoints
 	}
@@ -215,8 +218,8 @@ func (o *Observation) During(ctx context.Context, test func(context.Context) err
 
 // testRun is the outcome of the function that was passed to During. The zero value means that there was none.
 type testRun struct {
-	ended   bool // it returned by itself
-	aborted bool // the context was done first
+	ended   bool // the function returned before the context was done
+	aborted bool // the context was done by the time the function returned
 	err     error
 }
 

@@ -55,7 +55,7 @@ func (o *Observation) readRecovered(ctx context.Context, result *conclusion, fin
 		Origin:   &verify.Origin{Shared: true, MinRevision: o.oldCluster.Revision},
 		Demands:  verify.Demands{NoLoss: !state.Replaced},
 	}
-	// The verdict reports the members that never receive the write.
+	// If the members have diverged, or if this attempt is final, continue: the verdict reports the members that lack the first write.
 	evidence.Canary.SeenBy, err = readiness.WaitReplicated(ctx, cluster, evidence.Canary, confirmTimeout)
 	if err != nil && !final && !errors.Is(err, harness.ErrDiverged) {
 		return err
@@ -106,10 +106,11 @@ func (o *Observation) readMembers(ctx context.Context, cluster *harness.Cluster,
 }
 
 // checkSameCompaction returns an error if the members' hashes differ and another client has compacted the cluster between two reads, which
-// makes the hashes incomparable.
+// makes the hashes incomparable. Members that were not read (ReadAt is 0) are ignored.
 func checkSameCompaction(members []verify.Member) error {
 	read := slices.DeleteFunc(slices.Clone(members), func(m verify.Member) bool { return m.ReadAt == 0 })
 	for _, m := range read {
+		// HashFrom is -1 if the member was never compacted and 0 if that is unknown. Treat both alike.
 		if max(m.HashFrom, 0) != max(read[0].HashFrom, 0) && m.HashKV != read[0].HashKV {
 			return fmt.Errorf("%w: member %s was compacted at revision %d, but member %s was compacted at revision %d",
 				errDifferentCompaction, m.Name, m.HashFrom, read[0].Name, read[0].HashFrom)
@@ -147,7 +148,7 @@ func (o *Observation) identity(members []*pb.Member, restored bool) verify.Ident
 
 // findOrigin determines the revision to which the cluster was restored and sets evidence.Origin.
 func (o *Observation) findOrigin(evidence *verify.Evidence, state observe.State) error {
-	i := slices.IndexFunc(evidence.Restored, func(m verify.Member) bool { return m.ReadAt != 0 })
+	i := slices.IndexFunc(evidence.Restored, func(m verify.Member) bool { return m.ReadAt != 0 }) // the first member that was read
 	if i < 0 {
 		return nil // the verdict reports that no member was read
 	}

@@ -42,7 +42,7 @@ var (
 //  5. The cluster still accepts writes, has done so since step 2, and has the same voting members.
 type recoveryWait struct {
 	observation *Observation
-	// due is set if nothing more is expected to happen to the cluster.
+	// due is set if a verdict is due even without an outage, because the user's test has ended or the context's deadline has passed.
 	due bool
 	// deadlinePassed is set for the last attempt, which cannot wait for anything.
 	deadlinePassed bool
@@ -54,7 +54,7 @@ type recoveryWait struct {
 
 // stretch identifies a period in which the cluster was continuously up or down.
 type stretch struct {
-	epoch int
+	epoch int // see observe.State.Epoch
 	down  bool
 }
 
@@ -164,11 +164,11 @@ func (w *recoveryWait) inspect(ctx context.Context, state observe.State, expired
 	}
 	// Some operators create an empty cluster first, and then restore into it.
 	origin := result.evidence.Origin
-	mayBeRestored := !w.due && !expired && origin.Empty && origin.Known == 0
-	return result, w.retryUnless(ctx, !mayBeRestored, state, nil)
+	restoreMayFollow := !w.due && !expired && origin.Empty && origin.Known == 0
+	return result, w.retryUnless(ctx, !restoreMayFollow, state, nil)
 }
 
-// timeIn returns for how long the wait has seen the cluster in this state.
+// timeIn returns how long the wait has seen the cluster in this state. If the state begins a new stretch, it resets w.since and w.served.
 func (w *recoveryWait) timeIn(state observe.State) time.Duration {
 	current := stretch{epoch: state.Epoch(), down: state.Down != nil}
 	if w.since.IsZero() || current != w.stretch {
@@ -179,10 +179,10 @@ func (w *recoveryWait) timeIn(state observe.State) time.Duration {
 	return time.Since(w.since)
 }
 
-// retryUnless returns the result of an attempt if it is final and the cluster has been up, with the same voting members, since the
-// attempt saw the given state. Otherwise it returns errPending: whatever went wrong may be the start of another outage, and must not be
+// retryUnless returns attemptErr, which may be nil, if final is set and the cluster has been up, with the same voting members, since it
+// was in the state before. Otherwise it returns errPending: whatever went wrong may be the start of another outage, and must not be
 // blamed on the data.
-func (w *recoveryWait) retryUnless(ctx context.Context, final bool, before observe.State, result error) error {
+func (w *recoveryWait) retryUnless(ctx context.Context, final bool, before observe.State, attemptErr error) error {
 	if !final {
 		return errPending
 	}
@@ -190,7 +190,7 @@ func (w *recoveryWait) retryUnless(ctx context.Context, final bool, before obser
 	if err != nil || !after.Continues(before) {
 		return errPending
 	}
-	return result
+	return attemptErr
 }
 
 // describeLimit describes the time limit that has expired.

@@ -9,7 +9,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// Saving a snapshot or reading a file takes 60 s, preparing etcd 30 s, and everything else 10 s.
+// In this timeline, fetching the backup takes 60 s, preparing etcd 30 s, and the other steps up to the first write 10 s. Reading a file
+// counts toward the recovery time. Saving a snapshot of a running cluster and preparing etcd do not.
 func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 	for name, c := range map[string]struct {
 		backup UserBackup
@@ -22,13 +23,13 @@ func TestRecoveryTimeExcludesSaveAndPreparation(t *testing.T) {
 			d := &Drill{spec: Spec{UserBackup: &c.backup}, workspace: &workspace{events: &artifacts.Events{Out: io.Discard}}}
 			at := time.Now()
 			for _, e := range []struct {
-				name  EventName
-				after time.Duration
+				name    EventName
+				seconds int // since the previous event
 			}{
 				{EventSaving, 0}, {EventFetched, 60}, {EventChecked, 1}, {EventPlanned, 30}, {EventRestored, 3}, {EventStarted, 1},
 				{EventElected, 2}, {EventRead, 1}, {EventWritten, 2}, {EventAgreed, 1},
 			} {
-				at = at.Add(e.after * time.Second)
+				at = at.Add(time.Duration(e.seconds) * time.Second)
 				if err := d.events.EmitAt(at, e.name, ""); err != nil {
 					t.Fatal(err)
 				}

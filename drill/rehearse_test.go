@@ -11,23 +11,33 @@ import (
 func TestGaveUpIsLoggedOnlyAfterCancellation(t *testing.T) {
 	failure := errors.New("it broke")
 	for name, c := range map[string]struct {
-		canceled bool
-		failure  error
-		want     bool
+		canceled   bool
+		failure    error
+		wantLogged bool
 	}{
-		"canceled": {true, failure, true}, "failed": {false, failure, false}, "canceled after success": {true, nil, false},
+		"canceled":               {canceled: true, failure: failure, wantLogged: true},
+		"failed":                 {failure: failure},
+		"canceled after success": {canceled: true},
 	} {
 		d := openTestDrill(t)
 		ctx, cancel := context.WithCancel(t.Context())
 		canceledAt := recordCancelTime(ctx)
-		before := time.Now()
+		earliest := time.Now().Add(-time.Second) // the event must carry a current time, but not an exact one
 		if c.canceled {
 			cancel()
 		}
 		err := d.logCancellation(canceledAt(), c.failure)
 		cancel()
-		if at := d.events.At(EventGaveUp); !errors.Is(err, c.failure) || at.IsZero() == c.want || c.want && at.Before(before.Add(-time.Second)) {
-			t.Errorf("%s: got error %v and event time %s; want error %v and event %t", name, err, at, c.failure, c.want)
+		if !errors.Is(err, c.failure) {
+			t.Errorf("%s: got error %v, want %v", name, err, c.failure)
+		}
+		at := d.events.At(EventGaveUp)
+		logged := !at.IsZero()
+		if logged != c.wantLogged {
+			t.Errorf("%s: got event logged %t, want %t", name, logged, c.wantLogged)
+		}
+		if logged && at.Before(earliest) {
+			t.Errorf("%s: got event time %s, want %s or later", name, at, earliest)
 		}
 	}
 }

@@ -117,7 +117,8 @@ func (d *Drill) externalAccess() (access harness.Access, err error) {
 	return access, err
 }
 
-// scriptProcesses lists the running processes, other than etcd, that belong to the user's scripts.
+// scriptProcesses lists the running processes, other than etcd, that belong to the user's scripts. It recognizes them by the first entry
+// of the site's environment, which they inherit and which identifies the run.
 func (d *Drill) scriptProcesses(ctx context.Context) []string {
 	if site, ok := d.site.(harness.Workplace); ok {
 		return userscript.RunningCommands(ctx, site.Environment()[0])

@@ -29,38 +29,44 @@ type stubDisk struct{ harness.Disk }
 
 func (stubDisk) Fetch(context.Context, string, io.Writer) error { return nil } // every file exists
 
-// stubNode is a node with scripted behavior. It never exits unless exited or wait is set.
+// stubLogLine is the log of a stubNode whose logs field is empty.
+const stubLogLine = "panic: no such page"
+
+// exitSIGKILL is the exit code of a process that was killed with SIGKILL (128 + 9).
+const exitSIGKILL = 137
+
+// stubNode is a node with scripted behavior. Wait blocks until its context is done, unless exited or waitErr is set.
 type stubNode struct {
 	harness.Node
-	start    error
-	exit     harness.Exit
-	exited   bool
-	wait     error
-	endpoint error
-	client   string // the client URL; a closed port if empty
-	onStart  func()
-	logs     string
+	startErr    error // returned by Start and Endpoint
+	exit        harness.Exit
+	exited      bool
+	waitErr     error  // returned by Wait
+	endpointErr error  // returned by Endpoint
+	client      string // the client URL; a closed port if empty
+	onStart     func()
+	logs        string
 }
 
 func (n *stubNode) Start(context.Context) error {
 	if n.onStart != nil {
 		n.onStart()
 	}
-	return n.start
+	return n.startErr
 }
 
 func (n *stubNode) Wait(ctx context.Context) (harness.Exit, error) {
-	if !n.exited && n.wait == nil {
+	if !n.exited && n.waitErr == nil {
 		<-ctx.Done()
 		return harness.Exit{}, ctx.Err()
 	}
-	return n.exit, n.wait
+	return n.exit, n.waitErr
 }
 
 func (n *stubNode) Endpoint(context.Context) (harness.Endpoint, error) {
-	return harness.Endpoint{Client: cmp.Or(n.client, "http://127.0.0.1:1")}, errors.Join(n.start, n.endpoint)
+	return harness.Endpoint{Client: cmp.Or(n.client, "http://127.0.0.1:1")}, errors.Join(n.startErr, n.endpointErr)
 }
 
 func (n *stubNode) Logs(context.Context) (io.ReadCloser, error) {
-	return io.NopCloser(strings.NewReader(cmp.Or(n.logs, "panic: no such page\n"))), nil
+	return io.NopCloser(strings.NewReader(cmp.Or(n.logs, stubLogLine+"\n"))), nil
 }

@@ -16,10 +16,12 @@ var _ = Describe("a benchmark", Label("bench", "etcd", "full"), func() {
 		p := u.call("bench", "--sizes", "1MiB,2MiB", "--members", "1", "--count", "2", "--plot", chart)
 		p.expectExit(ctx, 0)
 		lines := strings.Split(strings.TrimSpace(string(p.Out.Contents())), "\n")
-		Expect(lines).To(HaveLen(3 + 4))
+		const headerLines = 3                             // goos, goarch and cpu
+		sizes := []string{"1MiB", "2MiB", "1MiB", "2MiB"} // one line per restore: --count repeats the list of sizes
+		Expect(lines).To(HaveLen(headerLines + len(sizes)))
 		Expect(lines[0]).To(HavePrefix("goos: "))
-		for i, size := range []string{"1MiB", "2MiB", "1MiB", "2MiB"} {
-			Expect(lines[3+i]).To(MatchRegexp(
+		for i, size := range sizes {
+			Expect(lines[headerLines+i]).To(MatchRegexp(
 				`^BenchmarkRestore/size=%s/members=1 1 \d+ ns/op .*\d+ check-ns \d+ restore-ns .*\d+ elect-ns .*\d+ first-write-ns`, size))
 		}
 		Expect(string(must(os.ReadFile(chart)))).To(ContainSubstring("<svg"))
