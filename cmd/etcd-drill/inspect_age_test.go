@@ -83,9 +83,11 @@ func TestInspectHintJoinsASplitBackup(t *testing.T) {
 	if cmd.ProcessState.ExitCode() != exitNoVerdict || !strings.Contains(hint, "etcd-drill inspect") {
 		t.Fatalf("got %v\n%s\nwant exit code %v and a hint containing %q", err, out, exitNoVerdict, "etcd-drill inspect")
 	}
-	if advice := string(out[strings.LastIndex(strings.TrimSpace(string(out)), "\n"):]); !strings.Contains(advice, hint) {
+	lines := strings.Split(strings.TrimSpace(string(out)), "\n")
+	if advice := lines[len(lines)-1]; !strings.Contains(advice, hint) {
 		t.Errorf("got the advice %q, want the command that joins the parts", advice)
 	}
+	// Run the hint with cmp in place of etcd-drill, to compare the joined file with the original. A second run must give the same file.
 	for range 2 {
 		shell(strings.Replace(hint, "etcd-drill inspect", "cmp whole.tmp", 1))
 	}

@@ -26,12 +26,13 @@ import (
 type backup struct {
 	name      string
 	values    string // one letter per revision, starting at 2; a space is a compacted record, and + bumps the revision by a billion
-	compacted int64
+	compacted int64  // the revision of the last compaction; 0 for none
 	unhashed  bool   // has no checksum, like a copy of the database file
 	member    string // space-separated member names; each gets a distinct ID
 	index     uint64 // the consistent index; 0 for none
 }
 
+// write creates the backup file in dir.
 func (b backup) write(t *testing.T, dir string) {
 	t.Helper()
 	path := filepath.Join(dir, b.name)
@@ -39,60 +40,92 @@ func (b backup) write(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	revision := func(main int) []byte {
-		return append(binary.BigEndian.AppendUint64(nil, uint64(main)), '_', 0, 0, 0, 0, 0, 0, 0, 0)
+	err = db.Update(func(tx *bolt.Tx) error { return errors.Join(b.putMembers(tx), b.putRecords(tx), b.putMeta(tx)) })
+	if err := errors.Join(err, db.Close()); err != nil {
+		t.Fatal(err)
 	}
-	err = db.Update(func(tx *bolt.Tx) error {
-		records, err := tx.CreateBucket([]byte("key"))
-		meta, metaErr := tx.CreateBucket([]byte("meta"))
-		if err = errors.Join(err, metaErr); err != nil {
+	if !b.unhashed {
+		appendSnapshotChecksum(t, path)
+	}
+}
+
+// putMembers fills the "members" bucket. A backup without members has no such bucket.
+func (b backup) putMembers(tx *bolt.Tx) error {
+	for name := range strings.FieldsSeq(b.member) {
+		members, err := tx.CreateBucketIfNotExists([]byte("members"))
+		if err != nil {
 			return err
 		}
-		for _, name := range strings.Fields(b.member) {
-			members, bucketErr := tx.CreateBucketIfNotExists([]byte("members"))
-			if err = errors.Join(err, bucketErr); err != nil {
-				return err
-			}
-			id := crc32.ChecksumIEEE([]byte(name))
-			memberJSON := fmt.Sprintf(`{"id":%d,"peerURLs":["http://%s:2380"],"name":%q}`, id, name, name)
-			err = members.Put(fmt.Appendf(nil, "%016x", id), []byte(memberJSON))
+		id := crc32.ChecksumIEEE([]byte(name))
+		memberJSON := fmt.Sprintf(`{"id":%d,"peerURLs":["http://%s:2380"],"name":%q}`, id, name, name)
+		if err := members.Put(fmt.Appendf(nil, "%016x", id), []byte(memberJSON)); err != nil {
+			return err
 		}
-		main := 1
-		for _, value := range b.values {
-			if value == '+' {
-				main += 1_000_000_000
-				err = errors.Join(err, records.Put(revision(main), nil))
-				continue
-			}
-			main++
-			record, marshalErr := proto.Marshal(&mvccpb.KeyValue{
-				Key: revision(main), Value: []byte(string(value)), CreateRevision: int64(main), ModRevision: int64(main), Version: 1,
-			})
-			if value != ' ' {
-				err = errors.Join(err, marshalErr, records.Put(revision(main), record))
-			}
-		}
-		if b.index > 0 {
-			err = errors.Join(err, meta.Put([]byte("consistent_index"), binary.BigEndian.AppendUint64(nil, b.index)))
-		}
-		if b.compacted > 0 {
-			err = errors.Join(err, meta.Put([]byte("finishedCompactRev"), revision(int(b.compacted))))
-		}
+	}
+	return nil
+}
+
+// putRecords fills the "key" bucket from b.values.
+func (b backup) putRecords(tx *bolt.Tx) error {
+	records, err := tx.CreateBucket([]byte("key"))
+	if err != nil {
 		return err
-	})
-	data := []byte(nil)
-	closeErr := db.Close()
-	if err = errors.Join(err, closeErr); err == nil {
-		data, err = os.ReadFile(path)
 	}
-	if err == nil && !b.unhashed {
-		sum := sha256.Sum256(data)
-		err = os.WriteFile(path, append(data, sum[:]...), 0o600)
+	revision := int64(1)
+	for _, value := range b.values {
+		switch value {
+		case '+': // etcdutl stores a revision bump as an empty record
+			revision += 1_000_000_000
+			err = errors.Join(err, records.Put(encodeMainRevision(revision), nil))
+		case ' ':
+			revision++
+		default:
+			revision++
+			key := encodeMainRevision(revision)
+			record, marshalErr := proto.Marshal(&mvccpb.KeyValue{
+				Key: key, Value: []byte(string(value)), CreateRevision: revision, ModRevision: revision, Version: 1,
+			})
+			err = errors.Join(err, marshalErr, records.Put(key, record))
+		}
 	}
+	return err
+}
+
+// putMeta stores the consistent index and the compaction revision in the "meta" bucket.
+func (b backup) putMeta(tx *bolt.Tx) error {
+	meta, err := tx.CreateBucket([]byte("meta"))
+	if err != nil {
+		return err
+	}
+	if b.index > 0 {
+		err = meta.Put([]byte("consistent_index"), binary.BigEndian.AppendUint64(nil, b.index))
+	}
+	if b.compacted > 0 {
+		err = errors.Join(err, meta.Put([]byte("finishedCompactRev"), encodeMainRevision(b.compacted)))
+	}
+	return err
+}
+
+// encodeMainRevision returns a revision as etcd stores it: the big-endian main revision, an underscore, and an 8-byte sub-revision of 0.
+func encodeMainRevision(revision int64) []byte {
+	return append(binary.BigEndian.AppendUint64(nil, uint64(revision)), '_', 0, 0, 0, 0, 0, 0, 0, 0)
+}
+
+// appendSnapshotChecksum turns a database file into a snapshot by appending the SHA-256 checksum of its content.
+func appendSnapshotChecksum(t *testing.T, path string) {
+	t.Helper()
+	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+	sum := sha256.Sum256(data)
+	if err := os.WriteFile(path, append(data, sum[:]...), 0o600); err != nil {
+		t.Fatal(err)
+	}
 }
+
+// truncatedValues, used as backup.values, makes TestInspectRecommendsTheNewestBackup truncate the file after writing it.
+const truncatedValues = "cut"
 
 func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 	t.Parallel()
@@ -133,11 +166,11 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			"Restore every member from 2026-12-18.db. ",
 		},
 		"the newest is corrupt": {
-			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: "cut"}}, exitFailed, "2026-12-19.db",
+			[]backup{{name: "2026-12-18.db", values: "abc"}, {name: "2026-12-19.db", values: truncatedValues}}, exitFailed, "2026-12-19.db",
 			"2026-12-19.db is the newest backup, but it cannot be restored.\nRestore every member from 2026-12-18.db. ",
 		},
 		"an older one is corrupt": {
-			[]backup{{name: "2026-12-18.db", values: "cut"}, {name: "2026-12-19.db", values: "abc"}}, exitPassed, "2026-12-19.db",
+			[]backup{{name: "2026-12-18.db", values: truncatedValues}, {name: "2026-12-19.db", values: "abc"}}, exitPassed, "2026-12-19.db",
 			recovery.ErrTruncated.Error(),
 		},
 	} {
@@ -147,8 +180,8 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 			for _, b := range c.backups {
 				cmd.Args = append(cmd.Args, b.name)
 				b.write(t, cmd.Dir)
-				if b.values == "cut" {
-					if err := os.Truncate(filepath.Join(cmd.Dir, b.name), 12<<10); err != nil {
+				if b.values == truncatedValues {
+					if err := os.Truncate(filepath.Join(cmd.Dir, b.name), 12<<10); err != nil { // three 4 KiB pages
 						t.Fatal(err)
 					}
 				}

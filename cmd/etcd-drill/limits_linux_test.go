@@ -22,7 +22,7 @@ func TestResourceLimitGivesNoVerdict(t *testing.T) {
 	skipUnderRace(t)
 	runbook := writeScript(t, "#!/bin/sh\nexec etcdutl snapshot restore \"$DRILL_BACKUP\" --data-dir restored\n")
 	for name, c := range map[string]struct {
-		limit string
+		limit string // arguments for ulimit: -v is virtual memory in KiB, -f the file size in blocks, -n the number of open files
 		args  []string
 	}{
 		"etcdutl cannot map the database":   {limit: "-v 8388608"},
@@ -34,7 +34,8 @@ func TestResourceLimitGivesNoVerdict(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			cmd := userCommand(t, append([]string{"check", realSnapshot(t), "--members", "1"}, c.args...)...)
 			output := requireExit(t, withLimit(cmd, c.limit), exitNoVerdict)
-			requireContains(t, strings.Join(strings.Fields(output), " "), "ulimit "+c.limit[:2])
+			option, _, _ := strings.Cut(c.limit, " ")
+			requireContains(t, strings.Join(strings.Fields(output), " "), "ulimit "+option)
 		})
 	}
 }
@@ -44,7 +45,7 @@ func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
 	dir := t.TempDir()
 	backup{name: "db", values: "abc", unhashed: true}.write(t, dir)
 	backup{name: "older.db", values: "a", unhashed: true}.write(t, dir)
-	if err := os.Truncate(filepath.Join(dir, "db"), 8<<30); err != nil { // sparse
+	if err := os.Truncate(filepath.Join(dir, "db"), 8<<30); err != nil { // a sparse 8 GiB file, twice the limit below
 		t.Fatal(err)
 	}
 	// The newer database cannot be mapped. That is no reason to fall back to the older one.

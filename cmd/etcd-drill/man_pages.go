@@ -99,5 +99,6 @@ func roffParagraphs(text string) string {
 // roffEscape keeps roff from interpreting text as requests, and from replacing characters that a shell needs with typographic ones.
 func roffEscape(text string) string {
 	escaped := strings.NewReplacer(`\`, `\e`, "-", `\-`, "'", `\(aq`, "`", `\(ga`, "~", `\(ti`, "^", `\(ha`).Replace(text)
+	// A line that starts with a period is a request, unless the zero-width \& precedes it. The temporary newline covers the first line.
 	return strings.ReplaceAll("\n"+escaped, "\n.", "\n\\&.")[1:]
 }

@@ -86,11 +86,11 @@ reachable individually, at one of these URLs or at a URL that it advertises.`,
 
 // observeArgs accepts the URLs, optionally followed by -- and a command.
 func observeArgs(cmd *cobra.Command, args []string) error {
-	switch dash := cmd.ArgsLenAtDash(); {
+	switch dash := cmd.ArgsLenAtDash(); { // the number of arguments before --, or -1 if there is no --
 	case dash < 0 && len(args) > 1:
 		return usage(fmt.Errorf("%s takes one argument, got %d. Separate URLs with commas, and put -- before a command",
 			cmd.CommandPath(), len(args)))
-	case dash < 0, dash == 0 && len(args) == 1 && isCluster(args[0]):
+	case dash < 0, dash == 0 && len(args) == 1 && isCluster(args[0]): // "observe URLS" or "observe -- URLS"
 		return oneArg(cmd, args)
 	case dash != 1:
 		return oneArg(cmd, args[:dash])
@@ -117,8 +117,8 @@ func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) 
 	console.quiet = o.quiet
 	console.terminal = console.terminal && test == nil // a redrawn line would overwrite the command's output
 	console.mu.Unlock()
-	ready := filepath.Join(config.Folder, readyFile)
-	config.Notify = func(e drill.Event) { showObservation(console, e, ready, test) }
+	readyPath := filepath.Join(config.Folder, readyFile)
+	config.Notify = func(e drill.Event) { showObservation(console, e, readyPath, test) }
 	ctx, cancel := context.WithTimeoutCause(cmd.Context(), o.timeout, timeoutError(o.timeout))
 	defer cancel()
 	console.progress("checking the cluster")
@@ -126,7 +126,7 @@ func (o *observeCommand) execute(cmd *cobra.Command, args []string) (err error) 
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, observation.Close(ctx), removeReadyFile(ready)) }()
+	defer func() { err = errors.Join(err, observation.Close(ctx), removeReadyFile(readyPath)) }()
 	if test != nil {
 		_, _ = observation.During(ctx, func(ctx context.Context) error { // Report returns the same error
 			err := test.run(ctx)
@@ -213,12 +213,12 @@ func unreported(err error, failure string) error {
 }
 
 // showObservation shows the progress. It also creates the ready file when the user may break the cluster.
-func showObservation(console *console, e drill.Event, ready string, test *observedTest) {
+func showObservation(console *console, e drill.Event, readyPath string, test *observedTest) {
 	switch e.Name {
 	case drill.EventLoading:
 		console.progress("writing to the cluster")
 	case drill.EventFilled:
-		if err := os.WriteFile(ready, nil, 0o600); err != nil {
+		if err := os.WriteFile(readyPath, nil, 0o600); err != nil {
 			console.progress(err.Error())
 		}
 		if test != nil {

@@ -18,6 +18,7 @@ const (
 	referenceCommand = "go test ./cmd/etcd-drill -run TestCLIReference -update"
 )
 
+// referenceValues is the part of the page that is not generated. It uses ~ for backticks, which a raw string cannot contain.
 const referenceValues = `## Values
 
 | Value | Accepted forms |

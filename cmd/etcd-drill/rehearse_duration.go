@@ -36,9 +36,9 @@ func (d *durationFlags) add(flags *pflag.FlagSet) {
 }
 
 const (
-	// drawnTimeout is the default for --timeout with --duration. The rehearsals are short, and one that hangs must not consume the whole
-	// duration.
-	drawnTimeout = 5 * time.Minute
+	// randomRehearsalTimeout is the default for --timeout with --duration. The rehearsals are short, and one that hangs must not
+	// consume the whole duration.
+	randomRehearsalTimeout = 5 * time.Minute
 	// maxWithoutVerdict is the number of consecutive rehearsals without a verdict that ends the run. They probably have a common cause, such
 	// as an etcd that does not start.
 	maxWithoutVerdict = 5
@@ -63,11 +63,11 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
 	}
 	if !flags.Changed("timeout") {
-		r.timeout = drawnTimeout
+		r.timeout = randomRehearsalTimeout
 	}
 	if flags.Changed("shard") && !flags.Changed("seed") { // the jobs must agree on the sequence without communicating
 		year, month, day := time.Now().UTC().Date()
-		r.spec.Seed = uint64(year*10000 + int(month)*100 + day)
+		r.spec.Seed = uint64(year*10000 + int(month)*100 + day) // the date as YYYYMMDD
 	}
 	return nil
 }
@@ -117,7 +117,7 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case slices.Contains(omitted, flag.Name):
-		case flag.NoOptDefVal != "": // a Boolean flag
+		case flag.NoOptDefVal != "": // a Boolean flag: --name if it is true, otherwise --name=false
 			args = append(args, strings.TrimSuffix("--"+flag.Name+"="+flag.Value.String(), "="+flag.NoOptDefVal))
 		default:
 			args = append(args, "--"+flag.Name, flag.Value.String())
@@ -132,12 +132,12 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 // exploration is a run of rehearse --duration.
 type exploration struct {
 	*drillBatch
-	explorer *explore.Explorer
-	command  []string // the part of the replay command that all rehearsals share
+	explorer     *explore.Explorer
+	replayPrefix []string // the part of the replay command that all rehearsals share
 
-	reports  []report.Report
-	commands []string // the replay command for each report
-	passed   []explore.Rehearsal
+	reports        []report.Report
+	replayCommands []string // the replay command for each report
+	passed         []explore.Rehearsal
 }
 
 // runForDuration implements --duration.
@@ -166,7 +166,7 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	if err != nil {
 		return e.reportNotStarted(ctx, err)
 	}
-	e.command = append([]string{"etcd-drill", "rehearse", "--runtime", e.runtime.Name()}, r.fixedArgs(flags)...)
+	e.replayPrefix = append([]string{"etcd-drill", "rehearse", "--runtime", e.runtime.Name()}, r.fixedArgs(flags)...)
 	err = e.runUntil(ctx, time.Now().Add(r.duration))
 	e.console.pause()
 	if len(e.reports) == 0 {
@@ -176,7 +176,7 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	summary.Exploration = &report.Exploration{
 		Seed:     r.spec.Seed,
 		Shard:    r.shard.String(),
-		Commands: e.commands,
+		Commands: e.replayCommands,
 		Coverage: e.explorer.Coverage(e.passed),
 	}
 	e.publish(ctx, summary)
@@ -240,7 +240,7 @@ func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal)
 	}
 	args := slices.Concat(rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
 	e.reports = append(e.reports, result)
-	e.commands = append(e.commands, shell.Join(slices.Concat(e.command, args)...))
+	e.replayCommands = append(e.replayCommands, shell.Join(slices.Concat(e.replayPrefix, args)...))
 	if result.Result() == report.Passed {
 		e.passed = append(e.passed, rehearsal)
 	}
@@ -253,12 +253,12 @@ func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal)
 }
 
 // print prints one line for the latest rehearsal, and its report unless it passed.
-func (e *exploration) print(ctx context.Context, result report.Report, flags string, elapsed time.Duration) error {
+func (e *exploration) print(ctx context.Context, result report.Report, drawnArgs string, elapsed time.Duration) error {
 	if e.flags.json() {
 		return nil
 	}
 	e.console.pause()
-	err := report.WriteDrawn(wrapped(os.Stdout), len(e.reports), result.Result(), flags, elapsed, report.Style{Color: useColor(os.Stdout)})
+	err := report.WriteDrawn(wrapped(os.Stdout), len(e.reports), result.Result(), drawnArgs, elapsed, report.Style{Color: useColor(os.Stdout)})
 	if err != nil || result.Result() == report.Passed {
 		return err
 	}

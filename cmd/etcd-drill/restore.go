@@ -18,6 +18,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 )
 
+// minRestoreBump is the smallest --bump-revision that cancels old watches. etcd cancels only watches that start below the compaction
+// revision, and a client that has seen the latest revision resumes at the next one.
+const minRestoreBump = 2
+
 type restoreCommand struct {
 	connection
 	discovery      node.Options
@@ -121,7 +125,7 @@ func (c *restoreCommand) execute(cmd *cobra.Command, args []string) error {
 	return restore.Run(ctx, o)
 }
 
-// options validates the flags and converts them.
+// options validates the flags and converts them to restore.Options. The caller sets Local and Credentials.
 func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore.Options, err error) {
 	flags.Visit(func(flag *pflag.Flag) {
 		if flag.Value.String() == "" { // an empty --plan, for example, would start a separate cluster
@@ -133,7 +137,7 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 		return o, err
 	case flags.Changed("bump-revision") && c.plan != "":
 		return o, usage(errors.New("--bump-revision cannot be used with --plan, which already sets the revision. Remove --bump-revision"))
-	case flags.Changed("bump-revision") && c.bump < 2:
+	case flags.Changed("bump-revision") && c.bump < minRestoreBump:
 		return o, usage(fmt.Errorf("--bump-revision %d is too small to cancel old watches. Remove the flag, or specify a larger number", c.bump))
 	case flags.Changed("member") && flags.Changed("initial-cluster"):
 		return o, usage(errors.New("--member and --initial-cluster both specify the member list. Remove one of them"))
@@ -225,11 +229,11 @@ func (c *restoreCommand) printNodeCommand(backupFile string, plan restore.Plan, 
 		fmt.Fprintln(wrapped(os.Stderr), "On each node where etcd is not a static pod, also specify that node's --name and --data-dir, "+
 			"and --wal-dir if the node has a separate WAL directory.")
 	}
-	if own := c.nodeFlags(); own != "" {
+	if perNode := c.nodeFlags(); perNode != "" {
 		if c.flagSet.Changed("data-dir") && !c.flagSet.Changed("wal-dir") {
-			own += ", and --wal-dir if the node has a separate WAL directory"
+			perNode += ", and --wal-dir if the node has a separate WAL directory"
 		}
-		fmt.Fprintf(wrapped(os.Stderr), "On each node, also specify that node's %s.\n", own)
+		fmt.Fprintf(wrapped(os.Stderr), "On each node, also specify that node's %s.\n", perNode)
 	}
 }
 

@@ -74,14 +74,14 @@ func (c *restoreCommand) credentials(member node.Member) (creds restore.Credenti
 
 // findEtcdutl returns the etcdutl that --etcd selects, and builds it if necessary.
 func (c *restoreCommand) findEtcdutl(ctx context.Context) (restore.Etcdutl, error) {
-	etcd, second, err := release.Parse(c.etcd, "")
+	etcd, secondEtcd, err := release.Parse(c.etcd, "") // restore rejects the two-build form ORIGINAL,RESTORED
 	embedded := linked.Etcd()
 	switch {
 	case err != nil:
 		return restore.Etcdutl{}, usage(fmt.Errorf("--etcd: %w", err))
-	case second == "" && (etcd == "" || embedded.Is(etcd)):
+	case secondEtcd == "" && (etcd == "" || embedded.Is(etcd)):
 		return restore.Etcdutl{Path: embedded.Program, Description: "etcdutl " + embedded.Version + " (embedded)"}, nil
-	case second == "" && release.IsFolder(etcd):
+	case secondEtcd == "" && release.IsFolder(etcd):
 		if release.IsProgram(etcd) {
 			etcd = filepath.Dir(etcd)
 		}
@@ -90,7 +90,7 @@ func (c *restoreCommand) findEtcdutl(ctx context.Context) (restore.Etcdutl, erro
 			return restore.Etcdutl{}, usage(fmt.Errorf("--etcd: %w. Specify a directory that contains etcdutl", err))
 		}
 		return restore.Etcdutl{Path: path, Description: shell.Path(path)}, nil
-	case second == "" && release.IsVersion(etcd):
+	case secondEtcd == "" && release.IsVersion(etcd):
 		cache, err := userdir.Cache()
 		if err != nil {
 			return restore.Etcdutl{}, err

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"crypto/sha256"
-	"encoding/binary"
 	"errors"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -23,15 +20,11 @@ func writeSnapshotWithKey(t *testing.T, dir, key string) {
 	path := filepath.Join(dir, "backup.db")
 	backup{name: "backup.db", values: "abc", member: "cp1", unhashed: true}.write(t, dir)
 	modifyBackup(t, path, func(tx *bolt.Tx) error {
-		record, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), CreateRevision: 5, ModRevision: 5, Version: 1})
-		revision := append(binary.BigEndian.AppendUint64(nil, 5), '_', 0, 0, 0, 0, 0, 0, 0, 0)
-		return errors.Join(err, tx.Bucket([]byte("key")).Put(revision, record))
+		const revision = 5 // "abc" occupies revisions 2 to 4
+		record, err := proto.Marshal(&mvccpb.KeyValue{Key: []byte(key), CreateRevision: revision, ModRevision: revision, Version: 1})
+		return errors.Join(err, tx.Bucket([]byte("key")).Put(encodeMainRevision(revision), record))
 	})
-	data, err := os.ReadFile(path)
-	sum := sha256.Sum256(data)
-	if err := errors.Join(err, os.WriteFile(path, append(data, sum[:]...), 0o600)); err != nil {
-		t.Fatal(err)
-	}
+	appendSnapshotChecksum(t, path)
 }
 
 // expectInOrder checks that text contains all parts in this order, ignoring how it is wrapped.
@@ -120,7 +113,8 @@ func TestOpenShiftRunbookPreparesTheChosenBackup(t *testing.T) {
 		test "$(cat restore-*/static_kuberesources*.tar.gz)" = 10`)
 }
 
-// kubeadmNode turns the host into a control-plane node whose /etc/kubernetes is the directory "kubernetes", and returns its runbook.
+// kubeadmNode turns the host into a control-plane node whose /etc/kubernetes is the directory "kubernetes", and returns its runbook. The
+// file "running" holds the container IDs that the fake crictl lists.
 func kubeadmNode(h *testHost) string {
 	h.fake("crictl", "cat running")
 	h.fake("systemctl", `echo "$@" >>systemctl.log`)

@@ -60,6 +60,7 @@ func TestRunbookStopsAtTheFirstError(t *testing.T) {
 	t.Parallel()
 	h := newTestHost(t)
 	script := h.runbook("backup.db")
+	// A script that was pasted only in part must not run at all.
 	h.expectRefusal(script[:strings.Index(script, "cat <<")], "unexpected end of file")
 
 	h.expectRefusal("ETCD_DRILL_WAIT=5m "+script, "number of seconds")
@@ -70,6 +71,7 @@ func TestRunbookStopsAtTheFirstError(t *testing.T) {
 	h.expectRefusal(script, "differs from the backup")
 	h.mustRun("mv moved.db backup.db")
 
+	// This etcdutl lists --bump-revision in its help, but fails after it has created a partial data directory.
 	h.fake("etcdutl", `[ "$3" != --help ] || exec echo --bump-revision; mkdir -p "$5/member"; echo no space left; exit 1`)
 	h.expectRefusal(script, "no space left")
 	h.fake("etcdutl", "echo --data-dir")
@@ -97,7 +99,8 @@ func TestRunbookWaitsForEtcdToStop(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	// The lock is released when the script reports that it is waiting.
+	// The right side of the pipe simulates etcd. It locks the database, starts the script by writing to the FIFO "locked", and releases
+	// the lock when the script reports that it is waiting.
 	h.mustRun("set -o pipefail; run() { ETCD_DRILL_WAIT=600 " + script + "}\n" +
 		"run_after_lock() { read -r _ <locked; run; }; mkfifo locked\n" +
 		"run_after_lock | { flock data/member/snap/db sh -c 'echo >locked; grep -q Waiting'; cat; }")
@@ -112,6 +115,7 @@ func TestRunbookFinishesAnInterruptedSwap(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	// Kill the script just before it moves the restored data to data/member, when the old data has already been moved away.
 	h.fake("mv", `[ "$3" != data/member ] || exec kill -KILL $PPID; exec `+shell.Path(mv)+` "$@"`)
 	if out, err := h.run(script + "test -e data/member"); err == nil {
 		t.Fatalf("the script was not interrupted between the two renames\n%s", out)
