@@ -36,6 +36,9 @@ var (
 // timeout limits each wait for the manually restored member.
 const timeout = 10 * time.Minute
 
+// quotaHeadroom is added to the backup size, so that the manually restored member is below its quota and accepts a write.
+const quotaHeadroom = 2 << 30
+
 // BenchmarkCheckAgainstManualRestore reports the median ratio of the time of etcd-drill check to that of the manual procedure: etcdutl
 // snapshot restore, starting etcd, one write and etcdctl endpoint hashkv. The goal is at most 2 for 1 GiB. Both use one member and the same
 // etcd, and read the backup from the page cache. Only the check's time includes stopping the member and removing its data.
@@ -43,7 +46,7 @@ func BenchmarkCheckAgainstManualRestore(b *testing.B) {
 	s := newSetup(b)
 	_, _ = s.timeCheck(b) // loads the backup and the binary into the page cache
 	var checks, manuals, ratios, runBytes []float64
-	runs := []func(){
+	procedures := []func(){
 		func() {
 			elapsed, bytes := s.timeCheck(b)
 			checks = append(checks, elapsed.Seconds())
@@ -52,10 +55,10 @@ func BenchmarkCheckAgainstManualRestore(b *testing.B) {
 		func() { manuals = append(manuals, s.timeManualRestore(b).Seconds()) },
 	}
 	for b.Loop() {
-		for _, run := range runs {
-			run()
+		for _, procedure := range procedures {
+			procedure()
 		}
-		slices.Reverse(runs) // so that changes in the machine's speed affect both equally
+		slices.Reverse(procedures) // so that changes in the machine's speed affect both equally
 		pair := len(ratios)
 		ratios = append(ratios, checks[pair]/manuals[pair])
 		b.Logf("check %.2f s, manual restore %.2f s, ratio %.2f", checks[pair], manuals[pair], ratios[pair])
@@ -109,7 +112,7 @@ func (s setup) timeManualRestore(b *testing.B) time.Duration {
 	member := []string{"--name=m1", "--data-dir=" + dataDir, "--initial-cluster=m1=" + peerURL, "--initial-advertise-peer-urls=" + peerURL}
 	etcdctl := []string{"--endpoints=http://" + client, "--dial-timeout=" + timeout.String(), "--command-timeout=" + timeout.String()}
 	etcd := s.tool("etcd", member, "--listen-peer-urls="+peerURL, "--listen-client-urls=http://"+client,
-		"--advertise-client-urls=http://"+client, fmt.Sprintf("--quota-backend-bytes=%d", s.sizeBytes+2<<30))
+		"--advertise-client-urls=http://"+client, fmt.Sprintf("--quota-backend-bytes=%d", s.sizeBytes+quotaHeadroom))
 	unix.Sync()
 	start := time.Now()
 	run(b, s.tool("etcdutl", []string{"snapshot", "restore", s.backup}, member...))

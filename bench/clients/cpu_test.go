@@ -24,6 +24,7 @@ func cpuTime() (total float64) {
 		if _, err := fmt.Sscan(filepath.Base(filepath.Dir(path)), &pid); err != nil {
 			continue
 		}
+		// fields starts at field 3 of proc_pid_stat(5). Read ppid (4), utime (14) and stime (15).
 		_, err = fmt.Sscan(fields, &skip, &parent, &skip, &skip, &skip, &skip, &skip, &skip, &skip, &skip, &skip, &user, &system)
 		if err == nil {
 			parents[pid] = parent

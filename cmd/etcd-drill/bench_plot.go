@@ -12,11 +12,22 @@ import (
 	"strings"
 )
 
-// plotTemplate is the SVG template of the chart. The plot area has its origin at (60, 350) and is 560 units wide and 330 high.
+// plotTemplate is the SVG template of the chart.
 //
 //go:embed bench_plot.svg
 var plotTemplate string
 
+// The chart's layout, in SVG units. The plot area must match the axes that plotTemplate draws.
+const (
+	plotLeft      = 60
+	plotBottom    = 350
+	plotWidth     = 560
+	plotHeight    = 330
+	legendTop     = 34 // y coordinate of the first legend entry
+	legendSpacing = 16
+)
+
+// plotPoint is a backup size in MiB (X) and a restore time in seconds (Y), until draw converts it to SVG coordinates.
 type plotPoint struct {
 	X float64
 	Y float64
@@ -39,7 +50,7 @@ func (r *benchResults) draw(path string) error {
 	var largest plotPoint
 	colors := []string{"#1f77b4", "#d62728", "#2ca02c", "#9467bd", "#ff7f0e", "#8c564b"}
 	for i, name := range slices.Sorted(maps.Keys(r.times)) {
-		line := plotLine{Name: name, Color: colors[i%len(colors)], Legend: 34 + 16*i}
+		line := plotLine{Name: name, Color: colors[i%len(colors)], Legend: legendTop + legendSpacing*i}
 		for _, size := range slices.Sorted(maps.Keys(r.times[name])) {
 			durations := slices.Sorted(slices.Values(r.times[name][size]))
 			point := plotPoint{X: float64(size) / (1 << 20), Y: durations[len(durations)/2].Seconds()}
@@ -48,8 +59,8 @@ func (r *benchResults) draw(path string) error {
 		}
 		lines = append(lines, line)
 	}
-	sizes := newPlotAxis(largest.X, 60, 560)
-	times := newPlotAxis(largest.Y, 350, -330)
+	sizes := newPlotAxis(largest.X, plotLeft, plotWidth)
+	times := newPlotAxis(largest.Y, plotBottom, -plotHeight)
 	for _, line := range lines {
 		for i, point := range line.Points {
 			line.Points[i] = plotPoint{X: sizes.coordinate(point.X), Y: times.coordinate(point.Y)}
@@ -84,7 +95,7 @@ func newPlotAxis(largest, start, length float64) plotAxis {
 	return plotAxis{start: start, length: length, step: step, end: step * math.Ceil(largest/step)}
 }
 
-// coordinate returns the SVG coordinate of a value.
+// coordinate returns the SVG coordinate of a value, rounded to one decimal place.
 func (a plotAxis) coordinate(value float64) float64 {
 	return math.Round(10*(a.start+a.length*value/a.end)) / 10
 }

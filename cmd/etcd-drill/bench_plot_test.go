@@ -33,6 +33,7 @@ func TestBenchChartShowsMedians(t *testing.T) {
 	if err := xml.Unmarshal(text, &chart); err != nil {
 		t.Fatalf("parse the chart: %v\n%s", err, text)
 	}
+	// The x axis maps 0 to 80 MiB onto 60 to 620, and the y axis maps 0 to 4 s onto 350 to 20.
 	for i, want := range []struct{ name, points string }{
 		{"members=1", "620,102.5 "},
 		{"members=3/etcd=a&b", "172,185 620,20 "},
@@ -41,7 +42,11 @@ func TestBenchChartShowsMedians(t *testing.T) {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
-	if len(chart.Labels) != 5+5+2 || chart.Labels[4] != "80" || chart.Labels[9] != "4" {
-		t.Errorf("got axis labels %q, want %v labels with the maximums %q and %q", chart.Labels, 5+5+2, "80", "4")
+	const (
+		ticksPerAxis = 5
+		wantLabels   = 2*ticksPerAxis + 2 // the size ticks, the time ticks, and the two axis titles
+	)
+	if len(chart.Labels) != wantLabels || chart.Labels[ticksPerAxis-1] != "80" || chart.Labels[2*ticksPerAxis-1] != "4" {
+		t.Errorf("got axis labels %q, want %v labels with the maximums %q and %q", chart.Labels, wantLabels, "80", "4")
 	}
 }

@@ -30,6 +30,7 @@ func pages(t *testing.T) map[string]string {
 }
 
 func TestLinksInDocs(t *testing.T) {
+	// link matches a relative Markdown link, and captures its path and its #anchor. Either can be empty.
 	link := regexp.MustCompile(`\]\(([^):#]*)(#[^)]*)?\)`)
 	found := pages(t)
 	for path, text := range found {
@@ -61,6 +62,8 @@ func anchors(page string) []string {
 // Every command in a code block or inline code must exist and accept the flags shown.
 func TestCommandsInDocs(t *testing.T) {
 	code := regexp.MustCompile("(?ms)^```.*?^```|`[^`\n]+`")
+	// command matches etcd-drill at the start of a line or after a prompt, a backtick or a pipe. It captures the arguments up to the next
+	// backtick, pipe, redirection or comment.
 	command := regexp.MustCompile("(?m)(?:^|\\$ |`|\\| )(?:[a-z.]*/)?etcd-drill( [^`|>#\n]*)")
 	for path, text := range pages(t) {
 		if strings.Contains(path, "/changes/") {

@@ -15,6 +15,9 @@ import (
 // fractional days such as 1.5d.
 type duration time.Duration
 
+// maxFractionalDays limits values such as 1.5d, so that converting them cannot overflow a time.Duration (about 292 years).
+const maxFractionalDays = 100 * 365
+
 // durationVar defines a duration flag.
 func durationVar(flags *pflag.FlagSet, target *time.Duration, name string, defaultValue time.Duration, description string) {
 	*target = defaultValue
@@ -33,7 +36,7 @@ func (d *duration) String() string {
 func (d *duration) Set(text string) error {
 	text = strings.TrimSpace(text)
 	if days, isDays := strings.CutSuffix(text, "d"); isDays {
-		if n, err := strconv.ParseFloat(days, 64); err == nil && n >= 0 && n < 100*365 {
+		if n, err := strconv.ParseFloat(days, 64); err == nil && n >= 0 && n < maxFractionalDays {
 			*d = duration(n * float64(24*time.Hour))
 			return nil
 		}

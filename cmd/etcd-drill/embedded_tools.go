@@ -22,7 +22,7 @@ func embeddedToolCommands() []*cobra.Command {
 			Example:               "  etcd-drill " + name + " " + example,
 			DisableFlagParsing:    true,
 			DisableFlagsInUseLine: true,
-			// run handles a command line that starts with the tool's name, so cobra gets here only if a flag precedes the name.
+			// A command line that starts with the tool's name goes to execEmbeddedTool, so cobra gets here only if a flag precedes the name.
 			RunE: func(cmd *cobra.Command, _ []string) error {
 				return usage(fmt.Errorf("%s must be the first argument. Put all flags after `%s`", name, cmd.CommandPath()))
 			},
@@ -38,7 +38,7 @@ func embeddedToolCommands() []*cobra.Command {
 // for its arguments. Otherwise it returns nil.
 func embeddedToolArgs(args []string) []string {
 	if len(args) > 2 && (args[0] == cobra.ShellCompRequestCmd || args[0] == cobra.ShellCompNoDescRequestCmd) {
-		args = slices.Concat(args[1:2], args[:1], args[2:])
+		args = slices.Concat(args[1:2], args[:1], args[2:]) // "__complete TOOL ARGS" becomes "TOOL __complete ARGS"
 	}
 	if len(args) > 0 && slices.ContainsFunc(embeddedToolCommands(), func(cmd *cobra.Command) bool { return cmd.Name() == args[0] }) {
 		return args

@@ -103,6 +103,7 @@ func flagDescription(flag *pflag.Flag) string {
 	if length, err := time.ParseDuration(value); err == nil {
 		value = report.CompactDuration(length)
 	}
+	// The default goes before the " [$NAME]" suffix that envHint adds.
 	description, variable, hasVariable := strings.Cut(flag.Usage, " [$")
 	description += " (default: " + value + ")"
 	if hasVariable {
