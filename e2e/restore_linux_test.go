@@ -34,6 +34,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 
 		By("filling the disk after the free space was checked")
 		Expect(unix.Mount("tmpfs", small, "tmpfs", unix.MS_REMOUNT, "size=400m")).To(Succeed())
+		// This etcdutl wrapper fills the disk, runs the real etcdutl, and then frees the space again.
 		script := tempPath("etcdutl")
 		text := fmt.Sprintf("#!/bin/sh\ncat /dev/zero >%[1]s/filler 2>/dev/null\n%[2]s/etcdutl \"$@\"\ncode=$?\nrm %[1]s/filler\nexit $code\n",
 			small, filepath.Dir(a.etcd))
@@ -48,6 +49,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		plan := a.restored(ctx, backup, "--dry-run").plan()
 		image := filepath.Dir(tempPath("image"))
 		a.dataDir = filepath.Join(image, "data")
+		// Only root may change the owner. For other users, mountOrSkip skips the spec.
 		Expect(errors.Join(os.Chmod(image, 0o755), os.Mkdir(filepath.Join(image, "proc"), 0o555), os.Mkdir(a.dataDir, 0o700),
 			os.Chown(a.dataDir, nobody, nobody))).To(Or(Succeed(), MatchError(os.ErrPermission)))
 		mountOrSkip("proc", filepath.Join(image, "proc"), "proc", "")
@@ -82,6 +84,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		b.wipe()
 		plan := a.restored(ctx, backup).plan()
 		a.start()
+		// b's restore waits at the prompt while etcd on b joins the cluster, so the confirmation arrives after b has received data.
 		waiting, keyboard := b.ask(ctx, backup, "--plan", plan)
 
 		Eventually(ctx, func() (net.Conn, error) { return net.Dial("tcp", strings.TrimPrefix(a.peerURL, "http://")) }).Should(Not(BeNil()))
@@ -142,9 +145,9 @@ func (n *ownNode) ask(ctx context.Context, args ...string) (_ *invocation, keybo
 	number := must(unix.IoctlGetInt(int(master.Fd()), unix.TIOCGPTN))
 	tty := must(os.OpenFile(fmt.Sprintf("/dev/pts/%d", number), os.O_RDWR|unix.O_NOCTTY, 0))
 	DeferCleanup(tty.Close)
-	onTerminal := *n
-	onTerminal.stdin = tty
-	p := onTerminal.restore(args...)
+	interactive := *n
+	interactive.stdin = tty
+	p := interactive.restore(args...)
 	Eventually(ctx, p.Err).Should(gbytes.Say(`\[y/N\]`))
 	return p, master
 }

@@ -65,6 +65,7 @@ var _ = Describe("restore leaves the node unchanged", Label("cli", "etcd"), func
 		a := cluster[0]
 		cluster.stop(ctx)
 		etcdutl := filepath.Join(filepath.Dir(a.etcd), "etcdutl")
+		// withScript returns the arguments for a restore that runs the shell script in place of etcdutl. In the script, $3 is the backup's path.
 		withScript := func(script string) []string {
 			path := tempPath("etcdutl")
 			Expect(os.WriteFile(path, []byte("#!/bin/sh\n"+script+"\n"), 0o700)).To(Succeed())

@@ -105,9 +105,10 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 
 		By("keeping the restored data")
 		cluster.stop(ctx)
-		history := must(datadir.Inspect(datadir.Layout{DataDir: a.dataDir})).History
+		// The last entry in each node's history refers to the data that --undo set aside.
+		last := len(must(datadir.Inspect(datadir.Layout{DataDir: a.dataDir})).History) - 1
 		for _, n := range cluster {
-			n.dataDir = must(datadir.Inspect(datadir.Layout{DataDir: n.dataDir})).History[len(history)-1].Kept.DataDir
+			n.dataDir = must(datadir.Inspect(datadir.Layout{DataDir: n.dataDir})).History[last].Kept.DataDir
 		}
 		cluster.start()
 		cluster.expectKeys(ctx, "before", "hidden 1", "hidden 2")

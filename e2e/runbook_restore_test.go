@@ -36,9 +36,10 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 
 	// On old data, etcd is started with the state "new", so only the restore command keeps it from starting empty.
 	const stateNew = " --initial-cluster-state=new"
-	atomic := []verify.EndingKind{verify.OldData, verify.Complete}
-	guarded := []verify.EndingKind{verify.OldData, verify.Refused, verify.Complete}
-	empty := []verify.EndingKind{verify.Refused, verify.Complete}
+	// The states that an interrupted restore may leave: on old data, on old data with a separate WAL, and on an empty host.
+	oldDataStates := []verify.EndingKind{verify.OldData, verify.Complete}
+	separateWALStates := []verify.EndingKind{verify.OldData, verify.Refused, verify.Complete}
+	emptyHostStates := []verify.EndingKind{verify.Refused, verify.Complete}
 	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again", Label("full"),
 		func(ctx SpecContext, etcdFlags string, wantStates []verify.EndingKind, args ...string) {
 			p := interruptRunbook(exampleRunbook(name)+etcdFlags, args...)
@@ -52,11 +53,11 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 			Expect(slices.Collect(maps.Keys(states))).To(ConsistOf(wantStates))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("by a kill on an empty host", "", empty),
-		Entry("by a power loss on an empty host", "", empty, "--fault", "lose-power"),
-		Entry("by a kill on old data", stateNew, atomic, "--old-data"),
-		Entry("by a power loss on old data", stateNew, atomic, "--old-data", "--fault", "lose-power"),
-		Entry("by a kill with a separate WAL", stateNew, guarded, "--old-data", "--separate-wal"),
-		Entry("by a power loss with a separate WAL", stateNew, guarded, "--old-data", "--separate-wal", "--fault", "lose-power"),
+		Entry("by a kill on an empty host", "", emptyHostStates),
+		Entry("by a power loss on an empty host", "", emptyHostStates, "--fault", "lose-power"),
+		Entry("by a kill on old data", stateNew, oldDataStates, "--old-data"),
+		Entry("by a power loss on old data", stateNew, oldDataStates, "--old-data", "--fault", "lose-power"),
+		Entry("by a kill with a separate WAL", stateNew, separateWALStates, "--old-data", "--separate-wal"),
+		Entry("by a power loss with a separate WAL", stateNew, separateWALStates, "--old-data", "--separate-wal", "--fault", "lose-power"),
 	)
 })

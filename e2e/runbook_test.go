@@ -18,7 +18,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var dataDir = regexp.MustCompile(`--data-dir \S+`)
+// dataDirFlag matches the --data-dir flag and its value in a shell command.
+var dataDirFlag = regexp.MustCompile(`--data-dir \S+`)
 
 var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() {
 	DescribeTable(
@@ -42,7 +43,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 			Expect(hash.Hash).To(BeEquivalentTo(member["hashKV"]))
 		},
 		Entry("plan.txt", Label("full"), func(_ user, checked *invocation) string {
-			return dataDir.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
+			return dataDirFlag.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
 		Entry("runbook", func(u user, _ *invocation) string {
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
@@ -72,19 +73,19 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 // startOn starts etcd with the given data directory and returns a client.
 func startOn(ctx context.Context, etcd, dataDir string) *clientv3.Client {
 	GinkgoHelper()
-	client := "http://" + must(loopback.FreeAddress(ctx))
-	peer := "http://" + must(loopback.FreeAddress(ctx))
-	session := must(gexec.Start(exec.Command(etcd, "--data-dir", dataDir, "--listen-client-urls", client, "--advertise-client-urls", client,
-		"--listen-peer-urls", peer), GinkgoWriter, GinkgoWriter))
+	clientURL := "http://" + must(loopback.FreeAddress(ctx))
+	peerURL := "http://" + must(loopback.FreeAddress(ctx))
+	session := must(gexec.Start(exec.Command(etcd, "--data-dir", dataDir, "--listen-client-urls", clientURL,
+		"--advertise-client-urls", clientURL, "--listen-peer-urls", peerURL), GinkgoWriter, GinkgoWriter))
 	DeferCleanup(func() { session.Kill().Wait(specTimeout) })
 	Eventually(ctx, func() error {
-		connection, err := net.Dial("tcp", client[len("http://"):])
+		connection, err := net.Dial("tcp", strings.TrimPrefix(clientURL, "http://"))
 		if err == nil {
 			err = connection.Close()
 		}
 		return err
 	}).Should(Succeed())
-	connected := must(clientv3.New(clientv3.Config{Endpoints: []string{client}}))
-	DeferCleanup(connected.Close)
-	return connected
+	client := must(clientv3.New(clientv3.Config{Endpoints: []string{clientURL}}))
+	DeferCleanup(client.Close)
+	return client
 }

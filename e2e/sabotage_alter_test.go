@@ -25,7 +25,7 @@ import (
 type alteration struct {
 	name   string
 	kind   verify.Kind
-	choose func(m *candidates) (target, bool)
+	choose func(pool *candidates) (target, bool)
 	apply  func(records *bolt.Bucket, t target) error
 	// inSource and onMember are regular expressions for the finding's text when the backup or one member's database is altered.
 	// An empty inSource means that the altered backup is rejected before the restore.
@@ -107,7 +107,8 @@ func addKey(records *bolt.Bucket, t target) error {
 	return records.Put(t.record, encoded)
 }
 
-const recordBytes = 17 // excluding the tombstone marker
+// recordBytes is the length of a record's key without the tombstone marker: an 8-byte main revision, '_' and an 8-byte sub revision.
+const recordBytes = 17
 
 func mainRevision(record []byte) int64 { return int64(binary.BigEndian.Uint64(record)) }
 
@@ -116,8 +117,8 @@ func isTombstone(record []byte) bool { return len(record) > recordBytes }
 // candidates holds the data that alterations choose from: the acknowledged writes in revision order, and each key's records.
 type candidates struct {
 	writes  []ledger.Entry
-	records map[string][][]byte
-	taken   map[string]bool
+	records map[string][][]byte // for each etcd key, the keys of its records in revision order; see target.record
+	taken   map[string]bool     // etcd keys that an earlier alteration has used
 }
 
 // alter applies the alterations to the database file and returns their targets by alteration name.
@@ -127,16 +128,16 @@ func alter(path string, ledgerPath string, alterations []alteration) map[string]
 	targets := map[string]target{}
 	err := db.Update(func(tx *bolt.Tx) error {
 		records := tx.Bucket([]byte("key"))
-		m, err := gather(records, ledgerPath)
+		pool, err := gather(records, ledgerPath)
 		if err != nil {
 			return err
 		}
 		for _, a := range alterations {
-			t, found := a.choose(m)
+			t, found := a.choose(pool)
 			if !found {
 				return fmt.Errorf("%s: no suitable write found", a.name)
 			}
-			m.taken[t.key] = true
+			pool.taken[t.key] = true
 			targets[a.name] = t
 			if err := a.apply(records, t); err != nil {
 				return fmt.Errorf("%s: %w", a.name, err)
@@ -148,12 +149,13 @@ func alter(path string, ledgerPath string, alterations []alteration) map[string]
 	return targets
 }
 
+// gather reads the candidates from the bucket "key" and from the ledger.
 func gather(records *bolt.Bucket, ledgerPath string) (*candidates, error) {
-	m := &candidates{records: map[string][][]byte{}, taken: map[string]bool{}}
+	pool := &candidates{records: map[string][][]byte{}, taken: map[string]bool{}}
 	err := records.ForEach(func(record, encoded []byte) error {
 		kv := &mvccpb.KeyValue{}
 		err := proto.Unmarshal(encoded, kv)
-		m.records[string(kv.Key)] = append(m.records[string(kv.Key)], slices.Clone(record))
+		pool.records[string(kv.Key)] = append(pool.records[string(kv.Key)], slices.Clone(record))
 		return err
 	})
 	if err != nil {
@@ -169,29 +171,29 @@ func gather(records *bolt.Bucket, ledgerPath string) (*candidates, error) {
 		}
 	}
 	for _, revision := range slices.Sorted(maps.Keys(byRevision)) {
-		m.writes = append(m.writes, byRevision[revision])
+		pool.writes = append(pool.writes, byRevision[revision])
 	}
-	return m, nil
+	return pool, nil
 }
 
 // plainPut selects an acknowledged put of a key that has no lease and was never written again.
-func (m *candidates) plainPut() (target, bool) {
-	return m.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
+func (pool *candidates) plainPut() (target, bool) {
+	return pool.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
 		return e.Op == ledger.OpPut && c.Lease == 0 && len(records) == 1
 	})
 }
 
 // lastDelete selects an acknowledged delete of a key that stayed deleted.
-func (m *candidates) lastDelete() (target, bool) {
-	return m.first(func(e ledger.Entry, _ ledger.Change, records [][]byte) bool {
+func (pool *candidates) lastDelete() (target, bool) {
+	return pool.first(func(e ledger.Entry, _ ledger.Change, records [][]byte) bool {
 		return e.Op == ledger.OpDelete && len(records) > 1 && mainRevision(records[len(records)-1]) == e.Revision
 	})
 }
 
 // partOfTransaction selects a put from an acknowledged transaction with several changes, whose key was never written again. It takes the
 // last change, so that the other changes keep their sub revisions.
-func (m *candidates) partOfTransaction() (target, bool) {
-	return m.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
+func (pool *candidates) partOfTransaction() (target, bool) {
+	return pool.first(func(e ledger.Entry, c ledger.Change, records [][]byte) bool {
 		void := slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Void })
 		last := c.Key == e.Changes[len(e.Changes)-1].Key
 		return e.Op == ledger.OpTxn && len(e.Changes) > 1 && !void && last && !c.Delete && len(records) == 1
@@ -199,32 +201,32 @@ func (m *candidates) partOfTransaction() (target, bool) {
 }
 
 // leased reports whether the key had a lease in any acknowledged write.
-func (m *candidates) leased(key ledger.Key) bool {
-	return slices.ContainsFunc(m.writes, func(e ledger.Entry) bool {
+func (pool *candidates) leased(key ledger.Key) bool {
+	return slices.ContainsFunc(pool.writes, func(e ledger.Entry) bool {
 		return slices.ContainsFunc(e.Changes, func(c ledger.Change) bool { return c.Key == key && c.Lease != 0 })
 	})
 }
 
 // nextToPlainPut selects an unused sub revision in the revision of a plain put.
-func (m *candidates) nextToPlainPut() (target, bool) {
-	t, found := m.plainPut()
+func (pool *candidates) nextToPlainPut() (target, bool) {
+	t, found := pool.plainPut()
 	if !found {
 		return t, false
 	}
-	m.taken[t.key] = true
+	pool.taken[t.key] = true
 	next := slices.Clone(t.record)
-	next[recordBytes-1]++
+	next[recordBytes-1]++ // the sub revision is big-endian, so this increments it
 	return target{key: "/nobody/wrote/this", record: next}, true
 }
 
 // first returns the last record of the first unused key that fits. It starts at the lowest revision, because a database without its last
 // revision would merely look older. It skips keys that ever had a lease: members forward lease queries to the leader
 // (server/etcdserver/v3_server.go, LeaseTimeToLive), so an altered leader would affect the responses of all members.
-func (m *candidates) first(fits func(ledger.Entry, ledger.Change, [][]byte) bool) (target, bool) {
-	for _, e := range m.writes {
+func (pool *candidates) first(fits func(ledger.Entry, ledger.Change, [][]byte) bool) (target, bool) {
+	for _, e := range pool.writes {
 		for _, c := range e.Changes {
-			records := m.records[string(c.Key)]
-			if len(records) == 0 || m.taken[string(c.Key)] || m.leased(c.Key) || !fits(e, c, records) {
+			records := pool.records[string(c.Key)]
+			if len(records) == 0 || pool.taken[string(c.Key)] || pool.leased(c.Key) || !fits(e, c, records) {
 				continue
 			}
 			if record := records[len(records)-1]; mainRevision(record) == e.Revision && isTombstone(record) == c.Delete {

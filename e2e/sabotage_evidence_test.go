@@ -91,8 +91,8 @@ func (e *evidence) write() {
 	Expect(os.WriteFile(e.path("evidence.json"), must(json.Marshal(e.document)), 0o600)).To(Succeed())
 }
 
-// put finds the acknowledged single-key puts that the filter accepts, and returns the ledger index of the middle one.
-func (e *evidence) put(accept func(ledger.Entry) bool) int {
+// middlePut finds the acknowledged single-key puts that the filter accepts, and returns the ledger index of the middle one.
+func (e *evidence) middlePut(accept func(ledger.Entry) bool) int {
 	GinkgoHelper()
 	var matches []int
 	for i, entry := range e.entries {
@@ -107,6 +107,8 @@ func (e *evidence) put(accept func(ledger.Entry) bool) int {
 func (e *evidence) kept(entry ledger.Entry) bool { return entry.Revision <= e.restorePoint }
 func (e *evidence) lost(entry ledger.Entry) bool { return entry.Revision > e.restorePoint }
 
+// Each of the following edits alters the evidence in one way, and returns the outcome and the finding that drill.Judge must then report.
+
 func (e *evidence) empty() (verify.Outcome, finding) {
 	e.entries = nil
 	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "the ledger is empty"}
@@ -118,20 +120,20 @@ func (e *evidence) cut() (verify.Outcome, finding) {
 }
 
 func (e *evidence) removeWrite() (verify.Outcome, finding) {
-	i := e.put(e.kept)
+	i := e.middlePut(e.kept)
 	key := string(e.entries[i].Changes[0].Key)
 	e.entries = slices.Delete(e.entries, i, i+1)
 	return verify.Damaged, finding{kind: verify.Phantom, key: key, reason: "no write in the ledger"}
 }
 
 func (e *evidence) removeLost() (verify.Outcome, finding) {
-	i := e.put(e.lost)
+	i := e.middlePut(e.lost)
 	e.entries = slices.Delete(e.entries, i, i+1)
 	return verify.Inconclusive, finding{kind: verify.NoEvidence, reason: "entries are missing or"}
 }
 
 func (e *evidence) changeDigest() (verify.Outcome, finding) {
-	change := &e.entries[e.put(e.kept)].Changes[0]
+	change := &e.entries[e.middlePut(e.kept)].Changes[0]
 	change.Digest = ledger.Digest([]byte("another"), []byte("value"))
 	return verify.Damaged, finding{kind: verify.Changed, key: string(change.Key), reason: "value digest " + change.Digest}
 }
@@ -158,6 +160,7 @@ func (e *evidence) unreadState() (verify.Outcome, finding) {
 	return verify.Inconclusive, finding{kind: verify.NoEvidence, member: member["name"].(string), reason: "leases, users and alarms of member"}
 }
 
+// member returns the entry in evidence.json for the restored member with index i. Changes to the entry take effect on write.
 func (e *evidence) member(i int) map[string]any {
 	return e.document["newCluster"].([]any)[i].(map[string]any)
 }

@@ -21,6 +21,7 @@ var _ = Describe("the old cluster's token", Label("etcd", "sabotage", "full"), f
 		_, err := s.Plan(s.proof.Source, s.proof.Down, old.Token)
 		Expect(err).To(MatchError(recovery.ErrTokenReused))
 
+		// Bypass that check: create a valid plan, then give it the old token and the IDs that follow from the token.
 		plan := must(s.Plan(s.proof.Source, s.proof.Down, identity.FreshToken()))
 		plan.Layout.Token = old.Token
 		plan.ClusterID = plan.Layout.ClusterID()
@@ -29,7 +30,8 @@ var _ = Describe("the old cluster's token", Label("etcd", "sabotage", "full"), f
 			plan.Members[i].MemberID = plan.Layout.MemberID(seat)
 		}
 		s.proof.Plan = plan
-		restored := must(recovery.Restore(ctx, plan, recovery.Target{Site: s.proof.Down.Cluster.Site(), Generation: 50}))
+		const unusedGeneration = 50 // far above the drill's own generations, so that node and disk names do not collide
+		restored := must(recovery.Restore(ctx, plan, recovery.Target{Site: s.proof.Down.Cluster.Site(), Generation: unusedGeneration}))
 		verdict := s.finish(ctx, restored)
 
 		for _, name := range old.Names() {

@@ -104,7 +104,7 @@ func changeWALRecord(data []byte, _, _ int) error {
 			break
 		}
 		if end > written/2 {
-			data[end-1] = data[end-1]%255 + 1
+			data[end-1] = data[end-1]%255 + 1 // always a different value, and never zero
 			return nil
 		}
 		offset = (end + lengthSize - 1) / lengthSize * lengthSize

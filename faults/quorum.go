@@ -66,7 +66,8 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	if o.Traits().Bearable {
 		timeout = degradedObserveTimeout
 	}
-	// A member needs up to two election timeouts to notice that it has no leader, and three more to cancel its watches.
+	// A member needs up to two election timeouts to notice that it has no leader, and three more to cancel its watches. Waiting for eight
+	// leaves a margin of three.
 	timeout = max(timeout, 8*o.cluster.Members()[0].ElectionTimeout())
 	observeCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

@@ -7,8 +7,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 )
 
-// SlowNetwork delays the packets that the victims send to other members by 0.05 to 0.5 seconds, until the fault is healed. If the runtime
-// does not support this, opening the drill fails.
+// SlowNetwork delays the traffic in both directions on connections to the victims' peer ports by 0.05 to 0.5 seconds, until the fault is
+// healed. If the runtime does not support this, opening the drill fails.
 func SlowNetwork(target Target) Fault { return New(slowNetworkFault{}, target) }
 
 // The range of the packet delay. For comparison, members start an election after one to two seconds without a message from the leader, and

@@ -12,15 +12,22 @@ import (
 	"google.golang.org/grpc"
 )
 
-// laggingMember serves a key at its old revision until applied is closed, and at revision "at" afterwards.
+const (
+	laggingClusterID = 7
+	staleRevision    = 5 // the key's revision while the member is lagging
+	awaitedRevision  = 9 // the revision that AwaitKey waits for
+)
+
+// laggingMember serves a key at an old revision until applied is closed, and at finalRevision afterwards. Like etcd, it blocks
+// linearizable reads until it has caught up.
 type laggingMember struct {
 	pb.UnimplementedKVServer
-	at      int64
-	applied chan struct{}
+	finalRevision int64
+	applied       chan struct{}
 }
 
 func (m *laggingMember) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-	revision := int64(5)
+	revision := int64(staleRevision)
 	if !r.Serializable {
 		select {
 		case <-m.applied:
@@ -30,11 +37,11 @@ func (m *laggingMember) Range(ctx context.Context, r *pb.RangeRequest) (*pb.Rang
 	}
 	select {
 	case <-m.applied:
-		revision = m.at
+		revision = m.finalRevision
 	default:
 	}
 	return &pb.RangeResponse{
-		Header: &pb.ResponseHeader{ClusterId: 7, Revision: revision},
+		Header: &pb.ResponseHeader{ClusterId: laggingClusterID, Revision: revision},
 		Kvs:    []*mvccpb.KeyValue{{Key: r.Key, ModRevision: revision}},
 		Count:  1,
 	}, nil
@@ -43,13 +50,13 @@ func (m *laggingMember) Range(ctx context.Context, r *pb.RangeRequest) (*pb.Rang
 func TestAwaitKeyDistinguishesLagFromDivergence(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		delay time.Duration
-		at    int64
-		want  error
+		delay         time.Duration
+		finalRevision int64
+		want          error
 	}{
-		"lagging":                       {delay: 2500 * time.Millisecond, at: 9},
-		"diverged at a lower revision":  {at: 8, want: ErrDiverged},
-		"diverged at a higher revision": {at: 10, want: ErrDiverged},
+		"lagging":                       {delay: 2500 * time.Millisecond, finalRevision: awaitedRevision},
+		"diverged at a lower revision":  {finalRevision: awaitedRevision - 1, want: ErrDiverged},
+		"diverged at a higher revision": {finalRevision: awaitedRevision + 1, want: ErrDiverged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -57,14 +64,14 @@ func TestAwaitKeyDistinguishesLagFromDivergence(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			member := &laggingMember{at: tc.at, applied: make(chan struct{})}
+			member := &laggingMember{finalRevision: tc.finalRevision, applied: make(chan struct{})}
 			time.AfterFunc(tc.delay, func() { close(member.applied) })
 			server := grpc.NewServer()
 			pb.RegisterKVServer(server, member)
 			go func() { _ = server.Serve(listener) }() // returns on Stop
 			t.Cleanup(server.Stop)
 			started := Started{Seat: Seat{Name: "m1"}, Endpoint: Endpoint{Client: "http://" + listener.Addr().String()}}
-			err = Attach(7, []Started{started}, Access{}).Members()[0].AwaitKey(t.Context(), "k", 9, 20*time.Second)
+			err = Attach(laggingClusterID, []Started{started}, Access{}).Members()[0].AwaitKey(t.Context(), "k", awaitedRevision, 20*time.Second)
 			if !errors.Is(err, tc.want) {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
