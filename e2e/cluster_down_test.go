@@ -253,7 +253,7 @@ var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
 			configured.env = slices.Concat(h.shell.env, h.config)
 			printed := must(configured.run(ctx, command))
 			if h == first {
-				command = strings.TrimSpace(printed)
+				command = strings.TrimSpace(printed) // the first restore prints the command for the other hosts
 			}
 		}
 		for _, h := range hosts {
@@ -279,7 +279,7 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 		const owner = "ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: web, uid: old, controller: %t}]"
 		k := startKubernetes(ctx, "")
 		k.create(ctx, "/api/v1/namespaces", "metadata: {name: shop, labels: {team: sales}}")
-		k.create(ctx, definitions, strings.Replace(relics, "scope: Cluster", "scope: Namespaced", 1))
+		k.create(ctx, crdPath, strings.Replace(relicCRD, "scope: Cluster", "scope: Namespaced", 1))
 		k.create(ctx, "/apis/shop.example/v1/namespaces/shop/relics", "{apiVersion: shop.example/v1, kind: Relic, metadata: {name: r1}}")
 		k.create(ctx, core+"secrets", "{metadata: {name: key, "+fmt.Sprintf(owner, false)+"}, data: {binary: AP8KAA==}}")
 		k.create(ctx, core+"configmaps", "{metadata: {name: settings}, data: {version: old}}")

@@ -18,8 +18,11 @@ var _ = Describe("doctor", Label("cli"), func() {
 		found := u.runDoctor(ctx, 0)
 		Expect(found.CanRun).To(BeTrue())
 		Expect(found.Runtime).To(Equal(suite.runtime.Name()))
-		Expect(found.Findings).To(ContainElement(And(HaveField("What", "container engine"),
-			HaveField("State", map[bool]doctor.State{true: doctor.Yes, false: doctor.Unknown}[u.choice == host.Docker]))))
+		wantEngine := doctor.Unknown
+		if u.choice == host.Docker {
+			wantEngine = doctor.Yes
+		}
+		Expect(found.Findings).To(ContainElement(And(HaveField("What", "container engine"), HaveField("State", wantEngine))))
 		for _, f := range found.Findings {
 			Expect([]string{f.What, f.Detail, f.Impact}).To(HaveEach(Not(BeEmpty())))
 			Expect(f.Fatal).To(BeFalse(), f.What)

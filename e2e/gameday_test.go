@@ -22,8 +22,10 @@ import (
 const outageAnnouncement = "Outage:"
 
 var _ = Describe("gameday", Label("cli", "etcd"), func() {
+	// In each entry, typed returns the commands that the players type, wantLog matches commands.log, and maxLost is the number of
+	// acknowledged writes that the recovery may lose.
 	DescribeTable("measures the players' recovery time and records their commands", func(
-		ctx SpecContext, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, lost int64,
+		ctx SpecContext, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, maxLost int64,
 	) {
 		u := processUser()
 		stdin, enter := io.Pipe()
@@ -46,7 +48,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		game.expectExit(ctx, 0)
 		Expect(string(game.Out.Contents())).To(ContainSubstring("PASSED"))
 		Expect(string(must(os.ReadFile(filepath.Join(game.out, "commands.log"))))).To(wantLog)
-		Expect(game.report().Verdict.Loss.Writes).To(BeNumerically("<=", lost))
+		Expect(game.report().Verdict.Loss.Writes).To(BeNumerically("<=", maxLost))
 		Expect(filepath.Join(game.out, "commands.log")).To(BeARegularFile())
 		game.expectNothingLeft(ctx)
 
@@ -70,6 +72,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 				hints = append(hints, string(hint.Out.Contents()))
 			}
 			Expect(hints[1]).To(MatchRegexp(`(?s)restart.*replace.*etcd-drill open.*etcd-drill restore`))
+			// The first hint has a command after the colon in its first line. The fourth hint is a heading followed by commands.
 			_, firstCommand, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
 			_, commands, _ := strings.Cut(hints[3], "\n")
 			return firstCommand + "\n" + commands
@@ -120,11 +123,12 @@ var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 			}
 			newer := old.snapshot(ctx)
 			old.bump = bump
+			toRestore, toCompare := older, newer
 			if restoreNewer {
-				older, newer = newer, older
+				toRestore, toCompare = newer, older
 			}
-			restored := old.restoredFrom(ctx, older)
-			p := processUser().run("check", newer, "--restored", restored.endpoints(ctx)[0])
+			restored := old.restoredFrom(ctx, toRestore)
+			p := processUser().run("check", toCompare, "--restored", restored.endpoints(ctx)[0])
 			p.expectExit(ctx, code)
 		},
 		Entry("older: data is missing", uint64(0), false, 1),

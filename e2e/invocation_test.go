@@ -68,7 +68,7 @@ type invocation struct {
 	*gexec.Session
 	user user
 	out  string // the --out directory; empty if the flag is not set
-	mark string
+	mark string // value of envMark, unique to this invocation
 }
 
 // call starts etcd-drill. When the spec ends, the process is killed and the resources of its runs are removed.
@@ -125,6 +125,7 @@ func (u user) put(name string, data []byte) string {
 	return path
 }
 
+// digest returns the file's SHA-256 checksum in hexadecimal.
 func digest(path string) string {
 	GinkgoHelper()
 	return fmt.Sprintf("%x", sha256.Sum256(must(os.ReadFile(path))))
@@ -185,7 +186,8 @@ func (p *invocation) runs() []string {
 	var ids []string
 	for _, dir := range p.drills() {
 		for _, e := range eventsIn(dir) {
-			if id := ""; e.Name == drill.EventOpened {
+			if e.Name == drill.EventOpened {
+				var id string
 				fmt.Sscanf(e.Text, "run %8s", &id) //nolint:errcheck // an empty ID fails the caller
 				ids = append(ids, id)
 			}

@@ -36,7 +36,8 @@ type kubernetesCluster struct {
 	etcd *clientv3.Client
 }
 
-// startKubernetes starts a cluster that is stopped when the spec ends.
+// startKubernetes starts a cluster that is stopped when the spec ends. encryption is the path of an EncryptionConfiguration file,
+// or empty for no encryption.
 func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	GinkgoHelper()
 	k := kubernetesCluster{liveCluster: startCluster(ctx, drill.Spec{Members: 1})}
@@ -87,15 +88,20 @@ func countConnections(ctx context.Context, listenAddress string) (address string
 }
 
 const (
-	definitions = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
-	relics      = `
+	crdPath      = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions"
+	webhooksPath = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+
+	// relicCRD defines Relic, a cluster-scoped custom resource.
+	relicCRD = `
 metadata: {name: relics.shop.example}
 spec:
   group: shop.example
   scope: Cluster
   names: {plural: relics, singular: relic, kind: Relic}
   versions: [{name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}]`
-	guard = `
+
+	// guardWebhookFormat is a webhook that must approve every write. The format argument is its clientConfig.
+	guardWebhookFormat = `
 metadata: {name: guard}
 webhooks:
   - name: guard.shop.example
@@ -104,7 +110,9 @@ webhooks:
     admissionReviewVersions: [v1]
     clientConfig: %s
     rules: [{apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: ["*"]}]`
-	webhooks = "/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations"
+
+	// truncatedConfigMap has a valid protobuf envelope, but its metadata field declares 127 bytes (0x7f) and contains only one.
+	truncatedConfigMap = "k8s\x00\x0a\x0f\x0a\x02v1\x12\x09ConfigMap\x12\x03\x0a\x7f\x01"
 )
 
 var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
@@ -127,10 +135,11 @@ var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 		address, connections := countConnections(ctx, "127.0.0.1:0")
 		_, managers := countConnections(ctx, "127.0.0.1:10257") // the default port of a local controller manager
 		k := startKubernetes(ctx, "")
-		k.create(ctx, definitions, relics)
+		k.create(ctx, crdPath, relicCRD)
 		k.create(ctx, "/apis/shop.example/v1/relics", "{apiVersion: shop.example/v1, kind: Relic, metadata: {name: r1}}")
-		k.create(ctx, webhooks, fmt.Sprintf(guard, "{service: {name: guard, namespace: shop}}"))
-		k.create(ctx, webhooks, strings.Replace(fmt.Sprintf(guard, `{url: "https://`+address+`/"}`), "{name: guard}", "{name: calls}", 1))
+		k.create(ctx, webhooksPath, fmt.Sprintf(guardWebhookFormat, "{service: {name: guard, namespace: shop}}"))
+		urlWebhook := fmt.Sprintf(guardWebhookFormat, `{url: "https://`+address+`/"}`)
+		k.create(ctx, webhooksPath, strings.Replace(urlWebhook, "{name: guard}", "{name: calls}", 1))
 		must(k.etcd.Delete(ctx, "/registry/apiextensions.k8s.io/customresourcedefinitions/relics.shop.example"))
 
 		p := processUser().run("check", k.snapshot(ctx), "--kubernetes")
@@ -144,7 +153,7 @@ var _ = Describe("Kubernetes", Label("kubernetes", "etcd"), func() {
 
 	It("reports an object that cannot be decoded", func(ctx SpecContext) {
 		k := startKubernetes(ctx, "")
-		must(k.etcd.Put(ctx, "/registry/configmaps/default/broken", "k8s\x00\x0a\x0f\x0a\x02v1\x12\x09ConfigMap\x12\x03\x0a\x7f\x01"))
+		must(k.etcd.Put(ctx, "/registry/configmaps/default/broken", truncatedConfigMap))
 		p := processUser().run("check", k.snapshot(ctx), "--kubernetes")
 		p.expectExit(ctx, 1)
 		Expect(stdoutOf(p)).To(MatchRegexp(`Kubernetes\? +PARTLY +\d+ of \d+ objects can be read; configmaps/default/broken: `))
@@ -210,9 +219,9 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 		p := processUser().run("rehearse", "--kubernetes")
 		p.expectExit(ctx, 1)
 		after := p.report().APIServer.After
-		Expect(after.Lost).To(ConsistOf(tenOf("created")))
-		Expect(after.Hidden).To(ConsistOf(tenOf("deleted")))
-		Expect(after.Old).To(ConsistOf(tenOf("changed")))
+		Expect(after.Lost).To(ConsistOf(rehearsalConfigMaps("created")))
+		Expect(after.Hidden).To(ConsistOf(rehearsalConfigMaps("deleted")))
+		Expect(after.Old).To(ConsistOf(rehearsalConfigMaps("changed")))
 		Expect(after.Cached).To(Equal(30))
 		p.expectNothingLeft(ctx)
 	})
@@ -227,8 +236,8 @@ resources: [{resources: [secrets], providers: [{aescbc: {keys: [{name: k, secret
 	})
 })
 
-// tenOf returns the names of the ten ConfigMaps of this kind that a rehearsal creates.
-func tenOf(kind string) (names []string) {
+// rehearsalConfigMaps returns the names of the ten ConfigMaps of this kind that a rehearsal creates.
+func rehearsalConfigMaps(kind string) (names []string) {
 	for i := range 10 {
 		names = append(names, fmt.Sprintf("configmaps default/%s-%d", kind, i+1))
 	}

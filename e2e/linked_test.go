@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
@@ -20,7 +21,7 @@ import (
 )
 
 // standalone is a one-member cluster that a spec starts without the harness.
-type standalone struct{ name, client, peer string }
+type standalone struct{ name, clientURL, peerURL string }
 
 func newStandalone(ctx context.Context, name string) standalone {
 	GinkgoHelper()
@@ -28,26 +29,27 @@ func newStandalone(ctx context.Context, name string) standalone {
 }
 
 // identityFlags returns the flags that etcd and etcdutl snapshot restore have in common.
-func (a standalone) identityFlags() []string {
+func (s standalone) identityFlags() []string {
 	return []string{
-		"--name", a.name, "--initial-cluster", a.name + "=" + a.peer, "--initial-cluster-token", a.name, "--initial-advertise-peer-urls", a.peer,
+		"--name", s.name, "--initial-cluster", s.name + "=" + s.peerURL, "--initial-cluster-token", s.name,
+		"--initial-advertise-peer-urls", s.peerURL,
 	}
 }
 
 // start starts the member and waits until it serves. The returned function stops it.
-func (a standalone) start(ctx context.Context, binDir, dir string, more ...string) (stop func()) {
+func (s standalone) start(ctx context.Context, binDir, dir string, more ...string) (stop func()) {
 	GinkgoHelper()
 	flags := append([]string{
-		"--data-dir", dir, "--listen-client-urls", a.client, "--advertise-client-urls", a.client, "--listen-peer-urls", a.peer,
-	}, append(a.identityFlags(), more...)...)
+		"--data-dir", dir, "--listen-client-urls", s.clientURL, "--advertise-client-urls", s.clientURL, "--listen-peer-urls", s.peerURL,
+	}, append(s.identityFlags(), more...)...)
 	member := must(gexec.Start(exec.Command(filepath.Join(binDir, "etcd"), flags...), GinkgoWriter, GinkgoWriter))
 	DeferCleanup(func() { member.Kill().Wait(specTimeout) })
-	Eventually(ctx, func() error { _, err := a.get(ctx, "/health"); return err }).Should(Succeed())
+	Eventually(ctx, func() error { _, err := s.get(ctx, "/health"); return err }).Should(Succeed())
 	return func() { member.Interrupt().Wait(specTimeout) }
 }
 
-func (a standalone) get(ctx context.Context, path string) (string, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, a.client+path, nil)
+func (s standalone) get(ctx context.Context, path string) (string, error) {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, s.clientURL+path, nil)
 	if err != nil {
 		return "", err
 	}
@@ -66,11 +68,11 @@ func (a standalone) get(ctx context.Context, path string) (string, error) {
 // metrics returns the names and types of the metrics of a new member.
 func metrics(ctx context.Context, binDir string) (types []string) {
 	GinkgoHelper()
-	a := newStandalone(ctx, "m")
-	stop := a.start(ctx, binDir, tempPath("data"))
+	member := newStandalone(ctx, "m")
+	stop := member.start(ctx, binDir, tempPath("data"))
 	defer stop()
 	Eventually(ctx, func() string { // this metric appears last, shortly after startup
-		text := must(a.get(ctx, "/metrics"))
+		text := must(member.get(ctx, "/metrics"))
 		types = slices.DeleteFunc(strings.Split(text, "\n"), func(line string) bool { return !strings.HasPrefix(line, "# TYPE ") })
 		return text
 	}).Should(ContainSubstring("# TYPE etcd_cluster_version gauge"))
@@ -83,12 +85,12 @@ func helpTexts(ctx context.Context, binDir, name string, command ...string) map[
 	args := append(slices.Clone(command), "--help")
 	text, _ := exec.CommandContext(ctx, filepath.Join(binDir, name), args...).CombinedOutput() // etcd --help exits with an error
 	texts := map[string]string{strings.Join(command, " "): string(text)}
+	if name != "etcdutl" {
+		return texts
+	}
 	for _, listed := range regexp.MustCompile(`(?m)^  ([a-z][a-z-]+)  +\S`).FindAllSubmatch(text, -1) {
-		if name == "etcdutl" {
-			for command, help := range helpTexts(ctx, binDir, name, append(slices.Clone(command), string(listed[1]))...) {
-				texts[command] = help
-			}
-		}
+		subcommand := append(slices.Clone(command), string(listed[1]))
+		maps.Copy(texts, helpTexts(ctx, binDir, name, subcommand...))
 	}
 	return texts
 }
@@ -122,17 +124,17 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "
 		backup := filepath.Join(backupDir, "backup.db")
 		ctl := filepath.Join(binDir, "etcdctl")
 		stop := old.start(ctx, binDir, tempPath("old"))
-		command(ctx, ctl, "--endpoints", old.client, "put", "/a", "1")
-		command(ctx, ctl, "--endpoints", old.client, "snapshot", "save", backup)
+		command(ctx, ctl, "--endpoints", old.clientURL, "put", "/a", "1")
+		command(ctx, ctl, "--endpoints", old.clientURL, "snapshot", "save", backup)
 		stop()
 
-		compare := func(a standalone, dir string, code int, wantOutput string) {
+		compare := func(member standalone, dir string, code int, wantOutput string) {
 			GinkgoHelper()
-			a.start(ctx, binDir, dir)
+			member.start(ctx, binDir, dir)
 			for range 9 { // each request adds a Raft entry but no revision
-				command(ctx, ctl, "--endpoints", a.client, "del", "/nothing")
+				command(ctx, ctl, "--endpoints", member.clientURL, "del", "/nothing")
 			}
-			p := processUser().run("check", backup, "--restored", a.client)
+			p := processUser().run("check", backup, "--restored", member.clientURL)
 			p.expectExit(ctx, code)
 			Expect(string(p.Out.Contents())).To(ContainSubstring(wantOutput))
 		}
@@ -142,22 +144,22 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "
 		Expect(os.WriteFile(filepath.Join(copied, "member", "snap", "db"), must(os.ReadFile(backup)), 0o600)).To(Succeed())
 		compare(newStandalone(ctx, "copied"), copied, 1, "still lists")
 
-		a := newStandalone(ctx, "restored")
+		member := newStandalone(ctx, "restored")
 		command(ctx, filepath.Join(binDir, "etcdutl"),
-			append([]string{"snapshot", "restore", backup, "--data-dir", restored}, a.identityFlags()...)...)
-		compare(a, restored, 0, "PASSED")
+			append([]string{"snapshot", "restore", backup, "--data-dir", restored}, member.identityFlags()...)...)
+		compare(member, restored, 0, "PASSED")
 	})
 })
 
 var _ = Describe("a member that was killed before etcd first wrote to its database", Label("etcd", "full"), func() {
 	It("is not reported as empty, because its WAL contains the writes", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
-		a := newStandalone(ctx, "m1")
+		member := newStandalone(ctx, "m1")
 		dir := tempPath("data")
 		killed := tempPath("killed")
-		a.start(ctx, binDir, dir, "--backend-batch-interval=1h", "--backend-batch-limit=1000000")
+		member.start(ctx, binDir, dir, "--backend-batch-interval=1h", "--backend-batch-limit=1000000")
 		for _, key := range []string{"a", "b", "c"} {
-			command(ctx, filepath.Join(binDir, "etcdctl"), "--endpoints", a.client, "put", key, "1")
+			command(ctx, filepath.Join(binDir, "etcdctl"), "--endpoints", member.clientURL, "put", key, "1")
 		}
 		Expect(os.CopyFS(killed, os.DirFS(dir))).To(Succeed())
 		for _, command := range []string{"inspect", "runbook", "check"} {

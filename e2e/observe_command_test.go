@@ -21,6 +21,10 @@ import (
 // moreWrites is a script that waits until the workload has made further writes.
 const moreWrites = `on a watch --prefix etcd-drill/observe/ | head -n 60 >/dev/null`
 
+// deleteWorkerKeys is a script that deletes one worker's private keys (/wNN/kNNNNNN) through member a.
+const deleteWorkerKeys = `key=$(on a get --prefix etcd-drill/observe/ --keys-only | grep -a /k0 | head -n 1); ` +
+	`on a del --prefix "${key%/k0*}/k0"`
+
 // oneMember starts a single-member cluster, which is enough to test how the command is run.
 func oneMember(f *externalCluster) {
 	f.preamble = "members=a"
@@ -109,7 +113,7 @@ var _ = Describe("observe -- COMMAND", Label("cli", "etcd", "process"), func() {
 	It("fails if an acknowledged write disappears although quorum is never lost", Label("full"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observeCommand(f.urls(), `stop c; start c; put c /mine
-			key=$(on a get --prefix etcd-drill/observe/ --keys-only | grep -a /k0 | head -n 1); on a del --prefix "${key%/k0*}/k0"`)
+			`+deleteWorkerKeys)
 		p.expectExit(ctx, 1)
 		Expect(p.report().Verdict).To(BeDamaged(WithFinding(verify.Missing, "")))
 	})
@@ -149,7 +153,7 @@ var _ = Describe("observe without a command", Label("cli", "etcd", "process", "f
 		f := newExternalCluster(ctx, oneMember)
 		p := f.observe(ctx, newUser(), f.url("a"), "--complete-within", "10m")
 		f.sh(ctx, "on a snapshot save snapshot.db; stop a; rm -r a.etcd; token=empty; start a; "+awaitCanary)
-		Consistently(p.ExitCode).WithTimeout(5 * time.Second).Should(Equal(-1))
+		Consistently(p.ExitCode).WithTimeout(5 * time.Second).Should(Equal(-1)) // -1 means still running
 		f.sh(ctx, "stop a; token=new; restore snapshot.db a; start a")
 		p.expectExit(ctx, 0)
 	})

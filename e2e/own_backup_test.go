@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"crypto/sha256"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -18,7 +19,7 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
 		truncated := good[:len(good)/2]
-		database := good[:len(good)-32]
+		database := good[:len(good)-sha256.Size] // member/snap/db lacks the checksum that ends a snapshot
 		text := []byte("text\n")
 		for name, data := range map[string][]byte{
 			"backup.db": good,
@@ -51,6 +52,7 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 		lines := checkLine.FindAllStringSubmatch(string(must(os.ReadFile("../docs/own-backup.md"))), -1)
 		Expect(len(lines)).To(BeNumerically(">", 10))
 		for _, line := range lines {
+			// Unescape the table's pipes, and move absolute paths into the home directory.
 			command := strings.NewReplacer(`\|`, "|", " /", " "+u.home+"/").Replace(line[1])
 			By(command)
 			p := shell.call("-c", command)
