@@ -25,18 +25,19 @@ func TestWriteTimeoutAndCancellation(t *testing.T) {
 	shortTimeout := newTestWorker(300 * time.Millisecond)
 	longTimeout := newTestWorker(time.Hour)
 	put := operation{seq: 1, kind: ledger.OpPut, edits: []edit{{key: "k", value: "v"}}}
-	for shortTimeout.write(t.Context(), client, put).Outcome == ledger.Acknowledged { // the signal takes a moment to arrive
+	for shortTimeout.write(t.Context(), client, put).Outcome == ledger.Acknowledged {
+		// SIGSTOP takes a moment to arrive, so keep writing until the member is frozen.
 	}
 	for _, o := range []operation{
-		put, {seq: 2, kind: ledger.OpGrant, lease: 7, ttl: 60},
+		put,
+		{seq: 2, kind: ledger.OpGrant, lease: 7, ttl: 60},
 		{seq: 3, kind: ledger.OpTxn, edits: []edit{{key: "k", value: "v"}}},
 	} {
 		cancelCtx, cancel := context.WithCancel(t.Context())
 		time.AfterFunc(100*time.Millisecond, cancel)
-		for want, entry := range map[error]ledger.Entry{
-			context.DeadlineExceeded: shortTimeout.write(t.Context(), client, o),
-			context.Canceled:         longTimeout.write(cancelCtx, client, o),
-		} {
+		timedOut := shortTimeout.write(t.Context(), client, o)
+		canceled := longTimeout.write(cancelCtx, client, o)
+		for want, entry := range map[error]ledger.Entry{context.DeadlineExceeded: timedOut, context.Canceled: canceled} {
 			if entry.Outcome != ledger.Unknown || entry.Reason != want.Error() {
 				t.Errorf("%s: got outcome %s with reason %q, want unknown with reason %q", o.kind, entry.Outcome, entry.Reason, want)
 			}

@@ -68,7 +68,7 @@ func Discover(o Options) (Member, error) {
 	if err != nil {
 		return Member{}, err
 	}
-	if etcd := only(found, etcdPod); len(etcd) > 0 {
+	if etcd := manifestsForPod(found, etcdPod); len(etcd) > 0 {
 		member, err := o.fromManifests(etcd, flags)
 		member.ManifestDir = watched
 		if err == nil && samePath(dir, watched) { // moving a manifest that the kubelet does not watch would not stop the pod
@@ -138,12 +138,13 @@ func movedManifests(dir string) []manifest {
 			places = append(places, filepath.Join(parent, entry.Name()))
 		}
 	}
+	const worldWritable = 0o002
 	var moved []manifest
 	for _, place := range places {
-		// In a directory such as /tmp, another user could plant a manifest.
-		if info, err := os.Stat(place); err == nil && info.Mode()&0o002 == 0 {
+		// Skip world-writable directories such as /tmp, where another user could plant a manifest.
+		if info, err := os.Stat(place); err == nil && info.Mode()&worldWritable == 0 {
 			found, _ := readManifests(place, place)
-			moved = append(moved, only(found, etcdPod)...)
+			moved = append(moved, manifestsForPod(found, etcdPod)...)
 		}
 	}
 	return moved

@@ -44,7 +44,7 @@ func (h host) restartKubelet(ctx context.Context, timeout time.Duration) error {
 type process struct {
 	pod string
 	pid int
-	// managed is set if the kubelet started the process.
+	// managed is set if the process is in a kubepods cgroup, which means that the kubelet started it.
 	managed bool
 }
 
@@ -64,7 +64,7 @@ func (h host) processes(manifests []manifest) ([]process, error) {
 				continue
 			}
 			commandLine, _ := os.ReadFile(filepath.Join(proc, entry.Name(), "cmdline")) // the process may have exited
-			if runs(strings.Split(strings.TrimSuffix(string(commandLine), "\x00"), "\x00"), want, m) {
+			if isMainProcess(strings.Split(strings.TrimSuffix(string(commandLine), "\x00"), "\x00"), want, m) {
 				cgroup, _ := os.ReadFile(filepath.Join(proc, entry.Name(), "cgroup"))
 				found = append(found, process{pod: m.Metadata.Name, pid: pid, managed: bytes.Contains(cgroup, []byte("kubepods"))})
 			}
@@ -73,9 +73,10 @@ func (h host) processes(manifests []manifest) ([]process, error) {
 	return found, nil
 }
 
-// runs reports whether a process with the given command line is the pod's main process. want is the command line in the manifest.
-func runs(commandLine, want []string, m manifest) bool {
-	if len(m.container().Command) == 0 { // the image's entry point runs
+// isMainProcess reports whether a process with the given command line is the pod's main process. want is the command line in the
+// manifest. An argument in want that contains unknownValue is compared only up to that marker.
+func isMainProcess(commandLine, want []string, m manifest) bool {
+	if len(m.container().Command) == 0 { // the image's entry point runs, and is assumed to be named after the pod
 		want = append([]string{m.Metadata.Name}, want...)
 	}
 	return filepath.Base(commandLine[0]) == filepath.Base(want[0]) && slices.EqualFunc(commandLine[1:], want[1:], func(got, want string) bool {

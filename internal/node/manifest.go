@@ -112,7 +112,7 @@ func readManifests(dir, home string) ([]manifest, error) {
 // readManifestFile returns the content of a file, or nothing if the kubelet would skip the file.
 func readManifestFile(path, home string) ([]byte, error) {
 	if target, err := os.Readlink(path); err == nil && !filepath.IsAbs(target) {
-		path = home + "/" + target
+		path = home + "/" + target // filepath.Join would resolve ".." lexically, which is wrong if home is a symbolic link
 	}
 	info, err := os.Stat(path)
 	switch {
@@ -126,6 +126,7 @@ func readManifestFile(path, home string) ([]byte, error) {
 	return os.ReadFile(path)
 }
 
+// unreadable wraps an error from reading manifests, and adds a remedy if permission was denied.
 func unreadable(err error) error {
 	if errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("cannot read static pod manifests: %w. Run as root, or add --manifest-dir=%s if etcd is not a static pod",
@@ -134,8 +135,8 @@ func unreadable(err error) error {
 	return fmt.Errorf("cannot read static pod manifests: %w", err)
 }
 
-// only returns the manifests that define the given pod.
-func only(manifests []manifest, pod string) []manifest {
+// manifestsForPod returns the manifests that define the given pod.
+func manifestsForPod(manifests []manifest, pod string) []manifest {
 	return slices.DeleteFunc(slices.Clone(manifests), func(m manifest) bool { return m.Metadata.Name != pod })
 }
 

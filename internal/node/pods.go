@@ -48,9 +48,9 @@ type StaticPods struct {
 	// Warn, if set, receives problems that do not stop the operation.
 	Warn func(message string)
 
-	dir      string
+	dir      string // the manifest directory that the kubelet watches
 	host     host
-	peerURLs []string
+	peerURLs []string // the member's advertised peer URLs
 }
 
 // StoppedDir returns the directory that holds the manifests while the pods are stopped. It is next to the manifest directory, where the
@@ -71,7 +71,7 @@ func (p *StaticPods) Stopped() bool {
 // Names returns the names of the pods on this node.
 func (p *StaticPods) Names() []string {
 	manifests, _ := p.manifests() // Discover has reported any error
-	return slices.DeleteFunc(controlPlane(), func(name string) bool { return len(only(manifests, name)) == 0 })
+	return slices.DeleteFunc(controlPlane(), func(name string) bool { return len(manifestsForPod(manifests, name)) == 0 })
 }
 
 // manifests returns the control plane's manifests, whether the pods are stopped or not.
@@ -118,7 +118,7 @@ func (p *StaticPods) Stop(ctx context.Context) (err error) {
 		running, err := p.host.processes(manifests)
 		for _, proc := range running {
 			switch {
-			case restartErr != nil:
+			case restartErr != nil: // send no signal, and wait for the kubelet to stop the pod
 			case time.Now().After(killAt):
 				proc.signal(syscall.SIGKILL)
 			case !terminated[proc.pid]: // a second SIGTERM would abort the graceful shutdown
@@ -160,7 +160,7 @@ func (p *StaticPods) StartEtcd(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, m := range only(stopped, etcdPod) {
+	for _, m := range manifestsForPod(stopped, etcdPod) {
 		if err := p.move(filepath.Base(m.path), p.StoppedDir(), p.dir); err != nil {
 			return fmt.Errorf("cannot start etcd: %w", err)
 		}
@@ -257,6 +257,7 @@ func (p *StaticPods) waitRunning(ctx context.Context, pods ...string) error {
 	return notStarted(ctx, err)
 }
 
+// notStarted wraps the error of a failed wait in ErrNotStarted. If err is nil or ctx is done, it returns err unchanged.
 func notStarted(ctx context.Context, err error) error {
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("%w: %w. Check `journalctl -u kubelet`, `crictl ps -a` and `crictl logs`", ErrNotStarted, err)

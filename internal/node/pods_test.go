@@ -56,7 +56,7 @@ func (n testNode) run(t *testing.T, pod, cgroup string) <-chan struct{} {
 	t.Helper()
 	manifests, err := n.pods(t).manifests()
 	check(t, err)
-	c := only(manifests, pod)[0].container()
+	c := manifestsForPod(manifests, pod)[0].container()
 	commandLine := c.commandLine()
 	if len(c.Command) == 0 {
 		commandLine = append([]string{"/usr/local/bin/" + pod}, commandLine...)

@@ -9,13 +9,13 @@ import (
 
 // The thresholds for the gap, which is the time since the cluster last showed that it serves clients.
 const (
-	// briefGap is long enough for an outage if a majority is down, so that a quick restart of all members is detected.
+	// briefGap is the gap after which the observer checks whether a majority is down. It is short enough to detect a quick restart.
 	briefGap = 300 * time.Millisecond
 	// idleGap triggers a write by the observer itself, to distinguish a cluster that rejects writes from a workload that is stuck.
 	idleGap = 600 * time.Millisecond
-	// holdGap is long enough for the cluster to have been replaced.
+	// holdGap is the gap after which the workload is paused, because the cluster may have been replaced in that time.
 	holdGap = time.Second
-	// outageGap is longer than a leader election takes.
+	// outageGap is the gap after which an interruption is reported even if no majority is down. It is longer than a leader election.
 	outageGap = 3 * time.Second
 )
 
@@ -49,18 +49,18 @@ type machine struct {
 	after  []string // the URLs at which the recovered cluster is expected
 	notify func(Transition, Interruption)
 
-	phase    phase
-	workload workloadState
-	original *lineage
-	current  *lineage
-	numbered int // the highest lineage number in use
-	switches int // how often current has changed
+	phase          phase
+	workload       workloadState
+	original       *lineage
+	current        *lineage
+	highestLineage int // the highest lineage number in use
+	switches       int // how often current has changed
 
-	lastAlive    time.Time
-	majorityDown bool // a majority of the members has been down during this interruption
-	probes       map[string]probeResult
-	reference    Sighting // the latest sighting of the current lineage that has a member list
-	listChanged  bool
+	lastAlive    time.Time              // when the cluster last showed that it serves clients; the start of the gap
+	majorityDown bool                   // a majority of the members has been down during this interruption
+	probes       map[string]probeResult // by URL
+	reference    Sighting               // the latest sighting of the current lineage that has a member list
+	listChanged  bool                   // a member has been added or removed
 
 	writing     bool      // a probe is carrying out a writePlan
 	writeWanted time.Time // a sighting that starts after this time must be followed by a write
@@ -125,7 +125,7 @@ func (m *machine) admits(now time.Time) bool {
 }
 
 // acknowledged records an acknowledged workload write. The write does not end an interruption, because it was admitted before the
-// interruption began.
+// interruption began. putKey is a key that the write put at revision, or empty if there is none.
 func (m *machine) acknowledged(at time.Time, revision int64, putKey string) {
 	m.original.revision = max(m.original.revision, revision)
 	if putKey != "" && revision > m.original.newestPut.revision {
@@ -140,7 +140,8 @@ func (m *machine) markAlive(at time.Time) {
 	}
 }
 
-// baseline is a copy of what is known before a sighting starts.
+// baseline is a copy of the machine's state, taken before a sighting starts. The sighting is compared with this copy, because writes that
+// are acknowledged in the meantime may be missing from the sighting.
 type baseline struct {
 	switches    int
 	original    lineage
@@ -185,7 +186,7 @@ func (m *machine) sighted(before baseline, s Sighting, now time.Time) *writePlan
 	case before.original.includes(s):
 		target = m.original
 	case slices.Contains(m.after, s.URL):
-		target = &lineage{number: m.numbered + 1, cluster: s.Cluster}
+		target = &lineage{number: m.highestLineage + 1, cluster: s.Cluster}
 	default:
 		return nil
 	}
@@ -249,7 +250,7 @@ func (m *machine) writeFailed(plan *writePlan, err error) {
 	m.probes[plan.sighting.URL] = result
 }
 
-// written records that a plan was carried out, which ends any interruption.
+// written records that a plan was carried out, which ends any interruption. See State.Outages for how the interruption is classified.
 func (m *machine) written(plan *writePlan, w Write) {
 	m.writing = false
 	m.confirmed = plan.sighting.started
@@ -268,7 +269,7 @@ func (m *machine) written(plan *writePlan, w Write) {
 	case isLong:
 		m.stalls = append(m.stalls, interruption)
 		m.notify(Stalled, interruption)
-	case m.phase == down:
+	case m.phase == down: // too brief to record, but WentDown was reported, so report the end too
 		m.notify(Stalled, interruption)
 	}
 	m.phase = serving
@@ -283,7 +284,7 @@ func (m *machine) written(plan *writePlan, w Write) {
 // follow makes the plan's lineage the current one.
 func (m *machine) follow(plan *writePlan) {
 	m.current = plan.lineage
-	m.numbered = max(m.numbered, plan.lineage.number)
+	m.highestLineage = max(m.highestLineage, plan.lineage.number)
 	m.switches++
 	m.reference = Sighting{}
 	for url, result := range m.probes {

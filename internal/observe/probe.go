@@ -142,7 +142,8 @@ func (p *probe) sight(ctx context.Context, before baseline) (Sighting, error) {
 	return s, err
 }
 
-// statusOf returns the status of the member that sent the header. A gRPC proxy sends each request to a different member.
+// statusOf returns the status of the member that sent the header. A gRPC proxy sends each request to a different member, so statusOf
+// repeats the request until that member responds. It returns harness.ErrOtherMember after enough attempts to reach every member twice.
 func (p *probe) statusOf(ctx context.Context, header *pb.ResponseHeader) (memberstatus.Status, error) {
 	for range 2 * harness.MaxMembers {
 		response, err := pb.NewMaintenanceClient(p.client.ActiveConnection()).Status(ctx, &pb.StatusRequest{})
@@ -211,7 +212,8 @@ func (p *probe) write(ctx context.Context, plan *writePlan) (Write, error) {
 	return write, err
 }
 
-// renewLock keeps the lock's lease alive.
+// renewLock keeps the lock's lease alive. It sends at most four renewals per TTL. A renewal blocks the probe, so it times out after
+// idleGap, when the probe may be needed for a write.
 func (p *probe) renewLock(ctx context.Context) {
 	if time.Since(p.renewedAt) < lockTTL/4 {
 		return
