@@ -15,12 +15,16 @@ import (
 // This file lists the requests for each of etcd's validations. Paths are relative to the server directory of etcd 3.7.
 
 const (
-	// absentKey never exists. Invalid puts use it.
+	// absentKey never exists. It is under markerPrefix, so checkMarkers detects an invalid put of this key that a member applied.
 	absentKey = markerPrefix + "an invalid put"
 	// absentLease is never granted.
 	absentLease = math.MaxInt64 - 1
 	// futureRevision is never reached.
 	futureRevision = math.MaxInt64 / 2
+	// unknownEnumValue is neither a sort order nor a sort target.
+	unknownEnumValue = 9
+	// lowRangeEnd sorts before absentKey, so the two form an inverted range. "\x00" would make the range open-ended instead.
+	lowRangeEnd = "\x01"
 	// The defaults of --max-txn-ops and --max-request-bytes.
 	maxTxnOps       = 128
 	maxRequestBytes = 1536 << 10
@@ -55,11 +59,15 @@ func malformedOps() []invalidOp {
 		{name: "a delete of an empty key", want: rpctypes.ErrEmptyKey, op: deleteOp(&pb.DeleteRangeRequest{RangeEnd: []byte{1}})},
 		{name: "a comparison of an empty key", want: rpctypes.ErrEmptyKey, op: txnOp(&pb.TxnRequest{Compare: []*pb.Compare{exists("")}})},
 		{name: "an empty operation", want: rpctypes.ErrKeyNotFound, op: &pb.RequestOp{}},
-		{name: "a read with an unknown sort order", want: rpctypes.ErrInvalidSortOption, op: rangeOp(&pb.RangeRequest{Key: key, SortOrder: 9})},
+		{
+			name: "a read with an unknown sort order",
+			want: rpctypes.ErrInvalidSortOption,
+			op:   rangeOp(&pb.RangeRequest{Key: key, SortOrder: unknownEnumValue}),
+		},
 		{
 			name: "a read with an unknown sort target",
 			want: rpctypes.ErrInvalidSortOption,
-			op:   rangeOp(&pb.RangeRequest{Key: key, SortOrder: pb.RangeRequest_ASCEND, SortTarget: 9}),
+			op:   rangeOp(&pb.RangeRequest{Key: key, SortOrder: pb.RangeRequest_ASCEND, SortTarget: unknownEnumValue}),
 		},
 		{
 			name: "a put with both a value and ignore_value",
@@ -145,8 +153,8 @@ func unusualRequests() []testRequest {
 			send: alone(txnOp(&pb.TxnRequest{Failure: []*pb.RequestOp{bothBranches}}))},
 		{name: "a read with a negative limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: -1}))},
 		{name: "a read with the maximum limit", send: alone(rangeOp(&pb.RangeRequest{Key: key, Limit: math.MaxInt64}))},
-		{name: "a read of an inverted range", send: alone(rangeOp(&pb.RangeRequest{Key: key, RangeEnd: []byte{1}}))},
-		{name: "a delete of an inverted range", send: alone(deleteOp(&pb.DeleteRangeRequest{Key: key, RangeEnd: []byte{1}}))},
+		{name: "a read of an inverted range", send: alone(rangeOp(&pb.RangeRequest{Key: key, RangeEnd: []byte(lowRangeEnd)}))},
+		{name: "a delete of an inverted range", send: alone(deleteOp(&pb.DeleteRangeRequest{Key: key, RangeEnd: []byte(lowRangeEnd)}))},
 	}
 }
 

@@ -30,7 +30,7 @@ func invalidWatches() []testRequest {
 	key := []byte(absentKey)
 	return []testRequest{
 		{"a watch from a negative revision", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, StartRevision: -1})},
-		{"a watch of an inverted range", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, RangeEnd: []byte{1}})},
+		{"a watch of an inverted range", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, RangeEnd: []byte(lowRangeEnd)})},
 		{"a watch of an empty range", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, RangeEnd: key})},
 		{"a watch with an ID that is already in use", errWatchRejected, createWatch(&pb.WatchCreateRequest{Key: key, WatchId: secondWatchID})},
 		{"a request to cancel an unknown watch", nil, sendOnWatchStream(cancelMessage(lastWatchID + 1))},
@@ -72,7 +72,8 @@ func sendOnWatchStream(request *pb.WatchRequest) sendFunc {
 			switch {
 			case err != nil:
 				return err
-			case resp.Canceled && len(responses) < 2: // for example, because the user's permissions have just changed
+			case resp.Canceled && len(responses) < 2:
+				// The first two responses belong to the other watches, which are rejected if the user's permissions have just changed.
 				return fmt.Errorf("create background watches: %s", resp.CancelReason)
 			case resp.Created && resp.WatchId == lastWatchID:
 				return checkControlResponses(responses)
@@ -82,7 +83,8 @@ func sendOnWatchStream(request *pb.WatchRequest) sendFunc {
 	}
 }
 
-// checkControlResponses checks the responses that sendOnWatchStream received before the last one.
+// checkControlResponses checks the responses that sendOnWatchStream received before the last one. It returns errOtherWatchAffected unless
+// each of the two other watches was canceled exactly once. Otherwise, it returns errWatchRejected if the member refused to create a watch.
 func checkControlResponses(responses []*pb.WatchResponse) error {
 	var result error
 	cancellations := map[int64]int{}

@@ -25,10 +25,10 @@ import (
 func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
+	writes := newMemLedger()
 	l, err := Start(ctx, Options{
 		Targets:        []Target{m},
-		Ledger:         b,
+		Ledger:         writes,
 		Keys:           3000,
 		Seed:           7,
 		DigestKey:      digestKey(),
@@ -40,7 +40,7 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	tally, err := l.Stop(ctx)
 	check(t, err)
 
-	entries := b.entries(t)
+	entries := writes.entries(t)
 	revision := m.Revision(t)
 	if got := count(entries); got != tally || tally != l.Tally() {
 		t.Errorf("got tally %+v, want %+v as in the ledger", tally, got)
@@ -48,9 +48,9 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 	if tally.Acknowledged < 3000 || tally.Unknown != 0 || tally.Refused != 0 {
 		t.Errorf("got tally %+v, want at least 3000 acknowledged writes and no others", tally)
 	}
-	v, err := readBack(ctx, m.Dial(t), revision, 0)
+	data, err := readBack(ctx, m.Dial(t), revision, 0)
 	check(t, err)
-	unowned := checkHistory(t, v.records, entries)
+	unowned := checkHistory(t, data.records, entries)
 	for _, rev := range unowned {
 		if !slices.ContainsFunc(entries, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke && e.Revision == rev }) {
 			t.Errorf("revision %d belongs to neither a write nor a lease revocation", rev)
@@ -60,12 +60,12 @@ func TestLedgerMatchesHistoryWithoutFaults(t *testing.T) {
 		t.Errorf("got %d revisions from writes and %d from leases, but the store is at revision %d", owning, len(unowned), revision)
 	}
 	for rev := int64(2); rev <= revision; rev++ { // a new store starts at revision 1
-		if _, found := slices.BinarySearchFunc(v.records, rev, compareRevision); !found {
+		if _, found := slices.BinarySearchFunc(data.records, rev, compareRevision); !found {
 			t.Fatalf("the history lacks revision %d", rev)
 		}
 	}
 	checkOperationMix(t, entries)
-	checkLeasesAttached(t, entries, v)
+	checkLeasesAttached(t, entries, data)
 }
 
 func TestRevisionDoesNotAdvanceWhileWritesArePaused(t *testing.T) {
@@ -126,7 +126,7 @@ func checkOperationMix(t *testing.T, entries []ledger.Entry) {
 	}
 }
 
-func checkLeasesAttached(t *testing.T, entries []ledger.Entry, v memberData) {
+func checkLeasesAttached(t *testing.T, entries []ledger.Entry, data memberData) {
 	t.Helper()
 	granted := make(map[int64]bool)
 	for _, e := range entries {
@@ -135,7 +135,7 @@ func checkLeasesAttached(t *testing.T, entries []ledger.Entry, v memberData) {
 		}
 	}
 	attached := 0
-	for _, p := range v.keys {
+	for _, p := range data.keys {
 		if p.Lease == 0 {
 			continue
 		}
@@ -173,8 +173,8 @@ func TestFailedCompareCreatesNoRevision(t *testing.T) {
 func TestWorkloadSurvivesRestartAtNewAddress(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
-	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 2000, Seed: 8, DigestKey: digestKey()})
+	writes := newMemLedger()
+	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: writes, Keys: 2000, Seed: 8, DigestKey: digestKey()})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	m.Kill(t)
@@ -184,29 +184,33 @@ func TestWorkloadSurvivesRestartAtNewAddress(t *testing.T) {
 	tally, err := l.Stop(ctx)
 	check(t, err)
 
-	entries := b.entries(t)
+	entries := writes.entries(t)
 	if got := count(entries); got != tally {
 		t.Errorf("got tally %+v, want %+v as in the ledger", tally, got)
 	}
-	v, err := readBack(ctx, m.Dial(t), m.Revision(t), 0)
+	data, err := readBack(ctx, m.Dial(t), m.Revision(t), 0)
 	check(t, err)
-	unowned := checkHistory(t, v.records, entries)
+	unowned := checkHistory(t, data.records, entries)
 	t.Logf("%+v; revisions of unknown writes: %v", tally, unowned)
-	groups := byRevision(v.records)
+	groups := byRevision(data.records)
 	for _, rev := range unowned {
 		first := groups[rev][0]
-		lease := leaseBefore(v.records, first)
-		if !slices.ContainsFunc(entries, func(e ledger.Entry) bool {
-			if e.Op == ledger.OpRevoke {
-				return first.Delete && lease != 0 && e.Lease == lease && e.Outcome != ledger.Refused
-			}
-			return e.Outcome == ledger.Unknown && slices.ContainsFunc(e.Changes, func(c ledger.Change) bool {
-				return c.Key == first.Key && c.Digest == first.Digest
-			})
-		}) {
+		lease := leaseBefore(data.records, first)
+		if !slices.ContainsFunc(entries, func(e ledger.Entry) bool { return couldHaveCreated(e, first, lease) }) {
 			t.Errorf("revision %d matches neither a write with an unknown outcome nor a revoked lease: %+v", rev, groups[rev])
 		}
 	}
+}
+
+// couldHaveCreated reports whether e explains a record that no acknowledged write owns. It does if it is a write of the same key and value
+// with an unknown outcome, or if it may have deleted the key by revoking lease, which the key had before the record.
+func couldHaveCreated(e ledger.Entry, r ledger.Record, lease int64) bool {
+	if e.Op == ledger.OpRevoke {
+		return r.Delete && lease != 0 && e.Lease == lease && e.Outcome != ledger.Refused
+	}
+	return e.Outcome == ledger.Unknown && slices.ContainsFunc(e.Changes, func(c ledger.Change) bool {
+		return c.Key == r.Key && c.Digest == r.Digest
+	})
 }
 
 // leaseBefore returns the lease that r's key had before r.
@@ -239,9 +243,9 @@ func TestStopLeavesNothingRunning(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			ctx := t.Context()
 			m := loadtest.StartMember(t)
-			b := newMemLedger()
+			writes := newMemLedger()
 			before := goleak.IgnoreCurrent()
-			l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 200, DigestKey: digestKey()})
+			l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: writes, Keys: 200, DigestKey: digestKey()})
 			check(t, err)
 			check(t, l.AwaitFilled(ctx))
 			inject(t, m)
@@ -249,7 +253,7 @@ func TestStopLeavesNothingRunning(t *testing.T) {
 			check(t, err)
 			again, err := l.Stop(ctx)
 			check(t, err)
-			if got := count(b.entries(t)); got != tally || again != tally {
+			if got := count(writes.entries(t)); got != tally || again != tally {
 				t.Errorf("got tallies %+v and %+v, want %+v as in the ledger", tally, again, got)
 			}
 			goleak.VerifyNone(t, before)
@@ -260,9 +264,9 @@ func TestStopLeavesNothingRunning(t *testing.T) {
 func TestUnreachableClusterProducesNoEntries(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
+	writes := newMemLedger()
 	m.Kill(t)
-	l, err := Start(ctx, Options{Targets: []Target{m, &unreachableTarget{}}, Ledger: b, Keys: 1})
+	l, err := Start(ctx, Options{Targets: []Target{m, &unreachableTarget{}}, Ledger: writes, Keys: 1})
 	check(t, err)
 	short, cancel := context.WithTimeout(ctx, 700*time.Millisecond)
 	defer cancel()
@@ -279,8 +283,8 @@ func TestUnreachableClusterProducesNoEntries(t *testing.T) {
 func TestLedgerErrorStopsWorkload(t *testing.T) {
 	ctx := t.Context()
 	full := errors.New("no space left")
-	b := &failingLedger{err: full}
-	l, err := Start(ctx, Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Keys: 10})
+	writes := &failingLedger{err: full}
+	l, err := Start(ctx, Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: writes, Keys: 10})
 	check(t, err)
 	if err := l.AwaitFilled(ctx); !errors.Is(err, full) {
 		t.Errorf("AwaitFilled returned %v, want %v", err, full)
@@ -288,7 +292,7 @@ func TestLedgerErrorStopsWorkload(t *testing.T) {
 	if _, err := l.Stop(ctx); !errors.Is(err, full) {
 		t.Errorf("Stop returned %v, want %v", err, full)
 	}
-	if b.ended {
+	if writes.ended {
 		t.Error("the ledger was finalized although it lacks entries")
 	}
 }
@@ -323,13 +327,13 @@ func TestLedgerIsFlushedWithoutStop(t *testing.T) {
 }
 
 func TestPutsProfileWritesSingleKeys(t *testing.T) {
-	b := newMemLedger()
-	l, err := Start(t.Context(), Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: b, Profile: Puts, Keys: 500, Workers: 8})
+	writes := newMemLedger()
+	l, err := Start(t.Context(), Options{Targets: []Target{loadtest.StartMember(t)}, Ledger: writes, Profile: Puts, Keys: 500, Workers: 8})
 	check(t, err)
 	check(t, l.AwaitFilled(t.Context()))
 	_, err = l.Stop(t.Context())
 	check(t, err)
-	for _, e := range b.entries(t) {
+	for _, e := range writes.entries(t) {
 		if e.Op != ledger.OpPut || len(e.Changes) != 1 {
 			t.Fatalf("got %+v, want a put of one key", e)
 		}
@@ -338,14 +342,14 @@ func TestPutsProfileWritesSingleKeys(t *testing.T) {
 
 func TestStartRejectsInvalidOptions(t *testing.T) {
 	m := &unreachableTarget{}
-	b := newMemLedger()
+	writes := newMemLedger()
 	for name, o := range map[string]Options{
-		"no member":       {Ledger: b},
+		"no member":       {Ledger: writes},
 		"no ledger":       {Targets: []Target{m}},
-		"unknown profile": {Targets: []Target{m}, Ledger: b, Profile: "reads"},
-		"negative keys":   {Targets: []Target{m}, Ledger: b, Keys: -1},
-		"small value":     {Targets: []Target{m}, Ledger: b, ValueBytes: 8},
-		"fractional TTL":  {Targets: []Target{m}, Ledger: b, LeaseTTL: 1500 * time.Millisecond},
+		"unknown profile": {Targets: []Target{m}, Ledger: writes, Profile: "reads"},
+		"negative keys":   {Targets: []Target{m}, Ledger: writes, Keys: -1},
+		"small value":     {Targets: []Target{m}, Ledger: writes, ValueBytes: 8},
+		"fractional TTL":  {Targets: []Target{m}, Ledger: writes, LeaseTTL: 1500 * time.Millisecond},
 	} {
 		if _, err := Start(context.Background(), o); err == nil || !strings.HasPrefix(err.Error(), "start workload: ") {
 			t.Errorf("%s: got %v, want a validation error", name, err)
@@ -356,8 +360,8 @@ func TestStartRejectsInvalidOptions(t *testing.T) {
 func TestEntriesRecordRespondingMember(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
-	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: b, Keys: 50, Workers: 4})
+	writes := newMemLedger()
+	l, err := Start(ctx, Options{Targets: []Target{m}, Ledger: writes, Keys: 50, Workers: 4})
 	check(t, err)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)
@@ -365,7 +369,7 @@ func TestEntriesRecordRespondingMember(t *testing.T) {
 	resp, err := m.Dial(t).Get(ctx, "x")
 	check(t, err)
 	want := fmt.Sprint(identity.MemberID(resp.Header.MemberId), identity.ClusterID(resp.Header.ClusterId))
-	for _, e := range b.entries(t) {
+	for _, e := range writes.entries(t) {
 		if e.Outcome == ledger.Acknowledged && fmt.Sprint(e.Member, e.Cluster) != want {
 			t.Fatalf("got member %s and cluster %s, want %s", e.Member, e.Cluster, want)
 		}
@@ -375,11 +379,11 @@ func TestEntriesRecordRespondingMember(t *testing.T) {
 func TestWriteToDifferentClusterIsUnknown(t *testing.T) {
 	ctx := t.Context()
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
+	writes := newMemLedger()
 	l, err := Start(ctx, Options{
 		Targets:   []Target{m},
 		Access:    harness.Access{Cluster: 1},
-		Ledger:    b,
+		Ledger:    writes,
 		Workers:   2,
 		Seed:      7,
 		DigestKey: digestKey(),
@@ -396,7 +400,7 @@ func TestWriteToDifferentClusterIsUnknown(t *testing.T) {
 	if tally.Acknowledged != 0 || tally.Refused != 0 {
 		t.Errorf("got tally %+v, want only unknown outcomes", tally)
 	}
-	for _, e := range b.entries(t) {
+	for _, e := range writes.entries(t) {
 		if e.Cluster != 0 || e.Revision != 0 || !strings.Contains(e.Reason, harness.ErrForeignCluster.Error()) {
 			t.Errorf("got %+v, want an entry without cluster and revision that reports a foreign cluster", e)
 		}

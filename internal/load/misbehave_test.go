@@ -150,20 +150,27 @@ func TestSlowWatchMustReceiveEveryPutOrBeCanceled(t *testing.T) {
 }
 
 func TestCheckWriteRecordsLostLeases(t *testing.T) {
+	// Lease IDs. Only the first two may be recorded as lost.
+	const (
+		liveLease         = 1
+		expiredLease      = 2
+		maybeGrantedLease = 3
+		maybeRevokedLease = 4
+	)
 	observer := &Observer{}
 	granted := grants{}
 	now := time.Now()
 	putWith := func(lease int64) operation { return operation{kind: ledger.OpPut, edits: []edit{{lease: lease}}} }
-	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: 1, ttl: 3600}, "m1", now, nil)
-	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: 2, ttl: 1}, "m1", now.Add(-time.Second), nil)
-	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: 3, ttl: 3600}, "m1", now, context.DeadlineExceeded)
-	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: 4, ttl: 3600}, "m1", now, nil)
-	observer.checkWrite(granted, operation{kind: ledger.OpRevoke, lease: 4}, "m1", now, context.DeadlineExceeded)
-	for lease := range int64(5) {
+	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: liveLease, ttl: 3600}, "m1", now, nil)
+	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: expiredLease, ttl: 1}, "m1", now.Add(-time.Second), nil)
+	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: maybeGrantedLease, ttl: 3600}, "m1", now, context.DeadlineExceeded)
+	observer.checkWrite(granted, operation{kind: ledger.OpGrant, lease: maybeRevokedLease, ttl: 3600}, "m1", now, nil)
+	observer.checkWrite(granted, operation{kind: ledger.OpRevoke, lease: maybeRevokedLease}, "m1", now, context.DeadlineExceeded)
+	for lease := range int64(maybeRevokedLease + 1) { // includes 0, a put without a lease
 		observer.checkWrite(granted, putWith(lease), "m2", now, rpctypes.ErrLeaseNotFound)
 	}
 	lost := observer.Observations().LostLeases
-	if len(lost) != 2 || lost[0].ID != 1 || !lost[0].Early() || lost[1].ID != 2 || lost[1].Early() {
+	if len(lost) != 2 || lost[0].ID != liveLease || !lost[0].Early() || lost[1].ID != expiredLease || lost[1].Early() {
 		t.Errorf("got %+v, want lease 1 lost early and lease 2 expired on time", lost)
 	}
 	observer.checkWrite(granted, putWith(0), "m2", now, rpctypes.ErrDuplicateKey)

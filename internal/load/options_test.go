@@ -47,7 +47,7 @@ func TestAllRequestOptionsAreCovered(t *testing.T) {
 	_, err = collect.ReadState(ctx, m.Dial(t), func(ledger.Lease) error { return nil })
 	check(t, err)
 
-	for _, name := range options() {
+	for _, name := range allRequestOptions() {
 		if !seen.used[name] {
 			t.Errorf("no request uses %s", name)
 		}
@@ -131,8 +131,8 @@ func (r *requestLog) recordFields(m protoreflect.Message) {
 	})
 }
 
-// options returns the names of all methods, request fields and enum values of the KV, Watch and Lease services.
-func options() []string {
+// allRequestOptions returns the names of all methods, request fields and enum values of the KV, Watch and Lease services.
+func allRequestOptions() []string {
 	var names []string
 	var fields func(protoreflect.MessageDescriptor)
 	fields = func(m protoreflect.MessageDescriptor) {

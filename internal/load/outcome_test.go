@@ -76,7 +76,10 @@ func TestRefusedWritesHaveNoEffect(t *testing.T) {
 	client := m.Dial(t)
 	before := m.Revision(t)
 	put := clientv3.OpPut("k", "v")
-	many := make([]clientv3.Op, 129) // etcd's --max-txn-ops is 128
+	withMissingLease := clientv3.WithLease(99) // never granted
+	leasedPut := clientv3.OpPut("l", "v", withMissingLease)
+	oversized := string(make([]byte, 1600<<10)) // etcd's --max-request-bytes is 1536 KiB
+	many := make([]clientv3.Op, 129)            // etcd's --max-txn-ops is 128
 	for i := range many {
 		many[i] = clientv3.OpPut(fmt.Sprint(i), "v")
 	}
@@ -84,10 +87,10 @@ func TestRefusedWritesHaveNoEffect(t *testing.T) {
 		"empty key":       func() error { _, err := client.Put(ctx, "", "v"); return err },
 		"duplicate key":   func() error { _, err := client.Txn(ctx).Then(put, put).Commit(); return err },
 		"too many ops":    func() error { _, err := client.Txn(ctx).Then(many...).Commit(); return err },
-		"too large":       func() error { _, err := client.Put(ctx, "k", string(make([]byte, 1600<<10))); return err },
-		"lease not found": func() error { _, err := client.Put(ctx, "k", "v", clientv3.WithLease(99)); return err },
+		"too large":       func() error { _, err := client.Put(ctx, "k", oversized); return err },
+		"lease not found": func() error { _, err := client.Put(ctx, "k", "v", withMissingLease); return err },
 		"TTL too large":   func() error { _, err := client.Grant(ctx, 10_000_000_000); return err },
-		"lease in txn":    func() error { _, err := client.Txn(ctx).Then(put, leased("l")).Commit(); return err },
+		"lease in txn":    func() error { _, err := client.Txn(ctx).Then(put, leasedPut).Commit(); return err },
 		"key not found":   func() error { _, err := client.Put(ctx, "k", "", clientv3.WithIgnoreValue()); return err },
 	} {
 		err := call()
@@ -99,8 +102,6 @@ func TestRefusedWritesHaveNoEffect(t *testing.T) {
 		t.Errorf("refused writes moved the store from revision %d to %d", before, after)
 	}
 }
-
-func leased(key string) clientv3.Op { return clientv3.OpPut(key, "v", clientv3.WithLease(99)) }
 
 func TestDuplicateLeaseIDIsRefused(t *testing.T) {
 	ctx := t.Context()

@@ -210,12 +210,14 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 // their execution. The member must not crash, and the ledger shows whether a write was partially applied.
 func probeAbandonedRequests(ctx context.Context, p *prober) error {
 	const prefix = "/w00/" // the first worker's keys, which take a while to read
+	const readsPerTxn = 8
+	// Sorting by value makes the member read all of these keys, while the limit keeps the response small.
 	list := ledger.Read{Key: prefix, End: prefixEnd(prefix), Limit: 1, SortBy: ledger.FieldValue}
 	serializable := list
 	serializable.Serializable = true
 	for _, read := range []ledger.Read{serializable, list} {
 		retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
-			_, _, err := sendReads(ctx, p.client, slices.Repeat([]ledger.Read{read}, 8))
+			_, _, err := sendReads(ctx, p.client, slices.Repeat([]ledger.Read{read}, readsPerTxn))
 			return err
 		})
 	}

@@ -30,13 +30,13 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 	count, err := strconv.Atoi(cmp.Or(os.Getenv("WATCHES"), "40"))
 	check(t, err)
 	m := loadtest.StartMember(t)
-	b := newMemLedger()
+	writes := newMemLedger()
 	dir := t.TempDir()
 	scratch := func() (ledger.Spill, error) { return os.CreateTemp(dir, "recorder-") }
 	recorder := NewRecorder(digestKey(), scratch)
 	l, err := Start(t.Context(), Options{
 		Targets:   []Target{m},
-		Ledger:    b,
+		Ledger:    writes,
 		Seed:      7,
 		DigestKey: digestKey(),
 		Recorder:  recorder,
@@ -64,7 +64,7 @@ func TestResumedWatchesHaveNoViolations(t *testing.T) {
 	_, err = l.Stop(t.Context())
 	check(t, err)
 	history := recorder.History()
-	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(b.buffer.Bytes())), nil }
+	open := func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(writes.buffer.Bytes())), nil }
 	result, err := model.Judge(ledger.ReadEntries(open), history, scratch)
 	check(t, err)
 	if result.Watches < count || result.Events == 0 || len(result.Violations) > 0 {

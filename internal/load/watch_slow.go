@@ -22,7 +22,8 @@ const (
 	// resyncDelay gives the member time to sync the watches that are behind, which it does every 100 ms. If the member takes longer, the
 	// probe covers fewer cases but does not fail.
 	resyncDelay = 150 * time.Millisecond
-	// Five puts of fragmentValueBytes, with their previous values, exceed the 2 MiB above which etcd fragments a response.
+	// fragmentPuts puts of fragmentValueBytes, with their previous values, exceed the 2 MiB above which etcd fragments a response.
+	fragmentPuts       = 5
 	fragmentValueBytes = 256 << 10
 )
 
@@ -36,7 +37,8 @@ type keyHistory struct {
 	next map[int64]int
 }
 
-// write puts the key once for each value size.
+// write puts the key once for each size. Each value is the index of the put followed by that many bytes of padding, so a size of 0 makes
+// a small put.
 func (h *keyHistory) write(ctx context.Context, sizes ...int) error {
 	for _, size := range sizes {
 		revision, err := h.put(ctx, h.key, fmt.Sprint(len(h.revisions))+strings.Repeat("x", size), clientv3.NoLease)
@@ -48,7 +50,8 @@ func (h *keyHistory) write(ctx context.Context, sizes ...int) error {
 	return nil
 }
 
-// watch returns the request for a new watch of the key.
+// watch adds a watch to h.next and returns the request that creates it. The watch is expected to receive every put, so from must not be
+// later than the revision of the first put.
 func (h *keyHistory) watch(from int64) *pb.WatchCreateRequest {
 	id := int64(len(h.next) + 1)
 	h.next[id] = 0
@@ -107,8 +110,9 @@ func (h *keyHistory) handle(resp *pb.WatchResponse) {
 	}
 }
 
-// probeSlowWatches lets watches fall behind a compaction by not reading their stream. Afterward, it sends the requests for a compacted
-// revision. The probe for the compaction runs while the stream is blocked, which shows that other clients are not affected.
+// probeSlowWatches lets watches fall behind a compaction by not reading their stream. After the compaction, it also checks that the
+// members reject requests for a compacted revision. The Compaction probe runs while the stream is blocked, which shows that other clients
+// are not affected.
 func probeSlowWatches(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -151,7 +155,7 @@ func probeFragments(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	h := &keyHistory{prober: p, key: "/use/fragments", watcher: "a watch with fragmented responses", next: map[int64]int{}}
-	if err := h.write(ctx, append(slices.Repeat([]int{fragmentValueBytes}, 5), 0)...); err != nil {
+	if err := h.write(ctx, append(slices.Repeat([]int{fragmentValueBytes}, fragmentPuts), 0)...); err != nil {
 		return err
 	}
 	create := h.watch(h.revisions[0])
