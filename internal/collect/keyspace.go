@@ -41,7 +41,8 @@ type keyPage struct {
 	err    error
 }
 
-// readKeyspace passes every key at ReadSpec.Revision to ReadSpec.Keyspace.
+// readKeyspace passes every key at ReadSpec.Revision to ReadSpec.Keyspace. It fetches several ranges concurrently, each into its own
+// channel, and drains those channels in order, so the keys stay sorted.
 func (r *memberReader) readKeyspace(ctx context.Context) error {
 	if r.spec.Keyspace == nil {
 		return nil
@@ -110,7 +111,7 @@ func (r *memberReader) fetchRange(ctx context.Context, part keyRange) error {
 	kv := r.client.KV
 	if r.spec.PageStarts != nil {
 		kv = newDigestingKV(r.client, digest)
-		digest = func(digested []byte) string { return string(digested) }
+		digest = func(digested []byte) string { return string(digested) } // kv has already replaced each value with its digest
 	}
 	limit := part.limit
 	getPage := func(from string) (*clientv3.GetResponse, error) {

@@ -93,7 +93,7 @@ func peerMemberList(ctx context.Context, m *harness.Member) ([]ledger.MemberSeat
 	return seats, err
 }
 
-// sameMembers reports whether two member lists are equal. The second must be sorted by ID.
-func sameMembers(a, b []ledger.MemberSeat) bool {
-	return len(a) > 0 && len(verify.MemberList{Expected: a, Reported: b}.Differences()) == 0
+// sameMembers reports whether two member lists are equal. It returns false if expected is empty. reported must be sorted by ID.
+func sameMembers(expected, reported []ledger.MemberSeat) bool {
+	return len(expected) > 0 && len(verify.MemberList{Expected: expected, Reported: reported}.Differences()) == 0
 }

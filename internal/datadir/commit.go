@@ -113,6 +113,8 @@ func (d *Dir) canExchange() bool {
 // exchange took place.
 func marker(p place, r record) string { return filepath.Join(p.member, "etcd-drill-"+r.Out) }
 
+// exchangeAtomically swaps the incoming and the live member directory, and then renames the incoming slot, which now holds the replaced
+// data, to r.Out. It can be repeated after an interruption: the swap is still due only if the marker is in the incoming slot.
 func (d *Dir) exchangeAtomically(r *record, locks *lockSet) error {
 	live := d.live()
 	in := d.slot(r.In)

@@ -132,6 +132,7 @@ func (d *Dir) removeEmptyDirs() {
 	}
 }
 
+// step marks a change on disk, after which tests simulate a crash or a full disk. It does nothing outside tests.
 func (d *Dir) step() {
 	if d.afterStep != nil {
 		d.afterStep()

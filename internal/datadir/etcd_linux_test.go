@@ -74,9 +74,11 @@ func (s *server) kill() {
 	<-s.exited
 }
 
+// refused is the result of append and served if etcd exits instead of serving requests.
 const refused = "refused"
 
-// append adds a suffix to the value of a key and returns the new value, or refused if etcd exits.
+// append makes the value of the key "name" end in suffix and returns the new value, or refused if etcd exits. It does not add a suffix
+// that is already there, so retries are harmless.
 func (s *server) append(t *testing.T, suffix string) (value string) {
 	t.Helper()
 	client, err := harness.Dial(s.url, harness.Access{Direct: true})
@@ -120,7 +122,7 @@ func createData(t *testing.T, l Layout, name string) {
 	t.Helper()
 	s := startEtcd(t, l, name)
 	defer s.kill()
-	for range 6 {
+	for range 6 { // well above the --snapshot-count that startEtcd sets
 		if got := s.append(t, name); got != name {
 			t.Fatalf("create data %q: got %q", name, got)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
-// readHeader returns the first bytes of a file, or nil if it is shorter or cannot be read.
+// readHeader returns the first size bytes of a file, or nil if it is shorter or cannot be read.
 func readHeader(path string, size int) []byte {
 	file, err := os.Open(path)
 	if err != nil {
@@ -28,7 +28,7 @@ func IsTiny(db string) bool {
 	const (
 		magic       = 0xED0CDAED
 		magicOffset = 16 // in the first meta page
-		pagesOffset = 56
+		pagesOffset = 56 // of the meta page's high-water mark, which is the number of pages that have ever been used
 		maxPages    = 8
 	)
 	header := readHeader(db, pagesOffset+8)
@@ -46,18 +46,23 @@ func (l Layout) WALOwner() uint64 {
 	if len(files) == 0 {
 		return 0
 	}
-	// Every segment starts with a checksum record and a metadata record. Each is preceded by its length, and padded to 8 bytes.
-	rest := readHeader(files[0], 256)
+	// Every segment starts with a checksum record and a metadata record. Each is preceded by its length and followed by padding.
+	const (
+		headerSize = 256 // enough for both records
+		lengthSize = 8   // the field is little-endian, and these records are so short that its first two bytes hold the length
+		alignment  = 8   // a record is padded to a multiple of this size
+	)
+	rest := readHeader(files[0], headerSize)
 	for range 2 {
-		if len(rest) < 8 {
+		if len(rest) < lengthSize {
 			return 0
 		}
 		length := int(binary.LittleEndian.Uint16(rest))
-		end := 8 + (length+7)/8*8
+		end := lengthSize + (length+alignment-1)/alignment*alignment
 		if end > len(rest) {
 			return 0
 		}
-		record := rest[8 : 8+length]
+		record := rest[lengthSize : lengthSize+length]
 		if protofield.First(record, walRecordType).Varint == walMetadata {
 			return protofield.First(protofield.First(record, walRecordData).Bytes, walNodeID).Varint
 		}

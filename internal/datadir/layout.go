@@ -58,6 +58,8 @@ func (l Layout) resolve() (p paths, err error) {
 	if err != nil {
 		return paths{}, fmt.Errorf("find the WAL directory: %w", err)
 	}
+	// The member directory may contain the WAL directory itself or only a link to it, so try the path with and without its last element
+	// resolved.
 	for _, path := range []string{p.wal, filepath.Join(walParent, filepath.Base(configuredWAL))} {
 		if rest, ok := strings.CutPrefix(path, member+"/"); ok {
 			p.walEntry, _, _ = strings.Cut(rest, "/")
@@ -104,7 +106,7 @@ func (l Layout) CheckDataDir() error {
 		case filepath.Base(dir) == "member" && (found.DB || found.WAL && candidate.wal != p.wal || exists(filepath.Join(dir, "snap"))):
 			return fmt.Errorf("%w: %s is part of the member's data in %s. Specify --data-dir %[3]s",
 				ErrNotDataDir, shell.Path(l.DataDir), shell.Path(filepath.Dir(dir)))
-		case dir != p.data:
+		case dir != p.data: // the remaining cases apply only to the data directory itself, not to its ancestors
 		case found.DB:
 			return fmt.Errorf("%w: %s contains snap/db, so it is a member directory. Specify etcd's --data-dir, which contains member/snap/db",
 				ErrNotDataDir, shell.Path(l.DataDir))
@@ -225,6 +227,7 @@ type content struct {
 	WAL bool `json:"wal"`
 }
 
+// complete returns the content of a member that has both a database and a WAL.
 func complete() content { return content{DB: true, WAL: true} }
 
 func (p place) content() content {

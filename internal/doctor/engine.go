@@ -13,10 +13,10 @@ import (
 
 // engineResult is the result of checking the container engine.
 type engineResult struct {
-	runtime host.Choice // the runtime that members would use: Docker or Process
-	finding Finding
-	image   string // the etcd image, if the engine already has it
-	foreign bool   // whether the embedded etcd is requested, but cannot run on the engine
+	runtime          host.Choice // the runtime that members would use: Docker or Process
+	finding          Finding
+	image            string // the etcd image, if the engine already has it
+	platformMismatch bool   // whether the embedded etcd is requested, but the engine runs a different OS or architecture
 }
 
 const (
@@ -74,7 +74,7 @@ func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 		result.finding.Impact = localMembers + ", because " + mismatch
 		result.finding.Remedy = "to use containers, add --runtime docker"
 	}
-	result.foreign = mismatch != ""
+	result.platformMismatch = mismatch != ""
 	return result, err
 }
 

@@ -23,7 +23,7 @@ func etcdFinding(ctx context.Context, cfg host.Config, engine engineResult) Find
 		finding.Detail = "the first run loads the binaries in this directory into the container engine"
 	case engine.runtime == host.Docker && engine.image != "":
 		finding.Detail = "image " + engine.image + " is available locally"
-	case cfg.Linked.Is(etcd) && (engine.runtime == host.Process || !engine.foreign):
+	case cfg.Linked.Is(etcd) && (engine.runtime == host.Process || !engine.platformMismatch):
 		finding.Detail = cfg.Linked.Origin()
 	case built:
 		finding.Detail = "already built in " + cfg.CacheDir

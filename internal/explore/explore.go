@@ -43,7 +43,8 @@ type Explorer struct {
 	dimensions []Dimension // without fixed dimensions and unsupported values
 	themes     []theme
 	skipped    []report.SkippedValue
-	// fallback is a rehearsal with the fewest flaws that the fixed flags allow. No rehearsal has more flaws.
+	// fallback is the rehearsal with the fewest flaws that findFallback found. It is used if a search finds nothing, and searches reject
+	// candidates that have more flaws.
 	fallback Rehearsal
 	position int          // the number of rehearsals drawn so far, in all shards
 	drawn    map[pair]int // how often each pair occurred in them
@@ -51,7 +52,7 @@ type Explorer struct {
 
 // pair is a combination of two values from different dimensions.
 type pair struct {
-	first, second           int
+	first, second           int // indexes into Explorer.dimensions
 	firstValue, secondValue string
 }
 
@@ -97,7 +98,8 @@ func (e *Explorer) addDimension(d Dimension) {
 	e.dimensions = append(e.dimensions, d)
 }
 
-// findFallback sets e.fallback.
+// findFallback sets e.fallback to the valid rehearsal with the fewest flaws in up to maxAttempts draws. It stops at the first rehearsal
+// without flaws.
 func (e *Explorer) findFallback() error {
 	var commonest error
 	rejections := map[string]int{}

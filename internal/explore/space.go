@@ -153,11 +153,14 @@ func flaws(s spec.Spec) (n int) {
 		s.Workers == 1 && s.RouteOrDefault().NeedsSource() && s.Workload != spec.Idle,
 		// Without later writes, the compaction leaves no history to compare with the ledger.
 		s.During == spec.Compaction && s.Workload == spec.Idle,
+		// These workloads are slow: one writer must create many keys, or large values are written at a high rate.
 		s.Workers == 1 && s.Keys > 1000,
 		s.ValueBytes > 1024 && (s.Workers > 8 || s.Workload == spec.Heavy),
+		// These settings have no effect: there are no survivors to kill, only one member to lose, or no change in cluster size.
 		s.Survivors == spec.Killed && lost == s.Members,
 		s.Members == 1 && s.Lose != faults.All,
 		s.RestoreMembers == s.Members,
+		// Authentication and TLS are exercised in separate rehearsals.
 		s.Auth && s.TLS,
 	} {
 		if flawed {
