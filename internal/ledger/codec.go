@@ -74,6 +74,7 @@ func LeaseCodec() Codec[Lease] {
 			e.Int(l.TTL)
 			e.Int(l.Left)
 			var last Key
+			// The list has no length: true precedes each key, and false ends the list.
 			for _, key := range l.Keys {
 				e.Bool(true)
 				e.Key(key, last)
@@ -129,7 +130,8 @@ func (e *Encoder) Key(key, previous Key) {
 	e.Text(string(key[shared:]))
 }
 
-// Digest writes a string. A result of the Digest function takes half the space of other strings.
+// Digest writes a value's digest. A hexadecimal digest from the package-level Digest function is stored as raw bytes, in half the space.
+// Any other string, such as the empty digest of a delete, is stored as text.
 func (e *Encoder) Digest(digest string) {
 	raw, ok := parseDigest(digest)
 	e.Bool(ok)

@@ -209,9 +209,12 @@ func TestWriteErrorIsSticky(t *testing.T) {
 	}
 }
 
+// itemsPerRun mirrors runItems in sort.go: the number of values at which a Sorter starts to spill.
+const itemsPerRun = 20_000
+
 type item struct {
-	Rank  int
-	Place int
+	Rank  int // the sort key
+	Place int // the position in the input, which reveals an unstable sort
 	Text  string
 }
 
@@ -219,9 +222,9 @@ func byRank(a, b item) int { return cmp.Compare(a.Rank, b.Rank) }
 
 // TestSortIsStableBeyondMemory sorts several runs of values with few distinct ranks, so that equal values occur in different runs.
 func TestSortIsStableBeyondMemory(t *testing.T) {
-	for _, count := range []int{0, 1, 100, 20_000, 20_001, 90_000} {
+	for _, count := range []int{0, 1, 100, itemsPerRun, itemsPerRun + 1, 90_000} {
 		items := make([]item, count)
-		for i := range items {
+		for i := range items { // multiplying by a prime scatters the 13 ranks
 			items[i] = item{Rank: (i * 7919) % 13, Place: i, Text: strings.Repeat("x", i%3)}
 		}
 		spills := 0
@@ -239,7 +242,7 @@ func TestSortIsStableBeyondMemory(t *testing.T) {
 				t.Fatalf("%d items: not in order: %v", count, err)
 			}
 		}
-		if want := min(1, count/20_000); spills != want {
+		if want := min(1, count/itemsPerRun); spills != want {
 			t.Errorf("%d items: got %d spills, want %d", count, spills, want)
 		}
 	}
@@ -258,7 +261,7 @@ func TestSortPropagatesErrors(t *testing.T) {
 
 // TestSorterYieldsNoValuesIfSpillFails matters because Add returns no error: a caller must not mistake a partial result for a full one.
 func TestSorterYieldsNoValuesIfSpillFails(t *testing.T) {
-	for _, count := range []int{20_000, 50_000} {
+	for _, count := range []int{itemsPerRun, 50_000} {
 		sorter := ledger.NewSorter(byRank, func() (ledger.Spill, error) { return nil, errFull })
 		for range count {
 			sorter.Add(item{})

@@ -11,10 +11,10 @@ import (
 
 // generate returns the first n operations of one worker.
 func generate(o Options, worker, n int) []operation {
-	s := newGenerator(o.withDefaults(), worker)
+	g := newGenerator(o.withDefaults(), worker)
 	var list []operation
 	for range n {
-		list = append(list, s.next())
+		list = append(list, g.next())
 	}
 	return list
 }
@@ -37,7 +37,11 @@ func TestGeneratorIsDeterministic(t *testing.T) {
 }
 
 func TestGeneratedOperationsAreValid(t *testing.T) {
-	const worker = 7
+	const (
+		worker        = 7
+		guardVariants = 5 * 4 * 2 // fields, operators, and with or without a range
+		keepVariants  = 3         // a put keeps nothing, the value or the lease
+	)
 	granted := make(map[int64]bool)
 	ended := make(map[int64]bool)
 	guards := make(map[string]bool)
@@ -79,9 +83,11 @@ func TestGeneratedOperationsAreValid(t *testing.T) {
 		prefixes[o.prefix] = true
 	}
 	if len(granted) != maxLeases+len(ended) && len(granted) != maxLeases+len(ended)+1 {
-		t.Errorf("got %d leases, of which %d were revoked, want %d remaining plus at most one session lease", len(granted), len(ended), maxLeases)
+		t.Errorf("got %d leases, of which %d were revoked, want %d remaining plus at most one session lease",
+			len(granted), len(ended), maxLeases)
 	}
-	if len(ended) == 0 || len(guards) != 5*4*2 || len(prefixes) != 1+len(sharedDirectories()) || len(kept) != 3 {
+	prefixVariants := 1 + len(sharedDirectories()) // includes the empty prefix
+	if len(ended) == 0 || len(guards) != guardVariants || len(prefixes) != prefixVariants || len(kept) != keepVariants {
 		t.Errorf("got %d revocations, guards %v, prefixes %v and preserved fields %v, want every variant",
 			len(ended), guards, prefixes, kept)
 	}

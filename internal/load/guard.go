@@ -18,9 +18,9 @@ type guard struct {
 	end      string // if set, the condition must hold for all keys in [key, end)
 	field    string // one of the ledger.Field constants
 	operator string // "=", "!=", "<" or ">"
-	// operandKey is the key whose last seen field is the right-hand operand. If it is empty, the constant field is the operand.
+	// operandKey is the key whose last seen field is the right-hand operand. If it is empty, guard.constant is the operand.
 	operandKey string
-	constant   int64
+	constant   int64 // 0 if operandKey is set
 }
 
 // impossibleVersion is greater than the version of any key in a drill.

@@ -9,11 +9,12 @@ import (
 	"slices"
 	"testing"
 
+	clientv3 "go.etcd.io/etcd/client/v3"
+
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
-	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 func TestMain(m *testing.M) { loadtest.Main(m) }
@@ -124,6 +125,7 @@ func byRevision(records []ledger.Record) map[int64][]ledger.Record {
 	return groups
 }
 
+// sameChanges returns an error unless the records of one revision match the changes in order. Void changes leave no record.
 func sameChanges(records []ledger.Record, changes []ledger.Change) error {
 	changes = slices.DeleteFunc(slices.Clone(changes), func(c ledger.Change) bool { return c.Void })
 	if len(records) != len(changes) {
@@ -163,6 +165,7 @@ func (b *failingLedger) End() error {
 	return nil
 }
 
+// count tallies the entries by outcome.
 func count(entries []ledger.Entry) Tally {
 	var t Tally
 	for _, e := range entries {

@@ -67,8 +67,8 @@ func (e Env) Start(ctx context.Context, cluster *harness.Cluster, opts Options) 
 const (
 	// convergeTimeout is how long a kube-apiserver and its client may take to agree with the restored etcd.
 	convergeTimeout = 90 * time.Second
-	// aheadTimeout is how long to wait for a kube-apiserver whose revision is ahead of etcd's. This cannot happen after a restore
-	// with --bump-revision, which raises etcd's revision above any that the server has seen.
+	// aheadTimeout is how long to wait for a kube-apiserver whose revision is ahead of etcd's. The server cannot be ahead after a
+	// restore with --bump-revision, which raises etcd's revision above any that the server has seen.
 	aheadTimeout = 15 * time.Second
 )
 

@@ -15,7 +15,7 @@ const procDir = "/proc"
 var rootServerStatus = regexp.MustCompile(`(?s)\AName:\t` + binaryName + `\n.*\nUid:\t0\t`)
 
 // runningBinary returns a path to the binary of a kube-apiserver that is running on this machine, or "" if there is none. On a control
-// plane node, the binary is in a container, whose file system is visible at /proc/PID/root.
+// plane node, the binary is in a container, whose file system is visible at /proc/PID/root. proc is procDir, except in tests.
 func runningBinary(proc string) string {
 	processes, _ := filepath.Glob(filepath.Join(proc, "[0-9]*")) // the pattern is valid
 	for _, dir := range processes {
@@ -28,6 +28,7 @@ func runningBinary(proc string) string {
 			binary = pathInImage
 		}
 		path := filepath.Join(dir, "root", binary)
+		// A permission error does not disqualify the path, because root can still use it.
 		if _, err := os.Stat(path); !errors.Is(err, fs.ErrNotExist) {
 			return path
 		}

@@ -23,14 +23,17 @@ type retryPolicy func(failure) (delay time.Duration, retry bool)
 // maxRetries is the number of times that kubectl retries a request.
 const maxRetries = 10
 
-// retryLikeKubectl retries if a 429 or 5xx response has a Retry-After header, and if a GET request loses its connection. Other requests
-// may have been applied before the connection was lost. These are the rules of k8s.io/client-go/rest/with_retry.go.
+// retryAfterBits limits the seconds in a Retry-After header, so that converting them to a time.Duration cannot overflow.
+const retryAfterBits = 31
+
+// retryLikeKubectl retries if a 429 or 5xx response has a Retry-After header, and if a GET request loses its connection. Any other request
+// that loses its connection is not retried, because it may have been applied. These are the rules of k8s.io/client-go/rest/with_retry.go.
 func retryLikeKubectl(f failure) (time.Duration, bool) {
 	if f.retries >= maxRetries {
 		return 0, false
 	}
 	if status, responded := errors.AsType[*StatusError](f.err); responded {
-		seconds, err := strconv.ParseUint(status.retryAfter, 10, 31)
+		seconds, err := strconv.ParseUint(status.retryAfter, 10, retryAfterBits)
 		transient := status.Code == http.StatusTooManyRequests || status.Code >= http.StatusInternalServerError
 		return time.Duration(seconds) * time.Second, transient && err == nil
 	}

@@ -9,8 +9,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
 )
 
+// protoFields maps field numbers to their values.
+type protoFields = map[protowire.Number]string
+
 // message builds a protobuf message with length-delimited fields.
-func message(fields map[protowire.Number]string) string {
+func message(fields protoFields) string {
 	var out []byte
 	for number, value := range fields {
 		out = protowire.AppendTag(out, number, protowire.BytesType)
@@ -20,8 +23,10 @@ func message(fields map[protowire.Number]string) string {
 }
 
 func TestReadMeta(t *testing.T) {
-	pod := message(map[protowire.Number]string{1: message(map[protowire.Number]string{1: "web-1", 3: "shop", 5: "u1"}), 2: "spec"})
-	proto := "k8s\x00" + message(map[protowire.Number]string{1: message(map[protowire.Number]string{1: "v1", 2: "Pod"}), 2: pod})
+	objectMeta := message(protoFields{1: "web-1", 3: "shop", 5: "u1"}) // name, namespace, UID
+	pod := message(protoFields{1: objectMeta, 2: "spec"})
+	typeMeta := message(protoFields{1: "v1", 2: "Pod"})
+	proto := "k8s\x00" + message(protoFields{1: typeMeta, 2: pod})
 	for value, want := range map[string]kubediff.Meta{
 		proto: {APIVersion: "v1", Kind: "Pod", Namespace: "shop", Name: "web-1", UID: "u1"},
 		`{"apiVersion":"shop.example/v1","kind":"Relic","metadata":{"name":"r1","uid":"u2"}}`: {
