@@ -16,6 +16,9 @@ import (
 	"google.golang.org/grpc/status"
 )
 
+// flakyClusterID is the cluster ID in the responses of a flakyKV.
+const flakyClusterID = 7
+
 // flakyKV fails one Put with each of errs and then succeeds.
 type flakyKV struct {
 	pb.UnimplementedKVServer
@@ -27,7 +30,7 @@ func (e *flakyKV) Put(context.Context, *pb.PutRequest) (*pb.PutResponse, error) 
 	if n := int(e.requests.Add(1)); n <= len(e.errs) {
 		return nil, e.errs[n-1]
 	}
-	return &pb.PutResponse{Header: &pb.ResponseHeader{ClusterId: 7}}, nil
+	return &pb.PutResponse{Header: &pb.ResponseHeader{ClusterId: flakyClusterID}}, nil
 }
 
 func (e *flakyKV) serve(t *testing.T) (url string) {
@@ -55,20 +58,22 @@ func TestPatientClientRetriesDuringElection(t *testing.T) {
 		want     error // as returned by the client
 		requests int64
 	}{
-		"patient":     {errs: elections, access: Access{Cluster: 7, Patience: time.Minute}, requests: 7},
-		"not patient": {errs: elections, access: Access{Cluster: 7}, want: dropped, requests: 1},
+		"patient":     {errs: elections, access: Access{Cluster: flakyClusterID, Patience: time.Minute}, requests: int64(len(elections)) + 1},
+		"not patient": {errs: elections, access: Access{Cluster: flakyClusterID}, want: dropped, requests: 1},
 		"permanent error": {
 			errs:     []error{rpctypes.ErrGRPCNoSpace},
 			access:   Access{Patience: time.Minute},
 			want:     rpctypes.ErrNoSpace,
 			requests: 1,
 		},
-		"different cluster": {access: Access{Cluster: 8, Patience: time.Minute}, want: ErrForeignCluster, requests: 1},
+		"different cluster": {access: Access{Cluster: flakyClusterID + 1, Patience: time.Minute}, want: ErrForeignCluster, requests: 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			server := &flakyKV{errs: tc.errs}
 			_, err := dial(t, server.serve(t), tc.access).Put(t.Context(), "k", "v")
-			if !errors.Is(err, tc.want) && (err == nil || tc.want == nil || err.Error() != tc.want.Error()) {
+			// An error that was sent over gRPC may match only by its message.
+			sameMessage := err != nil && tc.want != nil && err.Error() == tc.want.Error()
+			if !errors.Is(err, tc.want) && !sameMessage {
 				t.Errorf("got %v, want %v", err, tc.want)
 			}
 			if requests := server.requests.Load(); requests != tc.requests {

@@ -63,6 +63,28 @@ func serverConfig(t *testing.T, ca *Authority, pair Pair) *tls.Config {
 	}
 }
 
+// errAny is the expectation that a handshake fails, with an error of any type.
+var errAny = errors.New("any error")
+
+// checkHandshakeError checks one side's result of a handshake. want is nil for success, errAny, or a target for errors.As.
+func checkHandshakeError(t *testing.T, side string, got error, want any) {
+	t.Helper()
+	switch want {
+	case nil:
+		if got != nil {
+			t.Errorf("%s: got %v, want no error", side, got)
+		}
+	case errAny:
+		if got == nil {
+			t.Errorf("%s: got no error, want one", side)
+		}
+	default:
+		if !errors.As(got, want) {
+			t.Errorf("%s: got %v, want a %T", side, got, want)
+		}
+	}
+}
+
 func TestMutualTLS(t *testing.T) {
 	ours := newAuthority(t)
 	theirs := newAuthority(t)
@@ -84,42 +106,25 @@ func TestMutualTLS(t *testing.T) {
 		serverCA   *Authority // trusted by the server
 		clientCA   *Authority // trusted by the client
 		host       string
-		server     any // expected error type; nil for success
-		client     any // likewise
+		wantServer any // see checkHandshakeError
+		wantClient any
 	}{
 		{"matching name", m1, client(ours), ours, ours, "m1", nil, nil},
 		{"matching address", m1, client(ours), ours, ours, "127.0.0.1", nil, nil},
 		{"a peer", m1, member(ours, "m2"), ours, ours, "m1", nil, nil},
-		{"wrong name", m1, client(ours), ours, ours, "m2", errors.ErrUnsupported, &misnamed},
-		{"wrong address", m1, client(ours), ours, ours, "127.0.0.2", errors.ErrUnsupported, &misnamed},
-		{"server from a different run", member(theirs, "m1"), client(ours), ours, ours, "m1", errors.ErrUnsupported, &unknown},
-		{"client from a different run", m1, client(theirs), ours, ours, "m1", &unknown, errors.ErrUnsupported},
-		{"client certificate on the server", client(ours), client(ours), ours, ours, "root", errors.ErrUnsupported, errors.ErrUnsupported},
+		{"wrong name", m1, client(ours), ours, ours, "m2", errAny, &misnamed},
+		{"wrong address", m1, client(ours), ours, ours, "127.0.0.2", errAny, &misnamed},
+		{"server from a different run", member(theirs, "m1"), client(ours), ours, ours, "m1", errAny, &unknown},
+		{"client from a different run", m1, client(theirs), ours, ours, "m1", &unknown, errAny},
+		{"client certificate on the server", client(ours), client(ours), ours, ours, "root", errAny, errAny},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			clientTLS, err := c.clientCA.ClientConfig(c.clientPair)
 			must(t, clientTLS, err)
 			clientTLS.ServerName = c.host
 			server, client := handshake(t, serverConfig(t, c.serverCA, c.serverPair), clientTLS)
-			for side, got := range map[string]struct {
-				err  error
-				want any
-			}{"server": {server, c.server}, "client": {client, c.client}} {
-				switch want := got.want.(type) {
-				case nil:
-					if got.err != nil {
-						t.Errorf("%s: got %v, want no error", side, got.err)
-					}
-				case error: // any error will do
-					if got.err == nil {
-						t.Errorf("%s: got no error, want one", side)
-					}
-				default:
-					if !errors.As(got.err, want) {
-						t.Errorf("%s: got %v, want a %T", side, got.err, want)
-					}
-				}
-			}
+			checkHandshakeError(t, "server", server, c.wantServer)
+			checkHandshakeError(t, "client", client, c.wantClient)
 		})
 	}
 }

@@ -25,20 +25,34 @@ const asHarness = "PROCESS_TEST_HARNESS"
 // asSpinner is the environment variable that makes the test binary spin on several threads.
 const asSpinner = "PROCESS_TEST_SPINNER"
 
+// spinnerThreads is the number of threads that spinForever keeps busy.
+const spinnerThreads = 8
+
 func TestMain(m *testing.M) {
 	linked.Main()
-	if os.Getenv(asSpinner) != "" {
-		for range 8 {
-			go func() {
-				for runtime.LockOSThread(); ; {
-				}
-			}()
-		}
-		select {}
-	}
-	if os.Getenv(asHarness) == "" {
+	switch {
+	case os.Getenv(asSpinner) != "":
+		spinForever()
+	case os.Getenv(asHarness) != "":
+		actAsHarness()
+	default:
 		os.Exit(m.Run())
 	}
+}
+
+// spinForever keeps spinnerThreads threads busy until the process is killed.
+func spinForever() {
+	for range spinnerThreads {
+		go func() {
+			for runtime.LockOSThread(); ; { // lock once, then busy-loop on that thread
+			}
+		}()
+	}
+	select {}
+}
+
+// actAsHarness starts a child process in the way that the runtime starts a member, prints the child's PID and waits to be killed.
+func actAsHarness() {
 	runtime.LockOSThread() // reserve the main thread, which lives as long as the process
 	cmd := exec.Command("sleep", "1000")
 	if err := subprocess.NewStarter().Start(cmd); err != nil {
@@ -82,9 +96,9 @@ func TestProcessesLiveAsLongAsTheHarness(t *testing.T) {
 	}))
 
 	// A parent-death signal that is tied to a terminated thread would arrive within this time.
-	survives := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
+	observation := await.Condition{Name: "half a second", Interval: 10 * time.Millisecond}
 	begin := time.Now()
-	check(t, await.Until(t.Context(), survives, func(context.Context) error {
+	check(t, await.Until(t.Context(), observation, func(context.Context) error {
 		switch {
 		case !isRunning(pid, "sleep"):
 			return await.Permanent(errors.New("the child exited before the harness did"))

@@ -15,10 +15,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
-// The process spins on more threads than there are CPUs.
+// The threads of a process do not all stop at the same instant. The process spins on many threads, so that some of them are likely to be
+// waiting for a CPU when SIGSTOP arrives.
 func TestFreezeStopsEveryThread(t *testing.T) {
 	spinner := exec.Command(os.Args[0])
-	spinner.Env = append(os.Environ(), asSpinner+"=1", "GOMAXPROCS=8")
+	spinner.Env = append(os.Environ(), asSpinner+"=1", fmt.Sprintf("GOMAXPROCS=%d", spinnerThreads))
 	subprocess.SetProcessGroup(spinner)
 	check(t, spinner.Start())
 	pid := spinner.Process.Pid
@@ -58,7 +59,7 @@ func runningThreads(t *testing.T, pid int) []string {
 	for _, path := range stats {
 		text, err := os.ReadFile(path)
 		check(t, err)
-		if !bytes.Contains(text, []byte(") T ")) {
+		if !bytes.Contains(text, []byte(") T ")) { // the format is "TID (NAME) STATE ...", and T means stopped; see proc(5)
 			running = append(running, filepath.Base(filepath.Dir(path)))
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -27,7 +28,7 @@ func TestSweepKillsChildOfWrapper(t *testing.T) {
 	check(t, err)
 	pid, err := strconv.Atoi(strings.TrimSpace(line))
 	check(t, err)
-	defer subprocess.SignalGroup(wrapper.Process.Pid, 9) //nolint:errcheck // it may have been swept
+	defer subprocess.SignalGroup(wrapper.Process.Pid, syscall.SIGKILL) //nolint:errcheck // it may have been swept
 	check(t, wrapper.Process.Kill())
 	_ = wrapper.Wait() // it was killed
 

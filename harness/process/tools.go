@@ -60,13 +60,16 @@ func (r *Runtime) locateTools(ctx context.Context, etcd string) (dir, origin str
 	return dir, fmt.Sprintf("%s, with etcdutl %s (%s)", etcd, version, toolsOrigin), nil
 }
 
+// staleLinkAge is the age from which a dangling link is considered unused.
+const staleLinkAge = 24 * time.Hour
+
 // removeStaleLinks removes the directories of earlier runs whose etcdutl link is dangling. The path of the embedded tools is valid only
-// while the process that created the link is running. Recent directories are kept, because that process may be in a different PID
-// namespace. Errors are ignored, because the directories contain only links.
+// while the process that created the link is running. Links younger than staleLinkAge are kept, because that process may still be
+// running in a different PID namespace. Errors are ignored, because the directories contain only links.
 func removeStaleLinks(cacheDir, prefix string) {
 	for _, link := range glob.In(cacheDir, prefix+"*/etcdutl") {
 		info, err := os.Lstat(link)
-		if err != nil || time.Since(info.ModTime()) < 24*time.Hour {
+		if err != nil || time.Since(info.ModTime()) < staleLinkAge {
 			continue
 		}
 		if _, err := os.Stat(link); errors.Is(err, fs.ErrNotExist) {

@@ -29,9 +29,9 @@ func TestParse(t *testing.T) {
 		"quay.io/coreos/etcd:v3.6.1": {"quay.io/coreos/etcd:v3.6.1"},
 		"etcd":                       {"etcd"},
 	} {
-		lost, restored, err := Parse(text, base)
-		if err != nil || lost != want[0] || restored != want[1] {
-			t.Errorf("%q: got %q, %q, %v, want %q", text, lost, restored, err, want)
+		original, restored, err := Parse(text, base)
+		if err != nil || original != want[0] || restored != want[1] {
+			t.Errorf("%q: got %q, %q, %v, want %q", text, original, restored, err, want)
 		}
 	}
 	for _, text := range []string{"3", "3,6", "3.9", "3.6,", ",", "3.5,3.6,3.7", " 3.6"} {

@@ -23,30 +23,35 @@ func TestEveryReleaseIsKnown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, text := range requiredUpdates(strings.Fields(string(listed))[1:], newest(), string(nightly)) {
-		t.Error(text)
+	releases := strings.Fields(string(listed))[1:] // the first field is the module path
+	for _, change := range requiredUpdates(releases, newest(), string(nightly)) {
+		t.Error(change)
 	}
 }
 
 // requiredUpdates describes the change that is needed for each minor version whose newest release is not tested yet. Prereleases belong in
-// the nightly workflow.
+// the nightly workflow. releases holds module versions such as "v3.6.1", known is the result of newest, and nightly is the workflow's text.
 func requiredUpdates(releases, known []string, nightly string) (changes []string) {
-	newest := map[string]string{}
-	for _, version := range releases {
-		if minor := semver.MajorMinor(version); semver.Compare(version, newest[minor]) > 0 {
-			newest[minor] = version
+	newestByMinor := map[string]string{}
+	for _, tag := range releases {
+		if minor := semver.MajorMinor(tag); semver.Compare(tag, newestByMinor[minor]) > 0 {
+			newestByMinor[minor] = tag
 		}
 	}
-	oldest := "v" + known[len(known)-1]
-	for _, version := range releases {
+	oldestKnown := "v" + known[len(known)-1]
+	for _, tag := range releases {
+		minor := semver.MajorMinor(tag)
+		if newestByMinor[minor] != tag || semver.Compare(tag, oldestKnown) < 0 {
+			continue // superseded or no longer supported
+		}
+		version := strings.TrimPrefix(tag, "v")
 		switch {
-		case newest[semver.MajorMinor(version)] != version, semver.Compare(version, oldest) < 0:
-		case semver.Prerelease(version) != "":
-			if !strings.Contains(nightly, version[1:]) {
-				changes = append(changes, "new etcd release "+version[1:]+": test it in .github/workflows/nightly.yml")
+		case semver.Prerelease(tag) != "":
+			if !strings.Contains(nightly, version) {
+				changes = append(changes, "new etcd release "+version+": test it in .github/workflows/nightly.yml")
 			}
-		case Full(semver.MajorMinor(version)[1:]) != version[1:]:
-			changes = append(changes, "new etcd release "+version[1:]+": add it to newest() in harness/release/choice.go")
+		case Full(strings.TrimPrefix(minor, "v")) != version:
+			changes = append(changes, "new etcd release "+version+": add it to newest() in harness/release/choice.go")
 		}
 	}
 	return changes
