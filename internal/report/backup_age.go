@@ -104,7 +104,8 @@ func (r Report) lossSinceBackup() (short, text string) {
 	return formatAge(age), text + ")"
 }
 
-// ageLines states the backup's age and its source, for answers that are about something else. It returns nil if the age is unknown.
+// ageLines returns a line with the backup's age and its source. It supplements an answer to "How much is lost?" that does not state the age
+// itself. It returns nil if the age is unknown.
 func (r Report) ageLines() []string {
 	if r.Backup == nil {
 		return nil

@@ -27,7 +27,8 @@ func verifyConstants(t *testing.T, pattern string) (values []string) {
 			values = append(values, string(match[1]))
 		}
 	}
-	if len(values) < 10 {
+	const minMatches = 10 // fewer matches mean that the pattern no longer fits the declarations
+	if len(values) < minMatches {
 		t.Fatalf("%s matches only %q", pattern, values)
 	}
 	return values

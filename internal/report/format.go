@@ -17,7 +17,7 @@ func pluralize(n int64, noun string) string {
 // formatDuration formats a duration with about two significant digits: "3.1s", "28s", "1m52s".
 func formatDuration(d time.Duration) string {
 	switch {
-	case d < 9950*time.Millisecond:
+	case d < 9950*time.Millisecond: // a longer duration would be rounded to "10.0s"
 		return fmt.Sprintf("%.1fs", d.Seconds())
 	case d.Round(time.Second) < time.Minute:
 		return fmt.Sprintf("%.0fs", d.Seconds())
@@ -73,11 +73,12 @@ func formatTime(at time.Time) string {
 	return at.UTC().Format("2 January 2006 15:04:05 UTC")
 }
 
-// formatSize formats a number of bytes, rounded down to whole bytes, KiB or MiB.
+// formatSize formats a number of bytes, rounded down to whole bytes, KiB or MiB. It uses a larger unit only if at least two digits
+// remain.
 func formatSize(n int64) string {
 	units := []string{"bytes", "KiB", "MiB"}
-	for n >= 10<<10 && len(units) > 1 {
-		n >>= 10
+	for n >= 10*1024 && len(units) > 1 {
+		n /= 1024
 		units = units[1:]
 	}
 	return fmt.Sprintf("%d %s", n, units[0])

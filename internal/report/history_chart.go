@@ -46,6 +46,7 @@ type scale struct {
 // newHistoryCharts plots the runs, which must be sorted by time and must not be empty.
 func newHistoryCharts(rows []historyRow) *historyCharts {
 	axis := span{From: rows[0].At.UTC(), To: rows[len(rows)-1].At.UTC()}
+	// Pad each end by 2%, so that no point lies on an edge. The minimum keeps the axis of a single run from being empty.
 	margin := max(axis.length()/50, time.Minute)
 	axis = span{From: axis.From.Add(-margin), To: axis.To.Add(margin)}
 	// Draw the passed runs first, so that they never hide a failure.
@@ -88,6 +89,7 @@ type measurement struct {
 	scale  func(highest int64) scale
 }
 
+// plot returns the chart of the measurement. The chart has no points if no run has the measurement.
 func (m measurement) plot(axis span, rows []historyRow) chart {
 	c := chart{Title: m.title}
 	highest := slices.Max(mapSlice(rows, m.value))
@@ -95,7 +97,8 @@ func (m measurement) plot(axis span, rows []historyRow) chart {
 		return c
 	}
 	s := m.scale(highest)
-	steps := (highest-1)/s.step + 1
+	steps := (highest-1)/s.step + 1 // rounded up, so that the top grid line is at or above every value
+	// SVG coordinates grow downward: the top grid line is at 0%, and the value 0 is at 100%.
 	y := func(value float64) percent { return percent(100 - 100*value/float64(s.step)/float64(steps)) }
 	c.Levels = []level{{Y: y(0), Text: "0"}}
 	for i := int64(1); i <= steps; i++ {
@@ -122,7 +125,8 @@ func durationScale(highest int64) scale {
 	}
 }
 
-// sizeScale returns a scale whose step is 1, 2 or 5 times a power of ten, in the largest binary unit that gives whole numbers.
+// sizeScale returns a scale whose step is 1, 2 or 5 times a power of ten. Its unit is the largest binary unit in which highest exceeds 2,
+// or bytes if there is none, so that the axis has several steps with whole numbers.
 func sizeScale(highest int64) scale {
 	const maxSteps = 5
 	units := []string{"B", "KiB", "MiB", "GiB"}
@@ -146,17 +150,21 @@ const maxDateTicks = 7
 
 // dateTicks returns the marks of a calendar axis in UTC, at round minutes, hours, days or months.
 func dateTicks(axis span) (ticks []tick) {
+	const (
+		maxLabelX       = 95 // percent; a label further to the right would leave the page
+		maxTicksOnPhone = 3  // with more ticks, a phone hides every other label
+	)
 	times, layout := roundDates(axis)
 	for i, at := range times {
 		mark := tick{X: percent(100 * axis.at(at)), Text: at.Format(layout)}
-		if mark.X > 95 { // the label would leave the page
+		if mark.X > maxLabelX {
 			break
 		}
 		if mark.Text == "00:00" {
 			mark.Text = at.Format("2 Jan")
 		}
-		if i%2 == 1 && len(times) > 3 {
-			mark.Fit = "roomy"
+		if i%2 == 1 && len(times) > maxTicksOnPhone {
+			mark.Fit = "roomy" // shown only on wide screens
 		}
 		ticks = append(ticks, mark)
 	}

@@ -42,12 +42,12 @@ type historyView struct {
 	To         time.Time
 	Hosts      string
 	Tally      tally
-	Latest     *historyRow // nil if there are no runs
-	LastPassed *historyRow // nil if no run passed
-	RunsSince  int         // the number of runs after LastPassed
-	LongestGap span        // the longest time without a passed run
-	Median     time.Duration
-	Longest    time.Duration
+	Latest     *historyRow    // nil if there are no runs
+	LastPassed *historyRow    // nil if no run passed
+	RunsSince  int            // the number of runs after LastPassed
+	LongestGap span           // the longest time without a passed run
+	Median     time.Duration  // the median recovery time; 0 if no run measured one
+	Longest    time.Duration  // the longest recovery time; 0 if no run measured one
 	Charts     *historyCharts // nil if no run has a time
 	Months     []month        // newest first
 }
@@ -112,7 +112,8 @@ func newHistoryView(h History) historyView {
 
 // describeHosts lists the hosts, or counts them if there are many, as when each run has its own pod.
 func describeHosts(hosts []string) string {
-	if len(hosts) > 3 {
+	const maxListedHosts = 3
+	if len(hosts) > maxListedHosts {
 		return pluralize(int64(len(hosts)), "host")
 	}
 	return strings.Join(hosts, ", ")
@@ -169,8 +170,11 @@ func (t *tally) add(result Result) {
 	}
 }
 
-// Rate returns the share of runs that passed. It is rounded down, so that only a history without failures has 100%.
-func (t tally) Rate() string { return fmt.Sprintf("%g%%", float64(1000*t.Passed/max(t.Runs, 1))/10) }
+// Rate returns the share of runs that passed. It is rounded down to 0.1%, so that it is 100% only if every run passed.
+func (t tally) Rate() string {
+	perMille := 1000 * t.Passed / max(t.Runs, 1)
+	return fmt.Sprintf("%g%%", float64(perMille)/10)
+}
 
 // String returns the counts, for example "29 of 31 passed, 2 failed".
 func (t tally) String() string {

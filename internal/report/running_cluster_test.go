@@ -17,11 +17,8 @@ func TestInconsistentClusterHeadline(t *testing.T) {
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if want := "\nFAILED\n" + headline + "\nWould it come back?  YES       5 keys on 3 of 3 members, checksums match\n"; !strings.Contains(
-		text.String(),
-		want,
-	) ||
-		strings.Count(text.String(), "inconsistent") != 1 {
+	want := "\nFAILED\n" + headline + "\nWould it come back?  YES       5 keys on 3 of 3 members, checksums match\n"
+	if !strings.Contains(text.String(), want) || strings.Count(text.String(), "inconsistent") != 1 {
 		t.Errorf("want %q in:\n%s", want, text.String())
 	}
 	if err := WriteHTML(&page, Page{Report: r}); err != nil || !strings.Contains(page.String(), "<h1><strong>"+headline) {
