@@ -27,7 +27,7 @@ type Locator struct {
 // Located is a cluster whose members have been looked up one by one.
 type Located struct {
 	Restored
-	// Named is the number of members that the given URLs identify, or 0 if a URL may lead to several members.
+	// Named is the number of distinct given URLs, each of which is taken to be one member. It is 0 if a URL may lead to several members.
 	Named int
 }
 
@@ -69,7 +69,8 @@ func (l *Locator) Locate(ctx context.Context, given fetch.Living, marked Marked,
 	return located, err
 }
 
-// addSeparate records servers that are not part of the cluster.
+// addSeparate adds servers that are not part of the cluster to l.Recovery. A server is listed in Apart if it has the cluster's ID, and in
+// Elsewhere otherwise.
 func (l Located) addSeparate(servers []fetch.MemberStatus, cluster identity.ClusterID) {
 	result := l.Recovery
 	for _, server := range evidenceStatuses(servers, recovery.Source{}) {
@@ -196,10 +197,13 @@ func (s *search) find(ctx context.Context, member *pb.Member) fetch.MemberStatus
 	return status
 }
 
+// findVoter returns the member's status at a given URL that leads only to this member, or else at one of its advertised URLs.
 func (s *search) findVoter(ctx context.Context, member *pb.Member) fetch.MemberStatus {
-	at := slices.IndexFunc(s.steady, func(r fetch.MemberStatus) bool { return r.Member == identity.MemberID(member.ID) && !s.isSeparate(r) })
-	if at >= 0 && len(s.responses) >= s.voters() {
-		return s.steady[at]
+	steadyIndex := slices.IndexFunc(s.steady, func(r fetch.MemberStatus) bool {
+		return r.Member == identity.MemberID(member.ID) && !s.isSeparate(r)
+	})
+	if steadyIndex >= 0 && len(s.responses) >= s.voters() {
+		return s.steady[steadyIndex]
 	}
 	// With fewer URLs than members, a given URL may be a load balancer with session affinity, so prefer an advertised URL.
 	status := s.faultAtGiven(member)
@@ -208,8 +212,8 @@ func (s *search) findVoter(ctx context.Context, member *pb.Member) fetch.MemberS
 			return status
 		}
 	}
-	if at >= 0 {
-		return s.steady[at]
+	if steadyIndex >= 0 {
+		return s.steady[steadyIndex]
 	}
 	return status
 }
@@ -252,7 +256,7 @@ func (s *search) tryAdvertised(ctx context.Context, member *pb.Member, url strin
 	isMember := func(status fetch.MemberStatus) bool {
 		return status.Cluster == s.marked.Reference.Cluster && status.Member == identity.MemberID(member.ID) && !s.isSeparate(status)
 	}
-	status := surveyAccepted(ctx, s.given, []string{url}, func(url string) (fetch.MemberStatus, bool) {
+	statuses := surveyAccepted(ctx, s.given, []string{url}, func(url string) (fetch.MemberStatus, bool) {
 		status := identify(ctx, s.given, url)
 		switch {
 		case status.Fault != "":
@@ -268,12 +272,12 @@ func (s *search) tryAdvertised(ctx context.Context, member *pb.Member, url strin
 		return status, true
 	})
 	switch {
-	case len(status) == 0:
+	case len(statuses) == 0:
 		return failedStatus(url, fetch.ErrUnreachable)
-	case status[0].Fault == "" && !isMember(status[0]):
-		return unexpectedMember(status[0])
+	case statuses[0].Fault == "" && !isMember(statuses[0]):
+		return unexpectedMember(statuses[0])
 	}
-	return status[0]
+	return statuses[0]
 }
 
 // separateClusters returns the servers that run as different clusters at the given URLs and, if members are missing from the list, at the
@@ -288,7 +292,7 @@ func (s *search) separateClusters(ctx context.Context, wantVoters int) (servers 
 	statuses := surveyAccepted(ctx, s.given, former, func(url string) (fetch.MemberStatus, bool) {
 		status := identify(ctx, s.given, url)
 		status.Name = cmp.Or(status.Name, s.locator.verified[url])
-		return status, false
+		return status, false // rejecting every URL prevents a login
 	})
 	for _, status := range slices.Concat(statuses, s.responses, s.sampled) {
 		isKnown := slices.ContainsFunc(servers, func(other fetch.MemberStatus) bool {

@@ -23,10 +23,10 @@ type guardedMember struct {
 	pb.UnimplementedKVServer
 	pb.UnimplementedWatchServer
 	auth   bool
-	keys   int64 // 1 if the member has the marker key
+	marker int64 // hasMarker or lacksMarker
 	logins atomic.Int32
-	// watchers supplies the headers of the next watch responses, as if other servers had sent them.
-	watchers chan *pb.ResponseHeader
+	// watchHeaders supplies the headers of the next watch responses, as if other servers had sent them.
+	watchHeaders chan *pb.ResponseHeader
 }
 
 func (m *guardedMember) Authenticate(context.Context, *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
@@ -42,7 +42,7 @@ func (m *guardedMember) Status(ctx context.Context, request *pb.StatusRequest) (
 }
 
 func (m *guardedMember) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return &pb.RangeResponse{Header: m.header, Count: m.keys}, nil
+	return &pb.RangeResponse{Header: m.header, Count: m.marker}, nil
 }
 
 func (m *guardedMember) Watch(stream pb.Watch_WatchServer) error {
@@ -51,20 +51,26 @@ func (m *guardedMember) Watch(stream pb.Watch_WatchServer) error {
 	}
 	header := m.header
 	select {
-	case header = <-m.watchers:
+	case header = <-m.watchHeaders:
 	default:
 	}
 	return stream.Send(&pb.WatchResponse{Header: header, Created: true, Canceled: true})
 }
 
+// Whether a fake member has the marker key, expressed as the count in its response to a range request.
+const (
+	lacksMarker = 0
+	hasMarker   = 1
+)
+
 // pair starts member a of cluster 9 at revision 20, and a second server that responds with the given header at member b's advertised URL.
-// It returns the options for connecting to a.
-func pair(t *testing.T, auth bool, header *pb.ResponseHeader, keys int64) (target fetch.Living, second *guardedMember, secondURL string) {
+// marker is hasMarker or lacksMarker, and applies to the second server. The returned target has only a's URL.
+func pair(t *testing.T, auth bool, header *pb.ResponseHeader, marker int64) (target fetch.Living, second *guardedMember, secondURL string) {
 	t.Helper()
 	list := []*pb.Member{{ID: 1, Name: "a"}, {ID: 2, Name: "b"}}
-	first := &guardedMember{auth: auth, keys: 1}
+	first := &guardedMember{auth: auth, marker: hasMarker}
 	first.header = &pb.ResponseHeader{ClusterId: 9, MemberId: 1, Revision: 20}
-	second = &guardedMember{auth: auth, keys: keys, watchers: make(chan *pb.ResponseHeader, samples)}
+	second = &guardedMember{auth: auth, marker: marker, watchHeaders: make(chan *pb.ResponseHeader, samples)}
 	second.header = header
 	for i, m := range []*guardedMember{first, second} {
 		m.list = list
@@ -88,21 +94,21 @@ func TestLocateUsesOnlyMembersOfTheMarkedCluster(t *testing.T) {
 	for name, c := range map[string]struct {
 		auth   bool
 		header *pb.ResponseHeader
-		keys   int64
+		marker int64
 		used   bool
 	}{
-		"member":                          {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1, true},
-		"member with login":               {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1, true},
-		"different cluster":               {false, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, 1, false},
-		"different cluster with login":    {true, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, 1, false},
-		"different member with login":     {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 3, Revision: 20}, 1, false},
-		"same IDs without the keys":       {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 0, false},
-		"same IDs at a later revision":    {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 21}, 0, false},
-		"same IDs at an earlier revision": {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 19}, 0, false},
+		"member":                          {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, hasMarker, true},
+		"member with login":               {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, hasMarker, true},
+		"different cluster":               {false, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, hasMarker, false},
+		"different cluster with login":    {true, &pb.ResponseHeader{ClusterId: 8, MemberId: 2, Revision: 20}, hasMarker, false},
+		"different member with login":     {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 3, Revision: 20}, hasMarker, false},
+		"same IDs without the keys":       {false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, lacksMarker, false},
+		"same IDs at a later revision":    {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 21}, lacksMarker, false},
+		"same IDs at an earlier revision": {true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 19}, lacksMarker, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			target, second, _ := pair(t, c.auth, c.header, c.keys)
+			target, second, _ := pair(t, c.auth, c.header, c.marker)
 			restored := locate(t, &Locator{}, target, 2)
 			if used := restored.Cluster.Size() == 2; used != c.used || slices.Contains(restored.Recovery.Unreached, "b") == c.used {
 				t.Errorf("got members %+v, want b to be used: %t", restored.Recovery.Members, c.used)
@@ -135,13 +141,13 @@ func verifiedLocator(url string) *Locator {
 
 func TestLocateAtVerifiedURL(t *testing.T) {
 	t.Run("a member with different data is still compared", func(t *testing.T) {
-		target, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, 0)
+		target, _, url := pair(t, true, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 7}, lacksMarker)
 		if located := locate(t, verifiedLocator(url), target, 2); located.Cluster.Size() != 2 {
 			t.Errorf("got members %+v, want both", located.Recovery.Members)
 		}
 	})
 	t.Run("a separate cluster is reported without a login", func(t *testing.T) {
-		target, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, 1)
+		target, second, url := pair(t, true, &pb.ResponseHeader{ClusterId: 8, MemberId: 5, Revision: 20}, hasMarker)
 		located := locate(t, verifiedLocator(url), target, 3)
 		if len(located.Recovery.Elsewhere) != 1 || second.logins.Load() > 0 {
 			t.Errorf("got members %+v after %d logins, want one elsewhere and no login", located.Recovery.Members, second.logins.Load())
@@ -150,7 +156,7 @@ func TestLocateAtVerifiedURL(t *testing.T) {
 }
 
 func TestLocateDoesNotCountLearners(t *testing.T) {
-	target, second, _ := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
+	target, second, _ := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, hasMarker)
 	second.list[1].IsLearner = true
 	located := locate(t, &Locator{}, target, 2)
 	if located.Recovery.Voters() != 1 || UnreachableError(located.Recovery.Members) != nil {
@@ -159,7 +165,7 @@ func TestLocateDoesNotCountLearners(t *testing.T) {
 }
 
 func TestLocateIgnoresURLThatSeveralMembersAdvertise(t *testing.T) {
-	target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
+	target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, hasMarker)
 	second.list[0].ClientURLs = []string{url}
 	located := locate(t, &Locator{}, target, 2)
 	if err := UnreachableError(located.Recovery.Members); !errors.Is(err, ErrMemberUnreachable) {
@@ -177,11 +183,11 @@ func TestLocateDistinguishesLoadBalancerFromReplacedServer(t *testing.T) {
 		"restored during the lookup": {[]*pb.ResponseHeader{own, other, other, other, other}, true},
 		"load balancer":              {[]*pb.ResponseHeader{other, own, other, own, other}, false},
 	} {
-		target, second, url := pair(t, false, own, 1)
+		target, second, url := pair(t, false, own, hasMarker)
 		target.Endpoints = append(target.Endpoints, url)
 		second.list[1].ClientURLs = []string{closed(t)} // the given URL is the member's only address
 		for _, header := range c.headers {
-			second.watchers <- header
+			second.watchHeaders <- header
 		}
 		var locator Locator
 		if locate(t, &locator, target, 2).Cluster.Size() != 1 {
@@ -194,7 +200,7 @@ func TestLocateDistinguishesLoadBalancerFromReplacedServer(t *testing.T) {
 }
 
 func TestLocateCountsNamedMembers(t *testing.T) {
-	target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, 1)
+	target, second, url := pair(t, false, &pb.ResponseHeader{ClusterId: 9, MemberId: 2, Revision: 20}, hasMarker)
 	if named := locate(t, &Locator{}, target, 0).Named; named != 1 {
 		t.Errorf("member's own URL: got %d identified members, want 1", named)
 	}
@@ -214,7 +220,7 @@ func TestChooseSendsPasswordOnlyToMembers(t *testing.T) {
 		if !isMember {
 			header.MemberId = 5
 		}
-		target, second, _ := pair(t, true, header, 0)
+		target, second, _ := pair(t, true, header, lacksMarker)
 		chosen, err := Choose(t.Context(), target)
 		if err != nil {
 			t.Fatal(err)

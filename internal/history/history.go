@@ -196,7 +196,7 @@ func (h *History) follower(ctx context.Context) (*harness.Member, error) {
 	return h.pick(voters.Without(leader.Name())), nil
 }
 
-// via returns the member that receives the next request.
+// via returns the member that receives the next request. Successive calls alternate between the leader and a random follower.
 func (h *History) via(ctx context.Context) (*harness.Member, error) {
 	if h.viaLeader = !h.viaLeader; h.viaLeader {
 		return h.Cluster().Leader(ctx, h.Timeout)
@@ -204,7 +204,7 @@ func (h *History) via(ctx context.Context) (*harness.Member, error) {
 	return h.follower(ctx)
 }
 
-// request is one or more requests to a member.
+// request calls etcd's API, once or several times, through a client that is connected to a single member.
 type request func(context.Context, *clientv3.Client) error
 
 // send sends a request to a member and retries it during an election.
@@ -232,7 +232,7 @@ func (h *History) sendNext(ctx context.Context, r request) error {
 func (h *History) onEach(ctx context.Context, check func(context.Context, *harness.Member, *clientv3.Client) error) error {
 	for _, m := range h.Cluster().Members() {
 		err := h.send(ctx, m, func(ctx context.Context, client *clientv3.Client) error {
-			if _, err := client.Get(ctx, keyPrefix); err != nil {
+			if _, err := client.Get(ctx, keyPrefix); err != nil { // a linearizable read waits until the member has caught up
 				return fmt.Errorf("read from %s: %w", m.Name(), err)
 			}
 			return check(ctx, m, client)
@@ -244,8 +244,8 @@ func (h *History) onEach(ctx context.Context, check func(context.Context, *harne
 	return nil
 }
 
-// keyPrefix is the prefix of the keys in this package's requests. None of these keys is ever created, because the ledger would not explain
-// the revision.
+// keyPrefix is the prefix of the keys in this package's requests. None of these keys is ever created, because that would add a revision
+// that is missing from the workload's ledger.
 const keyPrefix = "/history/"
 
 // inOrder runs the steps until one fails.

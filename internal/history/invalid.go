@@ -13,7 +13,7 @@ import (
 // unknownID is the ID of a member that does not exist.
 const unknownID = 0xdead
 
-// attempt is a request that etcd must reject.
+// attempt is a request with a description, for checking whether etcd accepts or rejects it.
 type attempt struct {
 	action string // completes the phrase "a request to"
 	send   request

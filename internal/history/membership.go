@@ -242,6 +242,8 @@ const (
 	staleReadWindow = 3 * time.Second
 	// staleReadTimeout limits one of these reads.
 	staleReadTimeout = 200 * time.Millisecond
+	// staleReadInterval is the pause between these reads.
+	staleReadInterval = 20 * time.Millisecond
 )
 
 // resign asks the leader to remove itself from the cluster.
@@ -279,7 +281,7 @@ func checkNoStaleRead(ctx context.Context, removed *harness.Member, probe *harne
 		_, _ = removed.Wait(ctx) // also returns when the window ends
 		cancel()
 	}()
-	for ; ctx.Err() == nil; await.Sleep(ctx, 20*time.Millisecond) {
+	for ; ctx.Err() == nil; await.Sleep(ctx, staleReadInterval) {
 		applied, err := other.Revision(ctx)
 		if err != nil {
 			continue

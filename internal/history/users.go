@@ -48,7 +48,7 @@ func (h *History) Users(ctx context.Context) error {
 
 func (h *History) authEnabled() bool { return h.Root != harness.Login{} }
 
-// asRestrictedUser is a harness.DialOption.
+// asRestrictedUser is a harness.DialOption that logs in as the restricted user, whose password is derived from root's.
 func (h *History) asRestrictedUser(access *harness.Access) {
 	access.Login = harness.Login{User: restrictedName, Password: restrictedName + h.Root.Password}
 }

@@ -23,8 +23,12 @@ const canaryPrefix = "etcd-drill/canary/"
 
 const canaryKey = canaryPrefix + "interrupt"
 
-// settleTimeout limits the wait for every member to accept a write, exit or get stuck. Detecting a stuck member takes 14 s.
+// settleTimeout limits the wait for every member to accept a write, exit or get stuck. Detecting a stuck member takes 14 s
+// (see stuckTimeouts).
 const settleTimeout = 2 * time.Minute
+
+// pollInterval is the pause between checks of the started members, and between attempts to write to them.
+const pollInterval = 100 * time.Millisecond
 
 // classify waits until every member has accepted a write, exited or become stuck, and returns the worst result. oldDigest is the digest
 // of the members' old data, if they had any. replaced is set if that data must be gone, because the recovery has succeeded.
@@ -34,7 +38,7 @@ func (f *Finder) classify(ctx context.Context, members []*memberProcess, oldDige
 	for _, m := range members {
 		go m.write(writeCtx)
 	}
-	condition := await.Condition{Name: "members to accept a write, exit or stall", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
+	condition := await.Condition{Name: "members to accept a write, exit or stall", Interval: pollInterval, Timeout: settleTimeout}
 	err = await.Until(ctx, condition, func(ctx context.Context) error {
 		worst = verify.Ending{Kind: verify.Complete}
 		var pendingErr error
@@ -80,7 +84,7 @@ func (f *Finder) classifyMember(ctx context.Context, m *memberProcess, members [
 
 // write retries a write on the member until it is acknowledged, which shows that the member has applied it.
 func (m *memberProcess) write(ctx context.Context) {
-	_ = await.Until(ctx, await.Condition{Name: "a write", Interval: 100 * time.Millisecond}, func(ctx context.Context) error {
+	_ = await.Until(ctx, await.Condition{Name: "a write", Interval: pollInterval}, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second) // etcd's own request timeout is 7 s
 		defer cancel()
 		_, err := m.client.Put(ctx, canaryKey, "written")
@@ -92,7 +96,8 @@ func (m *memberProcess) write(ctx context.Context) {
 	})
 }
 
-// compare compares the member's keyspace with the backup and with its old data.
+// compare compares the member's keyspace with the backup and with its old data. It sets f.wantDigest from the first keyspace that has as
+// many keys as the backup and is not the old data.
 func (f *Finder) compare(ctx context.Context, m *memberProcess, oldDigest string) (verify.Ending, error) {
 	keys, digest, err := m.read(ctx)
 	if err != nil {

@@ -24,7 +24,10 @@ type oldData struct {
 func (o oldData) exists() bool { return o.dir != "" }
 
 const (
+	// oldKeys is the number of keys in the old data. Writing them must exceed the snapshot count in frequentSnapshots.
 	oldKeys = 25
+	// oldKeysTimeout limits one attempt to write the old keys and read them back.
+	oldKeysTimeout = 30 * time.Second
 	// frequentSnapshots makes the old members take Raft snapshots, as members in production have. Otherwise, etcd could rebuild the whole
 	// database from the WAL, which would hide a recovery that separates the two.
 	frequentSnapshots = "--snapshot-count=10"
@@ -52,7 +55,7 @@ func (f *Finder) createOldData(ctx context.Context, cluster Cluster, members []M
 		return oldData{}, err
 	}
 	err = f.withMembers(ctx, oldMembers, old.dir, logDir, func(started []*memberProcess) error {
-		condition := await.Condition{Name: "the members to accept writes", Interval: 100 * time.Millisecond, Timeout: settleTimeout}
+		condition := await.Condition{Name: "the members to accept writes", Interval: pollInterval, Timeout: settleTimeout}
 		return await.Until(ctx, condition, func(ctx context.Context) (err error) {
 			old.digest, err = writeOldKeys(ctx, started)
 			return err
@@ -72,14 +75,14 @@ func writeOldKeys(ctx context.Context, members []*memberProcess) (digest string,
 			return "", await.Permanent(errors.Join(fmt.Errorf("%s exited: %s", m.Name, ending.Text), err))
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, oldKeysTimeout)
 	defer cancel()
 	for i := range oldKeys {
 		if _, err := members[0].client.Put(ctx, fmt.Sprintf("etcd-drill/old/%d", i), "written before the recovery"); err != nil {
 			return "", err
 		}
 	}
-	for _, m := range members {
+	for _, m := range members { // a member acknowledges a write only after it has applied all earlier writes
 		if _, err := m.client.Put(ctx, canaryKey, "written"); err != nil {
 			return "", err
 		}

@@ -96,11 +96,11 @@ func CheckRequested(ctx context.Context, requested string) error {
 }
 
 // notInPathError returns an error that explains where to get the version. An empty version stands for the version of the user's cluster.
-// The backup's own image is suggested but never run automatically, because a backup is untrusted input. The same applies to the path
-// in running, which is the result of runningBinary.
+// The backup's own image is suggested but never run automatically, because a backup is untrusted input. running is the path of a
+// kube-apiserver that is running on this machine, or empty. It is also only suggested.
 func notInPathError(version, image, running string) error {
 	wanted := "version " + version
-	release := "v" + strings.TrimPrefix(trimSuffix(version), "v")
+	release := "v" + strings.TrimPrefix(upstreamVersion(version), "v")
 	switch strings.Count(release, ".") {
 	case 0: // unknown version
 		wanted = "your cluster's version"
@@ -122,15 +122,16 @@ func notInPathError(version, image, running string) error {
 
 // isRelease reports whether version equals wanted or, if wanted has no patch number, belongs to that minor release.
 func isRelease(version, wanted string) bool {
-	if trimSuffix(version) == trimSuffix(wanted) {
+	if upstreamVersion(version) == upstreamVersion(wanted) {
 		return true
 	}
 	omitsPatch := strings.Count(wanted, ".") == 1
 	return omitsPatch && semver.MajorMinor(version) == wanted
 }
 
-// trimSuffix removes a distribution's suffix from a version, because the suffix differs between an image's tag and its binary.
-func trimSuffix(version string) string {
+// upstreamVersion removes a distribution's suffix, such as "+rke2r1" or "-eks-1", from a version. The suffix differs between an image's
+// tag and its binary.
+func upstreamVersion(version string) string {
 	if end := strings.IndexAny(version, "-+"); end >= 0 {
 		return version[:end]
 	}

@@ -70,6 +70,7 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	if result.Unread, err = server.Explain(ctx, resources, comparison.Missing); err != nil {
 		return result, err
 	}
+	// An object that the lists omitted still counts as read if Explain did not report it as unread.
 	result.Objects = comparison.Same + len(comparison.Missing) - len(result.Unread)
 	result.Wrong = append(comparison.Lost, comparison.Changed...)
 	settings, err := server.Settings(ctx)

@@ -110,10 +110,10 @@ func (f Facts) CheckVersion(binary Binary) error {
 	switch {
 	case server < backup:
 		return fmt.Errorf("kube-apiserver %s is too old for this backup of Kubernetes %s; use --kube-apiserver %s",
-			binary.Version, f.Version, trimSuffix(f.Version))
+			binary.Version, f.Version, upstreamVersion(f.Version))
 	case f.Exact && server > backup+1:
 		return fmt.Errorf("kube-apiserver %s is too new for this backup of Kubernetes %s (upgrades cannot skip a minor version); "+
-			"use --kube-apiserver %s", binary.Version, f.Version, trimSuffix(f.Version))
+			"use --kube-apiserver %s", binary.Version, f.Version, upstreamVersion(f.Version))
 	}
 	return nil
 }
