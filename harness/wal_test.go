@@ -33,8 +33,14 @@ func TestCheckWAL(t *testing.T) {
 				disk.file = ""
 			}
 			err := checkWAL(t.Context(), disk, c.flags)
-			if c.hint == "" && err != nil || c.hint != "" && (!errors.Is(err, ErrNoLog) || !strings.Contains(err.Error(), c.hint)) {
-				t.Errorf("got %v, want ErrNoLog with %q (or no error if that is empty)", err, c.hint)
+			if c.hint == "" {
+				if err != nil {
+					t.Errorf("got %v, want no error", err)
+				}
+				return
+			}
+			if !errors.Is(err, ErrNoLog) || !strings.Contains(err.Error(), c.hint) {
+				t.Errorf("got %v, want ErrNoLog with %q", err, c.hint)
 			}
 		})
 	}

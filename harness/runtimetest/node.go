@@ -57,7 +57,8 @@ func testNodeLifecycle(t *testing.T, rt harness.Runtime) {
 	m.put("key", value)
 	before := time.Now()
 	exit := m.stop(harness.Terminate)
-	if exit.OOM || exit.At.Before(before.Add(-time.Minute)) || exit.At.After(time.Now().Add(time.Minute)) {
+	const maxClockSkew = time.Minute // the exit time may come from the clock of a container engine or a Kubernetes node
+	if exit.OOM || exit.At.Before(before.Add(-maxClockSkew)) || exit.At.After(time.Now().Add(maxClockSkew)) {
 		t.Errorf("got exit %+v, want no OOM kill and a time near %s", exit, time.Now())
 	}
 	if db := m.fetch(backendPath); !strings.Contains(string(db), value) {
@@ -84,6 +85,7 @@ func testNodeLifecycle(t *testing.T, rt harness.Runtime) {
 	}
 }
 
+// checkRunning checks that the node has not exited, which it infers from Wait blocking until a short timeout.
 func checkRunning(f *fixture, m *member) {
 	f.t.Helper()
 	ctx, cancel := context.WithTimeout(f.ctx, 200*time.Millisecond)

@@ -21,42 +21,59 @@ import (
 type fakeAuthServer struct {
 	pb.UnimplementedAuthServer
 	pb.UnimplementedKVServer
-	passwords map[string][]string
+	passwords map[string][]string // accepted passwords by user name
 
-	anyPassword     bool
-	rejectPasswords bool
-	allowAll        bool
-	denyAll         bool
+	anyPassword     bool // every login succeeds
+	rejectPasswords bool // every login fails
+	allowAll        bool // every user may access every key
+	denyAll         bool // only root may access keys
 }
 
-func (g *fakeAuthServer) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
-	if !g.anyPassword && (g.rejectPasswords || !slices.Contains(g.passwords[r.Name], r.Password)) {
+func (s *fakeAuthServer) Authenticate(_ context.Context, r *pb.AuthenticateRequest) (*pb.AuthenticateResponse, error) {
+	if !s.anyPassword && (s.rejectPasswords || !slices.Contains(s.passwords[r.Name], r.Password)) {
 		return nil, rpctypes.ErrGRPCAuthFailed
 	}
 	return &pb.AuthenticateResponse{Token: r.Name}, nil
 }
 
 // authorize returns an error unless the calling user may read or write the key.
-func (g *fakeAuthServer) authorize(ctx context.Context, key []byte, write bool) error {
+func (s *fakeAuthServer) authorize(ctx context.Context, key []byte, write bool) error {
 	md, _ := metadata.FromIncomingContext(ctx)
-	user := md[rpctypes.TokenFieldNameGRPC][0]
-	allowed := !write && strings.HasPrefix(string(key), readerPrefix) || user == editorName && strings.HasPrefix(string(key), editorPrefix)
-	if allowed && !g.denyAll || user == RootName || g.allowAll {
+	user := md[rpctypes.TokenFieldNameGRPC][0] // Authenticate uses the user name as the token
+	readerRoleAllows := !write && strings.HasPrefix(string(key), readerPrefix)
+	editorRoleAllows := user == editorName && strings.HasPrefix(string(key), editorPrefix)
+	allowed := (readerRoleAllows || editorRoleAllows) && !s.denyAll
+	if allowed || user == RootName || s.allowAll {
 		return nil
 	}
 	return rpctypes.ErrGRPCPermissionDenied
 }
 
-func (g *fakeAuthServer) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
-	return &pb.RangeResponse{Header: &pb.ResponseHeader{}}, g.authorize(ctx, r.Key, false)
+func (s *fakeAuthServer) Range(ctx context.Context, r *pb.RangeRequest) (*pb.RangeResponse, error) {
+	return &pb.RangeResponse{Header: &pb.ResponseHeader{}}, s.authorize(ctx, r.Key, false)
 }
 
-func (g *fakeAuthServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
-	return &pb.DeleteRangeResponse{Header: &pb.ResponseHeader{}}, g.authorize(ctx, r.Key, true)
+func (s *fakeAuthServer) DeleteRange(ctx context.Context, r *pb.DeleteRangeRequest) (*pb.DeleteRangeResponse, error) {
+	return &pb.DeleteRangeResponse{Header: &pb.ResponseHeader{}}, s.authorize(ctx, r.Key, true)
 }
 
-func (g *fakeAuthServer) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
-	return &pb.TxnResponse{Header: &pb.ResponseHeader{}}, g.authorize(ctx, r.Failure[0].GetRequestPut().Key, true)
+func (s *fakeAuthServer) Txn(ctx context.Context, r *pb.TxnRequest) (*pb.TxnResponse, error) {
+	return &pb.TxnResponse{Header: &pb.ResponseHeader{}}, s.authorize(ctx, r.Failure[0].GetRequestPut().Key, true)
+}
+
+// serve runs the server until the test ends, and returns its URL.
+func (s *fakeAuthServer) serve(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	pb.RegisterAuthServer(server, s)
+	pb.RegisterKVServer(server, s)
+	go func() { _ = server.Serve(listener) }() // returns after Stop
+	t.Cleanup(server.Stop)
+	return "http://" + listener.Addr().String()
 }
 
 func TestLoginCheckerDetectsDefects(t *testing.T) {
@@ -67,47 +84,39 @@ func TestLoginCheckerDetectsDefects(t *testing.T) {
 		text   string
 	}{
 		"no defect":      {func(*fakeAuthServer) {}, "", ""},
-		"any password":   {func(g *fakeAuthServer) { g.anyPassword = true }, verify.Unprotected, "accepts"},
-		"lost passwords": {func(g *fakeAuthServer) { g.rejectPasswords = true }, verify.Changed, "had before the disaster"},
-		"previous password": {func(g *fakeAuthServer) {
-			g.passwords[editorName] = append(g.passwords[editorName], previousLogin(editorName, root).Password)
+		"any password":   {func(s *fakeAuthServer) { s.anyPassword = true }, verify.Unprotected, "accepts"},
+		"lost passwords": {func(s *fakeAuthServer) { s.rejectPasswords = true }, verify.Changed, "had before the disaster"},
+		"previous password": {func(s *fakeAuthServer) {
+			s.passwords[editorName] = append(s.passwords[editorName], previousLogin(editorName, root).Password)
 		}, verify.Unprotected, "previous password"},
-		"a deleted user": {func(g *fakeAuthServer) {
-			g.passwords[deletedName] = []string{loginOf(deletedName, root).Password}
+		"a deleted user": {func(s *fakeAuthServer) {
+			s.passwords[deletedName] = []string{loginOf(deletedName, root).Password}
 		}, verify.Unprotected, "deleted user"},
-		"permissions not enforced": {func(g *fakeAuthServer) { g.allowAll = true }, verify.Unprotected, "none of the user's roles"},
-		"lost permissions":         {func(g *fakeAuthServer) { g.denyAll = true }, verify.Denied, "roles allow it"},
+		"permissions not enforced": {func(s *fakeAuthServer) { s.allowAll = true }, verify.Unprotected, "none of the user's roles"},
+		"lost permissions":         {func(s *fakeAuthServer) { s.denyAll = true }, verify.Denied, "roles allow it"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			listener, err := net.Listen("tcp", "127.0.0.1:0")
-			if err != nil {
-				t.Fatal(err)
-			}
-			server := grpc.NewServer()
 			fake := &fakeAuthServer{passwords: map[string][]string{root.User: {root.Password}}}
 			for _, name := range []string{readerName, editorName} {
 				fake.passwords[name] = []string{loginOf(name, root).Password}
 			}
 			c.defect(fake)
-			pb.RegisterAuthServer(server, fake)
-			pb.RegisterKVServer(server, fake)
-			go func() { _ = server.Serve(listener) }() // returns after Stop
-			defer server.Stop()
+			url := fake.serve(t)
 			attempts := 0
-			l := &loginChecker{member: "m1", root: root, dial: func(_ context.Context, login harness.Login) (*clientv3.Client, error) {
+			checker := &loginChecker{member: "m1", root: root, dial: func(_ context.Context, login harness.Login) (*clientv3.Client, error) {
 				attempts++
 				if attempts%2 == 1 {
 					return nil, context.DeadlineExceeded // every other login times out, as on a busy machine
 				}
-				return harness.Dial("http://"+listener.Addr().String(), harness.Access{Login: login})
+				return harness.Dial(url, harness.Access{Login: login})
 			}}
-			if err := l.check(t.Context()); err != nil {
+			if err := checker.check(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			if (len(l.violations) == 0) != (c.kind == "") {
-				t.Fatalf("got violations %v, want kind %q", l.violations, c.kind)
+			if (len(checker.violations) == 0) != (c.kind == "") {
+				t.Fatalf("got violations %v, want kind %q", checker.violations, c.kind)
 			}
-			for _, found := range l.violations {
+			for _, found := range checker.violations {
 				if found.Kind != c.kind || found.Member != "m1" || !strings.Contains(found.Text, c.text) {
 					t.Errorf("got %+v, want kind %q on m1 with text containing %q", found, c.kind, c.text)
 				}

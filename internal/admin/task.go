@@ -31,7 +31,7 @@ func Save(ctx context.Context, client *clientv3.Client) error {
 
 // Compact compacts the cluster at its current revision and waits until the member has removed the old revisions.
 func Compact(ctx context.Context, client *clientv3.Client) error {
-	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly())
+	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly()) // any key will do: only the revision in the header is used
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func StartMidway(
 	if err := runOnMember(ctx, cluster.Members()[0], task); err != nil {
 		return 0, 0, err
 	}
-	duration = max(time.Since(start), time.Millisecond)
+	duration = max(time.Since(start), time.Millisecond) // Int64N requires a positive argument
 	for _, m := range cluster.Members() {
 		wg.Go(func() { _ = runOnMember(ctx, m, task) }) // a fault may interrupt the task
 	}

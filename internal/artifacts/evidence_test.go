@@ -8,22 +8,22 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// The shortcut must never hide a difference. A file that differs, is unreadable or was not collected must be left to verify.Judge.
+// verify.Judge skips the files that markIdentical marks, so a file that differs, is unreadable or was not collected must not be marked.
 func TestMarkIdentical(t *testing.T) {
 	for name, c := range map[string]struct {
-		source            bool // whether the evidence includes a backup
-		member            string
+		source            bool   // whether the evidence includes a backup
+		content           string // of m1's history and keyspace files; empty for no files
 		extent            verify.Extent
 		history, keyspace bool // expected SameHistory and SameKeyspace
 	}{
-		"identical":            {source: true, member: "content", history: true, keyspace: true},
-		"different":            {source: true, member: "Content"},
-		"truncated":            {source: true, member: "conten"},
+		"identical":            {source: true, content: "content", history: true, keyspace: true},
+		"different":            {source: true, content: "Content"},
+		"truncated":            {source: true, content: "conten"},
 		"missing":              {source: true},
-		"keys only":            {source: true, member: "content", extent: verify.KeysOnly, keyspace: true},
-		"hash only":            {source: true, member: "content", extent: verify.HashOnly},
-		"identical, no backup": {member: "content", history: true, keyspace: true},
-		"different, no backup": {member: "Content"},
+		"keys only":            {source: true, content: "content", extent: verify.KeysOnly, keyspace: true},
+		"hash only":            {source: true, content: "content", extent: verify.HashOnly},
+		"identical, no backup": {content: "content", history: true, keyspace: true},
+		"different, no backup": {content: "Content"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := Folder(t.TempDir())
@@ -39,15 +39,16 @@ func TestMarkIdentical(t *testing.T) {
 				}
 			}
 			ev := verify.Evidence{Restored: []verify.Member{{Name: "m1", ReadAt: 9, Extent: c.extent}}}
-			if reference := "m0"; c.source {
+			if c.source {
 				ev.Source = &verify.Source{}
 				write(BackupName, "content")
 			} else {
+				const reference = "m0" // without a backup, m1 is compared with another member
 				ev.Restored = append([]verify.Member{{Name: reference, ReadAt: 9}}, ev.Restored...)
 				write(reference, "content")
 			}
-			if c.member != "" {
-				write("m1", c.member)
+			if c.content != "" {
+				write("m1", c.content)
 			}
 			f.addStreams(&ev)
 			last := ev.Restored[len(ev.Restored)-1]

@@ -111,8 +111,8 @@ func (e *Events) withLowerBound(rto report.RTO) report.RTO {
 // BackupRecovery returns the recovery time of a backup check, counted from opening the backup. For a snapshot of a running cluster, it
 // counts from the end of the save, because in a real disaster the snapshot would already exist.
 //
-// Preparing etcd is not part of the recovery, but it has to follow the backup's check, which determines the version. The earlier components
-// are therefore shifted forward to close that gap.
+// The time spent preparing etcd (EventChecked to EventPlanned) is excluded. Preparation cannot happen in advance, because checking the
+// backup determines the etcd version. To leave no gap, the start and all components before the preparation are moved later by its duration.
 func (e *Events) BackupRecovery(fromRunningCluster bool) report.RTO {
 	if !e.At(EventHandedOver).IsZero() {
 		return e.externalRecovery()

@@ -12,17 +12,17 @@ import (
 
 // The run is in format 3, and its evidence is inconclusive.
 func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
-	now := verify.Inconclusive
+	same := verify.Inconclusive // a stored outcome that matches the evidence
 	for name, c := range map[string]struct {
 		verdict, report verify.Outcome // empty for no file
 		want            string
 	}{
-		"both":            {now, now, "verdict on the data: inconclusive, same as the stored verdict"},
-		"no report":       {now, "", "verdict on the data: inconclusive, same as the stored verdict"},
+		"both":            {same, same, "verdict on the data: inconclusive, same as the stored verdict"},
+		"no report":       {same, "", "verdict on the data: inconclusive, same as the stored verdict"},
 		"neither":         {"", "", "verdict on the data: inconclusive; the stored verdict was missing"},
-		"verdict changed": {verify.Damaged, now, "verdict on the data: inconclusive; the stored verdict was damaged"},
-		"verdict deleted": {"", now, "verdict on the data: inconclusive; the stored verdict was missing"},
-		"report changed":  {now, verify.Intact, "verdict on the data: inconclusive; the verdict in report.json was intact"},
+		"verdict changed": {verify.Damaged, same, "verdict on the data: inconclusive; the stored verdict was damaged"},
+		"verdict deleted": {"", same, "verdict on the data: inconclusive; the stored verdict was missing"},
+		"report changed":  {same, verify.Intact, "verdict on the data: inconclusive; the verdict in report.json was intact"},
 		"both changed": {verify.Damaged, verify.Intact,
 			"verdict on the data: inconclusive; the stored verdict was damaged; the verdict in report.json was intact"},
 		"changed, no report": {verify.Damaged, "", "verdict on the data: inconclusive; the stored verdict was damaged"},
@@ -49,7 +49,8 @@ func TestJudgeAgainComparesWithStoredVerdict(t *testing.T) {
 			if got := result.Agreement(); got != c.want {
 				t.Errorf("got %q, want %q", got, c.want)
 			}
-			if got := result.Report.Verdict.Outcome; got == verify.Damaged != (c.verdict == verify.Damaged) {
+			wantDamaged := c.verdict == verify.Damaged // in format 3, a worse stored verdict is kept
+			if got := result.Report.Verdict.Outcome; (got == verify.Damaged) != wantDamaged {
 				t.Errorf("got outcome %s, want damaged only if the stored verdict is", got)
 			}
 		})

@@ -3,7 +3,6 @@ package artifacts
 import (
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -79,6 +78,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 	}
 }
 
+// extract extracts the runs of a release, identified by its commit hash, from testdata and returns their parent directory.
 func extract(t *testing.T, release string) string {
 	t.Helper()
 	compressed, err := os.Open(filepath.Join("testdata", release+".tar.zst"))
@@ -93,7 +93,7 @@ func extract(t *testing.T, release string) string {
 	defer plain.Close()
 	dir := t.TempDir()
 	tar := exec.CommandContext(t.Context(), "tar", "-C", dir, "-xf", "-")
-	tar.Stdin = io.Reader(plain)
+	tar.Stdin = plain
 	if out, err := tar.CombinedOutput(); err != nil {
 		t.Fatalf("extract: %v: %s", err, out)
 	}

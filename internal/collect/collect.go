@@ -40,10 +40,11 @@ type Reader struct {
 	// FirstKey is the key of the first write to the recovered cluster. Members are read at a revision before that write, and its watch
 	// event shows that a member's history has been received completely.
 	FirstKey string
-	// Large is set for a large backup. Histories, keyspaces and leases are then stored compressed, and Source also divides the keyspace into
-	// pages.
+	// Large is set for a large backup. Histories, keyspaces and leases are then stored compressed, and Reader.Source also divides the
+	// backup's keyspace into pages for range requests.
 	Large bool
-	// SourceRead, if not nil, is closed when Source has succeeded with Large set. Members waits for it, and then requests those pages.
+	// SourceRead, if not nil, is closed when Reader.Source has succeeded with Large set. Reader.Members waits for it, and then reads
+	// each member's keyspace in the same pages.
 	SourceRead <-chan struct{}
 }
 

@@ -53,7 +53,25 @@ func (c digestingCodec) Unmarshal(data mem.BufferSlice, message any) error {
 	return nil
 }
 
-// decodeResponse decodes a RangeResponse (api/etcdserverpb/rpc.proto). The result does not refer to message.
+// Field numbers of RangeResponse (api/etcdserverpb/rpc.proto).
+const (
+	rangeHeaderField = 1
+	rangeKvsField    = 2
+	rangeMoreField   = 3
+	rangeCountField  = 4
+)
+
+// Field numbers of KeyValue (api/mvccpb/kv.proto).
+const (
+	kvKeyField            = 1
+	kvCreateRevisionField = 2
+	kvModRevisionField    = 3
+	kvVersionField        = 4
+	kvValueField          = 5
+	kvLeaseField          = 6
+)
+
+// decodeResponse decodes a RangeResponse into resp. It keeps no reference to message, because gRPC reuses the buffer.
 func (c digestingCodec) decodeResponse(message []byte, resp *pb.RangeResponse) error {
 	resp.Reset()
 	for f, err := range protofield.All(message) {
@@ -61,16 +79,16 @@ func (c digestingCodec) decodeResponse(message []byte, resp *pb.RangeResponse) e
 			return err
 		}
 		switch f.Number {
-		case 1:
+		case rangeHeaderField:
 			resp.Header = &pb.ResponseHeader{}
 			err = proto.Unmarshal(f.Bytes, resp.Header)
-		case 2:
+		case rangeKvsField:
 			kv := &mvccpb.KeyValue{}
 			resp.Kvs = append(resp.Kvs, kv)
 			err = c.decodeKeyValue(f.Bytes, kv)
-		case 3:
+		case rangeMoreField:
 			resp.More = f.Varint != 0
-		case 4:
+		case rangeCountField:
 			resp.Count = int64(f.Varint)
 		}
 		if err != nil {
@@ -80,7 +98,7 @@ func (c digestingCodec) decodeResponse(message []byte, resp *pb.RangeResponse) e
 	return nil
 }
 
-// decodeKeyValue decodes a KeyValue (api/mvccpb/kv.proto).
+// decodeKeyValue decodes a KeyValue into kv, with the value's digest in place of the value.
 func (c digestingCodec) decodeKeyValue(message []byte, kv *mvccpb.KeyValue) error {
 	var value []byte // an empty value is not sent, but has a digest
 	for f, err := range protofield.All(message) {
@@ -88,17 +106,17 @@ func (c digestingCodec) decodeKeyValue(message []byte, kv *mvccpb.KeyValue) erro
 			return err
 		}
 		switch f.Number {
-		case 1:
+		case kvKeyField:
 			kv.Key = bytes.Clone(f.Bytes)
-		case 2:
+		case kvCreateRevisionField:
 			kv.CreateRevision = int64(f.Varint)
-		case 3:
+		case kvModRevisionField:
 			kv.ModRevision = int64(f.Varint)
-		case 4:
+		case kvVersionField:
 			kv.Version = int64(f.Varint)
-		case 5:
+		case kvValueField:
 			value = f.Bytes
-		case 6:
+		case kvLeaseField:
 			kv.Lease = int64(f.Varint)
 		}
 	}

@@ -19,6 +19,14 @@ const (
 	fingerprintTimeout = 20 * time.Second
 	// removedExitTimeout is how long a removed member may take to exit after it starts.
 	removedExitTimeout = 15 * time.Second
+	// killTimeout is how long the old member may take to exit after it is killed.
+	killTimeout = 30 * time.Second
+	// fingerprintAttemptTimeout limits one attempt to read a fingerprint. Attempts are repeated until fingerprintTimeout.
+	fingerprintAttemptTimeout = 5 * time.Second
+	// oldMemberPollTimeout limits one poll of the old member. It is a fraction of fenceWindow, because a fenced member may not respond.
+	oldMemberPollTimeout = 300 * time.Millisecond
+	// peerRequestsTimeout limits the total time of the peer requests to one new member.
+	peerRequestsTimeout = 5 * time.Second
 )
 
 // FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
@@ -75,7 +83,7 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 
 // kill kills the member, even if ctx is canceled.
 func kill(ctx context.Context, m *harness.Member) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), 30*time.Second)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), killTimeout)
 	defer cancel()
 	_, err := m.Kill(ctx)
 	return err
@@ -133,7 +141,7 @@ func fingerprintCluster(ctx context.Context, cluster *harness.Cluster, earlier [
 
 // fingerprintMember returns the member's fingerprint, with the hash at hashRevision, or at the current revision if hashRevision is 0.
 func fingerprintMember(ctx context.Context, m *harness.Member, hashRevision int64) (f fingerprint, err error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, fingerprintAttemptTimeout)
 	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {
@@ -188,7 +196,7 @@ func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fen
 
 // pollOldMember records whether the old member serves a read or reports a leader. A fenced member does neither.
 func pollOldMember(ctx context.Context, probe *harness.Probe, fence *verify.Fence) {
-	ctx, cancel := context.WithTimeout(ctx, 300*time.Millisecond)
+	ctx, cancel := context.WithTimeout(ctx, oldMemberPollTimeout)
 	defer cancel()
 	if _, err := probe.Read(ctx, harness.Serializable); err == nil || errors.Is(err, harness.ErrForeignCluster) {
 		fence.OldServed = true
@@ -201,7 +209,7 @@ func pollOldMember(ctx context.Context, probe *harness.Probe, fence *verify.Fenc
 // sendPeerRequests sends peer requests to a new member, with the old cluster ID and, as a control, with the new ID. It stores the HTTP
 // status codes in result. The status of a request that gets no response remains 0.
 func (c FenceCheck) sendPeerRequests(ctx context.Context, m *harness.Member, result *verify.FenceAnswer) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, peerRequestsTimeout)
 	defer cancel()
 	if resp, err := m.AskAsPeer(ctx, c.Old.ID(), c.Version); err == nil {
 		result.ToOldID = resp.Status

@@ -50,13 +50,17 @@ func TestEarlyProgressNotificationIsIgnored(t *testing.T) {
 		})},
 	})
 	check(t, err)
-	defer client.Close()  //nolint:errcheck // the test is over by then
-	for i := range 1500 { // more than etcd sends in one response
+	defer client.Close() //nolint:errcheck // the test is over by then
+	const (
+		writes       = 1500       // more than etcd sends in one response
+		lastRevision = writes + 1 // an empty cluster is at revision 1
+	)
+	for i := range writes {
 		_, err := client.Put(ctx, "k", fmt.Sprint(i))
 		check(t, err)
 	}
-	if v, err := readBack(ctx, client, 1501, 0); err != nil || v.Records != 1500 {
-		t.Errorf("got %d records and error %v, want 1500 records", v.Records, err)
+	if v, err := readBack(ctx, client, lastRevision, 0); err != nil || v.Records != writes {
+		t.Errorf("got %d records and error %v, want %d records", v.Records, err, writes)
 	}
 	_, err = client.Compact(ctx, 1000)
 	check(t, err)
