@@ -50,7 +50,8 @@ func fits(lines []string, width int) bool {
 	return !slices.ContainsFunc(lines, func(line string) bool { return wrap.Columns(strings.TrimRight(line, " ")) > width })
 }
 
-// labeledRow returns a row's first cell, followed by indented lines with the other cells and their headers. Empty cells are omitted.
+// labeledRow returns a row's first cell, followed by indented lines with the other cells and their headers. Cells that are empty or
+// "-" are omitted. An all-caps header is shown in lower case, except in the first column, where it is omitted.
 func labeledRow(header, row []string, width int) []string {
 	lines := []string{row[0]}
 	if header[0] != strings.ToUpper(header[0]) {

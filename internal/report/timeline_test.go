@@ -82,14 +82,16 @@ func TestLostWritesHaveLowestRevisions(t *testing.T) {
 		entries = append(entries, call(1, 2, ledger.Acknowledged, revision))
 	}
 	entries = append(entries, call(1, 2, ledger.Unknown, 0))
+	const noopWorker = 77 // identifies the no-op among the entries
 	noop := call(1, 2, ledger.Acknowledged, 101)
-	noop.Owns, noop.Worker = false, 77 // a no-op delete reports the revision of an earlier write
+	noop.Owns = false // a no-op delete reports the revision of an earlier write
+	noop.Worker = noopWorker
 	lost := histogramOf(r, whole(), append(entries, noop)...).lost
 	if len(lost) != maxShownLost {
 		t.Fatalf("got %d lost writes, want %v", len(lost), maxShownLost)
 	}
 	for i, e := range lost {
-		if e.Revision != int64(101+i) || e.Worker == 77 {
+		if e.Revision != int64(101+i) || e.Worker == noopWorker {
 			t.Errorf("index %d: got revision %d from worker %d, want revision %v", i, e.Revision, e.Worker, int64(101+i))
 		}
 	}
@@ -158,10 +160,12 @@ func TestMemberLanes(t *testing.T) {
 	}
 }
 
+// laneText formats each segment of a lane as its CSS class and its start and end in seconds.
 func laneText(l lane) string {
+	const secondsPerPercent = buckets / 100.0
 	var parts []string
 	for _, part := range l.Parts {
-		parts = append(parts, fmt.Sprintf("%s %.0f-%.0f", part.Class, part.X*1.6, (part.X+part.Width)*1.6))
+		parts = append(parts, fmt.Sprintf("%s %.0f-%.0f", part.Class, part.X*secondsPerPercent, (part.X+part.Width)*secondsPerPercent))
 	}
 	return l.Name + ": " + strings.Join(parts, ", ")
 }

@@ -119,17 +119,17 @@ func (s situation) checkQuorum() error {
 	if members == nil || s.force {
 		return nil
 	}
-	const useLine = "If the other nodes have already been restored, run the --plan command that the first node printed."
+	const planAdvice = "If the other nodes have already been restored, run the --plan command that the first node printed."
 	advice := replaceAdvice(s.self)
 	switch last := s.local.last(); {
 	case last.fits(s.source, s.members) && last.clusterID() == members[0].cluster:
 		advice = fmt.Sprintf("The cluster has already been restored from this backup. Restore any remaining nodes with --plan %s.\n%s",
 			last.plan, advice)
-	case !s.createsPlan:
+	case !s.createsPlan: // the user has already specified a plan, so there is no need to suggest one
 	case members[0].sharesMember(s.source):
-		advice += "\n" + useLine
+		advice += "\n" + planAdvice
 	default:
-		advice = "The cluster's member IDs differ from the backup's, so it has probably been restored already. " + useLine + "\n" + advice
+		advice = "The cluster's member IDs differ from the backup's, so it has probably been restored already. " + planAdvice + "\n" + advice
 	}
 	return fmt.Errorf("%w (cluster %s: %s), so it does not need a restore.\n%s\n"+
 		"To roll the whole cluster back to the backup and lose all later writes, add --force",
@@ -228,7 +228,7 @@ func (s situation) localNotices() (notices []notice) {
 		notices = append(notices, noticef(noticeNewerData,
 			"The local data is newer than the backup: it is at revision %d, but the backup is at revision %d.%s",
 			revision, s.source.RestorePoint, alternative))
-	case !continues && revision > 1:
+	case !continues && revision > 1: // an empty database is at revision 1
 		notices = append(notices, noticef(noticeOtherData,
 			"The local data (revision %d) does not appear to share the backup's history. Check that this is the right backup.", revision))
 	}
@@ -257,12 +257,13 @@ func (s situation) isRestored() bool {
 		return false
 	}
 	members := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool { return m.cluster != last.clusterID() })
-	if s.force && hasQuorum(members) {
+	if s.force && hasQuorum(members) { // the user wants to roll the restored cluster back again
 		return false
 	}
 	if !s.local.locked {
 		return neverRan(last.plan, s.local.live)
 	}
 	own, found := survey{members: members}.at(s.self.PeerURLs)
+	// A running member is unchanged if it has never had quorum (see listed.ClientURLs) or has not applied any writes.
 	return found && (len(own.self.ClientURLs) == 0 || own.revision == last.plan.revision)
 }

@@ -35,7 +35,11 @@ func (s *situation) see(name string, l lineage) *sighting {
 	return &s.running.members[len(s.running.members)-1]
 }
 
-// database describes the data of the plan's cluster after the given number of writes. A negative number means that it never had quorum.
+// noQuorum is the argument of situation.database for a cluster that never had quorum.
+const noQuorum = -1
+
+// database describes the data of the plan's cluster after the given number of writes, or noQuorum. Its Raft log has one entry per member
+// from the restore, one from the first leader, and one per write. With noQuorum, it has only the entries from the restore.
 func (s *situation) database(writes int64) recovery.Source {
 	source := recovery.Source{RestorePoint: s.plan.revision + max(writes, 0), RaftIndex: uint64(int64(len(s.members)) + writes + 1)}
 	for _, m := range s.members {
@@ -85,7 +89,7 @@ func TestRefusals(t *testing.T) {
 			want:    ErrMemberLost,
 			forced:  ErrMemberLost,
 		},
-		"an undone plan that never ran": {arrange: func(s *situation) { s.record(datadir.Undo, s.database(-1)) }},
+		"an undone plan that never ran": {arrange: func(s *situation) { s.record(datadir.Undo, s.database(noQuorum)) }},
 		"an undone plan that ran": {
 			arrange: func(s *situation) { s.record(datadir.Undo, s.database(0)) },
 			want:    ErrPlanUndone,

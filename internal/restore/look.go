@@ -63,6 +63,7 @@ func (op *operation) look(ctx context.Context, b backup, s *situation) error {
 	if err := s.running.classify(ctx, b, planned, op.local.earlierClusters()); err != nil {
 		return err
 	}
+	// Compare histories only if the local data may be related to the backup. Otherwise, s.localContinues stays false.
 	live := op.local.live
 	restoredHere := slices.ContainsFunc(op.local.jobs, func(j job) bool { return createdBy(j.plan, live) })
 	if !restoredHere && !overlap(live.MemberIDs(), b.source.MemberIDs()) {

@@ -55,7 +55,7 @@ func TestOtherPlanOnOtherMembers(t *testing.T) {
 }
 
 func TestEarlierPlanReplacesOnlyAnUnusedRestore(t *testing.T) {
-	for writes, want := range map[int64]error{-1: nil, 0: ErrStalePlan} {
+	for writes, want := range map[int64]error{noQuorum: nil, 0: ErrStalePlan} {
 		s := newSituation(t)
 		s.record(datadir.Restore, recovery.Source{})
 		s.local.live = s.database(writes)

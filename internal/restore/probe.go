@@ -79,9 +79,10 @@ type sighting struct {
 	clientURL string // empty if it does not serve clients, or not at a URL that works from here
 	quorum    bool   // it has served a linearizable read
 	revision  int64  // 0 if unknown
-	sample    []offline.Put
+	// sample holds the latest write to each of its first sampleKeys keys. It is empty if they could not be read.
+	sample []offline.Put
 
-	lineage lineage
+	lineage lineage // otherCluster until survey.classify or survey.expecting sets it
 }
 
 // name returns the member's name and address for use in messages.
@@ -199,7 +200,7 @@ func (c Credentials) readData(ctx context.Context, s *sighting, clientURLs []str
 
 // readDataAt is readData for one URL. It fails if the member does not respond there.
 func (c Credentials) readDataAt(ctx context.Context, s *sighting, clientURL string) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*probeTimeout) // for the two reads below
 	defer cancel()
 	if err := checkListening(ctx, clientURL); err != nil {
 		return err

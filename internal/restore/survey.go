@@ -28,6 +28,7 @@ type survey struct {
 	unidentified []unidentified
 }
 
+// unidentified is a failed attempt to identify the server at a URL.
 type unidentified struct {
 	url     string
 	err     error
@@ -97,7 +98,7 @@ func (s *surveyor) identify(ctx context.Context, addresses map[string][]string) 
 }
 
 // identifyOne identifies the member at a peer URL. If the server rejects the request, which may be because peers have their own CA, it
-// tries the client URLs.
+// tries the client URLs. The sighting is valid only if the second result's err is nil. That err is errSilent if nothing responds.
 func (s *surveyor) identifyOne(ctx context.Context, peerURL string, clientURLs []string) (sighting, unidentified) {
 	member, err := s.probePeer(ctx, peerURL)
 	failure := unidentified{url: peerURL, err: err}
@@ -127,7 +128,7 @@ func (s *survey) addMember(m sighting) {
 }
 
 // run identifies the members at the expected addresses and in those members' lists, and reads their state. It does not read the state of
-// members whose cluster ID is skip.
+// members whose cluster ID is skip, which is 0 to read all of them.
 func (s *surveyor) run(ctx context.Context, skip identity.ClusterID) (survey, error) {
 	found := s.identify(ctx, s.addresses)
 	added := map[string][]string{} // members that joined after the backup
@@ -196,11 +197,11 @@ func (s *survey) classify(ctx context.Context, b backup, planned identity.Cluste
 		case slices.Contains(earlier, m.cluster):
 			m.lineage = oldCluster
 		default:
-			continues, err := m.continues(ctx, b)
+			descends, err := m.descendsFrom(ctx, b)
 			if err != nil {
 				return fmt.Errorf("compare %s with the backup: %w", m.name(), err)
 			}
-			if continues {
+			if descends {
 				m.lineage = oldCluster
 			}
 		}
@@ -208,11 +209,11 @@ func (s *survey) classify(ctx context.Context, b backup, planned identity.Cluste
 	return nil
 }
 
-// continues reports whether the member belongs to the cluster that the backup was taken from, or to one that was restored from it.
+// descendsFrom reports whether the member belongs to the cluster that the backup was taken from, or to one that was restored from it.
 //
 // IDs are not enough to tell. They depend only on the peer URLs and the token, so a node that starts on an empty data directory with its
 // original flags, as kubeadm's first node does, gets the old IDs again. Only its data shows the difference.
-func (s sighting) continues(ctx context.Context, b backup) (bool, error) {
+func (s sighting) descendsFrom(ctx context.Context, b backup) (bool, error) {
 	if s.quorum && s.revision > 0 && s.revision < b.source.RestorePoint {
 		return false, nil
 	}
