@@ -66,18 +66,18 @@ type deprecatedResults struct {
 	difference Difference
 }
 
-func callDeprecated(t *testing.T, older, newer Digested) (a deprecatedResults) {
+func callDeprecated(t *testing.T, older, newer Digested) (results deprecatedResults) {
 	t.Helper()
 	worker := testWorker(t, "serve")
 	paths := []string{older.Source.Path, newer.Source.Path}
 	var errs [3]error
-	a.continues, errs[0] = Continues(t.Context(), worker, paths[0], paths[1])
-	a.sameOrigin, errs[1] = SameOrigin(t.Context(), worker, paths[0], paths[1])
-	a.difference, errs[2] = DifferenceOf(t.Context(), worker, paths[0], paths[1])
+	results.continues, errs[0] = Continues(t.Context(), worker, paths[0], paths[1])
+	results.sameOrigin, errs[1] = SameOrigin(t.Context(), worker, paths[0], paths[1])
+	results.difference, errs[2] = DifferenceOf(t.Context(), worker, paths[0], paths[1])
 	if err := errors.Join(errs[:]...); err != nil {
 		t.Fatal(err)
 	}
-	return a
+	return results
 }
 
 // Both clusters have the same name, URL and token, and therefore the same member ID.

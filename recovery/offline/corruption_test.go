@@ -1,7 +1,6 @@
 package offline
 
 import (
-	"encoding/binary"
 	"errors"
 	"path/filepath"
 	"slices"
@@ -9,6 +8,7 @@ import (
 	"testing"
 
 	bolt "go.etcd.io/bbolt"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
 
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -117,7 +117,8 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 func TestCheckWarnsAboutCorruptMetaPage(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 20)
-	flipBit(t, b.DB, 20)
+	const metaByte = 20 // offset of a byte that the first meta page's checksum covers
+	flipBit(t, b.DB, metaByte)
 	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
 	if err != nil || len(source.Warnings) != 2 || !strings.Contains(source.Warnings[0], "meta page 0") {
 		t.Errorf("got %v and warnings %q, want one about the meta page and NoChecksum", err, source.Warnings)
@@ -223,10 +224,7 @@ func TestCheckWarnsAboutMissingRevision(t *testing.T) {
 			t.Fatal(err)
 		}
 		err = db.Update(func(tx *bolt.Tx) error {
-			at := make([]byte, 17)
-			binary.BigEndian.PutUint64(at, uint64(b.Live.Revision-int64(offset)))
-			at[8] = '_'
-			return tx.Bucket(schema.Key.Name()).Delete(at)
+			return tx.Bucket(schema.Key.Name()).Delete(storedRevision(b.Live.Revision - int64(offset)))
 		})
 		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
@@ -266,16 +264,19 @@ func TestCheckWarnsAboutLearner(t *testing.T) {
 	}
 }
 
+// storedRevision encodes a main revision, with sub revision 0, as etcd stores it in the database.
+func storedRevision(rev int64) []byte {
+	return mvcc.RevToBytes(mvcc.Revision{Main: rev}, mvcc.NewRevBytes())
+}
+
+// editMeta stores a revision under key in the "meta" bucket of the database at path.
 func editMeta(t *testing.T, path string, key []byte, rev int64) {
 	t.Helper()
 	db, err := bolt.Open(path, 0o600, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	stored := make([]byte, 17)
-	binary.BigEndian.PutUint64(stored, uint64(rev))
-	stored[8] = '_'
-	err = db.Update(func(tx *bolt.Tx) error { return tx.Bucket(schema.Meta.Name()).Put(key, stored) })
+	err = db.Update(func(tx *bolt.Tx) error { return tx.Bucket(schema.Meta.Name()).Put(key, storedRevision(rev)) })
 	if err := errors.Join(err, db.Close()); err != nil {
 		t.Fatal(err)
 	}

@@ -21,7 +21,10 @@ func newWorkerError(task string, state *os.ProcessState, output *tail) *recovery
 	return &recovery.WorkerError{Verb: task, Kind: kindOfDeath(state, output.reason), How: exitStatus, Last: output.lines()}
 }
 
-// kindOfDeath classifies a worker's death by its signal or by reason, the line that the Go runtime prints before it exits with code 2
+// goCrashExitCode is the code with which the Go runtime exits after a panic or a fatal error.
+const goCrashExitCode = 2
+
+// kindOfDeath classifies a worker's death by its signal or by reason, the line that the Go runtime prints when it crashes
 // (runtime/panic.go, signal_unix.go, stack.go and mem_linux.go).
 func kindOfDeath(state *os.ProcessState, reason string) recovery.DeathKind {
 	hasPrefix := func(prefixes ...string) bool {
@@ -33,7 +36,7 @@ func kindOfDeath(state *os.ProcessState, reason string) recovery.DeathKind {
 		return recovery.DeathFault
 	case status.Signaled():
 		return recovery.DeathKilled
-	case state.ExitCode() != 2:
+	case state.ExitCode() != goCrashExitCode:
 		return recovery.DeathExit
 	case hasPrefix("panic: "):
 		return recovery.DeathPanic
@@ -65,8 +68,8 @@ func (t *tail) lines() []string {
 }
 
 const (
-	tailLines    = 6
-	maxLineBytes = 4 << 10
+	tailLines    = 6       // number of lines that a tail retains
+	maxLineBytes = 4 << 10 // size at which buffered output without a newline is treated as a line
 )
 
 // Write implements io.Writer and never fails.

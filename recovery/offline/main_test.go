@@ -39,20 +39,21 @@ func TestMain(m *testing.M) {
 		_, _ = Check(context.Background(), w, recovery.DBCopy, os.Args[0])
 	case "panic", "fault", "fatal", "overflow", "starve", "stop", "spin":
 		die(os.Getenv(workerEnv))
-	case "talks on":
-		_ = worker.Encode(os.Stdout, worker.Response{Failure: &worker.Failure{Why: strings.Repeat("and ", 5<<20)}}) // the parent reports it
-	case "mute":
+	case "talks on": // sends a 20 MiB response, which exceeds the message size limit
+		_ = worker.Encode(os.Stdout, worker.Response{Failure: &worker.Failure{Why: strings.Repeat("and ", 5<<20)}})
+	case "mute": // exits successfully without a response
 		fmt.Fprintln(os.Stderr, "nothing to say")
 	}
 	os.Exit(0)
 }
 
-func testWorker(t *testing.T, kind string) Worker {
+// testWorker returns a Worker that runs this test binary in one of the modes that TestMain handles. The "serve" mode is the real worker.
+func testWorker(t *testing.T, mode string) Worker {
 	t.Helper()
 	binary, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	log := slog.New(slog.NewTextHandler(t.Output(), &slog.HandlerOptions{Level: slog.LevelDebug}))
-	return Worker{Path: binary, Env: []string{workerEnv + "=" + kind}, Log: log, Scratch: t.TempDir()}
+	return Worker{Path: binary, Env: []string{workerEnv + "=" + mode}, Log: log, Scratch: t.TempDir()}
 }

@@ -84,7 +84,8 @@ const (
 	metaByte  = 20 // offset of a byte that a meta page's checksum covers
 )
 
-// half returns half of n, rounded down to a multiple of 512.
+// half returns half of n, rounded down to a multiple of 512. Adding hashBytes to such a size makes etcdutl assume that the file ends with a
+// checksum.
 func half(n int) int { return n / 1024 * 512 }
 
 func randomize(data []byte) ([]byte, error) {

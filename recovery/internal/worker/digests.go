@@ -23,7 +23,7 @@ func writeDigests(tx *bolt.Tx, path string) error {
 		sum.Write(r.bucketValue)
 		var digest RecordDigest
 		copy(digest[:RevisionBytes], r.bucketKey)
-		sum.Sum(digest[:RevisionBytes]) // appends in place
+		sum.Sum(digest[:RevisionBytes]) // appends to the revision, which fills the rest of digest
 		_, err := out.Write(digest[:])
 		return err
 	})

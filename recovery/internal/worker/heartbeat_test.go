@@ -12,6 +12,7 @@ func TestHeartbeatOf(t *testing.T) {
 	field := func(number protowire.Number, text []byte) []byte {
 		return protowire.AppendBytes(protowire.AppendTag(nil, number, protowire.BytesType), text)
 	}
+	// The nesting is runtime.Unknown.raw (2), Lease.spec (2), LeaseSpec.renewTime (4) and the time's seconds (1).
 	stamp := protowire.AppendVarint(protowire.AppendTag(nil, 1, protowire.VarintType), uint64(renewed.Unix()))
 	lease := append(field(1, []byte("metadata")), field(2, append(field(1, []byte("holder")), field(4, stamp)...))...)
 	object := append([]byte("k8s\x00"), append(field(1, []byte("type")), field(2, lease)...)...)
@@ -71,8 +72,8 @@ func TestHeartbeatsIgnoreOneFastClock(t *testing.T) {
 func TestHeartbeatsStopped(t *testing.T) {
 	now := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
 	for name, c := range map[string]struct {
-		between int
-		after   int
+		between int // other records before each renewal
+		after   int // other records after the last renewal
 		want    bool
 	}{
 		"moved away": {20, 5000, true}, "running": {20, 20, false}, "running, with a busy client": {5000, 5000, false},

@@ -16,9 +16,11 @@ const (
 	// recentRecords is how many of a database's last records a peek reads. Kubernetes components renew their Leases every ten seconds, so some
 	// of these records are heartbeats.
 	recentRecords = 500
-	// sharedRecords is the maximum number of records that isForked compares. It is large enough that some of them survive compaction in a
-	// later backup.
-	sharedRecords = 20_000
+	// maxComparedRecords is the maximum number of records that isForked compares. It is large enough that some of them survive compaction in
+	// a later backup.
+	maxComparedRecords = 20_000
+	// enoughEqualRecords is the number of identical records after which isForked concludes that the databases share one history.
+	enoughEqualRecords = 500
 )
 
 // PeekTask requests just enough information to determine which database is the newest. A few pages of each are read in place.
@@ -96,7 +98,7 @@ func peekDatabase(tx *bolt.Tx, source *recovery.Source) error {
 			return err
 		}
 		source.Records++
-		if len(value) == 0 {
+		if len(value) == 0 { // a bump's placeholder
 			source.BumpedTo = max(source.BumpedTo, record.rev.Main)
 		}
 		source.RestorePoint = max(source.RestorePoint, record.rev.Main)
@@ -120,12 +122,12 @@ func isForked(older, newer *bolt.Tx) bool {
 	}
 	key, value := records.Last()
 	same := 0
-	for seen := 0; key != nil && seen < sharedRecords && same < recentRecords; seen++ {
+	for seen := 0; key != nil && seen < maxComparedRecords && same < enoughEqualRecords; seen++ {
 		other := newerRecords.Get(key)
 		switch {
 		case other != nil && bytes.Equal(value, other):
 			same++
-		case other != nil || mvcc.BytesToRev(key).Main > compacted:
+		case other != nil || mvcc.BytesToRev(key).Main > compacted: // different, or missing although no compaction could have removed it
 			return true
 		}
 		key, value = records.Prev()

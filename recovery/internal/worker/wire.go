@@ -26,9 +26,9 @@ type CheckTask struct {
 	// Copy is the path for the worker's private copy. The parent removes its directory, even if the worker crashes. If it is empty, the
 	// backup is read in place.
 	Copy string
-	// Digests is the path of a new file for the RecordDigest of every record. It may be empty.
+	// Digests is the path of a new file for the RecordDigest of every record. If it is empty, no digests are written.
 	Digests string
-	// Canary is a key whose value is a timestamp. It may be empty.
+	// Canary is the key whose timestamp becomes the manifest's Heartbeat (see offline.WithCanary). It is empty if there is no such key.
 	Canary string
 }
 
@@ -59,15 +59,19 @@ type Extraction struct {
 
 // Response is the message that a worker writes to its standard output before it exits. A worker that crashes writes none.
 type Response struct {
-	Source   *recovery.Source
+	// Source is the result of a CheckTask.
+	Source *recovery.Source
+	// Contents is the result of an ExtractTask.
 	Contents *recovery.Contents
-	Peeked   []recovery.Source
+	// Peeked contains a partial manifest for each of PeekTask.Paths, in the same order.
+	Peeked []recovery.Source
 	// Forked is the result of comparing the Older and Newer databases of a PeekTask.
 	Forked bool
 	// MissingKeys is the result of that comparison if PeekTask.Keys is set.
 	MissingKeys int64
 	// Found is the result of a LookupTask.
-	Found   Found
+	Found Found
+	// Failure is the task's error, or nil if the task succeeded.
 	Failure *Failure
 }
 
