@@ -31,11 +31,11 @@ import (
 var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-killed-compacting", "size:3"), func() {
 	DescribeTable("an unfinished compaction is resumed, and compacted revisions are rejected before and after the restore",
 		Label("via:snapshot", "issue:etcd#17780", "issue:etcd#15919"),
-		func(ctx SpecContext, prefix string) {
+		func(ctx SpecContext, flagPrefix string) {
 			// The compaction pauses after 100 records, on both the old and the restored members.
 			d := openDrill(ctx, drill.Spec{
 				Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After,
-			}, "--"+prefix+"compaction-batch-limit=100", "--"+prefix+"compaction-sleep-interval=1h")
+			}, "--"+flagPrefix+"compaction-batch-limit=100", "--"+flagPrefix+"compaction-sleep-interval=1h")
 
 			By("starting the cluster")
 			old := must(d.Start(ctx))
@@ -45,7 +45,7 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
 			last := revokeLease(ctx, old.Members()[0], written)
-			point := last - last/4
+			point := last - last/4 // three quarters of the history, which takes more than one batch to compact
 
 			By("compacting the history")
 			compact(ctx, old.Members()[0], point)
@@ -168,9 +168,10 @@ func dropRecords(from, to string, revision int64) error {
 	}
 	err = db.Update(func(tx *bolt.Tx) error {
 		records := tx.Bucket([]byte("key"))
-		first := binary.BigEndian.AppendUint64(nil, uint64(revision))
-		for at, _ := records.Cursor().Seek(first); bytes.HasPrefix(at, first); at, _ = records.Cursor().Seek(first) {
-			if err := records.Delete(at); err != nil {
+		// A record's key starts with its revision. Seek again after each deletion, because a deletion invalidates bbolt's cursors.
+		prefix := binary.BigEndian.AppendUint64(nil, uint64(revision))
+		for key, _ := records.Cursor().Seek(prefix); bytes.HasPrefix(key, prefix); key, _ = records.Cursor().Seek(prefix) {
+			if err := records.Delete(key); err != nil {
 				return err
 			}
 		}

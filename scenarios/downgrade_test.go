@@ -18,7 +18,7 @@ import (
 var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-version", "full"), func() {
 	DescribeTable("a snapshot saved while a downgrade is enabled starts on both versions, and the downgrade continues",
 		Label("issue:k8s-snap#2795", "via:downgraded-snapshot", "size:1"),
-		func(ctx SpecContext, cancelled bool, storage string) {
+		func(ctx SpecContext, mustCancel bool, wantStorage string) {
 			l := loseAll(ctx, recovery.SavedSnapshot, func(ctx context.Context, old *harness.Cluster) {
 				Expect(downgrade(ctx, old, clientv3.DowngradeEnable)).To(Succeed())
 				Eventually(ctx, storageOf(old)).Should(Equal("3.6.0"))
@@ -37,12 +37,12 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 			By("verifying the data")
 			Expect(must(l.Verify(ctx, l.evidence(plan, newCluster)))).To(BeIntact())
 
-			if cancelled { // above the target version, a downgrade stays enabled until it is cancelled
+			if mustCancel { // above the target version, a downgrade stays enabled until it is cancelled
 				Expect(must(status(ctx, newCluster.Cluster)).DowngradeInfo.GetEnabled()).To(BeTrue())
 				Expect(downgrade(ctx, newCluster.Cluster, clientv3.DowngradeCancel)).To(Succeed())
 			}
 			Eventually(ctx, func() bool { return must(status(ctx, newCluster.Cluster)).DowngradeInfo.GetEnabled() }).Should(BeFalse())
-			Eventually(ctx, storageOf(newCluster.Cluster)).Should(Equal(storage))
+			Eventually(ctx, storageOf(newCluster.Cluster)).Should(Equal(wantStorage))
 		},
 		Entry("3.7 on 3.6, where the downgrade completes", Label("version:3.7", "version:3.6"), false, "3.6.0"),
 		Entry("3.7 on 3.7, where it must be cancelled", Label("version:3.7"), true, "3.7.0"),
@@ -77,10 +77,12 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 	)
 })
 
+// downgrade sends a downgrade request with etcd 3.6 as the target version.
 func downgrade(ctx context.Context, cluster *harness.Cluster, action clientv3.DowngradeAction) error {
 	return downgradeTo(ctx, cluster, action, "3.6")
 }
 
+// storageOf returns a function that reads the first member's storage version.
 func storageOf(cluster *harness.Cluster) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		found, err := status(ctx, cluster)
@@ -100,7 +102,7 @@ func upgrade(ctx context.Context, cluster *harness.Cluster, version string) (*ha
 		return nil, err
 	}
 	upgraded, err := harness.Prepare(ctx, cluster.Site(), harness.ClusterSpec{
-		Layout: cluster.Layout(), Kept: kept, Etcd: version, Generation: 9,
+		Layout: cluster.Layout(), Kept: kept, Etcd: version, Generation: upgradedGeneration,
 	})
 	if err != nil {
 		return nil, err

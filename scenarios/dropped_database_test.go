@@ -23,7 +23,7 @@ var _ = Describe("all killed, and a database copied without a restore", Label("e
 
 			By("starting etcd on the copied database")
 			copied := must(harness.Prepare(ctx, l.old.Site(), harness.ClusterSpec{
-				Layout: l.old.Layout(), Generation: 7, Etcd: l.old.Members()[0].Etcd(),
+				Layout: l.old.Layout(), Generation: manualGeneration, Etcd: l.old.Members()[0].Etcd(),
 			}))
 			m := copied.Members()[0]
 			Expect(m.Disk().Put(ctx, "member/snap/db", l.source.Path)).To(Succeed())

@@ -26,6 +26,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
+// Generations for clusters that a scenario prepares without the drill. A generation only keeps the names of nodes and disks unique, so
+// these values are arbitrary, but higher than the ones that a drill assigns in these scenarios (1, 2, ...).
+const (
+	manualGeneration      = 7  // a cluster that is started as an operator would start it manually
+	upgradedGeneration    = 9  // a cluster whose members are all upgraded at the same time
+	firstSeriesGeneration = 10 // the first of a series of version changes, each of which needs its own generation
+)
+
 // must returns value, or fails the spec if err is not nil.
 func must[T any](value T, err error) T {
 	GinkgoHelper()

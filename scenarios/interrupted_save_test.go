@@ -59,7 +59,8 @@ func startLargeMember(ctx SpecContext) (*harness.Member, *clientv3.Client) {
 	m := must(d.Start(ctx)).Members()[0]
 	client := must(m.Dial(ctx))
 	DeferCleanup(func() { _ = client.Close() }) // the member may have been killed
-	for i := range 48 {
+	const largeValues = 48                      // of 1 MiB each
+	for i := range largeValues {
 		must(client.Put(ctx, strings.Repeat("k", i+1), strings.Repeat("v", 1<<20)))
 	}
 	return m, client

@@ -41,7 +41,7 @@ const batchLimit = 100
 // crashAfterCompaction kills a member after a compaction has removed the newest record, a tombstone, but before the compaction is marked
 // as finished. etcd commits that mark separately if the previous batch was full. It returns the tombstone's revision.
 func crashAfterCompaction(t *trial) (deleted int64) {
-	t.fill(batchLimit - 2)
+	t.fill(batchLimit - 2) // the put and the delete below complete the batch
 	t.put("k", "v")
 	deleted = t.remove("k")
 	t.compact(deleted)
@@ -121,7 +121,7 @@ var _ = knownBug{
 		t.watch(follower, t.nextRevision(follower))
 	}
 	Expect(load.AwaitMore(t.ctx, 1000)).To(Succeed()) // a slow watch hides the bug
-	t.lag(follower, func() { t.writeMore(load) })
+	t.lag(follower, func() { t.awaitRaftSnapshotGap(load) })
 	t.awaitSnapshot(follower)
 	Expect(load.AwaitMore(t.ctx, 100)).To(Succeed())
 	t.stop(load)
@@ -138,13 +138,14 @@ var _ = knownBug{
 }.reproducedBy(func(t *trial) {
 	follower := t.follower()
 	load := t.load()
-	t.watch(follower, 10_000_000)
-	now := t.watch(follower, t.nextRevision(follower))
-	t.lag(follower, func() { t.writeMore(load) })
+	const futureRevision = 10_000_000 // the workload never reaches it
+	t.watch(follower, futureRevision)
+	current := t.watch(follower, t.nextRevision(follower))
+	t.lag(follower, func() { t.awaitRaftSnapshotGap(load) })
 	t.awaitSnapshot(follower)
 	Expect(load.AwaitMore(t.ctx, 100)).To(Succeed())
 	t.stop(load)
-	t.await(now, t.put("k", "last"))
+	t.await(current, t.put("k", "last"))
 })
 
 var _ = knownBug{
@@ -154,7 +155,7 @@ var _ = knownBug{
 }.reproducedBy(func(t *trial) {
 	follower := t.follower()
 	load := t.load()
-	t.lag(follower, func() { t.writeMore(load) })
+	t.lag(follower, func() { t.awaitRaftSnapshotGap(load) })
 	for received := ""; received == ""; { // a later defragmentation would hide the bug
 		<-t.defragment(follower)
 		received = must(follower.Said(t.ctx, "applying snapshot"))

@@ -66,6 +66,7 @@ var _ = Describe("all killed, with active leases", Label("etcd", "disaster:all-k
 			Expect(len(leases)).To(BeNumerically(">=", 2), "the backup should contain leases")
 			for _, l := range leases {
 				Expect(l.TTL).To(Equal(int64(ttl / time.Second)))
+				// Left is truncated to whole seconds, so allow one more.
 				Expect(time.Duration(l.Left+1)*time.Second+time.Since(start)).To(BeNumerically(">=", ttl), "the lease should have its full TTL")
 			}
 			kept := leases[0]

@@ -44,13 +44,14 @@ var _ = Describe("all killed, and every member restored from its own database", 
 
 			By("starting the restored members")
 			mixed := must(harness.Prepare(ctx, old.Site(), harness.ClusterSpec{
-				Layout: layout, Disks: disks, Generation: 7, Etcd: old.Members()[0].Etcd(),
+				Layout: layout, Disks: disks, Generation: manualGeneration, Etcd: old.Members()[0].Etcd(),
 			}))
 			Expect(mixed.Start(ctx)).To(Succeed())
 			Expect(mixed.AwaitReady(ctx, timeout)).To(Succeed())
 			expectNoAlarm(ctx, mixed.Members()...)
+			wantKeys := []int{0, 0, 10} // m1 and m2 last flushed before the keys under "m3" were written
 			for i, m := range mixed.Members() {
-				Expect(countKeys(ctx, m, "m3")).To(BeEquivalentTo([]int{0, 0, 10}[i]))
+				Expect(countKeys(ctx, m, "m3")).To(BeEquivalentTo(wantKeys[i]))
 			}
 		})
 })

@@ -55,7 +55,7 @@ var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 					disks[m.Name()] = m.Disk()
 				}
 				cluster = must(harness.Prepare(ctx, cluster.Site(), harness.ClusterSpec{
-					Layout: layout, Disks: disks, Etcd: version, Generation: 10 + i,
+					Layout: layout, Disks: disks, Etcd: version, Generation: firstSeriesGeneration + i,
 					Args: []string{"--snapshot-count=5"}, // the next version starts from a Raft snapshot that this version wrote
 				}))
 				Expect(cluster.Start(ctx)).To(Succeed())

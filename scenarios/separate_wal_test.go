@@ -35,7 +35,9 @@ var _ = Describe("all killed, separate WAL", Label("etcd", "disaster:all-killed-
 			By("restoring the cluster")
 			restored := must(d.Rebuild(ctx, evidence.Plan))
 			lost := evidence.Down.Cluster
-			withoutFlag := harness.ClusterSpec{Layout: lost.Layout(), Disks: restored.Disks, Generation: 7, Etcd: evidence.Plan.Version}
+			withoutFlag := harness.ClusterSpec{
+				Layout: lost.Layout(), Disks: restored.Disks, Generation: manualGeneration, Etcd: evidence.Plan.Version,
+			}
 			Expect(harness.Prepare(ctx, lost.Site(), withoutFlag)).Error().To(And(
 				MatchError(harness.ErrNoLog), MatchError(ContainSubstring(`found it in "`+harness.WALName)),
 			))

@@ -82,7 +82,7 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 			By("restarting m4 with a certificate for its new address")
 			must(newcomer.Stop(ctx, timeout))
 			Expect(d.Security().Certify(moved.Name, moved.Name, hostOf(moved), "127.0.0.1")).To(Succeed())
-			clusterSpec.Generation = 7
+			clusterSpec.Generation = manualGeneration
 			clusterSpec.Disks = nil
 			clusterSpec.Kept = must(newCluster.Keep(moved.Name))
 			clusterSpec.Layout.Seats = []harness.Seat{moved}

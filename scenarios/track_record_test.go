@@ -86,7 +86,7 @@ var _ = ReportAfterSuite("track record", func(report Report) {
 	Expect(writeRecord("../docs/developers/track-record.md", rows)).To(Succeed())
 })
 
-// writeRecord replaces the first table on the page.
+// writeRecord replaces the rows of the first table on the page. Every line on the page that starts with "| [" counts as an old row.
 func writeRecord(page string, rows map[string]recordRow) error {
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -115,6 +115,7 @@ func writeRecord(page string, rows map[string]recordRow) error {
 const fixedRuns = 5
 
 // reproducedBy declares the bug's two specs. If ETCD_DRILL_ETCD is set, it declares only the spec that expects no findings on that etcd.
+// Like Describe, it returns a value only so that it can be called at package level.
 func (b knownBug) reproducedBy(reproduce func(t *trial)) bool {
 	labels := Label("track-record", "issue:"+b.Issue)
 	if b.Short {
@@ -336,8 +337,8 @@ func (t *trial) checkResponses() {
 		}
 	}
 	result := must(model.Judge(entries, t.recorder.History(), t.scratch))
-	for _, b := range result.Violations {
-		t.find(b.Kind, b.Member, "%s", b.Text)
+	for _, v := range result.Violations {
+		t.find(v.Kind, v.Member, "%s", v.Text)
 	}
 	for _, f := range t.found[:min(len(t.found), 5)] {
 		GinkgoWriter.Printf("found %s: %s\n", f.Kind, strings.TrimSpace(f.Text))
@@ -379,9 +380,6 @@ func (t *trial) nextRevision(m *harness.Member) int64 {
 	return must(t.client(m).Get(t.ctx, "k")).Header.Revision + 1
 }
 
-// writesForSnapshot is the number of missed writes that forces a Raft snapshot. etcd keeps 5000 entries for slow followers.
-const writesForSnapshot = 12_000
-
 // lag freezes a member, calls write, and thaws the member.
 func (t *trial) lag(m *harness.Member, write func()) {
 	Expect(m.Signal(t.ctx, harness.Freeze)).To(Succeed())
@@ -389,8 +387,11 @@ func (t *trial) lag(m *harness.Member, write func()) {
 	write()
 }
 
-// writeMore waits until the workload has written so much that a frozen member needs a Raft snapshot.
-func (t *trial) writeMore(load *drill.Load) {
+// writesForSnapshot is the number of missed writes that forces a Raft snapshot. etcd keeps 5000 entries for slow followers.
+const writesForSnapshot = 12_000
+
+// awaitRaftSnapshotGap waits until the workload has written so much that a frozen member needs a Raft snapshot.
+func (t *trial) awaitRaftSnapshotGap(load *drill.Load) {
 	Expect(load.AwaitMore(t.ctx, writesForSnapshot)).To(Succeed())
 }
 

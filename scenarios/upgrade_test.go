@@ -25,8 +25,10 @@ import (
 var _ = Describe("quorum killed in the middle of an upgrade", Label(
 	"etcd", "issue:k8s-snap#2795", "disaster:mid-upgrade", "via:snapshot", "size:3", "full",
 ), func() {
+	// replaced is the number of members that move to targetVersion before the fault. After the restore, the cluster is upgraded to
+	// nextVersion. An empty nextVersion means that the restore must be refused.
 	DescribeTable("the restored cluster has all data and can be upgraded",
-		func(ctx SpecContext, replaced int, to, next string) {
+		func(ctx SpecContext, replaced int, targetVersion, nextVersion string) {
 			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After})
 
 			By("starting the cluster")
@@ -36,10 +38,10 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 
-			By("replacing members with etcd " + to)
-			downgrading := semver.Compare("v"+to, "v"+d.Prepared().Version) < 0
+			By("replacing members with etcd " + targetVersion)
+			downgrading := semver.Compare("v"+targetVersion, "v"+d.Prepared().Version) < 0
 			if downgrading {
-				Expect(downgradeTo(ctx, old, clientv3.DowngradeEnable, to)).To(Succeed())
+				Expect(downgradeTo(ctx, old, clientv3.DowngradeEnable, targetVersion)).To(Succeed())
 			}
 			for i, name := range old.Layout().Names()[:replaced] {
 				if downgrading { // each member downgrades its storage independently
@@ -47,16 +49,16 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 					Eventually(ctx, func(ctx context.Context) (string, error) {
 						found, err := statusOf(ctx, member)
 						return found.StorageVersion, err
-					}).Should(Equal(to + ".0"))
+					}).Should(Equal(targetVersion + ".0"))
 				}
-				old = must(old.Upgrade(ctx, name, to, 10+i))
+				old = must(old.Upgrade(ctx, name, targetVersion, firstSeriesGeneration+i))
 				load.Follow(old)
 				Expect(old.AwaitReady(ctx, timeout)).To(Succeed())
 				Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 			}
 			if replaced == old.Size() {
-				Eventually(ctx, versionOf(old)).Should(Equal(to + ".0"))
-				Eventually(ctx, storageOf(old)).Should(Equal(to + ".0"))
+				Eventually(ctx, versionOf(old)).Should(Equal(targetVersion + ".0"))
+				Eventually(ctx, storageOf(old)).Should(Equal(targetVersion + ".0"))
 			}
 
 			By("injecting the fault")
@@ -71,7 +73,7 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 
 			By("planning the recovery")
 			plan, err := d.Plan(source, stopped, identity.FreshToken())
-			if next == "" {
+			if nextVersion == "" {
 				Expect(err).To(MatchError(recovery.ErrVersionRefused))
 				return
 			}
@@ -84,13 +86,13 @@ var _ = Describe("quorum killed in the middle of an upgrade", Label(
 				Ledger: written, Source: source, Outage: outage, Down: stopped, Plan: plan, Restored: restored,
 			}))).To(BeIntact())
 
-			By("upgrading the restored cluster to etcd " + next)
+			By("upgrading the restored cluster to etcd " + nextVersion)
 			if downgrading { // on the newer version, a downgrade stays enabled until it is cancelled
 				Expect(downgradeTo(ctx, restored.Cluster, clientv3.DowngradeCancel, "")).To(Succeed())
 			}
-			upgraded := must(upgrade(ctx, restored.Cluster, next))
+			upgraded := must(upgrade(ctx, restored.Cluster, nextVersion))
 			Expect(upgraded.AwaitReady(ctx, timeout)).To(Succeed())
-			Eventually(ctx, versionOf(upgraded)).Should(Equal(next + ".0"))
+			Eventually(ctx, versionOf(upgraded)).Should(Equal(nextVersion + ".0"))
 			found := must(status(ctx, upgraded))
 			Expect(found.Leader).NotTo(BeZero())
 			Expect(found.DowngradeInfo.GetEnabled()).To(BeFalse())
@@ -138,6 +140,7 @@ func versionOf(cluster *harness.Cluster) func(context.Context) (string, error) {
 	}
 }
 
+// namesOf returns the names in the member list as reported by the first member.
 func namesOf(ctx context.Context, cluster *harness.Cluster) (names []string, err error) {
 	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
 	if err != nil {

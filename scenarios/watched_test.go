@@ -66,11 +66,11 @@ var _ = Describe("all killed, with active watches", Label("etcd", "disaster:all-
 			drill.Spec{}, expectMissedEvents),
 		Entry("are cancelled with a bump, and an informer that relists matches the store",
 			Label("via:bumped-snapshot", "issue:etcd#16028", "issue:kubernetes#107457", "issue:kubernetes#118501"),
-			drill.Spec{BumpRevision: million}, expectCancelled),
+			drill.Spec{BumpRevision: sufficientBump}, expectCancelled),
 		Entry("are cancelled with a bump, on etcd 3.6", Label("via:bumped-snapshot", "version:3.6", "full"),
-			drill.Spec{BumpRevision: million}, expectCancelled),
+			drill.Spec{BumpRevision: sufficientBump}, expectCancelled),
 		Entry("are cancelled with a bump, on etcd 3.5", Label("via:bumped-snapshot", "version:3.5", "full"),
-			drill.Spec{BumpRevision: million}, expectCancelled),
+			drill.Spec{BumpRevision: sufficientBump}, expectCancelled),
 		Entry("are not cancelled by a bump that is too small, and the verdict reports it",
 			Label("via:small-bump"), drill.Spec{BumpRevision: 1},
 			func(verdict drill.Verdict, _ *drill.Watching) {
@@ -79,8 +79,8 @@ var _ = Describe("all killed, with active watches", Label("etcd", "disaster:all-
 	)
 })
 
-// million is a revision bump that exceeds the number of writes in a drill.
-const million = 1_000_000
+// sufficientBump is a revision bump that exceeds the number of writes in a drill.
+const sufficientBump = 1_000_000
 
 func expectMissedEvents(verdict drill.Verdict, watching *drill.Watching) {
 	GinkgoHelper()
@@ -102,5 +102,5 @@ func expectCancelled(verdict drill.Verdict, watching *drill.Watching) {
 	Expect(verdict.Hazards).To(BeEmpty())
 	Expect(watching.Seen).To(HaveLen(4))
 	Expect(watching.Seen).To(HaveEach(And(
-		HaveField("Cancelled", verdict.RestorePoint+million), HaveField("Differences", BeZero()))))
+		HaveField("Cancelled", verdict.RestorePoint+sufficientBump), HaveField("Differences", BeZero()))))
 }
