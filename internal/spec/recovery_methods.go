@@ -2,8 +2,8 @@ package spec
 
 import "github.com/etcd-drill/etcd-drill/recovery"
 
-// RecoveryMethod is a recovery method that a comparison tries. Name is its --recovery value, except that "snapshot-after" corresponds to
-// "snapshot".
+// RecoveryMethod is one of the ways to recover from a disaster that a comparison tries. Route, Source and Backup are the values for the
+// Spec fields with the same names. Name is the --recovery value, except that "snapshot-after" corresponds to "snapshot".
 type RecoveryMethod struct {
 	Name   string
 	Route  recovery.Route

@@ -24,9 +24,12 @@ type procedure struct {
 	plan     recovery.Plan // zero if the distribution has its own restore tool
 }
 
+// idLength is the number of hexadecimal digits in a procedure's id.
+const idLength = 8
+
 // id returns a random suffix for the files that the procedure creates, so that they cannot replace existing files. The suffix is the end
 // of the cluster token.
-func (p procedure) id() string { return string(p.token[len(p.token)-8:]) }
+func (p procedure) id() string { return string(p.token[len(p.token)-idLength:]) }
 
 // stagingDir returns the directory that etcdutl restores into. It is inside the data directory, because the data directory may be a mount
 // point and a rename cannot cross file systems.

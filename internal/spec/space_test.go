@@ -11,9 +11,12 @@ import (
 func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 	spec := DefaultSpec()
 	base := spec.requiredDiskBytes()
-	if minimum := uint64(3 * 2 * 128 << 20); base < minimum || base > 2*minimum {
+	const members, dirsPerMember, walBytesPerDir = 3, 2, 128 << 20
+	minimum := uint64(members * dirsPerMember * walBytesPerDir)
+	maximum := 2 * minimum
+	if base < minimum || base > maximum {
 		t.Errorf("got %d MiB for the default drill, want %d to %d MiB (two WAL segments in each of 6 directories)",
-			base>>20, minimum>>20, minimum>>19)
+			base>>20, minimum>>20, maximum>>20)
 	}
 	more := spec
 	bigger := spec
@@ -29,8 +32,8 @@ func TestSpaceGrowsWithMembersAndData(t *testing.T) {
 func TestCheckResourcesReportsInsufficientSpace(t *testing.T) {
 	dir := t.TempDir()
 	spec := DefaultSpec()
-	spec.Keys = 1 << 30 // a petabyte
-	spec.ValueBytes = 1 << 20
+	spec.Keys = 1 << 30
+	spec.ValueBytes = 1 << 20 // 1 PiB in total
 	err := CheckResources(dir, spec, harness.Abilities{})
 	if !errors.Is(err, ErrNoSpace) {
 		t.Fatalf("got %v, want ErrNoSpace", err)

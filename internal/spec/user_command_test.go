@@ -25,9 +25,11 @@ func TestRunbookProgram(t *testing.T) {
 	good := write("good.sh", script)
 	bare := write("bare.sh", "exit 0\n")
 	write("restore.yml", "- hosts: all\n")
+	crlf := write("crlf.sh", strings.ReplaceAll(script, "\n", "\r\n"))
+	badInterpreter := write("far.sh", "#!/opt/none/bash\n")
 	for name, c := range map[string]struct {
 		runbook string
-		args    []string // expected arguments after the executable
+		args    []string // expected words after the first, which may be /bin/sh or /usr/bin/env
 		wantErr string
 	}{
 		"script":             {runbook: "good.sh", args: []string{}},
@@ -40,8 +42,8 @@ func TestRunbookProgram(t *testing.T) {
 		"directory":          {runbook: dir, wantErr: "is a directory"},
 		"not executable":     {runbook: "./plain.sh --fast", wantErr: "chmod +x ./plain.sh"},
 		"Windows, arguments": {runbook: "./crlf.sh --fast", wantErr: "CRLF"},
-		"Windows":            {runbook: write("crlf.sh", strings.ReplaceAll(script, "\n", "\r\n")), wantErr: "CRLF"},
-		"bad interpreter":    {runbook: write("far.sh", "#!/opt/none/bash\n"), wantErr: "/opt/none/bash"},
+		"Windows":            {runbook: crlf, wantErr: "CRLF"},
+		"bad interpreter":    {runbook: badInterpreter, wantErr: "/opt/none/bash"},
 		"missing script":     {runbook: "missing.sh", wantErr: "no such file"},
 		"no such command":    {runbook: "no-such-program restore.yml", wantErr: "no-such-program"},
 		"quotes":             {runbook: `sh -c "exit 0"`, wantErr: "shell syntax"},

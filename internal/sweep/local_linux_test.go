@@ -38,7 +38,8 @@ func TestLocalProcessesAreKilledForEveryRuntime(t *testing.T) {
 	}
 }
 
-// startNamed starts a process that belongs to the run, and returns when it is running.
+// startNamed starts a process that belongs to the run, and returns when it is running. The process prints a newline to show that it has
+// started, and then blocks on a pipe that stays open.
 func startNamed(t *testing.T, runID string) *exec.Cmd {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "/bin/sh", "-c", "echo; read line")
@@ -54,7 +55,7 @@ func startNamed(t *testing.T, runID string) *exec.Cmd {
 	return cmd
 }
 
-// terminate sends SIGTERM and returns the signal that terminated the process.
+// terminate sends SIGTERM and returns the signal that terminated the process. The result is SIGKILL if a sweep killed the process first.
 func terminate(cmd *exec.Cmd) syscall.Signal {
 	_ = errors.Join(cmd.Process.Signal(syscall.SIGTERM), cmd.Wait()) // ProcessState holds the result
 	return cmd.ProcessState.Sys().(syscall.WaitStatus).Signal()

@@ -21,7 +21,7 @@ const maxCrashFrames = 8
 //   - A shortage of memory or threads, which is a limit of the machine.
 //   - SIGBUS, which is how the kernel reports an I/O error on a memory-mapped file such as etcd's database.
 func Crash(log io.Reader) (string, error) {
-	var report []string
+	var report []string // the error message, followed by the frames found so far
 	for reader := bufio.NewReader(log); ; {
 		line, err := reader.ReadString('\n')
 		line = strings.TrimRight(line, "\r\n")
@@ -46,8 +46,8 @@ func Crash(log io.Reader) (string, error) {
 	}
 }
 
-// runtimeError returns the message of a line that reports a runtime error, and "" for any other line. That includes a runtime error that
-// the program recovered from and logged as the reason for a fatal exit (server/storage/backend/backend.go, defrag; pkg/schedule).
+// runtimeError returns the message of a line that reports a runtime error, and "" for any other line. A runtime error also counts if the
+// program recovered from it and logged it as the reason for a fatal exit (server/storage/backend/backend.go, defrag; pkg/schedule).
 func runtimeError(line string) string {
 	if strings.HasPrefix(line, "panic: runtime error: ") || strings.HasPrefix(line, "panic: interface conversion: ") {
 		return line

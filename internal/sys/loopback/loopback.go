@@ -13,7 +13,9 @@ import (
 func Any() netip.Addr {
 	var random [3]byte
 	rand.Read(random[:])
-	return netip.AddrFrom4([4]byte{127, 16 + random[0]%224, random[1], 1 + random[2]%254})
+	second := 16 + random[0]%224 // 16 to 239, which excludes addresses such as 127.0.0.53 and 127.0.1.1
+	last := 1 + random[2]%254    // 1 to 254, so that the address does not look like a network or broadcast address
+	return netip.AddrFrom4([4]byte{127, second, random[1], last})
 }
 
 // FreeAddress returns a host and port that were free a moment ago. On 127.0.0.1, a different process could soon be given the same port, so

@@ -17,8 +17,8 @@ type Guard struct {
 	group int
 }
 
-// StartGuard guards the process group led by a child that has not been waited for yet. command must run a binary that calls ServeGuard
-// with its last argument, which StartGuard appends.
+// StartGuard guards the process group led by a child that has not been waited for yet. It runs command with the group's ID as an
+// additional last argument. The command must pass that argument and its standard input to ServeGuard.
 func StartGuard(group int, command ...string) (*Guard, error) {
 	cmd := &exec.Cmd{
 		Path:        command[0],

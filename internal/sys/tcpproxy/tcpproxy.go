@@ -15,6 +15,15 @@ import (
 	"time"
 )
 
+const (
+	// acceptRetryDelay keeps the accept loop from spinning while Accept fails.
+	acceptRetryDelay = 10 * time.Millisecond
+	// maxChunkBytes is the size of the read buffer.
+	maxChunkBytes = 64 << 10
+	// maxQueuedChunks is the number of chunks that can wait in each direction of a connection before the proxy stops reading.
+	maxQueuedChunks = 256
+)
+
 // Proxy is a TCP proxy in front of one server. It is safe for concurrent use.
 type Proxy struct {
 	listener net.Listener
@@ -67,7 +76,7 @@ func (p *Proxy) accept() {
 		case errors.Is(err, net.ErrClosed):
 			return
 		default: // too many open files, for example
-			<-time.After(10 * time.Millisecond)
+			<-time.After(acceptRetryDelay)
 		}
 	}
 }
@@ -101,7 +110,7 @@ type chunk struct {
 
 // forward copies one direction of a connection until EOF or an error, and then closes that direction on the destination.
 func (p *Proxy) forward(src, dst net.Conn) {
-	chunks := make(chan chunk, 256)
+	chunks := make(chan chunk, maxQueuedChunks)
 	var writer sync.WaitGroup
 	writer.Go(func() {
 		for c := range chunks {
@@ -112,7 +121,7 @@ func (p *Proxy) forward(src, dst net.Conn) {
 		}
 		_ = dst.(*net.TCPConn).CloseWrite()
 	})
-	for buffer := make([]byte, 64<<10); ; {
+	for buffer := make([]byte, maxChunkBytes); ; {
 		n, err := src.Read(buffer)
 		if n > 0 {
 			chunks <- chunk{data: slices.Clone(buffer[:n]), due: p.schedule()}

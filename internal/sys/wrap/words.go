@@ -43,7 +43,7 @@ func split(line string, keep []string) (words []word) {
 	return words
 }
 
-// continues reports whether the clause that starts text goes on after its first end bytes.
+// continues reports whether more words of the same clause follow text[:end].
 func continues(text string, end int) bool { return end < len(text) && !endsClause(text[:end]) }
 
 // wordEnd returns the offset of the first space in text that is outside quotes and the phrases in keep, or else the length of text.
@@ -63,7 +63,7 @@ func wordEnd(text string, keep []string) int {
 	return len(text)
 }
 
-// endsClause reports whether text ends with punctuation, rather than with an argument such as "." or "..".
+// endsClause reports whether text ends with sentence punctuation. The dots in a path such as ".", ".." or "dir/." do not count.
 func endsClause(text string) bool {
 	body := strings.TrimRight(text, ".,;:")
 	return body != text && !strings.HasSuffix(body, " ") && !strings.HasSuffix(body, "/")
@@ -116,7 +116,8 @@ func Remedy(message string, keep ...string) (problem, remedy string) {
 			hasSeveralSentences = hasSeveralSentences || strings.HasSuffix(before, ".")
 			continue
 		}
-		if strings.HasSuffix(before, ";") || strings.HasSuffix(before, ".") && w.text != lower {
+		isCapitalized := w.text != lower
+		if strings.HasSuffix(before, ";") || strings.HasSuffix(before, ".") && isCapitalized {
 			problem = before[:len(before)-1]
 			if hasSeveralSentences {
 				problem += "."

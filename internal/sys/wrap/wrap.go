@@ -68,7 +68,8 @@ func Line(line string, width int, keep ...string) []string {
 // Indented wraps one line to width columns and indents the continuation lines by the given number of columns.
 func Indented(line string, width, indent int) []string { return fill(split(line, nil), width, indent) }
 
-// fill distributes the words over lines. A word that does not fit after the indent gets a smaller one.
+// fill distributes the words over lines. If a word does not fit after the indent, its line is indented by at most defaultIndent. A word
+// that is too long even for that stays on the first line if only a label, such as "Error:", precedes it.
 func fill(words []word, width, indent int) (lines []string) {
 	line := ""
 	for i, w := range words {
