@@ -70,6 +70,7 @@ func (c Command) Run(ctx context.Context) (*os.ProcessState, error) {
 // start starts the given arguments with the command's streams.
 func (c Command) start(starter *subprocess.Starter, args []string) (*exec.Cmd, error) {
 	cmd := exec.Command(args[0], args[1:]...) //nolint:gosec,noctx // running the user's command is the purpose; Run handles the context
+	// A nil *os.File must not be assigned, because it would become a non-nil interface, for which exec does not open /dev/null.
 	if c.Stdin != nil {
 		cmd.Stdin = c.Stdin
 	}

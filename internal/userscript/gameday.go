@@ -87,6 +87,7 @@ func NextHint(dir string) (hint string, more bool, err error) {
 		return "", false, err
 	}
 	defer log.Close() //nolint:errcheck // a missing line does no harm
+	// The line has the format of bash's history: entry number, Unix time and command. No shell ran it, so its number is 0.
 	if _, err := fmt.Fprintf(log, "0 %d etcd-drill gameday hint\n", time.Now().Unix()); err != nil {
 		return "", false, err
 	}
@@ -103,17 +104,17 @@ type PlayerCommand struct {
 	Text string
 }
 
-// parseCommands parses the command log and drops duplicate entries.
+// parseCommands parses the command log, whose lines have the form "NUMBER UNIX_SECONDS COMMAND". It drops consecutive duplicates.
 func parseCommands(history string) (commands []PlayerCommand) {
-	last := ""
+	previousEntry := ""
 	for line := range strings.Lines(history) {
 		number, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
 		seconds, command, _ := strings.Cut(strings.TrimSpace(rest), " ")
 		at, err := strconv.ParseInt(seconds, 10, 64)
-		if err != nil || number+seconds == last { // pressing Enter at an empty prompt logs the previous command again
+		if err != nil || number+seconds == previousEntry { // pressing Enter at an empty prompt logs the previous command again
 			continue
 		}
-		last = number + seconds
+		previousEntry = number + seconds
 		commands = append(commands, PlayerCommand{At: time.Unix(at, 0), Text: abbreviate(command)})
 	}
 	return commands

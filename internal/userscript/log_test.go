@@ -12,16 +12,16 @@ func TestLogIsBounded(t *testing.T) {
 		"one long line": `head -c 20000000 /dev/zero | tr '\0' x; echo`,
 		"many lines":    `yes "$(printf %0999d 0)" | head -n 20000`,
 		"many steps":    `yes "::step::$(printf %0999d 0)" | head -n 5000`,
-		"split secret":  `head -c 8185 /dev/zero | tr '\0' x; echo hunter2hunter2`,
+		"split secret":  `head -c 8185 /dev/zero | tr '\0' x; echo hunter2hunter2`, // maxLineBytes cuts the secret in half
 	} {
 		var stepBytes atomic.Int64
-		p := program(t, "echo first; "+lines+"; printf last")
-		p.Secrets = []string{"hunter2hunter2"}
-		p.Step = func(name string) { stepBytes.Add(int64(len(name))) }
-		if code, err := p.Run(t.Context()); code != 0 || err != nil {
+		script := shellScript(t, "echo first; "+lines+"; printf last")
+		script.Secrets = []string{"hunter2hunter2"}
+		script.Step = func(name string) { stepBytes.Add(int64(len(name))) }
+		if code, err := script.Run(t.Context()); code != 0 || err != nil {
 			t.Fatalf("%s: got exit code %d, %v; want 0", name, code, err)
 		}
-		data, err := os.ReadFile(p.Log)
+		data, err := os.ReadFile(script.Log)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -35,9 +35,11 @@ func TestLogIsBounded(t *testing.T) {
 	}
 }
 
+// Run must find endMark when it follows the last line directly. The lengths place it at or across a boundary of the reader's 4096-byte
+// buffer, or of maxLineBytes.
 func TestRunReturnsAfterLongUnterminatedLine(t *testing.T) {
 	for _, length := range []string{"4095", "8190", "8191", "8192", "12287"} {
-		if code, err := program(t, "head -c "+length+` /dev/zero | tr '\0' x`).Run(t.Context()); code != 0 || err != nil {
+		if code, err := shellScript(t, "head -c "+length+` /dev/zero | tr '\0' x`).Run(t.Context()); code != 0 || err != nil {
 			t.Errorf("%s bytes: got exit code %d, %v; want 0", length, code, err)
 		}
 	}

@@ -28,18 +28,19 @@ func (localSite) RunProgram(_ context.Context, command *exec.Cmd) error {
 	return nil
 }
 
-func program(t *testing.T, lines string) Script {
+// shellScript returns a Script that runs the lines with /bin/sh in a temporary directory.
+func shellScript(t *testing.T, lines string) Script {
 	t.Helper()
 	dir := t.TempDir()
 	return Script{Site: localSite{}, Command: []string{"/bin/sh", "-c", lines}, Dir: dir, Log: filepath.Join(dir, "log")}
 }
 
 func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
-	p := program(t, "echo ::step::restore; echo login with hunter2, then hunter2; exit 3")
+	script := shellScript(t, "echo ::step::restore; echo login with hunter2, then hunter2; exit 3")
 	steps := make(chan string, 1)
-	p.Secrets = []string{"hunter2"}
-	p.Step = func(name string) { steps <- name }
-	if code, err := p.Run(t.Context()); code != 3 || err != nil {
+	script.Secrets = []string{"hunter2"}
+	script.Step = func(name string) { steps <- name }
+	if code, err := script.Run(t.Context()); code != 3 || err != nil {
 		t.Errorf("got exit code %d, %v; want 3", code, err)
 	}
 	if got := <-steps; got != "restore" {
@@ -47,7 +48,7 @@ func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 	}
 	var text []byte
 	for deadline := time.Now().Add(10 * time.Second); !bytes.Contains(text, []byte("then")) && time.Now().Before(deadline); {
-		text, _ = os.ReadFile(p.Log) // the log is written concurrently
+		text, _ = os.ReadFile(script.Log) // the log is written concurrently
 	}
 	if !strings.Contains(string(text), "login with [secret], then [secret]") {
 		t.Errorf("got log %q, want both secrets masked", text)
@@ -55,12 +56,12 @@ func TestStepsAreReportedAndSecretsAreNot(t *testing.T) {
 }
 
 func TestFileSizeLimitTruncatesFiles(t *testing.T) {
-	p := program(t, "head -c 100000 /dev/zero >backup.db")
-	p.Command = WithFileSizeLimit(p.Command)
-	if code, err := p.Run(t.Context()); code == 0 || err != nil {
+	script := shellScript(t, "head -c 100000 /dev/zero >backup.db")
+	script.Command = WithFileSizeLimit(script.Command)
+	if code, err := script.Run(t.Context()); code == 0 || err != nil {
 		t.Errorf("got exit code %d, %v; want a non-zero code", code, err)
 	}
-	if info, err := os.Stat(filepath.Join(p.Dir, "backup.db")); err != nil || info.Size() != 32*512 {
+	if info, err := os.Stat(filepath.Join(script.Dir, "backup.db")); err != nil || info.Size() != 32*512 {
 		t.Errorf("got %v, %v; want a file of 16 KiB", info, err)
 	}
 }
@@ -71,13 +72,13 @@ func TestRunTruncatedDetectsSkippedBackup(t *testing.T) {
 		"head -c 100000 /dev/zero >new || exit 0":              true,
 		"head -c 100000 /dev/zero >new || { rm new; exit 1; }": true, // it cleans up
 	} {
-		p := program(t, lines)
-		store := Store(filepath.Join(p.Dir, "store"))
+		script := shellScript(t, lines)
+		store := Store(filepath.Join(script.Dir, "store"))
 		if err := os.Mkdir(string(store), 0o700); err != nil {
 			t.Fatal(err)
 		}
-		p.Dir = string(store)
-		if tried, err := p.RunTruncated(t.Context(), store); tried != want || err != nil {
+		script.Dir = string(store)
+		if tried, err := script.RunTruncated(t.Context(), store); tried != want || err != nil {
 			t.Errorf("%s: got %t, %v; want %t", lines, tried, err, want)
 		}
 	}

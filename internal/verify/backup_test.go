@@ -12,23 +12,25 @@ import (
 // TestSnapshotMustContainAcknowledgedWrites loses a write that was acknowledged before the snapshot was taken, either by the snapshot's
 // member or by a different member.
 func TestSnapshotMustContainAcknowledgedWrites(t *testing.T) {
+	const otherMember = 11
+	const snapshotMember = 12
 	for name, c := range map[string]struct {
-		saved time.Duration     // after the last write
+		saved time.Duration     // when the snapshot was taken, relative to the first lost write
 		by    identity.MemberID // the member that acknowledged it
 		want  Outcome
 	}{
-		"before the write":          {-time.Hour, 12, Intact},
-		"after, by another member":  {time.Second, 11, Intact},
-		"after, by the same member": {time.Second, 12, Damaged},
+		"before the write":          {-time.Hour, snapshotMember, Intact},
+		"after, by another member":  {time.Second, otherMember, Intact},
+		"after, by the same member": {time.Second, snapshotMember, Damaged},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(seeded(3), ordinary)
 			for i := range w.entries {
-				w.entries[i].Member = 11
+				w.entries[i].Member = otherMember
 			}
-			last := slices.IndexFunc(w.entries, func(e ledger.Entry) bool { return e.Owns && e.Revision > w.restorePoint() })
-			w.entries[last].Member = c.by
-			w.ev.Source.Taken = Taken{From: 12, At: w.entries[last].Return.Add(c.saved)}
+			firstLost := slices.IndexFunc(w.entries, func(e ledger.Entry) bool { return e.Owns && e.Revision > w.restorePoint() })
+			w.entries[firstLost].Member = c.by
+			w.ev.Source.Taken = Taken{From: snapshotMember, At: w.entries[firstLost].Return.Add(c.saved)}
 			v := judged(t, w)
 			if v.Outcome != c.want || c.want == Damaged && (v.Findings[0].Kind != Outdated || len(v.Findings) != 1) {
 				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)

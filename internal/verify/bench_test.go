@@ -16,7 +16,10 @@ import (
 const (
 	benchWrites = 1_000_000
 	benchKeys   = 100_000
-	benchLost   = 100
+	benchLost   = 100 // the last writes, which the backup does not contain
+	// benchStride scatters consecutive writes over the keyspace. It is coprime with benchKeys, so each round of benchKeys writes
+	// changes every key once.
+	benchStride = 7919
 )
 
 // benchEntry returns write i of a synthetic workload that cycles through workers and keys.
@@ -29,12 +32,16 @@ func benchEntry(i int) ledger.Entry {
 	}
 }
 
-func benchKey(i int) ledger.Key { return ledger.Key(fmt.Sprintf("bench/key-%08d", (i*7919)%benchKeys)) }
+// benchKeyIndex returns the number of the key that write i changes.
+func benchKeyIndex(i int) int { return (i * benchStride) % benchKeys }
+
+func benchKey(i int) ledger.Key { return ledger.Key(fmt.Sprintf("bench/key-%08d", benchKeyIndex(i))) }
 
 func benchDigest(i int) string { return fmt.Sprintf("%032x", i) }
 
+// benchRecord returns the history record of write i. An empty store is at revision 1, so write i creates revision i+2.
 func benchRecord(i int) ledger.Record {
-	round := i / benchKeys // 7919 and benchKeys are coprime, so each round writes each key once
+	round := i / benchKeys
 	first := i % benchKeys
 	return ledger.Record{
 		Rev: int64(i) + 2, Key: benchKey(i), Digest: benchDigest(i), Create: int64(first) + 2, Mod: int64(i) + 2, Version: int64(round) + 1,
@@ -89,7 +96,7 @@ func benchEvidence(b *testing.B) Evidence {
 	ev.Source.Keyspace = ledger.ReadKeyValues(onDisk(b, dir, "keyspace", func(out io.Writer) error {
 		last := make([]int, benchKeys)
 		for i := range inHistory {
-			last[(i*7919)%benchKeys] = i
+			last[benchKeyIndex(i)] = i
 		}
 		lines := ledger.NewLineWriter[ledger.KeyValue](out)
 		for _, i := range last {
@@ -110,6 +117,7 @@ func benchEvidence(b *testing.B) Evidence {
 	return ev
 }
 
+// onDisk creates a file with the content that fill writes, and returns a function that opens it.
 func onDisk(tb testing.TB, dir, name string, fill func(io.Writer) error) func() (io.ReadCloser, error) {
 	path := filepath.Join(dir, name)
 	file, err := os.Create(path)

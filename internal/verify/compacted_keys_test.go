@@ -105,13 +105,14 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 		return ledger.Record{Rev: 6, Key: "a", Digest: "a6", Create: create, Mod: 6, Version: version}
 	}
 	gone := ledger.Record{Rev: 6, Key: "a", Delete: true}
-	build := func(last ledger.Change, at4, at5 ledger.Change) script {
+	// build returns a ledger with the given changes at revision 4, which is compacted, and at revision 6, which is not.
+	build := func(at4, at6 ledger.Change) script {
 		s := newScript(6, 5)
 		s.wrote(1, 2, put("a", "a2"))
 		s.wrote(1, 3, put("b", "b1"))
 		s.wrote(1, 4, at4)
-		s.wrote(1, 5, at5)
-		s.wrote(1, 6, last)
+		s.wrote(1, 5, put("x", "x"))
+		s.wrote(1, 6, at6)
 		return s
 	}
 	for name, c := range map[string]struct {
@@ -119,16 +120,16 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 		record ledger.Record
 		want   Outcome
 	}{
-		"continues":          {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 3), Intact},
-		"a put was lost":     {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(2, 2), Damaged},
-		"all puts were lost": {build(put("a", "a6"), put("a", "a4"), put("x", "x")), above(6, 1), Damaged},
-		"recreated":          {build(put("a", "a6"), del("a"), put("x", "x")), above(6, 1), Intact},
-		"a delete was lost":  {build(put("a", "a6"), del("a"), put("x", "x")), above(2, 2), Damaged},
-		"deleted":            {build(del("a"), put("a", "a4"), put("x", "x")), gone, Intact},
-		"deleted twice":      {build(del("a"), del("a"), put("x", "x")), gone, Damaged},
+		"continues":          {build(put("a", "a4"), put("a", "a6")), above(2, 3), Intact},
+		"a put was lost":     {build(put("a", "a4"), put("a", "a6")), above(2, 2), Damaged},
+		"all puts were lost": {build(put("a", "a4"), put("a", "a6")), above(6, 1), Damaged},
+		"recreated":          {build(del("a"), put("a", "a6")), above(6, 1), Intact},
+		"a delete was lost":  {build(del("a"), put("a", "a6")), above(2, 2), Damaged},
+		"deleted":            {build(put("a", "a4"), del("a")), gone, Intact},
+		"deleted twice":      {build(del("a"), del("a")), gone, Damaged},
 		"a lease may have expired": {
-			build(put("a", "a6"), ledger.Change{Key: "a", Digest: "a4", Lease: 9}, put("x", "x")), above(6, 1), Intact},
-		"a delete may have been applied": {build(put("a", "a6"), put("a", "a4"), put("x", "x")).unknown(3), above(6, 1), Intact},
+			build(ledger.Change{Key: "a", Digest: "a4", Lease: 9}, put("a", "a6")), above(6, 1), Intact},
+		"a delete may have been applied": {build(put("a", "a4"), put("a", "a6")).withUnknownDelete(3), above(6, 1), Intact},
 	} {
 		pairs := []ledger.KeyValue{b, {Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}}
 		if !c.record.Delete {
@@ -138,7 +139,7 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 			t.Errorf("%s: got unexpected outcome %s with findings %+v", name, v.Outcome, v.Findings)
 		}
 	}
-	s := build(put("c", "c6"), put("a", "a4"), put("x", "x"))
+	s := build(put("a", "a4"), put("c", "c6"))
 	c := ledger.Record{Rev: 6, Key: "c", Digest: "c6", Create: 6, Mod: 6, Version: 1}
 	x := ledger.KeyValue{Key: "x", Digest: "x", Create: 5, Mod: 5, Version: 1}
 	for want, version := range map[Outcome]int64{Intact: 2, Damaged: 1} {
@@ -149,8 +150,8 @@ func TestAcrossTheCompactionPoint(t *testing.T) {
 	}
 }
 
-// unknown adds a delete of "a" with unknown outcome by the given worker.
-func (s script) unknown(worker int) script {
+// withUnknownDelete adds a delete of "a" with unknown outcome by the given worker.
+func (s script) withUnknownDelete(worker int) script {
 	s.wrote(worker, 0, del("a"))
 	return s
 }

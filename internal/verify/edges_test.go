@@ -86,6 +86,9 @@ func TestPartialTransactions(t *testing.T) {
 		{Rev: 3, Key: "c", Digest: "c1", Create: 3, Mod: 3, Version: 1},
 	}
 	piece := []ledger.Record{whole[0], whole[2]}
+	// The history has the transaction at revision 2. In the ledger, its outcome is unknown, or it was acknowledged at a different revision.
+	const unknownOutcome = 0
+	const wrongRevision = 9
 	build := func(rev int64) script {
 		s := newScript(3, 0)
 		s.wrote(1, rev, put("a", "a1"), put("b", "b1"))
@@ -94,12 +97,12 @@ func TestPartialTransactions(t *testing.T) {
 	}
 	all := []ledger.KeyValue{keyValueOf(whole[0]), keyValueOf(whole[1]), keyValueOf(whole[2])}
 	some := []ledger.KeyValue{all[0], all[2]}
-	if v := build(0).holds(whole, all); v.Outcome != Intact || v.Tally.UnknownSeen != 1 {
+	if v := build(unknownOutcome).holds(whole, all); v.Outcome != Intact || v.Tally.UnknownSeen != 1 {
 		t.Errorf("complete transaction with unknown outcome: got %+v, want intact", v)
 	}
-	mustFind(t, build(0).holds(piece, some), want{Damaged, Torn, "", "a", 2})
-	mustFind(t, build(9).holds(piece, some), want{Damaged, Torn, "", "a", 2})
-	mustFind(t, build(9).holds(whole, all), want{Damaged, Phantom, "", "a", 2})
+	mustFind(t, build(unknownOutcome).holds(piece, some), want{Damaged, Torn, "", "a", 2})
+	mustFind(t, build(wrongRevision).holds(piece, some), want{Damaged, Torn, "", "a", 2})
+	mustFind(t, build(wrongRevision).holds(whole, all), want{Damaged, Phantom, "", "a", 2})
 }
 
 func TestLostDeleteOfAnAbsentKeyResurrectsNothing(t *testing.T) {
@@ -129,7 +132,7 @@ func TestReferenceIsReadableMember(t *testing.T) {
 	for _, behind := range []int{1, 3} {
 		w := newWorld(seeded(3), ordinary)
 		w.keepOldCluster()
-		whole := w.evidence().Restored[0].ReadAt
+		wantRestorePoint := w.evidence().Restored[0].ReadAt
 		ev := w.evidence()
 		for i := range behind {
 			m := &ev.Restored[i]
@@ -154,10 +157,11 @@ func TestReferenceIsReadableMember(t *testing.T) {
 			continue
 		}
 		mustFind(t, v, want{Damaged, Diverged, "m1", "", 5}) // it never caught up
-		if v.RestorePoint != whole || v.Loss.Unknown != "" || slices.ContainsFunc(v.Findings, func(f Finding) bool {
+		if v.RestorePoint != wantRestorePoint || v.Loss.Unknown != "" || slices.ContainsFunc(v.Findings, func(f Finding) bool {
 			return f.Member != "m1" || strings.Contains(f.Text, "HashKV") // its HashKV was never read
 		}) {
-			t.Errorf("got restore point %d, want %d; loss %+v; findings %+v, want only findings for m1", v.RestorePoint, whole, v.Loss, v.Findings)
+			t.Errorf("got restore point %d, want %d; loss %+v; findings %+v, want only findings for m1",
+				v.RestorePoint, wantRestorePoint, v.Loss, v.Findings)
 		}
 	}
 }

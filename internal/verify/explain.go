@@ -18,7 +18,7 @@ type unmatchedRevision struct {
 }
 
 // anchor returns the record by which unmatched revisions are sorted: the put with the smallest key, or the first record if there is no put.
-func (u unmatchedRevision) anchor() (a ledger.Record, puts bool) {
+func (u unmatchedRevision) anchor() (a ledger.Record, hasPut bool) {
 	for _, r := range u.Records {
 		if !r.Delete {
 			return r, true
@@ -51,7 +51,7 @@ func newUnexplainedRevisions(scratch ledger.Scratch) *unexplainedRevisions {
 }
 
 func (r *unexplainedRevisions) add(u unmatchedRevision) {
-	if _, puts := u.anchor(); puts {
+	if _, hasPut := u.anchor(); hasPut {
 		r.puts.Add(u)
 		return
 	}

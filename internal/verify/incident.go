@@ -77,7 +77,8 @@ func (i Incident) apply(v Verdict) Verdict {
 	return v.prepend(i.Findings...)
 }
 
-// prepend returns the verdict with the findings in front of its own, and with the worse outcome.
+// prepend returns the verdict with the findings in front of its own, and with the worse outcome. Each finding must be Damaged or
+// Inconclusive.
 func (v Verdict) prepend(findings ...Finding) Verdict {
 	for _, f := range findings {
 		if v.Outcome != Damaged {

@@ -138,7 +138,7 @@ func indexLedger(ev Evidence, ref *reference, scratch ledger.Scratch) (*ledgerIn
 	return idx, nil
 }
 
-// usable reports whether the ledger is complete and not empty. Otherwise it cannot be used to verify the data.
+// usable reports whether the ledger has its closing line and is not empty. Otherwise it cannot be used to verify the data.
 func (idx *ledgerIndex) usable() bool { return !idx.incomplete && idx.entries > 0 }
 
 // count updates the counters and timestamps for one entry.
@@ -217,7 +217,7 @@ func (idx *ledgerIndex) addUnknown(w write) {
 	if w.Rev < idx.ref.compacted {
 		addChanges(idx.compactedChanges, w, true)
 	}
-	if _, puts := anchorOf(w.Effects); puts {
+	if _, hasPut := anchorOf(w.Effects); hasPut {
 		idx.puts.Add(w)
 		return
 	}
