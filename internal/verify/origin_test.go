@@ -7,6 +7,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
+// afterAllWrites is higher than any revision in a test history, so keyspaceAt returns the final keyspace for it.
+const afterAllWrites = 1 << 40
+
 // keyspaceAt returns the keys at a revision as a slice.
 func keyspaceAt(t *testing.T, history []ledger.Record, revision int64) (pairs []ledger.KeyValue) {
 	t.Helper()
@@ -23,6 +26,7 @@ func keyspaceAt(t *testing.T, history []ledger.Record, revision int64) (pairs []
 	return pairs
 }
 
+// upTo returns a copy of the history up to and including the revision.
 func upTo(history []ledger.Record, revision int64) []ledger.Record {
 	return slices.DeleteFunc(slices.Clone(history), func(r ledger.Record) bool { return r.Rev > revision })
 }
@@ -61,15 +65,16 @@ func TestFindOrigin(t *testing.T) {
 			if len(keys) < 3 {
 				continue
 			}
+			// With one key missing, an earlier revision at which that key was absent may match as well or better. The tolerance is a
+			// heuristic, not a guarantee of FindOrigin: one revision for every eight records in the history.
+			tolerance := int64(len(old)) / 8
 			lacking := slices.Delete(slices.Clone(keys), 1, 2)
-			if found = findOrigin(t, old, upTo(old, revision), lacking); found.Revision < revision-len64(old)/8 {
+			if found = findOrigin(t, old, upTo(old, revision), lacking); found.Revision < revision-tolerance {
 				t.Errorf("seed %d, one key missing: got %+v, want revision %d", seed, found, revision)
 			}
 		}
 	}
 }
-
-func len64(history []ledger.Record) int64 { return int64(len(history)) }
 
 func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	old := newWorld(seeded(3), ordinary).history
@@ -77,7 +82,7 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 	base := upTo(old, last/2)
 	rest := old[len(base):]
 	again := replayed(slices.Concat(base, rest), 1)
-	found := findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
+	found := findOrigin(t, old, again, keyspaceAt(t, again, afterAllWrites))
 	if !found.Renumbered || found.Duplicates != 0 || found.Revision != last {
 		t.Errorf("replayed once: got %+v, want revision %d", found, last)
 	}
@@ -89,7 +94,7 @@ func TestFindOriginDetectsOverlappingIncrements(t *testing.T) {
 		}
 	}
 	again = replayed(slices.Concat(base, overlap, rest), 1)
-	found = findOrigin(t, old, again, keyspaceAt(t, again, 1<<40))
+	found = findOrigin(t, old, again, keyspaceAt(t, again, afterAllWrites))
 	if !found.Renumbered || found.Duplicates != int64(puts) || found.DuplicateKey == "" || found.Revision != last {
 		t.Errorf("got %+v, want %d duplicate puts", found, puts)
 	}
@@ -101,7 +106,7 @@ func TestFindOriginDetectsForeignBackup(t *testing.T) {
 	for i := range other {
 		other[i].Digest += "other"
 	}
-	found := findOrigin(t, old, other, keyspaceAt(t, other, 1<<40))
+	found := findOrigin(t, old, other, keyspaceAt(t, other, afterAllWrites))
 	if found.Keys == 0 || found.Known != 0 || found.Revision != 1 || !found.Renumbered {
 		t.Errorf("got %+v, want all of the old cluster's writes to be lost", found)
 	}

@@ -8,15 +8,15 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
 
-// between is the number of revisions that other clients create between two of the workload's writes.
-const between = 3
+// revisionStride multiplies the workload's revisions. The resulting gaps stand for the writes of other clients.
+const revisionStride = 3
 
 // judgeShared judges the world as a cluster with other clients, in which only the workload's keys are known.
 func judgeShared(t *testing.T, w *world, change func(*Evidence)) Verdict {
 	t.Helper()
 	var entries []ledger.Entry
 	for _, e := range numbered(w.entries) {
-		e.Revision *= between
+		e.Revision *= revisionStride
 		entries = append(entries, e)
 	}
 	ev := w.evidence()
@@ -24,11 +24,12 @@ func judgeShared(t *testing.T, w *world, change func(*Evidence)) Verdict {
 	ev.Source = nil
 	ev.Fence = nil
 	ev.Identity.Unplanned = true
-	ev.Canary.Revision = w.restorePoint()*between + 2
+	ev.Canary.Revision = w.restorePoint()*revisionStride + 2 // in the gap after the restore point
 	for i := range ev.Restored {
 		var keys []ledger.KeyValue
 		for _, pair := range w.members[i].keyspace {
-			pair.Create, pair.Mod = pair.Create*between, pair.Mod*between
+			pair.Create *= revisionStride
+			pair.Mod *= revisionStride
 			keys = append(keys, pair)
 		}
 		m := &ev.Restored[i]
@@ -112,6 +113,7 @@ func TestSharedClusterIdentity(t *testing.T) {
 	}
 }
 
+// noKeys removes the workload's keys from every member. If empty is set, the cluster has no keys from other clients either.
 func noKeys(empty bool) func(*Evidence) {
 	return func(ev *Evidence) {
 		ev.Origin = &Origin{Shared: true, Revision: emptyStore, Empty: empty}

@@ -13,11 +13,11 @@ import (
 // stateFixture is a small drill with leases, users and alarms in its backup and members.
 type stateFixture struct {
 	*world
-	source ledger.State
-	leases []ledger.Lease
-	shown  []ledger.State // as reported by each member
-	held   [][]ledger.Lease
-	age    time.Duration
+	source ledger.State     // the backup's state
+	leases []ledger.Lease   // the backup's leases
+	shown  []ledger.State   // each member's state
+	held   [][]ledger.Lease // each member's leases
+	age    time.Duration    // Member.Age of every member
 }
 
 func newStateFixture() *stateFixture {
@@ -49,6 +49,7 @@ func sampleState() ledger.State {
 	}
 }
 
+// sampleLeases returns two leases with a remaining TTL of left seconds.
 func sampleLeases(left int64) []ledger.Lease {
 	return []ledger.Lease{{ID: 5, TTL: 60, Left: left, Keys: []ledger.Key{"a", "b"}}, {ID: 9, TTL: 3600, Left: left}}
 }
@@ -105,7 +106,8 @@ func TestUnreadableStateIsInconclusive(t *testing.T) {
 // TestElectionExtendsLeases uses enough leases for etcd to spread out their expiries.
 func TestElectionExtendsLeases(t *testing.T) {
 	const many, ttl = 3000, 300
-	for left, want := range map[int64]Outcome{ttl - 9: Intact, ttl + 55: Intact, ttl + 56: Damaged} {
+	const maxExtension = 55 // seconds: 50 for the election timeout, 4 to spread 3000 leases at 750 per second, and a margin of 1
+	for left, want := range map[int64]Outcome{ttl - 9: Intact, ttl + maxExtension: Intact, ttl + maxExtension + 1: Damaged} {
 		s := newStateFixture()
 		s.source.Leases, s.leases, s.held = many, nil, make([][]ledger.Lease, len(s.members))
 		for id := range int64(many) {

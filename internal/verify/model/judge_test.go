@@ -13,7 +13,7 @@ import (
 // run is a client history recorded against a correct etcd. Each test changes one thing.
 type run struct {
 	writes  []ledger.Entry
-	answers ledger.ClientHistory
+	clients ledger.ClientHistory
 	reads   []ledger.Read
 	events  []ledger.WatchEvent
 }
@@ -24,7 +24,19 @@ const (
 	b1 = ledger.SharedPrefix + "b/1"
 )
 
-// correctRun returns a run with every kind of write. Lease 7 is revoked at revision 8, which deletes b/1.
+// correctRun returns a run with every kind of write. Lease 7 is revoked at revision 8, which deletes b/1. Tests refer to the
+// writes by index:
+//
+//	0     grant lease 7
+//	1-3   put a/1, b/1 and a/2 at revisions 2 to 4, the last two with lease 7
+//	4     transaction that takes its "then" branch and creates revision 5
+//	5     transaction that takes its "else" branch and creates no revision
+//	6     put a/2 without a lease at revision 6
+//	7     put with unknown outcome, which the watches receive at revision 7
+//	8     revoke lease 7 at revision 8
+//	9     delete the prefix a/ at revision 9
+//
+// The four reads are at revisions 4, 6, 8 and 9. Each change has two consecutive events, one for each watch.
 func correctRun() *run {
 	start := time.Unix(1000, 0)
 	put := func(key ledger.Key, digest string, lease int64) ledger.Change {
@@ -70,7 +82,7 @@ func correctRun() *run {
 		all(8, pair(a1, "v5", 2, 5, 2, 0), pair(a2, "v6", 4, 6, 2, 0)),
 		all(9),
 	}
-	r.answers = ledger.ClientHistory{Initial: ledger.InitialState{Revision: 1}, Watches: []ledger.Watch{
+	r.clients = ledger.ClientHistory{Initial: ledger.InitialState{Revision: 1}, Watches: []ledger.Watch{
 		{ID: 1, Member: "m1", From: 2, Last: 9, PrevKV: true}, {ID: 2, Member: "m2", From: 2, Last: 9},
 	}}
 	return r
@@ -121,8 +133,8 @@ func stream[T any](values []T) ledger.Stream[T] {
 
 func (r *run) judge(t *testing.T) verify.Clients {
 	t.Helper()
-	r.answers.Reads, r.answers.Events = stream(r.reads), stream(r.events)
-	result, err := Judge(stream(r.writes), r.answers, nil)
+	r.clients.Reads, r.clients.Events = stream(r.reads), stream(r.events)
+	result, err := Judge(stream(r.writes), r.clients, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -131,7 +143,7 @@ func (r *run) judge(t *testing.T) verify.Clients {
 
 // dropEvents removes all watch events for a key at a revision.
 func (r *run) dropEvents(revision int64, key ledger.Key) {
-	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == revision && t.Record.Key == key })
+	r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev == revision && e.Record.Key == key })
 }
 
 func TestCorrectRunHasNoViolations(t *testing.T) {
@@ -147,15 +159,15 @@ func TestViolationKinds(t *testing.T) {
 		r := correctRun()
 		c.change(r)
 		result := r.judge(t)
-		if len(result.Violations) == 0 || slices.ContainsFunc(result.Violations, func(b verify.Violation) bool { return b.Kind != c.rule }) {
-			t.Errorf("%s: got %v, want only %s", name, result.Violations, c.rule)
+		if len(result.Violations) == 0 || slices.ContainsFunc(result.Violations, func(b verify.Violation) bool { return b.Kind != c.kind }) {
+			t.Errorf("%s: got %v, want only %s", name, result.Violations, c.kind)
 		}
 	}
 }
 
 // violationCase pairs a member's misbehavior with the kind of violation that it must produce.
 type violationCase struct {
-	rule   verify.Kind
+	kind   verify.Kind
 	change func(*run)
 }
 
@@ -191,7 +203,7 @@ func violationCases() map[string]violationCase {
 			r.writes[9].Changes[1].Void = true
 			r.reads[2].Pairs = r.reads[2].Pairs[:1]
 			r.reads[2].Count = 1
-			at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 8 })
+			at := slices.IndexFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev == 8 })
 			for _, kept := range slices.Clone(r.events[at : at+2]) {
 				kept.Record.Key = a2
 				kept.PrevKV = ledger.KeyValue{Key: a2, Digest: "v6", Create: 4, Mod: 6, Version: 2}
@@ -200,10 +212,10 @@ func violationCases() map[string]violationCase {
 		}},
 		"a lease that is removed without a revocation": {verify.LeaseEarly, func(r *run) { r.writes = slices.Delete(r.writes, 8, 9) }},
 		"a watch that misses a change": {verify.WatchGap, func(r *run) {
-			r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 6 })
+			r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool { return e.Watch == 2 && e.Record.Rev == 6 })
 		}},
 		"a watch that misses a write with unknown outcome": {verify.WatchGap, func(r *run) {
-			r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Watch == 2 && t.Record.Rev == 7 })
+			r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool { return e.Watch == 2 && e.Record.Rev == 7 })
 		}},
 		"watches that miss part of a transaction": {verify.WatchGap, func(r *run) { r.dropEvents(5, "/w00/k") }},
 		"a watch with a wrong value":              {verify.WatchWrong, func(r *run) { r.events[0].Record.Digest = "x" }},
@@ -213,28 +225,28 @@ func violationCases() map[string]violationCase {
 			for i := range r.events {
 				r.events[i].PrevKV = ledger.KeyValue{}
 			}
-			for id := 3; id < 30; id++ { // more identical watches
-				r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, PrevKV: true})
-				at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+			for id := 3; id < 30; id++ { // add enough watches to exceed maxMissingPrevious
+				r.clients.Watches = append(r.clients.Watches, ledger.Watch{ID: id, Key: b1, From: 8, Last: 8, PrevKV: true})
+				at := slices.IndexFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev == 9 })
 				r.events = slices.Insert(r.events, at, ledger.WatchEvent{Watch: id, Record: ledger.Record{Rev: 8, Key: b1, Delete: true}})
 			}
 		}},
 		"a watch out of order": {verify.WatchOrder, func(r *run) {
-			r.answers.Watches[0].OutOfOrder = ledger.OutOfOrder{Revision: 3, After: 5}
+			r.clients.Watches[0].OutOfOrder = ledger.OutOfOrder{Revision: 3, After: 5}
 		}},
 		"a response with the revision of a later write": {verify.Rewound, func(r *run) { r.writes[6].Floor = 6 }},
 		"a duplicate event in one revision":             {verify.WatchOrder, func(r *run) { r.events = slices.Insert(r.events, 0, r.events[0]) }},
 		"events of a transaction out of order": {verify.WatchOrder, func(r *run) {
-			at := slices.IndexFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 9 })
+			at := slices.IndexFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev == 9 })
 			r.events[at], r.events[at+2] = r.events[at+2], r.events[at]
 		}},
-		"an event that a watch filters out": {verify.WatchWrong, func(r *run) { r.answers.Watches[1].NoPuts = true }},
+		"an event that a watch filters out": {verify.WatchWrong, func(r *run) { r.clients.Watches[1].NoPuts = true }},
 		"a single-key watch that misses a change": {verify.WatchGap, func(r *run) {
-			r.answers.Watches = append(r.answers.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
+			r.clients.Watches = append(r.clients.Watches, ledger.Watch{ID: 3, Member: "m3", Key: a2, From: 5, Last: 7})
 		}},
-		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.answers.Watches[0].ProtocolError = "x" }},
+		"a watch protocol violation": {verify.WatchWrong, func(r *run) { r.clients.Watches[0].ProtocolError = "x" }},
 		"a stalled watch": {verify.WatchGap, func(r *run) {
-			r.answers.Watches[1].Stall = ledger.Stall{Revision: 12, Waited: time.Second}
+			r.clients.Watches[1].Stall = ledger.Stall{Revision: 12, Waited: time.Second}
 		}},
 		"one revision for two writes": {verify.Lost, func(r *run) {
 			again := r.writes[1]
@@ -257,7 +269,7 @@ func TestUnknownDeletesAreNotLeaseExpiry(t *testing.T) {
 	del(a1, b1)
 	del(a1)
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Op == ledger.OpRevoke || e.Revision == 9 })
-	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev >= 8 })
+	r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev >= 8 })
 	r.reads = r.reads[:2]
 	for watch := 1; watch <= 2; watch++ {
 		for _, c := range []struct {
@@ -320,16 +332,16 @@ func TestSingleKeyWatchDoesNotDefineOrder(t *testing.T) {
 	r.writes = slices.Delete(r.writes, 6, 7) // a2 keeps its lease
 	r.writes = slices.DeleteFunc(r.writes, func(e ledger.Entry) bool { return e.Revision == 9 })
 	r.reads = r.reads[:1]
-	r.events = slices.DeleteFunc(r.events, func(t ledger.WatchEvent) bool { return t.Record.Rev == 6 || t.Record.Rev >= 8 })
+	r.events = slices.DeleteFunc(r.events, func(e ledger.WatchEvent) bool { return e.Record.Rev == 6 || e.Record.Rev >= 8 })
 	for _, c := range []struct {
 		watch int
 		key   ledger.Key
 	}{{0, b1}, {1, a2}, {1, b1}, {2, a2}, {2, b1}} {
 		r.events = append(r.events, ledger.WatchEvent{Watch: c.watch, Record: ledger.Record{Rev: 8, Key: c.key, Delete: true}})
 	}
-	r.answers.Watches[0].Last = 8
-	r.answers.Watches[1].Last = 8
-	r.answers.Watches = append(r.answers.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
+	r.clients.Watches[0].Last = 8
+	r.clients.Watches[1].Last = 8
+	r.clients.Watches = append(r.clients.Watches, ledger.Watch{Member: "m3", Key: b1, From: 8, Last: 8})
 	for _, b := range r.judge(t).Violations {
 		if b.Kind == verify.WatchOrder {
 			t.Errorf("got %+v, want no ordering violation", b)
