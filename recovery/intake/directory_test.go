@@ -38,7 +38,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 	yesterday := at("etcd-2026-12-19.db", three, 5)
 	for name, c := range map[string]struct {
 		files []packedFile
-		want  string // the chosen file, or a substring of the error
+		want  string // the chosen file or, if it contains a space, a substring of the error
 		warns string // a substring of the only warning; empty for none
 	}{
 		// One job.
@@ -47,12 +47,14 @@ func TestNewestBackupInDirectory(t *testing.T) {
 			at("etcd-snapshot-a-1797649200", h.unrelated, copied),
 		}, "etcd-snapshot-a-1797649200", "etcd-snapshot-a-1797562800 has different members"},
 		"etcd restarted empty and has keys again": {[]packedFile{
-			at("etcd-2026-12-18.db", three, copied), at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.again, copied),
+			at("etcd-2026-12-18.db", three, copied), at("etcd-2026-12-19.db", four, copied),
+			at("etcd-2026-12-20.db", h.restoredOldToken, copied),
 		}, "etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
 		"etcd restarted empty": {[]packedFile{at("etcd-2026-12-19.db", four, copied), at("etcd-2026-12-20.db", h.wiped, copied)},
 			"etcd-2026-12-20.db", "etcd-2026-12-19.db has a higher revision"},
-		"restored with a new token": {[]packedFile{at("etcd-2026-12-19.db.gz", gzipped(t, two), copied),
-			at("etcd-2026-12-20.db.gz", gzipped(t, h.anew), copied)}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz has different members"},
+		"restored with a new token": {[]packedFile{
+			at("etcd-2026-12-19.db.gz", gzipped(t, two), copied), at("etcd-2026-12-20.db.gz", gzipped(t, h.restoredNewToken), copied),
+		}, "etcd-2026-12-20.db.gz", "etcd-2026-12-19.db.gz has different members"},
 		"bitnami, with an old hard link": {[]packedFile{
 			at("db-2026-12-18_03-00", one, copied), at("db-2026-12-19_03-00", two, copied), at("db-2026-12-20_03-00", three, copied),
 			{name: "db", link: "hard:db-2026-12-18_03-00"},
@@ -143,9 +145,10 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		"an old copy, made later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), at("copy.db", one, 6)}, "etcd-2026-12-20.db", ""},
 		"an old copy, made hours later": {[]packedFile{at("etcd-2026-12-20.db", three, 6), {"copy.db", one, "", monday().Add(150 * time.Hour)}},
 			ambiguous + "etcd-2026-12-20.db has a higher revision", ""},
-		"restored with the default token": {[]packedFile{at("tue.db", two, 1), {"wed.db", h.again, "", monday().Add(30 * time.Hour)}},
-			ambiguous + "tue.db has a higher revision", ""},
-		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.again, 3)},
+		"restored with the default token": {[]packedFile{
+			at("tue.db", two, 1), {"wed.db", h.restoredOldToken, "", monday().Add(30 * time.Hour)},
+		}, ambiguous + "tue.db has a higher revision", ""},
+		"restored with the default token, a day ago": {[]packedFile{at("tue.db", two, 1), at("thu.db", h.restoredOldToken, 3)},
 			"thu.db", "tue.db has a higher revision"},
 		"the newest file is corrupt": {[]packedFile{at("mon.db", one, 0), at("tue.db", nil, 1)},
 			"tue.db or mon.db" + ambiguous + "tue.db cannot be restored, and its cluster is unknown: backup is empty", ""},
@@ -162,7 +165,7 @@ func TestNewestBackupInDirectory(t *testing.T) {
 		}, ambiguous + "etcd2-2026-12-14.db.gz has different members", ""},
 		"two jobs with the same names, addresses and tokens": {[]packedFile{at("prod.db", two, 1), at("staging.db", h.twin, 1)},
 			ambiguous + "prod.db has different data than staging.db at the same revision", ""},
-		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.more, 4)},
+		"a restored copy running alongside the original": {[]packedFile{at("main/fri.db", three, 4), at("test/fri.db", h.restoredAhead, 4)},
 			ambiguous + "main/fri.db has different members than test/fri.db", ""},
 		"a different cluster's old backup": {[]packedFile{at("old.db", h.unrelated, 0), at("etcd-2026-12-20.db", two, 6)}, "etcd-2026-12-20.db",
 			"old.db has different members"},
@@ -203,7 +206,8 @@ func TestNewestBackupInDirectory(t *testing.T) {
 	}
 }
 
-// putFiles writes files and sets their modification times.
+// putFiles writes files and sets their modification times. A link of the form "hard:NAME" is a hard link to the earlier file NAME.
+// Any other link is symbolic.
 func putFiles(t *testing.T, dir string, files []packedFile) {
 	t.Helper()
 	for _, f := range files {
@@ -228,7 +232,6 @@ func TestIncompleteCopy(t *testing.T) {
 	good := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	dir := t.TempDir()
 	cutShort := good[:400_000]
-	whole := "a whole file"
 	for name, c := range map[string]struct {
 		data []byte
 		want string
@@ -241,7 +244,7 @@ func TestIncompleteCopy(t *testing.T) {
 		file := packedFile{name: name, data: c.data, time: monday()}
 		putFiles(t, dir, []packedFile{file})
 		err := receiveAndCheck(t, Offer{Path: filepath.Join(dir, name), Dir: t.TempDir()})
-		if c.want == whole && err != nil || c.want != whole && (err == nil || !strings.Contains(err.Error(), c.want)) {
+		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: got %v, want %s", name, err, c.want)
 		}
 	}

@@ -26,8 +26,9 @@ func TestPermissionErrorProvesNothing(t *testing.T) {
 	}
 	asNobody(t)
 	for _, name := range []string{"member/snap/db", "member/snap", "member", "."} { // innermost first
+		// asNobody affects only the test's own thread, so another goroutine still has the permissions to change the mode.
 		changed := make(chan error)
-		go func() { changed <- os.Chmod(filepath.Join(dir, name), 0) }() // this thread still has root's permissions
+		go func() { changed <- os.Chmod(filepath.Join(dir, name), 0) }()
 		if err := <-changed; err != nil {
 			t.Fatal(err)
 		}

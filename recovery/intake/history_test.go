@@ -50,11 +50,13 @@ func restored(t *testing.T, ctx context.Context, data []byte, layout harness.Lay
 
 // history contains the backups of several clusters.
 type history struct {
-	day               [5][]byte // one cluster, with more revisions each day; the last day only changes users
-	again, anew, more []byte    // a cluster restored from the first day, with the old token and with a new one
-	wiped             []byte    // a cluster started without data, with the first cluster's names, addresses and token
-	unrelated         []byte    // an unrelated cluster
-	twin              []byte    // an unrelated cluster with the first cluster's names, addresses and token
+	day              [5][]byte // one cluster, with more revisions each day; the last day only changes users
+	restoredOldToken []byte    // a cluster restored from day[0] with the same token, at a lower revision than day[1]
+	restoredNewToken []byte    // like restoredOldToken, but with a new token and therefore different member IDs
+	restoredAhead    []byte    // the cluster of restoredNewToken, after its revision has overtaken all of day
+	wiped            []byte    // a cluster started without data, with the first cluster's names, addresses and token
+	unrelated        []byte    // an unrelated cluster
+	twin             []byte    // an unrelated cluster with the first cluster's names, addresses and token
 }
 
 func historyOf(t *testing.T, ctx context.Context) (h history) {
@@ -73,14 +75,14 @@ func historyOf(t *testing.T, ctx context.Context) (h history) {
 	h.wiped = saved(t, ctx, wiped, 0, "")
 	h.twin = saved(t, ctx, wiped, 30, "twin")
 	wiped.Stop()
-	again := restored(t, ctx, h.day[0], layout)
-	h.again = saved(t, ctx, again, 3, "again")
-	again.Stop()
+	oldToken := restored(t, ctx, h.day[0], layout)
+	h.restoredOldToken = saved(t, ctx, oldToken, 3, "again")
+	oldToken.Stop()
 	layout.Token = "another"
-	anew := restored(t, ctx, h.day[0], layout)
-	h.anew = saved(t, ctx, anew, 3, "anew")
-	h.more = saved(t, ctx, anew, 90, "anew")
-	anew.Stop()
+	newToken := restored(t, ctx, h.day[0], layout)
+	h.restoredNewToken = saved(t, ctx, newToken, 3, "anew")
+	h.restoredAhead = saved(t, ctx, newToken, 90, "anew")
+	newToken.Stop()
 	stranger, _ := recoverytest.StartSingle(t, ctx)
 	h.unrelated = saved(t, ctx, stranger, 2, "strange")
 	stranger.Stop()

@@ -139,31 +139,46 @@ func tarred(t *testing.T, files ...packedFile) []byte {
 	return out.Bytes()
 }
 
+const (
+	tarBlockBytes = 512 // a header fills one block, and data is padded to whole blocks
+	tarTypeOffset = 156 // position of the entry type in a header
+)
+
 // sparseTar returns an archive with one sparse file, as GNU tar -S writes it: one kilobyte of data followed by a hole.
 func sparseTar(t *testing.T, name string, kilobyte []byte, sizeBytes int) []byte {
 	t.Helper()
 	block := tarred(t, packedFile{name: name, data: kilobyte}) // a regular header; the type and sparse map are set below
-	header := block[:512]
+	header := block[:tarBlockBytes]
+	// The offsets are those of the structs posix_header and oldgnu_header in GNU tar's tar.h.
+	const (
+		magic        = 257
+		gnuFields    = 345
+		firstRegion  = 386 // a region of data is an offset followed by a length
+		secondRegion = 410
+		realSize     = 483
+		numberBytes  = 12
+	)
 	octal := func(at, n int) { copy(header[at:], fmt.Sprintf("%011o ", n)) }
-	copy(header[257:], "ustar  \x00") // GNU magic
-	clear(header[345:512])
-	header[156] = tar.TypeGNUSparse
-	octal(386, 0)
-	octal(398, len(kilobyte))
-	octal(410, sizeBytes) // the hole extends to the end of the file
-	octal(422, 0)
-	octal(483, sizeBytes)
+	copy(header[magic:], "ustar  \x00") // GNU magic
+	clear(header[gnuFields:])
+	header[tarTypeOffset] = tar.TypeGNUSparse
+	octal(firstRegion, 0)
+	octal(firstRegion+numberBytes, len(kilobyte))
+	octal(secondRegion, sizeBytes) // an empty region at the end of the file marks where the hole ends
+	octal(secondRegion+numberBytes, 0)
+	octal(realSize, sizeBytes)
 	return resummed(block)
 }
 
 // resummed corrects the checksum of the first header in an archive.
 func resummed(archive []byte) []byte {
-	copy(archive[148:156], "        ")
+	checksum := archive[148:156]
+	copy(checksum, "        ") // the field counts as spaces in its own sum
 	sum := 0
-	for _, b := range archive[:512] {
+	for _, b := range archive[:tarBlockBytes] {
 		sum += int(b)
 	}
-	copy(archive[148:], fmt.Sprintf("%06o\x00 ", sum))
+	copy(checksum, fmt.Sprintf("%06o\x00 ", sum))
 	return archive
 }
 
@@ -172,10 +187,10 @@ func encryptedZip(t *testing.T, file packedFile) []byte {
 	t.Helper()
 	archive := zipped(t, file)
 	for _, header := range []struct {
-		begins string
-		flags  int
-	}{{"PK\x03\x04", 6}, {"PK\x01\x02", 8}} {
-		archive[bytes.LastIndex(archive, []byte(header.begins))+header.flags] |= 1
+		magic       string
+		flagsOffset int
+	}{{"PK\x03\x04", 6}, {"PK\x01\x02", 8}} { // the local header and the central directory header
+		archive[bytes.LastIndex(archive, []byte(header.magic))+header.flagsOffset] |= zipFlagEncrypted
 	}
 	return archive
 }

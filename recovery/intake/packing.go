@@ -89,7 +89,7 @@ func packingOf(head []byte) *packing {
 
 // packingByMagic returns the format whose magic number or tar header is at the start of head, or nil.
 func packingByMagic(head []byte) *packing {
-	if hasMagic(head, 0) { // a database's first bytes could match any format
+	if hasBoltMagic(head, 0) { // a database's first bytes could match any format
 		return nil
 	}
 	for _, p := range packings() {
@@ -130,19 +130,20 @@ func (l *lz4Frames) Read(data []byte) (n int, err error) {
 
 // isDatabase reports whether bbolt's magic number is at the position of either meta page.
 func isDatabase(head []byte) bool {
-	return hasMagic(head, 0) || hasMagic(head, 4<<10) || hasMagic(head, 16<<10) || hasMagic(head, 64<<10) // page sizes that Linux uses
+	// The second meta page is one page into the file. Linux uses pages of 4, 16 or 64 KiB.
+	return hasBoltMagic(head, 0) || hasBoltMagic(head, 4<<10) || hasBoltMagic(head, 16<<10) || hasBoltMagic(head, 64<<10)
 }
 
-// hasMagic reports whether the page at the given byte offset has bbolt's magic number.
-func hasMagic(head []byte, page int) bool {
-	at := page + blob.BoltHeaderBytes
+// hasBoltMagic reports whether the page at the given byte offset has bbolt's magic number.
+func hasBoltMagic(head []byte, pageOffset int) bool {
+	at := pageOffset + blob.BoltHeaderBytes
 	return len(head) >= at+4 && binary.LittleEndian.Uint32(head[at:]) == blob.BoltMagic
 }
 
 // decodedStream is a stream with its compression and encoding layers removed.
 type decodedStream struct {
 	*bufio.Reader
-	head       []byte
+	head       []byte      // up to headBytes of the decoded content, which Reader has not yet consumed
 	packing    []string    // the removed formats, outermost first
 	timestamps []timestamp // the times in gzip headers
 	archive    string      // the archive format; empty if the content is not an archive
@@ -151,8 +152,9 @@ type decodedStream struct {
 // peel removes compression and encoding layers until it reaches an archive or unrecognized content.
 func peel(from io.Reader) (p decodedStream, err error) {
 	for len(p.packing) <= maxPackings {
-		p.Reader = bufio.NewReaderSize(struct{ io.Reader }{from}, headBytes) // lz4 fails if its WriteTo follows a Read
-		p.head, _ = p.Peek(headBytes)                                        // the next read returns the same error
+		// The wrapper hides the source's WriteTo method, because lz4 fails if its WriteTo follows a Read.
+		p.Reader = bufio.NewReaderSize(struct{ io.Reader }{from}, headBytes)
+		p.head, _ = p.Peek(headBytes) // the next read returns the same error
 		next := packingOf(p.head)
 		if next == nil {
 			return p, nil

@@ -23,11 +23,13 @@ type receiveCase struct {
 // monday returns the time of the oldest file.
 func monday() time.Time { return time.Date(2026, 12, 14, 3, 0, 0, 0, time.UTC) }
 
+// db returns an intact snapshot that was modified the given number of days after monday.
 func db(t *testing.T, name string, days int) packedFile {
 	t.Helper()
 	return packedFile{name, recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot), "", monday().AddDate(0, 0, days)}
 }
 
+// other returns a text file that is not a backup.
 func other(name string) packedFile { return packedFile{name, []byte("some text\n"), "", monday()} }
 
 func TestTheBackupOfEveryToolIsFound(t *testing.T) {
@@ -134,11 +136,14 @@ func checkReceived(t *testing.T, cases map[string]receiveCase) {
 
 func TestIncrementalTar(t *testing.T) {
 	file := packedFile{name: "etcd/a.db", data: recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)}
-	names := tarred(t, packedFile{name: "etcd_", data: []byte("Ya.db\x00\x00")}) // GNU tar lists the files in the directory "etcd/"
-	names[4] = '/'
-	names[156] = 'D'
+	// In an incremental archive, GNU tar lists a directory's files in an entry of type 'D'. The entry for "etcd/" is patched together from a
+	// regular file, because archive/tar rejects a file name that ends in a slash.
+	listing := tarred(t, packedFile{name: "etcd_", data: []byte("Ya.db\x00\x00")})
+	listing[len("etcd")] = '/'
+	listing[tarTypeOffset] = 'D'
+	listing = resummed(listing)[:2*tarBlockBytes] // keep the header and the data, and drop the end-of-archive marker
 	given := filepath.Join(t.TempDir(), "backup.tar")
-	if err := os.WriteFile(given, append(resummed(names)[:1024], tarred(t, file)...), 0o600); err != nil {
+	if err := os.WriteFile(given, append(listing, tarred(t, file)...), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	received, err := Receive(t.Context(), Offer{Path: given, Dir: t.TempDir()})

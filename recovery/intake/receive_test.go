@@ -129,13 +129,15 @@ func checkPrivate(t *testing.T, path string, in Offer) {
 // refusal is an invalid backup and the errors that it must cause.
 type refusal struct {
 	data     []byte
-	file     string // a substring of the error for a file
-	streamed string // a substring of the error for a stream; defaults to file
+	file     string // a substring of the error for a file, in which FILE stands for the path
+	streamed string // a substring of the error for a stream, which then must not prove corruption; if empty, file and bad apply
 	bad      bool   // whether the error for a file proves corruption
 }
 
+// early is the error for a truncated stream, which proves nothing about the backup because the sender may have failed.
 const early = "input ended early"
 
+// cut returns the first two thirds of b.
 func cut(b []byte) []byte { return b[:len(b)*2/3] }
 
 // flipped returns a copy of b with one bit flipped, at the given distance from the end.
@@ -148,6 +150,7 @@ func flipped(b []byte, at int) []byte {
 func TestCorruptBackupIsProvedBad(t *testing.T) {
 	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
 	one := packedFile{name: "one.db", data: data}
+	const base64LineBytes = 77                               // including the newline
 	padded := append(tarred(t, one), make([]byte, 1<<20)...) // as tar writes for tapes
 	checkRejected(t, map[string]refusal{
 		"empty":                   {nil, "backup is empty", early, true},
@@ -155,7 +158,7 @@ func TestCorruptBackupIsProvedBad(t *testing.T) {
 		"an empty tar":            {tarred(t), "backup is empty", "", true},
 		"truncated snapshot":      {data[:400_000], "backup is truncated", early, true},
 		"truncated, then gzipped": {gzipped(t, data[:400_000]), "backup is truncated", "", true},
-		"truncated base64":        {base64d(data)[:77*4000], "backup is truncated", early, true},
+		"truncated base64":        {base64d(data)[:base64LineBytes*4000], "backup is truncated", early, true},
 		"truncated gzip":          {cut(gzipped(t, data)), "archive is corrupt", early, true},
 		"truncated zstd":          {cut(zstded(t, data)), "archive is corrupt", early, true},
 		"truncated xz":            {cut(recoverytest.ReadAll(t, "testdata/k3s-snapshot.xz")), "archive is corrupt", early, true},

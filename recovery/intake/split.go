@@ -171,7 +171,7 @@ func headOf(name string) []byte {
 // startsBackup reports whether head is the start of a database or another known format. The first byte of a bbolt page is its ID, which
 // distinguishes the start of a database from its second meta page.
 func startsBackup(head []byte) bool {
-	startsDatabase := hasMagic(head, 0) && head[0] == 0
+	startsDatabase := hasBoltMagic(head, 0) && head[0] == 0
 	return startsDatabase || packingOf(head) != nil || formatOf(head) != nil
 }
 
@@ -229,7 +229,8 @@ func (u *unpacker) isStreamIncomplete(name string) bool {
 	if err != nil {
 		return false
 	}
-	isAligned := info.Size()%512 == 0 || blob.KindOf(info.Size()) == recovery.SavedSnapshot
+	const sectorBytes = 512 // every bbolt page size is a multiple of this
+	isAligned := info.Size()%sectorBytes == 0 || blob.KindOf(info.Size()) == recovery.SavedSnapshot
 	return !isAligned || blob.IsTruncated(name) || info.Size() < minDatabaseBytes
 }
 

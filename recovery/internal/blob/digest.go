@@ -12,6 +12,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
+// sectorBytes divides every bbolt page size, so the remainder of a file's size shows whether a checksum follows the last page.
+const sectorBytes = 512
+
 // TrailingHash verifies the checksum at the end of a recovery.SavedSnapshot. It hashes everything written to it except the last 32 bytes,
 // which it retains.
 type TrailingHash struct {
@@ -53,7 +56,7 @@ func (t *TrailingHash) Fault(size int64) (fault error, reason string) { //nolint
 	if size == 0 {
 		return recovery.ErrEmpty, ""
 	}
-	if size%512 != sha256.Size {
+	if size%sectorBytes != sha256.Size {
 		return recovery.ErrNoHash, fmt.Sprintf("its size of %d bytes is not a whole number of pages plus a %d-byte checksum", size, sha256.Size)
 	}
 	if sum := t.hash.Sum(nil); string(sum) != string(t.trailer) {
@@ -64,7 +67,7 @@ func (t *TrailingHash) Fault(size int64) (fault error, reason string) { //nolint
 
 // KindOf distinguishes a snapshot from a database copy by its size, as etcdutl does (hasChecksum in etcdutl/snapshot/v3_snapshot.go).
 func KindOf(size int64) recovery.Kind {
-	if size%512 == sha256.Size {
+	if size%sectorBytes == sha256.Size {
 		return recovery.SavedSnapshot
 	}
 	return recovery.DBCopy

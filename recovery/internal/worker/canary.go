@@ -29,16 +29,19 @@ func readCanary(tx *bolt.Tx, key string, source *recovery.Source) error {
 	return err
 }
 
-// The range of plausible Unix times in seconds. It starts in 2001, and larger numbers are taken to be in a smaller unit.
+// The range of plausible Unix times in seconds, from 2001 to 2286. Numbers above the range are taken to be in a smaller unit.
 const (
 	earliestCanary = 1e9
 	latestCanary   = 1e10
 )
 
+// maxCanaryBytes limits how much of a value is parsed. Every accepted time format is shorter.
+const maxCanaryBytes = 64
+
 // parseCanaryTime parses the usual output formats of date(1): RFC 3339, ISO 8601, the default format and Unix time. It returns the zero
 // time for anything else, including ambiguous time zones such as CST, which exists in both America and China.
 func parseCanaryTime(value []byte) time.Time {
-	words := strings.Fields(string(value[:min(len(value), 64)]))
+	words := strings.Fields(string(value[:min(len(value), maxCanaryBytes)]))
 	text := strings.ReplaceAll(strings.Join(words, " "), "GMT", "UTC")
 	for _, layout := range canaryLayouts() {
 		if at, err := time.Parse(layout, text); err == nil {

@@ -55,10 +55,11 @@ func TestReadCanaryUsesLastWrite(t *testing.T) {
 			err = db.Update(func(tx *bolt.Tx) error {
 				bucket, err := tx.CreateBucket(schema.Key.Name())
 				for i, value := range c.values {
-					at := mvcc.RevToBytes(mvcc.Revision{Main: int64(i + 2)}, mvcc.NewRevBytes())
-					kv := &mvccpb.KeyValue{Key: []byte("canary"), Value: []byte(value), ModRevision: int64(i + 2)}
+					revision := int64(i + 2) // etcd's first write has revision 2
+					at := mvcc.RevToBytes(mvcc.Revision{Main: revision}, mvcc.NewRevBytes())
+					kv := &mvccpb.KeyValue{Key: []byte("canary"), Value: []byte(value), ModRevision: revision}
 					if value == deleted {
-						at = append(at, 't')
+						at = append(at, 't') // etcd's tombstone marker
 						kv = &mvccpb.KeyValue{Key: kv.Key}
 					}
 					record, marshalErr := proto.Marshal(kv)
@@ -73,7 +74,9 @@ func TestReadCanaryUsesLastWrite(t *testing.T) {
 				var source recovery.Source
 				err := readCanary(tx, "canary", &source)
 				known := source.Heartbeat.Equal(time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC))
-				if known != c.known || source.Heartbeat.IsZero() == known || len(source.Warnings) == 0 != known {
+				hasHeartbeat := !source.Heartbeat.IsZero()
+				hasWarning := len(source.Warnings) > 0
+				if known != c.known || hasHeartbeat != known || hasWarning == known {
 					t.Errorf("got %s with warnings %q, want known = %t", source.Heartbeat, source.Warnings, c.known)
 				}
 				return err
