@@ -10,9 +10,9 @@ func TestBumpLimits(t *testing.T) {
 	plain := goodSource(SavedSnapshot, "/s") // restore point 7
 	high := Source{Kind: DBCopy, Path: "/d", SHA256: "00ff", RestorePoint: MaxRevision, LastRecord: MaxRevision}
 	nanoseconds := high
-	last := high
 	nanoseconds.LastRecord = 1_800_000_000_000_000_000
-	last.LastRecord = 1 << 62
+	atOverflowLimit := high
+	atOverflowLimit.LastRecord = 1 << 62 // the limit for a backup that is already near or beyond MaxRevision
 	compacted := Source{Kind: DBCopy, Path: "/d", SHA256: "00ff", RestorePoint: 12, LastRecord: 7, Compacted: 12}
 	cases := []struct {
 		name  string
@@ -30,7 +30,7 @@ func TestBumpLimits(t *testing.T) {
 		{"2^64-1", plain, []PlanOption{WithBump(math.MaxUint64)}, 0},
 		{"starting at the limit", high, []PlanOption{WithBump(1)}, MaxRevision + 1},
 		{"starting at a nanosecond timestamp", nanoseconds, []PlanOption{WithBump(1e9)}, 1_800_000_001_000_000_000},
-		{"too high for any bump", last, []PlanOption{WithBump(1)}, 0},
+		{"too high for any bump", atOverflowLimit, []PlanOption{WithBump(1)}, 0},
 		{"up to the compaction point", compacted, []PlanOption{WithBump(5)}, 0},
 		{"beyond the compaction point", compacted, []PlanOption{WithBump(6)}, 13},
 	}

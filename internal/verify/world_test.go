@@ -20,7 +20,7 @@ type world struct {
 	history  []ledger.Record // the backup's history
 	keyspace []ledger.KeyValue
 	members  []memberData
-	unended  bool
+	unended  bool     // the ledger stream ends with ledger.ErrIncomplete
 	misread  bool     // the members' HashKV does not reflect their data
 	ev       Evidence // without streams
 }
@@ -37,7 +37,7 @@ type store struct {
 	now     time.Time
 	live    map[ledger.Key]ledger.KeyValue
 	history []ledger.Record
-	leases  map[int64]time.Time // expiry times of the active leases
+	leases  map[int64]time.Time // the time at which each active lease was granted
 	nextID  int64
 }
 
@@ -83,7 +83,7 @@ func (s *store) apply(changes []ledger.Change) (owns bool) {
 	return sub > 0
 }
 
-// expire revokes an expired lease.
+// expire advances the clock past the TTL of a lease, then revokes the lease and deletes its keys.
 func (s *store) expire(lease int64) {
 	s.now = s.now.Add(time.Minute)
 	delete(s.leases, lease)
@@ -110,69 +110,20 @@ type worldSpec struct {
 
 var ordinary = worldSpec{steps: 120, lost: 15, keys: 12, workers: 3}
 
-// newWorld runs a workload against the model: steps operations up to the restore point, followed by some that are lost.
+// newWorld runs a workload against the model: spec.steps operations up to the restore point, followed by spec.lost that the backup lacks.
 func newWorld(roll dice, spec worldSpec) *world {
 	s := newStore()
+	sim := &workloadSimulator{roll: roll, spec: spec, store: s, seqs: make(map[int]int64)}
 	w := &world{}
-	seqs := make(map[int]int64)
-	key := func() ledger.Key { return ledger.Key(fmt.Sprintf("k%02d", roll(spec.keys))) }
-	step := func() {
-		worker := roll(spec.workers)
-		seqs[worker]++
-		e := ledger.Entry{Worker: worker, Seq: seqs[worker], Call: s.now, Outcome: ledger.Acknowledged}
-		s.now = s.now.Add(time.Millisecond)
-		put := func(i int) ledger.Change {
-			c := ledger.Change{Key: key(), Digest: ledger.Digest([]byte("d"), fmt.Append(nil, worker, e.Seq, i))}
-			if len(s.leases) > 0 && roll(4) == 0 {
-				c.Lease = slices.Sorted(maps.Keys(s.leases))[roll(len(s.leases))]
-			}
-			return c
-		}
-		switch n := roll(20); {
-		case n < 9:
-			e.Op = ledger.OpPut
-			e.Changes = []ledger.Change{put(0)}
-		case n < 13:
-			e.Op = ledger.OpDelete
-			e.Changes = []ledger.Change{{Key: key(), Delete: true}}
-		case n < 18:
-			e.Op = ledger.OpTxn
-			for i := range 2 + roll(3) {
-				c := put(i)
-				if roll(3) == 0 {
-					c = ledger.Change{Key: c.Key, Delete: true}
-				}
-				if !slices.ContainsFunc(e.Changes, func(o ledger.Change) bool { return o.Key == c.Key }) {
-					e.Changes = append(e.Changes, c)
-				}
-			}
-		case n < 19:
-			s.nextID++
-			e.Op = ledger.OpGrant
-			e.Lease = s.nextID
-			e.TTLSeconds = 30
-			s.leases[e.Lease] = s.now
-		default:
-			if len(s.leases) > 0 {
-				s.expire(slices.Sorted(maps.Keys(s.leases))[roll(len(s.leases))])
-			}
-			seqs[worker]--
-			return
-		}
-		luck := roll(12)
-		if e.Op == ledger.OpGrant {
-			luck = max(luck, 1) // a refused grant would require undoing the lease
-		}
-		w.entries = append(w.entries, s.play(e, luck))
-	}
 	for range spec.steps {
-		step()
+		sim.step()
 	}
 	w.history, w.keyspace = s.snapshot()
 	restorePoint := s.rev
 	for range spec.lost {
-		step()
+		sim.step()
 	}
+	w.entries = sim.entries
 	w.fill(s, restorePoint)
 	if spec.compact {
 		w.compact(1 + int64(roll(int(restorePoint))))
@@ -180,23 +131,110 @@ func newWorld(roll dice, spec worldSpec) *world {
 	return w
 }
 
-// play chooses a request's outcome: usually acknowledged, sometimes refused, and sometimes unknown with or without effect.
+// workloadSimulator sends random requests to a store and records them. Tests with a fixed seed depend on the order of its rolls.
+type workloadSimulator struct {
+	roll    dice
+	spec    worldSpec
+	store   *store
+	seqs    map[int]int64 // the last sequence number of each worker
+	entries []ledger.Entry
+}
+
+// step sends one request or expires a lease. Of 20 steps, on average 9 are puts, 4 deletes, 5 transactions, 1 a grant and 1 an expiry.
+func (sim *workloadSimulator) step() {
+	s := sim.store
+	worker := sim.roll(sim.spec.workers)
+	e := ledger.Entry{Worker: worker, Seq: sim.seqs[worker] + 1, Call: s.now, Outcome: ledger.Acknowledged}
+	s.now = s.now.Add(time.Millisecond)
+	switch n := sim.roll(20); {
+	case n < 9:
+		e.Op = ledger.OpPut
+		e.Changes = []ledger.Change{sim.randomPut(e, 0)}
+	case n < 13:
+		e.Op = ledger.OpDelete
+		e.Changes = []ledger.Change{{Key: sim.randomKey(), Delete: true}}
+	case n < 18:
+		e.Op = ledger.OpTxn
+		e.Changes = sim.randomTxn(e)
+	case n < 19:
+		s.nextID++
+		e.Op = ledger.OpGrant
+		e.Lease = s.nextID
+		e.TTLSeconds = 30
+		s.leases[e.Lease] = s.now
+	default:
+		if len(s.leases) > 0 {
+			s.expire(sim.randomLease())
+		}
+		return // an expiry is not a request, so it has no ledger entry
+	}
+	luck := sim.roll(luckRange)
+	if e.Op == ledger.OpGrant && luck == luckRefused {
+		luck = luckUnknownDropped // a refused grant would require undoing the lease
+	}
+	sim.seqs[worker] = e.Seq
+	sim.entries = append(sim.entries, s.play(e, luck))
+}
+
+func (sim *workloadSimulator) randomKey() ledger.Key {
+	return ledger.Key(fmt.Sprintf("k%02d", sim.roll(sim.spec.keys)))
+}
+
+// randomLease returns the ID of an active lease. There must be at least one.
+func (sim *workloadSimulator) randomLease() int64 {
+	ids := slices.Sorted(maps.Keys(sim.store.leases))
+	return ids[sim.roll(len(ids))]
+}
+
+// randomPut returns a put with a value that is unique to change i of request e. If there are leases, one put in four uses one.
+func (sim *workloadSimulator) randomPut(e ledger.Entry, i int) ledger.Change {
+	c := ledger.Change{Key: sim.randomKey(), Digest: ledger.Digest([]byte("d"), fmt.Append(nil, e.Worker, e.Seq, i))}
+	if len(sim.store.leases) > 0 && sim.roll(4) == 0 {
+		c.Lease = sim.randomLease()
+	}
+	return c
+}
+
+// randomTxn draws two to four changes for request e, a third of them deletes, and drops those that repeat a key.
+func (sim *workloadSimulator) randomTxn(e ledger.Entry) (changes []ledger.Change) {
+	for i := range 2 + sim.roll(3) {
+		c := sim.randomPut(e, i)
+		if sim.roll(3) == 0 {
+			c = ledger.Change{Key: c.Key, Delete: true}
+		}
+		if !slices.ContainsFunc(changes, func(o ledger.Change) bool { return o.Key == c.Key }) {
+			changes = append(changes, c)
+		}
+	}
+	return changes
+}
+
+// A request's luck is a roll in [0, luckRange) that determines its outcome. With any luck that is not listed here, it is acknowledged.
+const (
+	luckRefused        = 0
+	luckUnknownDropped = 1 // the request times out and its changes are not applied
+	luckUnknownApplied = 2 // the request times out, but its changes are applied
+
+	luckRange = 12
+)
+
+// play executes a request with the given luck, and returns the entry with its outcome.
 func (s *store) play(e ledger.Entry, luck int) ledger.Entry {
-	asked := slices.Clone(e.Changes)
+	changes := slices.Clone(e.Changes) // apply marks void changes, which only the client of an acknowledged request learns about
 	switch luck {
-	case 0:
+	case luckRefused:
 		e.Outcome = ledger.Refused
 		e.Reason = "etcdserver: too many requests"
-	case 1:
+	case luckUnknownDropped:
 		e.Outcome = ledger.Unknown
 		e.Reason = "context deadline exceeded"
-	case 2:
+	case luckUnknownApplied:
 		e.Outcome = ledger.Unknown
 		e.Reason = "context deadline exceeded"
-		s.apply(asked)
+		s.apply(changes)
 	default:
-		e.Owns = s.apply(asked)
-		e.Changes = asked
+		e.Owns = s.apply(changes)
+		e.Changes = changes
 		e.Revision = s.rev
 	}
 	e.Return = s.now
@@ -277,7 +315,7 @@ func (w *world) evidence() Evidence {
 	ev.Restored = nil
 	for _, m := range w.members {
 		if !w.misread && !w.agrees(m) {
-			m.HashKV += 1000
+			m.HashKV += 1000 // different data has a different hash; the amount is arbitrary
 		}
 		m.Member.History, m.Member.Keyspace = stream(m.history), stream(m.keyspace)
 		ev.Restored = append(ev.Restored, m.Member)
@@ -329,7 +367,7 @@ func (m *memory) ReadAt(p []byte, offset int64) (int, error) {
 
 func inMemory() (ledger.Spill, error) { return &memory{}, nil }
 
-// seeded returns deterministic dice.
+// seeded returns deterministic dice. It uses the high bits of Knuth's MMIX linear congruential generator.
 func seeded(seed uint64) dice {
 	return func(n int) int {
 		seed = seed*6364136223846793005 + 1442695040888963407

@@ -31,7 +31,7 @@ func TestKeysAreReadPageByPage(t *testing.T) {
 	}
 	n := 0
 	for pair, err := range l.Keys(ctx, all[0]) {
-		revision := int64(n/perTxn + 2)
+		revision := int64(n/perTxn + 2) // an empty store is at revision 1, so the first transaction creates revision 2
 		if err != nil || string(pair.Key) != fmt.Sprintf("key/%06d", n) || pair.Mod != revision || pair.Create != revision || pair.Version != 1 {
 			t.Fatalf("key %d: got %+v, %v; want version 1 at revision %d", n, pair, err, revision)
 		}

@@ -54,7 +54,7 @@ type Living struct {
 	Omit []identity.MemberID
 }
 
-// maxSurveys limits how often Survey queries members that keep applying writes.
+// maxSurveys is the maximum number of times that Survey queries the members while they keep applying writes.
 const maxSurveys = 3
 
 // Survey requests the status of all endpoints concurrently, and retries a few times if concurrent writes make the revisions incomparable.

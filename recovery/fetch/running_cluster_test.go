@@ -186,6 +186,7 @@ func listenTLSWith(t *testing.T, authority *pki.Authority, pair pki.Pair) string
 	return listener.Addr().String()
 }
 
+// clientOf returns a client configuration that trusts the authority and presents a certificate issued by it.
 func clientOf(t *testing.T, authority *pki.Authority) *tls.Config {
 	t.Helper()
 	pair, err := authority.Client("root")
@@ -227,15 +228,15 @@ func TestSurveyExplainsConnectionErrors(t *testing.T) {
 	ours := newAuthority(t)
 	good := clientOf(t, ours)
 	foreign := clientOf(t, newAuthority(t))
-	mixed := good.Clone()
-	mixed.Certificates = foreign.Certificates
+	foreignCert := good.Clone() // trusts the server, but presents a certificate from a different CA
+	foreignCert.Certificates = foreign.Certificates
 	anonymous := good.Clone()
 	anonymous.Certificates = nil
 	closedAndSilent := "http://" + recoverytest.FreeAddress(t) + ",http://" + listenSilently(t)
-	here := listenTLS(t, ours, "127.0.0.1")
-	elsewhere := listenTLS(t, ours, "elsewhere")
-	late := listenTLSWith(t, ours, expired(t, func() (pki.Pair, error) { return ours.Member("m1", "127.0.0.1") }))
-	old, err := ours.ClientConfig(expired(t, func() (pki.Pair, error) { return ours.Client("root") }))
+	validServer := listenTLS(t, ours, "127.0.0.1")
+	wrongHostServer := listenTLS(t, ours, "elsewhere")
+	expiredServer := listenTLSWith(t, ours, expired(t, func() (pki.Pair, error) { return ours.Member("m1", "127.0.0.1") }))
+	expiredClient, err := ours.ClientConfig(expired(t, func() (pki.Pair, error) { return ours.Client("root") }))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -250,15 +251,15 @@ func TestSurveyExplainsConnectionErrors(t *testing.T) {
 		"no response":                {"http://" + listenSilently(t), nil, ErrUnreachable, "within 5s"},
 		"one closed, one silent":     {closedAndSilent, nil, ErrUnreachable, "within 5s"},
 		"no response, TLS":           {"https://" + listenSilently(t), good, ErrUnreachable, "cluster has a leader"},
-		"expired server certificate": {"https://" + late, good, ErrUntrusted, "expired"},
-		"expired client certificate": {"https://" + here, old, ErrUnwelcome, "expired"},
-		"a different CA":             {"https://" + here, foreign, ErrUntrusted, "--cacert"},
-		"no CA":                      {"https://" + here, nil, ErrUntrusted, "--cacert"},
-		"a different host":           {"https://" + elsewhere, good, ErrUntrusted, "127.0.0.1"},
-		"client from a different CA": {"https://" + here, mixed, ErrUnwelcome, "check --cert and --key"},
-		"no client certificate":      {"https://" + here, anonymous, ErrUnwelcome, "check --cert and --key"},
+		"expired server certificate": {"https://" + expiredServer, good, ErrUntrusted, "expired"},
+		"expired client certificate": {"https://" + validServer, expiredClient, ErrUnwelcome, "expired"},
+		"a different CA":             {"https://" + validServer, foreign, ErrUntrusted, "--cacert"},
+		"no CA":                      {"https://" + validServer, nil, ErrUntrusted, "--cacert"},
+		"a different host":           {"https://" + wrongHostServer, good, ErrUntrusted, "127.0.0.1"},
+		"client from a different CA": {"https://" + validServer, foreignCert, ErrUnwelcome, "check --cert and --key"},
+		"no client certificate":      {"https://" + validServer, anonymous, ErrUnwelcome, "check --cert and --key"},
 		"https to a plain server":    {"https://" + plain, good, ErrUnreachable, "use http:// instead"},
-		"http to a TLS server":       {"http://" + here, nil, ErrUnreachable, "use https:// instead"},
+		"http to a TLS server":       {"http://" + validServer, nil, ErrUnreachable, "use https:// instead"},
 		"unknown host":               {"https://nobody.invalid:2379", good, ErrUnreachable, "nobody.invalid"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -30,7 +30,8 @@ func gzippedAt(t *testing.T, data []byte, at time.Time) []byte {
 	return out.Bytes()
 }
 
-// zippedWithoutZone returns a zip archive whose entry has only an MS-DOS time.
+// zippedWithoutZone returns a zip archive whose entry has only an MS-DOS time, in December 2025. An MS-DOS date stores the years since
+// 1980 from bit 9 and the month from bit 5. An MS-DOS time stores the hour from bit 11.
 func zippedWithoutZone(t *testing.T, data []byte, day, hour uint16) []byte {
 	t.Helper()
 	var out bytes.Buffer
