@@ -147,8 +147,8 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 	}
 	// Learners reject MemberList requests.
 	if list, err := client.MemberList(ctx, clientv3.WithSerializable()); err == nil {
-		member.List = slices.DeleteFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(l.Omit, identity.MemberID(m.ID)) })
 		member.Name = Listed(list.Members, member.Member).GetName()
+		member.List = slices.DeleteFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(l.Omit, identity.MemberID(m.ID)) })
 	}
 	return member, nil
 }
