@@ -16,7 +16,7 @@ func TestRunbookThatWaitsForFirstMember(t *testing.T) {
 	errTimeout := errors.New("it took too long")
 	for name, limit := range map[string]struct{ ready, total time.Duration }{
 		"wait gives up": {ready: time.Second, total: time.Minute},
-		"timeout":       {ready: time.Minute, total: 6 * time.Second},
+		"timeout":       {ready: 8 * time.Second, total: 6 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
