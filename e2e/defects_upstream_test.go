@@ -58,10 +58,14 @@ func hangLeader(s *drill.Spec) {
 	s.Keys = 300
 }
 
+// defragmentFullDisks makes a defragmentation the first operation that runs out of space. The database is larger than the free space, and
+// the workload is idle, because a failed commit would make the member exit first.
 func defragmentFullDisks(s *drill.Spec) {
 	restartAll(s)
 	s.Fault = "full-disk"
 	s.During = drill.Defragmentation
+	s.Workload = drill.Idle
+	s.ValueBytes = 4096
 	s.Workers = 1
 	s.Keys = 300
 }
