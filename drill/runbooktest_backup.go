@@ -19,8 +19,8 @@ type backupCommandError struct{ reason string }
 // Error implements error.
 func (e *backupCommandError) Error() string { return e.reason }
 
-// errNoSecondBackup means that the backup command wrote a backup only on its first run.
-var errNoSecondBackup = &backupCommandError{reason: "the second run of the backup command wrote nothing to DRILL_STORE"}
+// errNoNewBackup means that the backup command wrote nothing in the run whose backup was to be truncated or corrupted.
+var errNoNewBackup = &backupCommandError{reason: "the last run of the backup command wrote nothing to DRILL_STORE"}
 
 // runBackupCommand runs the user's backup command while the workload is running. Processes that the command starts keep running.
 func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Cluster) error {
@@ -57,7 +57,7 @@ func (t *runbookTest) runBackupCommand(ctx context.Context, cluster *harness.Clu
 			return err
 		}
 	}
-	return t.addUnusableBackup(ctx, script)
+	return t.addUnusableBackup(ctx, script, name)
 }
 
 // takeBackup runs the backup command once, and checks that it succeeded and that the backup directory, $DRILL_STORE, is not empty.
@@ -83,7 +83,7 @@ func (t *runbookTest) takeBackup(ctx context.Context, script userscript.Script, 
 }
 
 // addUnusableBackup takes a newer backup and truncates or corrupts it, if Spec.Disaster calls for that.
-func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Script) error {
+func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.Script, name string) error {
 	store := userscript.Store(t.drill.storeDir())
 	switch t.drill.spec.Variation() {
 	case spec.CutBackup:
@@ -91,19 +91,19 @@ func (t *runbookTest) addUnusableBackup(ctx context.Context, script userscript.S
 		if err != nil || wrote { // the command does not have to notice that it was cut short
 			return err
 		}
-		return errNoSecondBackup
+		return errNoNewBackup
 	case spec.DamagedBackup:
 		before, err := store.Files()
 		if err != nil {
 			return err
 		}
-		if _, err := script.Run(ctx); err != nil {
+		if err := t.takeBackup(ctx, script, name); err != nil {
 			return err
 		}
 		if corrupted, err := store.Damage(before); err != nil || corrupted > 0 {
 			return err
 		}
-		return errNoSecondBackup
+		return errNoNewBackup
 	}
 	return nil
 }
