@@ -122,11 +122,11 @@ func (d Difference) answer(a answer) answer {
 	if d.total() == 0 {
 		a.Short = "none"
 		a.Text = "no keys have changed in the running cluster since the backup"
-		a.Class = Passed
+		a.Class = cmp.Or(a.Class, Passed)
 		return a
 	}
 	a.Short = pluralize(d.Changed+d.New, "key") // a restore does not lose the deleted keys, but brings them back
-	a.Class = NoVerdict
+	a.Class = cmp.Or(a.Class, NoVerdict)
 	a.Text = fmt.Sprintf("%d modified and %d created in the %s since the backup", d.Changed, d.New, pluralize(d.Revisions, "revision"))
 	a.More = slices.Concat(d.revivedLines(), d.keyLines(), d.resourceLines(), d.listLines(), d.copyBackLines(), a.More)
 	return a

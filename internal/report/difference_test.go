@@ -52,3 +52,11 @@ func TestDifferenceAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestDifferenceKeepsTheClassOfAMissedTarget(t *testing.T) {
+	for _, d := range []Difference{{}, {Changes: Changes{New: 7}}} {
+		if got := d.answer(answer{Class: Failed}).Class; got != Failed {
+			t.Errorf("%+v: got class %q, want %q", d, got, Failed)
+		}
+	}
+}
