@@ -22,17 +22,21 @@ var _ = Describe("restore catches a mistake:", Label("cli", "etcd", "full"), fun
 		cluster.stop(ctx)
 		a.expectRefusal(ctx, 2, restore.ErrNoWAL, backup, "--force")
 
-		By("claiming that the WAL is lost")
-		line := a.restored(ctx, backup, "--dry-run", "--wal-dir", walDir).line()
-		a.restored(ctx, append(line, "--wal-dir", filepath.Join(a.dataDir, "member", "wal"))...)
-		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, append(line, "--wal-dir", walDir)...)
+		By("claiming that the WAL is lost, by specifying the default WAL directory")
+		planArgs := a.restored(ctx, backup, "--dry-run", "--wal-dir", walDir).line()
+		a.restored(ctx, append(planArgs, "--wal-dir", filepath.Join(a.dataDir, "member", "wal"))...)
+
+		By("repeating the restore with the real WAL directory, with and without the plan")
+		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, append(planArgs, "--wal-dir", walDir)...)
 		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, backup, "--wal-dir", walDir)
 
-		By("following the advice")
+		By("undoing the restore, and restoring with the real WAL directory")
 		a.restored(ctx, "--undo")
-		a.restored(ctx, append(line, "--wal-dir", walDir)...)
-		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, line...)
-		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, append(line, "--wal-dir", walDir+"2")...)
+		a.restored(ctx, append(planArgs, "--wal-dir", walDir)...)
+
+		By("repeating the restore without the WAL directory, and with a wrong one")
+		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, planArgs...)
+		a.expectRefusal(ctx, 2, restore.ErrOtherWAL, append(planArgs, "--wal-dir", walDir+"2")...)
 		a.start()
 		cluster.expectKeys(ctx, "before")
 	})
@@ -41,9 +45,12 @@ var _ = Describe("restore catches a mistake:", Label("cli", "etcd", "full"), fun
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a, b, c := cluster[0], cluster[1], cluster[2]
 		cluster.stop(ctx)
+
+		By("specifying the name of a different member")
 		Expect(string(a.restored(ctx, backup, "--dry-run", "--name", "b").Err.Contents())).To(ContainSubstring("belongs to member a"))
 
-		line := a.restored(ctx, backup).line()
+		By("restoring c without the plan that a printed")
+		planArgs := a.restored(ctx, backup).line()
 		Expect(string(c.restored(ctx, backup).Err.Contents())).To(ContainSubstring("new plan"))
 
 		By("leaving a blank database on a wiped node")
@@ -52,17 +59,20 @@ var _ = Describe("restore catches a mistake:", Label("cli", "etcd", "full"), fun
 		b.start()
 		Eventually(ctx, b.running).Should(gexec.Exit())
 		Expect(datadir.Layout{DataDir: b.dataDir}.DB()).To(BeAnExistingFile())
-		Expect(string(b.restored(ctx, line...).Err.Contents())).NotTo(ContainSubstring("no WAL"))
+		Expect(string(b.restored(ctx, planArgs...).Err.Contents())).NotTo(ContainSubstring("no WAL"))
 
+		By("starting the correctly restored members, and repeating the mistake on c")
 		cluster[:2].start()
 		cluster[:2].expectKeys(ctx, "before")
 		c.expectRefusal(ctx, 2, restore.ErrOtherPlan, backup)
+
+		By("starting c with the wrong plan, and then restoring it with the right one")
 		c.start()
 		Eventually(ctx, func() string {
-			return string(c.restored(ctx, append(line, "--dry-run")...).Err.Contents())
+			return string(c.restored(ctx, append(planArgs, "--dry-run")...).Err.Contents())
 		}).Should(ContainSubstring("this node, running"), "the printed command should also be accepted while the member waits for quorum")
 		c.kill()
-		c.restored(ctx, line...)
+		c.restored(ctx, planArgs...)
 		c.start()
 		cluster.expectKeys(ctx, "before")
 	})

@@ -15,7 +15,7 @@ func TestJUnitMatchesResult(t *testing.T) {
 	}{
 		{intactDrill(), ""},
 		{damagedDrill(), `name="result"><failure message="`},
-		{failedDrill(), `name="result"><error message="`},
+		{abortedDrill(), `name="result"><error message="`},
 		{intactDrill().Hold(goals(1, 0, 0)), `name="target rto"><failure message="RTO 1ns: 5.3s, MISSED"`},
 	} {
 		got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, c.drill) })

@@ -66,7 +66,7 @@ func TestRunGoldenFiles(t *testing.T) {
 
 func TestOutcomeGoldenFiles(t *testing.T) {
 	for name, drill := range map[string]report.Report{
-		"damaged.txt": damagedDrill(), "failed.txt": failedDrill(), "lone.txt": singleMemberDrill(),
+		"damaged.txt": damagedDrill(), "failed.txt": abortedDrill(), "lone.txt": unmeasuredDrill(),
 	} {
 		golden(t, name, text(t, drill, report.Style{}))
 	}
@@ -89,7 +89,7 @@ func TestFindingCannotInjectLines(t *testing.T) {
 }
 
 func TestJSONRoundTrip(t *testing.T) {
-	for _, want := range []report.Report{intactDrill(), lossyDrill(), damagedDrill(), failedDrill(), singleMemberDrill()} {
+	for _, want := range []report.Report{intactDrill(), lossyDrill(), damagedDrill(), abortedDrill(), unmeasuredDrill()} {
 		want.Verdict.Loss.Window = 3 * time.Nanosecond
 		encoded, err := json.Marshal(want)
 		if err != nil {
@@ -163,7 +163,7 @@ func TestNewRTO(t *testing.T) {
 }
 
 func TestSummaryOutcome(t *testing.T) {
-	inconclusive := failedDrill()
+	inconclusive := abortedDrill()
 	damaged := damagedDrill()
 	for _, c := range []struct {
 		drills []report.Report

@@ -37,9 +37,7 @@ func TestExtractMatchesServer(t *testing.T) {
 			if source.StorageVersion != "3.7.0" || !slices.Equal(source.MemberIDs(), []identity.MemberID{b.Member}) {
 				t.Errorf("got storage version %q, members %v; want 3.7.0 and %v", source.StorageVersion, source.MemberIDs(), b.Member)
 			}
-			x := Extraction{DigestKey: recoverytest.DigestKey(),
-				History: filepath.Join(t.TempDir(), "history"), Keyspace: filepath.Join(t.TempDir(), "keyspace"),
-				Leases: filepath.Join(t.TempDir(), "leases"), State: filepath.Join(t.TempDir(), "state")}
+			x := newExtraction(t.TempDir())
 			contents, err := Extract(ctx, worker, source, x)
 			if err != nil {
 				t.Fatal(err)
@@ -61,6 +59,17 @@ func TestExtractMatchesServer(t *testing.T) {
 	}
 }
 
+// newExtraction returns an Extraction that writes all of its files to dir.
+func newExtraction(dir string) Extraction {
+	return Extraction{
+		DigestKey: recoverytest.DigestKey(),
+		History:   filepath.Join(dir, "history"),
+		Keyspace:  filepath.Join(dir, "keyspace"),
+		Leases:    filepath.Join(dir, "leases"),
+		State:     filepath.Join(dir, "state"),
+	}
+}
+
 func TestExtractRejectsChangedBackup(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 20)
@@ -70,14 +79,23 @@ func TestExtractRejectsChangedBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	x := Extraction{DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "h"), Keyspace: filepath.Join(dir, "k"),
-		Leases: filepath.Join(dir, "l"), State: filepath.Join(dir, "s")}
+	x := newExtraction(dir)
 	flipBit(t, b.DB, -1)
 	if _, err := Extract(ctx, worker, source, x); !errors.Is(err, recovery.ErrSourceChanged) {
 		t.Errorf("got %v, want ErrSourceChanged", err)
 	}
 	recoverytest.AssertEmpty(t, dir)
 	recoverytest.AssertEmpty(t, worker.Scratch)
+}
+
+func TestExtractDoesNotOverwriteOutput(t *testing.T) {
+	ctx := recoverytest.Context(t)
+	worker := testWorker(t, "serve")
+	source, err := Check(ctx, worker, recovery.DBCopy, makeBackups(t, ctx, 20).DB)
+	if err != nil {
+		t.Fatal(err)
+	}
+	x := newExtraction(t.TempDir())
 	if err := os.WriteFile(x.Keyspace, []byte("mine"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -94,11 +112,11 @@ func TestKubernetesSnapshotIsRecognized(t *testing.T) {
 	worker := testWorker(t, "serve")
 	dir := t.TempDir()
 	source, err := Check(ctx, worker, recovery.SavedSnapshot, recoverytest.KubernetesSnapshot)
-	if want := time.Date(2026, 11, 22, 10, 1, 13, 0, time.UTC); !source.Heartbeat.Equal(want) {
-		t.Errorf("got newest heartbeat %s, want %s", source.Heartbeat, want)
-	}
 	if err != nil {
 		t.Fatal(err)
+	}
+	if want := time.Date(2026, 11, 22, 10, 1, 13, 0, time.UTC); !source.Heartbeat.Equal(want) {
+		t.Errorf("got newest heartbeat %s, want %s", source.Heartbeat, want)
 	}
 	contents, err := Extract(ctx, worker, source, Extraction{
 		DigestKey: recoverytest.DigestKey(), History: filepath.Join(dir, "history"), Keyspace: filepath.Join(dir, "keyspace"),
@@ -112,9 +130,13 @@ func TestKubernetesSnapshotIsRecognized(t *testing.T) {
 		counts[r.Name] = r.Objects
 		sum += r.Objects
 	}
-	if sum != contents.Kubernetes.Objects || sum != source.Keys || counts["configmaps"] != 206 || counts["secrets"] != 80 ||
-		counts["services"] != 1 || counts["apiservices.apiregistration.k8s.io"] != 21 {
-		t.Errorf("got %d objects and %d keys, with unexpected counts %v", sum, source.Keys, counts)
+	if sum != contents.Kubernetes.Objects || sum != source.Keys {
+		t.Errorf("got a sum of %d, a total of %d objects and %d keys, want all equal", sum, contents.Kubernetes.Objects, source.Keys)
+	}
+	for name, want := range map[string]int64{"configmaps": 206, "secrets": 80, "services": 1, "apiservices.apiregistration.k8s.io": 21} {
+		if counts[name] != want {
+			t.Errorf("got %d %s, want %d", counts[name], name, want)
+		}
 	}
 }
 
@@ -128,7 +150,7 @@ func TestDistributionBackupsAreRecognized(t *testing.T) {
 	}{"k3s-snapshot": {true, 0, 30}, "kamaji.db": {false, 2, 60}} {
 		source, err := Check(ctx, worker, recovery.SavedSnapshot, filepath.Join(filepath.Dir(recoverytest.KubernetesSnapshot), file))
 		if err != nil || !source.Kubernetes || source.ServerToken != want.serverToken {
-			t.Errorf("%s: got %+v, %v; want Kubernetes with ServerToken = %t", file, source, err, want.serverToken)
+			t.Fatalf("%s: got %+v, %v; want Kubernetes with ServerToken = %t", file, source, err, want.serverToken)
 		}
 		dir := t.TempDir()
 		contents, err := Extract(ctx, worker, source, Extraction{
