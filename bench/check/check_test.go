@@ -39,7 +39,7 @@ const timeout = 10 * time.Minute
 // quotaHeadroom is added to the backup size, so that the manually restored member is below its quota and accepts a write.
 const quotaHeadroom = 2 << 30
 
-// BenchmarkCheckAgainstManualRestore reports the median ratio of the time of etcd-drill check to that of the manual procedure: etcdutl
+// BenchmarkCheckAgainstManualRestore reports the median ratio of etcd-drill check's duration to the manual procedure's: etcdutl
 // snapshot restore, starting etcd, one write and etcdctl endpoint hashkv. The goal is at most 2 for 1 GiB. Both use one member and the same
 // etcd, and read the backup from the page cache. Only the check's time includes stopping the member and removing its data.
 func BenchmarkCheckAgainstManualRestore(b *testing.B) {
