@@ -52,17 +52,19 @@ func (a Access) retryUnary(
 
 // isTransient reports whether err means that the cluster had no leader, the leader changed or the member was lagging. The request may still
 // have been applied.
+//
+// It compares messages, because rpctypes.Error does not recognize all of these errors, and several have no gRPC code of their own.
 func isTransient(err error) bool {
 	if err == nil {
 		return false
 	}
-	var etcdErr rpctypes.EtcdError
-	if errors.As(rpctypes.Error(err), &etcdErr) {
-		return slices.ContainsFunc([]error{
-			rpctypes.ErrNoLeader, rpctypes.ErrNotLeader, rpctypes.ErrLeaderChanged, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail,
-			rpctypes.ErrTimeoutDueToConnectionLost, rpctypes.ErrTimeoutWaitAppliedIndex, rpctypes.ErrTooManyRequests,
-		}, func(transient error) bool { return errors.Is(etcdErr, transient) })
+	transientErrors := []error{
+		rpctypes.ErrNoLeader, rpctypes.ErrNotLeader, rpctypes.ErrLeaderChanged, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail,
+		rpctypes.ErrTimeoutDueToConnectionLost, rpctypes.ErrTimeoutWaitAppliedIndex, rpctypes.ErrTooManyRequests,
+		// etcd passes on these errors from Raft (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). Without a leader, a proposal
+		// blocks until the server's own deadline.
+		errors.New("raft proposal dropped"), context.DeadlineExceeded,
 	}
-	// Raft's ErrProposalDropped has no etcd error code (server/etcdserver/api/v3rpc/util.go, togRPCError).
-	return status.Convert(err).Message() == "raft proposal dropped"
+	message := rpctypes.ErrorDesc(err)
+	return slices.ContainsFunc(transientErrors, func(transient error) bool { return rpctypes.ErrorDesc(transient) == message })
 }

@@ -83,6 +83,29 @@ func TestPatientClientRetriesDuringElection(t *testing.T) {
 	}
 }
 
+// The server returns each error as etcd's handlers do, so that the client sees it as it would in a real cluster.
+func TestPatientClientRetriesEveryTransientError(t *testing.T) {
+	for name, transient := range map[string]error{
+		"no leader":             rpctypes.ErrGRPCNoLeader,
+		"not the leader":        rpctypes.ErrGRPCNotLeader,
+		"leader changed":        rpctypes.ErrGRPCLeaderChanged,
+		"timeout":               rpctypes.ErrGRPCTimeout,
+		"leader failed":         rpctypes.ErrGRPCTimeoutDueToLeaderFail,
+		"connection lost":       rpctypes.ErrGRPCTimeoutDueToConnectionLost,
+		"applied index is late": rpctypes.ErrGRPCTimeoutWaitAppliedIndex,
+		"too many requests":     rpctypes.ErrTooManyRequests,
+		"proposal dropped":      errors.New("raft proposal dropped"),
+		"proposal timed out":    context.DeadlineExceeded,
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := &flakyKV{errs: []error{transient}}
+			if _, err := dial(t, server.serve(t), Access{Patience: time.Minute}).Put(t.Context(), "k", "v"); err != nil {
+				t.Errorf("got %v, want the retry to succeed", err)
+			}
+		})
+	}
+}
+
 // The member times out every request for a minute, as if it were paused or waiting for its disk.
 func TestPatientClientOutlastsSlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
