@@ -14,6 +14,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 // Kept identifies an existing cluster to restart: its ID and the members to restart, by name. Each member keeps its ID and starts on
@@ -99,7 +100,7 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 		if err == nil {
 			id = identity.MemberID(response.Member.ID)
 		}
-		maybeApplied = maybeApplied || isOutcomeUnknown(err)
+		maybeApplied = maybeApplied || transient.Is(err)
 		return ignoreIfAdded(err, maybeApplied, func() error {
 			var lookupErr error
 			id, lookupErr = memberIDByURL(ctx, client, addition.Seat.PeerURL)
@@ -157,7 +158,7 @@ func reconfigure(ctx context.Context, goal string, timeout time.Duration, alread
 		switch {
 		case err == nil, maybeApplied && errors.Is(err, alreadyDone):
 			return nil
-		case isOutcomeUnknown(err):
+		case transient.Is(err):
 			maybeApplied = true
 			return err
 		}
@@ -168,11 +169,6 @@ func reconfigure(ctx context.Context, goal string, timeout time.Duration, alread
 		}
 		return await.Permanent(err)
 	})
-}
-
-// isOutcomeUnknown reports whether a request that failed with err may still have been applied, as after a timeout or a leader election.
-func isOutcomeUnknown(err error) bool {
-	return isTransient(err) || errors.Is(err, context.DeadlineExceeded)
 }
 
 // Promote promotes a learner to a voting member, through the member named via. It retries until the learner has caught up or the timeout

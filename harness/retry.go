@@ -2,16 +2,14 @@ package harness
 
 import (
 	"context"
-	"errors"
-	"slices"
 	"time"
 
-	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 // DialOption configures the client that Member.Dial returns.
@@ -39,7 +37,7 @@ func (a Access) retryUnary(
 			return lastErr // the previous attempt's error, such as "no leader", explains why the time ran out
 		}
 		lastErr = err
-		if isTransient(err) {
+		if transient.Is(err) {
 			return err
 		}
 		return nil // stop retrying; a permanent error is returned through lastErr
@@ -48,23 +46,4 @@ func (a Access) retryUnary(
 		return waitErr // nil on success, or the error of a context that was already done
 	}
 	return lastErr
-}
-
-// isTransient reports whether err means that the cluster had no leader, the leader changed or the member was lagging. The request may still
-// have been applied.
-//
-// It compares messages, because rpctypes.Error does not recognize all of these errors, and several have no gRPC code of their own.
-func isTransient(err error) bool {
-	if err == nil {
-		return false
-	}
-	transientErrors := []error{
-		rpctypes.ErrNoLeader, rpctypes.ErrNotLeader, rpctypes.ErrLeaderChanged, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail,
-		rpctypes.ErrTimeoutDueToConnectionLost, rpctypes.ErrTimeoutWaitAppliedIndex, rpctypes.ErrTooManyRequests,
-		// etcd passes on these errors from Raft (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). Without a leader, a proposal
-		// blocks until the server's own deadline.
-		errors.New("raft proposal dropped"), context.DeadlineExceeded,
-	}
-	message := rpctypes.ErrorDesc(err)
-	return slices.ContainsFunc(transientErrors, func(transient error) bool { return rpctypes.ErrorDesc(transient) == message })
 }

@@ -1,0 +1,42 @@
+// Package transient recognizes the errors that a healthy etcd cluster returns during a leader election or while a disk is slow.
+package transient
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/status"
+)
+
+// Is reports whether err, or an error that it wraps, means that the cluster had no leader, the leader changed, the member was lagging or
+// the request timed out. The request may still have been applied.
+func Is(err error) bool {
+	var etcdErr rpctypes.EtcdError
+	var statusErr interface{ GRPCStatus() *status.Status }
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		return true
+	case errors.As(err, &etcdErr):
+		return slices.Contains(messages(), etcdErr.Error())
+	case errors.As(err, &statusErr):
+		return slices.Contains(messages(), statusErr.GRPCStatus().Message())
+	}
+	return false
+}
+
+// messages lists the transient errors by their text, because several have no gRPC code of their own, and rpctypes.Error does not recognize
+// ErrTimeoutWaitAppliedIndex.
+func messages() []string {
+	// etcd passes on these two errors from Raft (server/etcdserver/v3_server.go, processInternalRaftRequestOnce). Without a leader, a
+	// proposal blocks until the server's own deadline.
+	list := []string{"raft proposal dropped", context.DeadlineExceeded.Error()}
+	for _, err := range []error{
+		rpctypes.ErrNoLeader, rpctypes.ErrNotLeader, rpctypes.ErrLeaderChanged, rpctypes.ErrTimeout, rpctypes.ErrTimeoutDueToLeaderFail,
+		rpctypes.ErrTimeoutDueToConnectionLost, rpctypes.ErrTimeoutWaitAppliedIndex, rpctypes.ErrTooManyRequests,
+	} {
+		list = append(list, rpctypes.ErrorDesc(err))
+	}
+	return list
+}
