@@ -77,7 +77,7 @@ func (l *Load) Hold(ctx context.Context) (stop func()) {
 // lockHolder is the client that Hold runs. It uses a prober to record its writes in the ledger.
 type lockHolder struct {
 	*prober
-	lockLease  clientv3.LeaseID // 0 before the first attempt to acquire the lock
+	lockLease  clientv3.LeaseID // 0 if the holder has no complete lock
 	renewed    renewal          // of lockLease
 	onAcquired func()
 }
@@ -99,7 +99,7 @@ func (h *lockHolder) run(ctx context.Context, connections []*connection) {
 }
 
 // keepAlive renews the lock lease until a request fails. It acquires a new lock only if the current lease does not exist, so the holder
-// never has two locks. The loss of a lease is recorded, because it is a violation unless the holder failed to renew the lease in time.
+// renews only one lock. The loss of a lease is recorded, because it is a violation unless the holder failed to renew the lease in time.
 //
 // The first lock is acquired in the same way: lockLease is initially 0, and no lease has that ID.
 func (h *lockHolder) keepAlive(ctx context.Context) {
@@ -113,7 +113,10 @@ func (h *lockHolder) keepAlive(ctx context.Context) {
 		case err == nil:
 			h.renewed = renewal{lease: int64(h.lockLease), ttl: time.Duration(resp.TTL) * time.Second, sentAt: sentAt, member: h.member}
 		case errors.Is(err, rpctypes.ErrLeaseNotFound):
-			err = h.acquire(ctx)
+			if err = h.acquire(ctx); err != nil {
+				h.lockLease = clientv3.NoLease // the probe ignores an incomplete lock, so let it expire and acquire a new one
+				h.renewed = renewal{}
+			}
 		}
 		if err != nil {
 			return

@@ -2,13 +2,18 @@ package load
 
 import (
 	"context"
+	"errors"
+	"path"
 	"testing"
+	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // laggingLeaseClient rejects the first renewal, like a member that has not yet applied its log.
@@ -46,4 +51,35 @@ func TestHeldProbeAfterRestart(t *testing.T) {
 	if remaining.Count != 1 {
 		t.Errorf("got %d remaining keys, want only the key without a lease", remaining.Count)
 	}
+}
+
+// flakyLedger fails the first put that it is given, so that the put appears to have failed.
+type flakyLedger struct {
+	Ledger
+	failed bool
+}
+
+func (l *flakyLedger) Append(entry ledger.Entry) error {
+	if entry.Op == ledger.OpPut && !l.failed {
+		l.failed = true
+		return rpctypes.ErrTimeout
+	}
+	return l.Ledger.Append(entry)
+}
+
+func TestHoldReplacesIncompleteLock(t *testing.T) {
+	m := loadtest.StartMember(t)
+	workload := &Load{
+		options:  Options{Ledger: &flakyLedger{Ledger: newMemLedger()}, Targets: []Target{m}, DigestKey: digestKey()}.withDefaults(),
+		recorder: NewRecorder(digestKey(), nil),
+	}
+	defer workload.Hold(t.Context())()
+	client := m.Dial(t)
+	check(t, await.Until(t.Context(), await.Condition{Name: "a complete lock", Timeout: 30 * time.Second}, func(ctx context.Context) error {
+		resp, err := client.Get(ctx, lockKeyRoot, clientv3.WithLastKey()...)
+		if err == nil && (len(resp.Kvs) == 0 || path.Base(string(resp.Kvs[0].Key)) != sessionKeyName) {
+			err = errors.New("the last lock has no session key")
+		}
+		return err
+	}))
 }
