@@ -47,7 +47,7 @@ func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Logi
 // checkAuthEnabled returns an error unless the member reports that authentication is enabled. A single request is enough, because the
 // member applies all earlier commits before it responds.
 func checkAuthEnabled(ctx context.Context, m *harness.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {

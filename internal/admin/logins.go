@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -22,7 +23,7 @@ func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]
 		member: m.Name(),
 		root:   root,
 		dial: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
-			return m.Dial(ctx, func(a *harness.Access) { a.Login = login })
+			return m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = login }) // no request changes any data
 		},
 	}
 	err := c.check(ctx)
@@ -43,11 +44,11 @@ func (c *loginChecker) report(kind verify.Kind, format string, args ...any) {
 	c.violations = append(c.violations, verify.Violation{Kind: kind, Member: c.member, Text: text})
 }
 
-// logIn returns a client that is authenticated with login. It retries after a timeout.
+// logIn returns a client that is authenticated with login. It retries after a timeout or a leader election.
 func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (client *clientv3.Client, err error) {
 	for range loginAttempts {
 		client, err = c.dial(ctx, login)
-		if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+		if ctx.Err() != nil || !transient.Is(err) {
 			break
 		}
 	}

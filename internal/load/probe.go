@@ -7,13 +7,14 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// probeRequestTimeout is the timeout for one request of a probe. It is generous, because a write that times out aborts the probe.
+// probeRequestTimeout is the timeout for one request of a probe. It is generous, because a write that times out restarts the probe.
 const probeRequestTimeout = 10 * time.Second
 
 // probeConnectTimeout is how long a probe waits for a connection to a member.
@@ -47,7 +48,7 @@ func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member st
 	var wg sync.WaitGroup
 	for i, probe := range probes {
 		probers[i] = l.newProber(client, member)
-		wg.Go(func() { errs[i] = probe.run(ctx, probers[i]) })
+		wg.Go(func() { errs[i] = probers[i].runWithRetries(ctx, probe) })
 	}
 	wg.Wait()
 	var result ProbeResult
@@ -72,6 +73,7 @@ type prober struct {
 	seq        int64
 	violations []verify.Violation
 	grants     grants
+	keySuffix  string // distinguishes the keys of each attempt; see key
 }
 
 // newProber returns a prober with a worker number that no other writer uses.
@@ -129,8 +131,10 @@ func (p *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (gra
 }
 
 func (p *prober) revoke(ctx context.Context, id clientv3.LeaseID) error {
-	_, err := p.write(ctx, operation{kind: ledger.OpRevoke, lease: int64(id)})
-	return err
+	return sendWithRetries(ctx, rpctypes.ErrLeaseNotFound, func() error {
+		_, err := p.write(ctx, operation{kind: ledger.OpRevoke, lease: int64(id)})
+		return err
+	})
 }
 
 // keyExists reports whether key exists, using a linearizable read. It also returns the revision of the read.

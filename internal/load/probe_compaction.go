@@ -10,15 +10,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// compactAttempts limits how often a compaction is sent. etcd gives up on each attempt after about 7 seconds.
-const compactAttempts = 8
-
 // Compaction returns a probe that writes a key three times and compacts at the second write. The member must then reject a read at the
 // first revision and still serve the other two.
 func Compaction() Probe { return Probe{name: "compaction", run: probeCompaction} }
 
 func probeCompaction(ctx context.Context, p *prober) error {
-	const key = "/use/compacted"
+	key := p.key("/use/compacted")
 	values := []string{"first", "second", "third"}
 	var revisions []int64
 	for _, value := range values {
@@ -56,13 +53,8 @@ func probeCompaction(ctx context.Context, p *prober) error {
 // compact compacts the cluster at revision and waits until the member has removed the old revisions. A large database on a slow machine can
 // exceed etcd's request timeout. Unlike a write, a compaction is safe to repeat, so it is retried.
 func (p *prober) compact(ctx context.Context, revision int64) error {
-	for attempt := 1; ; attempt++ {
+	return sendWithRetries(ctx, rpctypes.ErrCompacted, func() error {
 		_, err := p.client.Compact(ctx, revision, clientv3.WithCompactPhysical())
-		if attempt > 1 && errors.Is(err, rpctypes.ErrCompacted) { // an earlier attempt was applied
-			return nil
-		}
-		if attempt == compactAttempts || !errors.Is(err, rpctypes.ErrTimeout) {
-			return err
-		}
-	}
+		return err
+	})
 }

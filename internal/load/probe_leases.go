@@ -74,10 +74,10 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 		key   string
 		lease grantedLease
 	}{
-		{key: expiringKey, lease: expiring},
-		{key: detachedKey, lease: expiring},
-		{key: detachedKey, lease: grantedLease{id: clientv3.NoLease}},
-		{key: renewedKey, lease: renewed},
+		{key: p.key(expiringKey), lease: expiring},
+		{key: p.key(detachedKey), lease: expiring},
+		{key: p.key(detachedKey), lease: grantedLease{id: clientv3.NoLease}},
+		{key: p.key(renewedKey), lease: renewed},
 	}
 	for _, put := range puts {
 		_, err := p.put(ctx, put.key, "x", put.lease.id)
@@ -93,8 +93,8 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 	if err != nil || !expired {
 		return err
 	}
-	err = p.expectPresent(ctx, detachedKey, verify.Missing, "deleted key %s when lease %x expired, although the key has no lease",
-		detachedKey, expiring.id)
+	err = p.expectPresent(ctx, p.key(detachedKey), verify.Missing, "deleted key %s when lease %x expired, although the key has no lease",
+		p.key(detachedKey), expiring.id)
 	if err != nil {
 		return err
 	}
@@ -104,7 +104,7 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 // checkRenewedKeySurvived reports a violation if renewedKey was deleted before its lease was due to expire. It returns errTooSlow if the
 // key is gone and the lease was not renewed in time, because the deletion may then be correct.
 func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLease) error {
-	exists, revision, err := p.keyExists(ctx, renewedKey)
+	exists, revision, err := p.keyExists(ctx, p.key(renewedKey))
 	if err != nil || exists {
 		return err
 	}
@@ -113,7 +113,7 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 		return errTooSlow
 	}
 	p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early, although the lease was kept alive",
-		renewedKey, renewed.id, remaining.Round(time.Millisecond))
+		p.key(renewedKey), renewed.id, remaining.Round(time.Millisecond))
 	return nil
 }
 
@@ -132,7 +132,7 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 		if resp, err := p.client.KeepAliveOnce(ctx, renewed.id); err == nil {
 			renewed.earliestExpiry = sentAt.Add(time.Duration(resp.TTL) * time.Second)
 		}
-		exists, revision, err := p.keyExists(ctx, expiringKey)
+		exists, revision, err := p.keyExists(ctx, p.key(expiringKey))
 		if err != nil {
 			return err
 		}
@@ -141,12 +141,12 @@ func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewe
 		}
 		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
 			p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early",
-				expiringKey, expiring.id, remaining.Round(time.Millisecond))
+				p.key(expiringKey), expiring.id, remaining.Round(time.Millisecond))
 		}
 		return nil
 	})
 	if errors.Is(err, errKeyExists) && ctx.Err() == nil {
-		p.reportOverdueKey(ctx, expiringKey, expiring.id, time.Since(expiring.earliestExpiry))
+		p.reportOverdueKey(ctx, p.key(expiringKey), expiring.id, time.Since(expiring.earliestExpiry))
 		return false, nil
 	}
 	return err == nil, err

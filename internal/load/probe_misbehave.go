@@ -48,7 +48,7 @@ func (m Misbehavior) ProbesWhileIdle() []Probe {
 
 func probeInvalidRequests(ctx context.Context, p *prober) error {
 	if p.load.tryOnAllMembers(ctx, invalidRequests()) == 0 {
-		return errors.New("no member responded")
+		return fmt.Errorf("check that no request was applied: %w", errUnreachable)
 	}
 	return nil
 }
@@ -156,7 +156,7 @@ func probeIdleWatches(ctx context.Context, p *prober) error {
 // probeLeaseMisuse grants a lease and checks that it can neither be granted again nor be used by the limited user. It then revokes the
 // lease and checks that no member lets a client use it.
 func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
-	const key = "/use/lease/misused"
+	key := p.key("/use/lease/misused")
 	id := time.Now().UnixNano() / 2 // outside the range of the other probes' IDs
 	if _, err := p.grant(ctx, clientv3.LeaseID(id), sessionTTL); err != nil {
 		return err

@@ -116,7 +116,7 @@ func (h *keyHistory) handle(resp *pb.WatchResponse) {
 func probeSlowWatches(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	h := &keyHistory{prober: p, key: "/use/slow", watcher: "a slow watch that fell behind a compaction", next: map[int64]int{}}
+	h := &keyHistory{prober: p, key: p.key("/use/slow"), watcher: "a slow watch that fell behind a compaction", next: map[int64]int{}}
 	_, start, err := p.keyExists(ctx, h.key)
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func probeSlowWatches(ctx context.Context, p *prober) error {
 func probeFragments(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	h := &keyHistory{prober: p, key: "/use/fragments", watcher: "a watch with fragmented responses", next: map[int64]int{}}
+	h := &keyHistory{prober: p, key: p.key("/use/fragments"), watcher: "a watch with fragmented responses", next: map[int64]int{}}
 	if err := h.write(ctx, append(slices.Repeat([]int{fragmentValueBytes}, fragmentPuts), 0)...); err != nil {
 		return err
 	}

@@ -21,7 +21,7 @@ const (
 	unreachableTimeout = 3 * time.Second
 )
 
-// errUnreachable indicates that a watch's member did not respond, so missing events are not evidence of a defect.
+// errUnreachable indicates that a member did not respond, so missing events or responses are not evidence of a defect.
 var errUnreachable = errors.New("the member is not responding")
 
 // waitForEvents waits until a watch has reached revision. The position function returns the revision that the watch has reached, and a
