@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
@@ -42,7 +43,12 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 	if err != nil {
 		return err
 	}
-	health, err := memberHealth(ctx, v.Spared[0])
+	var health harness.Health
+	err = await.Until(ctx, await.Condition{Name: "the status of " + v.Spared[0].Name(), Timeout: observeTimeout},
+		func(ctx context.Context) (err error) {
+			health, err = memberHealth(ctx, v.Spared[0])
+			return err
+		})
 	if err != nil {
 		return err
 	}

@@ -49,6 +49,9 @@ func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
 	}
 	if o.window <= 0 {
 		o.window = DefaultWindow
+		if len(members) <= harness.TolerableLoss(scene.Cluster.Size()) {
+			o.window = minorityWindow
+		}
 	}
 	spared := slices.DeleteFunc(slices.Clone(scene.Cluster.Members()), func(m *harness.Member) bool { return slices.Contains(members, m) })
 	for i, m := range members {

@@ -18,6 +18,9 @@ import (
 const DefaultWindow = 3 * time.Second
 
 const (
+	// minorityWindow replaces DefaultWindow if the fault affects only a minority. The other members should keep quorum, so they get time for
+	// several failed elections. The observation still ends with the first successful read.
+	minorityWindow = 10 * time.Second
 	// readTimeout is the timeout for one request to a member.
 	readTimeout = time.Second
 	// observeTimeout is how long to try to determine whether quorum was lost.

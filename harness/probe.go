@@ -61,9 +61,10 @@ func (m *Member) Health(ctx context.Context) (Health, error) {
 	return probe.Health(ctx)
 }
 
-// Revision returns the revision that the running member has applied. It does not need quorum, and times out after 5 seconds.
+// Revision returns the revision that the running member has applied. It does not need quorum, but waits while the member syncs its
+// database. It times out after 15 seconds.
 func (m *Member) Revision(ctx context.Context) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {

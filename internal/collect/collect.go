@@ -27,8 +27,8 @@ import (
 const (
 	// readMembersTimeout is the timeout for reading the data of all members.
 	readMembersTimeout = 10 * time.Minute
-	// convergeTimeout is how long to wait for all members to report the same revision.
-	convergeTimeout = 5 * time.Second
+	// convergeTimeout is how long to wait for all members to report the same revision. A slow disk can hold up one member for seconds.
+	convergeTimeout = 15 * time.Second
 )
 
 // Reader reads backups and members, and stores their contents in the run directory.

@@ -25,8 +25,8 @@ type Lineage struct {
 	Compacted int64              `json:"compacted"`
 }
 
-// lineageTimeout is the timeout for reading one member's lineage.
-const lineageTimeout = 5 * time.Second
+// lineageTimeout is the timeout for reading one member's lineage. Even a local read waits while the member syncs its database.
+const lineageTimeout = 15 * time.Second
 
 // LineageOf returns the member's current lineage.
 func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
