@@ -80,6 +80,7 @@ func (s *Server) adaptResponse(response proto.Message) bool {
 	case *pb.RangeStreamResponse:
 		response = r.GetRangeResponse()
 	case *pb.WatchResponse:
+		r.Fragment = false // the client would wait for the last fragment, which may have only later events
 		hadEvents := len(r.Events) > 0
 		r.Events = slices.DeleteFunc(r.Events, func(e *mvccpb.Event) bool { return e.GetKv().GetModRevision() > s.revision })
 		if hadEvents && len(r.Events) == 0 {

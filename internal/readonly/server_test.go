@@ -93,6 +93,11 @@ func TestLaterEventsAreHidden(t *testing.T) {
 	if r := response(7, 8); !s.adaptResponse(r) || len(r.Events) != 1 || r.Header.Revision != 7 {
 		t.Errorf("got %v, want one event at revision 7", r)
 	}
+	fragment := response(7)
+	fragment.Fragment = true
+	if !s.adaptResponse(fragment) || fragment.Fragment {
+		t.Errorf("got %v, want a complete response, because the next fragment may be dropped", fragment)
+	}
 	if s.adaptResponse(response(8, 9)) {
 		t.Error("a response with only later events was sent")
 	}
