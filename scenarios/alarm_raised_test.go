@@ -39,7 +39,9 @@ var _ = Describe("quorum killed, alarm raised", Label("etcd", "disaster:quorum-k
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			Expect(a.raise(ctx, old)).To(Succeed())
-			Expect(awaitAlarm(ctx, old.Members()[0])).To(Succeed())
+			for _, m := range old.Members() {
+				Expect(awaitAlarm(ctx, m)).To(Succeed())
+			}
 
 			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.Quorum)))
@@ -107,12 +109,12 @@ func awaitAlarm(ctx context.Context, m *harness.Member) error {
 // raiseCorrupt raises a CORRUPT alarm for the first member. etcd accepts this request from any client (api/v3rpc/maintenance.go, Alarm).
 func raiseCorrupt(ctx context.Context, cluster *harness.Cluster) error {
 	m := cluster.Members()[0]
-	probe, err := m.Probe(ctx)
+	client, err := m.Dial(ctx, harness.Patient)
 	if err != nil {
 		return err
 	}
-	defer probe.Close()
-	_, err = pb.NewMaintenanceClient(probe.Client().ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
+	defer client.Close() //nolint:errcheck // all requests have completed
+	_, err = pb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, &pb.AlarmRequest{
 		Action: pb.AlarmRequest_ACTIVATE, MemberID: uint64(m.ID()), Alarm: pb.AlarmType_CORRUPT,
 	})
 	return err

@@ -71,7 +71,7 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 			old := must(d.Start(ctx))
 
 			By("starting the workload")
-			load := must(d.StartLoad(ctx, old, drill.Mixed))
+			load := must(d.StartLoad(ctx, old, drill.Puts)) // etcd flushes immediately when a lease is revoked
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			Expect(flush(ctx, old)).To(Succeed())
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())

@@ -95,17 +95,19 @@ func dialAs(ctx context.Context, d *drill.Drill, m *harness.Member, login harnes
 	if err != nil {
 		return nil, err
 	}
-	return harness.Dial(endpoint.Client, harness.Access{Login: login, TLS: tlsConfig}.To(m.Name()))
+	return harness.Dial(endpoint.Client, harness.Access{Login: login, TLS: tlsConfig, Patience: timeout}.To(m.Name()))
 }
 
 func createReader(ctx context.Context, cluster *harness.Cluster) {
 	GinkgoHelper()
 	root := must(cluster.Members()[0].Dial(ctx, harness.Patient))
 	defer root.Close() //nolint:errcheck // all requests have completed
-	must(root.RoleAdd(ctx, reader))
+	_, err := root.RoleAdd(ctx, reader)
+	Expect(err).To(succeedOrFailWith(rpctypes.ErrRoleAlreadyExist))
 	must(root.RoleGrantPermission(ctx, reader, readablePrefix, clientv3.GetPrefixRangeEnd(readablePrefix),
 		clientv3.PermissionType(clientv3.PermRead)))
-	must(root.UserAdd(ctx, reader, password))
+	_, err = root.UserAdd(ctx, reader, password)
+	Expect(err).To(succeedOrFailWith(rpctypes.ErrUserAlreadyExist))
 	must(root.UserGrantRole(ctx, reader, reader))
 }
 

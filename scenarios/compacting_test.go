@@ -44,6 +44,7 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
+			Expect(awaitApplied(ctx, old)).To(Succeed()) // no canceled write may follow the revocation
 			last := revokeLease(ctx, old.Members()[0], written)
 			point := last - last/4 // three quarters of the history, which takes more than one batch to compact
 
@@ -102,6 +103,7 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 			load := must(d.StartLoad(ctx, old, drill.Mixed))
 			Expect(load.AwaitFilled(ctx)).To(Succeed())
 			written := must(load.Stop(ctx))
+			Expect(awaitApplied(ctx, old)).To(Succeed()) // no canceled write may follow the revocation
 			last := revokeLease(ctx, old.Members()[0], written)
 
 			By("compacting the history")
@@ -220,7 +222,8 @@ func compact(ctx context.Context, m *harness.Member, point int64, opts ...client
 	GinkgoHelper()
 	client := must(m.Dial(ctx, harness.Patient))
 	defer client.Close() //nolint:errcheck // all requests have completed
-	must(client.Compact(ctx, point, opts...))
+	_, err := client.Compact(ctx, point, opts...)
+	Expect(err).To(succeedOrFailWith(rpctypes.ErrCompacted))
 }
 
 // expectCompacted checks that a read at the compaction revision succeeds, and that a read and a watch below it fail.

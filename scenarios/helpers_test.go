@@ -193,6 +193,12 @@ func awaitApplied(ctx context.Context, cluster *harness.Cluster) error {
 	return cluster.AwaitReady(ctx, timeout)
 }
 
+// succeedOrFailWith matches the error of a request that a harness.Patient client may have sent twice. If the first attempt timed out but
+// was applied, the second one fails with alreadyApplied.
+func succeedOrFailWith(alreadyApplied error) OmegaMatcher {
+	return Or(Succeed(), MatchError(alreadyApplied))
+}
+
 // flush makes every member commit its applied writes to the database, by requesting a snapshot.
 func flush(ctx context.Context, cluster *harness.Cluster) error {
 	for _, m := range cluster.Members() {

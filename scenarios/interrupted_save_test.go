@@ -44,7 +44,7 @@ var _ = Describe("an interrupted save", Label("etcd", "disaster:interrupted-save
 			skipUnlessSupported(ctx, faults.Pause(faults.All))
 			m, client := startLargeMember(ctx)
 			err := interruptedSave(ctx, client, func() { Expect(m.Signal(ctx, harness.Freeze)).To(Succeed()) },
-				fetch.WithStallLimit(10*time.Second)) // long enough for the first bytes to arrive on a busy machine
+				fetch.WithStallLimit(20*time.Second)) // long enough for the first bytes to arrive on a busy machine
 			Expect(err).To(MatchError(fetch.ErrStalled))
 			Expect(err).To(MatchError(ContainSubstring("different member")), "the error should suggest a different member")
 		})
@@ -57,7 +57,7 @@ func startLargeMember(ctx SpecContext) (*harness.Member, *clientv3.Client) {
 
 	By("starting the cluster")
 	m := must(d.Start(ctx)).Members()[0]
-	client := must(m.Dial(ctx))
+	client := must(m.Dial(ctx, harness.Patient))
 	DeferCleanup(func() { _ = client.Close() }) // the member may have been killed
 	const largeValues = 48                      // of 1 MiB each
 	for i := range largeValues {

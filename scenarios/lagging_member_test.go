@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -44,6 +45,7 @@ var _ = Describe("quorum killed, one survivor lagging", Label("etcd", "disaster:
 					must(m.Kill(ctx))
 				}
 			}
+			Eventually(ctx, func() identity.MemberID { return leaderOf(ctx, fresh) }).Should(BeZero(), "no leader may update the laggard")
 			Expect(laggard.Signal(ctx, harness.Thaw)).To(Succeed())
 			outage.Survivors = []string{laggard.Name(), fresh.Name()}
 

@@ -6,6 +6,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill"
@@ -71,8 +72,13 @@ var _ = Describe("all killed, with active leases", Label("etcd", "disaster:all-k
 			}
 			kept := leases[0]
 			revoked := leases[1]
-			Expect(must(client.KeepAliveOnce(ctx, clientv3.LeaseID(kept.ID))).TTL).To(Equal(kept.TTL))
-			must(client.Revoke(ctx, clientv3.LeaseID(revoked.ID)))
+			renew := func() (*clientv3.LeaseKeepAliveResponse, error) {
+				return client.KeepAliveOnce(ctx, clientv3.LeaseID(kept.ID))
+			}
+			Eventually(ctx, renew).WithTimeout(time.Minute).Should(HaveField("TTL", kept.TTL)) // the client does not retry streams
+			Expect(countAttached(ctx, client, revoked)).To(BeEquivalentTo(len(revoked.Keys)))
+			_, err := client.Revoke(ctx, clientv3.LeaseID(revoked.ID))
+			Expect(err).To(succeedOrFailWith(rpctypes.ErrLeaseNotFound))
 			Expect(countAttached(ctx, client, revoked)).To(BeZero())
 			Expect(countAttached(ctx, client, kept)).To(BeEquivalentTo(len(kept.Keys)))
 		})

@@ -66,11 +66,9 @@ func wipeOneMember(ctx SpecContext, leader bool) (*harness.Cluster, *harness.Mem
 	snapshot := must(d.Backup(ctx, cluster))
 	Expect(load.AwaitMore(ctx, 100)).To(Succeed())
 	must(load.Stop(ctx))
-	var victim *harness.Member
-	for _, m := range cluster.Members() {
-		if (leaderOf(ctx, m) == m.ID()) == leader {
-			victim = m
-		}
+	victim := must(cluster.Leader(ctx, timeout))
+	if !leader {
+		victim = others(cluster, victim)[0]
 	}
 
 	By("wiping one member")

@@ -36,6 +36,7 @@ var _ = Describe("all killed, with active watches", Label("etcd", "disaster:all-
 			By("saving a snapshot")
 			snapshot := must(d.Backup(ctx, old))
 			Expect(load.AwaitMore(ctx, 100)).To(Succeed())
+			Expect(awaitApplied(ctx, old)).To(Succeed()) // every member's watchers must get past the restore point
 
 			By("injecting the fault")
 			outage := must(d.Inject(ctx, old, faults.Kill(faults.All)))
