@@ -25,8 +25,9 @@ const (
 	fingerprintAttemptTimeout = 5 * time.Second
 	// oldMemberPollTimeout limits one poll of the old member. It is a fraction of fenceWindow, because a fenced member may not respond.
 	oldMemberPollTimeout = 300 * time.Millisecond
-	// peerRequestsTimeout limits the total time of the peer requests to one new member.
-	peerRequestsTimeout = 5 * time.Second
+	// peerRequestsTimeout limits the total time of the peer requests to one new member. The member logs each rejected request before it
+	// responds, so a slow disk delays it.
+	peerRequestsTimeout = 20 * time.Second
 )
 
 // FenceCheck restarts a member of the old cluster on its old data while all members of the new cluster are running. The old member must
