@@ -72,6 +72,7 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 	// A member needs up to two election timeouts to notice that it has no leader, and three more to cancel its watches. Waiting for eight
 	// leaves a margin of three.
 	timeout = max(timeout, 8*o.cluster.Members()[0].ElectionTimeout())
+	timeout = max(timeout, 2*o.window) // the window starts only when the leader is gone
 	observeCtx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	var (
