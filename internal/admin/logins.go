@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// loginAttempts is the number of times that a login is attempted if it times out. Hashing a password is slow on a busy machine.
+// loginAttempts is the number of times that a login is attempted after transient errors. Hashing a password is slow on a busy machine.
 const loginAttempts = 6
 
 // CheckLogins checks that a member enforces the passwords and permissions that MakeUsers set up. The root argument is the root login from

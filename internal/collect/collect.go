@@ -27,7 +27,7 @@ import (
 const (
 	// readMembersTimeout is the timeout for reading the data of all members.
 	readMembersTimeout = 10 * time.Minute
-	// convergeTimeout is how long to wait for all members to report the same revision. A slow disk can hold up one member for seconds.
+	// convergeTimeout is how long to wait for all members to report the same revision. A slow disk can delay one member by seconds.
 	convergeTimeout = 15 * time.Second
 )
 

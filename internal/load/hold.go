@@ -98,8 +98,8 @@ func (h *lockHolder) run(ctx context.Context, connections []*connection) {
 	}
 }
 
-// keepAlive renews the lock lease until a request fails. It acquires a new lock only if the current lease does not exist, so the holder
-// renews only one lock. The loss of a lease is recorded, because it is a violation unless the holder failed to renew the lease in time.
+// keepAlive renews the lock lease until a request fails. It acquires a new lock only if the current lease does not exist or the last
+// acquisition failed. The loss of a lease is recorded, because it is a violation unless the holder failed to renew the lease in time.
 //
 // The first lock is acquired in the same way: lockLease is initially 0, and no lease has that ID.
 func (h *lockHolder) keepAlive(ctx context.Context) {

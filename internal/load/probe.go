@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -108,6 +109,9 @@ func (p *prober) write(ctx context.Context, op operation) (writeResult, error) {
 	sentAt := time.Now()
 	result, err := p.load.execute(ctx, p.client, op, nil, &entry)
 	p.load.options.Observer.checkWrite(p.grants, op, p.member, sentAt, err)
+	if transient.Is(err) {
+		err = fmt.Errorf("%w: %w", errWriteInterrupted, err)
+	}
 	return result, errors.Join(err, p.load.record(entry))
 }
 
@@ -139,7 +143,7 @@ func (p *prober) revoke(ctx context.Context, id clientv3.LeaseID) error {
 
 // keyExists reports whether key exists, using a linearizable read. It also returns the revision of the read.
 func (p *prober) keyExists(ctx context.Context, key string) (exists bool, revision int64, err error) {
-	resp, err := p.client.Get(ctx, key)
+	resp, err := p.get(ctx, key)
 	if err != nil {
 		return false, 0, err
 	}

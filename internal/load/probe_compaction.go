@@ -30,7 +30,7 @@ func probeCompaction(ctx context.Context, p *prober) error {
 		return err
 	}
 
-	_, err := p.client.Get(ctx, key, clientv3.WithRev(revisions[0]))
+	_, err := p.get(ctx, key, clientv3.WithRev(revisions[0]))
 	if err == nil {
 		p.report(verify.Uncompacted, revisions[0], "serves a read at revision %d, although the cluster was compacted at revision %d",
 			revisions[0], compactRevision)
@@ -38,7 +38,7 @@ func probeCompaction(ctx context.Context, p *prober) error {
 		return err
 	}
 	for i := 1; i < len(values); i++ {
-		resp, err := p.client.Get(ctx, key, clientv3.WithRev(revisions[i]))
+		resp, err := p.get(ctx, key, clientv3.WithRev(revisions[i]))
 		if err != nil {
 			return err
 		}

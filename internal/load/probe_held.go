@@ -29,7 +29,7 @@ func HeldLeases() Probe { return Probe{name: "leases granted before the outage",
 
 // probeHeldLeases finds the keys of each completed lock acquisition and checks them.
 func probeHeldLeases(ctx context.Context, p *prober) error {
-	resp, err := p.client.Get(ctx, lockKeyRoot, clientv3.WithPrefix())
+	resp, err := p.get(ctx, lockKeyRoot, clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}

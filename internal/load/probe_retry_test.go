@@ -16,7 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
 )
 
-// delivery is what becomes of a request that fails.
+// delivery is the outcome of a request that fails.
 type delivery int
 
 const (
@@ -104,6 +104,10 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 			probe:   HeldLeases(),
 			failing: &failingMethod{method: revoke, failures: 1, err: timeout, delivery: appliedLate},
 		},
+		"a read is interrupted by an election": {
+			probe:   Compaction(),
+			failing: &failingMethod{method: pb.KV_Range_FullMethodName, failures: probeAttempts, err: rpctypes.ErrGRPCLeaderChanged},
+		},
 		"every put times out": {
 			probe:   Compaction(),
 			failing: &failingMethod{method: put, failures: probeAttempts, err: timeout},
@@ -141,5 +145,22 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 				t.Errorf("the probe sent no %s request", tc.failing.method)
 			}
 		})
+	}
+}
+
+func TestProbeIsNotRestartedOnDeadMember(t *testing.T) {
+	t.Parallel()
+	m := loadtest.StartMember(t)
+	workload := &Load{options: Options{Ledger: newMemLedger()}.withDefaults(), recorder: NewRecorder(digestKey(), nil)}
+	attempts := 0
+	crash := Probe{name: "crash", run: func(context.Context, *prober) error {
+		if attempts++; attempts == 1 {
+			m.Kill(t)
+		}
+		return errUnreachable
+	}}
+	result := workload.RunProbes(t.Context(), m.Dial(t), m.Name(), crash)
+	if !errors.Is(result.Err, errUnreachable) || attempts != 1 {
+		t.Errorf("got error %v after %d attempts, want %v after 1 attempt", result.Err, attempts, errUnreachable)
 	}
 }
