@@ -77,7 +77,8 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	}
 
 	timeout := readTimeout
-	// A member that still has a leader after several seconds has probably kept its quorum. On a busy machine, only a longer read can prove that.
+	// A member that still has a leader after several seconds has probably kept its quorum. On a busy machine, only a longer read can prove
+	// that.
 	if stateErr != nil && time.Since(o.start) < 2*min(o.window, DefaultWindow) {
 		timeout = quickReadTimeout
 	}

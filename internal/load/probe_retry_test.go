@@ -36,6 +36,20 @@ type failingMethod struct {
 	pending func() error // the request that is applied late
 }
 
+// dial returns a client for the member whose requests pass through f.
+func (f *failingMethod) dial(t *testing.T, m *loadtest.Member) *clientv3.Client {
+	t.Helper()
+	client, err := clientv3.New(clientv3.Config{
+		Endpoints:       []string{m.URL()},
+		MaxUnaryRetries: 1, // as in harness.Dial
+		Logger:          zap.NewNop(),
+		DialOptions:     []grpc.DialOption{grpc.WithChainUnaryInterceptor(f.intercept)},
+	})
+	check(t, err)
+	t.Cleanup(func() { check(t, client.Close()) })
+	return client
+}
+
 // intercept is a grpc.UnaryClientInterceptor.
 func (f *failingMethod) intercept(
 	ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker, opts ...grpc.CallOption,
@@ -67,13 +81,9 @@ func (f *failingMethod) intercept(
 }
 
 func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
-	const (
-		put     = pb.KV_Put_FullMethodName
-		compact = pb.KV_Compact_FullMethodName
-		revoke  = pb.Lease_LeaseRevoke_FullMethodName
-	)
+	const put = pb.KV_Put_FullMethodName
+	const compact = pb.KV_Compact_FullMethodName
 	timeout := rpctypes.ErrGRPCTimeout
-	slowWatches := Probe{name: "slow watches", run: probeSlowWatches}
 	for name, tc := range map[string]struct {
 		probe   Probe
 		failing *failingMethod
@@ -93,7 +103,7 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 			want:    rpctypes.ErrTimeout,
 		},
 		"a put of a watched key is applied late": {
-			probe:   slowWatches,
+			probe:   Probe{name: "slow watches", run: probeSlowWatches},
 			failing: &failingMethod{method: put, failures: 1, err: timeout, delivery: appliedLate},
 		},
 		"a grant is applied but times out": {
@@ -102,7 +112,7 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 		},
 		"a revocation is applied late": {
 			probe:   HeldLeases(),
-			failing: &failingMethod{method: revoke, failures: 1, err: timeout, delivery: appliedLate},
+			failing: &failingMethod{method: pb.Lease_LeaseRevoke_FullMethodName, failures: 1, err: timeout, delivery: appliedLate},
 		},
 		"a read is interrupted by an election": {
 			probe:   Compaction(),
@@ -122,14 +132,7 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			m := loadtest.StartMember(t)
-			client, err := clientv3.New(clientv3.Config{
-				Endpoints:       []string{m.URL()},
-				MaxUnaryRetries: 1, // as in harness.Dial
-				Logger:          zap.NewNop(),
-				DialOptions:     []grpc.DialOption{grpc.WithChainUnaryInterceptor(tc.failing.intercept)},
-			})
-			check(t, err)
-			t.Cleanup(func() { check(t, client.Close()) })
+			client := tc.failing.dial(t, m)
 			options := Options{Ledger: newMemLedger(), Targets: []Target{m}, DigestKey: digestKey()}.withDefaults()
 			workload := &Load{options: options, recorder: NewRecorder(digestKey(), nil)}
 			workload.Hold(t.Context())()
