@@ -23,18 +23,44 @@ func nameByPath(proc *process.Process, args []string) string {
 	if syscall.Kill(int(proc.Pid), 0) != nil { // signal 0 only checks for permission
 		return ""
 	}
-	for _, arg := range args {
-		if strings.HasPrefix(arg, "-") {
-			_, arg, _ = strings.Cut(arg, "=")
-		}
-		if !filepath.IsAbs(arg) {
-			continue
-		}
-		for dir := filepath.Clean(arg); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-			if run := harness.TraceOf(dir).RunID; run != "" {
-				return subprocess.Name(run, userProcess)
-			}
+	if traces := workDirsIn(args); len(traces) > 0 {
+		return subprocess.Name(traces[0].RunID, userProcess)
+	}
+	return ""
+}
+
+// workDirOf returns the work directory of the given run, if the process's working directory, arguments or environment refer to it.
+// Otherwise it returns "". Members run inside the work directory, but a user's script and its children can run anywhere.
+func workDirOf(proc *process.Process, cwd, runID string) string {
+	args, _ := proc.CmdlineSlice() // fails if the process has exited
+	variables, _ := proc.Environ() // always fails on some systems
+	words := append([]string{cwd}, args...)
+	for _, variable := range variables {
+		_, value, _ := strings.Cut(variable, "=")
+		words = append(words, value)
+	}
+	for _, trace := range workDirsIn(words) {
+		if trace.RunID == runID {
+			return trace.WorkDir
 		}
 	}
 	return ""
+}
+
+// workDirsIn returns the work directories that contain one of the absolute paths in words. A word may have the form --flag=PATH.
+func workDirsIn(words []string) (traces []harness.Trace) {
+	for _, word := range words {
+		if strings.HasPrefix(word, "-") {
+			_, word, _ = strings.Cut(word, "=")
+		}
+		if !filepath.IsAbs(word) {
+			continue
+		}
+		for dir := filepath.Clean(word); dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			if trace := harness.TraceOf(dir); trace.RunID != "" {
+				traces = append(traces, trace)
+			}
+		}
+	}
+	return traces
 }

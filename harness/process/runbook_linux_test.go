@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -19,8 +20,15 @@ func startWithoutEnv(t *testing.T, binary string, args ...string) (pid int, path
 	check(t, os.Symlink(shell, path))
 	cmd := exec.Command(path, append([]string{"-c", "echo; read line"}, args...)...)
 	cmd.Env = []string{}
+	startIdle(t, cmd)
+	return cmd.Process.Pid, path
+}
+
+// startIdle starts a command that prints a line and then waits for input. It returns once the command has printed the line.
+func startIdle(t *testing.T, cmd *exec.Cmd) {
+	t.Helper()
 	subprocess.SetProcessGroup(cmd)
-	_, err = cmd.StdinPipe() // it stays open
+	_, err := cmd.StdinPipe() // it stays open
 	check(t, err)
 	stdout, err := cmd.StdoutPipe()
 	check(t, err)
@@ -29,9 +37,8 @@ func startWithoutEnv(t *testing.T, binary string, args ...string) (pid int, path
 		_ = cmd.Process.Kill() // it may have been swept
 		_ = cmd.Wait()
 	})
-	_, err = stdout.Read(make([]byte, 1)) // wait until it is running
+	_, err = stdout.Read(make([]byte, 1))
 	check(t, err)
-	return cmd.Process.Pid, path
 }
 
 func newRun(t *testing.T, work string) *harness.Run {
@@ -70,5 +77,30 @@ func TestSweepKillsEtcdWithoutEnvironment(t *testing.T) {
 		if killed := !isRunning(pid, path); killed != c.killed || (removed == 1) != c.killed || (len(remaining) == 1) != c.killed {
 			t.Errorf("%s: got killed %t, removed %d, listed %q, want killed %t", c.name, killed, removed, remaining, c.killed)
 		}
+	}
+}
+
+// A runbook and the processes that it starts can run in any directory. Cleanup must still be able to tell that their run is active.
+func TestTracesFindWorkDirOfUserProcesses(t *testing.T) {
+	other := newRun(t, filepath.Join(t.TempDir(), "work"))
+	for name, refer := range map[string]func(cmd *exec.Cmd, workDir string){
+		"working directory": func(cmd *exec.Cmd, workDir string) { cmd.Dir = workDir },
+		"argument":          func(cmd *exec.Cmd, workDir string) { cmd.Args = append(cmd.Args, "--data-dir="+workDir+"/disks/m1/data") },
+		"environment":       func(cmd *exec.Cmd, workDir string) { cmd.Env = append(cmd.Env, "DRILL_SOURCE="+workDir+"/backup.db") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := newRun(t, filepath.Join(t.TempDir(), "work"))
+			cmd := exec.Command("sh", "-c", "echo; read line", other.WorkDir())
+			cmd.Env = []string{subprocess.NameVariable + "=" + subprocess.Name(run.ID(), userProcess)}
+			refer(cmd, run.WorkDir())
+			startIdle(t, cmd)
+
+			traces, err := newRuntime(t).Traces(t.Context())
+			check(t, err)
+			traces = slices.DeleteFunc(traces, func(trace harness.Trace) bool { return trace.RunID != run.ID() })
+			if len(traces) != 1 || traces[0].WorkDir != run.WorkDir() {
+				t.Errorf("got traces %+v, want one with work directory %s", traces, run.WorkDir())
+			}
+		})
 	}
 }

@@ -33,12 +33,17 @@ func (s Sweeper) Orphans(ctx context.Context) (orphans []Swept, err error) {
 		}
 	}
 	slices.SortFunc(traces, func(a, b harness.Trace) int { return a.Made.Compare(b.Made) })
-	seen := map[string]bool{}
+	skip := map[string]bool{}
 	for _, trace := range traces {
-		if seen[trace.RunID] || harness.HasRecord(s.StateDir, trace.RunID) || trace.IsAlive() {
+		if trace.IsAlive() { // one trace is enough, because the run's other resources may not refer to its work directory
+			skip[trace.RunID] = true
+		}
+	}
+	for _, trace := range traces {
+		if skip[trace.RunID] || harness.HasRecord(s.StateDir, trace.RunID) {
 			continue
 		}
-		seen[trace.RunID] = true
+		skip[trace.RunID] = true
 		resources, findErr := s.leftovers(ctx, trace.RunID)
 		err = errors.Join(err, findErr)
 		if len(resources) > 0 { // otherwise the run has cleaned up in the meantime

@@ -45,6 +45,8 @@ func TestOrphansAreDeadRunsWithoutRecord(t *testing.T) {
 	recorded := open(stateDir)
 	lost := open(otherStateDir)
 	runtime := tracedRuntime{}
+	// The running run's oldest resource is a script that does not refer to the work directory.
+	runtime.traces = append(runtime.traces, harness.Trace{RunID: running.ID(), Made: time.Now().Add(-time.Hour)})
 	for _, run := range []*harness.Run{running, recorded, lost} {
 		runtime.traces = append(runtime.traces, harness.Trace{RunID: run.ID(), WorkDir: run.WorkDir(), Made: time.Now()})
 	}
