@@ -2,6 +2,7 @@ package kube_test
 
 import (
 	"os"
+	"path/filepath"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -9,6 +10,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/runtimetest"
 )
+
+// TestMain lets the test binary act as etcd and etcdutl.
+func TestMain(m *testing.M) {
+	linked.Main()
+	m.Run()
+}
 
 // open connects to the current cluster, which must have the etcd-drill image. It skips the test unless ETCD_DRILL_RUNTIME is kube.
 func open(cfg kube.Config) func(t *testing.T) harness.Runtime {
@@ -37,4 +44,27 @@ func TestDedicatedNamespaces(t *testing.T) {
 func TestThroughTheAPIServer(t *testing.T) {
 	t.Parallel()
 	runtimetest.Suite{Open: open(kube.Config{Namespace: "default", Forward: true})}.RunClusters(t)
+}
+
+func TestOriginNamesTheEmbeddedEtcdutl(t *testing.T) {
+	t.Parallel()
+	runtime := open(kube.Config{})(t)
+	for name, c := range map[string]struct {
+		binaries []string
+		suffix   string
+	}{
+		"complete":   {binaries: []string{"etcd", "etcdutl"}},
+		"no etcdutl": {binaries: []string{"etcd"}, suffix: ", with etcdutl " + linked.Etcd().Version + " (" + linked.Etcd().Origin() + ")"},
+	} {
+		dir := t.TempDir()
+		for _, binary := range c.binaries {
+			if err := os.Symlink(linked.Etcd().Program, filepath.Join(dir, binary)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		prepared, err := runtime.Prepare(t.Context(), dir)
+		if err != nil || prepared.Origin != dir+c.suffix {
+			t.Errorf("%s: got origin %q, %v, want %q", name, prepared.Origin, err, dir+c.suffix)
+		}
+	}
 }

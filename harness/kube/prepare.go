@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
@@ -55,7 +57,7 @@ func (r *Runtime) find(ctx context.Context, requested string) (etcdBuild, error)
 		return r.verify(ctx, etcdBuild{image: r.cfg.Image}, r.cfg.Linked.Origin())
 	}
 	if release.IsFolder(requested) {
-		return r.verify(ctx, etcdBuild{dir: requested}, requested)
+		return r.findInDir(ctx, requested)
 	}
 	if !release.IsVersion(requested) {
 		return r.verify(ctx, etcdBuild{image: requested}, "image "+requested)
@@ -69,6 +71,20 @@ func (r *Runtime) find(ctx context.Context, requested string) (etcdBuild, error)
 		return etcdBuild{}, errors.Join(pullErr, err)
 	}
 	return r.verify(ctx, etcdBuild{dir: filepath.Dir(binaries.Etcd)}, binaries.Origin())
+}
+
+// findInDir verifies a directory of binaries. If the directory has no restore tool, the pod uses the one in the etcd-drill image. That
+// tool must have the same version as etcd, and the build's origin mentions it.
+func (r *Runtime) findInDir(ctx context.Context, dir string) (etcdBuild, error) {
+	build, err := r.verify(ctx, etcdBuild{dir: dir}, dir)
+	if err != nil {
+		return build, err
+	}
+	tool := release.Restorer(build.prepared.Version)
+	if _, err := os.Stat(filepath.Join(dir, tool)); errors.Is(err, fs.ErrNotExist) {
+		build.prepared.Origin = fmt.Sprintf("%s, with %s %s (%s)", dir, tool, build.prepared.Version, r.cfg.Linked.Origin())
+	}
+	return build, nil
 }
 
 // request returns the build request for a release that runs on the cluster's nodes.
