@@ -54,6 +54,7 @@ type judge struct {
 	result          verify.Clients
 	leases          map[int64]*lease
 	suspects        map[ledger.Key]suspectKey
+	abandoned       []suspectKey // suspects that changed again before a read covered them
 	prevOfPuts      prevCount
 	prevOfDeletes   prevCount
 	deletes         []ledger.Entry // writes with unknown outcome that only delete shared keys
@@ -175,6 +176,7 @@ func recordsOf(e ledger.Entry) []ledger.Record {
 // the changes come from watch events.
 func (j *judge) apply(changes []ledger.Record, write ledger.Entry) []ledger.Record {
 	for i, c := range changes {
+		j.abandonSuspect(c.Key)
 		switch {
 		case !isShared(c.Key):
 		case c.Delete:

@@ -167,13 +167,3 @@ func (j *judge) checkStalled(watches []ledger.Watch) {
 			w.Member, w.From, w.Last, w.Stall.Revision, w.Stall.Waited)
 	}
 }
-
-// reportUnresolvedSuspects reports a missed delete event for each key that should have been deleted, if no watch received
-// the delete and no later read showed whether the key survived.
-func (j *judge) reportUnresolvedSuspects() {
-	for key, suspectedKey := range j.suspects {
-		if suspectedKey.watch.ID != 0 && j.keys[key].uncertain {
-			j.reportGap(suspectedKey.watch, ledger.Record{Rev: suspectedKey.revision, Key: key, Delete: true})
-		}
-	}
-}
