@@ -31,11 +31,11 @@ const (
 	pongTimeout  = time.Minute
 )
 
-// Exec connects the stream to the stdin and stdout of a process in a pod. It returns when the process exits or the stream reaches EOF.
-// path is the pod's exec subresource, including its query parameters.
+// Exec connects the stream to the stdin and stdout of a process in a pod. It returns nil when the process exits successfully or the
+// stream reaches EOF. path is the pod's exec subresource, including its query parameters.
 func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
 	// Version 5 adds closing stdin separately. That is not needed here, so version 4 from older servers also works.
 	options := &websocket.DialOptions{HTTPClient: c.upgrades, Subprotocols: []string{"v5.channel.k8s.io", "v4.channel.k8s.io"}}
 	//nolint:bodyclose // on success, the body is the connection; on failure, Dial closes it
@@ -49,59 +49,69 @@ func (c *Client) Exec(ctx context.Context, path string, stream io.ReadWriter) er
 	}
 	defer connection.CloseNow() //nolint:errcheck // the process has exited or the connection is broken
 	connection.SetReadLimit(-1)
-	go func() {
-		defer cancel()
-		send(ctx, connection, stream)
-	}()
-	go func() {
-		defer cancel()
-		ping(ctx, connection)
-	}()
-	return receive(ctx, connection, stream)
+	go func() { cancel(send(ctx, connection, stream)) }()
+	go func() { cancel(ping(ctx, connection)) }()
+	exited, err := receive(ctx, connection, stream)
+	if !exited && ctx.Err() != nil { // send, ping or the caller has ended the connection
+		err = context.Cause(ctx)
+	}
+	if errors.Is(err, errInputEnded) {
+		return nil
+	}
+	return err
 }
 
-// ping sends pings until the server stops responding or ctx is done.
-func ping(ctx context.Context, connection *websocket.Conn) {
+// errInputEnded indicates that the stream passed to Exec has reached EOF.
+var errInputEnded = errors.New("end of input")
+
+// ping sends pings until the server stops responding or ctx is done, and returns the reason.
+func ping(ctx context.Context, connection *websocket.Conn) error {
 	for ctx.Err() == nil {
 		pingCtx, cancel := context.WithTimeout(ctx, pongTimeout)
 		err := connection.Ping(pingCtx)
 		cancel()
 		if err != nil {
-			return
+			return fmt.Errorf("ping the API server: %w", err)
 		}
 		await.Sleep(ctx, pingInterval)
 	}
+	return ctx.Err()
 }
 
-// send copies input to the process until either the input or the connection is closed.
-func send(ctx context.Context, connection *websocket.Conn, input io.Reader) {
+// send copies input to the process until either the input or the connection is closed, and returns the reason.
+func send(ctx context.Context, connection *websocket.Conn, input io.Reader) error {
 	message := make([]byte, 1+messageBytes) // the first byte is channelStdin
 	for {
 		n, err := input.Read(message[1:])
 		if n > 0 {
-			err = errors.Join(err, connection.Write(ctx, websocket.MessageBinary, message[:1+n]))
+			if err := connection.Write(ctx, websocket.MessageBinary, message[:1+n]); err != nil {
+				return fmt.Errorf("send input: %w", err)
+			}
+		}
+		if errors.Is(err, io.EOF) {
+			return errInputEnded
 		}
 		if err != nil {
-			return
+			return fmt.Errorf("read input: %w", err)
 		}
 	}
 }
 
-// receive copies the process's stdout to output. It returns nil if the process exits successfully.
-func receive(ctx context.Context, connection *websocket.Conn, output io.Writer) error {
+// receive copies the process's stdout to output. The error is nil only if the process has exited successfully.
+func receive(ctx context.Context, connection *websocket.Conn, output io.Writer) (exited bool, err error) {
 	var stderr bytes.Buffer
 	for {
 		exited, err := receiveMessage(ctx, connection, output, &stderr)
-		if err != nil {
-			return fmt.Errorf("%w %s", err, bytes.TrimSpace(stderr.Bytes()))
+		if text := bytes.TrimSpace(stderr.Bytes()); err != nil && len(text) > 0 {
+			return exited, fmt.Errorf("%w: %s", err, text)
 		}
-		if exited {
-			return nil
+		if err != nil || exited {
+			return exited, err
 		}
 	}
 }
 
-// receiveMessage handles one message from the server, and reports whether the process has exited successfully.
+// receiveMessage handles one message from the server, and reports whether the process has exited.
 func receiveMessage(ctx context.Context, connection *websocket.Conn, stdout, stderr io.Writer) (exited bool, err error) {
 	_, message, err := connection.Reader(ctx)
 	if err != nil {
@@ -122,7 +132,7 @@ func receiveMessage(ctx context.Context, connection *websocket.Conn, stdout, std
 		if err == nil && status.Status == "Success" {
 			return true, nil
 		}
-		err = errors.Join(err, errors.New(status.Message))
+		return true, errors.Join(err, errors.New(status.Message))
 	}
 	return false, err
 }

@@ -2,6 +2,7 @@ package kubeclient
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/iotest"
 	"time"
 
 	"github.com/coder/websocket"
@@ -49,7 +51,7 @@ func podProcess(status string) http.HandlerFunc {
 func TestExec(t *testing.T) {
 	for status, want := range map[string]string{
 		`{"status": "Success"}`: "",
-		`{"status": "Failure", "message": "command terminated with exit code 1"}`: "exit code 1 last words",
+		`{"status": "Failure", "message": "command terminated with exit code 1"}`: "exit code 1: last words",
 	} {
 		server := httptest.NewServer(podProcess(status))
 		client, err := NewLocal(server.URL, "", nil)
@@ -174,4 +176,21 @@ func tunnel(ctx context.Context, w http.ResponseWriter, address string) error {
 	go relay(downstream, upstream)
 	_, err = io.WriteString(downstream, "HTTP/1.1 200 OK\r\n\r\n")
 	return err
+}
+
+func TestExecReportsWhyTheStreamEnded(t *testing.T) {
+	server := httptest.NewServer(podProcess(""))
+	defer server.Close()
+	client, err := NewLocal(server.URL, "", nil)
+	check(t, err)
+	errBroken := errors.New("the input is broken")
+	for readErr, want := range map[error]error{io.EOF: nil, errBroken: errBroken} {
+		stream := struct {
+			io.Reader
+			io.Writer
+		}{Reader: iotest.ErrReader(readErr), Writer: io.Discard}
+		if err := client.Exec(t.Context(), "/exec", stream); !errors.Is(err, want) {
+			t.Errorf("after %v: got %v, want %v", readErr, err, want)
+		}
+	}
 }
