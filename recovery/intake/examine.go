@@ -15,7 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// maxTrialBytes is the approximate limit on the data that is extracted to compare backups. The last backup of each job, which is a series
+// maxTrialBytes is the approximate limit on the data that is extracted to compare backups. The newest backup of each job, which is a series
 // of backups whose names differ only in the time, is extracted regardless of this limit.
 const maxTrialBytes = int64(256) << 20
 
@@ -55,9 +55,8 @@ func (u *unpacker) examine(files []*Backup) ([]*Backup, error) {
 	return backups, err
 }
 
-// extractRecent extracts the compressed backups among the sorted files until maxTrialBytes is used up. After that, it extracts only the
-// newest compressed backup of each job. Archives without a database do not count as that backup, so a job that stores something else is
-// read in full and cannot be mistaken for a series of backups.
+// extractRecent extracts the compressed backups among the sorted files until maxTrialBytes is used up. After that, it extracts each job's
+// files, newest first, until one contains a database. If none does, all of the job's files are extracted, so none is mistaken for a backup.
 func (u *unpacker) extractRecent(files []*Backup) {
 	const overheadBytes = 1 << 20 // counted for each file, because small files take time too
 	budget := maxTrialBytes
@@ -112,12 +111,21 @@ func (b *Backup) Found(source recovery.Source, err error) {
 	b.Problem = err.Error()
 	var sourceErr *recovery.SourceError
 	if errors.As(err, &sourceErr) {
-		b.Problem, _, _ = strings.Cut(sourceErr.Problem(), "; ") // drop the remedy
+		b.Problem = withoutRemedy(sourceErr)
 	}
 	b.Problem = shell.Escape(b.Problem)
 	if b.kind == kindCompressed && errors.As(err, new(noBackupError)) {
 		b.kind = kindForeign
 	}
+}
+
+// withoutRemedy returns the error's problem without the advice that follows it.
+func withoutRemedy(err *recovery.SourceError) string {
+	if errors.Is(err.Fault, recovery.ErrNotBackup) { // Why has the form "problem; remedy"
+		problem, _, _ := strings.Cut(err.Problem(), "; ")
+		return problem
+	}
+	return strings.TrimSuffix(err.Problem(), "; "+err.Next())
 }
 
 // Meant drops files that are merely stored next to backups, such as logs and checksums. Paths that could not be read are kept, so that

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // An unreadable path must not hide a file that the user specified along with it.
@@ -25,5 +27,13 @@ func TestMeantKeepsExplicitFileNextToMissingPath(t *testing.T) {
 	choice, err := Choose(backups, nil)
 	if err != nil || choice.Newest.Name != empty || choice.Doubt != "" {
 		t.Errorf("got %+v, %v, want an unambiguous choice of the empty file", choice, err)
+	}
+}
+
+func TestProblemKeepsSemicolonInReason(t *testing.T) {
+	var backup Backup
+	backup.Found(recovery.Source{}, &recovery.SourceError{Fault: recovery.ErrUnreadable, Why: "it is a symbolic link to a; b"})
+	if want := recovery.ErrUnreadable.Error() + ": it is a symbolic link to a; b"; backup.Problem != want {
+		t.Errorf("got problem %q, want %q", backup.Problem, want)
 	}
 }
