@@ -27,8 +27,10 @@ func TestFailedCopyLeavesNoDataDirectory(t *testing.T) {
 	check(t, d.copyIn(t.Context(), source))
 	info, err := os.Stat(filepath.Join(d.Data(), "a", "file"))
 	check(t, err)
-	if info.Mode().Perm() != 0o640 {
-		t.Errorf("got mode %s, want 0640", info.Mode())
+	original, err := os.Stat(filepath.Join(source, "a", "file")) // its mode depends on the umask
+	check(t, err)
+	if info.Mode() != original.Mode() {
+		t.Errorf("got mode %s, want %s", info.Mode(), original.Mode())
 	}
 }
 

@@ -54,8 +54,8 @@ func copyTree(ctx context.Context, from, to string) error {
 	})
 }
 
-// copyFile copies a file to a new file with the given permissions. On Linux, io.Copy uses copy_file_range, which avoids duplicating the
-// data on file systems that support reflinks.
+// copyFile copies a file to a new file with the given permissions, before the umask. On Linux, io.Copy uses copy_file_range, which avoids
+// duplicating the data on file systems that support reflinks.
 func copyFile(from, to string, perm fs.FileMode) (err error) {
 	source, err := os.Open(from)
 	if err != nil {

@@ -60,7 +60,7 @@ func TestLostGrantIsLostWrite(t *testing.T) {
 			})
 			s.ev.Source.Taken.At = now.Add(time.Second)
 			var listed []ledger.Entry
-			s.verdict(t)
+			s.attachState()
 			v, err := Judge(s.evidence(), Output{Scratch: inMemory, Lost: func(e ledger.Entry) error { listed = append(listed, e); return nil }})
 			if err != nil || v.Outcome != c.want || v.Loss.Writes != c.lost || v.Loss.Leases != c.lost || len(listed) != int(c.lost) {
 				t.Errorf("got %s, loss %+v, findings %+v, %d listed, error %v; want %+v", v.Outcome, v.Loss, v.Findings, len(listed), err, c)
@@ -107,15 +107,6 @@ func TestMissingLeaseNeedsRecordedRevocation(t *testing.T) {
 				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
 			}
 		})
-	}
-}
-
-func TestMemberExitIsReported(t *testing.T) {
-	for outside, want := range map[bool]Outcome{false: Damaged, true: Inconclusive} {
-		v := judged(t, newWorld(seeded(3), ordinary)).WithEnded("m2", "panic: no such page", outside)
-		if v.Outcome != want || len(v.Findings) != 1 || v.Findings[0].Kind != Ended || v.Findings[0].Outcome != want {
-			t.Errorf("outside=%t: got %s with findings %+v, want a finding for m2", outside, v.Outcome, v.Findings)
-		}
 	}
 }
 

@@ -56,6 +56,12 @@ func sampleLeases(left int64) []ledger.Lease {
 
 func (s *stateFixture) verdict(t *testing.T) Verdict {
 	t.Helper()
+	s.attachState()
+	return judged(t, s.world)
+}
+
+// attachState adds the fixture's state and leases to the evidence.
+func (s *stateFixture) attachState() {
 	if s.ev.Source != nil {
 		s.ev.Source.State, s.ev.Source.Leases = &s.source, stream(s.leases)
 	}
@@ -65,7 +71,6 @@ func (s *stateFixture) verdict(t *testing.T) Verdict {
 		m.Leases = stream(s.held[i])
 		m.Age = s.age
 	}
-	return judged(t, s.world)
 }
 
 func stateClaimOf(v Verdict) Claim {
