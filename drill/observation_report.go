@@ -171,7 +171,8 @@ func outageSpan(state observe.State) (span observe.Interruption, found bool) {
 	return span, false
 }
 
-// describeOutage describes the outage as clients experienced it.
+// describeOutage describes the outage as clients experienced it. They cannot tell a loss of quorum from unreachable members, so QuorumLost
+// only means that no client could write, and every member counts as a victim.
 func (o *Observation) describeOutage(span observe.Interruption) *verify.Outage {
 	return &verify.Outage{
 		Effect:     "lost",
