@@ -64,6 +64,7 @@ func (o *Observation) readRecovered(ctx context.Context, result *conclusion, fin
 	if err := o.readMembers(ctx, cluster, &evidence); err != nil {
 		return cmp.Or(context.Cause(ctx), err)
 	}
+	evidence.ReadBy = time.Now()
 	// A difference that persists is not caused by a concurrent compaction, and is left to the verdict.
 	if err := checkSameCompaction(evidence.Restored); err != nil && !final {
 		return err

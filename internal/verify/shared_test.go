@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 )
@@ -120,5 +121,63 @@ func noKeys(empty bool) func(*Evidence) {
 		for i := range ev.Restored {
 			ev.Restored[i].Keyspace = stream[ledger.KeyValue](nil)
 		}
+	}
+}
+
+// TestSharedClusterWithoutLeasedKey judges a cluster that lacks a key whose lease was granted for an hour.
+func TestSharedClusterWithoutLeasedKey(t *testing.T) {
+	granted := time.Unix(1_700_000_000, 0)
+	outage := Outage{QuorumLost: true, SignalAt: granted.Add(time.Minute)}
+	for name, c := range map[string]struct {
+		outage       Outage
+		revokedAfter time.Duration // 0 if the lease was not revoked
+		readAfter    time.Duration
+		want         Outcome
+	}{
+		"lost without an outage":        {readAfter: 2 * time.Minute, want: Damaged},
+		"lost in an outage":             {outage: outage, readAfter: 2 * time.Minute, want: Damaged},
+		"revoked long after an outage":  {outage: outage, revokedAfter: 20 * time.Minute, readAfter: 30 * time.Minute, want: Intact},
+		"expired long after the outage": {outage: outage, readAfter: 2 * time.Hour, want: Intact},
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := judgeShared(t, newWorld(seeded(4), worldSpec{steps: 30, keys: 10, workers: 1}), func(ev *Evidence) {
+				entry := ledger.Entry{
+					Worker:     99,
+					Seq:        1,
+					Op:         ledger.OpGrant,
+					Lease:      77,
+					TTLSeconds: 3600,
+					Outcome:    ledger.Acknowledged,
+					Revision:   1,
+					Call:       granted,
+				}
+				entries := []ledger.Entry{entry, {
+					Worker:   99,
+					Seq:      2,
+					Op:       ledger.OpPut,
+					Changes:  []ledger.Change{{Key: "leased", Digest: "x", Lease: 77}},
+					Outcome:  ledger.Acknowledged,
+					Owns:     true,
+					Revision: 2*revisionStride + 1, // in a gap
+				}}
+				if c.revokedAfter > 0 {
+					entry.Seq = 3
+					entry.Op = ledger.OpRevoke
+					entry.Revision = 3*revisionStride + 1
+					entry.Call = granted.Add(c.revokedAfter)
+					entries = append(entries, entry)
+				}
+				for e := range ev.Ledger {
+					entries = append(entries, e)
+				}
+				ev.Ledger = stream(entries)
+				ev.Outage = c.outage
+				ev.Demands = Demands{}
+				ev.ReadBy = granted.Add(c.readAfter)
+			})
+			if v.Outcome != c.want {
+				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
+			}
+		})
 	}
 }

@@ -24,9 +24,12 @@ func newVanishedKeySorter(scratch ledger.Scratch) *ledger.Sorter[vanishedKey] {
 // maxFaultDelay is an upper bound on the time from fault injection to quorum loss.
 const maxFaultDelay = 10 * time.Minute
 
-// lastCommitBound returns a time after which the backup cannot have changed, because a cluster without quorum commits nothing. It is in
-// nanoseconds since 1970, or 0 if unknown.
+// lastCommitBound returns a time after which the backup cannot have changed, because a cluster without quorum commits nothing. An
+// observed cluster keeps committing, so the bound is the time at which it had been read. It is in nanoseconds since 1970, or 0 if unknown.
 func (j *judge) lastCommitBound() int64 {
+	if !j.ev.ReadBy.IsZero() {
+		return j.ev.ReadBy.UnixNano()
+	}
 	fromBackup := j.ev.Source != nil || j.isShared()
 	if !fromBackup || !j.ev.Outage.QuorumLost || j.ev.Outage.SignalAt.IsZero() {
 		return 0
