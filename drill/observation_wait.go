@@ -1,8 +1,10 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/external"
@@ -28,6 +30,8 @@ const (
 var (
 	errPending = errors.New("the recovery is still in progress")
 	errDown    = errors.New("no client can write")
+	// errNothingAfter is the result for a cluster that stayed up, if it was expected to be replaced by one at different URLs.
+	errNothingAfter = errors.New("no outage was observed, and no recovered cluster responds at the expected URLs")
 	// errTooSmall is the result for a cluster that lacks members, if none of its members can be read.
 	errTooSmall = errors.New("the cluster has too few members")
 )
@@ -88,9 +92,12 @@ func (w *recoveryWait) run(ctx context.Context) (conclusion, error) {
 // lastAttempt concludes the observation with the cluster as it is.
 func (w *recoveryWait) lastAttempt(ctx context.Context) (conclusion, error) {
 	observer := w.observation.observer
-	if state := observer.State(); state.Down != nil {
-		return conclusion{state: state}, errDown
+	before := observer.State()
+	if before.Down != nil {
+		return conclusion{state: before}, errDown
 	}
+	// Once the workload has stopped, only the URLs in Observed.After count. If they are silent, that alone does not make an outage.
+	neverMoved := len(before.Outages) == 0 && !before.Serving
 	if err := observer.Stop(ctx); err != nil {
 		return conclusion{state: observer.State()}, err
 	}
@@ -98,6 +105,9 @@ func (w *recoveryWait) lastAttempt(ctx context.Context) (conclusion, error) {
 		state, err := observer.Confirm(ctx, confirmTimeout)
 		if ctx.Err() != nil {
 			return conclusion{state: state}, err
+		}
+		if err != nil && neverMoved {
+			return conclusion{state: before}, fmt.Errorf("%w: %w", errNothingAfter, cmp.Or(before.Err, err))
 		}
 		if err != nil {
 			return conclusion{state: state}, errDown

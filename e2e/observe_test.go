@@ -54,6 +54,13 @@ var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
 		Expect(string(p.Out.Contents())).To(ContainSubstring("on 1 of 1 members"))
 	})
 
+	It("has no verdict if the cluster stays up and nothing responds at the new addresses", Label("full"), func(ctx SpecContext) {
+		f := newExternalCluster(ctx)
+		p := f.observe(ctx, newUser(), f.urls(), "--after", f.url("d"), "--timeout", "45s")
+		p.expectExit(ctx, 2)
+		Expect(p.report().Failure).To(ContainSubstring("no outage"))
+	})
+
 	It("finds the members behind the address of a Service", Label("full"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observe(ctx, newUser(), balancer(ctx, []string{f.url("a"), f.url("b"), f.url("c")}))
