@@ -28,13 +28,17 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return pruned, fmt.Errorf("remove old runs: %w", err)
 	}
+	remove := os.RemoveAll
+	if dryRun {
+		remove = func(string) error { return nil }
+	}
 	for _, entry := range entries {
 		f := Folder(filepath.Join(dir, entry.Name()))
 		isOld := (f.belongsTo(entry.Name()) && f.finishedBefore(before)) || f.isOldComparison(entry.Name(), before)
 		if !entry.IsDir() || !isOld {
 			continue
 		}
-		size, err := f.removeEvidence(dryRun)
+		size, err := f.removeEvidence(remove)
 		if err != nil {
 			return pruned, fmt.Errorf("remove old runs: %w", err)
 		}
@@ -51,15 +55,15 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 
 // KeepOnlyResult removes everything from the run directory except the result, as Prune does.
 func (f Folder) KeepOnlyResult() error {
-	if _, err := f.removeEvidence(false); err != nil {
+	if _, err := f.removeEvidence(os.RemoveAll); err != nil {
 		return fmt.Errorf("remove evidence: %w", err)
 	}
 	return nil
 }
 
-// removeEvidence removes everything except the result, and returns the number of bytes removed. If there is no result, it removes the
-// directory as well.
-func (f Folder) removeEvidence(dryRun bool) (size int64, err error) {
+// removeEvidence calls remove for everything except the result, and returns the number of bytes removed. If there is no result, it removes
+// the directory as well. Like os.RemoveAll, remove must accept a path that does not exist.
+func (f Folder) removeEvidence(remove func(path string) error) (size int64, err error) {
 	entries, err := os.ReadDir(string(f))
 	if err != nil {
 		return 0, err
@@ -72,12 +76,15 @@ func (f Folder) removeEvidence(dryRun bool) (size int64, err error) {
 			continue
 		}
 		size += Size(path)
-		if !dryRun {
-			err = errors.Join(err, os.RemoveAll(path))
+		if path != f.Events() {
+			err = errors.Join(err, remove(path))
 		}
 	}
-	if kept == 0 && !dryRun && err == nil {
-		err = os.Remove(string(f))
+	if err == nil { // the event log goes last, because Prune needs it to recognize the run if the removal has to be repeated
+		err = remove(f.Events())
+	}
+	if kept == 0 && err == nil {
+		err = remove(string(f))
 	}
 	return size, err
 }

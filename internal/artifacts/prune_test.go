@@ -1,6 +1,8 @@
 package artifacts
 
 import (
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -67,5 +69,24 @@ func TestPruneRemovesTheEvidenceOfAComparison(t *testing.T) {
 	pruned, err := Prune(dir, time.Now().Add(time.Hour), false)
 	if err != nil || pruned.Folders != 1 || exists(f.Routes()) || !exists(f.Comparison()) {
 		t.Errorf("Prune() = %+v, %v, want it to remove the methods' evidence and keep the result", pruned, err)
+	}
+}
+
+// Prune recognizes a run by its event log, so the log must outlast everything else that could not be removed.
+func TestFailedPruneCanBeRepeated(t *testing.T) {
+	f := Folder(t.TempDir())
+	for _, name := range []string{f.Events(), f.Ledger()} {
+		if err := os.WriteFile(name, nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, err := f.removeEvidence(func(path string) error {
+		if path == f.Ledger() {
+			return fs.ErrPermission
+		}
+		return os.RemoveAll(path)
+	})
+	if _, statErr := os.Stat(f.Events()); !errors.Is(err, fs.ErrPermission) || statErr != nil {
+		t.Errorf("got error %v and event log status %v, want the permission error and an existing event log", err, statErr)
 	}
 }

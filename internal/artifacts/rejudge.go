@@ -87,7 +87,7 @@ func isWorse(a, b verify.Outcome) bool {
 // Agreement returns a line that states whether the new verdict matches the stored verdicts.
 func (j Judgement) Agreement() string {
 	if j.Early {
-		return "cannot verify the run again: it ended before any member was compared"
+		return "cannot verify the run again: its directory contains no evidence"
 	}
 	text := fmt.Sprintf("verdict on the data: %s", j.newOutcome)
 	reportAgrees := j.Reported == j.newOutcome || j.Reported == "" // the runs of a comparison may have no report
