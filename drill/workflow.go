@@ -98,12 +98,12 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 	return err
 }
 
-// recordExits records an incident if members exited unexpectedly after the original cluster became ready. The incident then replaces err.
-// Any remaining error is returned, and is attributed to a resource limit if a member's log shows one.
+// recordExits records an incident if members exited unexpectedly after the run's first cluster became ready. The incident then replaces
+// err. Any remaining error is returned, and is attributed to a resource limit if a member's log shows one.
 func (s *runState) recordExits(ctx context.Context, err error) error {
 	d := s.drill
 	exits := readiness.UnexpectedExits(ctx, d.clusters)
-	wasReady := !d.events.At(EventReady).IsZero()
+	wasReady := !d.events.At(EventReady).IsZero() || !d.events.At(EventAgreed).IsZero() // a backup check has no original cluster
 	if ctx.Err() == nil && len(exits) > 0 && wasReady {
 		err = s.record(readiness.ExitIncident(exits, err))
 	}
@@ -117,7 +117,8 @@ func (s *runState) recordExits(ctx context.Context, err error) error {
 // because it may show the cause.
 func (s *runState) recordNotServing(ctx context.Context, reason error, verifyData verifyFunc) error {
 	rec := s.recovery
-	readable := rec.Restored != nil && rec.Restored.Canary.Acknowledged && !errors.Is(reason, harness.ErrDiverged)
+	// Before the members have been asked for the first write, verifying them would only report that they lack it.
+	readable := rec.Restored != nil && len(rec.Restored.Canary.SeenBy) > 0 && !errors.Is(reason, harness.ErrDiverged)
 	if readable && rec.Plan.Route.NeedsSource() {
 		if verdict, err := verifyData(ctx); err == nil {
 			s.verdict = verdict
