@@ -85,8 +85,10 @@ func TestTracesFindWorkDirOfUserProcesses(t *testing.T) {
 	other := newRun(t, filepath.Join(t.TempDir(), "work"))
 	for name, refer := range map[string]func(cmd *exec.Cmd, workDir string){
 		"working directory": func(cmd *exec.Cmd, workDir string) { cmd.Dir = workDir },
-		"argument":          func(cmd *exec.Cmd, workDir string) { cmd.Args = append(cmd.Args, "--data-dir="+workDir+"/disks/m1/data") },
-		"environment":       func(cmd *exec.Cmd, workDir string) { cmd.Env = append(cmd.Env, "DRILL_SOURCE="+workDir+"/backup.db") },
+		"argument": func(cmd *exec.Cmd, workDir string) {
+			cmd.Args = append(cmd.Args, "--data-dir="+workDir+"/disks/m1/data")
+		},
+		"environment": func(cmd *exec.Cmd, workDir string) { cmd.Env = append(cmd.Env, "DRILL_SOURCE="+workDir+"/backup.db") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := newRun(t, filepath.Join(t.TempDir(), "work"))
