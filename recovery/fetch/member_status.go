@@ -25,7 +25,7 @@ type MemberStatus struct {
 	// Settled reports whether Revision corresponds to Applied, which is the case if nothing was committed between two status requests.
 	Settled bool
 	DBBytes int64
-	// List is the member list according to this member. It is nil for a learner, which does not serve the list.
+	// List is the member list according to this member. It is nil for a learner, which does not serve the list, and if access is denied.
 	List []*pb.Member
 	// Fault is the reason why the status could not be read. Survey then sets only Endpoint, Fault and Refused.
 	Fault string

@@ -145,11 +145,21 @@ func (l Living) readStatus(ctx context.Context, endpoint string) (MemberStatus, 
 		DBBytes:  status.DBBytes,
 		Settled:  settled,
 	}
-	// Learners reject MemberList requests.
-	if list, err := client.MemberList(ctx, clientv3.WithSerializable()); err == nil {
-		member.Name = Listed(list.Members, member.Member).GetName()
-		member.List = slices.DeleteFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(l.Omit, identity.MemberID(m.ID)) })
+	if member.Learner { // learners reject MemberList requests
+		return member, nil
 	}
+	list, err := client.MemberList(ctx, clientv3.WithSerializable())
+	if err != nil {
+		err = l.diagnose(ctx, endpoint, err)
+		// The status is still useful to a user who may not list the members. Such a user cannot read snapshots or hashes either, so
+		// no check can pass with members missing.
+		if errors.Is(err, ErrLogin) {
+			return member, nil
+		}
+		return MemberStatus{}, fmt.Errorf("list members at %s: %w", endpoint, err)
+	}
+	member.Name = Listed(list.Members, member.Member).GetName()
+	member.List = slices.DeleteFunc(list.Members, func(m *pb.Member) bool { return slices.Contains(l.Omit, identity.MemberID(m.ID)) })
 	return member, nil
 }
 
