@@ -43,6 +43,7 @@ type heartbeats struct {
 	newest     time.Time
 	nodes      map[string]*node // by Lease key
 	rounds     int              // highest number of renewals by any node
+	sinceNode  map[string]int   // number of renewals of each controller's Lease since the last renewal by any node
 	currentGap int              // number of records since the last renewal
 	longestGap int              // highest number of records between two renewals that were less than a minute apart
 }
@@ -56,6 +57,10 @@ type node struct {
 
 // missedRounds is the number of renewals by which a running node may lag behind the others. All nodes renew at the same interval.
 const missedRounds = 3
+
+// maxControllerRenewals is how often one controller may renew its Lease between two node renewals. By default, controllers renew every 2
+// seconds and nodes every 10.
+const maxControllerRenewals = 30
 
 const nodeLeases = "/leases/kube-node-lease/"
 
@@ -73,12 +78,15 @@ func (h *heartbeats) add(key, value []byte, now time.Time) {
 	if renewed.After(h.newest) {
 		h.newest = renewed
 	}
-	if !bytes.Contains(key, []byte(nodeLeases)) {
-		return
-	}
 	if h.nodes == nil {
 		h.nodes = map[string]*node{}
+		h.sinceNode = map[string]int{}
 	}
+	if !bytes.Contains(key, []byte(nodeLeases)) {
+		h.sinceNode[string(key)]++
+		return
+	}
+	clear(h.sinceNode)
 	n := h.nodes[string(key)]
 	if n == nil {
 		n = &node{}
@@ -100,8 +108,18 @@ func (h *heartbeats) hasStopped() bool {
 	return !h.newest.IsZero() && h.currentGap > maxGap
 }
 
-// consensus returns the latest time that at least half of the running nodes had reached. With fewer than three nodes, a wrong clock cannot
-// be outvoted, so it returns the latest renewal.
+// haveNodesStopped reports whether a controller kept renewing its Lease long after the last renewal by any node.
+func (h *heartbeats) haveNodesStopped() bool {
+	for _, renewals := range h.sinceNode {
+		if renewals > maxControllerRenewals {
+			return true
+		}
+	}
+	return false
+}
+
+// consensus returns the latest time that at least half of the running nodes had reached. With fewer than three running nodes, a wrong clock
+// cannot be outvoted, so it returns the latest renewal.
 func (h *heartbeats) consensus() time.Time {
 	var times []time.Time
 	for _, n := range h.nodes {
@@ -109,7 +127,7 @@ func (h *heartbeats) consensus() time.Time {
 			times = append(times, n.newest)
 		}
 	}
-	if len(times) < 3 {
+	if len(times) < 3 || h.haveNodesStopped() {
 		return h.newest
 	}
 	slices.SortFunc(times, func(a, b time.Time) int { return b.Compare(a) })

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"strconv"
 	"testing"
 	"time"
 
@@ -110,5 +111,42 @@ func TestHeartbeatsIgnoreRemovedNodes(t *testing.T) {
 	}
 	if got := now.Sub(found.consensus()); got != 10*time.Second {
 		t.Errorf("got %s ago, want 10s", got)
+	}
+}
+
+func TestHeartbeatsAfterAllNodesStopped(t *testing.T) {
+	now := time.Date(2026, 11, 22, 8, 0, 0, 0, time.UTC)
+	const nodeAge = 72 * time.Hour
+	for name, c := range map[string]struct {
+		controllers int
+		renewals    int  // by each controller, after the nodes' renewals
+		resumed     bool // whether the nodes renew again at the end
+		want        time.Duration
+	}{
+		"stopped nodes":                      {2, 150, false, 2 * time.Second},
+		"many controllers with a fast clock": {100, 5, false, nodeAge},
+		"resumed nodes":                      {2, 150, true, nodeAge},
+	} {
+		var found heartbeats
+		renew := func(lease string, ago time.Duration) {
+			found.add([]byte("/registry/leases/"+lease), []byte(`{"spec":{"renewTime":"`+now.Add(-ago).Format(time.RFC3339)+`"}}`), now)
+		}
+		renewNodes := func() {
+			for _, node := range []string{"a", "b", "c"} {
+				renew("kube-node-lease/"+node, nodeAge)
+			}
+		}
+		renewNodes()
+		for i := range c.renewals {
+			for controller := range c.controllers {
+				renew("kube-system/controller-"+strconv.Itoa(controller), time.Duration(c.renewals-i)*2*time.Second)
+			}
+		}
+		if c.resumed {
+			renewNodes()
+		}
+		if got := now.Sub(found.consensus()); got != c.want {
+			t.Errorf("%s: got %s ago, want %s", name, got, c.want)
+		}
 	}
 }
