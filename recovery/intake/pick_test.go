@@ -1,6 +1,7 @@
 package intake
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -96,6 +97,28 @@ func TestTheBackupIsFoundAmongOtherFiles(t *testing.T) {
 			inside: "a.tar/a.db", form: FormSnapshot,
 		},
 	})
+}
+
+func TestLoneEmptyFile(t *testing.T) {
+	for name, isBackup := range map[string]bool{
+		".gitkeep": false, "backup.log": false, "README": false, "etcd.lock": false,
+		"etcd.db": true, "snapshot": true, "backup.tar.gz": true,
+	} {
+		for _, size := range []int{0, 9000} {
+			dir := t.TempDir()
+			if err := os.WriteFile(filepath.Join(dir, name), make([]byte, size), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			want := recovery.ErrNotBackup
+			if isBackup {
+				want = recovery.ErrEmpty
+			}
+			err := receiveAndCheck(t, Offer{Path: dir, Dir: t.TempDir()})
+			if !errors.Is(err, want) || strings.Contains(err.Error(), name) != isBackup {
+				t.Errorf("%s with %d zeros: got %v, want %v", name, size, err, want)
+			}
+		}
+	}
 }
 
 // checkReceived runs each case with the files in a directory and in an archive.
