@@ -5,7 +5,15 @@ import (
 	"compress/gzip"
 	"errors"
 	"io"
+	"strings"
 )
+
+// gzipMagic starts each member of a gzip stream.
+const gzipMagic = "\x1f\x8b"
+
+// errAfterGzip means that a complete gzip member is followed by data that does not start like a member. The data could be unrelated
+// output, or a member whose first bytes are corrupt.
+var errAfterGzip = errors.New("unexpected data after the gzip stream")
 
 // gzipMembers reads all members of a gzip stream. Like gzip(1), it ignores zeros after a member, which appear when a tool pads its output
 // to a block size.
@@ -51,6 +59,10 @@ func (g *gzipMembers) nextMember() error {
 			break
 		}
 		_, _ = g.in.Discard(1) // cannot fail, because the byte is buffered
+	}
+	magic, _ := g.in.Peek(len(gzipMagic)) // Reset reports a read error or a truncated header
+	if !strings.HasPrefix(gzipMagic, string(magic)) {
+		return errAfterGzip
 	}
 	if err := g.member.Reset(g.in); err != nil {
 		return err

@@ -47,7 +47,7 @@ func unlz4(r io.Reader) (io.Reader, error) { return &lz4Frames{in: bufio.NewRead
 // packings returns the supported formats that start with a magic number.
 func packings() []packing {
 	return []packing{
-		{name: "gz", magic: "\x1f\x8b", open: gunzip},
+		{name: "gz", magic: gzipMagic, open: gunzip},
 		{name: "zst", magic: "\x28\xb5\x2f\xfd", open: unzstd},
 		{name: "xz", magic: "\xfd7zXZ\x00", open: func(r io.Reader) (io.Reader, error) { return xz.NewReader(r, 0) }},
 		{name: "bz2", magic: "BZh", open: func(r io.Reader) (io.Reader, error) { return bzip2.NewReader(r), nil }},

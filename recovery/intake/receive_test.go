@@ -197,6 +197,26 @@ func TestAnUnknownFileIsNotProvedBad(t *testing.T) {
 	})
 }
 
+func TestDataAfterGzipStream(t *testing.T) {
+	data := recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)
+	whole := gzipped(t, data)
+	archive := gzipped(t, tarred(t, packedFile{name: "one.db", data: data}))
+	first := gzipped(t, data[:400_000])
+	second := gzipped(t, data[400_000:])
+	message := []byte("pod \"x\" deleted\n")
+	const extra = "followed by other data"
+	checkRejected(t, map[string]refusal{
+		"a message":                  {slices.Concat(whole, message), extra, "", false},
+		"a newline":                  {slices.Concat(whole, []byte("\n")), extra, "", false},
+		"padding, then a message":    {slices.Concat(whole, make([]byte, 512), message), extra, "", false},
+		"tar.gz, then a message":     {slices.Concat(archive, message), extra, "", false},
+		"bad checksum and a message": {slices.Concat(flipped(whole, 8), message), "archive is corrupt", "", true},
+		"second member, bad magic":   {slices.Concat(first, flipped(second, len(second))), extra, "", false},
+		"second member, bad method":  {slices.Concat(first, flipped(second, len(second)-2)), "archive is corrupt", "", true},
+		"second member, truncated":   {slices.Concat(first, second[:1]), "archive is corrupt", early, true},
+	})
+}
+
 func TestUnsupportedFormatIsIdentified(t *testing.T) {
 	one := packedFile{name: "one.db", data: recoverytest.ReadAll(t, recoverytest.KubernetesSnapshot)}
 	checkRejected(t, map[string]refusal{
