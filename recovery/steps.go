@@ -42,7 +42,7 @@ func (s Step) String() string { return s.Command + "  # on " + Quote(s.On) }
 type stepBuilder struct {
 	layout  harness.Layout // includes every member of the recovered cluster
 	places  harness.Placer
-	dataDir func(member string) string // returns a restored member's data directory; nil to use the one from places
+	dataDir func(member string) string // returns a member's new data directory; nil to use the one from places
 	steps   []Step
 	err     error
 }
