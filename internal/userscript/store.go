@@ -1,6 +1,7 @@
 package userscript
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"io/fs"
@@ -51,14 +52,10 @@ var workloadValue = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
 // corruptEvery sets the share of values that Damage changes: one in every corruptEvery.
 const corruptEvery = 5
 
-// latestFiles returns the files of the backup that was taken after the file states in before were recorded.
-//
-// Normally these are the new files. Modified files are ignored, because a backup tool can keep appending to the files of earlier backups,
-// for example with increments. If there are no new files, the backup has overwritten an earlier one, and the modified files are returned.
-func (s Store) latestFiles(before map[string]FileState) (newFiles []string, err error) {
+// changedFiles returns the files that have been created or modified since the file states in before were recorded.
+func (s Store) changedFiles(before map[string]FileState) (newFiles, modifiedFiles []string, err error) {
 	current, err := s.Files()
 	earlier := slices.Collect(maps.Values(before))
-	var modifiedFiles []string
 	for path, state := range current {
 		switch _, existed := before[path]; {
 		case slices.Contains(earlier, state): // unchanged, or an earlier backup that was renamed by a rotation
@@ -68,10 +65,48 @@ func (s Store) latestFiles(before map[string]FileState) (newFiles []string, err 
 			newFiles = append(newFiles, path)
 		}
 	}
-	if len(newFiles) == 0 {
+	return newFiles, modifiedFiles, err
+}
+
+// latestFiles returns the files of the backup that was taken after the file states in before were recorded.
+//
+// Normally these are the new files and their copies, such as an overwritten latest.db. Other modified files are ignored, because a backup
+// tool can keep appending to the files of earlier backups, for example with increments. If there are no new files, the backup has
+// overwritten an earlier one, and the modified files are returned.
+func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
+	newFiles, modifiedFiles, err := s.changedFiles(before)
+	if err != nil || len(newFiles) == 0 {
 		return modifiedFiles, err
 	}
-	return newFiles, err
+	latest := slices.Clone(newFiles)
+	for _, path := range modifiedFiles {
+		isCopy, err := isCopyOfAny(path, newFiles)
+		if ignoreNotExist(err) != nil {
+			return nil, err
+		}
+		if isCopy {
+			latest = append(latest, path)
+		}
+	}
+	return latest, nil
+}
+
+// isCopyOfAny reports whether a file has the same contents as one of the originals.
+func isCopyOfAny(path string, originals []string) (bool, error) {
+	data, err := os.ReadFile(path)
+	if err != nil {
+		return false, err
+	}
+	for _, original := range originals {
+		originalData, err := os.ReadFile(original)
+		if err != nil {
+			return false, err
+		}
+		if bytes.Equal(data, originalData) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // Damage corrupts the latest backup, and returns the number of files that it changed. before is the result of Files before that backup.
@@ -83,7 +118,16 @@ func (s Store) Damage(before map[string]FileState) (damaged int, err error) {
 	if err != nil {
 		return 0, err
 	}
+	var seen []fs.FileInfo
 	for _, path := range paths {
+		info, err := os.Stat(path)
+		if err != nil {
+			return damaged, err
+		}
+		if slices.ContainsFunc(seen, func(other fs.FileInfo) bool { return os.SameFile(info, other) }) {
+			continue // a hard link: flipping the same bits again would repair the file
+		}
+		seen = append(seen, info)
 		data, err := os.ReadFile(path)
 		if err != nil {
 			return damaged, err
@@ -131,8 +175,8 @@ func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err 
 	if err != nil || code != 0 {
 		return true, err
 	}
-	paths, err := store.latestFiles(before)
-	return len(paths) > 0, err
+	newFiles, modifiedFiles, err := store.changedFiles(before)
+	return len(newFiles)+len(modifiedFiles) > 0, err
 }
 
 // truncateBlocks is the file size limit for a truncated backup, in 512-byte blocks. It is smaller than any etcd database.
