@@ -127,20 +127,24 @@ func (op *operation) checkDataDir() error {
 	return op.layout().CheckDataDir()
 }
 
-// isCompleted reports whether the given plan has been completed on this node. It neither opens the backup nor writes anything.
+// isCompleted reports whether the given plan has been completed on this node. It returns ErrMemberLost if the plan's data was put in place
+// and is now missing. It neither opens the backup nor writes anything.
 func (op *operation) isCompleted() (bool, error) {
 	if op.Plan.IsZero() || op.Local.DataDir == "" {
 		return false, nil
 	}
 	status, err := datadir.Inspect(op.layout())
-	if err != nil || status.Pending != nil && status.Pending.Phase != datadir.Staged {
+	if err != nil {
 		return false, err
 	}
-	if !status.Completed(op.Plan.String()) {
-		return false, nil
-	}
-	if status.DB == "" {
+	pending := status.Pending
+	completed := status.Completed(op.Plan.String()) && (pending == nil || pending.Phase == datadir.Staged)
+	exchanged := pending != nil && pending.Kind == datadir.Restore && pending.Phase == datadir.Exchanged && pending.Plan == op.Plan.String()
+	if (completed || exchanged) && status.DB == "" {
 		return false, memberLostError(Member{Name: op.Local.Name, PeerURLs: op.Local.PeerURLs})
+	}
+	if !completed {
+		return false, nil
 	}
 	if last, _ := status.Undoable(); op.Local.Name != "" && op.Local.Name != last.Meta[metaName] {
 		return false, fmt.Errorf("%w: this data directory was restored as %s, not as %s. If that was a mistake, use --undo first",
@@ -251,9 +255,9 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 		return err
 	}
 	last := op.local.last()
-	interrupted := last.Phase == datadir.Exchanging || last.Phase == datadir.Exchanged
+	resumable := last.Phase == datadir.Exchanging || last.Phase == datadir.Exchanged && op.local.DB != ""
 	switch {
-	case interrupted && op.Plan.IsZero() && last.fits(s.source, s.members):
+	case resumable && op.Plan.IsZero() && last.fits(s.source, s.members):
 		return op.resume(ctx, last, b.file())
 	case last.Phase == datadir.Exchanging:
 		return unfinishedError(last)
