@@ -78,9 +78,10 @@ func (op *operation) settle(ctx context.Context) error {
 		return nil
 	case pending.Phase == datadir.Staged:
 		return op.dir.Abort()
-	}
-	if err := op.exchange(ctx); err != nil {
-		return err
+	case pending.Phase == datadir.Exchanging:
+		if err := op.exchange(ctx); err != nil {
+			return err
+		}
 	}
 	return op.dir.Finish()
 }

@@ -74,3 +74,18 @@ func TestRestoreWithoutAPlanStartsOverIfTheRestoredDataIsLost(t *testing.T) {
 		t.Errorf("got %v and confirmed %t, want a new restore that is canceled before the confirmation", err, op.confirmed)
 	}
 }
+
+func TestSettlingAnExchangedJobIsNotReportedAsAChange(t *testing.T) {
+	o := interruptedAfterExchange(t, newSituation(t))
+	dir, err := datadir.Open(o.layout())
+	if err != nil {
+		t.Fatal(err)
+	}
+	op := &operation{Options: o, printer: printer{w: o.Log}, dir: dir}
+	if err := errors.Join(op.settle(t.Context()), dir.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if completed := dir.Status().Completed(o.Plan.String()); !completed || op.exchanged {
+		t.Errorf("got completed %t and exchanged %t, want true and false", completed, op.exchanged)
+	}
+}
