@@ -170,8 +170,12 @@ func (m *memberProcess) readLog() string {
 	return string(log)
 }
 
-// exitResult returns the reason why the member exited. It returns an error if the test machine caused the exit.
+// exitResult returns the reason why the member exited. It returns an error if etcd could not be run or was canceled, or if the test
+// machine caused the exit.
 func (m *memberProcess) exitResult() (verify.Ending, error) {
+	if m.runErr != nil {
+		return verify.Ending{}, await.Permanent(fmt.Errorf("run etcd for %s: %w", m.Name, m.runErr))
+	}
 	output := strings.TrimSpace(m.readLog())
 	lastLine := output[strings.LastIndex(output, "\n")+1:]
 	reason := cmp.Or(strings.Join(exitcause.FatalLines(m.log), "; "), lastLine)

@@ -22,6 +22,7 @@ type memberProcess struct {
 	log      string        // the path of the log file
 	exited   chan struct{} // closed when the process has exited
 	code     int           // the exit code; valid once exited is closed
+	runErr   error         // set if etcd could not be run or was canceled; valid once exited is closed
 	written  atomic.Bool   // the member has acknowledged a write
 	timeouts atomic.Int32  // the number of writes that timed out in etcd
 }
@@ -98,8 +99,10 @@ func (f *Finder) startMember(ctx context.Context, member Member, dir, logDir str
 	go func() {
 		defer close(m.exited)
 		var exit *harness.ExitError
-		if errors.As(f.Site.RunProgram(ctx, command), &exit) {
+		if err := f.Site.RunProgram(ctx, command); errors.As(err, &exit) {
 			m.code = exit.Code
+		} else {
+			m.runErr = err
 		}
 		_ = log.Close() // only etcd wrote to the file, so there is nothing to flush
 	}()
