@@ -72,7 +72,33 @@ func (f *Finder) detectFlags(ctx context.Context, runbook Runbook, members []Mem
 	if err := f.prepareHosts(ctx, dir, members, old); err != nil {
 		return err
 	}
-	return f.runScript(ctx, runbook, dir, func(processes processSet) { processes.copyFlags(ctx, members, dir) })
+	if err := f.runScript(ctx, runbook, dir, func(processes processSet) { processes.copyFlags(ctx, members, dir) }); err != nil {
+		return err
+	}
+	for _, m := range members {
+		if err := m.checkDirs(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkDirs returns an error if the member's data or WAL directory is outside the recovery's directory. Such a directory is not on the
+// simulated disk, and etcd would write to it outside the run's directories.
+func (m Member) checkDirs() error {
+	const format = "the runbook starts %s with a %s directory that is not on the simulated disk, so interruptions cannot be tested. " +
+		"Restore into $DRILL_%[1]s_DATA_DIR or into a sibling directory"
+	if !filepath.IsLocal(m.DataDir) {
+		return fmt.Errorf(format, m.Name, "data")
+	}
+	for i, flag := range m.Flags {
+		path, found := strings.CutPrefix(flag, "--wal-dir=")
+		isWALDir := found || i > 0 && m.Flags[i-1] == "--wal-dir"
+		if isWALDir && path != "" && !filepath.IsLocal(path) {
+			return fmt.Errorf(format, m.Name, "WAL")
+		}
+	}
+	return nil
 }
 
 // runScript runs the runbook on the host directories under dir, and then kills every process that it started. If the runbook succeeds and
