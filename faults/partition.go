@@ -97,5 +97,8 @@ func (partitionFault) Heal(ctx context.Context, v Victim) error {
 	if _, err := v.Wait(waitCtx); err != nil && waitCtx.Err() != nil {
 		return endpointErr
 	}
+	if _, unexpected := v.Ended(ctx); unexpected {
+		return nil // restarting the victim would hide its exit; Outage.Heal reports it when it waits for the members
+	}
 	return v.Start(ctx)
 }
