@@ -47,7 +47,7 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 	if err != nil {
 		return Ending{}, false // still running, or never started
 	}
-	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.LastLines(context.WithoutCancel(ctx), endingLogLines)}
+	ending := Ending{Member: m.Name(), Code: exit.Code, Log: m.exitLog(context.WithoutCancel(ctx), exit, endingLogLines)}
 	if strings.Contains(ending.Log, RemovedNotice) {
 		return Ending{}, false // a member is expected to exit after it has been removed from the cluster
 	}
@@ -56,6 +56,23 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 		ending.Outside = "it was killed by the kernel's OOM killer"
 	}
 	return ending, true
+}
+
+// startNotice is what etcd logs on every start (server/embed/etcd.go, print).
+const startNotice = "starting an etcd server"
+
+// exitLog returns the last n log lines of a process that has exited. Exit code 0 does not show whether a signal caused the exit, so in that
+// case the lines are preceded by exitcause.SignalNotice if the process logged it earlier.
+func (m *Member) exitLog(ctx context.Context, exit Exit, n int) string {
+	last := m.LastLines(ctx, n)
+	if exit.Code != 0 || strings.Contains(last, exitcause.SignalNotice) {
+		return last
+	}
+	log, err := m.readLog(ctx) // includes the output of earlier starts
+	if err == nil && strings.LastIndex(log, exitcause.SignalNotice) > strings.LastIndex(log, startNotice) {
+		return "info: " + exitcause.SignalNotice + "\n...\n" + last
+	}
+	return last
 }
 
 func (m *Member) waitUpTo(ctx context.Context, timeout time.Duration) (Exit, error) {

@@ -24,6 +24,13 @@ func (e *ExitError) Error() string {
 // killedCode is the exit code that shells and container engines report after SIGKILL.
 const killedCode = 128 + 9
 
+// terminatedCode is the exit code after SIGTERM.
+const terminatedCode = 128 + 15
+
+// SignalNotice is what etcd logs when it receives SIGTERM or SIGINT. As PID 1, it then exits with code 0, as it does when it stops itself
+// (pkg/osutil/interrupt_unix.go, HandleInterrupts).
+const SignalNotice = "received signal; shutting down"
+
 // Cause returns the reason if the machine terminated a process, and "" if the process failed on its own, for example with a panic. It
 // takes the process's exit code and the last lines of its output.
 func Cause(code int, output string) string {
@@ -36,6 +43,9 @@ func Cause(code int, output string) string {
 	}
 	if code == killedCode {
 		return "the process was killed externally, probably because there was not enough memory"
+	}
+	if code == terminatedCode || (code == 0 && strings.Contains(output, SignalNotice)) {
+		return "the process was shut down by a signal from another process"
 	}
 	if line := output[strings.LastIndex(output, "\n")+1:]; strings.HasPrefix(line, `{"`) && !json.Valid([]byte(line)) {
 		return "the log ends in the middle of a line, which suggests a full disk"

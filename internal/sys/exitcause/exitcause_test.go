@@ -17,6 +17,8 @@ func TestCause(t *testing.T) {
 		"full disk, panic": {2, "panic: failed to write: No space left on device", "disk is full"},
 		"full disk, log":   {1, "warn: apply request took too long\n{\"level\":\"fatal\",\"ts\":\"2026-12-2", "suggests a full disk"},
 		"killed":           {137, "info: serving client traffic insecurely", "killed externally"},
+		"terminated":       {143, "info: closed etcd server", "signal from another process"},
+		"stopped itself":   {0, "info: closed etcd server", ""},
 		"file limit": {1, "fatal: file descriptor limit of etcd process is too low, and should be at least: " +
 			"current open file descriptor limit: 64, expected minimum: 150", "ulimit -n"},
 		"thread limit":  {2, "runtime: failed to create new OS thread (have 7 already; errno=11)", "ulimit -u"},
