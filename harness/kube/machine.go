@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 var _ harness.OnMachine = (*node)(nil)
@@ -95,7 +96,26 @@ func (s *site) takeDown(ctx context.Context, machine string) error {
 	s.mu.Lock()
 	s.stoppedMachines = append(s.stoppedMachines, machine)
 	s.mu.Unlock()
-	return s.runtime.runNodeCommand(ctx, machine, actionStop)
+	return s.runtime.stopMachine(ctx, machine)
+}
+
+// stopGracePeriod is how long the stop action of Config.LoseNode may keep running after its context is done.
+const stopGracePeriod = 5 * time.Minute
+
+// stopMachine stops a Kubernetes node with Config.LoseNode. Once the command has started, it may finish even if ctx is done. Otherwise the
+// start action could run while the node is still shutting down, and the node would stay stopped.
+func (r *Runtime) stopMachine(ctx context.Context, machine string) error {
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	commandCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	defer cancel()
+	unregister := context.AfterFunc(ctx, func() {
+		await.Sleep(commandCtx, stopGracePeriod)
+		cancel()
+	})
+	defer unregister()
+	return r.runNodeCommand(commandCtx, machine, actionStop)
 }
 
 // cordon cordons a Kubernetes node and labels it with the run ID, so that cleanup uncordons it. A node that is already cordoned, for

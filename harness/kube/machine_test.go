@@ -1,9 +1,11 @@
 package kube
 
 import (
+	"context"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -31,4 +33,24 @@ func TestCloseRestartsMachinesBeforeItUsesTheAPIServer(t *testing.T) {
 func TestNodeCommandMayLeaveABackgroundProcess(t *testing.T) {
 	runtime := &Runtime{cfg: Config{LoseNode: "sleep 3 &"}}
 	must(t, runtime.runNodeCommand(t.Context(), "n1", actionStart))
+}
+
+func TestStopCommandFinishesAfterCancellation(t *testing.T) {
+	// The machine's name is the prefix of two named pipes, through which the test pauses the command.
+	machine := filepath.Join(t.TempDir(), "n1")
+	must(t, exec.CommandContext(t.Context(), "mkfifo", machine+".started", machine+".resume").Run())
+	resume, err := os.OpenFile(machine+".resume", os.O_RDWR, 0)
+	must(t, err)
+	defer resume.Close()
+	runtime := &Runtime{cfg: Config{LoseNode: `echo >"$NODE.started"; head -n 1 "$NODE.resume"`}}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	stopped := make(chan error, 1)
+	go func() { stopped <- runtime.stopMachine(ctx, machine) }()
+	_, err = os.ReadFile(machine + ".started")
+	must(t, err)
+	cancel()
+	_, err = resume.WriteString("\n")
+	must(t, err)
+	must(t, <-stopped)
 }
