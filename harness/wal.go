@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"path/filepath"
 	"strings"
@@ -37,11 +38,17 @@ func (spec ClusterSpec) checkWALs(ctx context.Context, site Site) error {
 // checkWAL verifies that the disk contains the WAL that a member started with args would open.
 func checkWAL(ctx context.Context, disk Disk, args []string) error {
 	expected := walDirOf(args)
-	if filepath.IsLocal(expected) && hasWAL(ctx, disk, expected) {
-		return nil
+	if filepath.IsLocal(expected) {
+		if found, err := hasWAL(ctx, disk, expected); found || err != nil {
+			return err
+		}
 	}
 	for _, other := range []string{defaultWALDir, WALName} {
-		if hasWAL(ctx, disk, other) {
+		found, err := hasWAL(ctx, disk, other)
+		if err != nil {
+			return err
+		}
+		if found {
 			return fmt.Errorf("%w: found it in %q instead of %q, relative to the data directory. "+
 				"Start the member with the --wal-dir that was used for the restore", ErrNoLog, other, expected)
 		}
@@ -76,8 +83,13 @@ func flagValue(args []string, name string) (value string) {
 // firstSegment is the name of the first WAL file (server/storage/wal, walName(0, 0)), which is the only one that a restore creates.
 const firstSegment = "0000000000000000-0000000000000000.wal"
 
-func hasWAL(ctx context.Context, disk Disk, dir string) bool {
-	return Has(ctx, disk, path.Join(dir, firstSegment))
+// hasWAL reports whether dir contains the first WAL file. It returns an error if the disk cannot be read.
+func hasWAL(ctx context.Context, disk Disk, dir string) (bool, error) {
+	err := CheckFile(ctx, disk, path.Join(dir, firstSegment))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("look for the WAL: %w", err)
+	}
+	return err == nil, nil
 }
 
 // errFileExists aborts the read of a file as soon as the file is known to exist.

@@ -46,6 +46,18 @@ func TestCheckWAL(t *testing.T) {
 	}
 }
 
+func TestCheckWALReportsAnUnreadableDisk(t *testing.T) {
+	err := checkWAL(t.Context(), unreadableDisk{}, []string{"--data-dir=/disk/data"})
+	if !errors.Is(err, io.ErrUnexpectedEOF) || errors.Is(err, ErrNoLog) {
+		t.Errorf("got %v, want the disk's error instead of ErrNoLog", err)
+	}
+}
+
+// unreadableDisk is a Disk whose connection is lost.
+type unreadableDisk struct{ Disk }
+
+func (unreadableDisk) Fetch(context.Context, string, io.Writer) error { return io.ErrUnexpectedEOF }
+
 // singleFileDisk is a Disk that contains one file, or none if file is empty.
 type singleFileDisk struct{ file string }
 
