@@ -28,6 +28,8 @@ type imageEngine struct {
 	calls      []string              // in order: "pull REF", "import", "run BINARY" or "remove"
 	containers map[string]string     // name → output; empty if the image lacks the binary
 	imported   map[string]tar.Header // path → entry of an imported archive
+	// leakedVolumes counts the containers that were removed without their anonymous volumes.
+	leakedVolumes int
 }
 
 func newImageEngine(t *testing.T) (*imageEngine, *client.Client) {
@@ -203,6 +205,9 @@ func (e *imageEngine) container(w http.ResponseWriter, r *http.Request, path []s
 		reply(w, []any{})
 	case r.Method == http.MethodDelete:
 		delete(e.containers, path[0])
+		if r.URL.Query().Get("v") != "1" {
+			e.leakedVolumes++
+		}
 		w.WriteHeader(http.StatusNoContent)
 	case path[1] == "start" && e.containers[path[0]] == "":
 		w.WriteHeader(http.StatusBadRequest)

@@ -209,6 +209,14 @@ func TestDirectoryIsImportedOnceForAllUsers(t *testing.T) {
 	}
 }
 
+func TestDiscardRemovesAnonymousVolumes(t *testing.T) {
+	engine, api := newImageEngine(t)
+	check(t, runtimeOn(t, api, "").discard(t.Context(), "tool"))
+	if engine.leakedVolumes != 0 {
+		t.Error("the container was removed without its anonymous volumes")
+	}
+}
+
 func TestUnusableBinaryIsRejected(t *testing.T) {
 	_, api := newImageEngine(t)
 	for wantErr, corrupt := range map[string]func(path string) error{

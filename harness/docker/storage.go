@@ -68,11 +68,12 @@ func (s *site) probeSharing(ctx context.Context) (err error) {
 // removeTimeout limits cleanup requests, which ignore cancellation.
 const removeTimeout = 20 * time.Second
 
-// discard removes a container if it exists, even if ctx is done. An interrupted create request may or may not have created it.
+// discard removes a container and its anonymous volumes if it exists, even if ctx is done. An interrupted create request may or may not
+// have created it.
 func (r *Runtime) discard(ctx context.Context, container string) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), removeTimeout)
 	defer cancel()
-	_, err := r.engine.ContainerRemove(ctx, container, client.ContainerRemoveOptions{Force: true})
+	_, err := r.engine.ContainerRemove(ctx, container, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 	if err != nil && !isNotFound(err) {
 		return fmt.Errorf("remove container %s: %w", container, err)
 	}
