@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"net"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -156,4 +157,48 @@ func TestKubeadmRunbookRefusesANodeThatDoesNotMatch(t *testing.T) {
 		h.mustRun(change)
 		h.expectRefusal(script, want)
 	}
+}
+
+func TestKubeadmRunbookComparesTheDataDirectory(t *testing.T) {
+	t.Parallel()
+	// The script's data directory is $PWD/data. It reports that etcd did not start if it accepts the manifest, because there is no kubelet.
+	for name, c := range map[string]struct {
+		flag, mount, hostPath string
+		refused               bool
+	}{
+		"different mount path":   {flag: "--data-dir=/etcd/", mount: "/etcd", hostPath: "/data"},
+		"parent is mounted":      {flag: `"--data-dir=/etcd/data"`, mount: "/etcd/"},
+		"subPath":                {flag: "--data-dir=/etcd", mount: "/etcd\n      subPath: data"},
+		"variable":               {flag: "--data-dir=/etcd/$(NAME)", mount: "/etcd"},
+		"repeated flag":          {flag: "--data-dir=/etcd/old\n    - --data-dir=/etcd # new", mount: "/etcd", hostPath: "/data"},
+		"etcd uses a child":      {flag: "--data-dir=/etcd/restored", mount: "/etcd", hostPath: "/data", refused: true},
+		"etcd uses the parent":   {flag: "--data-dir=/etcd", mount: "/etcd", refused: true},
+		"etcd uses another path": {flag: "'--data-dir=/etcd/other' # new", mount: `"/etcd"`, refused: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			h := newTestHost(t)
+			script := kubeadmNode(h)
+			manifest := "    - " + c.flag + "\n    - mountPath: " + c.mount + "\n  - hostPath:\n      path: " + h.dir + c.hostPath + "\n"
+			h.mustRun("printf %s " + shell.Quote(manifest) + " >kubernetes/manifests/etcd.yaml")
+			if c.refused {
+				h.expectRefusal(script, "which is not data on this host")
+			} else if out, _ := h.run(script); !strings.Contains(out, "etcd did not start") {
+				t.Errorf("the script rejected the manifest:\n%s", out)
+			}
+		})
+	}
+}
+
+func TestKubeadmRunbookRequiresEtcdToOpenTheRestoredData(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := kubeadmNode(h)
+	h.mustRun(script + "test -e data/member/restored-*")
+	listener, err := net.Listen("tcp", strings.TrimPrefix(h.peerURL, "http://")) // an etcd that runs on different data
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close() //nolint:errcheck // nothing is written
+	h.expectRefusal(script, "etcd did not start on the restored data")
 }

@@ -30,11 +30,15 @@ is_local() { # URL
   return 1
 } 2>/dev/null
 
+database_is_locked() {
+  local db=$data_dir/member/snap/db
+  [[ -e $db ]] && ! flock -n -s "$db" true
+}
+
 # A running etcd locks its database. It also listens on its peer URL, even if
 # the database has been moved or deleted.
 etcd_is_running() {
-  local db=$data_dir/member/snap/db
-  [[ -e $db ]] && ! flock -n -s "$db" true && return
+  database_is_locked && return
   is_local "$peer_url" &&
     (: <"/dev/tcp/$(host_of "$peer_url")/${peer_url##*:}") 2>/dev/null
 }
