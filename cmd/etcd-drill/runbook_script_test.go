@@ -226,3 +226,23 @@ func TestPastedDryRunDoesNothing(t *testing.T) {
 		t.Errorf("the shell ran commands: got output\n%s\nwant %q", out, "")
 	}
 }
+
+// Every host has its own database at the backup's path, so the other hosts need the backup under a different name.
+func TestRunbookFromTheDataThatItReplaces(t *testing.T) {
+	t.Parallel()
+	for _, path := range []string{"data", "data/member/snap/db"} {
+		source, other := newTestHost(t), newTestHost(t)
+		source.mustRun("head -c -32 backup.db >data/member/snap/db")
+		script := source.runbook(path)
+		name := regexp.MustCompile(`backup-[0-9a-f]{8}\.db`).FindString(script)
+		header, _, _ := strings.Cut(script, "\n{\n")
+		expectInOrder(t, header, "Do not copy the backup into", "working directory of every other host as "+name)
+		if strings.Contains(script, "same path") || strings.Contains(header, "Copy the backup and") {
+			t.Errorf("%s: the script advises overwriting the other members' data:\n%s", path, script)
+		}
+		source.mustRun(script)
+		other.expectRefusal(script, name+" differs")
+		other.mustRun("cp " + shell.Path(source.dir) + "/data/member.old-*/snap/db " + name + "\n" + script)
+		other.expectRestored(script, source.peerURL)
+	}
+}

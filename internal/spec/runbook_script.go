@@ -79,8 +79,12 @@ func (p procedure) extractFunction() []string {
 	if command := p.copyCommand(); command != "" {
 		body = append(body, `scratch+=("$backup" "$backup.part")`)
 		body = append(body, shell.Wrap(`(umask 077 && `+command+` >"$backup.part") ||`)...)
+		location := `'the same path on this host,`
+		if p.differsByHost {
+			location = `"$PWD/$backup"',`
+		}
 		body = append(body, `  fail "Cannot extract the backup into $PWD. Check that the backup is at" \`,
-			`    'the same path on this host, and that this directory is writable.'`)
+			`    `+location+` and that this directory is writable.'`)
 		body = append(body, `mv "$backup.part" "$backup"`)
 	} else {
 		body = append(body, shell.Wrap(`fail 'Extract' `+shell.Quote(shell.Path(p.chosenFile()))+` "to $backup yourself."`)...)

@@ -22,6 +22,8 @@ type procedure struct {
 	source   recovery.Source // Path is the file that the commands restore
 	token    identity.Token
 	plan     recovery.Plan // zero if the distribution has its own restore tool
+	// differsByHost is set if the backup is the database that the restore replaces, so that other members keep their own at the same path.
+	differsByHost bool
 }
 
 // idLength is the number of hexadecimal digits in a procedure's id.
@@ -52,12 +54,12 @@ func (p procedure) needsCopy() bool {
 	info, err := os.Stat(p.chosenFile())
 	isRegularFile := err == nil && info.Mode().IsRegular()
 	needsExtraction := len(p.received.Packing) > 0
-	return needsExtraction || p.received.Form == intake.FormDirectory || !isRegularFile
+	return needsExtraction || p.received.Form == intake.FormDirectory || p.differsByHost || !isRegularFile
 }
 
 // copyCommand returns a command that writes the database to standard output. It is empty if no common tool can do that.
 func (p procedure) copyCommand() string {
-	if len(p.received.Packing) == 0 && p.received.Form == intake.FormDirectory {
+	if len(p.received.Packing) == 0 && (p.received.Form == intake.FormDirectory || p.differsByHost) {
 		return "cat < " + shell.Path(p.chosenFile())
 	}
 	return p.received.UnpackCommand()
@@ -97,10 +99,21 @@ func (p procedure) notes() []string {
 		}
 	}
 	if !distributionOf(p.source).OwnRestore {
-		notes = append(notes, "Copy the backup and this runbook to every member's host. Use the same runbook on all hosts. Each run of "+
+		notes = append(notes, p.copyAdvice()+" Use the same runbook on all hosts. Each run of "+
 			"etcd-drill runbook generates a new cluster token, and members with different tokens cannot form a cluster.")
 	}
 	return notes
+}
+
+// copyAdvice explains how to get the backup and the runbook to the other hosts.
+func (p procedure) copyAdvice() string {
+	if !p.differsByHost {
+		return "Copy the backup and this runbook to every member's host."
+	}
+	return fmt.Sprintf("Do not copy the backup into %s on other hosts, because that would overwrite their members' data. Instead, copy "+
+		"%s to the working directory of every other host as %s. Once the backup's host is restored, that file is in %s. "+
+		"Copy this runbook to every member's host.",
+		shell.Path(p.DataDir), shell.Path(p.chosenFile()), p.source.Path, shell.Path(filepath.Join(p.oldDataDir(), "snap")))
 }
 
 // bumpNotes explains what the restore does to the revision.
