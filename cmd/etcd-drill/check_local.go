@@ -87,6 +87,18 @@ func discoverLocal(manifestDir string) (node.Member, error) {
 // useCertificates uses the member's certificates unless flags specify others. They take precedence over the ETCDCTL_* variables, which may
 // be set for a different cluster.
 func (c *checkCommand) useCertificates(found node.Certificates, flags *pflag.FlagSet) error {
+	found = withoutOverridden(found, flags)
+	if _, err := found.Config(); errors.Is(err, fs.ErrPermission) {
+		return fmt.Errorf("%w. Run as root, or specify --cacert, --cert and --key", err)
+	} else if err != nil {
+		return fmt.Errorf("%w. Specify --cacert, --cert and --key", err)
+	}
+	c.setCertificates(found)
+	return nil
+}
+
+// withoutOverridden returns the member's certificates that no flag overrides. The certificate and its key are overridden together.
+func withoutOverridden(found node.Certificates, flags *pflag.FlagSet) node.Certificates {
 	if flags.Changed("cacert") {
 		found.CA = ""
 	}
@@ -94,13 +106,12 @@ func (c *checkCommand) useCertificates(found node.Certificates, flags *pflag.Fla
 		found.Cert = ""
 		found.Key = ""
 	}
-	if _, err := found.Config(); errors.Is(err, fs.ErrPermission) {
-		return fmt.Errorf("%w. Run as root, or specify --cacert, --cert and --key", err)
-	} else if err != nil {
-		return fmt.Errorf("%w. Specify --cacert, --cert and --key", err)
-	}
+	return found
+}
+
+// setCertificates replaces the connection's TLS files with those that are set in found.
+func (c *connection) setCertificates(found node.Certificates) {
 	c.cacert = cmp.Or(found.CA, c.cacert)
 	c.cert = cmp.Or(found.Cert, c.cert)
 	c.key = cmp.Or(found.Key, c.key)
-	return nil
 }

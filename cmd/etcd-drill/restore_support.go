@@ -51,6 +51,9 @@ func (c *restoreCommand) credentials(member node.Member) (creds restore.Credenti
 	creds.Peer = optional(member.Peer.Config())
 	switch {
 	case firstGiven(c.flagSet, "cacert", "cert", "key") != "":
+		if own := withoutOverridden(member.Client, c.flagSet); optional(own.Config()) != nil {
+			c.setCertificates(own)
+		}
 		if creds.Client, err = c.config(); err != nil {
 			return creds, err
 		}
