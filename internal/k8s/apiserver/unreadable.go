@@ -44,7 +44,7 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 	switch {
 	case errors.As(err, &status) && status.Code == http.StatusNotFound:
 		return []Unread{{Key: key, Resource: r.String(), Reason: "kube-apiserver cannot find the object"}}, nil
-	case errors.As(err, &status):
+	case errors.As(err, &status) && !isTransient(status.Code):
 		return []Unread{{Key: key, Resource: r.String(), Reason: status.Message, Failed: status.Code == http.StatusInternalServerError}}, nil
 	case err != nil:
 		return nil, fmt.Errorf("read %s: %w", key.Path, err)
@@ -60,6 +60,12 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 		return nil, nil
 	}
 	return []Unread{{Key: key, Resource: r.String(), Reason: reason}}, nil
+}
+
+// isTransient reports whether a status code means that the server is overloaded or unavailable, which says nothing about the object. The
+// server responds with 500 if it cannot decode or decrypt an object.
+func isTransient(code int) bool {
+	return code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusGatewayTimeout
 }
 
 // belongsTo reports whether the key is an object of the resource. It uses the kind from the stored value if there is one. Otherwise it
