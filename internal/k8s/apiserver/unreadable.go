@@ -68,12 +68,13 @@ func isTransient(code int) bool {
 	return code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusGatewayTimeout
 }
 
-// belongsTo reports whether the key is an object of the resource. It uses the kind from the stored value if there is one. Otherwise it
-// uses the key's path, which contains the resource name, but the group only for custom resources.
+// belongsTo reports whether the key is an object of the resource. Either the stored kind or the key's path must match, because the kind
+// may be corrupt. The stored group, if known, must always match, because the path contains the group only for custom resources.
 func belongsTo(key kubediff.Key, r Resource) bool {
-	if key.Kind != "" {
-		return key.Kind == r.Kind && key.Group() == r.Group
-	}
 	resource := recovery.ResourceOf(key.Path)
-	return resource == r.Name || resource == r.String()
+	pathMatches := resource == r.Name || resource == r.String()
+	if key.Kind == "" {
+		return pathMatches
+	}
+	return key.Group() == r.Group && (key.Kind == r.Kind || pathMatches)
 }

@@ -36,3 +36,22 @@ func TestBusyServerDoesNotMakeAnObjectUnreadable(t *testing.T) {
 		}
 	}
 }
+
+func TestObjectWithCorruptKindBelongsToTheResourceInItsPath(t *testing.T) {
+	deployments := Resource{Group: "apps", Name: "deployments", Kind: "Deployment"}
+	for _, c := range []struct {
+		path, apiVersion, kind string
+		want                   bool
+	}{
+		{"deployments/default/a", "apps/v1", "Deployment", true},
+		{"deployments/default/a", "apps/v1", "Deploymant", true},
+		{"replicasets/default/a", "apps/v1", "ReplicaSet", false},
+		{"deployments/default/a", "shop.example/v1", "Deployment", false},
+		{"shop.example/deployments/default/a", "shop.example/v1", "Deployment", false},
+	} {
+		key := kubediff.Key{Path: c.path, Meta: kubediff.Meta{APIVersion: c.apiVersion, Kind: c.kind}}
+		if got := belongsTo(key, deployments); got != c.want {
+			t.Errorf("%s with kind %s of %s: got %t, want %t", c.path, c.kind, c.apiVersion, got, c.want)
+		}
+	}
+}
