@@ -1,6 +1,7 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -40,8 +41,9 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 		return result, err
 	}
 	err = server.WaitReady(ctx, ReadyTimeout, func(ctx context.Context, notReady *NotReadyError) error {
-		return server.findUnreadable(ctx, before, notReady)
+		return server.findUnreadable(ctx, before, notReady, maxSuspects)
 	})
+	err = server.diagnoseTimeout(ctx, before, err)
 	if unreadableErr, ok := errors.AsType[*unreadableError](err); ok {
 		// The server will never become ready, but it can serve the other objects, so the check continues and reports this one as unread.
 		// The exception is encrypted data without an EncryptionConfiguration, which is a usage error rather than a problem in the backup.
@@ -95,12 +97,28 @@ func (e *unreadableError) Error() string {
 	return fmt.Sprintf("%s cannot be read: %s", e.Path, e.Reason)
 }
 
-// maxSuspects limits how many encrypted objects, and how many undecodable objects, findUnreadable requests.
-const maxSuspects = 10
+const (
+	// maxSuspects is the limit for findUnreadable while the server starts, when it is called repeatedly.
+	maxSuspects = 10
+	// searchTimeout limits the search for an unreadable object after the server has failed to become ready.
+	searchTimeout = time.Minute
+)
 
-// findUnreadable requests the first few objects whose stored values look unreadable. It returns an *unreadableError for the first one
-// that the server fails to read.
-func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace, notReady *NotReadyError) error {
+// diagnoseTimeout returns an *unreadableError if waitErr, the result of WaitReady, says that the server never became ready, and the server
+// fails to read any of the objects that look unreadable. Otherwise it returns waitErr.
+func (c *Client) diagnoseTimeout(ctx context.Context, keyspace kubediff.Keyspace, waitErr error) error {
+	notReady, timedOut := errors.AsType[*NotReadyError](waitErr)
+	if !timedOut {
+		return waitErr
+	}
+	ctx, cancel := context.WithTimeout(ctx, searchTimeout)
+	defer cancel()
+	return cmp.Or(c.findUnreadable(ctx, keyspace, notReady, len(keyspace.Keys)), waitErr)
+}
+
+// findUnreadable requests up to limit encrypted objects and up to limit undecodable objects. It returns an *unreadableError for the first
+// one that the server fails to read.
+func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace, notReady *NotReadyError, limit int) error {
 	var encrypted, undecodable []kubediff.Key
 	for _, key := range keyspace.Keys {
 		switch {
@@ -111,7 +129,7 @@ func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace,
 			undecodable = append(undecodable, key)
 		}
 	}
-	suspects := slices.Concat(encrypted[:min(len(encrypted), maxSuspects)], undecodable[:min(len(undecodable), maxSuspects)])
+	suspects := slices.Concat(encrypted[:min(len(encrypted), limit)], undecodable[:min(len(undecodable), limit)])
 	if len(suspects) == 0 {
 		return nil
 	}
@@ -119,9 +137,9 @@ func (c *Client) findUnreadable(ctx context.Context, keyspace kubediff.Keyspace,
 	if err != nil {
 		return nil //nolint:nilerr // the server may respond on the next attempt
 	}
-	unread, err := c.Explain(ctx, resources, suspects)
+	unread, _ := c.Explain(ctx, resources, suspects) // an error for one object does not invalidate the responses for the others
 	for _, object := range unread {
-		if object.Failed && err == nil {
+		if object.Failed {
 			return &unreadableError{Unread: object}
 		}
 	}
