@@ -79,6 +79,9 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 		}
 		fence.Answers = append(fence.Answers, result)
 	}
+	if ctx.Err() != nil { // a canceled request must not count as a member that did not respond
+		return oldMember, nil, fmt.Errorf("check fencing: %w", context.Cause(ctx))
+	}
 	return oldMember, fence, nil
 }
 
