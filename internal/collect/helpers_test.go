@@ -2,14 +2,26 @@ package collect
 
 import (
 	"context"
+	"log"
+	"os"
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
-func TestMain(m *testing.M) { loadtest.Main(m) }
+// workerEnv is set when the test binary runs as an offline.Worker.
+const workerEnv = "COLLECT_TEST_WORKER"
+
+func TestMain(m *testing.M) {
+	if os.Getenv(workerEnv) == "" {
+		loadtest.Main(m)
+	} else if err := offline.Serve(os.Stdin, os.Stdout, os.Stderr); err != nil {
+		log.Fatal(err)
+	}
+}
 
 // memberData is the result of ReadBack, together with the records and keys that it read.
 type memberData struct {

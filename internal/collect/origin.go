@@ -3,6 +3,7 @@ package collect
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -12,6 +13,9 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
+
+// errOriginCompacted means that the data that the restored cluster must be compared with may have been removed by a compaction.
+var errOriginCompacted = errors.New("the restored data cannot be verified")
 
 // Origin determines which revision of the old cluster the members in evidence were restored to, and stores the result in evidence.Origin.
 // The caller must have set evidence.Origin; its MinRevision and Auth fields are preserved. The reference argument is a later snapshot of
@@ -31,7 +35,11 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	extractDir := artifacts.Folder(dir)
 	historyPath, keyspacePath := extractDir.DataFiles(artifacts.BackupName)
 	extraction := offline.Extraction{DigestKey: r.DigestKey, History: historyPath, Keyspace: keyspacePath}
-	if _, err := offline.Extract(ctx, r.Worker, reference, extraction); err != nil {
+	// A compaction keeps the latest record of each key. Extract those records too, so that the history can be replayed to any revision
+	// from the compaction point on.
+	allRecords := reference
+	allRecords.Compacted = 0
+	if _, err := offline.Extract(ctx, r.Worker, allRecords, extraction); err != nil {
 		return err
 	}
 	oldHistory := extractDir.History(artifacts.BackupName)
@@ -56,32 +64,43 @@ func (r Reader) Origin(ctx context.Context, reference recovery.Source, evidence 
 	if !bumped && !origin.Renumbered {
 		return nil
 	}
+	// A restored value that the history lacks is either corrupt or was removed by the compaction.
+	if reference.Compacted > 0 && origin.Keys > 0 && (origin.Revision < reference.Compacted || origin.Known < origin.Keys) {
+		return fmt.Errorf("%w: the old cluster was compacted at revision %d, and the data matches no revision from that point on. "+
+			"Either the backup is older than the compaction, or the data is corrupt. Run the test again without compacting the cluster",
+			errOriginCompacted, reference.Compacted)
+	}
 	evidence.Source = &verify.Source{Kind: string(reference.Kind), RestorePoint: origin.Revision, Compacted: reference.Compacted}
 	if !origin.Renumbered {
 		evidence.Source.BumpedTo = evidence.Canary.Revision - 1 // the last revision that can come from the restore
 	}
-	return r.storeAsBackup(oldHistory, origin.Revision, spill)
+	return r.storeAsBackup(oldHistory, reference.Compacted, origin.Revision, spill)
 }
 
-// storeAsBackup writes the history up to revision, and the keyspace at that revision, to the files that normally hold a backup's contents.
-func (r Reader) storeAsBackup(history ledger.Stream[ledger.Record], revision int64, spill *ledgerfile.Spill) error {
+// storeAsBackup writes the history after compacted and up to revision, and the keyspace at that revision, to the files that normally hold a
+// backup's contents.
+func (r Reader) storeAsBackup(history ledger.Stream[ledger.Record], compacted, revision int64, spill *ledgerfile.Spill) error {
 	historyPath, keyspacePath := r.dataFiles(artifacts.BackupName)
-	if err := writeWhile(historyPath, history, func(record ledger.Record) bool { return record.Rev <= revision }); err != nil {
+	inRange := func(record ledger.Record) bool { return record.Rev > compacted && record.Rev <= revision }
+	if err := writeIf(historyPath, history, inRange); err != nil {
 		return err
 	}
 	keys, err := verify.KeyspaceAt(history, revision, spill.File)
 	if err != nil {
 		return err
 	}
-	return writeWhile(keyspacePath, keys, func(ledger.KeyValue) bool { return true })
+	return writeIf(keyspacePath, keys, func(ledger.KeyValue) bool { return true })
 }
 
-// writeWhile writes items to the file at path. It stops at the first item for which include returns false.
-func writeWhile[T ledger.Record | ledger.KeyValue](path string, items ledger.Stream[T], include func(T) bool) error {
+// writeIf writes the items for which include returns true to the file at path.
+func writeIf[T ledger.Record | ledger.KeyValue](path string, items ledger.Stream[T], include func(T) bool) error {
 	return ledgerfile.Write(path, func(write func(T) error) error {
 		for item, err := range items {
-			if err != nil || !include(item) {
+			if err != nil {
 				return err
+			}
+			if !include(item) {
+				continue
 			}
 			if err := write(item); err != nil {
 				return err
