@@ -41,7 +41,7 @@ func TestStopCommandFinishesAfterCancellation(t *testing.T) {
 	must(t, exec.CommandContext(t.Context(), "mkfifo", machine+".started", machine+".resume").Run())
 	resume, err := os.OpenFile(machine+".resume", os.O_RDWR, 0)
 	must(t, err)
-	defer resume.Close()
+	defer resume.Close() //nolint:errcheck // nothing is buffered
 	runtime := &Runtime{cfg: Config{LoseNode: `echo >"$NODE.started"; head -n 1 "$NODE.resume"`}}
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()

@@ -167,7 +167,10 @@ func TestSharedClusterWithoutLeasedKey(t *testing.T) {
 					entry.Call = granted.Add(c.revokedAfter)
 					entries = append(entries, entry)
 				}
-				for e := range ev.Ledger {
+				for e, err := range ev.Ledger {
+					if err != nil {
+						t.Fatal(err)
+					}
 					entries = append(entries, e)
 				}
 				ev.Ledger = stream(entries)
