@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
@@ -21,7 +22,10 @@ func Is(err error) bool {
 	case errors.As(err, &etcdErr):
 		return slices.Contains(messages(), etcdErr.Error())
 	case errors.As(err, &statusErr):
-		return slices.Contains(messages(), statusErr.GRPCStatus().Message())
+		// If the server notices the deadline first, it resets the stream, and only the code shows that the request timed out (gRPC's
+		// internal/transport/http2_client.go, handleRSTStream).
+		s := statusErr.GRPCStatus()
+		return s.Code() == codes.DeadlineExceeded || slices.Contains(messages(), s.Message())
 	}
 	return false
 }

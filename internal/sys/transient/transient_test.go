@@ -21,6 +21,7 @@ func TestIs(t *testing.T) {
 		{err: rpctypes.ErrGRPCTimeoutWaitAppliedIndex, want: true},
 		{err: status.Error(codes.Unknown, "raft proposal dropped"), want: true},
 		{err: status.FromContextError(context.DeadlineExceeded).Err(), want: true},
+		{err: status.Error(codes.DeadlineExceeded, "stream terminated by RST_STREAM with error code: CANCEL"), want: true},
 		{err: context.DeadlineExceeded, want: true},
 		{err: context.Canceled},
 		{err: rpctypes.ErrGRPCNoSpace},
