@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -62,6 +63,7 @@ func (c *Cluster) Add(ctx context.Context, addition Addition) (*Cluster, error) 
 	if err != nil {
 		return nil, fmt.Errorf("add %s: %w", seat.Name, err)
 	}
+	c.Without(addition.Via).awaitListed(ctx, id)
 	spec := c.spec
 	spec.Generation = addition.Generation
 	spec.Disks = nil
@@ -112,6 +114,38 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 	}
 	// An attempt that appeared to fail was applied, and etcd rejected the retry as a duplicate. No response contained the ID.
 	return memberIDByURL(ctx, client, addition.Seat.PeerURL)
+}
+
+// awaitListed waits briefly until the running members have applied the addition of a member. A new member gets the member list from the
+// first peer that responds, and exits if it is not in that list (server/etcdserver/bootstrap.go, bootstrapExistingClusterNoWAL). Members
+// that cannot be asked, such as stopped members and learners, are skipped.
+func (c *Cluster) awaitListed(ctx context.Context, id identity.MemberID) {
+	ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, m := range c.members {
+		wg.Go(func() {
+			endpoint, err := m.Endpoint(ctx)
+			if err != nil {
+				return
+			}
+			if client, err := DialContext(ctx, endpoint.Client, m.access); err == nil { // unlike Dial, this limits the login too
+				pollUntilListed(ctx, client, id)
+				_ = client.Close() // no requests are in flight
+			}
+		})
+	}
+	wg.Wait()
+}
+
+// pollUntilListed returns when the member's own list contains id, a request fails or ctx is done.
+func pollUntilListed(ctx context.Context, client clientv3.Cluster, id identity.MemberID) {
+	for ; ctx.Err() == nil; await.Sleep(ctx, 10*time.Millisecond) {
+		response, err := client.MemberList(ctx, clientv3.WithSerializable())
+		if err != nil || slices.ContainsFunc(response.Members, func(m *pb.Member) bool { return identity.MemberID(m.ID) == id }) {
+			return
+		}
+	}
 }
 
 // ignoreIfAdded returns nil instead of a quorum error if lookup finds the member. etcd checks quorum before it checks for a duplicate URL

@@ -7,7 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 func TestReconfigureRetries(t *testing.T) {
@@ -73,5 +75,27 @@ func TestIgnoreIfAddedRejectsExternalMember(t *testing.T) {
 func TestCopyDisksRejectsUnknownName(t *testing.T) {
 	if _, err := new(Cluster).CopyDisks(t.Context(), 2, "m1"); err == nil {
 		t.Error("CopyDisks succeeded for an unknown member, want an error")
+	}
+}
+
+// laggingLister lists member 7 only from the third request on.
+type laggingLister struct {
+	clientv3.Cluster
+	requests int
+}
+
+func (m *laggingLister) MemberList(context.Context, ...clientv3.OpOption) (*clientv3.MemberListResponse, error) {
+	m.requests++
+	if m.requests < 3 {
+		return &clientv3.MemberListResponse{Members: []*pb.Member{{ID: 1}}}, nil
+	}
+	return &clientv3.MemberListResponse{Members: []*pb.Member{{ID: 1}, {ID: 7}}}, nil
+}
+
+func TestPollUntilListedWaitsForLaggingMember(t *testing.T) {
+	var member laggingLister
+	pollUntilListed(t.Context(), &member, 7)
+	if member.requests != 3 {
+		t.Errorf("got %d requests, want 3", member.requests)
 	}
 }
