@@ -1,6 +1,7 @@
 // Package await polls for conditions and shares the results of expensive work.
 //
-// All polling goes through Until, so that every timeout error names the condition and the last reason why it did not hold.
+// All polling goes through Until, so that every timeout error names the condition and the last reason why it did not hold. Code that waits
+// for an etcd member uses Retry. Code that measures whether etcd does something within a time limit uses Confirm.
 package await
 
 import (
