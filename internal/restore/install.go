@@ -16,18 +16,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// checkStopped returns an error wrapping ErrRunning if the user must stop etcd first.
-func (op *operation) checkStopped() error {
-	if op.local.locked && op.Local.Pods == nil {
-		return op.runningError()
-	}
-	return nil
-}
-
-func (op *operation) runningError() error {
-	return fmt.Errorf("%w: %s is locked. Stop etcd on this node now, and run the command again", ErrRunning, shell.Path(op.Local.DataDir))
-}
-
 const (
 	// walBytes is the space that etcd reserves for a WAL: the current segment and the next one.
 	walBytes = 2 * 64_000_000
@@ -117,13 +105,13 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 	})
 }
 
-// exchange stops the static pods, if there are any, and puts the pending job's data in place. If it fails before it has changed the
-// member's data, it cancels the job and starts the pods again, unless they must stay stopped.
+// exchange stops the service, if there is one, and puts the pending job's data in place. If it fails before it has changed the
+// member's data, it cancels the job and starts the service again, unless it must stay stopped.
 func (op *operation) exchange(ctx context.Context) (err error) {
-	pods := op.Local.Pods
-	if pods != nil && op.dir.Status().Pending.Phase != datadir.Exchanged {
-		op.linef("Stopping %s", list(pods.Names()))
-		err = pods.Stop(ctx)
+	service := op.service()
+	if service != nil && op.dir.Status().Pending.Phase != datadir.Exchanged {
+		op.linef("Stopping %s", list(service.Names()))
+		err = service.Stop(ctx)
 	}
 	if err == nil {
 		err = op.checkNotJoined(ctx)
@@ -142,8 +130,8 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		return fmt.Errorf("%w\nThe data was only partly replaced, so etcd may refuse to start. Run the command again to finish", err)
 	}
 	cleanupErr := op.dir.Abort()
-	if pods != nil && (errors.Is(err, errJoined) || !op.mustStayStopped()) {
-		cleanupErr = errors.Join(cleanupErr, pods.PutBack())
+	if service != nil && (errors.Is(err, errJoined) || !op.mustStayStopped()) {
+		cleanupErr = errors.Join(cleanupErr, service.PutBack())
 	}
 	if cleanupErr != nil {
 		return errors.Join(err, cleanupErr)
@@ -172,7 +160,7 @@ func (op *operation) checkNotJoined(ctx context.Context) error {
 // entries that it has acknowledged.
 func (op *operation) keepJoined(ctx context.Context, j job, backupFile string) error {
 	op.linef("%s has already joined the restored cluster and gets its data from the leader. Its data was not changed.", j.Meta[metaName])
-	if op.Local.Pods == nil || op.DryRun {
+	if op.service() == nil || op.DryRun {
 		return nil
 	}
 	cluster, err := op.awaitCluster(ctx, j)
@@ -180,8 +168,10 @@ func (op *operation) keepJoined(ctx context.Context, j job, backupFile string) e
 		return err
 	}
 	err = op.verify(ctx, j, backupFile, cluster)
-	op.linef("Restart the kubelet on this node with `systemctl restart kubelet`, so that it discards its cache and starts any control " +
-		"plane pod that has crashed.")
+	if op.Local.Pods != nil {
+		op.linef("Restart the kubelet on this node with `systemctl restart kubelet`, so that it discards its cache and starts any " +
+			"control plane pod that has crashed.")
+	}
 	return err
 }
 
@@ -198,10 +188,16 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 	if kept.DataDir != "" {
 		op.linef("The old data is in %s. To put it back, run the command with --undo.", locate(kept))
 	}
-	if op.Plan.IsZero() {
-		defer op.announce(j, backupFile) // last, so that it is not lost among the other messages
+	err := op.start(ctx, j, backupFile)
+	if err == nil && op.Plan.IsZero() {
+		op.announce(j, backupFile) // last, so that it is not lost among the other messages
 	}
-	if op.Local.Pods != nil {
+	return err
+}
+
+// start starts etcd on the restored data, or tells the user to.
+func (op *operation) start(ctx context.Context, j job, backupFile string) error {
+	if op.service() != nil {
 		return op.startRestored(ctx, j, backupFile)
 	}
 	if err := op.dir.Finish(); err != nil {

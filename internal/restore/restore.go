@@ -119,14 +119,6 @@ func Run(ctx context.Context, o Options) (err error) {
 	return op.restoreFrom(ctx, b)
 }
 
-// checkDataDir rejects a data directory that the user has confused with a directory inside it.
-func (op *operation) checkDataDir() error {
-	if op.Local.DataDir == "" || op.Local.Manifest != "" {
-		return nil
-	}
-	return op.layout().CheckDataDir()
-}
-
 // isCompleted reports whether the given plan has been completed on this node. It returns ErrMemberLost if the plan's data was put in place
 // and is now missing. It neither opens the backup nor writes anything.
 func (op *operation) isCompleted() (bool, error) {
@@ -175,7 +167,7 @@ func (op *operation) open(ctx context.Context) (err error) {
 	case op.DryRun:
 		status, err = datadir.Inspect(op.layout())
 	default:
-		if op.dir, err = datadir.Open(op.layout()); err == nil {
+		if op.dir, err = op.openDataDir(); err == nil {
 			status = op.dir.Status()
 		}
 	}
@@ -191,17 +183,8 @@ func (op *operation) open(ctx context.Context) (err error) {
 
 // close releases the data directory. It returns the operation's error, together with any of its own.
 func (op *operation) close(err error) error {
-	if pods := op.Local.Pods; pods != nil && pods.Stopped() {
-		switch {
-		case op.mustStayStopped():
-			op.linef("The static pods are stopped, and their manifests are in %s. The next restore will start the pods. If you replace the "+
-				"member instead of restoring it, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
-		case op.confirmed && !op.isExchanging():
-			err = errors.Join(err, pods.PutBack())
-		default:
-			op.linef("The static pods are stopped. Their manifests are in %s until the restore is finished or undone.",
-				shell.Path(pods.StoppedDir()))
-		}
+	if serviceErr := op.releaseService(); serviceErr != nil {
+		err = errors.Join(err, serviceErr)
 	}
 	op.showFailure(err)
 	if op.dir != nil {

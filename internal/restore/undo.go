@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -10,7 +9,6 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
-	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -100,8 +98,8 @@ func (op *operation) cancel(ctx context.Context, j job) error {
 		return err
 	}
 	op.linef("The restore has been canceled.")
-	if op.Local.Pods != nil && !op.mustStayStopped() {
-		return op.Local.Pods.Start(ctx)
+	if service := op.service(); service != nil && !op.mustStayStopped() {
+		return service.Start(ctx)
 	}
 	return nil
 }
@@ -178,15 +176,13 @@ func (op *operation) installOld(ctx context.Context) error {
 	if kept := op.dir.Status().Pending.Kept; kept.DataDir != "" {
 		op.linef("The restored data is in %s. To read it, run `etcd-drill open %s`.", locate(kept), shell.Path(kept.DataDir))
 	}
-	switch pods := op.Local.Pods; {
+	switch {
 	case !hasData:
 		op.keepStopped = true // etcd could create an empty cluster
-	case pods != nil:
-		op.linef("Starting %s", list(pods.Names()))
-		if err := errors.Join(pods.StartEtcd(ctx), pods.Start(ctx)); err != nil {
+	case op.service() != nil:
+		if err := op.startOld(ctx); err != nil {
 			return err
 		}
-		op.linef("The cluster may not have quorum yet. %s", node.BackOffAdvice)
 	default:
 		op.showStart()
 	}
