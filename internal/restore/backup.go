@@ -31,13 +31,27 @@ type backup struct {
 // maxSkipped limits how many corrupt backups in a directory are skipped.
 const maxSkipped = 10
 
+// errLiveBackup means that the path given as the backup is the data of a running member.
+var errLiveBackup = errors.New("in use by a running etcd")
+
+func liveBackupError(path string) error {
+	return fmt.Errorf("%s is %w, so it cannot be used as a backup. Specify a backup file. To restore from this member's data, "+
+		"save a snapshot with `etcdctl snapshot save`, or stop the member first", shell.Path(path), errLiveBackup)
+}
+
 // openBackup selects and verifies the backup. It writes to scratch only if the backup must be extracted.
 //
 // In a directory, it skips backups that prove to be corrupt, and reports them in its notices. If it finds no intact one, it returns
 // the error about the newest.
 func (o Options) openBackup(ctx context.Context, scratch string) (backup, error) {
+	if intake.InUse(o.Backup) {
+		return backup{}, liveBackupError(o.Backup)
+	}
 	offer := intake.Offer{Path: o.Backup, Dir: scratch, MaxBytes: o.MaxBytes, Worker: o.Worker, Command: "restore"}
 	b, firstErr := receive(ctx, offer)
+	if found, ok := errors.AsType[*recovery.SourceError](firstErr); ok && intake.InUse(found.Path) { // the search found nothing else
+		return backup{}, liveBackupError(found.Path)
+	}
 	var skipped []notice
 	for err := firstErr; err != nil; b, err = receive(ctx, offer) {
 		var corrupt *recovery.SourceError

@@ -47,10 +47,16 @@ func Choose(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Choice,
 		return Choice{Newest: backups[max(dir, 0)]}, nil
 	}
 	c, err := chooseAmong(eligibleBackups(candidates), differ)
-	if err == nil {
-		c.reportUnreadable(backups, isIntended)
+	if err != nil {
+		return c, err
 	}
-	return c, err
+	c.reportUnreadable(backups, isIntended)
+	for _, backup := range backups {
+		if backup.kind == kindInUse && c.Newest.kind != kindInUse {
+			c.Warnings = append(c.Warnings, DisplayName(backup.Name)+" was skipped, because it is in use by a running etcd")
+		}
+	}
+	return c, nil
 }
 
 // chooseAmong implements Choose for sorted, eligible backups.
@@ -74,7 +80,8 @@ func chooseAmong(backups []*Backup, differ func(a, b *Backup) (bool, error)) (Ch
 
 // checkOtherJobs compares c.Newest with the other jobs that ran recently. It stops at the first job that makes the choice ambiguous.
 func (c *Choice) checkOtherJobs(jobs []*job, differ func(a, b *Backup) (bool, error)) error {
-	for i, other := range jobs {
+	toCompare := 0
+	for _, other := range jobs {
 		isStale := !other.inNewestSet && c.Newest.Saved.Sub(other.last.Saved) > ambiguityWindow
 		if other.last == c.Newest || isStale {
 			continue
@@ -91,7 +98,10 @@ func (c *Choice) checkOtherJobs(jobs []*job, differ func(a, b *Backup) (bool, er
 			continue
 		}
 		conflict := c.Newest.conflict(candidate)
-		if conflict == "" && i <= maxCompared {
+		if conflict == "" {
+			toCompare++
+		}
+		if conflict == "" && toCompare <= maxCompared {
 			differs, err := differ(c.Newest, candidate)
 			if err != nil {
 				return err
@@ -110,6 +120,10 @@ func (c *Choice) checkOtherJobs(jobs []*job, differ func(a, b *Backup) (bool, er
 		// The cluster was probably restored between the two backups. Warn anyway, because two separate clusters with the same peer URLs
 		// would look the same.
 		c.Warnings = append(c.Warnings, conflict)
+	}
+	if toCompare > maxCompared {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("%d of %d other recent backups were not compared with %s, so they may contain different data",
+			toCompare-maxCompared, toCompare, DisplayName(c.Newest.Name)))
 	}
 	return nil
 }

@@ -69,8 +69,9 @@ func (b *Backup) updateTime() {
 }
 
 // list returns the files below a directory, unsorted. A data directory is represented by its database, and a subdirectory that cannot be
-// listed by an entry with a readErr. It skips unfinished files and hidden directories, where file servers keep old versions.
-func (u *unpacker) list(dir string) (files []*Backup, err error) {
+// listed by an entry with a readErr. It skips unfinished files and hidden directories, where file servers keep old versions. It also skips
+// the restore command's work directories, and returns their names.
+func (u *unpacker) list(dir string) (files []*Backup, workDirs []string, err error) {
 	dirNames := datedNames(dir)
 	addFile := func(name, fullPath string) {
 		if backup := u.describeFile(name, fullPath, u.datedNamesOfEntry(dirNames, name, fullPath)); backup != nil {
@@ -95,6 +96,9 @@ func (u *unpacker) list(dir string) (files []*Backup, err error) {
 			files = append(files, subdir)
 		case entry.IsDir() && fullPath != root && strings.HasPrefix(entry.Name(), "."):
 			return fs.SkipDir
+		case entry.IsDir() && fullPath != root && isWorkDir(fullPath):
+			workDirs = append(workDirs, name)
+			return fs.SkipDir
 		case entry.IsDir() && isSnapDir(fullPath):
 			addFile(path.Join(name, "db"), filepath.Join(fullPath, "db"))
 			return fs.SkipDir
@@ -103,7 +107,7 @@ func (u *unpacker) list(dir string) (files []*Backup, err error) {
 		}
 		return nil
 	})
-	return files, err
+	return files, workDirs, err
 }
 
 // datedNamesOfEntry returns the names that may contain the time of a directory entry. name is the entry's path relative to the directory,
