@@ -42,8 +42,14 @@ func TestCheckCountsWritesOnlyInWAL(t *testing.T) {
 	if err := errors.Join(os.CopyFS(separateWAL, os.DirFS(crashed)), os.RemoveAll(filepath.Join(separateWAL, "member/wal"))); err != nil {
 		t.Fatal(err)
 	}
+	corruptWAL := t.TempDir()
+	if err := errors.Join(os.CopyFS(corruptWAL, os.DirFS(separateWAL)), os.Mkdir(filepath.Join(corruptWAL, "member/wal"), 0o700),
+		os.WriteFile(filepath.Join(corruptWAL, "member/wal/0000000000000000-0000000000000000.wal"), []byte("not a WAL at all"), 0o600),
+	); err != nil {
+		t.Fatal(err)
+	}
 	for dir, want := range map[string]string{
-		crashed: "a restore would lose 3 writes", server.Dir: "", separateWAL: "has no WAL",
+		crashed: "a restore would lose 3 writes", server.Dir: "", separateWAL: "has no WAL", corruptWAL: "WAL cannot be read",
 	} {
 		source, err := Check(ctx, worker, recovery.DBCopy, filepath.Join(dir, "member/snap/db"))
 		if err != nil {

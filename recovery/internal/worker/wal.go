@@ -20,11 +20,12 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // readWAL inspects the WAL if the database is in a data directory. It sets source.LoggedVersion and warns about writes that are only in the
-// WAL. An unreadable WAL is ignored.
+// WAL. An unreadable WAL is only a warning, because a restore does not need the WAL.
 func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 	memberDir, inDataDir := strings.CutSuffix(filepath.ToSlash(source.Path), "/snap/db")
 	if !inDataDir {
@@ -37,7 +38,7 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 			"If the member crashed, a restore would lose any writes stored only in the WAL")
 		return
 	}
-	_ = catchPanic(func() error { // a restore does not need the WAL
+	err := catchPanic(func() error {
 		meta := tx.Bucket(schema.Meta.Name())
 		log, err := wal.OpenForRead(lg, dir, &walpb.Snapshot{
 			Index: proto.Uint64(source.RaftIndex),
@@ -46,9 +47,13 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 		if err != nil {
 			return err
 		}
-		_, _, entries, err := log.ReadAll()
+		defer log.Close() //nolint:errcheck // it always fails for a WAL that was opened for reading
+		metadata, _, entries, err := log.ReadAll()
 		if err != nil && !errors.Is(err, wal.ErrSnapshotNotFound) { // most indexes have no snapshot record in the WAL
-			return errors.Join(err, log.Close())
+			return err
+		}
+		if metadata == nil { // ReadAll mistakes an invalid first record for the end of the WAL
+			return errors.New("it has no valid header")
 		}
 		for _, entry := range entries {
 			var request etcdserverpb.InternalRaftRequest
@@ -57,8 +62,12 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 			}
 			source.LoggedVersion = cmp.Or(clusterVersionOf(entry.GetData()), source.LoggedVersion)
 		}
-		return log.Close()
+		return nil
 	})
+	if err != nil {
+		source.Warnings = append(source.Warnings, fmt.Sprintf("the WAL cannot be read (%s), so the writes stored only in the WAL were not "+
+			"counted. If the member crashed, a restore would lose them", shell.Escape(err.Error())))
+	}
 	if writes > 0 {
 		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore would lose %s stored only in the WAL. "+
 			"If most members still have their original data directories, restart etcd from those directories instead",
