@@ -1,11 +1,11 @@
 package recovery
 
 import (
-	"strconv"
 	"strings"
 
 	"golang.org/x/mod/semver"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -50,24 +50,17 @@ func (p Plan) Tool() string {
 
 // restoreArgs returns the arguments that restore a member from the backup at backupPath.
 func (p Plan) restoreArgs(member MemberPlan, backupPath string) []string {
-	args := []string{
-		"snapshot", "restore", backupPath,
-		"--name", member.Name,
-		"--initial-cluster", member.InitialCluster,
-		"--initial-cluster-token", string(p.Layout.Token),
-		"--initial-advertise-peer-urls", member.PeerURL,
-		"--data-dir", member.DataDir,
-	}
-	if member.WALDir != "" {
-		args = append(args, "--wal-dir", member.WALDir)
-	}
-	if p.SkipHashCheck {
-		args = append(args, "--skip-hash-check")
-	}
-	if p.BumpRevision > 0 {
-		args = append(args, "--bump-revision", strconv.FormatUint(p.BumpRevision, 10), "--mark-compacted")
-	}
-	return args
+	return restoreargs.Member{
+		Backup:         backupPath,
+		Name:           member.Name,
+		InitialCluster: member.InitialCluster,
+		Token:          string(p.Layout.Token),
+		PeerURLs:       member.PeerURL,
+		DataDir:        member.DataDir,
+		WALDir:         member.WALDir,
+		SkipHashCheck:  p.SkipHashCheck,
+		Bump:           p.BumpRevision,
+	}.Args()
 }
 
 // Quote returns text as a single shell word that is safe to print. Text with control characters or invalid UTF-8 is written as $'...',

@@ -7,10 +7,10 @@ import (
 	"os"
 	"os/exec"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -23,21 +23,17 @@ type Etcdutl struct {
 
 // restoreArgs returns the arguments that restore one member. walDir may be empty.
 func restoreArgs(source recovery.Source, plan Plan, members Members, local Member, dataDir, walDir string) []string {
-	args := []string{
-		"snapshot", "restore", source.Path,
-		"--name=" + local.Name,
-		"--initial-cluster=" + members.String(),
-		"--initial-cluster-token=" + string(plan.token()),
-		"--initial-advertise-peer-urls=" + local.peerURLList(),
-		"--data-dir=" + dataDir,
-		"--bump-revision=" + strconv.FormatInt(plan.revision-source.LastRecord, 10), // etcdutl adds it to the last record's revision
-		"--mark-compacted",
-		"--skip-hash-check", // the checksum has been verified, and the caller checks that the file has not changed since
-	}
-	if walDir != "" {
-		args = append(args, "--wal-dir="+walDir)
-	}
-	return args
+	return restoreargs.Member{
+		Backup:         source.Path,
+		Name:           local.Name,
+		InitialCluster: members.String(),
+		Token:          string(plan.token()),
+		PeerURLs:       local.peerURLList(),
+		DataDir:        dataDir,
+		WALDir:         walDir,
+		SkipHashCheck:  true, // already verified, and the caller checks that the file has not changed
+		Bump:           uint64(plan.revision - source.LastRecord),
+	}.Args()
 }
 
 // run runs etcdutl, which is killed if this process exits. If the disk is full, the error wraps the syscall.Errno.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -94,19 +95,19 @@ func (p procedure) extractFunction() []string {
 
 // restoreLocal returns the script's command that restores this host's member into the staging directory.
 func (p procedure) restoreLocal() []string {
-	arguments := []string{
-		p.plan.Tool() + ` snapshot restore "$backup"`,
-		`--data-dir "$staging.part"`,
-		`--name "$member"`,
-		`--initial-advertise-peer-urls "$peer_url"`,
-		`--initial-cluster "$(IFS=, && echo "${members[*]}")"`,
-		"--initial-cluster-token " + string(p.token),
+	groups := restoreargs.Member{
+		Backup:         `"$backup"`,
+		Name:           `"$member"`,
+		InitialCluster: `"$(IFS=, && echo "${members[*]}")"`,
+		Token:          string(p.token),
+		PeerURLs:       `"$peer_url"`,
+		DataDir:        `"$staging.part"`,
+		SkipHashCheck:  p.plan.SkipHashCheck,
+		Bump:           p.plan.BumpRevision,
+	}.Groups()
+	var lines []string
+	for _, group := range groups {
+		lines = append(lines, strings.Join(group, " "))
 	}
-	if p.plan.SkipHashCheck {
-		arguments = append(arguments, "--skip-hash-check")
-	}
-	if p.plan.BumpRevision > 0 {
-		arguments = append(arguments, fmt.Sprintf("--bump-revision %d --mark-compacted", p.plan.BumpRevision))
-	}
-	return strings.Split(strings.Join(arguments, " \\\n  "), "\n")
+	return strings.Split(p.plan.Tool()+" "+strings.Join(lines, " \\\n  "), "\n")
 }
