@@ -3,6 +3,7 @@ package artifacts
 import (
 	"encoding/json"
 	"errors"
+	"html"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -31,6 +32,7 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"lost":     report.Failed,
 			"refused":  report.Failed,
 		},
+		"ca862fa3": {"passed": report.Passed, "own": report.Passed, "lost": report.Failed, "refused": report.Failed},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
@@ -64,7 +66,7 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 	if err := errors.Join(err, result.RenderTo(&page), report.WriteText(&text, result.Report, report.Style{})); err != nil {
 		t.Error(err)
 	}
-	for _, out := range []string{page.String(), text.String(), string(document)} {
+	for _, out := range []string{html.UnescapeString(page.String()), text.String(), string(document)} {
 		if !strings.Contains(out, result.Report.Title) {
 			t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, out)
 		}

@@ -1,0 +1,48 @@
+package e2e
+
+import (
+	"os/exec"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// The archive contains a backup with the key "before", and a data directory that the release restored from it and that has never been
+// started. The data that the restore replaced also has the key "after".
+var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), func() {
+	const plan = "9c7157dc20e6905c-dd13a17a-e230626e013d-311369098210-b704"
+
+	It("is recognized as completed, and can be undone", func(ctx SpecContext) {
+		// restore contacts the fixed loopback ports that the data lists, which may belong to another process on this machine.
+		probe := exec.CommandContext(ctx, "unshare", "--map-root-user", "--net", "ip", "link", "set", "lo", "up")
+		if out, err := probe.CombinedOutput(); err != nil {
+			Skip("cannot create a network namespace: " + err.Error() + ": " + string(out))
+		}
+		cluster := newOwnCluster(ctx, "http", "a")
+		a := cluster[0]
+		Expect(exec.CommandContext(ctx, "tar", "-C", a.home, "-xzf", "testdata/node-ca862fa3.tar.gz").CombinedOutput()).To(BeEmpty())
+		a.dataDir = filepath.Join(a.home, "node")
+		isolated := a.put("isolated", []byte(`ip link set lo up && exec `+shell.Quote(a.program)+` "$@"`))
+		restore := func(args ...string) *invocation {
+			GinkgoHelper()
+			u := a.user
+			u.program = "unshare"
+			p := u.call(append([]string{
+				"--map-root-user", "--net", "sh", isolated,
+				"restore", "--manifest-dir", a.manifests, "--name", a.name, "--data-dir", a.dataDir, "--yes",
+			}, args...)...)
+			p.expectExit(ctx, 0)
+			return p
+		}
+
+		a.expectNoChange(func() {
+			Expect(string(restore("node-backup.db", "--plan", plan).Err.Contents())).To(ContainSubstring("already been completed"))
+		})
+		restore("--undo")
+		a.start()
+		cluster.expectKeys(ctx, "after", "before")
+	})
+})
