@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/restore"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 )
@@ -155,6 +156,7 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 		Log:             wrapped(os.Stderr),
 		Etcdutl:         c.findEtcdutl,
 		Confirm:         c.confirm,
+		StateDir:        userdir.State,
 		Verify:          verifyRestored,
 	}
 	if len(args) > 0 {

@@ -6,13 +6,15 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+
+	"golang.org/x/sys/unix"
 )
 
 // Commit puts the pending job's data in place and keeps the data that it replaces; see Job.Kept. It continues an interrupted exchange,
 // and succeeds if the data has already been exchanged.
 //
-// If etcd is running, Commit returns ErrLocked without changing the member's data, and can be called again. After any error, the job's
-// phase tells whether it can still be aborted. Once the exchange has begun, canceling ctx has no effect.
+// If etcd is running, Commit returns ErrLocked without changing the member's data, and can be called again. After any error,
+// Job.Cancelable tells whether the job can still be aborted. Once the exchange has begun, canceling ctx has no effect.
 func (d *Dir) Commit(ctx context.Context) (err error) {
 	if d.journal.Pending == nil {
 		return ErrNoJob
@@ -36,13 +38,19 @@ func (d *Dir) Commit(ctx context.Context) (err error) {
 
 // exchange takes a job to the phase Exchanged. It takes etcd's own locks on the outgoing and the incoming data, and adds them to locks.
 func (d *Dir) exchange(ctx context.Context, r *record, locks *lockSet) (err error) {
+	if err := d.rescueWALs(); err != nil {
+		return err
+	}
 	if r.Phase == Staged {
 		if err := d.begin(r, locks); err != nil {
 			if d.journal.Pending.Phase == Staged {
-				err = errors.Join(err, d.removeGuards())
+				err = errors.Join(err, d.removeOwnGuards(*r))
 			}
 			return err
 		}
+	}
+	if d.isBroken(*r) {
+		return fmt.Errorf("%w: files have been removed since the %s was interrupted", ErrIncomplete, r.Kind)
 	}
 	if r.Kind == Restore {
 		// From here on, the incoming slot may hold the old data, so it must not have the name of a temporary directory.
@@ -92,6 +100,8 @@ func (d *Dir) begin(r *record, locks *lockSet) error {
 		if err := locks.acquire(live); err != nil { // etcd may have created files before the guards were in place
 			return err
 		}
+		r.InSegments = countSegments(incoming)
+		r.OutSegments = countSegments(live)
 	}
 	r.OutContent = live.content()
 	r.Phase = Exchanging
@@ -128,11 +138,17 @@ func (d *Dir) exchangeAtomically(r *record, locks *lockSet) error {
 		if err := locks.acquire(live, in); err != nil {
 			return err
 		}
-		if err := exchangePaths(in.member, live.member); err != nil {
+		if err := exchangePaths(in.member, live.member); errors.Is(err, unix.EXDEV) { // a directory is in a lower overlayfs layer
+			r.Method = movingOut
+			if err := d.savePending(*r); err != nil {
+				return err
+			}
+			return d.exchangeGuarded(r, locks)
+		} else if err != nil {
 			return err
 		}
 		d.step()
-	} else if !exists(marker(live, *r)) && !exists(d.slot(r.Out).member) {
+	} else if !d.isSwapped(*r) {
 		return fmt.Errorf("%w: %s has been removed", ErrIncomplete, in.member)
 	}
 	if exists(in.member) {
@@ -163,6 +179,7 @@ func (d *Dir) cleanUpExchange(r record) error {
 	}
 	removeEmptySlot(d.slot(r.In))
 	removeEmptySlot(d.slot(r.Out))
+	removeIfEmpty(filepath.Join(d.wal, storeName))
 	return d.removeGuards()
 }
 

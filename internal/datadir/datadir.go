@@ -14,7 +14,8 @@
 // A journal records the progress. To continue the job in Status.Pending, call Commit and Finish, regardless of its phase.
 //
 // The journal, the staged data and the replaced data are stored in the subdirectory etcd-drill of the data directory. A separate WAL
-// directory has such a subdirectory too. Data is therefore moved by renaming, even if these directories are mount points.
+// directory has such a subdirectory for the staged WAL. Data is therefore moved by renaming, even if these directories are mount points.
+// Only a replaced WAL that is on a different file system is copied.
 package datadir
 
 import (
@@ -43,6 +44,8 @@ var (
 	ErrCompleted = errors.New("this restore plan has already been applied")
 	// ErrNothingToUndo indicates that the journal has no restore that can be undone.
 	ErrNothingToUndo = errors.New("there is no restore to undo")
+	// ErrChanged indicates that something else has changed the data directory while it was open.
+	ErrChanged = errors.New("the data directory has changed since the command started")
 	// ErrIncomplete indicates that the data that a job would put in place is missing or incomplete.
 	ErrIncomplete = errors.New("the replacement data is incomplete")
 )
@@ -92,6 +95,15 @@ func (d *Dir) Close() error {
 	err := d.removeTemporary()
 	d.removeEmptyDirs()
 	return errors.Join(err, d.lock.Close())
+}
+
+// CheckUnchanged returns ErrChanged if the data directory or the journal has been removed or replaced since Open.
+func (d *Dir) CheckUnchanged() error {
+	hasJournal := d.journal.Pending != nil || len(d.journal.History) > 0
+	if !isAt(d.lock, d.data) || exists(d.journalPath()) != hasJournal {
+		return ErrChanged
+	}
+	return nil
 }
 
 // TempDir returns a private directory on the data directory's file system. Close removes it, and so does the next Open after a crash.
@@ -145,8 +157,10 @@ type Status struct {
 	DB string
 	// HasWAL reports whether the WAL directory contains a WAL.
 	HasWAL bool
-	// WALMismatch is set if the restore that is in effect used a separate WAL directory and the layout has none, or the reverse.
+	// WALMismatch is set if the job that is in effect used a separate WAL directory and the layout has none, or the reverse.
 	WALMismatch bool
+	// Guards lists the files that an interrupted exchange has left to keep etcd from starting. They may outlast the journal.
+	Guards []string
 	// Pending is the unfinished job, or nil.
 	Pending *Job
 	// History lists the finished jobs, oldest first.
@@ -174,7 +188,7 @@ func (d *Dir) Status() Status { return d.status(d.journal) }
 
 func (p paths) status(j journal) Status {
 	content := p.live().content()
-	status := Status{HasWAL: content.WAL}
+	status := Status{HasWAL: content.WAL, Guards: p.guards()}
 	if content.DB {
 		status.DB = p.live().db()
 	}
@@ -186,13 +200,17 @@ func (p paths) status(j journal) Status {
 	}
 	if j.Pending != nil {
 		status.Pending = new(p.job(*j.Pending))
+		if j.Pending.Phase != Staged {
+			status.WALMismatch = p.checkSameLayout(*j.Pending) != nil
+		}
 	}
 	return status
 }
 
-// Completed reports whether a restore with the given plan has finished and has not been undone.
+// Completed reports whether the restore that is in effect according to the journal has the given plan.
 func (s Status) Completed(plan string) bool {
-	return slices.ContainsFunc(s.History, func(j Job) bool { return j.inEffect() && j.Plan == plan })
+	last, found := s.Undoable()
+	return found && last.Plan == plan
 }
 
 // Undoable returns the restore that StageUndo would undo: the latest one that has not been undone. After an undo, that is the restore

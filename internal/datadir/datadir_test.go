@@ -112,7 +112,7 @@ func TestFailedOrAbortedRestoreLeavesNoTrace(t *testing.T) {
 	}
 }
 
-// A restore that is interrupted before the exchange can be aborted, and one that is interrupted later cannot.
+// A restore can be aborted until it begins to put its data in place.
 func TestAbortAfterInterruption(t *testing.T) {
 	for kind := range hostKinds() {
 		t.Run(kind, func(t *testing.T) {
@@ -126,7 +126,7 @@ func TestAbortAfterInterruption(t *testing.T) {
 				pending := d.Status().Pending
 				err := d.Abort()
 				check(t, d.Close())
-				if pending != nil && pending.Phase != Staged {
+				if pending != nil && !pending.Cancelable {
 					wantError(t, err, ErrPending)
 					return
 				}

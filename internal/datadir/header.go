@@ -36,15 +36,21 @@ func IsTiny(db string) bool {
 		binary.NativeEndian.Uint64(header[pagesOffset:]) <= maxPages
 }
 
-// WALOwner returns the ID of the member that wrote the WAL, or 0 if it cannot be read. It takes no lock.
-func (l Layout) WALOwner() uint64 {
+// WALOwner returns the IDs of the member that wrote the WAL and of its cluster, or zeros if they cannot be read. It takes no lock.
+func (l Layout) WALOwner() (member, cluster uint64) {
+	metadata := l.walMetadata()
+	return protofield.First(metadata, walNodeID).Varint, protofield.First(metadata, walClusterID).Varint
+}
+
+// walMetadata returns the WAL's encoded metadata, or nil.
+func (l Layout) walMetadata() []byte {
 	p, err := l.resolve()
 	if err != nil {
-		return 0
+		return nil
 	}
 	files, _ := p.live().walFiles() // the owner remains unknown
 	if len(files) == 0 {
-		return 0
+		return nil
 	}
 	// Every segment starts with a checksum record and a metadata record. Each is preceded by its length and followed by padding.
 	const (
@@ -55,20 +61,20 @@ func (l Layout) WALOwner() uint64 {
 	rest := readHeader(files[0], headerSize)
 	for range 2 {
 		if len(rest) < lengthSize {
-			return 0
+			return nil
 		}
 		length := int(binary.LittleEndian.Uint16(rest))
 		end := lengthSize + (length+alignment-1)/alignment*alignment
 		if end > len(rest) {
-			return 0
+			return nil
 		}
 		record := rest[lengthSize : lengthSize+length]
 		if protofield.First(record, walRecordType).Varint == walMetadata {
-			return protofield.First(protofield.First(record, walRecordData).Bytes, walNodeID).Varint
+			return protofield.First(record, walRecordData).Bytes
 		}
 		rest = rest[end:]
 	}
-	return 0
+	return nil
 }
 
 // The parts of the WAL's format that WALOwner needs.
@@ -77,4 +83,5 @@ const (
 	walRecordData = 3 // a field of walpb.Record
 	walMetadata   = 1 // a record type
 	walNodeID     = 1 // a field of etcdserverpb.Metadata
+	walClusterID  = 2 // a field of etcdserverpb.Metadata
 )

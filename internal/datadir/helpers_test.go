@@ -205,3 +205,19 @@ func (h host) crashAfter(t *testing.T, steps int, do job, plan string) (crashed 
 	do(t, d, plan)
 	return false
 }
+
+// crashWhen runs a job with the plan "new", and abandons it after the first step at which the condition holds.
+func (h host) crashWhen(t *testing.T, do job, condition func() bool) {
+	t.Helper()
+	crashed := h.crashAfter(t, 0, func(t *testing.T, d *Dir, plan string) {
+		d.afterStep = func() {
+			if condition() {
+				panic(crash{})
+			}
+		}
+		do(t, d, plan)
+	}, "new")
+	if !crashed {
+		t.Fatal("the condition never held")
+	}
+}

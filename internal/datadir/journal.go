@@ -47,6 +47,14 @@ type Job struct {
 	// Kept locates the data that the job replaced. It is the zero value before the exchange, if the member had no data, and after an undo
 	// has put the data back.
 	Kept Layout `json:"-"`
+	// KeptLost is set if the data in Kept is incomplete, usually because it has been removed.
+	KeptLost bool `json:"-"`
+	// Empties is set on an undo that leaves the member without a database, as it was before the restore.
+	Empties bool `json:"-"`
+	// Broken is set if an interrupted exchange cannot be finished, because data that it needs has been removed.
+	Broken bool `json:"-"`
+	// Cancelable is set if Abort can cancel the job: it is broken, or it has not put any data in place.
+	Cancelable bool `json:"-"`
 }
 
 func (j Job) inEffect() bool { return j.Kind == Restore && !j.Undone }
@@ -60,26 +68,37 @@ const (
 	movingIn       method = "moving-in"  // the second half
 )
 
-// record is a job as the journal stores it. It has no absolute paths, because a container sees the directories at different paths.
+// record is a job as the journal stores it. It does not depend on absolute paths, because a container sees different ones.
 type record struct {
 	Job
 	SeparateWAL bool    `json:"separateWAL,omitempty"`
+	WALDir      string  `json:"walDir,omitempty"`     // only for detecting a wrong layout
+	WasGuarded  bool    `json:"wasGuarded,omitempty"` // the job found guards, so the data that it replaces may be incomplete
 	Method      method  `json:"method,omitempty"`
 	In          string  `json:"in"`         // the slot that holds the data to put in place
 	InContent   content `json:"inContent"`  // what that slot must contain
 	Out         string  `json:"out"`        // the slot that receives the replaced data
 	OutContent  content `json:"outContent"` // what the member had when the exchange began
+	// InSegments and OutSegments are the numbers of WAL segments that a guarded exchange moves. They reveal that only some were removed.
+	InSegments  int `json:"inSegments,omitempty"`
+	OutSegments int `json:"outSegments,omitempty"`
+}
+
+// isOutIn reports whether a place has all the data that the member had when the exchange began.
+func (r record) isOutIn(p place) bool {
+	return checkContent(p, r.OutContent) == nil && countSegments(p) >= r.OutSegments
 }
 
 func (p paths) job(r record) Job {
 	job := r.Job
 	job.Meta = maps.Clone(job.Meta)
 	if (r.Phase == Exchanged || r.Phase == Finished) && !r.Undone && r.OutContent != (content{}) {
-		job.Kept = p.slot(r.Out).layout()
-		if r.copiesWAL() {
-			job.Kept.WALDir = p.slot(r.Out).walCopy()
-		}
+		job.Kept = p.kept(r.Out).layout()
+		job.KeptLost = r.WasGuarded || !r.isOutIn(p.kept(r.Out))
 	}
+	job.Empties = !r.InContent.DB
+	job.Broken = r.Phase == Exchanging && p.checkSameLayout(r) == nil && p.isBroken(r)
+	job.Cancelable = r.Phase == Staged || job.Broken || r.Phase == Exchanging && r.Method != movingIn && !p.isSwapped(r)
 	return job
 }
 
@@ -102,7 +121,10 @@ func readJournal(path string) (j journal, err error) {
 		return journal{}, nil
 	}
 	if err == nil {
-		err = json.Unmarshal(data, &j)
+		if err = json.Unmarshal(data, &j); err != nil {
+			err = fmt.Errorf("%w. Move the corrupt file aside and run the command again. Earlier restores can then no longer be undone, "+
+				"but the data that they replaced is kept", err)
+		}
 	}
 	if err == nil {
 		err = j.validate()
@@ -176,6 +198,9 @@ func (d *Dir) Finish() error {
 		return err
 	}
 	if err := d.cleanUpExchange(r); err != nil {
+		return err
+	}
+	if err := d.rescueWALs(); err != nil {
 		return err
 	}
 	r.Phase = Finished

@@ -27,6 +27,9 @@ const (
 	stagingName = "staging"    // the slot that a restore writes to
 	tempName    = "tmp"
 
+	incomingPrefix = "incoming-" // of a slot whose data is being put in place
+	keptPrefix     = "before-"   // of a slot that holds replaced data
+
 	discardedSuffix = ".discarded" // marks a staging directory that is being removed
 )
 
@@ -125,6 +128,8 @@ func (p paths) checkSameLayout(r record) error {
 		return fmt.Errorf("%w: the earlier %s used a separate WAL directory; specify the same WAL directory", ErrLayout, r.Kind)
 	case !r.SeparateWAL && p.separateWAL:
 		return fmt.Errorf("%w: the earlier %s did not use a separate WAL directory, but %s is now specified as one", ErrLayout, r.Kind, p.wal)
+	case r.SeparateWAL && r.WALDir != "" && !exists(p.walGuard()) && exists(filepath.Join(r.WALDir, walGuardName)):
+		return fmt.Errorf("%w: the earlier %s used a different WAL directory; specify --wal-dir %s", ErrLayout, r.Kind, shell.Path(r.WALDir))
 	}
 	return nil
 }
@@ -185,12 +190,30 @@ func (p paths) live() place {
 }
 
 // slot returns a place in the store. A slot has the structure of a data directory, so etcd and etcdutl can use it as it is.
+//
+// A separate WAL is staged in the WAL directory, but kept in the data directory, because etcd deletes its WAL directory with everything in
+// it when it starts without a WAL (Create in wal/wal.go).
 func (p paths) slot(name string) place {
 	member := filepath.Join(p.store(), name, "member")
-	if p.separateWAL {
-		return place{member: member, wal: filepath.Join(p.wal, storeName, name), separateWAL: true}
+	switch {
+	case !p.separateWAL:
+		return place{member: member, wal: filepath.Join(member, "wal")}
+	case strings.HasPrefix(name, keptPrefix):
+		return place{member: member, wal: filepath.Join(p.store(), name, "wal"), separateWAL: true}
 	}
-	return place{member: member, wal: filepath.Join(member, "wal")}
+	return place{member: member, wal: p.walSlot(name), separateWAL: true}
+}
+
+// walSlot returns a slot's directory inside a separate WAL directory.
+func (p paths) walSlot(name string) string { return filepath.Join(p.wal, storeName, name) }
+
+// kept is like slot, but also finds a WAL that rescueWALs has not moved yet.
+func (p paths) kept(name string) place {
+	slot := p.slot(name)
+	if p.separateWAL && !slot.content().WAL && exists(p.walSlot(name)) {
+		slot.wal = p.walSlot(name)
+	}
+	return slot
 }
 
 func (p place) db() string { return filepath.Join(p.member, "snap", "db") }
@@ -219,6 +242,18 @@ func (p place) walFiles() (files []string, err error) {
 		}
 	}
 	return files, err
+}
+
+// countSegments returns the number of different WAL segments in the places.
+func countSegments(places ...place) int {
+	names := map[string]bool{}
+	for _, p := range places {
+		files, _ := p.walFiles() // an unreadable directory is reported when its files are locked
+		for _, path := range files {
+			names[filepath.Base(path)] = true
+		}
+	}
+	return len(names)
 }
 
 // content records which parts of a member's data exist.

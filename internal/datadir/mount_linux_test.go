@@ -80,3 +80,40 @@ func restoreOrAbort(ctx context.Context, t *testing.T, d *Dir) error {
 	}
 	return nil
 }
+
+// A replaced WAL is copied to the data directory's file system, and an undo copies it back.
+func TestInterruptedCopyOfTheWAL(t *testing.T) {
+	for steps, crashed := 1, true; crashed; steps++ {
+		h := newHost(t, "WAL elsewhere")
+		mount(t, h.WALDir)
+		check(t, writeMember(h.Layout, "old"))
+		crashed = h.crashAfter(t, steps, restore, "new")
+		h.run(t, restore, "new")
+		wantData(t, h.Layout, "new")
+		crashed = h.crashAfter(t, steps, undo, "new") || crashed
+		h.run(t, undo, "new")
+		wantData(t, h.Layout, "old")
+		wantData(t, h.status(t).History[1].Kept, "new")
+	}
+}
+
+// overlayfs cannot rename or exchange a directory that is in a lower layer, such as data that is part of a container image.
+func TestDataInALowerOverlayLayer(t *testing.T) {
+	for steps, crashed := 1, true; crashed; steps++ {
+		h := newHost(t, "default")
+		layers := filepath.Join(h.root, "layers")
+		mount(t, layers)
+		check(t, errors.Join(writeMember(Layout{DataDir: layers + "/lower"}, "old"),
+			os.Mkdir(layers+"/upper", 0o700), os.Mkdir(layers+"/work", 0o700), os.Mkdir(h.DataDir, 0o700)))
+		options := "redirect_dir=off,lowerdir=" + layers + "/lower,upperdir=" + layers + "/upper,workdir=" + layers + "/work"
+		if err := unix.Mount("overlay", h.DataDir, "overlay", 0, options); err != nil {
+			t.Skipf("cannot mount an overlay: %v", err)
+		}
+		t.Cleanup(func() { check(t, unix.Unmount(h.DataDir, unix.MNT_DETACH)) })
+		crashed = h.crashAfter(t, steps, restore, "new")
+		h.run(t, restore, "new")
+		wantData(t, h.Layout, "new")
+		h.run(t, undo, "new")
+		wantData(t, h.Layout, "old")
+	}
+}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -25,7 +24,7 @@ type Request struct {
 // syncs them. It does not touch the member's data, so etcd may be running. After an error, nothing is left behind.
 //
 // If a restore with the same plan is pending, Stage does nothing. It returns ErrPending if a different job is pending, and ErrCompleted
-// if the plan has been restored and not undone.
+// if the restore that is in effect has the same plan.
 func (d *Dir) Stage(ctx context.Context, request Request, restore func(ctx context.Context, target Layout) error) error {
 	if pending := d.journal.Pending; pending != nil {
 		if pending.Kind != Restore || pending.Plan != request.Plan {
@@ -92,6 +91,9 @@ func (d *Dir) StageUndo(meta map[string]string) error {
 		if err := d.checkSameLayout(restored); err != nil {
 			return err
 		}
+		if err := d.rescueWALs(); err != nil {
+			return err
+		}
 		r := d.newRecord(Undo, Request{Plan: restored.Plan, Meta: meta})
 		r.In = restored.Out
 		r.InContent = restored.OutContent
@@ -110,8 +112,10 @@ func (d *Dir) newRecord(kind Kind, request Request) record {
 	return record{
 		Job:         Job{Kind: kind, Phase: Staged, Plan: request.Plan, Meta: maps.Clone(request.Meta), Time: now},
 		SeparateWAL: d.separateWAL,
-		In:          "incoming-" + id,
-		Out:         fmt.Sprintf("before-%s-%s", kind, id),
+		WALDir:      d.wal,
+		WasGuarded:  len(d.guards()) > 0,
+		In:          incomingPrefix + id,
+		Out:         keptPrefix + string(kind) + "-" + id,
 	}
 }
 
@@ -123,42 +127,4 @@ func checkContent(slot place, want content) error {
 		return fmt.Errorf("%w: there is no WAL in %s", ErrIncomplete, slot.wal)
 	}
 	return nil
-}
-
-// Abort cancels a job in the phase Staged and removes the staged data. It does nothing if no job is pending. Once the exchange has begun,
-// it returns ErrPending; finish the job and then undo it.
-func (d *Dir) Abort() error {
-	r := d.journal.Pending
-	if r == nil {
-		return nil
-	}
-	if r.Phase != Staged {
-		return fmt.Errorf("%w: the member's data is already being replaced", ErrPending)
-	}
-	if err := d.checkSameLayout(*r); err != nil {
-		return err
-	}
-	if err := errors.Join(d.removeGuards(), d.remove(marker(d.slot(r.In), *r))); err != nil {
-		return err
-	}
-	if r.Kind == Restore { // first, because a full disk may have no room for the journal
-		for _, root := range d.slot(stagingName).roots() {
-			if err := d.discard(root); err != nil {
-				return fmt.Errorf("remove the staged data: %w", err)
-			}
-		}
-	}
-	return d.save(journal{History: d.journal.History})
-}
-
-// discard removes a staging directory that the journal still refers to. It renames the directory first, so that a crash cannot
-// leave partial data under the original name.
-func (d *Dir) discard(root string) error {
-	trash := root + discardedSuffix
-	if exists(root) {
-		if err := d.rename(root, trash); err != nil {
-			return err
-		}
-	}
-	return os.RemoveAll(trash)
 }

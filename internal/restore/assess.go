@@ -24,6 +24,9 @@ type situation struct {
 	createsPlan bool
 
 	local localData
+	// used records the plans that have been applied to the data directory, and usedBefore is the result of reading it.
+	used       usedPlans
+	usedBefore map[string]Plan
 	// localContinues is set if the local database has the backup's history.
 	localContinues bool
 	running        survey
@@ -47,6 +50,11 @@ func (s situation) highestRevision() (highest int64, where string) {
 			see(j.kept.RestorePoint, "the data kept in "+shell.Path(j.Kept.DataDir))
 		}
 	}
+	for _, plan := range s.usedBefore {
+		if plan != s.plan {
+			see(plan.revision, "an earlier restore")
+		}
+	}
 	for _, m := range s.running.members {
 		if m.lineage != planCluster {
 			see(m.revision, m.name())
@@ -57,7 +65,10 @@ func (s situation) highestRevision() (highest int64, where string) {
 
 // refusal returns the first reason not to restore, or nil.
 func (s situation) refusal() error {
-	checks := []func() error{s.checkUndone, s.checkRejoin, s.checkQuorum, s.checkOutsiders, s.checkUnidentified, s.checkRevision, s.checkWAL}
+	checks := []func() error{
+		s.checkUndone, s.checkSuperseded, s.checkRejoin, s.checkReplay,
+		s.checkQuorum, s.checkOutsiders, s.checkUnidentified, s.checkRevision, s.checkWAL,
+	}
 	for _, check := range checks {
 		if err := check(); err != nil {
 			return err
@@ -215,11 +226,15 @@ func (s situation) localNotices() (notices []notice) {
 	continues := s.localContinues || slices.ContainsFunc(s.local.jobs, func(j job) bool {
 		return j.isRestore() && j.plan.checkBackup(s.source) == nil && createdBy(j.plan, s.local.live)
 	})
+	// The revision of restored data that has never run is only the result of the bump.
+	unused := slices.ContainsFunc(s.local.jobs, func(j job) bool { return neverRan(j.plan, s.local.live) })
 	if own, found := s.running.at(s.self.PeerURLs); found && s.local.locked {
+		unused = own.neverHadQuorum()
 		revision = own.revision
 		continues = own.lineage == oldCluster
 	}
 	switch {
+	case unused:
 	case continues && revision > s.source.RestorePoint:
 		alternative := ""
 		if s.oldWithQuorum() == nil {
@@ -254,6 +269,9 @@ func (s situation) hasJoined() bool {
 func (s situation) isRestored() bool {
 	last := s.local.last()
 	if !last.fits(s.source, s.members) || last.Phase != datadir.Finished || s.self.Name != "" && s.self.Name != last.Meta[metaName] {
+		return false
+	}
+	if len(s.local.Guards) > 0 || !s.local.holds(last.plan) && !s.local.WALMismatch { // checkRestoredWAL reports a mismatch
 		return false
 	}
 	members := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool { return m.cluster != last.clusterID() })

@@ -14,6 +14,10 @@ var (
 	ErrStalePlan = errors.New("the plan's revision is too low")
 	// ErrPlanUndone means that the plan was undone on this node.
 	ErrPlanUndone = errors.New("the plan was undone on this node")
+	// ErrSuperseded means that a later restore has replaced the plan's data on this node.
+	ErrSuperseded = errors.New("the plan's data was replaced by a later restore on this node")
+	// ErrKeptDataLost means that the data that an undo would put back has been removed or is incomplete.
+	ErrKeptDataLost = errors.New("the old data is missing or incomplete")
 	// ErrNoMembers means that the backup has no usable member list.
 	ErrNoMembers = errors.New("cannot use the backup's member list")
 	// ErrUnknownMember means that the local member is not in the member list.

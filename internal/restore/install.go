@@ -28,6 +28,9 @@ const (
 func checkSpace(layout datadir.Layout, source recovery.Source) error {
 	dataDevice, dataFree := freeSpace(layout.DataDir)
 	needed := uint64(source.SizeBytes) + growthBytes
+	if walDevice, _ := freeSpace(layout.WALDir); walDevice != dataDevice {
+		needed += layout.WALBytes() // the old WAL is kept in the data directory
+	}
 	noSpace := func(dir string, needed, free uint64) error {
 		return fmt.Errorf("%w: the restore needs %s in %s, but only %s is available. The old data is kept, so its space cannot be reused. "+
 			"Free up space and run the command again", recovery.ErrNoSpace, humanize.IBytes(needed), shell.Path(dir), humanize.IBytes(free))
@@ -65,7 +68,7 @@ func (op *operation) settle(ctx context.Context) error {
 	case pending == nil:
 		return nil
 	case pending.Phase == datadir.Staged:
-		return op.dir.Abort()
+		return op.abort()
 	case pending.Phase == datadir.Exchanging:
 		if err := op.exchange(ctx); err != nil {
 			return err
@@ -105,8 +108,8 @@ func (op *operation) stage(ctx context.Context, b backup, s situation) error {
 	})
 }
 
-// exchange stops the service, if there is one, and puts the pending job's data in place. If it fails before it has changed the
-// member's data, it cancels the job and starts the service again, unless it must stay stopped.
+// exchange stops the service, if there is one, and puts the pending job's data in place. If it fails before it has put any
+// data in place, it cancels the job and starts the service again, unless it must stay stopped.
 func (op *operation) exchange(ctx context.Context) (err error) {
 	service := op.service()
 	if service != nil && op.dir.Status().Pending.Phase != datadir.Exchanged {
@@ -117,19 +120,26 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		err = op.checkNotJoined(ctx)
 	}
 	if err == nil {
+		op.recordPlan()
 		err = op.dir.Commit(ctx)
 	}
-	op.exchanged = op.exchanged || op.dir.Status().Pending.Phase != datadir.Staged
 	if errors.Is(err, datadir.ErrLocked) {
 		err = op.runningError()
 	}
-	if err == nil {
-		return nil
+	var cleanupErr error
+	if err != nil && op.dir.Status().Pending.Cancelable {
+		cleanupErr = op.abort()
 	}
-	if op.dir.Status().Pending.Phase != datadir.Staged {
+	if pending := op.dir.Status().Pending; pending != nil && pending.Phase != datadir.Staged {
+		op.exchanged = true
+		if err == nil {
+			return nil
+		}
 		return fmt.Errorf("%w\nThe data was only partly replaced, so etcd may refuse to start. Run the command again to finish", err)
 	}
-	cleanupErr := op.dir.Abort()
+	if errors.Is(err, datadir.ErrIncomplete) {
+		err = fmt.Errorf("%w. The operation has been canceled. Run the command again", err)
+	}
 	if service != nil && (errors.Is(err, errJoined) || !op.mustStayStopped()) {
 		cleanupErr = errors.Join(cleanupErr, service.PutBack())
 	}
@@ -137,6 +147,15 @@ func (op *operation) exchange(ctx context.Context) (err error) {
 		return errors.Join(err, cleanupErr)
 	}
 	return err
+}
+
+// recordPlan records a pending restore outside the data directory, before etcd can run on its data.
+func (op *operation) recordPlan() {
+	if pending := op.dir.Status().Pending; pending.Kind == datadir.Restore {
+		if err := op.usedPlans().add(*pending); err != nil {
+			op.linef("Warning: could not record the plan outside the data directory: %v. Never use the plan again after this member has run.", err)
+		}
+	}
 }
 
 // errJoined means that the local member has joined the plan's cluster without being restored.
@@ -148,8 +167,8 @@ func (op *operation) checkNotJoined(ctx context.Context) error {
 	if status.Pending.Kind != datadir.Restore || status.Pending.Phase != datadir.Staged || op.Plan.IsZero() {
 		return nil
 	}
-	local, err := readLocal(ctx, op.Worker, op.layout(), datadir.Status{DB: status.DB})
-	if err == nil && createdBy(op.Plan, local.live) {
+	local, err := readLocal(ctx, op.Worker, op.layout(), status)
+	if err == nil && local.holds(op.Plan) && len(status.Guards) == 0 {
 		return errJoined
 	}
 	return err
@@ -182,10 +201,19 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 	} else if err != nil {
 		return err
 	}
-	kept := op.dir.Status().Pending.Kept
+	if err := op.reload(ctx); err != nil {
+		return err
+	}
+	if !op.local.holds(j.plan) { // it was removed after an interruption
+		op.keepStopped = true
+		return op.lostError()
+	}
+	kept := op.local.Pending.Kept
 	backupFile = followExchange(backupFile, op.layout(), kept)
 	op.linef("Restored %s.", j.Meta[metaName])
-	if kept.DataDir != "" {
+	if op.local.Pending.KeptLost {
+		op.linef("This restore cannot be undone, because the old data in %s is missing or incomplete.", locate(kept))
+	} else if kept.DataDir != "" {
 		op.linef("The old data is in %s. To put it back, run the command with --undo.", locate(kept))
 	}
 	err := op.start(ctx, j, backupFile)

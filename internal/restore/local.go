@@ -59,6 +59,8 @@ type localData struct {
 	blank  bool  // the database has never been used; etcd leaves such a file when it exits on a wiped node
 	// owner is the ID of the member that wrote the WAL, or 0 if it is unknown.
 	owner identity.MemberID
+	// cluster is the ID of that member's cluster.
+	cluster identity.ClusterID
 	// live is a partial description of the member's database. Its RestorePoint is 0 if the database is missing, locked or unreadable.
 	live recovery.Source
 }
@@ -100,8 +102,13 @@ func readLocal(ctx context.Context, worker offline.Worker, layout datadir.Layout
 			local.jobs[i].kept = database
 		}
 	}
+	if status.DB != "" && !local.locked && local.live.RestorePoint == 0 { // etcd may have started since the first check
+		local.locked = errors.Is(datadir.CheckUnlocked(layout), datadir.ErrLocked)
+	}
 	local.blank = !local.locked && local.live.RestorePoint <= 1 && len(local.live.Members) == 0 && datadir.IsTiny(status.DB)
-	local.owner = identity.MemberID(layout.WALOwner())
+	owner, cluster := layout.WALOwner()
+	local.owner = identity.MemberID(owner)
+	local.cluster = identity.ClusterID(cluster)
 	return local, nil
 }
 
@@ -118,6 +125,48 @@ func (l localData) last() job {
 	}
 	return l.jobs[len(l.jobs)-1]
 }
+
+// jobWith returns the most recent job that has the plan.
+func (l localData) jobWith(plan Plan) (job, bool) {
+	for _, j := range slices.Backward(l.jobs) {
+		if j.plan == plan {
+			return j, true
+		}
+	}
+	return job{}, false
+}
+
+// holds reports whether both the member's database and its WAL belong to the plan's cluster. They may have come from a restore or from
+// that cluster's leader. While etcd is running, only the WAL can be read, and only the journal knows the cluster's ID.
+func (l localData) holds(plan Plan) bool {
+	if l.DB == "" || !l.HasWAL {
+		return false
+	}
+	listsOwner := slices.Contains(l.live.MemberIDs(), l.owner)
+	if j, found := l.jobWith(plan); found {
+		return l.cluster == j.clusterID() && (l.locked || listsOwner || createdBy(plan, l.live))
+	}
+	return listsOwner && createdBy(plan, l.live)
+}
+
+// ownerName returns the name of the plan's member that wrote the WAL, or "" if it is unknown.
+func (l localData) ownerName(plan Plan) string {
+	j, _ := l.jobWith(plan)
+	for _, m := range j.members {
+		if m.id(plan) == l.owner {
+			return m.Name
+		}
+	}
+	for _, m := range l.live.Members {
+		if m.ID == l.owner {
+			return m.Name
+		}
+	}
+	return ""
+}
+
+// hasStrayGuards reports whether etcd is blocked although no job is pending, so that the member's data may be incomplete.
+func (l localData) hasStrayGuards() bool { return len(l.Guards) > 0 && l.Pending == nil }
 
 // emptiedByUndo reports whether the member has no data because the last job that changed its data was an undo.
 func (l localData) emptiedByUndo() bool {

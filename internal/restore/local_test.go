@@ -12,6 +12,7 @@ func TestCancelingARestoreAfterAnEarlierOneRequiresItsPlan(t *testing.T) {
 	earlier.Phase = datadir.Finished
 	interrupted := newSituation(t).job()
 	interrupted.Phase = datadir.Staged
+	interrupted.Cancelable = true
 	local := localData{
 		Status: datadir.Status{History: []datadir.Job{earlier.Job}, Pending: &interrupted.Job},
 		jobs:   []job{earlier, interrupted},

@@ -31,11 +31,14 @@ func checkRestoredWAL(status datadir.Status) error {
 		return nil
 	}
 	problem := ErrOtherWAL
+	var ifLost string
 	if !status.WALMismatch {
 		problem = fmt.Errorf("%w, or the WAL has been lost since the restore", problem)
+		ifLost = ". If the WAL is lost, replace the member (see docs/cluster-down.md), or create a new plan by running the command " +
+			"without --plan"
 	}
 	return fmt.Errorf("%w. If --wal-dir was wrong or omitted when you restored, run --undo with the same flags as that restore, "+
-		"and then restore again with etcd's --wal-dir. Otherwise, specify the same directories as before", problem)
+		"and then restore again with etcd's --wal-dir. Otherwise, specify the same directories as before%s", problem, ifLost)
 }
 
 // otherOwner returns the name of the member that the local data belongs to, if that is a different member of the plan.
@@ -68,6 +71,10 @@ func (s situation) checkSamePlan() error {
 // that was given its own plan by mistake can still accept the earlier plan of the other nodes.
 func (s situation) withoutUnusedRestores() situation {
 	all := s.local.jobs
+	s.usedBefore = nil // the record does not say whether they had quorum
+	if neverRan(s.plan, s.local.live) {
+		s.local.live.RestorePoint = 0
+	}
 	s.local.jobs = slices.Clone(all)
 	for i, j := range all {
 		if s.isUnused(j, all) {

@@ -32,6 +32,8 @@ const (
 	noticeHiddenWrites noticeKind = "hidden writes"
 	noticeNoWrites     noticeKind = "no writes"
 	noticeNoOldData    noticeKind = "no old data"
+	noticeGuards       noticeKind = "guards"
+	noticeReplay       noticeKind = "replay"
 	noticeEveryNode    noticeKind = "every node"
 )
 

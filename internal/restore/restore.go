@@ -14,7 +14,9 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
@@ -48,6 +50,9 @@ type Options struct {
 	// Etcdutl finds the binary that restores the backup. It is not called for a completed plan.
 	Etcdutl func(ctx context.Context) (Etcdutl, error)
 
+	// StateDir returns a directory that outlasts the data directory. It may be nil.
+	StateDir func() (string, error)
+
 	// Log receives the plan, warnings and progress.
 	Log io.Writer
 	// Confirm asks the user a question. It returns an error, usually wrapping ErrNotConfirmed, unless the answer is yes.
@@ -70,9 +75,10 @@ type operation struct {
 	local       localData
 	etcdutl     Etcdutl
 	confirmed   bool
+	canceled    bool // an interrupted job has been canceled to make way for this one
 	exchanged   bool // the exchange of the data has at least begun
 	noDataDir   bool // the data directory was missing before open
-	keepStopped bool // an undo has left the member without data, so its static pods must not start
+	keepStopped bool // the member has been left without complete data, so its service must not start
 }
 
 // Run restores the local member, continues an interrupted restore, or does nothing if the plan has been completed.
@@ -84,24 +90,24 @@ func Run(ctx context.Context, o Options) (err error) {
 		op.showFailure(err)
 		return err
 	}
-	if completed, err := op.isCompleted(); err != nil {
+	if completed, err := op.isCompleted(ctx); err != nil {
 		op.showFailure(err)
 		return err
 	} else if completed {
-		op.showCompleted()
+		op.showCompleted(ctx, "Nothing was changed.")
 		return nil
 	}
 	if err := op.open(ctx); err != nil {
 		return explainNoSpace(err)
 	}
 	defer func() { err = op.close(err) }()
-	if last := op.local.last(); last.isRestore() && last.plan == o.Plan && last.Phase != datadir.Staged && op.local.Pending != nil {
-		return op.resume(ctx, last, last.backupIn(o.Backup))
+	if op.local.last().Broken {
+		if err := op.cancelBroken(ctx); err != nil {
+			return err
+		}
 	}
-	if createdBy(o.Plan, op.local.live) && op.local.last().Phase != datadir.Exchanging {
-		// The journal has been deleted, or the member has received its data from the cluster.
-		op.showCompleted()
-		return nil
+	if handled, err := op.continuePlan(ctx); handled {
+		return err
 	}
 	if op.etcdutl, err = o.Etcdutl(ctx); err != nil {
 		return err
@@ -119,39 +125,12 @@ func Run(ctx context.Context, o Options) (err error) {
 	return op.restoreFrom(ctx, b)
 }
 
-// isCompleted reports whether the given plan has been completed on this node. It returns ErrMemberLost if the plan's data was put in place
-// and is now missing. It neither opens the backup nor writes anything.
-func (op *operation) isCompleted() (bool, error) {
-	if op.Plan.IsZero() || op.Local.DataDir == "" {
-		return false, nil
-	}
-	status, err := datadir.Inspect(op.layout())
-	if err != nil {
-		return false, err
-	}
-	pending := status.Pending
-	completed := status.Completed(op.Plan.String()) && (pending == nil || pending.Phase == datadir.Staged)
-	exchanged := pending != nil && pending.Kind == datadir.Restore && pending.Phase == datadir.Exchanged && pending.Plan == op.Plan.String()
-	if (completed || exchanged) && status.DB == "" {
-		return false, memberLostError(Member{Name: op.Local.Name, PeerURLs: op.Local.PeerURLs})
-	}
-	if !completed {
-		return false, nil
-	}
-	if last, _ := status.Undoable(); op.Local.Name != "" && op.Local.Name != last.Meta[metaName] {
-		return false, fmt.Errorf("%w: this data directory was restored as %s, not as %s. If that was a mistake, use --undo first",
-			ErrUnknownMember, last.Meta[metaName], op.Local.Name)
-	}
-	return true, checkRestoredWAL(status)
-}
-
-func (op *operation) showCompleted() {
-	op.linef("Plan %s has already been completed on this node. Nothing was changed.", op.Plan)
-}
-
-// confirm asks the user before the first change.
+// confirm asks the user before the first change. It fails if files have been removed while it waited.
 func (op *operation) confirm(ctx context.Context, question string) error {
 	err := op.Confirm(ctx, question)
+	if err == nil {
+		err = op.checkUnchanged()
+	}
 	op.confirmed = err == nil
 	return err
 }
@@ -178,6 +157,9 @@ func (op *operation) open(ctx context.Context) (err error) {
 	if op.local, err = readLocal(ctx, op.Worker, op.layout(), status); err != nil {
 		return op.close(err)
 	}
+	if op.local.hasStrayGuards() {
+		op.warnings([]notice{strayGuardsNotice(status.Guards)})
+	}
 	return nil
 }
 
@@ -193,10 +175,10 @@ func (op *operation) close(err error) error {
 	return explainNoSpace(err)
 }
 
-// mustStayStopped reports whether an undo has left the member without data, and this operation has not replaced that data. If the static
-// pods started, etcd could create an empty cluster.
+// mustStayStopped reports whether the member has been left without complete data, and this operation has not replaced that data. If the
+// service started, etcd could create an empty cluster.
 func (op *operation) mustStayStopped() bool {
-	return op.keepStopped || op.local.emptiedByUndo() && !op.exchanged
+	return op.keepStopped || (op.local.emptiedByUndo() || op.local.hasStrayGuards()) && !op.exchanged
 }
 
 // isExchanging reports whether an exchange has begun but has not been completed.
@@ -237,8 +219,10 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 	if err != nil {
 		return err
 	}
+	s.used = op.usedPlans()
+	s.usedBefore = s.used.read()
 	last := op.local.last()
-	resumable := last.Phase == datadir.Exchanging || last.Phase == datadir.Exchanged && op.local.DB != ""
+	resumable := last.Phase == datadir.Exchanging || last.Phase == datadir.Exchanged && op.local.holds(last.plan)
 	switch {
 	case resumable && op.Plan.IsZero() && last.fits(s.source, s.members):
 		return op.resume(ctx, last, b.file())
@@ -256,6 +240,9 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 			return err
 		}
 		op.linef("%s has already been restored from this backup. Nothing was changed.", last.Meta[metaName])
+		if len(s.members) > 1 {
+			op.linef("To create a new plan instead, run the command with --undo first.")
+		}
 		op.announce(last, b.file())
 		return nil
 	case op.Plan.IsZero():
@@ -265,7 +252,7 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 		s.running = s.running.expecting(s.members.clusterID(s.plan))
 	}
 	op.showPlan(b, s)
-	op.warnings(append(notices, s.notices()...))
+	op.warnings(slices.Concat(notices, s.notices(), s.replayNotices()))
 	op.linef("")
 	if err := s.refusal(); err != nil {
 		return err
@@ -287,13 +274,37 @@ func (op *operation) carryOut(ctx context.Context, b backup, s situation) error 
 	if err := op.checkStopped(); err != nil {
 		return err
 	}
+	asked := time.Now()
 	if err := op.confirm(ctx, fmt.Sprintf("Replace the data of %s with the backup?", s.self.Name)); err != nil {
 		return err
+	}
+	if time.Since(asked) > staleAfter {
+		if err := op.lookAgain(ctx, b, &s); err != nil {
+			return err
+		}
+		if s.hasJoined() || s.local.holds(s.plan) && len(s.local.Guards) == 0 {
+			return op.keepJoined(ctx, s.job(), b.file())
+		}
+		if err := s.refusal(); err != nil {
+			return err
+		}
 	}
 	if err := op.stage(ctx, b, s); err != nil {
 		return err
 	}
 	return op.install(ctx, s.job(), b.file())
+}
+
+// staleAfter is how long a confirmation may take before the checks are repeated. Any answer that a person types takes longer.
+const staleAfter = 50 * time.Millisecond
+
+// lookAgain updates the situation after the prompt, during which members may have been started or stopped.
+func (op *operation) lookAgain(ctx context.Context, b backup, s *situation) error {
+	if err := op.reload(ctx); err != nil {
+		return err
+	}
+	s.local = op.local
+	return op.look(ctx, b, s)
 }
 
 func unfinishedError(j job) error {

@@ -43,12 +43,13 @@ func interruptedAfterExchange(t *testing.T, s situation) Options {
 func TestInterruptedRestoreIsNotResumedWithoutItsData(t *testing.T) {
 	s := newSituation(t)
 	o := interruptedAfterExchange(t, s)
-	if completed, err := (&operation{Options: o}).isCompleted(); completed || err != nil {
+	if completed, err := (&operation{Options: o}).isCompleted(t.Context()); completed || err != nil {
 		t.Errorf("with the data: got completed %t, %v, want false and no error", completed, err)
 	}
 	if err := os.RemoveAll(filepath.Join(o.Local.DataDir, "member")); err != nil {
 		t.Fatal(err)
 	}
+	o.Worker.Path = "/bin/false"
 	if err := Run(t.Context(), o); !errors.Is(err, ErrMemberLost) {
 		t.Errorf("without the data: got %v, want %v", err, ErrMemberLost)
 	}

@@ -77,6 +77,8 @@ func (op *operation) showNode() {
 func (op *operation) showFailure(err error) {
 	switch {
 	case err == nil, errors.Is(err, ErrNotConfirmed): // that error says so itself
+	case !op.confirmed && op.canceled:
+		op.linef("Nothing else was changed on this node.")
 	case !op.confirmed:
 		op.linef("Nothing was changed on this node.")
 	case !op.exchanged:

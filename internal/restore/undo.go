@@ -1,7 +1,9 @@
 package restore
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -24,14 +26,20 @@ func Undo(ctx context.Context, o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("%s: %w", shell.Path(o.Local.DataDir), err)
 	}
+	last := op.local.last()
 	switch {
+	case target.Undone && op.local.hasStrayGuards():
+		return fmt.Errorf("%w: the restore with plan %s has already been undone", ErrNothingToUndo, target.plan)
 	case target.Undone:
 		op.linef("The restore with plan %s has already been undone on this node. Nothing was changed.", target.plan)
 		return nil
-	case target.Phase == datadir.Staged:
-		return op.cancel(ctx, target)
+	case target.Cancelable:
+		return op.undoUnfinished(ctx, target)
+	case last.Broken, target.KeptLost && last.Phase == datadir.Staged:
+		return cmp.Or(op.cancelBroken(ctx), keptLostError(target))
+	case target.KeptLost && (last.isRestore() || last.Phase == datadir.Finished):
+		return keptLostError(target)
 	}
-	last := op.local.last()
 	resuming := !last.isRestore() && last.Phase != datadir.Finished
 	if resuming && last.Phase != datadir.Staged {
 		op.linef("An earlier attempt to undo the restore with plan %s was interrupted.", target.plan)
@@ -62,7 +70,7 @@ func Undo(ctx context.Context, o Options) (err error) {
 func (l localData) undoTarget(plan Plan) (job, error) {
 	last := l.last()
 	// A canceled restore leaves no record, so repeating the command without a plan would undo the restore before it.
-	if _, hasEarlier := l.Undoable(); hasEarlier && plan.IsZero() && last.isRestore() && last.Phase == datadir.Staged {
+	if _, hasEarlier := l.Undoable(); hasEarlier && plan.IsZero() && last.isRestore() && last.Cancelable {
 		return job{}, fmt.Errorf("%w. Run the restore again to finish it, or cancel it with --undo --plan %s", ErrUnfinished, last.plan)
 	}
 	if plan.IsZero() || l.Pending != nil && last.plan == plan {
@@ -70,10 +78,12 @@ func (l localData) undoTarget(plan Plan) (job, error) {
 	} else if l.Pending != nil {
 		return job{}, unfinishedError(last)
 	}
+	// The same plan may have been restored twice, with a different one in between.
+	inEffect := l.Completed(plan.String()) && (l.Pending == nil || !last.isRestore())
 	var later *job
 	for _, j := range slices.Backward(l.jobs) {
 		switch {
-		case !j.isRestore():
+		case !j.isRestore(), j.Undone && inEffect:
 		case j.plan == plan && later != nil && !j.Undone:
 			return job{}, fmt.Errorf("%w: a later restore (plan %s) must be undone first", ErrNothingToUndo, later.plan)
 		case j.plan == plan:
@@ -82,24 +92,27 @@ func (l localData) undoTarget(plan Plan) (job, error) {
 			later = &j
 		}
 	}
-	return job{}, fmt.Errorf("%w: no matching restore is recorded in this data directory. Check --data-dir and --plan", ErrNothingToUndo)
+	return job{}, fmt.Errorf("%w: no matching restore is recorded in this data directory. Check --data-dir and --plan. "+
+		"If the journal has been removed, restore from a backup or from an etcd-drill/before-restore-* directory", ErrNothingToUndo)
 }
 
-// cancel undoes a restore that was interrupted before it changed the member's data.
-func (op *operation) cancel(ctx context.Context, j job) error {
-	op.linef("The restore with plan %s was interrupted before it changed the member's data.", j.plan)
+// keptLostError explains that a restore can no longer be undone.
+func keptLostError(j job) error {
+	return fmt.Errorf("%w in %s, so the restore with plan %s cannot be undone. If you moved that data, move it back. Otherwise, "+
+		"replace this member (see docs/cluster-down.md), or restore the cluster from a backup", ErrKeptDataLost, locate(j.Kept), j.plan)
+}
+
+// undoUnfinished undoes a restore that was interrupted before it had put its data in place.
+func (op *operation) undoUnfinished(ctx context.Context, j job) error {
+	op.linef("The restore with plan %s was interrupted before it had replaced the member's data.", j.plan)
 	if op.DryRun {
 		return nil
 	}
-	if err := op.confirm(ctx, "Cancel it?"); err != nil {
+	if err := op.cancel(ctx, j); err != nil {
 		return err
 	}
-	if err := op.dir.Abort(); err != nil {
-		return err
-	}
-	op.linef("The restore has been canceled.")
-	if service := op.service(); service != nil && !op.mustStayStopped() {
-		return service.Start(ctx)
+	if op.local.hasStrayGuards() {
+		return fmt.Errorf("%w. Replace this member (see docs/cluster-down.md), or restore it from a backup", ErrKeptDataLost)
 	}
 	return nil
 }
@@ -158,7 +171,12 @@ func (op *operation) stageUndo(ctx context.Context, j job) error {
 	if err := op.settle(ctx); err != nil {
 		return err
 	}
-	return op.dir.StageUndo(j.Meta)
+	err := op.dir.StageUndo(j.Meta)
+	if restored, _ := op.dir.Status().Undoable(); errors.Is(err, datadir.ErrIncomplete) {
+		j.Job = restored
+		return keptLostError(j)
+	}
+	return err
 }
 
 // installOld puts the old data in place, and then starts etcd or tells the user to.
@@ -166,7 +184,13 @@ func (op *operation) installOld(ctx context.Context) error {
 	if err := op.exchange(ctx); err != nil {
 		return err
 	}
-	hasData := op.dir.Status().DB != ""
+	status := op.dir.Status()
+	hasData := status.DB != ""
+	if !status.Pending.Empties && !hasData {
+		op.keepStopped = true
+		return errors.Join(fmt.Errorf("%w: it was removed from %s after it had been put back. Replace this member "+
+			"(see docs/cluster-down.md), or restore it from a backup", ErrKeptDataLost, shell.Path(op.Local.DataDir)), op.dir.Finish())
+	}
 	if hasData {
 		op.linef("The old data is back in place.")
 	} else {

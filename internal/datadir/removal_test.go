@@ -1,0 +1,141 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func removeMatches(t *testing.T, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		matches, err := filepath.Glob(pattern)
+		check(t, err)
+		for _, path := range matches {
+			check(t, os.RemoveAll(path))
+		}
+	}
+}
+
+// settle ends the pending job as the restore command does.
+func settle(t *testing.T, d *Dir, _ string) {
+	t.Helper()
+	switch pending := d.Status().Pending; {
+	case pending == nil:
+	case pending.Phase == Staged || pending.Broken:
+		check(t, d.Abort())
+	default:
+		check(t, d.Commit(t.Context()))
+		check(t, d.Finish())
+	}
+}
+
+// After every step of a job, some files are removed. The job must then be finished or canceled, and a new restore must succeed.
+func TestInterruptedJobCanBeEndedAfterARemoval(t *testing.T) {
+	for _, kind := range []string{"default", "no atomic exchange", "WAL elsewhere"} {
+		for jobName, do := range map[string]job{"restore": restore, "undo": undo} {
+			for _, pattern := range []string{"etcd-drill/incoming-*", "etcd-drill/before-*", "etcd-drill", "member", startGuardName} {
+				t.Run(kind+"/"+jobName+"/"+pattern, func(t *testing.T) {
+					t.Parallel()
+					for steps := 1; ; steps++ {
+						h := newHost(t, kind)
+						check(t, writeMember(h.Layout, "old"))
+						if jobName == "undo" {
+							h.run(t, restore, "new")
+						}
+						if !h.crashAfter(t, steps, do, "new") {
+							return
+						}
+						removeMatches(t, filepath.Join(h.DataDir, pattern))
+						h.run(t, settle, "")
+						if pattern != "member" && len(h.status(t).Guards) == 0 && !holds(t, h.Layout, "old") && !holds(t, h.Layout, "new") {
+							t.Fatalf("etcd could start on partial data after step %d:\n%s", steps, listing(t, h.root))
+						}
+						h.run(t, restore, "next")
+						wantData(t, h.Layout, "next")
+						if guards := h.status(t).Guards; len(guards) > 0 {
+							t.Fatalf("%v left behind after step %d", guards, steps)
+						}
+					}
+				})
+			}
+		}
+	}
+}
+
+func TestInterruptedRollbackKeepsTheOldData(t *testing.T) {
+	for steps := 1; ; steps++ {
+		h := newHost(t, "WAL elsewhere")
+		check(t, writeMember(h.Layout, "old"))
+		h.crashWhen(t, restore, func() bool { return h.status(t).DB != "" && exists(h.DataDir+"/member/snap/new.snap") })
+		removeMatches(t, h.WALDir+"/etcd-drill")
+		crashed := h.crashAfter(t, steps, settle, "")
+		h.run(t, settle, "")
+		wantData(t, h.Layout, "old")
+		if !crashed {
+			return
+		}
+	}
+}
+
+func TestAbortKeepsTheGuardsOfALostJournal(t *testing.T) {
+	h := newHost(t, "WAL elsewhere")
+	check(t, writeMember(h.Layout, "old"))
+	h.crashWhen(t, restore, func() bool { return h.status(t).DB == "" })
+	removeMatches(t, h.DataDir+"/etcd-drill/journal.json")
+	h.run(t, func(t *testing.T, d *Dir, plan string) { check(t, errors.Join(stage(t, d, plan), d.Abort())) }, "next")
+	if !exists(resolved(t, h.Layout).startGuard()) {
+		t.Error("etcd could start on a WAL without a database")
+	}
+}
+
+func TestFailedStartDoesNotDisplaceTheKeptDatabase(t *testing.T) {
+	h := newHost(t, "WAL elsewhere")
+	check(t, writeMember(h.Layout, "old"))
+	h.crashWhen(t, restore, func() bool { return h.status(t).DB == "" })
+	check(t, errors.Join(os.MkdirAll(filepath.Dir(h.DB()), 0o700), os.WriteFile(h.DB(), []byte("blank"), 0o600)))
+	h.run(t, restore, "new")
+	h.run(t, undo, "new")
+	wantData(t, h.Layout, "old")
+}
+
+func TestInterruptedJobRequiresItsWALDirectory(t *testing.T) {
+	h := newHost(t, "WAL elsewhere")
+	check(t, writeMember(h.Layout, "old"))
+	h.crashWhen(t, restore, func() bool { return h.status(t).DB == "" })
+	h.WALDir += "2"
+	h.run(t, func(t *testing.T, d *Dir, _ string) { wantError(t, d.Abort(), ErrLayout) }, "")
+}
+
+func TestUndoWorksAfterEtcdHasDeletedTheWALDirectory(t *testing.T) {
+	h := newHost(t, "WAL elsewhere")
+	check(t, writeMember(h.Layout, "old"))
+	h.run(t, restore, "new")
+	check(t, os.RemoveAll(h.WALDir))
+	h.run(t, undo, "new")
+	wantData(t, h.Layout, "old")
+}
+
+// Earlier releases kept a separate WAL in the WAL directory. Their jobs can be finished and undone, wherever they were interrupted.
+func TestWALThatWasKeptInTheWALDirectory(t *testing.T) {
+	for steps, crashed := 1, true; crashed; steps++ {
+		h := newHost(t, "WAL elsewhere")
+		check(t, writeMember(h.Layout, "old"))
+		crashed = h.crashAfter(t, steps, restore, "new")
+		kept, err := filepath.Glob(h.DataDir + "/etcd-drill/before-*/wal")
+		check(t, err)
+		for _, dir := range kept {
+			earlier := resolved(t, h.Layout).walSlot(filepath.Base(filepath.Dir(dir)))
+			check(t, errors.Join(os.MkdirAll(filepath.Dir(earlier), 0o700), os.Rename(dir, earlier)))
+		}
+		h.run(t, restore, "new")
+		wantData(t, h.status(t).History[0].Kept, "old")
+		h.run(t, undo, "new")
+		wantData(t, h.Layout, "old")
+		if all := listing(t, h.WALDir); strings.Contains(all, keptPrefix) {
+			t.Fatalf("after step %d, data is still kept in the WAL directory:\n%s", steps, all)
+		}
+	}
+}
