@@ -93,6 +93,9 @@ func (s situation) withoutUnusedRestores() situation {
 
 // isUnused reports whether the data that a job restored is known never to have been part of a quorum.
 func (s situation) isUnused(j job, all []job) bool {
+	if j.isRestore() && j.Phase == datadir.Staged {
+		return true
+	}
 	if own, found := s.running.at(s.self.PeerURLs); found && own.cluster == j.clusterID() {
 		return own.neverHadQuorum()
 	}

@@ -114,3 +114,13 @@ func TestInterruptionReportsWhatChanged(t *testing.T) {
 		messages[log.String()] = true
 	}
 }
+
+func TestEarlierPlanReplacesARestoreThatWasOnlyStaged(t *testing.T) {
+	s := newSituation(t)
+	s.record(datadir.Restore, recovery.Source{})
+	s.local.jobs[0].Phase = datadir.Staged
+	s.plan = newPlan(s.source, s.members, s.plan.revision-1000)
+	if err := s.refusal(); err != nil {
+		t.Error(err)
+	}
+}
