@@ -23,7 +23,8 @@ type (
 	//	Tally         the number of Acknowledged, Refused and Unknown writes
 	//	Compared      the number of Revisions, Keys, Leases and Members that were compared
 	//	Hazards       risks that do not affect the outcome
-	//	Claims        the status of each check
+	//	Claims        a description of each check
+	//	Checks        the State of each required Check for each Subject: "passed", "failed", "waived" or "not-run"
 	Verdict = verify.Verdict
 
 	// Outcome summarizes a Verdict: Intact (PASSED), Damaged (FAILED) or Inconclusive (NO VERDICT).

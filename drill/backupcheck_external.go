@@ -95,12 +95,12 @@ func (c *backupCheck) compareRunningClusters(ctx context.Context) (err error) {
 		}
 		withKeyList := backup
 		withKeyList.List = c.drill.folder.ChangedKeys()
-		if c.difference, err = c.comparisonCluster.ChangesSince(ctx, withKeyList); err != nil {
+		if c.difference, err = c.comparisonCluster.ChangesSince(collecting(ctx, "comparison"), withKeyList); err != nil {
 			return err
 		}
 	}
 	if c.restoredCluster != nil {
-		changes, err := c.restoredCluster.ChangesSince(ctx, backup)
+		changes, err := c.restoredCluster.ChangesSince(collecting(ctx, "deleted keys"), backup)
 		if err != nil {
 			return err
 		}

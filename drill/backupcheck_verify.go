@@ -20,13 +20,14 @@ const (
 func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err error) {
 	d := c.drill
 	rec := c.recovery
-	evidence := rec.evidence(c.identity())
+	evidence := rec.evidence(d.required, c.identity())
 	evidence.Witness = verify.BySource
 	if rec.runbook != nil {
 		evidence.Roster = nil // an external restore chooses its own members
 	}
 	if c.skipsHistory() {
 		evidence.CrashTestSkipped = "the backup is too large, so etcd-drill did not run the workload on the restored cluster or re-read its data"
+		evidence.Required = evidence.Required.Waive(verify.TooLarge, verify.CheckCrashTest)
 	}
 	read := d.restoreReading(rec)
 	read.extent = c.extent
@@ -34,7 +35,10 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 		read.readBackup = c.extraction.wait
 	}
 	read.concurrentTask = func(ctx context.Context) error {
-		evidence.Living = c.origin.HashesAt(ctx, c.source.RestorePoint)
+		if c.origin != nil {
+			evidence.Living = c.origin.HashesAt(collecting(ctx, "running cluster"), c.source.RestorePoint)
+			evidence.Required = forRunningCluster(evidence.Required, c.origin, evidence.Living)
+		}
 		return nil
 	}
 	if c.contents, err = read.readInto(ctx, &evidence); err != nil {

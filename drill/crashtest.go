@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/history"
 	"github.com/etcd-drill/etcd-drill/internal/load"
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -41,7 +42,7 @@ type crashTest struct {
 // runCrashTest runs the crash test if the verdict is intact so far, and updates the verdict. The test modifies the cluster, so it must come
 // after everything else has been read. It requires members that the drill started itself.
 func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
-	if s.verdict.Outcome != verify.Intact {
+	if verify.SoFar(s.verdict) != verify.Intact {
 		return nil
 	}
 	d := s.drill
@@ -81,6 +82,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.Runbook = ""
 	d.spec.UserBackup = nil
 	d.policy = policy{}
+	d.required = spec.Required(spec.CrashTest, d.spec, false)
 	d.opts.Notify = nil // the parent's events describe the progress
 	d.opts.Folder = string(parent.folder.CrashTest())
 	d.originalEtcd = parent.restoreEtcd
@@ -109,7 +111,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 		return err
 	}
 	healed := Healed{Cluster: c.cluster}
-	if healed.base, err = d.reader().Base(ctx, c.cluster.Members()[0]); err != nil {
+	if healed.base, err = d.reader().Base(collecting(ctx, "base"), c.cluster.Members()[0]); err != nil {
 		return err
 	}
 	if c.workload, err = d.StartLoad(ctx, c.cluster, load.Mixed); err != nil {
@@ -147,7 +149,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	uncompacted, err := collect.Uncompacted(ctx, c.cluster, healed.base.Revision)
+	uncompacted, err := collect.Uncompacted(collecting(ctx, "compaction"), c.cluster, healed.base.Revision)
 	if err != nil {
 		return err
 	}
@@ -183,6 +185,7 @@ func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.
 	if err := group.Wait(); err != nil {
 		return nil, err
 	}
+	c.workload.waitForReaders(ctx)
 	c.workload.running.WaitForWatches(ctx)
 	killLockHolder := c.workload.running.Hold(ctx)
 	killLockHolder() // leave an abandoned lock behind
@@ -264,7 +267,7 @@ func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Us
 			}
 		})
 	}
-	probed := c.workload.running.RunProbes(ctx, client, m.Name(), probes...)
+	probed := c.workload.running.RunProbes(collecting(ctx, "probes"), client, m.Name(), probes...)
 	result := verify.Use{Done: probed.Completed, Breaches: probed.Violations}
 	if probed.Err != nil {
 		result.Undone = probed.Err.Error()

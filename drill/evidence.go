@@ -52,7 +52,7 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 		r.reader.SourceRead = sourceRead
 	}
 	group.Go(func() (err error) {
-		evidence.Restored, err = r.reader.Members(ctx, r.cluster, r.at, r.extent)
+		evidence.Restored, err = r.reader.Members(collecting(ctx, "members"), r.cluster, r.at, r.extent)
 		if err == nil && r.afterMembers != nil {
 			err = r.afterMembers()
 		}
@@ -60,7 +60,7 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	})
 	if evidence.Source != nil {
 		group.Go(func() (err error) {
-			if contents, err = r.readBackup(ctx, r.backup, evidence.Source); err == nil {
+			if contents, err = r.readBackup(collecting(ctx, "backup"), r.backup, evidence.Source); err == nil {
 				close(sourceRead)
 			}
 			return err
@@ -90,12 +90,11 @@ func storeAndJudge(dir artifacts.Folder, events *artifacts.Events, evidence veri
 	if err != nil {
 		return verdict, err
 	}
-	return verdict, events.Emit(EventJudged, "%s", verdict.Outcome)
+	return verdict, events.Emit(EventJudged, "%s", verify.SoFar(verdict))
 }
 
 // judge completes the evidence with the facts that the drill has tracked, stores it and judges it.
 func (d *Drill) judge(evidence verify.Evidence, workloadLedger Ledger) (_ verify.Verdict, err error) {
-	evidence.Ran = d.versions
 	started := d.events.At(EventStarted)
 	if elected := d.events.At(EventElected); !started.IsZero() && elected.After(started) {
 		evidence.Leaderless = elected.Sub(started)
@@ -106,10 +105,14 @@ func (d *Drill) judge(evidence verify.Evidence, workloadLedger Ledger) (_ verify
 			evidence.CrashTestSkipped = "etcd-drill only read the cluster, so it did not put the members under load or kill them"
 		}
 	}
-	if checkClients := d.ledgerOrLast(workloadLedger).checkClients; checkClients != nil {
-		if evidence.Clients, err = checkClients(); err != nil {
+	written := d.ledgerOrLast(workloadLedger)
+	if written.checkClients != nil {
+		if evidence.Clients, err = written.checkClients(); err != nil {
 			return verify.Verdict{}, err
 		}
+	}
+	if written.readersOptional {
+		evidence.Required = evidence.Required.Waive(verify.NoReaders, verify.CheckClients)
 	}
 	return storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir())
 }
@@ -150,15 +153,19 @@ func (r Recovery) readAt() collect.ReadPoint {
 func (d *Drill) readStates(ctx context.Context, r Recovery, evidence *verify.Evidence) {
 	if r.runbook != nil && (r.runbook.ReadOnly || r.runbook.Deleted != 0) {
 		evidence.Source.State = nil
+		if r.runbook.Deleted != 0 {
+			evidence.Required = evidence.Required.Waive(verify.KeysDeleted, verify.CheckState, verify.CheckMemberList)
+		}
 	} else {
-		d.reader().States(ctx, r.Restored.Cluster, evidence.Restored, d.events.At(EventRestored))
+		d.reader().States(collecting(ctx, "states"), r.Restored.Cluster, evidence.Restored, d.events.At(EventRestored))
 	}
-	d.versions = append(d.versions, collect.Versions(ctx, r.Restored.Cluster, r.Plan.Version)...)
+	d.readVersions(ctx, r.Restored.Cluster, r.Plan.Version, evidence)
 }
 
 // evidence returns the evidence of a restore that is known before anything is read.
-func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
+func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify.Evidence {
 	evidence := verify.Evidence{
+		Required: forRecovery(required, r),
 		Members:  len(r.Plan.Members) + len(r.Plan.Joining),
 		Canary:   r.Restored.Canary,
 		Identity: ids,
@@ -179,7 +186,7 @@ func (r Recovery) evidence(ids verify.Identity) verify.Evidence {
 // drill really tested a disaster: the run is inconclusive unless writes were in flight during the outage and, if the backup was taken
 // before the fault, at least one write was lost.
 func (d *Drill) outageRestoreEvidence(r Recovery) verify.Evidence {
-	evidence := r.evidence(r.identityAfterOutage())
+	evidence := r.evidence(d.required, r.identityAfterOutage())
 	evidence.Outage = r.Outage.evidence()
 	evidence.Demands = verify.Demands{
 		QuorumLoss:     true,

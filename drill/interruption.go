@@ -37,15 +37,21 @@ func (w *interruption) run(ctx context.Context) (err error) {
 	}
 	defer func() { err = errors.Join(err, w.finder.Close()) }()
 	var results []verify.Interruption
+	var points []string
 	for _, size := range w.clusterSizes() {
 		result, err := w.interruptRecovery(ctx, size)
 		if err != nil {
 			return err
 		}
+		result.Members = size
 		results = append(results, result)
+		_, total := w.finder.Progress()
+		for i := range int(total) {
+			points = append(points, verify.InterruptionPoint(size, i))
+		}
 	}
 	w.results = results
-	if w.verdict, err = d.folder.RecordInterruptions(results); err != nil {
+	if w.verdict, err = d.folder.RecordInterruptions(d.required.For(points, verify.CheckInterruptions), results); err != nil {
 		return err
 	}
 	return d.events.Emit(EventJudged, "%s", w.verdict.Outcome)
@@ -151,7 +157,7 @@ func (w *interruption) interruptRecovery(ctx context.Context, size int) (verify.
 		return fmt.Sprintf("%d of %d interruption points tested", done, total)
 	})
 	defer d.opts.Progress(nil)
-	return w.finder.Find(ctx, lanes...)
+	return w.finder.Find(collecting(ctx, "interruptions"), lanes...)
 }
 
 // newLanes returns the recovery for each lane. They are prepared in parallel, because that may involve starting a cluster.

@@ -26,13 +26,19 @@ func (k *kubernetesRehearsal) run(ctx context.Context) error {
 	if err := k.restoreUnderAPIServer(ctx); err != nil {
 		return err
 	}
-	evidence := k.recovery.evidence(k.recovery.identityAfterOutage())
+	return k.verifyData(ctx)
+}
+
+// verifyData compares the restored members with the backup, and runs the checks that follow.
+func (k *kubernetesRehearsal) verifyData(ctx context.Context) error {
+	evidence := k.recovery.evidence(k.drill.required, k.recovery.identityAfterOutage())
 	evidence.Witness = verify.BySource
 	_, err := k.drill.restoreReading(k.recovery).readInto(ctx, &evidence)
 	if err != nil {
 		return err
 	}
 	evidence.Source.State = nil // the kube-apiserver may have changed leases since the restore
+	k.drill.readVersions(ctx, k.recovery.Restored.Cluster, k.recovery.Plan.Version, &evidence)
 	if k.verdict, err = k.drill.judge(evidence, Ledger{}); err != nil {
 		return err
 	}
@@ -72,7 +78,7 @@ func (k *kubernetesRehearsal) restoreUnderAPIServer(ctx context.Context) (err er
 	if err := k.failAndRestore(ctx, cluster); err != nil {
 		return err
 	}
-	if k.apiServer, err = server.Judge(ctx, k.recovery.Restored.Cluster); err != nil {
+	if k.apiServer, err = server.Judge(collecting(ctx, "kubernetes"), k.recovery.Restored.Cluster); err != nil {
 		return err
 	}
 	return errors.Join(server.Stop(), d.events.Emit(EventKubernetesAnswered, "%s", count(k.apiServer.Objects, "object")))

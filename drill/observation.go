@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/observe"
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
@@ -75,6 +76,7 @@ type Observed struct {
 //	Ready ── external backup, outage and recovery ── Verdict ── Close
 type Observation struct {
 	config     Observed
+	required   verify.Required // the checks that the observation must pass
 	runID      string
 	folder     artifacts.Folder
 	events     *artifacts.Events
@@ -110,6 +112,7 @@ func Observe(ctx context.Context, config Observed) (*Observation, error) {
 	}
 	o := &Observation{
 		config:    config,
+		required:  spec.Required(spec.Observation, Spec{}, false),
 		runID:     cmp.Or(config.RunID, harness.NewRunID()),
 		digestKey: make([]byte, digestKeySize),
 		ready:     make(chan struct{}),

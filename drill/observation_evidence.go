@@ -49,6 +49,7 @@ func (o *Observation) readRecovered(ctx context.Context, result *conclusion, fin
 	located := result.located
 	cluster := o.withPrefix(ctx, located.Cluster)
 	evidence := verify.Evidence{
+		Required: forMembers(o.required, cluster),
 		Members:  listedVoters(located.Restored),
 		Canary:   verify.Canary{Key: ledger.Key(readiness.CanaryKey(o.runID)), Acknowledged: true, Revision: state.First.Revision},
 		Identity: o.identity(state.Reference.List, state.Replaced),
@@ -56,7 +57,7 @@ func (o *Observation) readRecovered(ctx context.Context, result *conclusion, fin
 		Demands:  verify.Demands{NoLoss: !state.Replaced},
 	}
 	// If the members have diverged, or if this attempt is final, continue: the verdict reports the members that lack the first write.
-	evidence.Canary.SeenBy, err = readiness.WaitReplicated(ctx, cluster, evidence.Canary, confirmTimeout)
+	evidence.Canary.SeenBy, err = readiness.WaitReplicated(collecting(ctx, "first write"), cluster, evidence.Canary, confirmTimeout)
 	if err != nil && !final && !errors.Is(err, harness.ErrDiverged) {
 		return err
 	}

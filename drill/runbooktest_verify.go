@@ -87,13 +87,13 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	if _, err := read.readInto(ctx, &evidence); err != nil {
 		return verify.Verdict{}, err
 	}
-	d.reader().States(ctx, cluster, evidence.Restored, d.events.At(EventHandedOver))
-	d.versions = append(d.versions, collect.Versions(ctx, cluster, "")...)
+	d.reader().States(collecting(ctx, "states"), cluster, evidence.Restored, d.events.At(EventHandedOver))
+	d.readVersions(ctx, cluster, "", &evidence)
 	if running := d.scriptProcesses(ctx); len(running) > 0 {
 		rec.runbook.Warnings = append(rec.runbook.Warnings,
 			"your scripts left non-etcd processes running (etcd-drill stops them during cleanup): "+strings.Join(running, ", "))
 	}
-	if err := d.reader().Origin(ctx, newest, &evidence, bumped); err != nil {
+	if err := d.reader().Origin(collecting(ctx, "origin"), newest, &evidence, bumped); err != nil {
 		return verify.Verdict{}, fmt.Errorf("find the restored revision: %w", err)
 	}
 	if evidence.Source != nil && evidence.Source.BumpedTo > 0 {

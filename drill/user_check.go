@@ -47,11 +47,11 @@ func (s *runState) runUserCheck(ctx context.Context) {
 	if s.drill.opts.Verify == nil {
 		return
 	}
-	if s.verdict.Outcome != verify.Intact {
+	if verify.SoFar(s.verdict) != verify.Intact {
 		s.userCheck = &report.OwnCheck{Undecided: "the check did not run because the data verification did not pass"}
 		return
 	}
-	s.userCheck = s.drill.callUserCheck(ctx, s.recovery.Restored.Cluster)
+	s.userCheck = s.drill.callUserCheck(collecting(ctx, "own check"), s.recovery.Restored.Cluster)
 }
 
 // callUserCheck calls Options.Verify with its timeout, and converts the error that it returns to a result for the report.

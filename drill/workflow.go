@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -20,19 +21,23 @@ type workflow interface {
 	judge(ctx context.Context, runErr error) error
 	// report describes the run as far as it got.
 	report(runErr error) Report
+	// recordSupplements adds the checks in the run's report that do not describe the data to the evidence.
+	recordSupplements(Report) error
 }
 
-// newWorkflow returns the workflow that the drill's spec selects.
+// newWorkflow returns the workflow that the drill's spec selects, and declares its required checks.
 func newWorkflow(d *Drill) workflow {
 	state := runState{drill: d}
-	switch {
-	case d.spec.UserBackup != nil:
+	kind := spec.WorkflowOf(d.spec)
+	d.required = spec.Required(kind, d.spec, d.opts.Verify != nil)
+	switch kind {
+	case spec.BackupCheck:
 		return &backupCheck{runState: state}
-	case d.spec.Kubernetes != nil:
+	case spec.KubernetesRehearsal:
 		return &kubernetesRehearsal{runState: state}
-	case d.spec.Interrupt != "":
+	case spec.InterruptionTest:
 		return &interruption{runState: state}
-	case d.spec.Runbook != "":
+	case spec.RunbookTest:
 		return &runbookTest{runState: state}
 	}
 	return &rehearsal{runState: state}

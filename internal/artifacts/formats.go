@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -15,11 +16,14 @@ const (
 	firstFormat  = 1 // written by commit 0efc070, without a format number
 	secondFormat = 2 // written by commit c787beb, without a format number
 	thirdFormat  = 3 // the last format without incidents
+	fifthFormat  = 5 // the first format with required checks and an inventory
 )
 
 // storedEvidence is the content of evidence.json, including the fields that exist only in the first format.
 type storedEvidence struct {
 	verify.Evidence
+	// Inventory lists what was stored. It is nil before format 5.
+	Inventory *inventory `json:"inventory,omitempty"`
 	// Reborn is called newCluster in later formats.
 	Reborn []verify.Member `json:"reborn,omitempty"`
 	// Freshness is part of report.json in later formats.
@@ -31,8 +35,11 @@ type storedEvidence struct {
 
 // WriteEvidence writes evidence.json in the current format.
 func (f Folder) WriteEvidence(ev verify.Evidence) error {
-	ev.Format = verify.Format
-	return WriteJSON(f.Evidence(), ev)
+	stored, err := f.withInventory(ev)
+	if err != nil {
+		return err
+	}
+	return WriteJSON(f.Evidence(), stored)
 }
 
 // readEvidence reads evidence.json in any supported format. The error wraps errNoEvidence if the run has a report but no evidence.
@@ -41,7 +48,7 @@ func (f Folder) readEvidence() (storedEvidence, error) {
 	err := ReadJSON(f.Evidence(), &ev)
 	missing := errors.Is(err, fs.ErrNotExist)
 	switch {
-	case missing && exists(f.Interrupted()): // up to format 3, an interrupted restore has no evidence.json
+	case missing && f.hasOldInterruptions(): // up to format 3, an interrupted restore has no evidence.json
 		ev.Format = thirdFormat
 		ev.Interrupted = true
 	case missing && exists(f.report()):
@@ -53,6 +60,9 @@ func (f Folder) readEvidence() (storedEvidence, error) {
 	case ev.Format > verify.Format:
 		return ev, fmt.Errorf("%s was written by a newer etcd-drill (evidence format %d, this version supports up to %d). Upgrade etcd-drill",
 			f, ev.Format, verify.Format)
+	case ev.Format >= fifthFormat || ev.Required != nil || ev.Inventory != nil || f.hasCheckResults():
+		ev.Format = max(ev.Format, fifthFormat) // losing the format number must not select the rules of an earlier format
+		return ev, f.findLost(&ev)
 	case ev.Format == 0 && ev.Restored == nil: // of the two unnumbered formats, only the second has the field newCluster
 		ev.Format = firstFormat
 		ev.Restored = ev.Reborn
@@ -63,6 +73,21 @@ func (f Folder) readEvidence() (storedEvidence, error) {
 		ev.Format = secondFormat
 	}
 	return ev, nil
+}
+
+// hasOldInterruptions reports whether the run has the results of an interrupted restore in a format before 5.
+func (f Folder) hasOldInterruptions() bool {
+	var interruptions []verify.Interruption
+	if err := ReadJSON(f.Interrupted(), &interruptions); err != nil {
+		return !errors.Is(err, fs.ErrNotExist) // reading the file again reports the error
+	}
+	return !f.hasCheckResults() && !slices.ContainsFunc(interruptions, func(i verify.Interruption) bool { return i.Members != 0 })
+}
+
+// hasCheckResults reports whether the stored verdict has results of required checks, which shows that the run is in format 5 or later.
+func (f Folder) hasCheckResults() bool {
+	var verdict verify.Verdict
+	return ReadJSON(f.verdict(), &verdict) == nil && len(verdict.Checks) > 0
 }
 
 // copyFreshness copies the backup's canary key and time, which the first format stores in the evidence, to the report.

@@ -93,20 +93,35 @@ func (f Folder) RecordCrashTest(before, crashTest verify.Verdict, spillDir strin
 }
 
 // RecordInterruptions stores the results of an interrupted restore as the run's evidence, then computes and stores the verdict.
-func (f Folder) RecordInterruptions(interruptions []verify.Interruption) (verify.Verdict, error) {
+func (f Folder) RecordInterruptions(required verify.Required, interruptions []verify.Interruption) (verify.Verdict, error) {
 	if err := WriteJSON(f.Interrupted(), interruptions); err != nil {
 		return verify.Verdict{}, err
 	}
-	return f.updateEvidence(verify.Evidence{Interrupted: true}, "")
+	return f.updateEvidence(verify.Evidence{Required: required, Interrupted: true}, "")
+}
+
+// RecordSupplements adds the supplements to the stored evidence, then computes and stores the new verdict. before is the latest verdict.
+func (f Folder) RecordSupplements(before verify.Verdict, supplements verify.Supplements) (verify.Verdict, error) {
+	stored, err := f.readEvidence()
+	if err != nil {
+		return verify.Verdict{}, err
+	}
+	stored.Supplements = supplements
+	stored.Required = stored.Required.For(supplements.GroupNames(), verify.CheckKubernetes)
+	verdict := verify.AddSupplements(stored.Evidence, before)
+	return verdict, errors.Join(f.replaceEvidence(stored.Evidence), f.writeVerdict(verdict))
 }
 
 // replaceEvidence replaces evidence.json atomically.
 func (f Folder) replaceEvidence(ev verify.Evidence) error {
-	ev.Format = verify.Format
+	stored, err := f.withInventory(ev)
+	if err != nil {
+		return err
+	}
 	return writeAtomically(f.Evidence(), func(w io.Writer) error {
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
-		return encoder.Encode(ev)
+		return encoder.Encode(stored)
 	})
 }
 
@@ -125,8 +140,8 @@ func (f Folder) writeVerdict(verdict verify.Verdict) error {
 	return WriteJSON(f.verdict(), verify.WithArrays(verdict))
 }
 
-// IsIntact reports whether the run has a stored verdict whose outcome is intact.
+// IsIntact reports whether the run has a stored verdict whose outcome is intact, apart from a crash test that did not finish.
 func (f Folder) IsIntact() bool {
 	var verdict verify.Verdict
-	return ReadJSON(f.verdict(), &verdict) == nil && verdict.Outcome == verify.Intact
+	return ReadJSON(f.verdict(), &verdict) == nil && verify.SoFar(verdict) == verify.Intact
 }

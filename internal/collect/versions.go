@@ -3,25 +3,48 @@ package collect
 import (
 	"context"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Versions returns the etcd version that each member reports. The requested argument is the version that the members were supposed to run,
-// or "" if it is unknown. Members that do not respond are omitted, because other checks report them.
-func Versions(ctx context.Context, cluster *harness.Cluster, requested string) (versions []verify.MemberVersion) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
-	defer cancel()
-	for _, m := range cluster.Members() {
-		if health, err := m.Health(ctx); err == nil {
-			versions = append(versions, verify.MemberVersion{
-				Member:    m.NodeName(),
-				Version:   health.Version,
-				Requested: strings.TrimPrefix(requested, "v"),
+// versionPatience is how long a member that has already responded to other requests may take to report its version.
+const versionPatience = time.Minute
+
+// Versions returns an entry for every member, with the etcd version that it reports or the reason why it did not. The requested argument
+// is the version that the members were supposed to run, or "" if it is unknown.
+func Versions(ctx context.Context, cluster *harness.Cluster, requested string) []verify.MemberVersion {
+	versions := make([]verify.MemberVersion, cluster.Size())
+	var wg sync.WaitGroup
+	for i, m := range cluster.Members() {
+		wg.Go(func() {
+			versions[i] = verify.MemberVersion{Member: m.NodeName(), Requested: strings.TrimPrefix(requested, "v")}
+			request := await.Request{Name: "the version of " + m.Name(), Patience: versionPatience}
+			health, err := await.Get(ctx, request, func(ctx context.Context) (harness.Health, error) {
+				health, err := m.Health(ctx)
+				if err != nil && hasExited(ctx, m) {
+					err = await.Permanent(err)
+				}
+				return health, err
 			})
-		}
+			if err != nil {
+				versions[i].Unread = err.Error()
+				return
+			}
+			versions[i].Version = health.Version
+		})
 	}
+	wg.Wait()
 	return versions
+}
+
+// hasExited reports whether the member's process is known to have exited.
+func hasExited(ctx context.Context, m *harness.Member) bool {
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+	_, err := m.Wait(ctx)
+	return err == nil
 }

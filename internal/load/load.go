@@ -16,6 +16,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 const (
@@ -120,6 +121,28 @@ func (l *Load) WaitForWatches(ctx context.Context) {
 	if l.readers != nil {
 		l.readers.waitForWatches(ctx)
 	}
+}
+
+// WaitForReaders waits until the readers and watchers have recorded enough responses to check, however short the workload is. It gives up
+// if they get none or the writers stop. The verdict then shows that there was nothing to check.
+func (l *Load) WaitForReaders(ctx context.Context) {
+	if l.readers == nil {
+		return
+	}
+	// Some reads cannot be checked because they depend on writes with an unknown outcome, so one is not enough.
+	const minReads = 4 * readBatchSize
+	condition := await.Condition{Name: "reads and watch events", Interval: 20 * time.Millisecond, Timeout: await.DefaultPatience}
+	_ = await.Until(ctx, condition, func(context.Context) error {
+		select {
+		case <-l.drained:
+			return nil
+		default:
+		}
+		if reads, events := l.recorder.readCount.Load(), l.recorder.eventCount.Load(); reads < minReads || events == 0 {
+			return fmt.Errorf("%d reads and %d events so far", reads, events)
+		}
+		return nil
+	})
 }
 
 // PauseWrites waits until the workers' in-flight writes have returned, and blocks further writes until resume is called. Reads and watches

@@ -45,12 +45,16 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	var limited *clientv3.Client
+	var loginErr error
 	if m.Limited.User != "" {
 		if err := createLimitedUser(ctx, client, m.Limited); err != nil {
 			return fmt.Errorf("create user %s: %w", m.Limited.User, err)
 		}
-		// A login can time out on a busy machine, which only skips the requests that need it.
-		if limited, err = member.Dial(ctx, func(a *harness.Access) { a.Login = m.Limited }); err == nil {
+		login := await.Request{Name: "the login of user " + m.Limited.User}
+		limited, loginErr = await.Get(ctx, login, func(context.Context) (*clientv3.Client, error) {
+			return member.Dial(ctx, func(a *harness.Access) { a.Login = m.Limited })
+		})
+		if loginErr == nil {
 			defer limited.Close() //nolint:errcheck // all requests have completed by then
 		}
 	}
@@ -68,15 +72,37 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 			return fmt.Errorf("send %s: no conclusive response from %s", r.name, member.Name())
 		}
 	}
-	for _, r := range forbiddenWhileOutOfSpace() {
-		if limited != nil {
-			observer.try(ctx, limited, member.Name(), r)
-		}
+	switch {
+	case loginErr != nil:
+		observer.recordPermissions(0, loginErr)
+	case limited != nil:
+		observer.tryForbidden(ctx, limited, member.Name(), forbiddenWhileOutOfSpace())
 	}
 	if err := setAlarm(pb.AlarmRequest_DEACTIVATE); err != nil {
 		return fmt.Errorf("disarm alarm: %w", err)
 	}
 	return nil
+}
+
+// errInconclusive indicates that etcd neither accepted nor rejected a request, for example because it timed out.
+var errInconclusive = errors.New("no conclusive response")
+
+// tryForbidden sends each request until it gets a conclusive response, and records the result for Permissions. The requests change nothing
+// even if etcd accepts them, so they are safe to repeat.
+func (o *Observer) tryForbidden(ctx context.Context, client *clientv3.Client, member string, requests []testRequest) {
+	for _, r := range requests {
+		err := await.Retry(ctx, await.Request{Name: member + " to deny " + r.name}, func(ctx context.Context) error {
+			if !o.try(ctx, client, member, r) {
+				return errInconclusive
+			}
+			return nil
+		})
+		if err != nil {
+			o.recordPermissions(0, err)
+			return
+		}
+		o.recordPermissions(1, nil)
+	}
 }
 
 // Misbehave starts clients that send invalid requests, keep idle watches open and poll a lease on every member, even while members fail.

@@ -1,6 +1,7 @@
 package load
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -17,8 +18,10 @@ const maxPerKind = 5
 type Observer struct {
 	rejected atomic.Int64 // number of invalid requests that were rejected as they should be
 
-	mu   sync.Mutex
-	seen verify.Observations
+	mu             sync.Mutex
+	seen           verify.Observations
+	permissions    int64 // number of forbidden requests that got a conclusive response
+	permissionsErr error // why the others did not
 }
 
 // Observations returns the failures so far.
@@ -30,6 +33,20 @@ func (o *Observer) Observations() verify.Observations {
 
 // Rejected returns the number of invalid requests that were rejected with the expected error.
 func (o *Observer) Rejected() int64 { return o.rejected.Load() }
+
+// Permissions returns the number of forbidden requests that CheckOutOfSpace has tested, and the reason why it could not test the others.
+func (o *Observer) Permissions() (tested int64, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.permissions, o.permissionsErr
+}
+
+func (o *Observer) recordPermissions(tested int64, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.permissions += tested
+	o.permissionsErr = errors.Join(o.permissionsErr, err)
+}
 
 // report records a violation, unless it is a duplicate. The member's name is prepended to the message as its subject.
 func (o *Observer) report(kind verify.Kind, member, format string, args ...any) {

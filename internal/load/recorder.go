@@ -23,6 +23,8 @@ type Recorder struct {
 	sharedStates    keyStates
 	latestRevision  atomic.Int64 // highest revision that any client has seen
 	latestSharedPut atomic.Int64 // highest revision of an acknowledged put of a shared key
+	readCount       atomic.Int64 // number of recorded reads
+	eventCount      atomic.Int64 // number of recorded watch events
 
 	mu          sync.Mutex
 	baseline    ledger.InitialState
@@ -156,6 +158,7 @@ func (r *Recorder) recordRead(read ledger.Read, header *pb.ResponseHeader, resp 
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.reads.Add(read)
+	r.readCount.Add(1)
 }
 
 func (r *Recorder) recordEvent(event ledger.WatchEvent) {
@@ -163,6 +166,7 @@ func (r *Recorder) recordEvent(event ledger.WatchEvent) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.events.Add(event)
+	r.eventCount.Add(1)
 }
 
 // recordWatch records the summary of a finished watch.

@@ -25,6 +25,15 @@ func checkQuestion(name string) string {
 		"canary":      "Does the recovered cluster accept a new write and replicate it?",
 		"use":         "Does the recovered cluster keep new writes after all members crash?",
 		"interrupted": "Is it safe to start etcd after an interrupted restore?",
+
+		"member-list":      "Does every member list exactly the planned members?",
+		"invalid-requests": "Did etcd reject invalid requests?",
+		"permissions":      "Did etcd deny requests that a user's roles do not allow?",
+		"probes":           "Do leases, locks and compaction work on the recovered cluster?",
+		"kubernetes":       "Can a kube-apiserver read the objects?",
+		"own-check":        "Did your own check pass?",
+		"v2-keys":          "Is the backup free of v2 API keys, which a restore drops?",
+		"same-cluster":     "Is the backup from the cluster that it was compared with?",
 	}
 	return cmp.Or(questions[name], name)
 }

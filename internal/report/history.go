@@ -99,6 +99,8 @@ func (r Report) whyNotPassed() string {
 			reasons = append(reasons, r.APIServer.answer().Text)
 		case r.outcome() == verify.Intact && r.fromOtherCluster():
 			reasons = append(reasons, "the backup belongs to a different cluster")
+		case r.outcome() == verify.Intact && len(r.notRun()) > 0:
+			reasons = append(reasons, "a required check did not run: "+r.notRun()[0].Name)
 		default:
 			reasons = append(reasons, shortReason(r.recoveryAnswer().Text))
 		}

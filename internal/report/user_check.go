@@ -1,6 +1,10 @@
 package report
 
-import "strings"
+import (
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
 
 // OwnCheck is the result of a user-supplied check: a --verify script or a Go function.
 type OwnCheck struct {
@@ -13,13 +17,15 @@ type OwnCheck struct {
 
 // result returns the result of the check. It returns Passed if c is nil, which means that there was no check.
 func (c *OwnCheck) result() Result {
-	switch {
-	case c == nil || c.Passed:
-		return Passed
-	case c.Undecided != "":
-		return NoVerdict
+	return resultOf(verify.Supplements{UserCheck: c.evidence()}.Outcome())
+}
+
+// evidence returns the result without the check's output, which may contain secrets. It returns nil if c is nil.
+func (c *OwnCheck) evidence() *verify.UserCheck {
+	if c == nil {
+		return nil
 	}
-	return Failed
+	return &verify.UserCheck{Passed: c.Passed, Failed: !c.Passed && c.Undecided == "", Undecided: c.Undecided}
 }
 
 func (c *OwnCheck) answer() answer {

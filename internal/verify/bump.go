@@ -32,6 +32,7 @@ func (j *judge) checkGap(m Member) {
 			"member %s was not tested with requests for revisions below %d", m.Name, j.ref.startRevision)
 		return
 	}
+	j.findings.pass(CheckBump, m.Name, int64(len(m.Gap.Asked)))
 	for _, rev := range m.Gap.Answered {
 		f.Revision = rev
 		j.findings.fail(claimBump, f, "member %s serves a read at revision %d, but revisions below %d should be compacted",

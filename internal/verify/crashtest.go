@@ -25,6 +25,7 @@ func (j *judge) checkProbes() {
 		return
 	}
 	j.reportViolations(j.ev.Use.Breaches)
+	j.findings.pass(CheckProbes, "", int64(len(j.ev.Use.Done)))
 	if j.ev.Use.Undone != "" {
 		j.findings.skip(claimClients, Finding{Kind: NoEvidence}, "not checked: %s", j.ev.Use.Undone)
 	}

@@ -1,6 +1,9 @@
 package verify
 
-import "fmt"
+import (
+	"fmt"
+	"slices"
+)
 
 // Claim names, in the order in which the report lists them.
 const (
@@ -46,6 +49,17 @@ type findings struct {
 	outcomes      map[Outcome]bool     // the outcomes that occur among the findings
 	seen          map[outcomeKind]bool // the combinations of outcome and kind that have occurred
 	replaced      int                  // the number of findings that were overwritten to make room for a new kind
+
+	checked  map[checkSubject]observation // the positive evidence
+	problems []problem                    // the first failure and the first skip per claim and member
+}
+
+// problem is a finding's effect on the results of a claim's checks.
+type problem struct {
+	claim  string
+	member string
+	failed bool
+	text   string
 }
 
 type outcomeKind struct {
@@ -67,7 +81,39 @@ func newFindings(format int) *findings {
 		failedMembers: make(map[string]bool),
 		outcomes:      make(map[Outcome]bool),
 		seen:          make(map[outcomeKind]bool),
+		checked:       make(map[checkSubject]observation),
 	}
+}
+
+// pass records that count items were checked for the subject. The subject passes unless there is also a finding about it.
+func (fs *findings) pass(check Check, subject string, count int64) {
+	key := checkSubject{check: check, subject: subject}
+	seen := fs.checked[key]
+	seen.count += count
+	fs.checked[key] = seen
+}
+
+// miss records why the subject was not checked. Unlike skip, it affects the verdict only if the check is required.
+func (fs *findings) miss(check Check, subject, cause string) {
+	key := checkSubject{check: check, subject: subject}
+	seen := fs.checked[key]
+	seen.cause = cause
+	fs.checked[key] = seen
+}
+
+// waive records that the evidence shows why the subject cannot be checked.
+func (fs *findings) waive(check Check, subject string, reason Waiver) {
+	fs.checked[checkSubject{check: check, subject: subject}] = observation{waiver: reason}
+}
+
+// hasPassed reports whether anything was checked for the claim.
+func (fs *findings) hasPassed(claim string) bool {
+	for key, seen := range fs.checked {
+		if key.check.claim() == claim && (seen.count > 0 || seen.waiver != "") {
+			return true
+		}
+	}
+	return false
 }
 
 // fail records a finding that fails the claim. The text should state what was expected and what was found.
@@ -114,6 +160,10 @@ func (fs *findings) add(claim string, f Finding, format string, args []any) {
 	fs.count++
 	fs.kinds[claimKind{claim: claim, kind: f.Kind}]++
 	fs.outcomes[f.Outcome] = true
+	failed := f.Outcome == Damaged
+	if !slices.ContainsFunc(fs.problems, func(p problem) bool { return p.claim == claim && p.member == f.Member && p.failed == failed }) {
+		fs.problems = append(fs.problems, problem{claim: claim, member: f.Member, failed: failed, text: f.Text})
+	}
 	kind := outcomeKind{outcome: f.Outcome, kind: f.Kind}
 	switch {
 	case len(fs.list) < MaxFindings:
@@ -138,7 +188,9 @@ func (fs *findings) claim(name, text string) Claim {
 		return Claim{Name: name, State: Disproved, Text: text}
 	case fs.skipReason[name] != "":
 		return skippedClaim(name, fs.skipReason[name])
-	default:
+	case fs.format < requiredFormat || fs.hasPassed(name):
 		return Claim{Name: name, State: Proved, Text: text}
+	default:
+		return skippedClaim(name, "nothing was checked")
 	}
 }

@@ -33,6 +33,9 @@ func (j *judge) checkIdentity() {
 			j.findings.fail(claimIdentity, Finding{Kind: WrongID, Member: m.Name}, "members %s and %s have the same ID %s", other, m.Name, m.ID)
 		}
 		nameByID[m.ID] = m.Name
+		if m.ID != 0 && m.ClusterID != 0 {
+			j.findings.pass(CheckIdentity, m.Name, 1)
+		}
 		switch {
 		case j.backupFromSameCluster(), id.Rejoined: // old IDs are expected
 		case id.Fresh:

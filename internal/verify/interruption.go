@@ -8,6 +8,8 @@ import (
 
 // Interruption holds the results of interrupting a recovery at each of its file operations, and starting members on the partial data.
 type Interruption struct {
+	// Members is the size of the cluster. It is 0 in evidence before format 5.
+	Members int `json:"members,omitempty"`
 	// Beside is the number of other members that had already been recovered.
 	Beside int `json:"beside"`
 	// PowerLoss is set if unsynced data was discarded as well.
@@ -143,6 +145,36 @@ func judgeInterruptions(interruptions []Interruption) Verdict {
 	v.Claims = []Claim{claim}
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
 	return v
+}
+
+// InterruptionPoint returns the subject for the interruption point with the given index in a cluster of the given size.
+func InterruptionPoint(members, index int) string {
+	return fmt.Sprintf("point %d with %s", index+1, plural(members, "member"))
+}
+
+// interruptionResults returns the result for each required interruption point.
+func interruptionResults(ev Evidence) (results []Result) {
+	seen := map[string]observation{}
+	for _, interruption := range ev.Interruptions {
+		for i, leftover := range interruption.Leftovers {
+			point := observation{failed: leftover.IsTrap()}
+			if leftover.Start.isKnown() && (leftover.Again == nil || leftover.Again.isKnown()) {
+				point.count = 1
+			}
+			seen[InterruptionPoint(interruption.Members, i)] = point
+		}
+	}
+	for _, q := range ev.Required {
+		if q.Check == CheckInterruptions {
+			results = append(results, q.results(func(subject string) observation { return seen[subject] })...)
+		}
+	}
+	return results
+}
+
+// isKnown reports whether the members' state was determined.
+func (e Ending) isKnown() bool {
+	return e.IsTrap() || slices.Contains([]EndingKind{Refused, Complete, OldData, Waits}, e.Kind)
 }
 
 // partialDirectories formats a number of partial data directories.

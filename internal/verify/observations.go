@@ -78,5 +78,11 @@ func (o Observations) apply(v Verdict) Verdict {
 			v.Claims[i].State = Disproved
 		}
 	}
+	v.Checks = slices.Clone(v.Checks)
+	for i, r := range v.Checks {
+		if r.Check == CheckClients {
+			v.Checks[i] = Result{Check: r.Check, Subject: r.Subject, State: Failed, Count: r.Count}
+		}
+	}
 	return v.prepend(findings...)
 }

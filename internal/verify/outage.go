@@ -16,10 +16,13 @@ const bumpRemedy = "Restore with --bump-revision 1000000000 --mark-compacted"
 // checkOutage checks that quorum loss was observed, and that the survivors still did everything that needs no quorum. If there are no
 // survivors, it is enough that all members were seen to exit.
 func (j *judge) checkOutage() {
+	o := j.ev.Outage
+	if o.QuorumLost {
+		j.findings.pass(CheckOutage, "", 1)
+	}
 	if !j.ev.Demands.QuorumLoss {
 		return
 	}
-	o := j.ev.Outage
 	if o.Wrong != "" {
 		j.findings.fail(claimOutage, Finding{Kind: Helpless}, "%s", o.Wrong)
 	}
@@ -54,7 +57,9 @@ func (j *judge) checkCanary() {
 			c.Revision, j.ref.revision)
 	}
 	for _, m := range j.ev.Restored {
-		if !slices.Contains(c.SeenBy, m.Name) {
+		if slices.Contains(c.SeenBy, m.Name) {
+			j.findings.pass(CheckCanary, m.Name, 1)
+		} else {
 			f.Member = m.Name
 			j.findings.fail(claimCanary, f, "member %s does not have the new write of %q", m.Name, c.Key)
 		}

@@ -104,15 +104,19 @@ func (j *judge) checkRunningCluster() (agreeing int) {
 	if found {
 		j.findings.fail(claimRunningCluster, inconsistent, "%s", inconsistent.Text)
 	}
-	if j.ev.Source == nil || j.ref.bumped() {
+	if j.ev.Source == nil {
 		return 0
 	}
 	snapshot := MemberHash{HashKV: j.ev.Source.HashKV, From: j.ev.Source.HashFrom}
 	for _, member := range j.ev.Living {
 		switch {
-		case !member.hasSameHashRange(snapshot): // the hashes cannot be compared
+		case member.Fault != "":
+			j.findings.miss(CheckRunningCluster, member.Member, member.Fault)
+		case j.ref.bumped() || !member.hasSameHashRange(snapshot):
+			j.findings.waive(CheckRunningCluster, member.Member, OtherRevisions)
 		case member.HashKV == snapshot.HashKV:
 			agreeing++
+			j.findings.pass(CheckRunningCluster, member.Member, 1)
 		case !found: // if the members disagree with each other, the cluster is at fault, not the snapshot
 			j.findings.fail(claimRunningCluster, Finding{Kind: Diverged, Member: member.Member, Revision: j.ref.revision},
 				"member %s of the running cluster has HashKV %d at revision %d, but the snapshot has %d",
@@ -129,12 +133,12 @@ func (j *judge) runningClusterClaim() Claim {
 		switch {
 		case member.Fault != "":
 			text += fmt.Sprintf("; %s returned no HashKV (%s)", member.Member, member.Fault)
-		case !sameCompactRevision(member.From, j.ev.Source.HashFrom):
+		case j.ev.Source != nil && !sameCompactRevision(member.From, j.ev.Source.HashFrom):
 			text += fmt.Sprintf("; %s has a different compact revision (%d), so its HashKV cannot be compared", member.Member, member.From)
 		}
 	}
 	claim := j.findings.claim(claimRunningCluster, text)
-	if claim.State != Proved || j.matchingHashes > 0 {
+	if claim.State == Disproved || j.matchingHashes > 0 {
 		return claim
 	}
 	if j.ref != nil && j.ref.bumped() {

@@ -64,6 +64,7 @@ func (j *judge) checkState() error {
 			return err
 		}
 		j.stateCounts.members++
+		j.findings.pass(CheckState, m.Name, 1)
 	}
 	return nil
 }
@@ -110,6 +111,7 @@ func (j *judge) checkMemberList(m Member) {
 	if len(j.ev.Roster) == 0 {
 		return
 	}
+	j.findings.pass(CheckMemberList, m.Name, int64(len(j.ev.Roster)))
 	byID := func(a, b ledger.MemberSeat) int { return cmp.Compare(a.ID, b.ID) }
 	planned := slices.SortedFunc(slices.Values(j.ev.Roster), byID)
 	report := func(kind Kind, problem string) {

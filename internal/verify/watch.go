@@ -47,6 +47,7 @@ func (w Watch) missedSilently() bool {
 // (etcd issues 14303 and 16028, Kubernetes issue 107457).
 func (j *judge) checkWatches() {
 	bumped := j.ref != nil && j.ref.bumped()
+	j.findings.pass(CheckWatch, "", int64(len(j.ev.Watches)))
 	for _, w := range j.ev.Watches {
 		switch {
 		case w.Failure != "":

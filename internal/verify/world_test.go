@@ -294,6 +294,7 @@ func (w *world) everywhere(history func([]ledger.Record) []ledger.Record, keyspa
 // evidence converts the world's slices to streams.
 func (w *world) evidence() Evidence {
 	ev := w.ev
+	ev.Required = ev.Required.With(CheckMembers).For([]string{"m1", "m2", "m3"}, CheckMembers)
 	entries := numbered(w.entries)
 	ev.Ledger = stream(entries)
 	if w.unended {

@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // CheckResult is the result of reading all objects in etcd through a kube-apiserver.
@@ -20,6 +21,8 @@ type CheckResult struct {
 	Unread  []Unread      // objects that could not be read
 	// Wrong holds the listed objects that differ from etcd or do not exist in etcd.
 	Wrong []kubediff.Object
+	// Groups counts the objects of each API group.
+	Groups []verify.APIGroup
 	// Hazards describes settings that can prevent the restored Kubernetes cluster from working.
 	Hazards []string
 }
@@ -55,26 +58,12 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 	if err != nil {
 		return result, err
 	}
-	result.Ready = time.Since(start)
-	resources, err := server.Resources(ctx)
-	if err != nil {
-		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
-	}
-	objects, err := server.List(ctx, resources)
-	if err != nil {
-		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
-	}
-	after, err := ReadKeys(ctx, client, cfg.Etcd.Prefix)
+	ready := time.Since(start)
+	result, err = server.readObjects(ctx, before, func() (kubediff.Keyspace, error) { return ReadKeys(ctx, client, cfg.Etcd.Prefix) })
+	result.Ready = ready
 	if err != nil {
 		return result, err
 	}
-	comparison := kubediff.Compare(before, after, objects)
-	if result.Unread, err = server.Explain(ctx, resources, comparison.Missing); err != nil {
-		return result, err
-	}
-	// An object that the lists omitted still counts as read if Explain did not report it as unread.
-	result.Objects = comparison.Same + len(comparison.Missing) - len(result.Unread)
-	result.Wrong = append(comparison.Lost, comparison.Changed...)
 	settings, err := server.Settings(ctx)
 	if err != nil && ctx.Err() == nil && slices.ContainsFunc(result.Unread, func(u Unread) bool { return u.Failed }) {
 		return result, nil // an unreadable object fails the check, and may be the reason why the settings cannot be listed
@@ -83,6 +72,36 @@ func Check(ctx context.Context, cfg Config, client clientv3.KV) (result CheckRes
 		return result, fmt.Errorf("read settings through kube-apiserver: %w", err)
 	}
 	result.Hazards = settings.Hazards()
+	return result, nil
+}
+
+// readObjects reads every object through the server and compares it with two readings of etcd: before, and the result of readKeys.
+func (c *Client) readObjects(
+	ctx context.Context, before kubediff.Keyspace, readKeys func() (kubediff.Keyspace, error),
+) (result CheckResult, err error) {
+	resources, err := c.Resources(ctx)
+	if err != nil {
+		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
+	}
+	objects, err := c.List(ctx, resources)
+	if err != nil {
+		return result, fmt.Errorf("read objects through kube-apiserver: %w", err)
+	}
+	after, err := readKeys()
+	if err != nil {
+		return result, err
+	}
+	comparison := kubediff.Compare(before, after, objects)
+	if result.Unread, err = c.Explain(ctx, resources, comparison.Missing); err != nil {
+		return result, err
+	}
+	if err := c.markUndiscovered(ctx, result.Unread); err != nil {
+		return result, err
+	}
+	// An object that the lists omitted still counts as read if Explain did not report it as unread.
+	result.Objects = comparison.Same + len(comparison.Missing) - len(result.Unread)
+	result.Wrong = append(comparison.Lost, comparison.Changed...)
+	result.Groups = groupsOfCheck(before, after, resources, result)
 	return result, nil
 }
 

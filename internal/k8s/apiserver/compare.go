@@ -8,6 +8,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // Comparison is the result of comparing etcd with a kube-apiserver and with a client's cache.
@@ -16,6 +17,8 @@ type Comparison struct {
 	Cached kubediff.Comparison // etcd compared with the client's cache
 	// Ahead is set if the server responds with a revision that etcd has not reached, so it still holds data that the restore lost.
 	Ahead bool
+	// Groups counts the objects of each API group.
+	Groups []verify.APIGroup
 }
 
 // Equal reports whether no difference was found.
@@ -43,11 +46,13 @@ func (c *Cache) Compare(ctx context.Context, client clientv3.KV, prefix string, 
 	cachedObjects := c.Objects()
 	after, err := ReadKeys(ctx, client, prefix)
 	after = stableKeys(after)
-	return Comparison{
+	comparison := Comparison{
 		Listed: kubediff.Compare(before, after, listedObjects),
 		Cached: kubediff.Compare(before, after, cachedObjects),
 		Ahead:  newestRevision > after.Revision,
-	}, err
+	}
+	comparison.Groups = groupsOfComparison(before, after, resources, comparison)
+	return comparison, err
 }
 
 // isVolatile reports whether the resource's objects change constantly.

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -96,6 +95,7 @@ func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options)
 func fillReport(check CheckResult, result *report.APIServer) {
 	result.Ready = check.Ready
 	result.Objects = check.Objects
+	result.Groups = check.Groups
 	result.Warnings = check.Hazards
 	unservedCounts := map[string]int{}
 	unconvertedCounts := map[string]int{}
@@ -107,9 +107,10 @@ func fillReport(check CheckResult, result *report.APIServer) {
 	}
 	for _, unread := range check.Unread {
 		switch {
-		case unread.Resource == "":
+		case unread.Undiscovered: // its group has no result
+		case unread.isUnserved():
 			unservedCounts[unread.Key.Resource()]++
-		case strings.Contains(unread.Reason, "conversion webhook for"):
+		case unread.needsWebhook():
 			unconvertedCounts[unread.Resource]++
 		case unread.Encrypted:
 			addUnread(unread.Path, "the object cannot be decrypted with the given --encryption-provider-config: "+unread.Reason)

@@ -114,6 +114,7 @@ func (s *Session) Judge(ctx context.Context, cluster *harness.Cluster) (*report.
 		Version: s.version,
 		Ready:   s.startupTime,
 		Objects: comparison.Listed.Same,
+		Groups:  comparison.Groups,
 		After: &report.AfterRestore{
 			Lost:   namesOf(comparison.Listed.Lost),
 			Old:    namesOf(comparison.Listed.Changed),

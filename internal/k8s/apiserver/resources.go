@@ -18,6 +18,7 @@ type Resource struct {
 	Name       string
 	Kind       string
 	Namespaced bool
+	Custom     bool // a CustomResourceDefinition defines it
 }
 
 // String returns the resource's name as kubectl prints it, for example "widgets.shop.example".
@@ -86,14 +87,15 @@ func (c *Client) Resources(ctx context.Context) ([]Resource, error) {
 	if err != nil {
 		return nil, err
 	}
-	storageVersions, err := c.storageVersions(ctx)
+	definitions, err := c.definitions(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var resources []Resource
 	seen := map[string]bool{}
 	for _, r := range candidates {
-		r.Version = cmp.Or(storageVersions[r.String()], r.Version)
+		r.Custom = definitions[r.String()].served
+		r.Version = cmp.Or(definitions[r.String()].storageVersion, r.Version)
 		if !seen[r.String()] {
 			seen[r.String()] = true
 			resources = append(resources, r)
@@ -136,8 +138,14 @@ func (c *Client) isAggregated(ctx context.Context, v groupVersion) bool {
 	return err == nil && apiService.Spec.Service != nil
 }
 
-// storageVersions maps the name of each custom resource to its storage version, if that version is served.
-func (c *Client) storageVersions(ctx context.Context) (map[string]string, error) {
+// definition summarizes a CustomResourceDefinition.
+type definition struct {
+	served         bool   // at least one version is served
+	storageVersion string // empty if that version is not served
+}
+
+// definitions returns the CustomResourceDefinitions by name.
+func (c *Client) definitions(ctx context.Context) (map[string]definition, error) {
 	var list struct {
 		Items []struct {
 			Metadata struct{ Name string }
@@ -152,13 +160,16 @@ func (c *Client) storageVersions(ctx context.Context) (map[string]string, error)
 	if err := c.Get(ctx, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &list); err != nil {
 		return nil, fmt.Errorf("list CustomResourceDefinitions: %w", err)
 	}
-	versions := map[string]string{}
-	for _, d := range list.Items {
-		for _, v := range d.Spec.Versions {
+	definitions := map[string]definition{}
+	for _, item := range list.Items {
+		var d definition
+		for _, v := range item.Spec.Versions {
+			d.served = d.served || v.Served
 			if v.Storage && v.Served {
-				versions[d.Metadata.Name] = v.Name
+				d.storageVersion = v.Name
 			}
 		}
+		definitions[item.Metadata.Name] = d
 	}
-	return versions, nil
+	return definitions, nil
 }

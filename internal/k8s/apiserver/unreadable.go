@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubeclient"
 	"github.com/etcd-drill/etcd-drill/internal/k8s/kubediff"
@@ -18,6 +19,30 @@ type Unread struct {
 	Resource string // empty if the server has no such resource
 	Reason   string
 	Failed   bool // the server found the object but failed to read it
+	// Undiscovered is set if the server has no such resource although a CustomResourceDefinition says that it is served.
+	Undiscovered bool
+}
+
+// isUnserved reports whether the server has no resource for the object, for example because the API is disabled.
+func (u Unread) isUnserved() bool { return u.Resource == "" }
+
+// needsWebhook reports whether the object can be read only through a conversion webhook.
+func (u Unread) needsWebhook() bool { return strings.Contains(u.Reason, "conversion webhook for") }
+
+// markUndiscovered finds the unserved objects whose CustomResourceDefinition has a served version. Either the definition is corrupt or the
+// server has not loaded it, so these objects must not be skipped.
+func (c *Client) markUndiscovered(ctx context.Context, unread []Unread) error {
+	if !slices.ContainsFunc(unread, Unread.isUnserved) {
+		return nil
+	}
+	definitions, err := c.definitions(ctx)
+	for i, u := range unread {
+		if name := u.Key.Resource(); u.isUnserved() && definitions[name].served {
+			unread[i].Undiscovered = true
+			unread[i].Reason = "kube-apiserver does not serve " + name + ", although the backup has its CustomResourceDefinition"
+		}
+	}
+	return err
 }
 
 // Explain requests each object that was missing from the lists, and returns those that cannot be read. The others are intact, even though
@@ -29,11 +54,10 @@ func (c *Client) Explain(ctx context.Context, resources []Resource, missing []ku
 }
 
 func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff.Key) ([]Unread, error) {
-	i := slices.IndexFunc(resources, func(r Resource) bool { return belongsTo(key, r) })
-	if i < 0 {
+	r, found := resourceOf(key, resources)
+	if !found {
 		return []Unread{{Key: key, Reason: "kube-apiserver has no such resource"}}, nil
 	}
-	r := resources[i]
 	namespace, name := key.NamespacedName()
 	if !r.Namespaced {
 		namespace = ""
@@ -66,6 +90,20 @@ func (c *Client) explain(ctx context.Context, resources []Resource, key kubediff
 // server responds with 500 if it cannot decode or decrypt an object.
 func isTransient(code int) bool {
 	return code == http.StatusTooManyRequests || code == http.StatusServiceUnavailable || code == http.StatusGatewayTimeout
+}
+
+// resourceOf returns the resource through which the server reads the key. The stored API group may be corrupt, so if no resource matches
+// it, the key's path decides. The path of a custom resource always contains its group.
+func resourceOf(key kubediff.Key, resources []Resource) (Resource, bool) {
+	i := slices.IndexFunc(resources, func(r Resource) bool { return belongsTo(key, r) })
+	if i < 0 {
+		stored := recovery.ResourceOf(key.Path)
+		i = slices.IndexFunc(resources, func(r Resource) bool { return stored == r.String() || stored == r.Name && !r.Custom })
+	}
+	if i < 0 {
+		return Resource{}, false
+	}
+	return resources[i], true
 }
 
 // belongsTo reports whether the key is an object of the resource. Either the stored kind or the key's path must match, because the kind
