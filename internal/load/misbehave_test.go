@@ -66,6 +66,18 @@ func TestEveryRequestIsConclusive(t *testing.T) {
 	defer limitedClient.Close() //nolint:errcheck // all requests have completed by then
 	tryEach(limitedClient, forbiddenRequests(int64(lease.ID)))
 	checkKinds(t, observer)
+
+	requests := forbiddenWhileOutOfSpace()
+	observer.tryForbidden(ctx, limitedClient, "m1", requests)
+	if tested, err := observer.Permissions(); tested != int64(len(requests)) || err != nil {
+		t.Errorf("got %d tested permissions and error %v, want %d", tested, err, len(requests))
+	}
+	canceled, cancel := context.WithCancel(ctx)
+	cancel()
+	observer.tryForbidden(canceled, limitedClient, "m1", requests)
+	if _, err := observer.Permissions(); err == nil {
+		t.Error("requests without a response were not recorded")
+	}
 }
 
 func TestTryReportsWrongResults(t *testing.T) {

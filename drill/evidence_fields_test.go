@@ -1,0 +1,185 @@
+package drill_test
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Every field of the evidence belongs to one of three classes. A run has no verdict if any stored field is removed afterward. The classes
+// differ in what happens if the run never records the field.
+
+// decisiveFields returns the fields without which a run cannot pass, unless the check that needs them is waived. The value is that check.
+func decisiveFields() map[string]verify.Check {
+	return map[string]verify.Check{
+		"Evidence.Required":       "",
+		"Evidence.Base":           verify.CheckPrefix,
+		"Evidence.Outage":         verify.CheckOutage,
+		"Evidence.Restored":       verify.CheckMembers,
+		"Evidence.Members":        verify.CheckMembers,
+		"Evidence.Identity":       verify.CheckIdentity,
+		"Evidence.Fence":          verify.CheckFence,
+		"Evidence.Roster":         verify.CheckMemberList,
+		"Evidence.Watches":        verify.CheckWatch,
+		"Evidence.Clients":        verify.CheckClients,
+		"Evidence.Ran":            verify.CheckVersion,
+		"Evidence.Canary":         verify.CheckCanary,
+		"Evidence.Living":         verify.CheckRunningCluster,
+		"Evidence.Interrupted":    verify.CheckInterruptions,
+		"Evidence.Supplements":    "",
+		"Outage.QuorumLost":       verify.CheckOutage,
+		"Source.RestorePoint":     verify.CheckMembers,
+		"Source.HashKV":           verify.CheckMembers,
+		"Source.State":            verify.CheckState,
+		"Member.Name":             verify.CheckMembers,
+		"Member.ID":               verify.CheckIdentity,
+		"Member.ClusterID":        verify.CheckIdentity,
+		"Member.ReadAt":           verify.CheckMembers,
+		"Member.Revision":         verify.CheckMembers,
+		"Member.Gap":              verify.CheckBump,
+		"Member.State":            verify.CheckState,
+		"Gap.Asked":               verify.CheckBump,
+		"Gap.WatchFrom":           verify.CheckBump,
+		"Gap.WatchCompacted":      verify.CheckBump,
+		"Fence.Observed":          verify.CheckFence,
+		"Fence.OldAnsweredAs":     verify.CheckFence,
+		"Canary.Acknowledged":     verify.CheckCanary,
+		"Canary.SeenBy":           verify.CheckCanary,
+		"Clients.Reads":           verify.CheckClients,
+		"Clients.Watches":         verify.CheckClients,
+		"Clients.Events":          verify.CheckClients,
+		"Clients.Invalid":         verify.CheckInvalidRequests,
+		"Clients.Denied":          verify.CheckPermissions,
+		"Evidence.Use":            verify.CheckProbes,
+		"Use.Done":                verify.CheckProbes,
+		"MemberVersion.Version":   verify.CheckVersion,
+		"MemberHash.Member":       verify.CheckRunningCluster,
+		"MemberHash.HashKV":       verify.CheckRunningCluster,
+		"Supplements.Kubernetes":  verify.CheckKubernetes,
+		"Supplements.UserCheck":   verify.CheckUser,
+		"Supplements.V2Keys":      verify.CheckV2Keys,
+		"Supplements.SameCluster": verify.CheckSameCluster,
+		"KubernetesCheck.Objects": verify.CheckKubernetes,
+		"KubernetesCheck.Groups":  verify.CheckKubernetes,
+		"APIGroup.Name":           verify.CheckKubernetes,
+		"APIGroup.Objects":        verify.CheckKubernetes,
+		"UserCheck.Passed":        verify.CheckUser,
+	}
+}
+
+// attachedFields returns the fields that are not in evidence.json, by type. They are read from other files, or derived from them.
+func attachedFields() map[string]string {
+	return map[string]string{
+		"Evidence": "Lost Ledger Interruptions CrashTest",
+		"Base":     "Keyspace Leases",
+		"Source":   "History Keyspace Leases",
+		"Member":   "History Keyspace SameHistory SameKeyspace Leases",
+	}
+}
+
+// otherFields returns the remaining fields, by type. Each describes the run, reports a problem, or can be zero in a run that passes.
+func otherFields() map[string]string {
+	return map[string]string{
+		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
+			"CrashTestSkipped",
+		"Requirement":   "Check Subjects Min Waived WaivedFor",
+		"Base":          "Revision At",
+		"Outage":        "Fault Effect Victims Survivors SignalAt Observed Reason Wrong NothingLeft",
+		"Source":        "Kind SHA256 Compacted HashFrom Taken BumpedTo",
+		"Taken":         "From Name At",
+		"State":         "Auth Alarms Members StorageVersion ClusterVersion DowngradeTo Leases",
+		"Auth":          "Enabled Revision Users Roles Cut",
+		"User":          "Name Roles",
+		"Role":          "Name Permissions",
+		"Permission":    "Type Key End",
+		"Alarm":         "Member Type",
+		"MemberSeat":    "ID Name PeerURLs Learner",
+		"Origin":        "Revision MinRevision Auth Shared Empty Keys Known Renumbered Duplicates DuplicateKey",
+		"Member":        "Extent HashKV HashFrom Compacted Age Unread",
+		"Gap":           "Answered",
+		"Identity":      "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined",
+		"Fence":         "OldMember SizeOne SetAside Removed OldEnded OldSaid OldLed OldServed Answers",
+		"FenceAnswer":   "Member ToOldID ToNewID StreamToOldID StreamToNewID Unchanged Change",
+		"Watch":         "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
+		"Clients":       "Transactions Unchecked PermissionsUnchecked Violations",
+		"Violation":     "Kind Member Revision Text",
+		"Use":           "Undone Breaches",
+		"MemberVersion": "Member Requested Unread",
+		"Canary":        "Key Revision",
+		"Demands":       "QuorumLoss UnknownEntries LostWrites Unflushed NoLoss",
+		"ExternalRecovery": "Program ExitCode People Members Size Missing Elsewhere Apart Leaderless Alarms Unreached Refused Ahead " +
+			"StillListed StillOld Unlinked WentOn CompactedTo ReadOnly Left Deleted Old Warnings Better Alone " +
+			"Restarted Misplaced Ignored Gone Other Removed ShutOut EndedAfter Signalled Discarded Copied OldServes " +
+			"Empty PeerFaults Unstarted Raised Dropped From CheckFrom",
+		"MemberStatus":    "Name Endpoint Fault Cluster Member Leader Revision Applied Hash Version Learner Alarms InBackup Log",
+		"ExpectedSize":    "Voters Required Waited",
+		"BetterSource":    "Name Revisions",
+		"MemberHash":      "From Fault Applied Revision Apart",
+		"Incident":        "Kind Text Findings RestorePoint Recovery MemberLists Clients",
+		"Finding":         "Kind Outcome Member Key Revision Text Do",
+		"MemberList":      "When Member Expected Reported",
+		"Observations":    "Violations LostLeases PausedLeader ResumedAt",
+		"LostLease":       "ID TTL RenewedBy Member SeenAt Age",
+		"Interruption":    "Members Beside PowerLoss Leftovers",
+		"Leftover":        "Number After Start Again",
+		"Ending":          "Kind Member Text",
+		"KubernetesCheck": "Wrong Failure",
+		"APIGroup":        "Wrong Unserved Unconverted Unchecked",
+		"UserCheck":       "Failed Undecided",
+	}
+}
+
+func isDecisive(field string) bool {
+	_, found := decisiveFields()[field]
+	return found
+}
+
+// isWaived reports whether the evidence waives the check that needs a decisive field.
+func isWaived(evidence verify.Evidence, field string) bool {
+	if field == "Clients.Invalid" && evidence.Required.Has(verify.CheckProbes) {
+		return true // in a crash test, the probes send the invalid requests
+	}
+	return slices.ContainsFunc(evidence.Required, func(q verify.Requirement) bool {
+		return q.Check == decisiveFields()[field] && q.Waived != ""
+	})
+}
+
+func TestEveryEvidenceFieldIsClassified(t *testing.T) {
+	unseen := map[string]bool{}
+	for name := range decisiveFields() {
+		unseen[name] = true
+	}
+	for _, class := range []map[string]string{attachedFields(), otherFields()} {
+		for typ, names := range class {
+			for name := range strings.FieldsSeq(names) {
+				unseen[typ+"."+name] = true
+			}
+		}
+	}
+	visited := map[reflect.Type]bool{}
+	var visit func(reflect.Type)
+	visit = func(typ reflect.Type) {
+		for slices.Contains([]reflect.Kind{reflect.Pointer, reflect.Slice, reflect.Map}, typ.Kind()) {
+			typ = typ.Elem()
+		}
+		if typ.Kind() != reflect.Struct || visited[typ] || !strings.Contains(typ.PkgPath(), "etcd-drill") {
+			return
+		}
+		visited[typ] = true
+		for field := range typ.Fields() {
+			name := typ.Name() + "." + field.Name
+			if !unseen[name] {
+				t.Errorf("%s is not classified. If a check depends on it, make verify.Judge require it and add it to decisiveFields", name)
+			}
+			delete(unseen, name)
+			visit(field.Type)
+		}
+	}
+	visit(reflect.TypeFor[verify.Evidence]())
+	for name := range unseen {
+		t.Errorf("%s is classified, but is not part of the evidence", name)
+	}
+}

@@ -1,0 +1,49 @@
+package drill
+
+import (
+	"context"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// WithCollectorHook returns a context in which each collector of evidence runs with the context that hook returns.
+func WithCollectorHook(ctx context.Context, hook func(ctx context.Context, name string) context.Context) context.Context {
+	return context.WithValue(ctx, collectorHookKey{}, collectorHook(hook))
+}
+
+// RehearseWithoutAPIServer is like Rehearse for a Kubernetes rehearsal, on a machine that has no kube-apiserver.
+func RehearseWithoutAPIServer(ctx context.Context, spec Spec, opts Options) (Report, error) {
+	d, err := Open(ctx, spec, opts)
+	if d == nil {
+		return Report{}, err
+	}
+	return d.execute(ctx, withoutAPIServer{kubernetesRehearsal: newWorkflow(d).(*kubernetesRehearsal)}, err)
+}
+
+// withoutAPIServer replaces the kube-apiserver with a single write and a given result. The rest of the workflow is unchanged.
+type withoutAPIServer struct{ *kubernetesRehearsal }
+
+func (k withoutAPIServer) run(ctx context.Context) error {
+	cluster, err := k.drill.Start(ctx)
+	if err != nil {
+		return err
+	}
+	if _, err := k.drill.awaitServing(ctx, cluster, nil); err != nil {
+		return err
+	}
+	if k.recovery.Source, err = k.drill.Backup(ctx, cluster); err != nil {
+		return err
+	}
+	if err := k.failAndRestore(ctx, cluster); err != nil {
+		return err
+	}
+	if collecting(ctx, "kubernetes").Err() == nil { // otherwise the result is dropped without an error
+		k.apiServer = &report.APIServer{
+			Objects: 3,
+			Groups:  []verify.APIGroup{{Name: "apps", Objects: 1}, {Name: "core", Objects: 2}},
+			After:   &report.AfterRestore{},
+		}
+	}
+	return k.verifyData(ctx)
+}

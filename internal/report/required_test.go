@@ -1,0 +1,37 @@
+package report
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestReportsListWaivedAndMissingChecks(t *testing.T) {
+	waived := func(check verify.Check, subject string, reason verify.Waiver) verify.Result {
+		return verify.Result{Check: check, Subject: subject, State: verify.Waived, Waiver: reason, Reason: reason.Text()}
+	}
+	r := Report{SchemaVersion: SchemaVersion, Verdict: verify.Verdict{Outcome: verify.Intact, Checks: []verify.Result{
+		waived(verify.CheckMemberList, "m1", verify.ReadOnly),
+		{Check: verify.CheckKubernetes, Subject: "core", State: verify.Passed, Count: 3},
+		waived(verify.CheckKubernetes, "shop.example", verify.NotServed),
+		{Check: verify.CheckUser},
+	}}}
+	var text, page strings.Builder
+	document, err := json.Marshal(r)
+	if err := errors.Join(err, WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r})); err != nil {
+		t.Fatal(err)
+	}
+	for _, out := range []string{text.String(), page.String(), string(document)} {
+		for _, want := range []string{"member-list", verify.ReadOnly.Text(), "shop.example", "does not serve", "own-check"} {
+			if !strings.Contains(out, want) {
+				t.Errorf("%q is missing from:\n%.1000s", want, out)
+			}
+		}
+	}
+	if stored, err := Read(strings.NewReader(string(document))); err != nil || stored.Result() != NoVerdict {
+		t.Errorf("got %s and error %v, want no verdict because a check did not run", stored.Result(), err)
+	}
+}
