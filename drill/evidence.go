@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -157,7 +158,9 @@ func (d *Drill) readStates(ctx context.Context, r Recovery, evidence *verify.Evi
 			evidence.Required = evidence.Required.Waive(verify.KeysDeleted, verify.CheckState, verify.CheckMemberList)
 		}
 	} else {
-		d.reader().States(collecting(ctx, "states"), r.Restored.Cluster, evidence.Restored, d.events.At(EventRestored))
+		// A runbook does not log when it restores. Without a start time, any missing lease would pass as expired.
+		since := cmp.Or(d.events.At(EventRestored), d.events.At(EventHandedOver))
+		d.reader().States(collecting(ctx, "states"), r.Restored.Cluster, evidence.Restored, since)
 	}
 	d.readVersions(ctx, r.Restored.Cluster, r.Plan.Version, evidence)
 }

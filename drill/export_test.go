@@ -3,6 +3,7 @@ package drill
 import (
 	"context"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -29,7 +30,12 @@ func (k withoutAPIServer) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if _, err := k.drill.awaitServing(ctx, cluster, nil); err != nil {
+	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // every request has completed
+	if _, err := client.Put(ctx, "/registry/configmaps/default/a", "{}"); err != nil {
 		return err
 	}
 	if k.recovery.Source, err = k.drill.Backup(ctx, cluster); err != nil {

@@ -1,6 +1,7 @@
 package drill_test
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -96,9 +97,6 @@ func removeEachFile(t *testing.T, dir string) {
 		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".json") || slices.Contains(notEvidence, entry.Name()) {
 			return err
 		}
-		if path == artifacts.Folder(dir).Ledger() && fileExists(artifacts.Folder(dir).Interrupted()) {
-			return nil // the workload of an interruption test only fills the backup
-		}
 		if err := os.Rename(path, path+".away"); err != nil {
 			return err
 		}
@@ -110,11 +108,6 @@ func removeEachFile(t *testing.T, dir string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-func fileExists(path string) bool {
-	_, err := os.Stat(path)
-	return err == nil
 }
 
 // removeEachField removes each field and list item in turn from the evidence in f, which belongs to the run in dir. It also stores the
@@ -129,7 +122,9 @@ func removeEachField(t *testing.T, dir string, f artifacts.Folder) {
 			continue
 		}
 		var document any
-		if err := errors.Join(err, json.Unmarshal(original, &document)); err != nil {
+		decoder := json.NewDecoder(bytes.NewReader(original))
+		decoder.UseNumber()
+		if err := errors.Join(err, decoder.Decode(&document)); err != nil {
 			t.Fatal(err)
 		}
 		for _, r := range removals(document, typ, "") {
@@ -206,7 +201,7 @@ func isEmpty(value any) bool {
 	if fields, ok := value.(map[string]any); ok {
 		return !slices.ContainsFunc(slices.Collect(maps.Values(fields)), func(v any) bool { return !isEmpty(v) })
 	}
-	return value == nil || reflect.ValueOf(value).IsZero()
+	return slices.Contains([]string{"<nil>", "", "0", "false", "0001-01-01T00:00:00Z"}, fmt.Sprint(value))
 }
 
 // fieldFor returns the name and type of the struct field with the given JSON name.

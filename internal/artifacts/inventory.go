@@ -37,21 +37,21 @@ func (f Folder) withInventory(ev verify.Evidence) (storedEvidence, error) {
 	return stored, nil
 }
 
-// evidenceFiles returns the existing files that belong to the evidence, other than evidence.json.
+// evidenceFiles returns the existing files that belong to the evidence, other than evidence.json. Incomplete evidence has none.
 func (f Folder) evidenceFiles(ev verify.Evidence) []string {
-	paths := []string{f.Interrupted()}
-	if !ev.Incomplete && !ev.Interrupted {
-		paths = []string{f.Ledger(), f.Source()}
-		names := []string{BackupName, BaseName}
-		for _, m := range ev.Restored {
-			names = append(names, m.Name)
-		}
-		for _, name := range names {
-			history, keyspace := f.DataFiles(name)
-			paths = append(paths, stored(history), stored(keyspace), stored(f.LeasesOf(name)), f.State(name))
-		}
-	}
 	files := []string{}
+	if ev.Incomplete {
+		return files
+	}
+	names := []string{BackupName, BaseName}
+	for _, m := range ev.Restored {
+		names = append(names, m.Name)
+	}
+	paths := []string{f.Ledger(), f.Source(), f.Interrupted()}
+	for _, name := range names {
+		history, keyspace := f.DataFiles(name)
+		paths = append(paths, stored(history), stored(keyspace), stored(f.LeasesOf(name)), f.State(name))
+	}
 	for _, path := range paths {
 		if relative, err := filepath.Rel(string(f), path); err == nil && exists(path) {
 			files = append(files, filepath.ToSlash(relative))
