@@ -31,7 +31,7 @@ func (f crashLoopFault) Took(ctx context.Context, v Victim) error {
 			return err
 		}
 		if exitsWithin(ctx, v, v.randomDuration(maxUptime)) {
-			return nil // restarting the victim would hide that it could not start; Member.Ended reports the exit
+			return nil // the victim could not start, and Member.Ended reports the exit
 		}
 		if err := v.Signal(ctx, harness.Kill); err != nil {
 			return err

@@ -98,7 +98,7 @@ func (partitionFault) Heal(ctx context.Context, v Victim) error {
 		return endpointErr
 	}
 	if _, unexpected := v.Ended(ctx); unexpected {
-		return nil // restarting the victim would hide its exit; Outage.Heal reports it when it waits for the members
+		return nil // Outage.Heal reports the exit when it waits for the members
 	}
 	return v.Start(ctx)
 }

@@ -32,8 +32,12 @@ func (e Ending) String() string {
 	return text
 }
 
-// Ended reports whether the member's process has exited without being stopped or killed through m, and if so, how.
+// Ended reports whether the member's process has exited without being stopped or killed through m, and if so, how. It reports the first
+// such exit, even if the member has been restarted since.
 func (m *Member) Ended(ctx context.Context) (Ending, bool) {
+	if first := m.firstExit.Load(); first != nil {
+		return *first, true
+	}
 	if m.exitExpected.Load() {
 		return Ending{}, false
 	}
@@ -56,6 +60,19 @@ func (m *Member) Ended(ctx context.Context) (Ending, bool) {
 		ending.Outside = "it was killed by the kernel's OOM killer"
 	}
 	return ending, true
+}
+
+// rememberExit keeps an unexpected exit of the current process for later calls of Ended. It does not wait for a process that is running.
+func (m *Member) rememberExit(ctx context.Context) {
+	if !m.started.Load() || m.exitExpected.Load() {
+		return
+	}
+	if _, err := m.Endpoint(ctx); err == nil {
+		return
+	}
+	if ending, ended := m.Ended(ctx); ended {
+		m.firstExit.CompareAndSwap(nil, &ending)
+	}
 }
 
 // startNotice is what etcd logs on every start (server/embed/etcd.go, print).
@@ -82,7 +99,13 @@ func (m *Member) waitUpTo(ctx context.Context, timeout time.Duration) (Exit, err
 }
 
 // ExpectEnd marks the running process as expected to exit, for example because of an injected fault. Ended does not report that exit.
-func (m *Member) ExpectEnd() { m.exitExpected.Store(true) }
+// It does not excuse an exit that has already happened.
+func (m *Member) ExpectEnd() {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*slowExitCheckTimeout)
+	defer cancel()
+	m.rememberExit(ctx)
+	m.exitExpected.Store(true)
+}
 
 // endingLogLines is the number of lines that Ending.Log takes from the end of the member's log.
 const endingLogLines = 5

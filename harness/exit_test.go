@@ -74,3 +74,75 @@ func TestExitAfterAnExternalSignal(t *testing.T) {
 		}
 	}
 }
+
+// crashingNode is a node whose process runs until the test sets its exit code.
+type crashingNode struct {
+	slowNode
+	code *int
+}
+
+func (n *crashingNode) Start(context.Context) error {
+	n.code = nil
+	return nil
+}
+
+func (n *crashingNode) Signal(context.Context, Signal) error {
+	if n.code != nil {
+		return errors.New("not running")
+	}
+	n.code = new(137)
+	return nil
+}
+
+func (n *crashingNode) Wait(ctx context.Context) (Exit, error) {
+	if n.code == nil {
+		<-ctx.Done()
+		return Exit{}, ctx.Err()
+	}
+	return Exit{Code: *n.code}, nil
+}
+
+func (n *crashingNode) Endpoint(context.Context) (Endpoint, error) {
+	if n.code != nil {
+		return Endpoint{}, errors.New("not running")
+	}
+	return Endpoint{}, nil
+}
+
+func TestUnexpectedExitIsNeverForgotten(t *testing.T) {
+	for steps, wantCode := range map[string]int{
+		"start exit start":              1,
+		"start exit start kill start":   1,
+		"start exit start panic":        1,
+		"start exit expect":             1,
+		"start kill start exit start":   1,
+		"start expect exit start panic": 2,
+		"start kill start":              0,
+		"start expect exit start":       0,
+		"start expect exit start kill":  0,
+	} {
+		node := new(crashingNode)
+		m := &Member{node: node}
+		for step := range strings.FieldsSeq(steps) {
+			var err error
+			switch step {
+			case "start":
+				err = m.Start(t.Context())
+			case "kill":
+				_, err = m.Kill(t.Context())
+			case "expect":
+				m.ExpectEnd()
+			case "exit":
+				node.code = new(1)
+			case "panic":
+				node.code = new(2)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		if ending, ended := m.Ended(t.Context()); ended != (wantCode != 0) || ending.Code != wantCode {
+			t.Errorf("%s: got %+v, %t, want exit code %d", steps, ending, ended, wantCode)
+		}
+	}
+}
