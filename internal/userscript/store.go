@@ -2,8 +2,11 @@ package userscript
 
 import (
 	"bytes"
+	"compress/gzip"
 	"context"
+	"crypto/sha256"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -16,10 +19,37 @@ import (
 // Store is the directory to which the user's backup command writes its backups.
 type Store string
 
-// FileState is a file's size and modification time, which reveal whether the file was written to.
+// FileState identifies a file's contents at one point in time.
 type FileState struct {
 	size    int64
 	modTime time.Time
+	// digest is the digest of the file, and plainDigest that of its decompressed contents. Both are zero if the file is unreadable.
+	digest, plainDigest [sha256.Size]byte
+}
+
+// stateOf returns the current state of a regular file.
+func stateOf(path string, info fs.FileInfo) (FileState, error) {
+	state := FileState{size: info.Size(), modTime: info.ModTime()}
+	data, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrPermission) {
+		return state, nil
+	}
+	state.digest = sha256.Sum256(data)
+	state.plainDigest = sha256.Sum256(decompressed(data))
+	return state, err
+}
+
+// decompressed returns the contents of gzip data. It returns any other data unchanged.
+func decompressed(data []byte) []byte {
+	reader, err := gzip.NewReader(bytes.NewReader(data))
+	if err != nil {
+		return data
+	}
+	plain, err := io.ReadAll(reader)
+	if err != nil {
+		return data
+	}
+	return plain
 }
 
 // Files returns the current state of each regular file in the store, by path. Pass the result to Damage after the next backup.
@@ -30,8 +60,12 @@ func (s Store) Files() (map[string]FileState, error) {
 			return ignoreNotExist(err)
 		}
 		info, err := entry.Info()
+		var state FileState
 		if err == nil {
-			files[path] = FileState{size: info.Size(), modTime: info.ModTime()}
+			state, err = stateOf(path, info)
+		}
+		if err == nil {
+			files[path] = state
 		}
 		return ignoreNotExist(err)
 	})
@@ -52,61 +86,73 @@ var workloadValue = regexp.MustCompile(`w\d\d s\d{6} (?s:.)`)
 // corruptEvery sets the share of values that Damage changes: one in every corruptEvery.
 const corruptEvery = 5
 
-// changedFiles returns the files that have been created or modified since the file states in before were recorded.
-func (s Store) changedFiles(before map[string]FileState) (newFiles, modifiedFiles []string, err error) {
-	current, err := s.Files()
+// writtenFiles returns the files that have been created or modified since the file states in before were recorded. An earlier backup that
+// was merely renamed is not among them.
+func (s Store) writtenFiles(before map[string]FileState) (map[string]FileState, error) {
+	files, err := s.Files()
 	earlier := slices.Collect(maps.Values(before))
-	for path, state := range current {
-		switch _, existed := before[path]; {
-		case slices.Contains(earlier, state): // unchanged, or an earlier backup that was renamed by a rotation
-		case existed:
-			modifiedFiles = append(modifiedFiles, path)
-		default:
-			newFiles = append(newFiles, path)
-		}
+	maps.DeleteFunc(files, func(_ string, state FileState) bool { return slices.Contains(earlier, state) })
+	return files, err
+}
+
+// withoutRotated returns the files that are not copies of earlier files, or all of them if the backup only repeats earlier contents.
+func withoutRotated(files, before map[string]FileState) map[string]FileState {
+	earlier := map[[sha256.Size]byte]bool{}
+	for _, state := range before {
+		earlier[state.plainDigest] = true
 	}
-	return newFiles, modifiedFiles, err
+	fresh := maps.Clone(files)
+	maps.DeleteFunc(fresh, func(_ string, state FileState) bool { return earlier[state.plainDigest] })
+	if len(fresh) == 0 {
+		return files
+	}
+	return fresh
 }
 
 // latestFiles returns the files of the backup that was taken after the file states in before were recorded.
 //
-// Normally these are the new files and their copies, such as an overwritten latest.db. Other modified files are ignored, because a backup
-// tool can keep appending to the files of earlier backups, for example with increments. If there are no new files, the backup has
-// overwritten an earlier one, and the modified files are returned.
+// These are the new files, and the overwritten files that hold a backup, such as latest.db. Files that were appended to are ignored,
+// because a backup tool can keep adding increments to earlier backups. If there are no new files, all modified files are returned.
 func (s Store) latestFiles(before map[string]FileState) ([]string, error) {
-	newFiles, modifiedFiles, err := s.changedFiles(before)
-	if err != nil || len(newFiles) == 0 {
-		return modifiedFiles, err
+	files, err := s.writtenFiles(before)
+	if err != nil {
+		return nil, err
 	}
-	latest := slices.Clone(newFiles)
-	for _, path := range modifiedFiles {
-		isCopy, err := isCopyOfAny(path, newFiles)
+	files = withoutRotated(files, before)
+	var latest, modified []string
+	var newStates []FileState
+	for path, state := range files {
+		if _, existed := before[path]; existed {
+			modified = append(modified, path)
+		} else {
+			latest = append(latest, path)
+			newStates = append(newStates, state)
+		}
+	}
+	if len(latest) == 0 {
+		return modified, nil
+	}
+	for _, path := range modified {
+		data, err := os.ReadFile(path)
 		if ignoreNotExist(err) != nil {
 			return nil, err
 		}
-		if isCopy {
+		old := before[path]
+		wasAppendedTo := old.size > 0 && int64(len(data)) >= old.size && sha256.Sum256(data[:old.size]) == old.digest
+		if err == nil && !wasAppendedTo && holdsBackup(data, newStates) {
 			latest = append(latest, path)
 		}
 	}
 	return latest, nil
 }
 
-// isCopyOfAny reports whether a file has the same contents as one of the originals.
-func isCopyOfAny(path string, originals []string) (bool, error) {
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return false, err
-	}
-	for _, original := range originals {
-		originalData, err := os.ReadFile(original)
-		if err != nil {
-			return false, err
-		}
-		if bytes.Equal(data, originalData) {
-			return true, nil
-		}
-	}
-	return false, nil
+// holdsBackup reports whether an overwritten file holds a backup rather than, for example, an index. It does if it contains the workload's
+// values, is a copy of a new file, or is larger than all new files.
+func holdsBackup(data []byte, newFiles []FileState) bool {
+	digest := sha256.Sum256(data)
+	return workloadValue.Match(decompressed(data)) ||
+		slices.ContainsFunc(newFiles, func(file FileState) bool { return file.digest == digest }) ||
+		!slices.ContainsFunc(newFiles, func(file FileState) bool { return file.size >= int64(len(data)) })
 }
 
 // Damage corrupts the latest backup, and returns the number of files that it changed. before is the result of Files before that backup.
@@ -175,8 +221,8 @@ func (s Script) RunTruncated(ctx context.Context, store Store) (tried bool, err 
 	if err != nil || code != 0 {
 		return true, err
 	}
-	newFiles, modifiedFiles, err := store.changedFiles(before)
-	return len(newFiles)+len(modifiedFiles) > 0, err
+	written, err := store.writtenFiles(before)
+	return len(written) > 0, err
 }
 
 // truncateBlocks is the file size limit for a truncated backup, in 512-byte blocks. It is smaller than any etcd database.

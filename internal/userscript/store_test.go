@@ -5,7 +5,10 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
 func TestDamageCorruptsOnlyTheLatestBackupAfterARotation(t *testing.T) {
@@ -56,6 +59,57 @@ func TestDamageCorruptsEveryCopyOfTheLatestBackupOnce(t *testing.T) {
 			for file, want := range map[string]string{"1.db": "old", "log": "abcde", "2.db": "12245", "latest.db": "12245"} {
 				if got, err := os.ReadFile(filepath.Join(dir, file)); err != nil || string(got) != want {
 					t.Errorf("%s contains %q, %v, want %q", file, got, err, want)
+				}
+			}
+		})
+	}
+}
+
+func TestDamageFindsTheLatestBackupAmongOtherNewFiles(t *testing.T) {
+	const save = "printf 'w01 s000002 new' >latest.db"
+	for name, test := range map[string]struct {
+		backup string
+		intact []string // every other file must be corrupted
+	}{
+		"rotation with cp":        {"cp latest.db previous.db; " + save, []string{"previous.db", "older.db", "index"}},
+		"cp over an older backup": {"cp latest.db older.db; " + save, []string{"older.db", "index"}},
+		"cp of two generations":   {"cp older.db oldest.db; cp latest.db older.db; " + save, []string{"oldest.db", "older.db", "index"}},
+		"rotation with gzip":      {"gzip <latest.db >previous.gz; " + save, []string{"previous.gz", "older.db", "index"}},
+		"a new log":               {save + "; seq 100 >2.log", []string{"older.db", "index"}},
+		"encrypted, with a log":   {"seq 100 >latest.db; echo done >2.log", []string{"older.db", "index"}},
+		"a rewritten index":       {"printf 'w01 s000002 new' >2.db; echo 2 >index", []string{"latest.db", "older.db", "index"}},
+		"the same data again":     {"cp latest.db 2.db", []string{"latest.db", "older.db", "index"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			store := Store(t.TempDir())
+			run := func(script string) map[string]string {
+				command := exec.CommandContext(t.Context(), "/bin/sh", "-ec", script)
+				command.Dir = string(store)
+				if output, err := command.CombinedOutput(); err != nil {
+					t.Fatalf("%s: %v: %s", script, err, output)
+				}
+				contents := map[string]string{}
+				for _, path := range glob.In(string(store), "*") {
+					data, err := os.ReadFile(path)
+					if err != nil {
+						t.Fatal(err)
+					}
+					contents[filepath.Base(path)] = string(data)
+				}
+				return contents
+			}
+			run("printf 'w01 s000000 older' >older.db; printf 'w01 s000001 old' >latest.db; echo 1 >index; touch -t 202601010000 *")
+			before, err := store.Files()
+			if err != nil {
+				t.Fatal(err)
+			}
+			saved := run(test.backup)
+			if _, err := store.Damage(before); err != nil {
+				t.Fatal(err)
+			}
+			for file, content := range run("true") {
+				if got, want := content == saved[file], slices.Contains(test.intact, file); got != want {
+					t.Errorf("%s: got intact %t, want %t", file, got, want)
 				}
 			}
 		})
