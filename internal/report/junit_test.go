@@ -1,9 +1,11 @@
 package report_test
 
 import (
+	"fmt"
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
@@ -25,5 +27,23 @@ func TestJUnitMatchesResult(t *testing.T) {
 		if !strings.Contains(got, c.want) {
 			t.Errorf("got %s, want %s", got, c.want)
 		}
+		totals := fmt.Sprintf(`failures="%d" errors="%d" skipped="%d"`,
+			strings.Count(got, "<failure"), strings.Count(got, "<error"), strings.Count(got, "<skipped"))
+		if !strings.Contains(got, totals) {
+			t.Errorf("got %s, want %s", got, totals)
+		}
+	}
+}
+
+func TestJUnitTimeSpansOverlappingPhases(t *testing.T) {
+	drill := intactDrill()
+	start := time.Now()
+	drill.Phases = []report.Phase{
+		{StartedAt: start, Duration: 2 * time.Second},
+		{StartedAt: start.Add(time.Second), Duration: 2500 * time.Millisecond},
+		{StartedAt: start.Add(2 * time.Second), Duration: time.Second},
+	}
+	if got := render(t, func(w io.Writer) error { return report.WriteJUnit(w, drill) }); !strings.Contains(got, ` time="3.500"`) {
+		t.Errorf("got %s, want a time of 3.5 seconds", got)
 	}
 }
