@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
@@ -43,21 +42,16 @@ func (f lagFault) Took(ctx context.Context, v Victim) error {
 	if err != nil {
 		return err
 	}
-	var health harness.Health
-	err = await.Until(ctx, await.Condition{Name: "the status of " + v.Spared[0].Name(), Timeout: observeTimeout},
-		func(ctx context.Context) (err error) {
-			health, err = memberHealth(ctx, v.Spared[0])
-			return err
-		})
+	health, err := await.Get(ctx, await.Request{Name: "the status of " + v.Spared[0].Name()}, v.Spared[0].Health)
 	if err != nil {
 		return err
 	}
 	// The frozen victim stopped at about the current index. Once the other members have applied more entries than a log can hold, the next
 	// entry that the victim needs is no longer in their logs.
 	threshold := health.Applied + maxEntries
-	return await.Until(ctx, await.Condition{Name: v.Name() + " to need a snapshot", Interval: 50 * time.Millisecond, Timeout: lagTimeout},
+	return await.Retry(ctx, await.Request{Name: v.Name() + " to need a snapshot", Patience: lagTimeout},
 		func(ctx context.Context) error {
-			health, err := memberHealth(ctx, v.Spared[0])
+			health, err := v.Spared[0].Health(ctx)
 			if err == nil && health.Applied <= threshold {
 				err = fmt.Errorf("%s has applied Raft index %d, but must exceed index %d for %s to need a snapshot",
 					v.Spared[0].Name(), health.Applied, threshold, v.Name())

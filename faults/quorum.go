@@ -23,8 +23,8 @@ const (
 	minorityWindow = 10 * time.Second
 	// readTimeout is the timeout for one request to a member.
 	readTimeout = time.Second
-	// observeTimeout is how long to try to determine whether quorum was lost.
-	observeTimeout = 30 * time.Second
+	// observeTimeout is how long to try to determine whether quorum was lost. It allows for confirming that a survivor's reads fail.
+	observeTimeout = 30*time.Second + 2*confirmReadTimeout
 	// degradedObserveTimeout replaces observeTimeout for a fault that only degrades the cluster (Traits.Bearable), such as a slow disk. Under
 	// such a fault, the cluster can lose and regain quorum indefinitely, so waiting longer would not help.
 	degradedObserveTimeout = 10 * time.Second

@@ -8,6 +8,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 const (
@@ -16,6 +17,8 @@ const (
 	// serializableReadTimeout is how long a member without a leader may keep failing serializable reads while it responds to status
 	// requests. A slow disk can delay such reads.
 	serializableReadTimeout = 10 * time.Second
+	// confirmReadTimeout limits each of the final reads, which distinguish a member that refuses serializable reads from a slow one.
+	confirmReadTimeout = 4 * time.Second
 )
 
 // errSerializableRead indicates that a member responds to status requests and has no leader, but does not serve a serializable read.
@@ -87,7 +90,9 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	}
 
 	readsStuck := !o.readsFailingSince.IsZero() && time.Since(o.readsFailingSince) > serializableReadTimeout
-	if readsStuck { // the member has had no leader for that long, which also confirms the loss of quorum
+	if readsStuck && !o.confirmReadsFail(ctx) {
+		o.readsFailingSince = time.Time{}
+	} else if readsStuck { // the member has had no leader for that long, which also confirms the loss of quorum
 		o.result.since = o.readsFailingSince
 		o.result.failedReads++
 		o.result.violation = fmt.Sprintf(
@@ -105,6 +110,27 @@ func (o *survivorObserver) poll(ctx context.Context) error {
 	}
 	// The member may have found a leader while the linearizable read was pending, so check again.
 	return checkLeaderless(ctx, o.probe)
+}
+
+// confirmReadsFail reports whether serializable reads fail even with a longer timeout, while the member responds to a status request.
+func (o *survivorObserver) confirmReadsFail(ctx context.Context) bool {
+	read := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, confirmReadTimeout)
+		defer cancel()
+		_, err := o.probe.Read(ctx, harness.Serializable)
+		if transient.Is(err) { // the server may notice the deadline first
+			return context.DeadlineExceeded
+		}
+		return err
+	}
+	status := func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, readTimeout)
+		defer cancel()
+		_, err := o.probe.Health(ctx)
+		return err
+	}
+	err := await.Confirm(ctx, read, status)
+	return err != nil && ctx.Err() == nil && !errors.Is(err, await.ErrUnconfirmed)
 }
 
 // checkLinearizableReadFails returns a quorumKeptError if the member serves a linearizable read within timeout.

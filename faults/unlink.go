@@ -3,7 +3,6 @@ package faults
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -29,9 +28,6 @@ func (unlinkFault) Hit(ctx context.Context, v Victim) error {
 	return disk.Unlink(ctx)
 }
 
-// unlinkServeTimeout is how long a member may take to serve a read after its data directory was deleted.
-const unlinkServeTimeout = 10 * time.Second
-
 // Took checks that the database file is gone and that the member still serves reads.
 func (unlinkFault) Took(ctx context.Context, v Victim) error {
 	if err := checkDatabaseDeleted(ctx, v); err != nil {
@@ -42,13 +38,10 @@ func (unlinkFault) Took(ctx context.Context, v Victim) error {
 		return err
 	}
 	defer probe.Close()
-	return await.Until(ctx, await.Condition{Name: v.Name() + " to serve a read without its data directory", Timeout: unlinkServeTimeout},
-		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, readTimeout)
-			defer cancel()
-			_, err := probe.Read(ctx, harness.Serializable)
-			return err
-		})
+	return await.Retry(ctx, await.Request{Name: v.Name() + " to serve a read without its data directory"}, func(ctx context.Context) error {
+		_, err := probe.Read(ctx, harness.Serializable)
+		return err
+	})
 }
 
 func (unlinkFault) Heal(context.Context, Victim) error {

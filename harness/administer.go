@@ -53,7 +53,7 @@ func (c *Cluster) Leader(ctx context.Context, timeout time.Duration) (leader *Me
 // currentLeader returns the first member that reports that it is the leader.
 func (c *Cluster) currentLeader(ctx context.Context) (*Member, error) {
 	for _, m := range c.members {
-		probeCtx, cancel := context.WithTimeout(ctx, probeTimeout)
+		probeCtx, cancel := context.WithTimeout(ctx, probeTimeout) // a frozen member must not keep the others from being asked
 		health, err := m.Health(probeCtx)
 		cancel()
 		if err == nil && health.Leader == m.id {

@@ -3,12 +3,13 @@ package harness
 import (
 	"context"
 	"fmt"
-	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 )
 
 // Consistency is the guarantee that a read requests.
@@ -62,17 +63,22 @@ func (m *Member) Health(ctx context.Context) (Health, error) {
 }
 
 // Revision returns the revision that the running member has applied. It does not need quorum, but waits while the member syncs its
-// database. It times out after 15 seconds.
+// database. It repeats a request that timed out, for two minutes, or longer if the member makes progress.
 func (m *Member) Revision(ctx context.Context) (int64, error) {
-	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
-	defer cancel()
 	probe, err := m.Probe(ctx)
 	if err != nil {
 		return 0, err
 	}
 	defer probe.Close()
-	read, err := probe.Read(ctx, Serializable)
+	request := await.Request{Name: "the revision of " + m.Name(), Progress: m.appliedIndex, RetryIf: transient.Is}
+	read, err := await.Get(ctx, request, func(ctx context.Context) (Reading, error) { return probe.Read(ctx, Serializable) })
 	return read.Revision, err
+}
+
+// appliedIndex measures the member's progress for an await.Request.
+func (m *Member) appliedIndex(ctx context.Context) (uint64, error) {
+	health, err := m.Health(ctx)
+	return health.Applied, err
 }
 
 // Close closes the connection. It does nothing if p is nil.

@@ -39,7 +39,7 @@ func (c *Cluster) Keep(names ...string) (*Kept, error) {
 	return kept, nil
 }
 
-// reconfigureTimeout limits one membership change request.
+// reconfigureTimeout limits the first attempt of a membership change, and the requests that accompany it.
 const reconfigureTimeout = 5 * time.Second
 
 // Addition describes a member to add to a running cluster.
@@ -163,9 +163,8 @@ func ignoreIfAdded(addErr error, maybeApplied bool, lookup func() error) error {
 
 // memberIDByURL returns the ID of the member with the given peer URL.
 func memberIDByURL(ctx context.Context, client *clientv3.Client, peerURL string) (identity.MemberID, error) {
-	ctx, cancel := context.WithTimeout(ctx, retryTimeout)
-	defer cancel()
-	response, err := client.MemberList(ctx)
+	request := await.Request{Name: "the member list", RetryIf: transient.Is}
+	response, err := await.Get(ctx, request, func(ctx context.Context) (*clientv3.MemberListResponse, error) { return client.MemberList(ctx) })
 	if err != nil {
 		return 0, fmt.Errorf("look up member with peer URL %s: %w", peerURL, err)
 	}
@@ -184,10 +183,8 @@ func memberIDByURL(ctx context.Context, client *clientv3.Client, peerURL string)
 // attempt that etcd rejects because the cluster is not ready has no effect and is simply retried.
 func reconfigure(ctx context.Context, goal string, timeout time.Duration, alreadyDone error, request func(context.Context) error) error {
 	maybeApplied := false
-	condition := await.Condition{Name: goal, Interval: 200 * time.Millisecond, Timeout: timeout}
-	return await.Until(ctx, condition, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, reconfigureTimeout)
-		defer cancel()
+	policy := await.Request{Name: goal, Patience: patience(timeout), FirstAttempt: reconfigureTimeout, Interval: 200 * time.Millisecond}
+	return await.Retry(ctx, policy, func(ctx context.Context) error {
 		err := request(ctx)
 		switch {
 		case err == nil, maybeApplied && errors.Is(err, alreadyDone):

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// stopTimeout is how long a member may take to shut down during an upgrade.
+// stopTimeout is how long a member may take to exit during an upgrade or after a failed start.
 const stopTimeout = 30 * time.Second
 
 // Upgrade stops a member of the running cluster and restarts it on the same data with a different etcd build, as in a rolling upgrade or
