@@ -35,10 +35,10 @@ var _ = Describe("all members degraded", Label("etcd", "disaster:all-troubled", 
 			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
-		Entry("their disks are full", faults.FullDisk(faults.All)),
-		Entry("their disks fail", faults.FailDisk(faults.All)),
-		Entry("their disks are slow", faults.SlowDisk(faults.All)),
-		Entry("their network is slow", faults.SlowNetwork(faults.All)),
+		Entry("their disks are full", Label(needsFaultyDisks), faults.FullDisk(faults.All)),
+		Entry("their disks fail", Label(needsFaultyDisks), faults.FailDisk(faults.All)),
+		Entry("their disks are slow", Label(needsFaultyDisks), faults.SlowDisk(faults.All)),
+		Entry("their network is slow", Label(needsLatency), faults.SlowNetwork(faults.All)),
 		Entry("their network loses packets", faults.LossyNetwork(faults.All)),
 	)
 })

@@ -68,7 +68,11 @@ func crashedOnClosedAuthBackend(runDir string) bool {
 // The example scripts from docs/authors.md back up and restore the cluster in each built-in disaster.
 var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full", "via:runbook"), func() {
 	for _, found := range spec.Disasters() {
-		It("recover from this disaster: "+found.Text, Label("disaster:listed-"+found.Name), func(ctx SpecContext) {
+		labels := Label("disaster:listed-" + found.Name)
+		if found.Fault == "lose-power" {
+			labels = append(labels, needsFaultyDisks)
+		}
+		It("recover from this disaster: "+found.Text, labels, func(ctx SpecContext) {
 			if suite.runtime.Name() != string(host.Process) {
 				Skip("user-supplied scripts require the process runtime")
 			}

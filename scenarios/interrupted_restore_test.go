@@ -21,7 +21,7 @@ import (
 
 // A restore is interrupted, and etcd is started on the partial data directory. The entries match the table in docs/runbook.md. If an entry
 // fails because an unsafe state no longer occurs, etcd has been fixed and the table needs an update.
-var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-restore"), func() {
+var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-restore", needsFaultyDisks), func() {
 	DescribeTable("leaves unsafe states when etcdutl restores directly into the data directory",
 		func(ctx SpecContext, members int, wantKinds ...verify.Kind) {
 			verdict := runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRestore, Members: members, Fault: "kill"})

@@ -40,11 +40,11 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 		},
 		Entry("it is killed at every start", faults.CrashLoop(faults.Minority)),
 		Entry("it lags so far behind that it needs a Raft snapshot", faults.Lag(faults.Minority)),
-		Entry("its disk hangs", faults.HangDisk(faults.Minority)),
-		Entry("its disk is full", faults.FullDisk(faults.Minority)),
-		Entry("its disk fails", faults.FailDisk(faults.Minority)),
-		Entry("its disk is slow", faults.SlowDisk(faults.Minority)),
-		Entry("its network is slow", faults.SlowNetwork(faults.Minority)),
+		Entry("its disk hangs", Label(needsFaultyDisks), faults.HangDisk(faults.Minority)),
+		Entry("its disk is full", Label(needsFaultyDisks), faults.FullDisk(faults.Minority)),
+		Entry("its disk fails", Label(needsFaultyDisks), faults.FailDisk(faults.Minority)),
+		Entry("its disk is slow", Label(needsFaultyDisks), faults.SlowDisk(faults.Minority)),
+		Entry("its network is slow", Label(needsLatency), faults.SlowNetwork(faults.Minority)),
 		Entry("its network loses packets", faults.LossyNetwork(faults.Minority)),
 	)
 })

@@ -14,7 +14,7 @@ import (
 
 // All machines lose power at the same time, and unsynced data is lost. etcd syncs before it acknowledges a write, so no acknowledged write
 // is lost. The last spec disables syncing to show that the fault does discard data.
-var _ = Describe("power lost", Label("etcd", "disaster:power-lost"), func() {
+var _ = Describe("power lost", Label("etcd", "disaster:power-lost", needsFaultyDisks), func() {
 	DescribeTable("the same cluster recovers with every acknowledged write",
 		func(ctx SpecContext, size int) {
 			d := openDrill(ctx, powerLoss(ctx, size))
