@@ -5,6 +5,10 @@ import (
 	"slices"
 )
 
+// firstHashRangeFormat is the first evidence format in which hashes are only compared if they cover the same revisions, and in which a
+// hash that cannot be compared prevents a verdict.
+const firstHashRangeFormat = 5
+
 // failMember records that a member's keys or history differ from the reference. Clients see the difference even if HashKV is equal.
 func (j *judge) failMember(f Finding, format string, args ...any) {
 	if j.ev.Origin == nil && j.sameHash(f.Member) { // if the user took the backup (Origin is set), the old cluster's hash is unknown
@@ -14,8 +18,14 @@ func (j *judge) failMember(f Finding, format string, args ...any) {
 }
 
 // reportHashMismatch records that a member's HashKV differs from the reference's. If the keys and history are the same, HashKV itself is
-// broken and cannot be trusted to detect diverged members.
+// broken and cannot be trusted to detect diverged members. If the two hashes cover different revisions, the check has not run.
 func (j *judge) reportHashMismatch(m Member) {
+	if from := j.referenceHashFrom(); j.ev.Format >= firstHashRangeFormat && !sameCompactRevision(m.HashFrom, from) {
+		j.findings.skip(claimMembers, Finding{Kind: NoEvidence, Member: m.Name},
+			"the HashKV of member %s was not compared, because it starts at revision %d and the HashKV of %s starts at revision %d",
+			m.Name, max(m.HashFrom, 0), j.hashReferenceName(), max(from, 0))
+		return
+	}
 	f := Finding{Kind: Diverged, Member: m.Name, Revision: j.ref.readAt()}
 	text := fmt.Sprintf("member %s has HashKV %d at revision %d, but %s has %d",
 		m.Name, m.HashKV, j.ref.readAt(), j.hashReferenceName(), j.ref.hashKV)
@@ -26,10 +36,13 @@ func (j *judge) reportHashMismatch(m Member) {
 	j.findings.fail(claimMembers, f, "%s", text)
 }
 
-// hashRangeDiffers reports whether a member's HashKV covers different revisions than the backup's, in which case the two cannot be
-// compared. This happens only if the user's runbook compacted the restored cluster: until it is restarted, etcd responds to a request for
-// the compacted revision with the hash that it computed before the compaction.
+// hashRangeDiffers reports whether evidence in an earlier format excuses a member's HashKV because it covers different revisions than the
+// backup's. That happens if the user's runbook compacted the restored cluster: until it is restarted, etcd responds to a request for the
+// compacted revision with the hash that it computed before the compaction.
 func (j *judge) hashRangeDiffers(m Member) bool {
+	if j.ev.Format >= firstHashRangeFormat {
+		return false
+	}
 	comparedWithBackup := j.ev.Source != nil && !j.ref.compactedAfterRestore()
 	rangeKnown := m.HashFrom != 0
 	return j.ev.Runbook != nil && comparedWithBackup && rangeKnown && !sameCompactRevision(m.HashFrom, j.ev.Source.HashFrom)
@@ -37,6 +50,22 @@ func (j *judge) hashRangeDiffers(m Member) bool {
 
 // sameCompactRevision reports whether two compact revisions are equal. Both 0 and -1 mean that nothing was compacted.
 func sameCompactRevision(a, b int64) bool { return max(a, 0) == max(b, 0) }
+
+// hashReference returns the member whose HashKV the others are compared with. It returns false if they are compared with the backup.
+func (j *judge) hashReference() (Member, bool) {
+	if j.ev.Source != nil && j.ev.Origin == nil && !j.ref.compactedAfterRestore() {
+		return Member{}, false
+	}
+	return j.ev.Restored[j.ev.referenceIndex()], true
+}
+
+// referenceHashFrom returns the compaction revision at which the reference's HashKV starts.
+func (j *judge) referenceHashFrom() int64 {
+	if m, ok := j.hashReference(); ok {
+		return m.HashFrom
+	}
+	return j.ev.Source.HashFrom
+}
 
 // hashReferenceName returns the name of the backup or member whose HashKV the members are compared with.
 func (j *judge) hashReferenceName() string {

@@ -1,0 +1,28 @@
+package verify
+
+import "testing"
+
+func TestOnlyHashesOfTheSameRangeAreCompared(t *testing.T) {
+	for name, c := range map[string]struct {
+		format int
+		from   int64 // where the differing hash starts; the others cover the whole history
+		want   Outcome
+	}{
+		"the same range":                    {format: firstHashRangeFormat, from: -1, want: Damaged},
+		"a different range":                 {format: firstHashRangeFormat, from: 3, want: Inconclusive},
+		"a different range in a stored run": {format: firstHashRangeFormat - 1, from: 3, want: Damaged},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(seeded(3), ordinary)
+			w.ev.Format = c.format
+			if v := judged(t, w); v.Outcome != Intact {
+				t.Fatalf("with equal hashes: got %s with findings %+v, want intact", v.Outcome, v.Findings)
+			}
+			w.members[1].HashKV++
+			w.members[1].HashFrom = c.from
+			if v := judged(t, w); v.Outcome != c.want {
+				t.Errorf("got %s with findings %+v, want %s", v.Outcome, v.Findings, c.want)
+			}
+		})
+	}
+}
