@@ -16,7 +16,7 @@ import (
 // writes.
 func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
 	m := cluster.Members()[0]
-	client, err := m.Dial(ctx, harness.Patient)
+	client, err := collect.Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return fmt.Errorf("raise alarm: %w", err)
 	}
@@ -31,7 +31,7 @@ func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
 
 // Disarm disarms all of the cluster's alarms and returns the alarms that were active.
 func Disarm(ctx context.Context, cluster *harness.Cluster) ([]ledger.Alarm, error) {
-	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+	client, err := collect.Dial(ctx, cluster.Members()[0], harness.Patient)
 	if err != nil {
 		return nil, err
 	}

@@ -18,14 +18,13 @@ import (
 const RootName = "root"
 
 // EnableAuth creates the root user with the given login, enables authentication, and waits until every member has applied the change.
-func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Login, timeout time.Duration) error {
-	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+// Each request is retried for as long as patience.
+func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Login, patience time.Duration) error {
+	client, err := collect.Dial(ctx, cluster.Members()[0], func(a *harness.Access) { a.Patience = patience })
 	if err != nil {
 		return fmt.Errorf("enable authentication: %w", err)
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	_, err = client.UserAdd(ctx, root.User, root.Password)
 	// The client retries failed requests, so the user already exists if the response to an earlier attempt was lost in an election.
 	if err == nil || errors.Is(err, rpctypes.ErrUserAlreadyExist) {
@@ -47,9 +46,7 @@ func EnableAuth(ctx context.Context, cluster *harness.Cluster, root harness.Logi
 // checkAuthEnabled returns an error unless the member reports that authentication is enabled. A single request is enough, because the
 // member applies all earlier commits before it responds.
 func checkAuthEnabled(ctx context.Context, m *harness.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, time.Minute)
-	defer cancel()
-	client, err := m.Dial(ctx, harness.Patient)
+	client, err := collect.Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return err
 	}

@@ -9,12 +9,10 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// loginAttempts is the number of times that a login is attempted after transient errors. Hashing a password is slow on a busy machine.
-const loginAttempts = 6
 
 // CheckLogins checks that a member enforces the passwords and permissions that MakeUsers set up. The root argument is the root login from
 // before the outage. CheckLogins does not modify users or roles, because that makes etcd reload all permissions, which could hide a defect.
@@ -45,14 +43,9 @@ func (c *loginChecker) report(kind verify.Kind, format string, args ...any) {
 }
 
 // logIn returns a client that is authenticated with login. It retries after a timeout or a leader election.
-func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (client *clientv3.Client, err error) {
-	for range loginAttempts {
-		client, err = c.dial(ctx, login)
-		if ctx.Err() != nil || !transient.Is(err) {
-			break
-		}
-	}
-	return client, err
+func (c *loginChecker) logIn(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
+	request := await.Request{Name: c.member + " to accept the login", RetryIf: transient.Is}
+	return await.Get(ctx, request, func(ctx context.Context) (*clientv3.Client, error) { return c.dial(ctx, login) })
 }
 
 // check tests each user's permissions, and then the logins that must be rejected. The reader may only read under readerPrefix. The editor

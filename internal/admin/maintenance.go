@@ -11,6 +11,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
 const (
@@ -57,7 +58,7 @@ func DefragmentAll(ctx context.Context, cluster *harness.Cluster) error {
 
 // runOnMember connects to a member and runs the task on it.
 func runOnMember(ctx context.Context, m *harness.Member, task Task) error {
-	client, err := m.Dial(ctx, harness.Patient)
+	client, err := collect.Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return err
 	}

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -28,15 +30,16 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
-	defer cancel()
-	client, err := m.Dial(ctx)
+	client, err := collect.Dial(ctx, m)
 	if err != nil {
 		return nil, err
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	result := &verify.Use{Done: []string{"rejection of an unsafe member add"}}
-	added, err := client.MemberAddAsLearner(ctx, []string{address.PeerURL})
+	// A repeated request is safe, because etcd rejects it as a duplicate if it has accepted the first.
+	added, err := await.Get(ctx, collect.Request(m, "response"), func(ctx context.Context) (*clientv3.MemberAddResponse, error) {
+		return client.MemberAddAsLearner(ctx, []string{address.PeerURL})
+	})
 	switch {
 	case errors.Is(err, rpctypes.ErrUnhealthy): // the expected rejection
 	case err != nil:
@@ -48,8 +51,10 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 			Text: fmt.Sprintf("member %s accepted a new member with only %d of %d members available, "+
 				"although one more voting member would make the cluster lose quorum", m.Name(), len(survivors), cluster.Size()),
 		})
-		_, err = client.MemberRemove(ctx, added.Member.ID)
-		return result, err
+		return result, await.Retry(ctx, collect.Request(m, "response"), func(ctx context.Context) error {
+			_, err := client.MemberRemove(ctx, added.Member.ID)
+			return unlessRepeated(err, rpctypes.ErrMemberNotFound)
+		})
 	}
 	return result, nil
 }

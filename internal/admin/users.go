@@ -10,6 +10,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
 // The users that MakeUsers creates. The reader and the editor each have a role of the same name.
@@ -39,7 +40,7 @@ func previousLogin(user string, root harness.Login) harness.Login {
 // MakeUsers creates users and roles. It also revokes a permission and a role, changes a password and deletes a user, so that CheckLogins
 // can detect a recovery that loses any of these changes.
 func MakeUsers(ctx context.Context, cluster *harness.Cluster, root harness.Login) error {
-	client, err := cluster.Members()[0].Dial(ctx, harness.Patient)
+	client, err := collect.Dial(ctx, cluster.Members()[0], harness.Patient)
 	if err != nil {
 		return fmt.Errorf("create users: %w", err)
 	}

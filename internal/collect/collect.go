@@ -24,12 +24,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-const (
-	// readMembersTimeout is the timeout for reading the data of all members.
-	readMembersTimeout = 10 * time.Minute
-	// convergeTimeout is how long to wait for all members to report the same revision. A slow disk can delay one member by seconds.
-	convergeTimeout = 15 * time.Second
-)
+// readMembersLimit is how long reading the data of all members may take. The data is streamed into files, so the reads are not repeated.
+const readMembersLimit = 10 * time.Minute
 
 // Reader reads backups and members, and stores their contents in the run directory.
 type Reader struct {
@@ -68,11 +64,12 @@ type ReadPoint struct {
 	Compacted      int64 // the members' compaction revision
 	BackupRevision int64 // the backup's revision if the restore bumped the revision, and otherwise 0
 	keysOnly       bool  // only the keys can be read, because a compaction removed the history
+	ofBackup       bool  // the members' hashes are compared with the backup's, rather than with each other
 }
 
 // ReadPointAfterRestore returns the revisions that members have immediately after they are restored according to plan.
 func ReadPointAfterRestore(plan recovery.Plan) ReadPoint {
-	at := ReadPoint{Revision: plan.Revision(), Compacted: plan.Compacted()}
+	at := ReadPoint{Revision: plan.Revision(), Compacted: plan.Compacted(), ofBackup: true}
 	if plan.BumpRevision > 0 {
 		at.BackupRevision = plan.Source.RestorePoint
 	}
@@ -102,10 +99,10 @@ func (at ReadPoint) limitExtent(requested verify.Extent) verify.Extent {
 func (r Reader) Members(
 	ctx context.Context, cluster *harness.Cluster, at ReadPoint, extent func(member int) verify.Extent,
 ) ([]verify.Member, error) {
-	ctx, cancel := context.WithTimeout(ctx, readMembersTimeout)
+	readCtx, cancel := context.WithTimeoutCause(ctx, readMembersLimit, fmt.Errorf("%w after %s", await.ErrExpired, readMembersLimit))
 	defer cancel()
 	members := make([]verify.Member, cluster.Size())
-	group, groupCtx := errgroup.WithContext(ctx)
+	group, groupCtx := errgroup.WithContext(readCtx)
 	for i, m := range cluster.Members() {
 		group.Go(func() (err error) {
 			members[i], err = r.readMember(groupCtx, m, at, at.limitExtent(extent(i)))
@@ -116,43 +113,36 @@ func (r Reader) Members(
 		})
 	}
 	if err := group.Wait(); err != nil {
+		if ctx.Err() == nil && readCtx.Err() != nil {
+			err = fmt.Errorf("%w: %w", context.Cause(readCtx), err)
+		}
 		return members, err
 	}
-	return members, refreshRevisions(ctx, cluster, members)
-}
-
-// refreshRevisions updates the revision of each element of members until they all agree. The revisions can differ at first, because an
-// in-flight write or a lease expiry can occur between the reads of two members.
-func refreshRevisions(ctx context.Context, cluster *harness.Cluster, members []verify.Member) error {
-	condition := await.Condition{Name: "all members to reach the same revision", Interval: 100 * time.Millisecond, Timeout: convergeTimeout}
-	// A timeout is not an error: the differing revisions remain in the evidence, and the verifier reports them.
-	_ = await.Until(ctx, condition, func(ctx context.Context) error {
-		for i, m := range cluster.Members() {
-			revision, err := m.Revision(ctx)
-			if err != nil {
-				return err
-			}
-			members[i].Revision = revision
-		}
-		for _, m := range members {
-			if m.Revision != members[0].Revision {
-				return fmt.Errorf("%s is at revision %d, but %s is at revision %d", m.Name, m.Revision, members[0].Name, members[0].Revision)
-			}
-		}
-		return nil
-	})
-	return ctx.Err()
+	if err := refreshRevisions(ctx, cluster, members); err != nil || at.ofBackup {
+		return members, err
+	}
+	return members, alignHashes(ctx, cluster, members)
 }
 
 // readMember reads one member into the run directory. If the member has not reached the revision, that is evidence rather than an error,
 // and the result's ReadAt is 0.
 func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint, extent verify.Extent) (verify.Member, error) {
 	member := verify.Member{Name: m.Name(), Extent: extent, Compacted: at.Compacted}
-	client, err := m.DialAny(ctx) // the verifier checks the cluster ID
+	client, err := Dial(ctx, m, anyCluster) // the verifier checks the cluster ID
 	if err != nil {
 		return member, err
 	}
 	defer client.Close() //nolint:errcheck // the client is only used for reads
+	// If the user has compacted the restored cluster at the backup's revision, only the hash that the member stored covers the history.
+	historyGone := false
+	if at.ofBackup && extent == verify.Everything && max(at.Compacted, 1) < at.Revision {
+		if historyGone, err = isCompactedAt(ctx, client, at.Revision); err != nil {
+			return member, err
+		}
+	}
+	if historyGone {
+		member.Extent = verify.KeysOnly
+	}
 	spec := ReadSpec{
 		Revision:  at.Revision,
 		Compacted: at.Compacted,
@@ -162,13 +152,17 @@ func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint,
 	if r.SourceRead != nil {
 		spec.PageStarts = r.pageStarts(ctx)
 	}
-	result, err := r.readToFiles(ctx, client, spec, m.Name(), extent)
+	result, err := r.readToFiles(ctx, client, spec, m.Name(), member.Extent)
 	member.ID = result.MemberID
 	member.ClusterID = result.ClusterID
 	member.Revision = result.Revision
 	historyPath, keyspacePath := r.dataFiles(m.Name())
 	if errors.Is(err, ErrBehind) {
 		return member, errors.Join(os.RemoveAll(historyPath), os.RemoveAll(keyspacePath))
+	}
+	if err == nil && historyGone && result.HashFrom >= at.Revision {
+		err = fmt.Errorf("the member was compacted at revision %d, so neither its history nor its hash can be compared with the backup",
+			result.HashFrom)
 	}
 	if err == nil && result.OutOfOrder {
 		err = sortHistory(historyPath, r.TempDir)
@@ -234,16 +228,11 @@ func gapEvidence(ctx context.Context, client *clientv3.Client, spec GapSpec) (*v
 func MaxCompactRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	var highest int64
 	for _, m := range cluster.Members() {
-		probe, err := m.Probe(ctx)
-		if err != nil {
-			return 0, err
-		}
-		_, compacted, err := probe.HashKV(ctx, 0)
-		probe.Close()
+		hash, err := awaitHash(ctx, m, 0)
 		if err != nil {
 			return 0, fmt.Errorf("get compaction revision of %s: %w", m.Name(), err)
 		}
-		highest = max(highest, compacted)
+		highest = max(highest, hash.from)
 	}
 	return highest, nil
 }
@@ -252,7 +241,7 @@ func MaxCompactRevision(ctx context.Context, cluster *harness.Cluster) (int64, e
 func MinRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	lowest := int64(math.MaxInt64)
 	for _, m := range cluster.Members() {
-		revision, err := m.Revision(ctx)
+		revision, err := Revision(ctx, m)
 		if err != nil {
 			return 0, fmt.Errorf("get revision of %s: %w", m.Name(), err)
 		}

@@ -30,6 +30,7 @@ func (at ReadPoint) AfterCompaction(compacted int64) ReadPoint {
 		at.Revision = compacted
 		at.Compacted = compacted
 		at.keysOnly = true
+		at.ofBackup = false
 	}
 	return at
 }
@@ -59,11 +60,11 @@ func (r Reader) PlanOfCompacted(
 			return source, 0, fmt.Errorf("identify the restored backup: %w", err)
 		}
 	}
-	health, err := m.Health(ctx)
+	health, err := Health(ctx, m)
 	if err != nil {
 		return source, 0, err
 	}
-	revision, err := m.Revision(ctx)
+	revision, err := Revision(ctx, m)
 	if err != nil {
 		return source, 0, err
 	}
@@ -88,7 +89,7 @@ func (r Reader) closestBackup(
 		return best, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	client, err := m.Dial(ctx)
+	client, err := Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return best, err
 	}

@@ -34,7 +34,7 @@ func (r Reader) PlanOf(
 	ctx context.Context, backups []recovery.Source, restored *harness.Cluster, layout harness.Layout,
 ) (plan recovery.Plan, found bool, err error) {
 	plan = ExternalPlan(restored, layout)
-	client, err := restored.Members()[0].Dial(ctx)
+	client, err := Dial(ctx, restored.Members()[0])
 	if err != nil {
 		return plan, false, err
 	}
@@ -55,12 +55,13 @@ func (r Reader) PlanOf(
 }
 
 // matchBackup uses HashKV to determine whether the member was restored from source, and by how much its revision was bumped. If the member
-// has been compacted since, the returned source has the member's compaction revision, so that the hashes and histories of both start at the
-// same revision.
+// has been compacted since, the returned source has the compaction revision at which the member's hash starts, so that both hashes
+// cover the same range.
 func (r Reader) matchBackup(
 	ctx context.Context, client *clientv3.Client, source recovery.Source,
 ) (_ recovery.Source, bump uint64, matches bool, err error) {
 	hashRevision := source.RestorePoint
+	backupCompacted := source.Compacted
 	var bumpedTo int64
 	hash, err := client.HashKV(ctx, client.Endpoints()[0], 0)
 	if err != nil {
@@ -92,6 +93,9 @@ func (r Reader) matchBackup(
 	// can differ from the member's current one.
 	rebasedSource := source
 	rebasedSource.Compacted = hash.CompactRevision
+	if bumpedTo == 0 {
+		source.Compacted = max(backupCompacted, hash.CompactRevision)
+	}
 	contents, err := offline.Extract(ctx, r.Worker, rebasedSource, offline.Extraction{
 		DigestKey: r.DigestKey,
 		History:   filepath.Join(dir, "history"),

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // ErrTwoLineages indicates that two different histories exist under the same cluster ID. etcd does not detect this: the members have the
@@ -25,33 +25,27 @@ type Lineage struct {
 	Compacted int64              `json:"compacted"`
 }
 
-// lineageTimeout is the timeout for reading one member's lineage. Even a local read waits while the member syncs its database.
-const lineageTimeout = 15 * time.Second
-
 // LineageOf returns the member's current lineage.
 func LineageOf(ctx context.Context, m *harness.Member) (Lineage, error) {
 	return lineageAt(ctx, m, math.MaxInt64)
 }
 
 // lineageAt returns the member's lineage at the given revision, or at its latest revision if that is lower.
-func lineageAt(ctx context.Context, m *harness.Member, revision int64) (l Lineage, err error) {
-	ctx, cancel := context.WithTimeout(ctx, lineageTimeout)
-	defer cancel()
-	probe, err := m.Probe(ctx)
-	if err != nil {
+func lineageAt(ctx context.Context, m *harness.Member, revision int64) (Lineage, error) {
+	return await.Get(ctx, Request(m, "revision and hash"), func(ctx context.Context) (l Lineage, err error) {
+		probe, err := m.Probe(ctx)
+		if err != nil {
+			return l, err
+		}
+		defer probe.Close()
+		read, err := probe.Read(ctx, harness.Serializable)
+		if err != nil {
+			return l, err
+		}
+		l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
+		l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
 		return l, err
-	}
-	defer probe.Close()
-	read, err := probe.Read(ctx, harness.Serializable)
-	if err != nil {
-		return l, fmt.Errorf("read revision and hash of %s: %w", m.Name(), err)
-	}
-	l = Lineage{Member: m.Name(), Cluster: read.Cluster, Revision: min(read.Revision, revision)}
-	l.HashKV, l.Compacted, err = probe.HashKV(ctx, l.Revision)
-	if err != nil {
-		return l, fmt.Errorf("read revision and hash of %s: %w", m.Name(), err)
-	}
-	return l, nil
+	})
 }
 
 // Continues returns nil if the member's history is the same as l or extends it. If the member has the same cluster ID but a shorter

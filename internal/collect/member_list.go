@@ -15,8 +15,6 @@ import (
 )
 
 const (
-	// listRequestTimeout limits one attempt to read a member list.
-	listRequestTimeout = 5 * time.Second
 	// A member list that is read from the peer port is final if it has not changed in settledReads reads, listInterval apart. Counting reads
 	// instead of seconds gives the member more time on a busy machine.
 	settledReads = 400
@@ -26,7 +24,7 @@ const (
 // MemberList returns a voting member's member list, sorted by ID. The list includes every change that was acknowledged before the call.
 // The cluster must have quorum within the timeout.
 func MemberList(ctx context.Context, m *harness.Member, timeout time.Duration) ([]ledger.MemberSeat, error) {
-	client, err := m.Dial(ctx)
+	client, err := Dial(ctx, m)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", harness.ErrRuntime, err)
 	}
@@ -67,19 +65,9 @@ func SettledMemberList(
 
 // pollMemberList repeats read until it succeeds. It fails early if the member exits.
 func pollMemberList(ctx context.Context, m *harness.Member, timeout time.Duration, read func(context.Context) error) error {
-	ctx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	go func() {
-		if exit, err := m.Wait(ctx); err == nil {
-			cancel(fmt.Errorf("%s exited with code %d", m.Name(), exit.Code))
-		}
-	}()
-	condition := await.Condition{Name: "the member list of " + m.Name(), Interval: listInterval, Timeout: timeout}
-	return await.Until(ctx, condition, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, listRequestTimeout)
-		defer cancel()
-		return read(ctx)
-	})
+	ctx, cancel := untilExit(ctx, m)
+	defer cancel()
+	return await.Retry(ctx, await.Request{Name: "the member list of " + m.Name(), Interval: listInterval, Patience: timeout}, read)
 }
 
 // peerMemberList returns the list that the member serves on its peer port, sorted by ID.

@@ -70,7 +70,7 @@ func (r Reader) pageStarts(ctx context.Context) ledger.Stream[ledger.KeyValue] {
 // Base stores the member's current leases and keys in the run directory, as the baseline for later writes, and then compacts the cluster at
 // that revision. It reads before it compacts because etcd 3.4 cannot compute HashKV at a compacted revision.
 func (r Reader) Base(ctx context.Context, m *harness.Member) (*verify.Base, error) {
-	client, err := m.Dial(ctx, harness.Patient)
+	client, err := Dial(ctx, m, harness.Patient)
 	if err != nil {
 		return nil, err
 	}

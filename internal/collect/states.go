@@ -9,23 +9,23 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/ledger/ledgerfile"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
-
-// readStatesTimeout is the timeout for reading the state of all members, which includes waiting for a leader.
-const readStatesTimeout = 2 * time.Minute
 
 // States calls ReadState on every member and stores the result, or the error, in the corresponding element of members. The since argument
 // is the earliest time at which the members' leases can have started counting down.
 //
 // Some of the requests go through Raft, so call States only after FenceCheck has stopped the member of the old cluster that it restarts.
 func (r Reader) States(ctx context.Context, cluster *harness.Cluster, members []verify.Member, since time.Time) {
-	readCtx, cancel := context.WithTimeout(ctx, readStatesTimeout)
-	defer cancel()
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {
 		wg.Go(func() {
-			state, err := r.readMemberState(readCtx, m, members[i].ClusterID)
+			request := Request(m, "leases, users and alarms")
+			request.FirstAttempt = await.DefaultPatience // there can be many leases, and the client retries each request itself
+			state, err := await.Get(ctx, request, func(ctx context.Context) (*ledger.State, error) {
+				return r.readMemberState(ctx, m, members[i].ClusterID)
+			})
 			if err != nil { // recorded as evidence, because a member can have its keys but lack quorum
 				members[i].Unread = err.Error() + slowDiskHint(ctx, m)
 				return

@@ -13,7 +13,7 @@ import (
 // only part of the compacted history, so its data cannot be compared any further. The compacted argument is the compaction revision.
 func Uncompacted(ctx context.Context, cluster *harness.Cluster, compacted int64) (findings []verify.Finding, err error) {
 	for _, m := range cluster.Members() {
-		client, err := m.Dial(ctx, harness.Patient)
+		client, err := Dial(ctx, m, harness.Patient)
 		if err != nil {
 			return nil, err
 		}

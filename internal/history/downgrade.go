@@ -9,6 +9,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -19,7 +20,7 @@ const firstDowngradeMinor = 6
 // Downgrade enables a downgrade to the previous minor version and cancels it again. Each time, it waits until every member has migrated
 // its storage. It fails with an error wrapping harness.ErrUnsupported before etcd 3.6.
 func (h *History) Downgrade(ctx context.Context) error {
-	health, err := h.Cluster().Members()[0].Health(ctx)
+	health, err := collect.Health(ctx, h.Cluster().Members()[0])
 	if err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ type Config struct {
 	Places harness.Placer
 	// Root is the root user's password login. It is zero if authentication is disabled.
 	Root harness.Login
-	// Timeout limits each change.
+	// Timeout limits each change. A change that times out is repeated once if the cluster still commits writes.
 	Timeout time.Duration
 	// Random selects the members that are changed and the members that receive the requests.
 	Random *rand.Rand
@@ -92,6 +92,26 @@ func violation(kind verify.Kind, m *harness.Member, format string, args ...any) 
 	return &ViolationError{Incident: verify.Incident{Kind: verify.IncidentMisbehaved, Findings: []verify.Finding{finding}}}
 }
 
+// confirm runs a step that a healthy cluster must complete within Timeout. See collect.Confirm. If the step times out twice although the
+// cluster commits a write in between, the error is a *ViolationError.
+func (h *History) confirm(ctx context.Context, step func(context.Context) error) error {
+	err := collect.Confirm(ctx, h.cluster, h.Timeout, step)
+	if !errors.Is(err, await.ErrConfirmed) {
+		return err
+	}
+	finding := verify.Finding{Kind: verify.Dead, Outcome: verify.Damaged, Text: "before the outage, " + err.Error()}
+	return &ViolationError{Incident: verify.Incident{Kind: verify.IncidentMisbehaved, Findings: []verify.Finding{finding}}}
+}
+
+// leader waits until a voting member is the leader, and returns it.
+func (h *History) leader(ctx context.Context) (leader *harness.Member, err error) {
+	err = h.confirm(ctx, func(ctx context.Context) (err error) {
+		leader, err = h.Cluster().Leader(ctx, h.Timeout)
+		return err
+	})
+	return leader, err
+}
+
 // MoveLeader transfers leadership to a follower. It does nothing in a cluster with one member.
 func (h *History) MoveLeader(ctx context.Context) error {
 	if h.Cluster().Size() == 1 {
@@ -105,7 +125,7 @@ func (h *History) MoveLeader(ctx context.Context) error {
 }
 
 func (h *History) moveLeaderTo(ctx context.Context, m *harness.Member) error {
-	if err := h.Cluster().MoveLeader(ctx, m.Name(), h.Timeout); err != nil {
+	if err := h.confirm(ctx, func(ctx context.Context) error { return h.Cluster().MoveLeader(ctx, m.Name(), h.Timeout) }); err != nil {
 		return err
 	}
 	return h.check(ctx, "leadership was transferred to %s", m.Name())
@@ -146,6 +166,10 @@ func (h *History) start(ctx context.Context, m *harness.Member) error {
 	}
 	h.down = slices.DeleteFunc(h.down, func(name string) bool { return name == m.Name() })
 	h.seat(m).Name = m.Name()
+	return h.confirm(ctx, func(ctx context.Context) error { return h.awaitStarted(ctx, m) })
+}
+
+func (h *History) awaitStarted(ctx context.Context, m *harness.Member) error {
 	probe, err := m.AwaitLed(ctx, h.Timeout) // a member serves clients only after it has published its name
 	probe.Close()
 	if err != nil || h.seat(m).Learner {
@@ -168,11 +192,13 @@ func (h *History) check(ctx context.Context, format string, args ...any) error {
 		return err
 	}
 	running := slices.DeleteFunc(h.cluster.Members(), func(m *harness.Member) bool { return slices.Contains(h.down, m.Name()) })
-	return checkLists(running, h.roster, "after "+change, func(m *harness.Member) ([]ledger.MemberSeat, error) {
-		if h.seat(m).Learner {
-			return collect.SettledMemberList(ctx, m, h.roster, h.Timeout)
-		}
-		return collect.MemberList(ctx, m, h.Timeout)
+	return h.confirm(ctx, func(ctx context.Context) error {
+		return checkLists(running, h.roster, "after "+change, func(m *harness.Member) ([]ledger.MemberSeat, error) {
+			if h.seat(m).Learner {
+				return collect.SettledMemberList(ctx, m, h.roster, h.Timeout)
+			}
+			return collect.MemberList(ctx, m, h.Timeout)
+		})
 	})
 }
 
@@ -189,7 +215,7 @@ func (h *History) pick(cluster *harness.Cluster) *harness.Member {
 // follower returns a random follower, or the leader if the cluster has no followers.
 func (h *History) follower(ctx context.Context) (*harness.Member, error) {
 	voters := h.Cluster()
-	leader, err := voters.Leader(ctx, h.Timeout)
+	leader, err := h.leader(ctx)
 	if err != nil || voters.Size() == 1 {
 		return leader, err
 	}
@@ -199,7 +225,7 @@ func (h *History) follower(ctx context.Context) (*harness.Member, error) {
 // via returns the member that receives the next request. Successive calls alternate between the leader and a random follower.
 func (h *History) via(ctx context.Context) (*harness.Member, error) {
 	if h.viaLeader = !h.viaLeader; h.viaLeader {
-		return h.Cluster().Leader(ctx, h.Timeout)
+		return h.leader(ctx)
 	}
 	return h.follower(ctx)
 }
@@ -207,16 +233,18 @@ func (h *History) via(ctx context.Context) (*harness.Member, error) {
 // request calls etcd's API, once or several times, through a client that is connected to a single member.
 type request func(context.Context, *clientv3.Client) error
 
-// send sends a request to a member and retries it during an election.
+// send sends an idempotent request to a member, which must respond within Timeout. The request is retried during an election.
 func (h *History) send(ctx context.Context, m *harness.Member, r request, opts ...harness.DialOption) error {
-	ctx, cancel := context.WithTimeout(ctx, h.Timeout)
-	defer cancel()
-	client, err := m.Dial(ctx, append(opts, harness.Patient)...)
+	client, err := collect.Dial(ctx, m, append(opts, harness.Patient)...)
 	if err != nil {
 		return errors.Join(harness.ErrRuntime, err)
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
-	return r(ctx, client)
+	return h.confirm(ctx, func(ctx context.Context) error {
+		ctx, cancel := context.WithTimeout(ctx, h.Timeout)
+		defer cancel()
+		return r(ctx, client)
+	})
 }
 
 // sendNext sends a request to the member whose turn it is.

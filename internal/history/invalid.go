@@ -1,12 +1,16 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -25,7 +29,7 @@ func errorOf[T any](_ T, err error) error { return err }
 // sendInvalidChanges checks that the leader rejects invalid membership changes, and that they have no effect. Most of them are rejected
 // only when they are applied, so they stay in the WAL and every later restart replays them. The learner must not have started.
 func (h *History) sendInvalidChanges(ctx context.Context, learner *harness.Member) error {
-	leader, err := h.Cluster().Leader(ctx, h.Timeout)
+	leader, err := h.leader(ctx)
 	if err != nil {
 		return err
 	}
@@ -34,20 +38,37 @@ func (h *History) sendInvalidChanges(ctx context.Context, learner *harness.Membe
 		return err
 	}
 	for _, change := range invalidChanges(leader, learner, unused) {
-		// Any error from the request counts as a rejection. If it was a timeout instead and the change was applied, the member lists show it.
-		err := h.send(ctx, leader, func(ctx context.Context, client *clientv3.Client) error {
-			ctx, cancel := context.WithTimeout(ctx, resignTimeout)
-			defer cancel()
-			return change.send(ctx, client)
-		})
-		if err == nil {
-			return violation(verify.AcceptedInvalid, leader, "accepted a request to %s", change.action)
-		}
-		if errors.Is(err, harness.ErrRuntime) { // the request was never sent
+		if err := h.confirm(ctx, func(ctx context.Context) error { return h.expectRejection(ctx, change) }); err != nil {
 			return err
 		}
 	}
 	return h.check(ctx, "invalid membership changes were rejected")
+}
+
+// expectRejection sends an invalid change to the leader until it responds. A timeout or an election is not a rejection. If such an attempt
+// was applied, the member lists show it.
+func (h *History) expectRejection(ctx context.Context, change attempt) error {
+	request := await.Request{Name: "the leader to reject a request to " + change.action, Patience: h.Timeout, RetryIf: transient.Is}
+	var accepted error
+	err := await.Retry(ctx, request, func(ctx context.Context) error {
+		leader, err := h.Cluster().Leader(ctx, h.Timeout)
+		if err != nil {
+			return err
+		}
+		client, err := collect.Dial(ctx, leader)
+		if err != nil {
+			return errors.Join(harness.ErrRuntime, err)
+		}
+		defer client.Close() //nolint:errcheck // the request has completed by then
+		switch err := change.send(ctx, client); {
+		case err == nil:
+			accepted = violation(verify.AcceptedInvalid, leader, "accepted a request to %s", change.action)
+		case transient.Is(err) || ctx.Err() != nil:
+			return err
+		}
+		return nil
+	})
+	return cmp.Or(accepted, err)
 }
 
 func invalidChanges(voter, learner *harness.Member, unusedURL string) []attempt {

@@ -15,8 +15,10 @@ import (
 // CheckLists returns a *ViolationError unless every member lists exactly the cluster's members, as voters. All members must be ready. The
 // when argument is a phrase that introduces the findings, for example "after the restart".
 func CheckLists(ctx context.Context, cluster *harness.Cluster, when string, timeout time.Duration) error {
-	return checkLists(cluster.Members(), collect.ExpectedMembers(cluster), when, func(m *harness.Member) ([]ledger.MemberSeat, error) {
-		return collect.MemberList(ctx, m, timeout)
+	return collect.Confirm(ctx, cluster, timeout, func(ctx context.Context) error {
+		return checkLists(cluster.Members(), collect.ExpectedMembers(cluster), when, func(m *harness.Member) ([]ledger.MemberSeat, error) {
+			return collect.MemberList(ctx, m, timeout)
+		})
 	})
 }
 
@@ -24,8 +26,10 @@ func CheckLists(ctx context.Context, cluster *harness.Cluster, when string, time
 // election.
 func CheckListsWithoutQuorum(ctx context.Context, cluster *harness.Cluster, when string, timeout time.Duration) error {
 	expected := collect.ExpectedMembers(cluster)
-	return checkLists(cluster.Members(), expected, when, func(m *harness.Member) ([]ledger.MemberSeat, error) {
-		return collect.SettledMemberList(ctx, m, expected, timeout)
+	return collect.Confirm(ctx, cluster, timeout, func(ctx context.Context) error {
+		return checkLists(cluster.Members(), expected, when, func(m *harness.Member) ([]ledger.MemberSeat, error) {
+			return collect.SettledMemberList(ctx, m, expected, timeout)
+		})
 	})
 }
 

@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -45,7 +47,7 @@ func (h *History) Promote(ctx context.Context) error {
 // ReplaceLeader makes the leader remove itself. A new member with the same name and address then joins as a learner, is promoted and stays.
 // The cluster must have at least two members.
 func (h *History) ReplaceLeader(ctx context.Context) error {
-	leader, err := h.Cluster().Leader(ctx, h.Timeout)
+	leader, err := h.leader(ctx)
 	if err != nil {
 		return err
 	}
@@ -75,12 +77,17 @@ func (h *History) addLearner(ctx context.Context, name string) (*harness.Member,
 	if err != nil {
 		return nil, err
 	}
-	grown, err := h.cluster.Add(ctx, harness.Addition{
+	addition := harness.Addition{
 		Seat:       harness.Seat{Name: name, PeerURL: peerURL},
 		Via:        via.Name(),
 		Learner:    true,
 		Generation: h.NextGeneration(),
 		Within:     h.Timeout,
+	}
+	var grown *harness.Cluster
+	err = h.confirm(ctx, func(ctx context.Context) (err error) {
+		grown, err = h.cluster.Add(ctx, addition)
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -115,7 +122,8 @@ func (h *History) updateAndRevert(ctx context.Context, m *harness.Member) error 
 		if err != nil {
 			return err
 		}
-		if err := h.cluster.Update(ctx, via.Name(), m.Name(), urls, h.Timeout); err != nil {
+		update := func(ctx context.Context) error { return h.cluster.Update(ctx, via.Name(), m.Name(), urls, h.Timeout) }
+		if err := h.confirm(ctx, update); err != nil {
 			return err
 		}
 		h.seat(m).PeerURLs = urls
@@ -139,7 +147,7 @@ func (h *History) startAndPromote(ctx context.Context, m *harness.Member, choose
 	if err != nil {
 		return err
 	}
-	if err := h.promote(ctx, via, m); err != nil {
+	if err := h.confirm(ctx, func(ctx context.Context) error { return h.promote(ctx, via, m) }); err != nil {
 		return fmt.Errorf("promote learner %s through %s: %w", m.Name(), via.Name(), err)
 	}
 	h.seat(m).Learner = false
@@ -149,16 +157,20 @@ func (h *History) startAndPromote(ctx context.Context, m *harness.Member, choose
 // promote promotes a learner. A follower forwards the request to the leader with the client's token, but not with the name in the client's
 // certificate (server/etcdserver/cluster_util.go, promoteMemberHTTP), so the client logs in with a password.
 func (h *History) promote(ctx context.Context, via, learner *harness.Member) error {
-	return await.Until(ctx, await.Condition{Name: "the learner to be promoted", Timeout: h.Timeout}, func(context.Context) error {
-		err := h.cluster.PromoteAs(ctx, h.Root, via.Name(), learner.Name(), h.Timeout)
-		switch {
-		case errors.Is(err, harness.ErrNoLogin): // an election interrupted the login
-			return err
-		case err == nil, errors.Is(err, rpctypes.ErrMemberNotLearner): // after an election, the follower forwards the request again
-			return nil
+	// PromoteAs retries the request itself, but not the login. Its own limit is the one that ends the wait.
+	isLoginInterrupted := func(err error) bool { return errors.Is(err, harness.ErrNoLogin) && transient.Is(err) }
+	request := await.Request{Name: via.Name() + " to accept the login", Patience: h.Timeout}
+	var result error
+	err := await.Retry(ctx, request, func(context.Context) error {
+		if result = h.cluster.PromoteAs(ctx, h.Root, via.Name(), learner.Name(), h.Timeout); isLoginInterrupted(result) {
+			return result
 		}
-		return await.Permanent(err)
+		return nil
 	})
+	if errors.Is(result, rpctypes.ErrMemberNotLearner) { // after an election, the follower forwards the request again
+		return nil
+	}
+	return cmp.Or(err, result)
 }
 
 // restartAfterMissedChange kills and restarts a member. Meanwhile, a learner is added if the other members would have quorum in the larger
@@ -194,7 +206,7 @@ func (h *History) remove(ctx context.Context, m *harness.Member) error {
 	via := h.pick(h.Cluster().Without(m.Name()))
 	m.ExpectEnd()
 	resume := h.pauseWritesForRemoval(m)
-	_, err := h.cluster.Remove(ctx, via.Name(), m.Name(), h.Timeout)
+	err := h.removeVia(ctx, via, m)
 	resume()
 	if err != nil {
 		return err
@@ -203,6 +215,12 @@ func (h *History) remove(ctx context.Context, m *harness.Member) error {
 		return err
 	}
 	return h.check(ctx, "%s was removed through %s", m.Name(), via.Name())
+}
+
+func (h *History) removeVia(ctx context.Context, via, m *harness.Member) error {
+	return h.confirm(ctx, func(ctx context.Context) error {
+		return errorOf(h.cluster.Remove(ctx, via.Name(), m.Name(), h.Timeout))
+	})
 }
 
 // pauseWritesForRemoval pauses the writes if the removal of m leaves a single voter.
@@ -235,8 +253,8 @@ func (h *History) forget(ctx context.Context, m *harness.Member) error {
 }
 
 const (
-	// resignTimeout is the timeout for the leader to remove itself, or to reject an invalid membership change. It covers the 5 seconds for
-	// which the leader's peers must have been connected.
+	// resignTimeout is the timeout for the leader to remove itself. It covers the 5 seconds for which the leader's peers must have been
+	// connected.
 	resignTimeout = 10 * time.Second
 	// staleReadWindow is how long a removed leader is watched for stale reads, unless it exits earlier.
 	staleReadWindow = 3 * time.Second
@@ -257,7 +275,7 @@ func (h *History) resign(ctx context.Context, leader *harness.Member) error {
 	leader.ExpectEnd()
 	resume := h.pauseWritesForRemoval(leader)
 	if _, err = h.cluster.Remove(ctx, leader.Name(), leader.Name(), resignTimeout); err != nil {
-		_, err = h.cluster.Remove(ctx, other.Name(), leader.Name(), h.Timeout) // the leader may have exited before it responded
+		err = h.removeVia(ctx, other, leader) // the leader may have exited before it responded
 	}
 	resume()
 	if err != nil && !errors.Is(err, rpctypes.ErrMemberNotFound) {

@@ -149,9 +149,16 @@ func (h *History) asUserOnEach(ctx context.Context, check func(context.Context, 
 	if !h.authEnabled() {
 		return nil
 	}
-	return h.onEach(ctx, func(ctx context.Context, m *harness.Member, _ *clientv3.Client) error {
-		return h.send(ctx, m, func(ctx context.Context, c *clientv3.Client) error { return check(ctx, m, c) }, h.asRestrictedUser)
-	})
+	if err := h.onEach(ctx, func(context.Context, *harness.Member, *clientv3.Client) error { return nil }); err != nil {
+		return err
+	}
+	for _, m := range h.Cluster().Members() { // all of them have caught up
+		err := h.send(ctx, m, func(ctx context.Context, c *clientv3.Client) error { return check(ctx, m, c) }, h.asRestrictedUser)
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkDenied checks that every member denies the requests to the restricted user.

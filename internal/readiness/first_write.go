@@ -50,6 +50,9 @@ func WaitFirstWrite(ctx context.Context, endpoints []string, access harness.Acce
 	return writes[0], nil
 }
 
+// firstWriteRound is the time after which writeCanaryOnce starts over with short attempts. The longest attempt takes about half of it.
+const firstWriteRound = 15 * time.Second
+
 // writeCanaryOnce returns once the endpoint has acknowledged the canary key. It uses a transaction, so that retrying a write with an
 // unknown outcome does not create a second revision.
 func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access, runID string) (first FirstWrite, err error) {
@@ -60,9 +63,7 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 	defer client.Close() //nolint:errcheck // there is no buffered data to lose
 	key := CanaryKey(runID)
 	keyIsMissing := clientv3.Compare(clientv3.CreateRevision(key), "=", 0)
-	err = await.Until(ctx, await.Condition{Name: endpoint + " to accept a write"}, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		defer cancel()
+	write := func(ctx context.Context) error {
 		status, err := memberstatus.Read(ctx, client, endpoint)
 		if err != nil {
 			return err
@@ -84,6 +85,12 @@ func writeCanaryOnce(ctx context.Context, endpoint string, access harness.Access
 			first.Applied = status.Applied
 		}
 		return err
-	})
-	return first, err
+	}
+	// The recovery can take any amount of time. Starting over keeps the attempts short, so that a dropped request adds little to it.
+	request := await.Request{Name: endpoint + " to accept a write", Patience: firstWriteRound, FirstAttempt: time.Second}
+	for {
+		if err := await.Retry(ctx, request, write); !errors.Is(err, await.ErrExpired) {
+			return first, err
+		}
+	}
 }

@@ -22,7 +22,7 @@ const memberListDelay = 5 * time.Second
 // complete pass over the members, or when ctx is done.
 func cancelOnForeignMembers(ctx context.Context, cluster *harness.Cluster, cancel context.CancelCauseFunc) {
 	await.Sleep(ctx, memberListDelay)
-	_ = await.Until(ctx, await.Condition{Name: "a member list", Interval: time.Second}, func(ctx context.Context) error {
+	_ = await.Retry(ctx, await.Request{Name: "a member list", Interval: time.Second}, func(ctx context.Context) error {
 		for _, m := range cluster.Members() {
 			foreign, err := foreignMembers(ctx, cluster, m)
 			if err != nil {
@@ -33,13 +33,11 @@ func cancelOnForeignMembers(ctx context.Context, cluster *harness.Cluster, cance
 			}
 		}
 		return nil
-	}) // fails only when ctx is done, which the caller reports
+	}) // without a member list, the caller reports that there is no leader
 }
 
 // foreignMembers returns the ID and peer URLs of each entry in m's member list that does not belong to the cluster.
 func foreignMembers(ctx context.Context, cluster *harness.Cluster, m *harness.Member) (foreign []string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, time.Second)
-	defer cancel()
 	list, err := m.ListAsPeer(ctx)
 	if err != nil {
 		return nil, err

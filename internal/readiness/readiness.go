@@ -29,6 +29,9 @@ func WaitLeader(ctx context.Context, cluster *harness.Cluster, timeout time.Dura
 		return m.AwaitLed(ctx, timeout)
 	})
 	if len(probes) == 0 {
+		if cause := context.Cause(ctx); errors.Is(cause, ErrForeignMembers) { // this explains the members' timeouts
+			return nil, fmt.Errorf("wait for a leader: %w", cause)
+		}
 		return nil, err
 	}
 	for _, unused := range probes[1:] {
@@ -64,46 +67,56 @@ func race[T, R any](ctx context.Context, items []T, try func(context.Context, T)
 
 // WaitRead waits until a linearizable read succeeds.
 func WaitRead(ctx context.Context, probe *harness.Probe, timeout time.Duration) error {
-	return await.Until(ctx, await.Condition{Name: "the first linearizable read", Interval: 10 * time.Millisecond, Timeout: timeout},
-		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, time.Second)
-			defer cancel()
-			_, err := probe.Read(ctx, harness.Linearizable)
-			if errors.Is(err, rpctypes.ErrPermissionDenied) {
-				return await.Permanent(err)
-			}
-			return err
-		})
+	return await.Retry(ctx, timedRequest("the first linearizable read", timeout), func(ctx context.Context) error {
+		_, err := probe.Read(ctx, harness.Linearizable)
+		if errors.Is(err, rpctypes.ErrPermissionDenied) {
+			return await.Permanent(err)
+		}
+		return err
+	})
+}
+
+// timedRequest returns the waiting policy for a request that counts toward the recovery time. A request that etcd drops during an election
+// is repeated after a second.
+func timedRequest(name string, patience time.Duration) await.Request {
+	return await.Request{Name: name, Patience: patience, FirstAttempt: time.Second, Interval: 10 * time.Millisecond}
 }
 
 // CanaryKey returns the canary key, which is the first key that a run writes to a recovered cluster.
 func CanaryKey(runID string) string { return "etcd-drill/canary/" + runID }
 
-// WriteCanary writes the run's canary key, retrying for up to a minute until the cluster acknowledges it.
-func WriteCanary(ctx context.Context, probe *harness.Probe, runID string) (verify.Canary, error) {
-	key := CanaryKey(runID)
-	canary := verify.Canary{Key: ledger.Key(key)}
-	value := fmt.Sprint(runID, " ", time.Now().UnixNano()) // identifies this call, because a run writes the key after every recovery
-	put := putValue
-	err := await.Until(ctx, await.Condition{Name: "the first acknowledged write", Interval: 10 * time.Millisecond, Timeout: time.Minute},
-		func(ctx context.Context) error {
-			ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-			defer cancel()
-			revision, err := put(ctx, probe.Client(), key, value)
-			put = putValueUnlessPresent // an attempt that timed out may have been applied
-			if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
-				return await.Permanent(
-					fmt.Errorf("%w. The alarm was restored from the backup. Fix its cause, then run etcdctl alarm disarm", err),
-				)
-			}
-			if err != nil {
-				return err
-			}
-			canary.Acknowledged = true
-			canary.Revision = revision
-			return nil
-		})
-	return canary, err
+// canaryLimit is how long a cluster that serves reads may take to acknowledge its first write.
+const canaryLimit = time.Minute
+
+// CanaryWriter writes a run's canary key exactly once.
+type CanaryWriter struct {
+	kv    clientv3.KV
+	key   string
+	value string
+	sent  bool // an attempt has been sent, and may have been applied even if it timed out
+}
+
+// NewCanaryWriter returns a writer that uses the probe's connection.
+func NewCanaryWriter(probe *harness.Probe, runID string) *CanaryWriter {
+	value := fmt.Sprint(runID, " ", time.Now().UnixNano()) // identifies this writer, because a run writes the key after every recovery
+	return &CanaryWriter{kv: probe.Client(), key: CanaryKey(runID), value: value}
+}
+
+// Write retries the write for up to a minute until the cluster acknowledges it. It may be called again after an error.
+func (w *CanaryWriter) Write(ctx context.Context) (verify.Canary, error) {
+	revision, err := await.Get(ctx, timedRequest("the first acknowledged write", canaryLimit), func(ctx context.Context) (int64, error) {
+		put := putValue
+		if w.sent {
+			put = putValueUnlessPresent
+		}
+		w.sent = true
+		revision, err := put(ctx, w.kv, w.key, w.value)
+		if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
+			return 0, await.Permanent(fmt.Errorf("%w. The alarm was restored from the backup. Fix its cause, then run etcdctl alarm disarm", err))
+		}
+		return revision, err
+	})
+	return verify.Canary{Key: ledger.Key(w.key), Acknowledged: err == nil, Revision: revision}, err
 }
 
 // putValue writes a key and returns the revision of the write.

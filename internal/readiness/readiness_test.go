@@ -32,7 +32,7 @@ func TestCanaryIsWrittenOnceIfItsResponseIsLost(t *testing.T) {
 	}
 	defer probe.Close()
 	probe.Client().KV = &lostResponseKV{KV: probe.Client().KV}
-	if canary, err := WriteCanary(t.Context(), probe, "run"); err != nil || canary.Revision != 2 {
-		t.Errorf("WriteCanary() = %+v, %v, want revision 2", canary, err)
+	if canary, err := NewCanaryWriter(probe, "run").Write(t.Context()); err != nil || canary.Revision != 2 {
+		t.Errorf("Write() = %+v, %v, want revision 2", canary, err)
 	}
 }

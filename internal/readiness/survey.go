@@ -19,6 +19,12 @@ import (
 // settleTime is how long a split cluster or a lack of quorum must persist before it is considered permanent.
 const settleTime = 10 * time.Second
 
+// A member that does not respond within quickSurvey is asked again later. Before it is reported, it gets finalSurvey.
+const (
+	quickSurvey = 2 * time.Second
+	finalSurvey = 15 * time.Second
+)
+
 // faultRefused is the MemberStatus.Fault of a member that is not running.
 const faultRefused = "connection refused"
 
@@ -26,27 +32,34 @@ const faultRefused = "connection refused"
 //
 // A member without a leader may not serve clients at all. Its cluster ID is then read from its peer port.
 func Survey(ctx context.Context, cluster *harness.Cluster, key string) []verify.MemberStatus {
-	ctx, cancel := context.WithTimeout(ctx, 4*time.Second)
-	defer cancel()
+	return survey(ctx, cluster, key, quickSurvey)
+}
+
+// survey implements Survey. The limit applies to each port of each member.
+func survey(ctx context.Context, cluster *harness.Cluster, key string, limit time.Duration) []verify.MemberStatus {
 	statuses := make([]verify.MemberStatus, cluster.Size())
 	var wg sync.WaitGroup
 	for i, m := range cluster.Members() {
-		wg.Go(func() { statuses[i] = surveyMember(ctx, m, key) })
+		wg.Go(func() { statuses[i] = surveyMember(ctx, m, key, limit) })
 	}
 	wg.Wait()
 	return statuses
 }
 
 // surveyMember returns one member's status, and falls back to its peer port if its client port does not respond.
-func surveyMember(ctx context.Context, m *harness.Member, key string) verify.MemberStatus {
+func surveyMember(ctx context.Context, m *harness.Member, key string, limit time.Duration) verify.MemberStatus {
 	status := verify.MemberStatus{Name: m.Name()}
-	if err := readStatus(ctx, m, key, &status); err != nil {
+	clientCtx, cancelClient := context.WithTimeout(ctx, limit)
+	defer cancelClient()
+	if err := readStatus(clientCtx, m, key, &status); err != nil {
 		status.Fault = err.Error()
 	}
 	if status.Member != 0 {
 		return status
 	}
-	response, err := m.AskAsPeer(ctx, harness.AnyCluster, "")
+	peerCtx, cancelPeer := context.WithTimeout(ctx, limit)
+	defer cancelPeer()
+	response, err := m.AskAsPeer(peerCtx, harness.AnyCluster, "")
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED):
 		status.Fault = faultRefused
@@ -59,8 +72,6 @@ func surveyMember(ctx context.Context, m *harness.Member, key string) verify.Mem
 
 // readStatus fills in result from the member's client port and, unless key is empty, checks that the member has the key.
 func readStatus(ctx context.Context, m *harness.Member, key string, result *verify.MemberStatus) error {
-	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
-	defer cancel()
 	client, err := m.Dial(ctx)
 	if err != nil {
 		return err
@@ -94,7 +105,7 @@ func readStatus(ctx context.Context, m *harness.Member, key string, result *veri
 func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeout time.Duration) (statuses []verify.MemberStatus) {
 	lastPending := time.Now() // the last time at which a member could still join
 	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
-	_ = await.Until(ctx, condition, func(ctx context.Context) error {
+	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		latest := Survey(ctx, cluster, key)
 		if ctx.Err() != nil {
 			return ctx.Err() // the survey was cut short, so keep the previous one
@@ -112,7 +123,12 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 			return errors.New("some members have not joined")
 		}
 		return nil
-	}) // after a timeout, the statuses show what is wrong
+	})
+	if err != nil && ctx.Err() == nil { // the statuses show what is wrong, so a member that is merely slow must get enough time
+		if latest := survey(ctx, cluster, key, finalSurvey); ctx.Err() == nil {
+			return latest
+		}
+	}
 	return statuses
 }
 

@@ -1,0 +1,62 @@
+package collect
+
+import (
+	"context"
+	"fmt"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/transient"
+)
+
+// Request returns the waiting policy for an idempotent request to a member: transient errors are retried while the member applies Raft
+// entries. The subject completes the phrase "the ... of m1" in errors.
+func Request(m *harness.Member, subject string) await.Request {
+	return await.Request{
+		Name:     fmt.Sprintf("the %s of %s", subject, m.Name()),
+		RetryIf:  transient.Is,
+		Progress: func(ctx context.Context) (uint64, error) { return appliedIndex(ctx, m) },
+	}
+}
+
+func appliedIndex(ctx context.Context, m *harness.Member) (uint64, error) {
+	health, err := m.Health(ctx)
+	return health.Applied, err
+}
+
+// Dial is like Member.Dial, but repeats a login that times out or is interrupted by an election.
+func Dial(ctx context.Context, m *harness.Member, opts ...harness.DialOption) (*clientv3.Client, error) {
+	return await.Get(ctx, Request(m, "response"), func(ctx context.Context) (*clientv3.Client, error) { return m.Dial(ctx, opts...) })
+}
+
+// anyCluster is a harness.DialOption that accepts responses from any cluster.
+func anyCluster(access *harness.Access) { access.Cluster = harness.AnyCluster }
+
+// Revision waits for the member to report the revision that it has applied.
+func Revision(ctx context.Context, m *harness.Member) (int64, error) {
+	return await.Get(ctx, Request(m, "revision"), m.Revision)
+}
+
+// Health waits for the member to report its status.
+func Health(ctx context.Context, m *harness.Member) (harness.Health, error) {
+	return await.Get(ctx, Request(m, "status"), m.Health)
+}
+
+// untilExit returns a context that is canceled when the member exits, so that nothing waits for its response.
+func untilExit(ctx context.Context, m *harness.Member) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	go func() {
+		if exit, err := m.Wait(ctx); err == nil {
+			cancel(&exitcause.ExitError{Process: m.Name(), Code: exit.Code})
+			return
+		}
+		// The exit of a member that was started externally shows only at its port.
+		if endpoint, err := m.Endpoint(ctx); err == nil && harness.AwaitGone(ctx, endpoint.Client) == nil {
+			cancel(fmt.Errorf("nothing is listening on %s", endpoint.Client))
+		}
+	}()
+	return ctx, func() { cancel(nil) }
+}
