@@ -1,0 +1,191 @@
+package scenarios_test
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	. "github.com/etcd-drill/etcd-drill/drill/matchers"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+)
+
+// The disk of a healthy member stops for a while in the middle of a rehearsal, as disks on shared machines do. That is not a defect of etcd
+// or of the recovery, so the rehearsal must not fail.
+var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3"), func() {
+	DescribeTable("does not affect the verdict if it lasts three seconds",
+		func(ctx SpecContext, at string) {
+			report := must(rehearseWithStall(ctx, &stall{at: at, duration: 3 * time.Second}, 0))
+			Expect(report.Verdict).To(BeIntact())
+		},
+		Entry("while the cluster starts", startOf("m1", 1, 1)),
+		Entry("while alarms are raised and leadership is transferred", string(drill.EventReady)),
+		Entry("during the workload", string(drill.EventLoading)),
+		Entry("during the backup", string(drill.EventSaving)),
+		Entry("while quorum is lost", string(drill.EventStruck)),
+		Entry("while the survivor stops", string(drill.EventStopping)),
+		Entry("during the restore", creationOf("m1", 2)),
+		Entry("while the restored cluster starts", startOf("m1", 2, 1)),
+		Entry("during the first write", string(drill.EventRead)),
+		Entry("during the verification", string(drill.EventAgreed)),
+		Entry("during the crash test", string(drill.EventUsing)),
+		Entry("while the members restart after the crash", startOf("m1", 2, 2)),
+	)
+
+	DescribeTable("does not fail the rehearsal if it lasts longer",
+		func(ctx SpecContext, at string) {
+			report, _ := rehearseWithStall(ctx, &stall{at: at, duration: 25 * time.Second}, 0) // an error means that there is no verdict
+			Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
+		},
+		Entry("during the first write", string(drill.EventRead)),
+		Entry("during the verification", string(drill.EventAgreed)),
+		Entry("during the crash test", string(drill.EventUsing)),
+	)
+
+	It("is named as the cause if it outlasts the time limit", func(ctx SpecContext) {
+		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 1), duration: timeout}, 30*time.Second)
+		Expect(err).To(MatchError(collect.ErrStalled))
+		Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
+	})
+})
+
+// rehearseWithStall runs a complete rehearsal in which a majority loses power, because that fault puts all members on faulty disks.
+func rehearseWithStall(ctx SpecContext, s *stall, readyWithin time.Duration) (drill.Report, error) {
+	GinkgoHelper()
+	skipUnlessSupported(ctx, faultOf("power-lost"))
+	id := harness.NewRunID()
+	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
+	DeferCleanup(func() error {
+		if CurrentSpecReport().Failed() {
+			return attachEvidence(suite.drill(id))
+		}
+		return os.RemoveAll(suite.drill(id))
+	})
+	events := &phase{}
+	opts := options(id)
+	opts.Runtime = stallingRuntime{Runtime: opts.Runtime, stall: s}
+	opts.ReadyWithin = readyWithin
+	opts.Notify = func(e drill.Event) {
+		events.enter(e)
+		s.reach(ctx, string(e.Name), nil)
+	}
+	spec := drill.Spec{Members: 3, Fault: "lose-power", Lose: "quorum", Keys: 300}
+	report, err := drill.Rehearse(ctx, withVersions(withDefaults(spec, seed())), opts)
+	Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v", s.at, err)
+	Expect(s.err).NotTo(HaveOccurred())
+	return report, err
+}
+
+// startOf names the moment at which a member is started for the nth time.
+func startOf(member string, generation, n int) string {
+	return fmt.Sprintf("start %d of %s", n, harness.NodeName(member, generation))
+}
+
+// creationOf names the moment at which a member's disk is created.
+func creationOf(member string, generation int) string {
+	return "creation of " + harness.NodeName(member, generation)
+}
+
+// stall blocks all writes to one disk for a while.
+type stall struct {
+	at       string // the name of an event, or a result of startOf or creationOf
+	duration time.Duration
+
+	mu    sync.Mutex
+	nodes []*stallingNode
+	end   func() // ends the stall early; nil until it has begun
+	err   error
+}
+
+// reach begins the stall if this is its moment. If disk is nil, the stall affects the running member that was created last.
+func (s *stall) reach(ctx context.Context, moment string, disk harness.Disk) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if moment != s.at || s.end != nil {
+		return
+	}
+	for _, node := range slices.Backward(s.nodes) {
+		if _, err := node.Endpoint(ctx); err == nil && disk == nil {
+			disk = node.spec.Disk
+		}
+	}
+	faulty := disk.(harness.Misbehaving)
+	s.err = faulty.Behave(ctx, faultydisk.Hangs)
+	resume := sync.OnceFunc(func() { _ = faulty.Behave(ctx, faultydisk.Works) }) // if this fails, the rehearsal does not finish
+	timer := time.AfterFunc(s.duration, resume)
+	s.end = func() {
+		timer.Stop()
+		resume()
+	}
+}
+
+// stallingRuntime, stallingSite and stallingNode tell a stall when disks are created and members are started.
+type stallingRuntime struct {
+	harness.Runtime
+	stall *stall
+}
+
+func (r stallingRuntime) Open(ctx context.Context, run *harness.Run) (harness.Site, error) {
+	site, err := r.Runtime.Open(ctx, run)
+	if err != nil {
+		return nil, err
+	}
+	return stallingSite{Site: site, stall: r.stall}, nil
+}
+
+type stallingSite struct {
+	harness.Site
+	stall *stall
+}
+
+func (s stallingSite) NewDisk(ctx context.Context, name string) (harness.Disk, error) {
+	disk, err := s.Site.NewDisk(ctx, name)
+	if err == nil {
+		s.stall.reach(ctx, "creation of "+name, disk)
+	}
+	return disk, err
+}
+
+func (s stallingSite) NewNode(ctx context.Context, spec harness.NodeSpec) (harness.Node, error) {
+	node, err := s.Site.NewNode(ctx, spec)
+	if err != nil || strings.HasSuffix(spec.Name, "-returned") { // the old member of the fencing check is not a healthy member
+		return node, err
+	}
+	stalling := &stallingNode{Node: node, spec: spec, stall: s.stall}
+	s.stall.mu.Lock()
+	defer s.stall.mu.Unlock()
+	s.stall.nodes = append(s.stall.nodes, stalling)
+	return stalling, nil
+}
+
+func (s stallingSite) Close(ctx context.Context, keepDisks bool) error {
+	if s.stall.end != nil {
+		s.stall.end()
+	}
+	return s.Site.Close(ctx, keepDisks)
+}
+
+type stallingNode struct {
+	harness.Node
+	spec   harness.NodeSpec
+	stall  *stall
+	starts int
+}
+
+// Start begins a stall only after the process has been started, because starting a node ends any fault of its disk.
+func (n *stallingNode) Start(ctx context.Context) error {
+	err := n.Node.Start(ctx)
+	n.starts++
+	n.stall.reach(ctx, fmt.Sprintf("start %d of %s", n.starts, n.spec.Name), n.spec.Disk)
+	return err
+}
