@@ -5,14 +5,15 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
 
-// Is reports whether err, or an error that it wraps, means that the cluster had no leader, the leader changed, the member was lagging or
-// the request timed out. The request may still have been applied.
+// Is reports whether err, or an error that it wraps, means that the cluster had no leader, the leader changed, the member was lagging, or
+// the request or the connection timed out. The request may still have been applied.
 func Is(err error) bool {
 	var etcdErr rpctypes.EtcdError
 	var statusErr interface{ GRPCStatus() *status.Status }
@@ -25,9 +26,15 @@ func Is(err error) bool {
 		// If the server notices the deadline first, it resets the stream, and only the code shows that the request timed out (gRPC's
 		// internal/transport/http2_client.go, handleRSTStream).
 		s := statusErr.GRPCStatus()
-		return s.Code() == codes.DeadlineExceeded || slices.Contains(messages(), s.Message())
+		return s.Code() == codes.DeadlineExceeded || isConnectTimeout(s) || slices.Contains(messages(), s.Message())
 	}
 	return false
+}
+
+// isConnectTimeout reports whether gRPC gave up connecting, which on a busy machine happens even on loopback. gRPC keeps only the text of
+// the network error.
+func isConnectTimeout(s *status.Status) bool {
+	return s.Code() == codes.Unavailable && strings.HasPrefix(s.Message(), "connection error") && strings.Contains(s.Message(), "i/o timeout")
 }
 
 // messages lists the transient errors by their text, because several have no gRPC code of their own, and rpctypes.Error does not recognize

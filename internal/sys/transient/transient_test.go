@@ -23,6 +23,7 @@ func TestIs(t *testing.T) {
 		{err: status.FromContextError(context.DeadlineExceeded).Err(), want: true},
 		{err: status.Error(codes.DeadlineExceeded, "stream terminated by RST_STREAM with error code: CANCEL"), want: true},
 		{err: context.DeadlineExceeded, want: true},
+		{err: status.Error(codes.Unavailable, `connection error: desc = "transport: Error while dialing: dial tcp: i/o timeout"`), want: true},
 		{err: context.Canceled},
 		{err: rpctypes.ErrGRPCNoSpace},
 		{err: status.Error(codes.Unavailable, "connection refused")},
