@@ -241,7 +241,7 @@ func MaxCompactRevision(ctx context.Context, cluster *harness.Cluster) (int64, e
 func MinRevision(ctx context.Context, cluster *harness.Cluster) (int64, error) {
 	lowest := int64(math.MaxInt64)
 	for _, m := range cluster.Members() {
-		revision, err := Revision(ctx, m)
+		revision, err := m.Revision(ctx)
 		if err != nil {
 			return 0, fmt.Errorf("get revision of %s: %w", m.Name(), err)
 		}

@@ -64,7 +64,7 @@ func (r Reader) PlanOfCompacted(
 	if err != nil {
 		return source, 0, err
 	}
-	revision, err := Revision(ctx, m)
+	revision, err := m.Revision(ctx)
 	if err != nil {
 		return source, 0, err
 	}

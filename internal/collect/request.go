@@ -35,11 +35,6 @@ func Dial(ctx context.Context, m *harness.Member, opts ...harness.DialOption) (*
 // anyCluster is a harness.DialOption that accepts responses from any cluster.
 func anyCluster(access *harness.Access) { access.Cluster = harness.AnyCluster }
 
-// Revision waits for the member to report the revision that it has applied.
-func Revision(ctx context.Context, m *harness.Member) (int64, error) {
-	return await.Get(ctx, Request(m, "revision"), m.Revision)
-}
-
 // Health waits for the member to report its status.
 func Health(ctx context.Context, m *harness.Member) (harness.Health, error) {
 	return await.Get(ctx, Request(m, "status"), m.Health)
