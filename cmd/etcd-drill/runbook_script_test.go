@@ -72,7 +72,8 @@ func TestRunbookStopsAtTheFirstError(t *testing.T) {
 	h.mustRun("mv moved.db backup.db")
 
 	// This etcdutl lists --bump-revision in its help, but fails after it has created a partial data directory.
-	h.fake("etcdutl", `[ "$3" != --help ] || exec echo --bump-revision; mkdir -p "$5/member"; echo no space left; exit 1`)
+	h.fake("etcdutl", `[ "$3" != --help ] || exec echo --bump-revision
+until [ "${1:?}" = --data-dir ]; do shift; done; mkdir -p "$2/member"; echo no space left; exit 1`)
 	h.expectRefusal(script, "no space left")
 	h.fake("etcdutl", "echo --data-dir")
 	h.expectRefusal(script, "no --bump-revision flag")
