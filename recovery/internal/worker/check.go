@@ -17,6 +17,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/sys/v2keys"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -51,7 +52,7 @@ func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 		return nil, asSourceError(source.Path, err)
 	}
 	if source.StorageVersion == "" { // etcd 3.6 has no v2 API
-		source.V2Keys = v2Keys(source.Path)
+		source.V2Keys = v2keys.Count(source.Path, "")
 	}
 	return source, nil
 }

@@ -1,7 +1,9 @@
-package worker
+// Package v2keys counts the keys that clients have written with the v2 API of etcd 3.5 and earlier.
+package v2keys
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -14,9 +16,10 @@ import (
 // v2Root is the prefix of user keys in the v2 store (StoreKeysPrefix in etcd 3.5's server/etcdserver/server.go).
 const v2Root = "/1/"
 
-// v2Keys returns the number of v2 API keys in the database's data directory, or 0 if the database is not in one. etcd keeps these keys in
+// Count returns the number of v2 API keys in the database's data directory, or 0 if the database is not in one. etcd keeps these keys in
 // memory and persists them in the newest snapshot file and the WAL. The number is approximate, because keys may have expired.
-func v2Keys(database string) int64 {
+// walDir is empty if the WAL is in the data directory.
+func Count(database, walDir string) int64 {
 	if !strings.HasSuffix(filepath.ToSlash(database), "/snap/db") {
 		return 0
 	}
@@ -25,7 +28,7 @@ func v2Keys(database string) int64 {
 	if files := glob.In(snap, "*.snap"); len(files) > 0 {
 		addSnapshotKeys(keys, files[len(files)-1]) // the names start with the term and index, so the last is the newest
 	}
-	for _, log := range glob.In(filepath.Dir(snap), "wal/*.wal") {
+	for _, log := range glob.In(cmp.Or(walDir, filepath.Join(snap, "..", "wal")), "*.wal") {
 		if data, err := os.ReadFile(log); err == nil {
 			applyV2Log(keys, data)
 		}
