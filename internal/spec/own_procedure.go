@@ -9,13 +9,13 @@ import (
 )
 
 // OwnProcedure returns the numbered steps with which a distribution restores the snapshot at the given path. It does not open the file.
-// The distribution is "k3s", "rke2", "openshift" or "talos"; for any other, the result is empty.
+// The distribution is "k3s", "rke2", "openshift", "talos" or "kops"; for any other, the result is empty.
 func OwnProcedure(distribution, backup string) string {
 	source := recovery.Source{Path: backup, Kind: recovery.SavedSnapshot, Distribution: distribution}
 	if distribution == "rke2" {
 		source.Distribution = "k3s" // its steps list the differences
 	}
-	if !distributionOf(source).OwnRestore {
+	if !distributionOf(source).OwnRestore && distribution != "kops" { // kOps is recognized on a host, but not in a backup
 		return ""
 	}
 	p := procedure{Runbook: Runbook{Backup: backup}, source: source, token: identity.FreshToken()}
