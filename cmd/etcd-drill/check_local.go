@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,13 +19,15 @@ import (
 type localFlags struct {
 	local       bool
 	manifestDir string
+	configFile  string
 }
 
 func (l *localFlags) add(flags *pflag.FlagSet) {
 	flags.BoolVar(&l.local, "local", false,
-		"read the client URL and certificates from kubeadm's static pod manifest for etcd, falling back to the ETCD_* variables")
+		"read the client URL and certificates from kubeadm's static pod manifest for etcd, the ETCD_* variables or etcd's systemd unit")
 	flags.StringVar(&l.manifestDir, "manifest-dir", "", node.ManifestDirUsage)
-	markAdvanced(flags, "manifest-dir")
+	flags.StringVar(&l.configFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
+	markAdvanced(flags, "manifest-dir", "config-file")
 }
 
 // meansLocal reports whether the value of --against or --restored stands for the member on this host. In "--restored --local", the second
@@ -33,18 +36,18 @@ func meansLocal(urls string) bool { return urls == "local" || urls == "--local" 
 
 // resolveLocal fills in the client URL and certificates of the member on this host, if the command line asks for them. It returns the
 // backup or cluster to check.
-func (c *checkCommand) resolveLocal(args []string, flags *pflag.FlagSet) (string, error) {
+func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *pflag.FlagSet) (string, error) {
 	needsURL := len(args) == 0 || meansLocal(c.againstURLs) || meansLocal(c.restoredURLs)
 	switch {
-	case !c.local && !needsURL && flags.Changed("manifest-dir"):
-		return "", usage(errors.New("--manifest-dir applies only to the member on this host. Add --local"))
+	case !c.local && !needsURL && firstGiven(flags, "manifest-dir", "config-file") != "":
+		return "", usage(fmt.Errorf("--%s applies only to the member on this host. Add --local", firstGiven(flags, "manifest-dir", "config-file")))
 	case !c.local && !needsURL:
 		return args[0], nil
 	case !needsURL && c.againstURLs == "" && c.restoredURLs == "" && !isCluster(args[0]):
 		return "", usage(fmt.Errorf("--local selects a cluster, but %[1]s is a backup. To compare the two, run "+
 			"`etcd-drill check %[1]s --against local` or, after a restore, `etcd-drill check %[1]s --restored local`", shell.Path(args[0])))
 	}
-	member, err := discoverLocal(c.manifestDir)
+	member, err := c.discoverLocal(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -54,7 +57,7 @@ func (c *checkCommand) resolveLocal(args []string, flags *pflag.FlagSet) (string
 	if !needsURL {
 		return args[0], nil
 	}
-	source := cmp.Or(member.Manifest, "the ETCD_* variables")
+	source := member.ClientURLsSource()
 	i := slices.IndexFunc(member.ClientURLs, isURL)
 	if i < 0 {
 		return "", usage(fmt.Errorf("no HTTP or HTTPS client URL found in %s. Specify the URL, or set ETCD_ADVERTISE_CLIENT_URLS",
@@ -76,8 +79,8 @@ func (c *checkCommand) resolveLocal(args []string, flags *pflag.FlagSet) (string
 }
 
 // discoverLocal finds the member on this host. If there is none that it can use, it returns a usage error.
-func discoverLocal(manifestDir string) (node.Member, error) {
-	member, err := node.Discover(node.Options{ManifestDir: manifestDir, Getenv: os.Getenv})
+func (l localFlags) discoverLocal(ctx context.Context) (node.Member, error) {
+	member, err := node.Discover(ctx, node.Options{ManifestDir: l.manifestDir, ConfigFile: l.configFile, Getenv: os.Getenv})
 	if errors.Is(err, node.ErrNoMember) || errors.As(err, new(*node.DistributionError)) {
 		err = usage(fmt.Errorf("%w. To check a cluster, specify its client URL along with --cacert, --cert and --key", err))
 	}

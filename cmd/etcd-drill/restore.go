@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -51,10 +52,10 @@ node first. It shows the restore plan, asks for confirmation, and prints the
 command to run on the other nodes. The old data is kept, and you can revert to
 it with --undo. If the command is interrupted, run it again.
 
-On a kubeadm node, the member's settings come from etcd's static pod manifest,
-and the control plane's pods are stopped and started for you. Elsewhere, specify
-the member with flags or etcd's ETCD_* variables, and stop and start etcd
-yourself.
+The member's settings come from kubeadm's static pod manifest or etcd's systemd
+unit. You can also specify them with flags, --config-file or etcd's ETCD_*
+variables. On kubeadm, and with --unit, etcd is stopped and started for you and
+the restored cluster is verified. Otherwise, stop and start etcd yourself.
 
 BACKUP is a snapshot, a copy of a member's database, or a directory. For a
 directory, the newest intact backup in it is used. The backup may be compressed
@@ -62,7 +63,7 @@ or in an archive.`,
 		Example: `  etcd-drill restore /var/backups/etcd          # on the first node
   etcd-drill restore backup.db --plan PLAN      # on the other nodes
   etcd-drill restore backup.db --dry-run        # preview the restore
-  etcd-drill restore backup.db --name m1 --data-dir /var/lib/etcd
+  etcd-drill restore backup.db --unit etcd      # etcd is a systemd unit
   etcd-drill restore --undo`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if c.undo && len(args) == 0 {
@@ -83,8 +84,11 @@ func (c *restoreCommand) addFlags(flags *pflag.FlagSet) {
 			"Repeat the flag, or separate the members with commas (default: the backup's members)")
 	flags.BoolVar(&c.dryRun, "dry-run", false, "show the plan and the command to run on every node, without changing anything")
 	flags.BoolVarP(&c.yes, "yes", "y", false, "do not ask for confirmation")
-	flags.BoolVar(&c.force, "force", false, "restore even if the old cluster still has quorum")
+	flags.BoolVar(&c.force, "force", false, "restore even if the old cluster still has quorum, or if the backup has no keys")
 	flags.BoolVar(&c.undo, "undo", false, "revert to the data from before the last restore, and keep a copy of the restored data")
+	flags.StringVar(&c.discovery.Unit, "unit", "",
+		`systemd unit to stop and start, or "`+node.NoUnit+`" to ignore units (default: only read the settings of etcd's unit)`)
+	flags.StringVar(&c.discovery.ConfigFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
 	flags.StringVar(&c.discovery.Name, "name", "", "name of this node's member"+envHint("ETCD_NAME"))
 	flags.StringVar(&c.discovery.DataDir, "data-dir", "", "the member's data directory"+envHint("ETCD_DATA_DIR"))
 	flags.StringVar(&c.discovery.WALDir, "wal-dir", "", "the member's WAL directory, if separate from --data-dir"+envHint("ETCD_WAL_DIR"))
@@ -108,7 +112,7 @@ func (c *restoreCommand) execute(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if o.Local, err = c.discover(o.Backup); err != nil {
+	if o.Local, err = c.discover(ctx, o.Backup); err != nil {
 		return err
 	}
 	c.hasLocalMember = o.Local.DataDir != ""
@@ -178,9 +182,9 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 }
 
 // discover finds the local member. A dry run does not need one.
-func (c *restoreCommand) discover(backup string) (node.Member, error) {
+func (c *restoreCommand) discover(ctx context.Context, backup string) (node.Member, error) {
 	c.discovery.Getenv = os.Getenv
-	member, err := node.Discover(c.discovery)
+	member, err := node.Discover(ctx, c.discovery)
 	if distribution := new(node.DistributionError); errors.As(err, &distribution) {
 		return member, fmt.Errorf("%w, and %w:\n\n%s", err, restore.ErrOwnProcedure,
 			spec.OwnProcedure(distribution.Distribution, cmp.Or(backup, "BACKUP")))
@@ -190,7 +194,7 @@ func (c *restoreCommand) discover(backup string) (node.Member, error) {
 	case errors.Is(err, node.ErrNoMember) && !needed:
 		return node.Member{}, nil
 	case errors.Is(err, node.ErrNoMember):
-		return member, usage(fmt.Errorf("%w. If etcd is not a static pod, specify --name and --data-dir.\n"+
+		return member, usage(fmt.Errorf("%w. Specify --name and --data-dir, or --config-file, or --unit if systemd runs etcd.\n"+
 			"To test a backup without restoring your cluster, run `etcd-drill check %s`", err, shell.Path(cmp.Or(backup, "BACKUP"))))
 	case errors.Is(err, node.ErrContradiction):
 		return member, usage(err)
@@ -201,6 +205,7 @@ func (c *restoreCommand) discover(backup string) (node.Member, error) {
 	}
 	if member.Pods != nil {
 		member.Pods.Warn = func(message string) { fmt.Fprintln(wrapped(os.Stderr), "Warning:", shell.Escape(message)) }
+		member.Pods.Progress = func(message string) { fmt.Fprintln(wrapped(os.Stderr), shell.Escape(message)) }
 	}
 	return member, nil
 }
@@ -220,6 +225,9 @@ func (c *restoreCommand) printNodeCommand(backupFile string, plan restore.Plan, 
 	if c.discovery.ManifestDir == node.NoManifests {
 		words = append(words, "--manifest-dir", node.NoManifests)
 	}
+	if c.discovery.Unit != "" {
+		words = append(words, "--unit", c.discovery.Unit)
+	}
 	if c.force {
 		words = append(words, "--force")
 	}
@@ -228,8 +236,8 @@ func (c *restoreCommand) printNodeCommand(backupFile string, plan restore.Plan, 
 	}
 	fmt.Println("etcd-drill restore", shell.Path(backupFile), shell.Join(words...))
 	if !c.hasLocalMember {
-		fmt.Fprintln(wrapped(os.Stderr), "On each node where etcd is not a static pod, also specify that node's --name and --data-dir, "+
-			"and --wal-dir if the node has a separate WAL directory.")
+		fmt.Fprintln(wrapped(os.Stderr), "On each node where etcd is neither a static pod nor a systemd unit, also specify that node's "+
+			"--name and --data-dir, and --wal-dir if the node has a separate WAL directory.")
 	}
 	if perNode := c.nodeFlags(); perNode != "" {
 		if c.flagSet.Changed("data-dir") && !c.flagSet.Changed("wal-dir") {
@@ -242,7 +250,8 @@ func (c *restoreCommand) printNodeCommand(backupFile string, plan restore.Plan, 
 // nodeFlags lists the flags that were given and that differ from node to node.
 func (c *restoreCommand) nodeFlags() string {
 	var given []string
-	for _, name := range []string{"name", "data-dir", "wal-dir", "initial-advertise-peer-urls", "cacert", "cert", "key", "user"} {
+	perNode := []string{"config-file", "name", "data-dir", "wal-dir", "initial-advertise-peer-urls", "cacert", "cert", "key", "user"}
+	for _, name := range perNode {
 		if c.flagSet.Changed(name) {
 			given = append(given, "--"+name)
 		}

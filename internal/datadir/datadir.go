@@ -54,6 +54,7 @@ var (
 type Dir struct {
 	paths
 	owner   owner
+	user    *User // nil if etcd's user is unknown
 	lock    *os.File
 	journal journal
 	created []string // the directories that were missing, parents first
@@ -65,13 +66,15 @@ type Dir struct {
 
 // Open locks the data directory against other restores, and removes the temporary files of an interrupted run. It returns ErrBusy if the
 // directory is already open. etcd may be running. A missing data directory is created, and Close removes it again if it is still empty.
-func Open(layout Layout) (_ *Dir, err error) {
+func Open(layout Layout) (*Dir, error) { return open(layout, nil) }
+
+func open(layout Layout, user *User) (_ *Dir, err error) {
 	p, err := layout.resolve()
 	if err != nil {
 		return nil, err
 	}
-	d := &Dir{paths: p}
-	if d.owner, err = p.findOwner(); err != nil {
+	d := &Dir{paths: p, user: user}
+	if d.owner, err = p.findOwner(user); err != nil {
 		return nil, err
 	}
 	if err := d.makeDir(d.data); err != nil {

@@ -27,8 +27,23 @@ func setOwner(path string, want owner) error {
 	return os.Lchown(path, want.uid, want.gid)
 }
 
-// findOwner returns the presumed user of etcd: the owner of the database or, if that is missing, of the nearest directory above it.
-func (p paths) findOwner() (owner, error) {
+// User is the user that etcd runs as.
+type User struct {
+	UID int
+	GID int
+	// CanUse reports whether the user has full access to a directory.
+	CanUse func(dir string) bool
+}
+
+// OpenFor is like Open, but new files belong to the given user, regardless of who owns the current ones. Staging a restore also gives
+// the data and WAL directories to that user, unless the user can already use them.
+func OpenFor(layout Layout, user User) (*Dir, error) { return open(layout, &user) }
+
+// findOwner returns etcd's user. If that is nil, it presumes the owner of the database or else of the nearest directory above it.
+func (p paths) findOwner(user *User) (owner, error) {
+	if user != nil {
+		return owner{uid: user.UID, gid: user.GID}, nil
+	}
 	for path := p.live().db(); ; path = filepath.Dir(path) {
 		info, err := os.Stat(path)
 		if err == nil {
@@ -51,12 +66,19 @@ func (d *Dir) giveToMember(path string) error {
 
 // adopt gives the staged files the owner and permissions of the files that they replace, and syncs them.
 func (d *Dir) adopt(staging place) error {
+	for _, store := range d.stores() {
+		if dir := filepath.Dir(store); d.user != nil && !d.user.CanUse(dir) {
+			if err := setOwner(dir, d.owner); err != nil {
+				return fmt.Errorf("give the directory to etcd's user: %w; run the command as root", err)
+			}
+		}
+	}
 	for _, root := range staging.roots() {
 		err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}
-			if model := d.modelFor(staging, path, entry.IsDir()); model != nil {
+			if model := d.modelFor(staging, path, entry.IsDir()); model != nil && (d.user == nil || ownerOf(model).uid == d.user.UID) {
 				err = copyAttributes(path, model)
 			} else {
 				err = d.giveToMember(path)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"strconv"
 
 	"sigs.k8s.io/yaml"
 
@@ -22,13 +23,17 @@ type transportSecurity struct {
 // readConfigFile reads the file that etcd's --config-file specifies. With such a file, etcd ignores all other flags and variables.
 func readConfigFile(path string) (settings, error) {
 	var file struct {
-		Name       string            `json:"name"`
-		DataDir    string            `json:"data-dir"`
-		WALDir     string            `json:"wal-dir"`
-		PeerURLs   string            `json:"initial-advertise-peer-urls"`
-		ClientURLs string            `json:"advertise-client-urls"`
-		Client     transportSecurity `json:"client-transport-security"`
-		Peer       transportSecurity `json:"peer-transport-security"`
+		Name         string            `json:"name"`
+		DataDir      string            `json:"data-dir"`
+		WALDir       string            `json:"wal-dir"`
+		PeerURLs     string            `json:"initial-advertise-peer-urls"`
+		ClientURLs   string            `json:"advertise-client-urls"`
+		ListenPeer   string            `json:"listen-peer-urls"`
+		ListenClient string            `json:"listen-client-urls"`
+		ForceNew     bool              `json:"force-new-cluster"`
+		Quota        int64             `json:"quota-backend-bytes"`
+		Client       transportSecurity `json:"client-transport-security"`
+		Peer         transportSecurity `json:"peer-transport-security"`
 	}
 	text, err := os.ReadFile(path)
 	if err == nil {
@@ -38,11 +43,19 @@ func readConfigFile(path string) (settings, error) {
 		return nil, fmt.Errorf("read etcd's configuration file %s: %w", shell.Path(path), err)
 	}
 	s := settings{
-		flagName:       file.Name,
-		flagDataDir:    file.DataDir,
-		flagWALDir:     file.WALDir,
-		flagPeerURLs:   file.PeerURLs,
-		flagClientURLs: file.ClientURLs,
+		flagName:         file.Name,
+		flagDataDir:      file.DataDir,
+		flagWALDir:       file.WALDir,
+		flagPeerURLs:     file.PeerURLs,
+		flagClientURLs:   file.ClientURLs,
+		flagListenPeer:   file.ListenPeer,
+		flagListenClient: file.ListenClient,
+	}
+	if file.ForceNew {
+		s[flagForceNew] = "true"
+	}
+	if file.Quota != 0 {
+		s[flagQuota] = strconv.FormatInt(file.Quota, 10)
 	}
 	for prefix, section := range map[string]transportSecurity{"": file.Client, peerPrefix: file.Peer} {
 		s[prefix+flagCA] = section.CA

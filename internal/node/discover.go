@@ -2,6 +2,7 @@ package node
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -9,8 +10,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"sigs.k8s.io/yaml"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -20,6 +19,10 @@ const (
 	DefaultManifestDir = "/etc/kubernetes/manifests"
 	// NoManifests is the value of Options.ManifestDir for an etcd that is unrelated to the Kubernetes installation on this host.
 	NoManifests = "none"
+	// NoUnit is the value of Options.Unit for an etcd that is unrelated to the systemd units on this host.
+	NoUnit = "none"
+	// ConfigFileUsage is the help text of the --config-file flag.
+	ConfigFileUsage = "etcd's configuration file, from which the member's settings are read"
 	// ManifestDirUsage is the help text of the --manifest-dir flag.
 	ManifestDirUsage = `directory that contains etcd's static pod manifest, or "` + NoManifests + `" to ignore manifests ` +
 		"(default: the kubelet's static pod directory)"
@@ -38,6 +41,10 @@ type Options struct {
 	DataDir  string
 	WALDir   string
 	PeerURLs string
+	// ConfigFile is the value of --config-file, which replaces the variables.
+	ConfigFile string
+	// Unit is the systemd unit that runs the member, NoUnit, or empty to search for one.
+	Unit string
 	// Getenv looks up etcd's ETCD_* variables. If it is nil, there are none.
 	Getenv func(string) string
 }
@@ -45,8 +52,10 @@ type Options struct {
 // Discover finds the member on this host. It changes nothing.
 //
 // If there is a static pod manifest for etcd, all settings come from it, flags must agree with it, and variables are ignored. Otherwise,
-// flags take precedence over variables. On a host whose etcd belongs to a distribution, the error is a *DistributionError.
-func Discover(o Options) (Member, error) {
+// flags take precedence over the configuration file or the variables. A systemd unit supplies the remaining settings if it is the one
+// in Options.Unit, or if it is the only unit that runs etcd and the user has not specified a different data directory. On a host whose
+// etcd belongs to a distribution, the error is a *DistributionError.
+func Discover(ctx context.Context, o Options) (Member, error) {
 	o.Root = cmp.Or(o.Root, "/")
 	flags := settings{flagName: o.Name, flagDataDir: o.DataDir, flagWALDir: o.WALDir, flagPeerURLs: o.PeerURLs}
 	maps.DeleteFunc(flags, func(_, value string) bool { return value == "" })
@@ -56,8 +65,18 @@ func Discover(o Options) (Member, error) {
 	if err := checkOwnership(flags[flagDataDir], o.ManifestDir); err != nil {
 		return Member{}, err
 	}
+	given, givenErr := o.specified(flags) // an error in the variables does not matter if there is a manifest
+	if givenErr != nil && (o.ConfigFile != "" || o.ManifestDir == NoManifests) {
+		return Member{}, givenErr
+	}
 	if o.ManifestDir == NoManifests {
-		return o.fromVariables(flags)
+		return o.withoutManifest(ctx, given)
+	}
+	if o.ConfigFile != "" { // like a flag, it must agree with a manifest
+		flags = given.values()
+		maps.DeleteFunc(flags, func(flag, _ string) bool {
+			return !slices.Contains([]string{flagName, flagDataDir, flagWALDir, flagPeerURLs}, flag)
+		})
 	}
 	dir, watched, err := o.manifestDirs()
 	if err != nil {
@@ -69,6 +88,10 @@ func Discover(o Options) (Member, error) {
 		return Member{}, err
 	}
 	if etcd := manifestsForPod(found, etcdPod); len(etcd) > 0 {
+		if o.Unit != "" && o.Unit != NoUnit {
+			return Member{}, fmt.Errorf("%w: --unit is set, but etcd is the static pod in %s. Remove the flag, or add --manifest-dir=%s if "+
+				"you mean a different etcd", ErrContradiction, shell.Path(etcd[0].path), NoManifests)
+		}
 		member, err := o.fromManifests(etcd, flags)
 		member.ManifestDir = watched
 		if err == nil && samePath(dir, watched) { // moving a manifest that the kubelet does not watch would not stop the pod
@@ -77,20 +100,16 @@ func Discover(o Options) (Member, error) {
 		}
 		return member, err
 	}
-	if err := detectDistribution(o.Root); err != nil {
+	if err := cmp.Or(detectDistribution(o.Root), givenErr); err != nil {
 		return Member{}, err
 	}
-	return o.withoutActiveManifest(dir, flags)
+	return o.withoutActiveManifest(ctx, dir, given, flags)
 }
 
 // manifestDirs returns the directory to read, and the directory that the kubelet watches as far as that is known.
 func (o Options) manifestDirs() (dir, watched string, err error) {
-	var kubelet struct {
-		StaticPodPath string `json:"staticPodPath"`
-	}
-	text, err := os.ReadFile(filepath.Join(o.Root, "var/lib/kubelet/config.yaml"))
-	if err == nil && yaml.Unmarshal(text, &kubelet) == nil && filepath.IsAbs(kubelet.StaticPodPath) {
-		watched = filepath.Join(o.Root, kubelet.StaticPodPath)
+	if path := (host{root: o.Root}).kubeletConfig().StaticPodPath; filepath.IsAbs(path) {
+		watched = filepath.Join(o.Root, path)
 	}
 	if o.ManifestDir == "" {
 		dir = cmp.Or(watched, filepath.Join(o.Root, DefaultManifestDir))
@@ -107,25 +126,23 @@ func (o Options) manifestDirs() (dir, watched string, err error) {
 
 // withoutActiveManifest finds the member if dir has no manifest for etcd. The user may have moved the manifest away to stop etcd. Such a
 // file may also be outdated, so it is used only if the user has not specified a different data directory.
-func (o Options) withoutActiveManifest(dir string, flags settings) (Member, error) {
-	specified, err := o.fromVariables(flags)
-	if err != nil && !errors.Is(err, ErrNoMember) {
-		return Member{}, err
-	}
+func (o Options) withoutActiveManifest(ctx context.Context, dir string, given specified, flags settings) (Member, error) {
+	dataDir := given.values()[flagDataDir]
 	moved := slices.DeleteFunc(movedManifests(dir), func(m manifest) bool {
-		s, err := m.settings(o.Root)
-		return err != nil || specified.DataDir != "" && !samePath(s[flagDataDir], specified.DataDir)
+		s, err := m.startup(o.Root)
+		return err != nil || dataDir != "" && !samePath(s.values[flagDataDir], dataDir)
 	})
-	switch {
-	case len(moved) > 0:
+	if len(moved) > 0 && (o.Unit == "" || o.Unit == NoUnit) {
 		member, err := o.fromManifests(moved, flags)
 		member.ManifestDir = dir
 		return member, err
-	case err != nil:
-		return Member{}, fmt.Errorf("%w: %s has no manifest for etcd, and no ETCD_* variables are set. "+
-			"If you moved the manifest, move it back or specify its directory with --manifest-dir", ErrNoMember, shell.Path(dir))
 	}
-	return specified, nil
+	member, err := o.withoutManifest(ctx, given)
+	if _, statErr := os.Stat(dir); errors.Is(err, ErrNoMember) && statErr == nil {
+		err = fmt.Errorf("%w. If etcd is a static pod, move its manifest back to %s, or specify the manifest's directory with --manifest-dir",
+			err, shell.Path(dir))
+	}
+	return member, err
 }
 
 // movedManifests returns the manifests for etcd in the parent of dir and in the directories next to dir, such as /etc/kubernetes/stopped.
@@ -150,45 +167,24 @@ func movedManifests(dir string) []manifest {
 	return moved
 }
 
-// fromVariables returns the member that flags and ETCD_* variables describe.
-func (o Options) fromVariables(flags settings) (Member, error) {
-	s := settings{}
-	if o.Getenv != nil {
-		s = settingsFromVariables(o.Getenv)
-	}
-	if path := s[flagConfigFile]; path != "" {
-		var err error
-		if s, err = readConfigFile(path); err != nil {
-			return Member{}, err
-		}
-	}
-	maps.Copy(s, flags)
-	if len(s) == 0 {
-		return Member{}, fmt.Errorf("%w: no ETCD_* variables are set", ErrNoMember)
-	}
-	if err := s.makeAbsolute(); err != nil {
-		return Member{}, err
-	}
-	if err := checkOwnership(s[flagDataDir]); err != nil {
-		return Member{}, err
-	}
-	return s.member(), nil
-}
-
 // fromManifests returns the member that the manifests describe. There may be several, because the kubelet also reads copies such as
 // etcd.yaml.bak.
 func (o Options) fromManifests(manifests []manifest, flags settings) (Member, error) {
 	first := manifests[0]
-	s, err := first.settings(o.Root)
+	startup, err := first.startup(o.Root)
 	if err != nil {
 		return Member{}, err
 	}
+	s := startup.values
 	for _, other := range manifests[1:] {
-		otherSettings, err := other.settings(o.Root)
+		otherStartup, err := other.startup(o.Root)
 		if err != nil {
 			return Member{}, err
 		}
-		if !maps.Equal(s, otherSettings) {
+		if otherStartup.isOn(flagForceNew) { // the kubelet may run either file
+			startup = otherStartup
+		}
+		if slices.ContainsFunc(memberFlags(), func(flag string) bool { return s[flag] != otherStartup.values[flag] }) {
 			return Member{}, fmt.Errorf("%w: %s and %s configure etcd differently. Move the outdated file elsewhere",
 				ErrAmbiguous, shell.Path(first.path), shell.Path(other.path))
 		}
@@ -204,6 +200,8 @@ func (o Options) fromManifests(manifests []manifest, flags settings) (Member, er
 		}
 	}
 	member := s.member()
+	member.Startup = startup
+	member.host = host{root: o.Root}
 	member.Manifest = first.path
 	member.Image = first.container().Image
 	return member, nil

@@ -34,6 +34,8 @@ func TestKubeadmManifest(t *testing.T) {
 			Manifest:    root + DefaultManifestDir + "/" + name,
 			Image:       "registry.k8s.io/etcd:3.6.8-0",
 			Pods:        got.Pods,
+			Startup:     got.Startup,
+			host:        got.host,
 			ManifestDir: root + DefaultManifestDir,
 		}
 		if !reflect.DeepEqual(got, want) || got.Pods == nil {
@@ -86,7 +88,7 @@ func TestUnusableManifests(t *testing.T) {
 			"args: [--data-dir=/d], volumeMounts: [{name: a, mountPath: /d}, {name: b, mountPath: /d/member/wal}]", testVolume),
 	} {
 		root := newRoot(t, map[string]string{etcdPath: content})
-		if _, err := Discover(Options{Root: root}); !errors.Is(err, ErrBadManifest) {
+		if _, err := Discover(t.Context(), Options{Root: root}); !errors.Is(err, ErrBadManifest) {
 			t.Errorf("%s: got %v, want %v", name, err, ErrBadManifest)
 		}
 	}
@@ -105,7 +107,7 @@ func TestFlagsMustAgreeWithManifest(t *testing.T) {
 		{Name: "cp1", DataDir: "/data", ManifestDir: NoManifests}: nil,
 	} {
 		o.Root = root
-		if _, err := Discover(*o); !errors.Is(err, want) {
+		if _, err := Discover(t.Context(), *o); !errors.Is(err, want) {
 			t.Errorf("%+v: got %v, want %v", *o, err, want)
 		}
 	}
@@ -119,7 +121,7 @@ func TestCopiesOfManifest(t *testing.T) {
 		"/etc/kubernetes/manifests.bak/etcd.ym": nil,
 	} {
 		root := newRoot(t, map[string]string{etcdPath: etcdManifest, path: outdated})
-		if _, err := Discover(Options{Root: root}); !errors.Is(err, want) {
+		if _, err := Discover(t.Context(), Options{Root: root}); !errors.Is(err, want) {
 			t.Errorf("%s: got %v, want %v", path, err, want)
 		}
 	}
@@ -156,19 +158,27 @@ func TestFlagsAndVariables(t *testing.T) {
 	env := map[string]string{"ETCD_NAME": "env", "ETCD_DATA_DIR": "data", "ETCD_INITIAL_ADVERTISE_PEER_URLS": "http://a:1, http://b:1"}
 	got := discover(t, Options{Root: root, Name: "flag", Getenv: variables(env)})
 	want := Member{Name: "flag", DataDir: root + "/data", PeerURLs: []string{"http://a:1", "http://b:1"}}
-	if !reflect.DeepEqual(got, want) || got.RequireData() != nil {
+	if !reflect.DeepEqual(described(got), want) || got.RequireData() != nil {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	env["ETCD_CONFIG_FILE"] = "etcd.conf"
 	got = discover(t, Options{Root: root, Getenv: variables(env)})
-	if want := (Member{Name: "file", DataDir: "/f", Peer: Certificates{CA: "/ca"}}); !reflect.DeepEqual(got, want) {
+	if want := (Member{Name: "file", DataDir: "/f", Peer: Certificates{CA: "/ca"}}); !reflect.DeepEqual(described(got), want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
-	if _, err := Discover(Options{Root: root}); !errors.Is(err, ErrNoMember) {
+	if _, err := Discover(t.Context(), Options{Root: root}); !errors.Is(err, ErrNoMember) {
 		t.Errorf("got %v without any settings, want %v", err, ErrNoMember)
 	}
 	if err := discover(t, Options{Root: root, Name: "m"}).RequireData(); !errors.Is(err, ErrNoMember) {
 		t.Errorf("got %v without a data directory, want %v", err, ErrNoMember)
+	}
+}
+
+func TestKOps(t *testing.T) {
+	manifest := podManifest("etcd-manager-main", "image: etcd-manager", "")
+	_, err := Discover(t.Context(), Options{Root: newRoot(t, map[string]string{DefaultManifestDir + "/etcd-main-a.manifest": manifest})})
+	if found, ok := errors.AsType[*DistributionError](err); !ok || found.Distribution != "kops" {
+		t.Errorf("got %v, want kOps", err)
 	}
 }
 
@@ -188,7 +198,7 @@ func TestDistributions(t *testing.T) {
 		{files: map[string]string{"/var/lib/rancher/k3s/server/token": ""}, o: Options{DataDir: "/data", ManifestDir: NoManifests}},
 	} {
 		test.o.Root = newRoot(t, test.files)
-		_, err := Discover(test.o)
+		_, err := Discover(t.Context(), test.o)
 		var got *DistributionError
 		if test.want == "" && err != nil || test.want != "" && (!errors.As(err, &got) || got.Distribution != test.want) {
 			t.Errorf("%+v: got %v, want distribution %q", test, err, test.want)

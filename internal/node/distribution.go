@@ -4,11 +4,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 )
 
 // DistributionError reports that etcd belongs to a Kubernetes distribution that has its own restore procedure.
 type DistributionError struct {
-	// Distribution is "k3s", "rke2", "openshift" or "talos". spec.OwnProcedure returns its procedure.
+	// Distribution is "k3s", "rke2", "openshift", "talos" or "kops". spec.OwnProcedure returns its procedure.
 	Distribution string
 	// Title is the distribution's name as it is written in text.
 	Title string
@@ -36,6 +38,7 @@ func distributions() []distribution {
 			"/etc/kubernetes/manifests/etcd-pod.yaml", "/etc/kubernetes/static-pod-resources", "/usr/local/bin/cluster-restore.sh",
 		}},
 		{"talos", "Talos", []string{"/system/secrets/etcd"}},
+		{"kops", "kOps", []string{"/etc/kubernetes/pki/etcd-manager-main"}},
 	}
 }
 
@@ -45,6 +48,13 @@ func detectDistribution(root string) error {
 		for _, path := range d.paths {
 			if _, err := os.Lstat(filepath.Join(root, path)); err == nil {
 				return &DistributionError{Distribution: d.name, Title: d.title, Evidence: path}
+			}
+		}
+	}
+	for _, pattern := range []string{"etcd-main*.manifest", "etcd.manifest"} { // newer releases append the node's name
+		for _, path := range glob.In(filepath.Join(root, DefaultManifestDir), pattern) {
+			if text, _ := os.ReadFile(path); strings.Contains(string(text), "etcd-manager") {
+				return &DistributionError{Distribution: "kops", Title: "kOps", Evidence: filepath.Join(DefaultManifestDir, filepath.Base(path))}
 			}
 		}
 	}

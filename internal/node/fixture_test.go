@@ -81,9 +81,14 @@ func check(t *testing.T, err error) {
 
 func discover(t *testing.T, o Options) Member {
 	t.Helper()
-	member, err := Discover(o)
+	member, err := Discover(t.Context(), o)
 	check(t, err)
 	return member
+}
+
+// described returns only the fields that hold the member's settings.
+func described(m Member) Member {
+	return Member{Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, DataDir: m.DataDir, WALDir: m.WALDir, Client: m.Client, Peer: m.Peer}
 }
 
 func variables(values map[string]string) func(string) string {

@@ -2,42 +2,19 @@ package node
 
 import (
 	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"net"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
 	"syscall"
-	"time"
-
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// host gives access to the kubelet and the processes of the system under root.
+// host gives access to the services and the processes of the system under root.
 type host struct {
 	root string
-}
-
-// restartKubelet restarts the kubelet's systemd unit, or starts it if it is stopped. Running containers are not affected.
-func (h host) restartKubelet(ctx context.Context, timeout time.Duration) error {
-	systemctl := "systemctl"
-	if h.root != "/" {
-		systemctl = filepath.Join(h.root, "usr/bin/systemctl")
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-	command := exec.CommandContext(ctx, systemctl, "restart", "kubelet")
-	command.WaitDelay = time.Second
-	output, err := command.CombinedOutput()
-	if text := strings.TrimSpace(string(output)); err != nil && text != "" {
-		return errors.New(shell.Escape(strings.TrimSuffix(text, ".")))
-	}
-	return err
 }
 
 // process is the main process of a static pod.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -151,11 +150,11 @@ func (m manifest) container() container {
 	return m.Spec.Containers[max(i, 0)]
 }
 
-// settings returns etcd's settings, with host paths under root.
-func (m manifest) settings(root string) (settings, error) {
-	s, err := m.containerSettings(root)
+// startup returns etcd's settings, with host paths under root.
+func (m manifest) startup(root string) (*Startup, error) {
+	s, err := m.containerStartup(root)
 	if err == nil {
-		err = m.mapToHost(s, root)
+		err = m.mapToHost(s.values, root)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w. Stop etcd yourself, add --manifest-dir=%s, and specify the member with flags or ETCD_* variables",
@@ -164,35 +163,41 @@ func (m manifest) settings(root string) (settings, error) {
 	return s, nil
 }
 
-// containerSettings returns the settings as etcd sees them in its container.
-func (m manifest) containerSettings(root string) (settings, error) {
+// containerStartup returns the settings as etcd sees them in its container.
+func (m manifest) containerStartup(root string) (*Startup, error) {
 	c := m.container()
 	if len(c.Command) > 0 && !strings.HasPrefix(filepath.Base(c.Command[0]), "etcd") {
 		return nil, fmt.Errorf("the container runs %s instead of etcd", shell.Quote(c.Command[0]))
 	}
-	variables := c.variables()
-	s := settingsFromVariables(func(name string) string { return variables[name] })
-	maps.Copy(s, parseFlags(c.commandLine()))
-	if s[flagConfigFile] != "" {
-		path, ok := m.hostPath(s[flagConfigFile])
-		if !ok {
-			return nil, errors.New("the configuration file is not on a hostPath volume")
-		}
-		var err error
-		if s, err = readConfigFile(filepath.Join(root, path)); err != nil {
-			return nil, err
-		}
+	var args []word
+	for _, arg := range c.commandLine() {
+		args = append(args, word{text: arg, origin: shell.Path(m.path)})
 	}
+	variables := map[string]word{}
+	for name, value := range c.variables() {
+		variables[name] = word{text: value, origin: shell.Path(m.path)}
+	}
+	s, err := newStartup(args, variables, func(path string) (string, error) {
+		if path, ok := m.hostPath(path); ok {
+			return filepath.Join(root, path), nil
+		}
+		return "", errors.New("the configuration file is not on a hostPath volume")
+	})
+	if err != nil {
+		return nil, err
+	}
+	s.Kind = FromManifest
+	s.Source = shell.Path(m.path)
+	s.applyDefaults()
 	for _, flag := range knownFlags() {
-		if strings.Contains(s[flag], unknownValue) {
+		switch {
+		case !strings.Contains(s.values[flag], unknownValue):
+		case slices.Contains(memberFlags(), flag):
 			return nil, fmt.Errorf("--%s depends on a variable that is set only when the pod starts", flag)
+		default:
+			delete(s.values, flag)
 		}
 	}
-	// These defaults are from NewConfig in etcd's server/embed/config.go, and from startEtcdOrProxyV2 in server/etcdmain/etcd.go.
-	s[flagName] = cmp.Or(s[flagName], "default")
-	s[flagDataDir] = cmp.Or(s[flagDataDir], s[flagName]+".etcd")
-	s[flagPeerURLs] = cmp.Or(s[flagPeerURLs], "http://localhost:2380")
-	s[flagClientURLs] = cmp.Or(s[flagClientURLs], "http://localhost:2379")
 	return s, nil
 }
 
@@ -283,22 +288,4 @@ func expand(text string, variables map[string]string) string {
 		}
 		return reference
 	})
-}
-
-// parseFlags returns the known flags in a command line. As in etcd, a flag has one or two dashes, its value follows an equals sign or is
-// the next word, and the last occurrence wins.
-func parseFlags(words []string) settings {
-	s := settings{}
-	for i := 0; i < len(words); i++ {
-		name, value, hasValue := strings.Cut(strings.TrimLeft(words[i], "-"), "=")
-		if !strings.HasPrefix(words[i], "-") || !slices.Contains(knownFlags(), name) {
-			continue
-		}
-		if !hasValue && i+1 < len(words) {
-			i++
-			value = words[i]
-		}
-		s[name] = value
-	}
-	return s
 }

@@ -1,4 +1,5 @@
-// Package node finds the etcd member that runs on this host. On a kubeadm node, it also stops and starts the control plane's static pods.
+// Package node finds the etcd member that runs on this host, and checks the settings with which it starts. It also stops and starts
+// kubeadm's static pods, or etcd's systemd unit.
 package node
 
 import (
@@ -6,14 +7,15 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strings"
 )
 
 var (
-	// ErrNoMember is returned if neither a manifest, nor flags, nor variables describe the member.
+	// ErrNoMember is returned if no manifest, unit, flags or variables describe the member.
 	ErrNoMember = errors.New("cannot find the local etcd member")
-	// ErrContradiction is returned if a flag differs from the static pod manifest.
-	ErrContradiction = errors.New("a flag contradicts etcd's static pod manifest")
+	// ErrContradiction is returned if a flag differs from the static pod manifest, or from the unit that the user has specified.
+	ErrContradiction = errors.New("a flag contradicts etcd's settings")
 	// ErrBadManifest is returned for a manifest from which the member's settings cannot be determined.
 	ErrBadManifest = errors.New("unusable static pod manifest")
 	// ErrAmbiguous is returned if several manifests define the same pod differently.
@@ -21,7 +23,7 @@ var (
 )
 
 // Member describes the etcd member on this host. All paths are absolute host paths, even if etcd runs in a container. A setting that is
-// not configured is empty; etcd's defaults apply only to a manifest.
+// not configured is empty; etcd's defaults apply only to a manifest and a unit.
 type Member struct {
 	Name string
 	// PeerURLs and ClientURLs are the advertised URLs.
@@ -35,7 +37,7 @@ type Member struct {
 	// Client contains the files for connecting to the cluster's client URLs, and Peer those for its peer URLs.
 	Client Certificates
 	Peer   Certificates
-	// Manifest is the file from which the settings were read. It is empty if they come from flags and variables.
+	// Manifest is the static pod manifest from which the settings were read, if any.
 	Manifest string
 	// Image is the container image in the manifest.
 	Image string
@@ -44,17 +46,45 @@ type Member struct {
 	Pods *StaticPods
 	// ManifestDir is the directory that the kubelet watches. It is set if Manifest is.
 	ManifestDir string
+	// Unit controls the systemd unit that the user has specified. It is nil if there is none, even if Startup comes from a unit.
+	Unit *Unit
+	// Startup holds the settings with which etcd will start. It is nil if only flags describe the member.
+	Startup *Startup
+
+	host         host
+	typedDataDir bool       // DataDir was not taken from a unit
+	otherUnits   []*Startup // the units that run etcd on a different data directory
+	unitsErr     error      // why the units could not be listed
 }
 
 // RequireData returns ErrNoMember unless the member's name and data directory are known.
 func (m Member) RequireData() error {
 	switch {
+	case m.DataDir == "" && m.Startup != nil && m.Startup.Unit != nil:
+		return fmt.Errorf("%w: %s runs etcd through %s, so the paths in its settings may not be this host's. Specify --data-dir, and "+
+			"--wal-dir if etcd has a separate WAL directory", ErrNoMember, m.Startup.Source, m.Startup.Unit.wrapper)
 	case m.DataDir == "":
 		return fmt.Errorf("%w: its data directory is unknown. Specify --data-dir or set ETCD_DATA_DIR", ErrNoMember)
 	case m.Name == "":
 		return fmt.Errorf("%w: its name is unknown. Specify --name or set ETCD_NAME", ErrNoMember)
 	}
 	return nil
+}
+
+// NameOrigin returns the setting that holds the member's name and the file that it is in, or "" if only a flag specifies the name.
+func (m Member) NameOrigin() string {
+	if m.Startup == nil || m.Name == "" || m.Startup.values[flagName] != m.Name {
+		return ""
+	}
+	return m.Startup.origin(flagName)
+}
+
+// ClientURLsSource names the unit or file from which ClientURLs were read.
+func (m Member) ClientURLsSource() string {
+	if s := m.Startup; s != nil && slices.Equal(m.ClientURLs, splitURLs(s.values[flagClientURLs])) {
+		return s.Source
+	}
+	return "the ETCD_* variables"
 }
 
 // The names of the etcd flags that describe a member.
@@ -70,6 +100,10 @@ const (
 	flagKey          = "key-file"
 	flagOutgoingCert = "client-cert-file"
 	flagOutgoingKey  = "client-key-file"
+	flagListenPeer   = "listen-peer-urls"
+	flagListenClient = "listen-client-urls"
+	flagForceNew     = "force-new-cluster"
+	flagQuota        = "quota-backend-bytes"
 	peerPrefix       = "peer-"
 )
 
@@ -88,20 +122,12 @@ func certificateFlags() []string {
 // pathFlags lists the flags whose values are paths.
 func pathFlags() []string { return append(certificateFlags(), flagDataDir, flagWALDir) }
 
+// memberFlags lists the flags that describe a Member.
+func memberFlags() []string { return append(pathFlags(), flagName, flagPeerURLs, flagClientURLs) }
+
 // knownFlags lists all flags that this package reads.
 func knownFlags() []string {
-	return append(pathFlags(), flagName, flagPeerURLs, flagClientURLs, flagConfigFile)
-}
-
-// settingsFromVariables reads the ETCD_* variable of each flag.
-func settingsFromVariables(getenv func(string) string) settings {
-	s := settings{}
-	for _, flag := range knownFlags() {
-		if value := getenv("ETCD_" + strings.ToUpper(strings.ReplaceAll(flag, "-", "_"))); value != "" {
-			s[flag] = value
-		}
-	}
-	return s
+	return append(memberFlags(), flagConfigFile, flagListenPeer, flagListenClient, flagForceNew, flagQuota)
 }
 
 // makeAbsolute resolves the paths against the working directory.

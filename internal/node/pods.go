@@ -47,6 +47,8 @@ type StaticPods struct {
 	Timeout time.Duration
 	// Warn, if set, receives problems that do not stop the operation.
 	Warn func(message string)
+	// Progress, if set, is told regularly what a long wait is for.
+	Progress func(message string)
 
 	dir      string // the manifest directory that the kubelet watches
 	host     host
@@ -89,7 +91,8 @@ func (p *StaticPods) manifests() ([]manifest, error) {
 //
 // It also restarts the kubelet, which discards its cached objects and any crash loop back-off, and then terminates the pods' processes.
 // Moving the manifests is not enough: a kubelet that has not reached an API server since it started, as after a reboot during the outage,
-// does not stop any pod (deletePod in pkg/kubelet/kubelet.go).
+// does not stop any pod (deletePod in pkg/kubelet/kubelet.go). If the kubelet does not work, Stop terminates nothing and returns
+// ErrKubeletDown.
 func (p *StaticPods) Stop(ctx context.Context) (err error) {
 	wasStopped := p.Stopped()
 	defer func() {
@@ -109,6 +112,9 @@ func (p *StaticPods) Stop(ctx context.Context) (err error) {
 	}
 	// A kubelet that has not noticed the move yet would restart a terminated pod, so signals are safe only after a restart.
 	restartErr := p.host.restartKubelet(ctx, p.timeout())
+	if err := p.awaitKubelet(ctx, restartErr == nil); err != nil {
+		return err
+	}
 	if restartErr != nil && ctx.Err() == nil && p.Warn != nil {
 		p.Warn(fmt.Sprintf("Could not restart the kubelet: %v. Restart it after the restore, so that it discards its cache.", restartErr))
 	}
@@ -266,7 +272,25 @@ func notStarted(ctx context.Context, err error) error {
 }
 
 func (p *StaticPods) wait(ctx context.Context, name string, attempt func(context.Context) error) error {
-	return await.Until(ctx, await.Condition{Name: name, Interval: pollInterval, Timeout: p.timeout()}, attempt)
+	return p.waitFor(ctx, name, p.timeout(), attempt)
+}
+
+func (p *StaticPods) waitFor(ctx context.Context, name string, timeout time.Duration, attempt func(context.Context) error) error {
+	return await.Until(ctx, await.Condition{Name: name, Interval: pollInterval, Timeout: timeout}, WithProgress(name, p.Progress, attempt))
+}
+
+// WithProgress returns an attempt for await.Until that tells progress every 15 seconds why the wait continues. progress may be nil.
+func WithProgress(name string, progress func(message string), attempt func(context.Context) error) func(context.Context) error {
+	const interval = 15 * time.Second
+	last := time.Now()
+	return func(ctx context.Context) error {
+		err := attempt(ctx)
+		if err != nil && progress != nil && time.Since(last) >= interval && ctx.Err() == nil {
+			last = time.Now()
+			progress(fmt.Sprintf("Still waiting for %s: %v", name, err))
+		}
+		return err
+	}
 }
 
 func (p *StaticPods) timeout() time.Duration {

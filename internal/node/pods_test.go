@@ -244,3 +244,22 @@ func TestWaitReady(t *testing.T) {
 	ready.Store(true)
 	check(t, n.pods(t).WaitReady(t.Context()))
 }
+
+func TestStopTerminatesNothingIfTheKubeletIsCrashing(t *testing.T) {
+	unhealthy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))
+	defer unhealthy.Close()
+	for path, content := range map[string]string{
+		"/var/lib/kubelet/config.yaml": "healthzPort: " + unhealthy.URL[strings.LastIndex(unhealthy.URL, ":")+1:],
+		"/usr/bin/systemctl":           "#!/bin/sh\n[ \"$1\" = restart ]\n",
+	} {
+		n := newTestNode(t)
+		write(t, n.root+path, content)
+		etcd := n.run(t, etcdPod, podCgroup)
+		pods := n.pods(t)
+		pods.Timeout = shortTimeout
+		if err := pods.Stop(t.Context()); !errors.Is(err, ErrKubeletDown) || hasExited(etcd) {
+			t.Errorf("%s: got %v, and etcd has exited: %t", path, err, hasExited(etcd))
+		}
+		n.expectUnchanged(t)
+	}
+}

@@ -60,6 +60,11 @@ func (c container) probe(ctx context.Context, client *http.Client) error {
 	}
 	address := net.JoinHostPort(cmp.Or(get.Host, "127.0.0.1"), port)
 	url := strings.ToLower(cmp.Or(get.Scheme, "http")) + "://" + address + "/" + strings.TrimPrefix(get.Path, "/")
+	return requireOK(ctx, client, url)
+}
+
+// requireOK returns an error unless a GET request succeeds.
+func requireOK(ctx context.Context, client *http.Client, url string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err

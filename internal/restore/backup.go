@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -131,25 +130,6 @@ func (b backup) checkDistribution() error {
 	title := map[string]string{"k3s": "k3s or RKE2", "openshift": "OpenShift", "talos": "Talos"}[b.source.Distribution]
 	return fmt.Errorf("the backup is from %s, and %w:\n\n%s\n\n"+
 		"If you run this etcd yourself, outside the distribution, add --manifest-dir=none", title, ErrOwnProcedure, procedure)
-}
-
-// imageVersion matches the etcd version in an image name such as registry.k8s.io/etcd:3.6.8-0.
-var imageVersion = regexp.MustCompile(`:v?(3\.\d+\.\d+)[^/]*$`)
-
-// checkVersion returns an error wrapping recovery.ErrVersionRefused if the etcd in the image would not start on the restored data.
-func (b backup) checkVersion(image string) ([]notice, error) {
-	match := imageVersion.FindStringSubmatch(image)
-	if match == nil {
-		return nil, nil
-	}
-	if _, err := recovery.CheckVersion(b.source.ClusterVersion, match[1]); err != nil {
-		return nil, err
-	}
-	warning, err := recovery.CheckVersion(b.source.StorageVersion, match[1])
-	if warning != "" {
-		return []notice{noticef(noticeBackup, "%s.", warning)}, err
-	}
-	return nil, err
 }
 
 // notices returns the warnings about the backup's content. clearsAlarms is set if this package starts etcd and clears its alarms.

@@ -225,6 +225,7 @@ func (op *operation) install(ctx context.Context, j job, backupFile string) erro
 
 // start starts etcd on the restored data, or tells the user to.
 func (op *operation) start(ctx context.Context, j job, backupFile string) error {
+	op.showOwner()
 	if op.service() != nil {
 		return op.startRestored(ctx, j, backupFile)
 	}

@@ -2,28 +2,26 @@ package restore
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// prepare determines the members, and checks everything that depends only on the backup and the options.
-func (op *operation) prepare(b backup) (s situation, notices []notice, err error) {
+// prepare determines the members, and checks everything that depends only on the backup, the options and etcd's settings.
+func (op *operation) prepare(ctx context.Context, b backup) (s situation, notices []notice, err error) {
 	s = situation{source: b.source, plan: op.Plan, members: op.Members, force: op.Force, local: op.local}
-	s.hasManifest = op.Local.Manifest != ""
+	s.hasManifest = op.Local.Startup.IsComplete() && op.Local.Startup.Kind != node.FromConfigFile
 	s.walSpecified = op.Local.WALDir != "" || op.Local.DefaultWALSpecified
 	s.createsPlan = op.Plan.IsZero()
 	if !op.AnyDistribution {
 		if err := b.checkDistribution(); err != nil {
 			return s, nil, err
 		}
-	}
-	versionNotices, err := b.checkVersion(op.Local.Image)
-	if err != nil {
-		return s, nil, err
 	}
 	if len(s.members) == 0 {
 		if s.members, notices, err = membersOf(b.source.Members); err != nil {
@@ -36,9 +34,28 @@ func (op *operation) prepare(b backup) (s situation, notices []notice, err error
 		}
 	}
 	if forAnyNode := op.DryRun && op.Local.Name == "" && len(op.Local.PeerURLs) == 0; !forAnyNode {
-		s.self, err = s.members.local(op.Local.Name, op.Local.PeerURLs)
+		if s.self, err = s.members.local(op.Local.Name, op.Local.PeerURLs); err != nil {
+			return s, nil, op.explainUnknownMember(err)
+		}
 	}
-	return s, slices.Concat(b.notices(op.Local.Pods != nil), versionNotices, notices), err
+	settingsNotices, err := op.checkSettings(ctx, s.members, s.self, b.source)
+	if err != nil {
+		return s, nil, err
+	}
+	leftovers := leftoverNotices(op.Local, b.file())
+	if err := checkNotEmpty(b.source, op.Force); err != nil {
+		op.warnings(leftovers)
+		return s, nil, err
+	}
+	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, notices), nil
+}
+
+// explainUnknownMember adds where the member's name comes from, if the user has not typed it.
+func (op *operation) explainUnknownMember(err error) error {
+	if origin := op.Local.NameOrigin(); origin != "" {
+		return fmt.Errorf("%w.\nThe name comes from %s", err, origin)
+	}
+	return err
 }
 
 // look finds the running members, and compares them and the local data with the backup.

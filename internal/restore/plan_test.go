@@ -22,7 +22,7 @@ func parseMembers(t *testing.T, values ...string) Members {
 }
 
 func testSource() recovery.Source {
-	return recovery.Source{SHA256: strings.Repeat("ab", 32), RestorePoint: 100, LastRecord: 100}
+	return recovery.Source{SHA256: strings.Repeat("ab", 32), RestorePoint: 100, LastRecord: 100, Keys: 1}
 }
 
 func TestPlanDetectsTypos(t *testing.T) {

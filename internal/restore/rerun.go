@@ -118,7 +118,7 @@ func (op *operation) showCompleted(ctx context.Context, outcome string) {
 		if i := j.members.index(j.Meta[metaName]); i >= 0 {
 			surveyor.add(j.members[i].PeerURLs, nil)
 		}
-		for _, m := range surveyor.runOnly(ctx, j.clusterID()).members {
+		for _, m := range surveyor.readCluster(ctx, surveyor.identify(ctx, surveyor.addresses), j.clusterID()).members {
 			revision = m.revision
 		}
 	}

@@ -86,7 +86,12 @@ type operation struct {
 // After an error, the member has its old data and its static pods are running as before, unless the error says otherwise.
 func Run(ctx context.Context, o Options) (err error) {
 	op := &operation{Options: o, printer: printer{w: o.Log}}
-	if err := op.checkDataDir(); err != nil {
+	defer func() {
+		if err == nil && !op.exchanged {
+			err = op.startCompleted(ctx)
+		}
+	}()
+	if err := op.checkDataDir(ctx); err != nil {
 		op.showFailure(err)
 		return err
 	}
@@ -215,7 +220,7 @@ func explainNoSpace(err error) error {
 
 // restoreFrom decides what to do with a verified backup, and does it.
 func (op *operation) restoreFrom(ctx context.Context, b backup) error {
-	s, notices, err := op.prepare(b)
+	s, notices, err := op.prepare(ctx, b)
 	if err != nil {
 		return err
 	}
@@ -318,6 +323,9 @@ func unfinishedError(j job) error {
 // resume finishes a restore whose exchange has begun. It does not need the backup, except to verify the cluster.
 func (op *operation) resume(ctx context.Context, j job, backupFile string) error {
 	op.linef("The restore with plan %s was interrupted.", j.plan)
+	if err := op.checkResumed(ctx, j); err != nil {
+		return err
+	}
 	if op.DryRun {
 		op.linef("This was a dry run. Nothing was changed.")
 		op.announce(j, backupFile)

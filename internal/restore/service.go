@@ -4,8 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -26,22 +28,38 @@ type service interface {
 
 // service returns nil if the user stops and starts etcd.
 func (o Options) service() service {
-	if o.Local.Pods != nil {
+	switch {
+	case o.Local.Pods != nil:
 		return o.Local.Pods
+	case o.Local.Unit != nil:
+		return o.Local.Unit
 	}
 	return nil
 }
 
+// detectedUnit returns the unit that runs the member, whether or not the user has asked to stop and start it. It may be nil.
+func (o Options) detectedUnit() *node.Unit {
+	if o.Local.Startup == nil {
+		return nil
+	}
+	return o.Local.Startup.Unit
+}
+
 // releaseService starts a service that the operation has left stopped, or says why it stays stopped.
 func (op *operation) releaseService() error {
+	s := op.service()
 	pods := op.Local.Pods
 	switch {
-	case pods == nil || !pods.Stopped():
+	case s == nil || !s.Stopped():
+	case !op.mustStayStopped() && op.confirmed && !op.isExchanging():
+		return s.PutBack()
+	case pods == nil && op.mustStayStopped():
+		op.linef("%s is stopped. Until the member has data again, do not start the unit or reboot the host.", op.Local.Unit.Name)
+	case pods == nil:
+		op.linef("%s is stopped until the restore is finished or undone.", op.Local.Unit.Name)
 	case op.mustStayStopped():
 		op.linef("The static pods are stopped, and their manifests are in %s. The next restore will start the pods. If you replace the "+
 			"member instead of restoring it, move the manifests back yourself.", shell.Path(pods.StoppedDir()))
-	case op.confirmed && !op.isExchanging():
-		return pods.PutBack()
 	default:
 		op.linef("The static pods are stopped. Their manifests are in %s until the restore is finished or undone.",
 			shell.Path(pods.StoppedDir()))
@@ -53,11 +71,41 @@ func (op *operation) releaseService() error {
 func (op *operation) startOld(ctx context.Context) error {
 	s := op.service()
 	op.linef("Starting %s", list(s.Names()))
+	if unit := op.Local.Unit; unit != nil {
+		return op.startUnit(ctx, unit)
+	}
 	if err := errors.Join(s.StartEtcd(ctx), s.Start(ctx)); err != nil {
 		return err
 	}
 	op.linef("The cluster may not have quorum yet. %s", node.BackOffAdvice)
 	return nil
+}
+
+// settleTime is how long a unit must keep running to count as started. etcd reads its data first, and exits if it cannot use it.
+const settleTime = 3 * time.Second
+
+// startUnit starts a unit whose data is not being verified, and checks that etcd does not exit.
+func (op *operation) startUnit(ctx context.Context, unit *node.Unit) error {
+	if err := unit.StartEtcd(ctx); err != nil {
+		return err
+	}
+	if err := await.Pause(ctx, settleTime); err != nil {
+		return err
+	}
+	if err := unit.CheckRunning(ctx); err != nil {
+		return fmt.Errorf("%w. Check `%s`, and run the command again", err, unit.LogCommand())
+	}
+	op.linef("etcd is running. The cluster may not have quorum yet.")
+	op.showStartLimit()
+	return nil
+}
+
+// showStartLimit warns that systemd will not wait for quorum indefinitely.
+func (op *operation) showStartLimit() {
+	if unit := op.Local.Unit; unit != nil && unit.GivesUpAfter() != "" {
+		op.linef("systemd stops etcd if there is no quorum within %s. In that case, run `systemctl start --no-block %s` on this node.",
+			unit.GivesUpAfter(), unit.Argument())
+	}
 }
 
 // checkStopped returns an error wrapping ErrRunning if the user must stop etcd first.
@@ -69,5 +117,13 @@ func (op *operation) checkStopped() error {
 }
 
 func (op *operation) runningError() error {
+	if unit := op.Local.Unit; unit != nil {
+		return fmt.Errorf("%w: %s is still locked although %s has stopped. Stop the other process that uses it, and run the command again",
+			ErrRunning, shell.Path(op.Local.DataDir), unit.Name)
+	}
+	if unit := op.detectedUnit(); unit != nil {
+		return fmt.Errorf("%w: %s is locked. Add --unit %s to have etcd stopped and started for you, or run `systemctl stop %[3]s` and "+
+			"then this command again", ErrRunning, shell.Path(op.Local.DataDir), unit.Argument())
+	}
 	return fmt.Errorf("%w: %s is locked. Stop etcd on this node now, and run the command again", ErrRunning, shell.Path(op.Local.DataDir))
 }

@@ -65,7 +65,14 @@ func (op *operation) showNode() {
 	if op.Local.WALDir != "" {
 		op.field("WAL", "%s", shell.Path(op.Local.WALDir))
 	}
+	if unchecked := op.Local.Unchecked(); unchecked != "" {
+		op.field("Settings", "%s", unchecked)
+	} else {
+		op.field("Settings", "from %s", op.Local.Startup.Source)
+	}
 	switch {
+	case op.Local.Unit != nil:
+		op.field("Unit", "%s will be stopped temporarily", op.Local.Unit.Name)
 	case op.Local.Pods != nil:
 		op.field("Pods", "%s will be stopped temporarily, and the kubelet will be restarted", list(op.Local.Pods.Names()))
 	case op.local.locked:
@@ -96,8 +103,22 @@ func locate(kept datadir.Layout) string {
 	return shell.Path(kept.DataDir) + " and " + shell.Path(kept.WALDir)
 }
 
+// showOwner says who owns restored files that had no old files to take their owner from.
+func (op *operation) showOwner() {
+	if op.local.DB != "" {
+		return
+	}
+	for _, advice := range op.Local.OwnerAdvice() {
+		op.linef("%s", advice)
+	}
+}
+
 // showStart tells the user to start etcd.
 func (op *operation) showStart() {
+	if unit := op.detectedUnit(); unit != nil {
+		op.linef("Start etcd on this node now with `systemctl start --no-block %s`.", unit.Argument())
+		return
+	}
 	if op.Local.Manifest == "" {
 		op.linef("Start etcd on this node now, with its usual flags.")
 		return

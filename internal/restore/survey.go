@@ -165,9 +165,9 @@ func (s *surveyor) run(ctx context.Context, skip identity.ClusterID) (survey, er
 	return found, context.Cause(ctx)
 }
 
-// runOnly finds the members of one cluster at the expected addresses, and whether they have quorum.
-func (s *surveyor) runOnly(ctx context.Context, cluster identity.ClusterID) survey {
-	found := survey{members: s.identify(ctx, s.addresses).expecting(cluster).of(planCluster)}
+// readCluster returns the identified members that belong to one cluster, and finds out whether they have quorum.
+func (s *surveyor) readCluster(ctx context.Context, all survey, cluster identity.ClusterID) survey {
+	found := survey{members: all.expecting(cluster).of(planCluster)}
 	var wg sync.WaitGroup
 	for i, m := range found.members {
 		wg.Go(func() { s.readData(ctx, &found.members[i], s.clientURLs(m)) })

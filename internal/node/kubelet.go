@@ -1,0 +1,81 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"sigs.k8s.io/yaml"
+)
+
+// ErrKubeletDown is returned if the kubelet could not start the static pods after they have been stopped.
+var ErrKubeletDown = errors.New("the kubelet is not working")
+
+// kubeletTimeout limits the wait for a restarted kubelet. systemd restarts a crashing kubelet every 10 seconds.
+const kubeletTimeout = 45 * time.Second
+
+// kubeletConfig is the part of the kubelet's configuration file that this package reads.
+type kubeletConfig struct {
+	StaticPodPath      string `json:"staticPodPath"`
+	HealthzBindAddress string `json:"healthzBindAddress"`
+	HealthzPort        int    `json:"healthzPort"`
+}
+
+// kubeletConfig returns the zero value if the file that kubeadm writes is missing or invalid.
+func (h host) kubeletConfig() (config kubeletConfig) {
+	text, err := os.ReadFile(filepath.Join(h.root, "var/lib/kubelet/config.yaml"))
+	if err != nil || yaml.Unmarshal(text, &config) != nil {
+		return kubeletConfig{}
+	}
+	return config
+}
+
+// restartKubelet restarts the kubelet's systemd unit, or starts it if it is stopped. Running containers are not affected.
+func (h host) restartKubelet(ctx context.Context, timeout time.Duration) error {
+	_, err := h.systemctl(ctx, timeout, "restart", "kubelet")
+	return err
+}
+
+// awaitKubelet returns an error wrapping ErrKubeletDown unless the kubelet is running and keeps running. A kubelet serves its health
+// endpoint only after it has loaded its credentials and reached the container runtime. Without that endpoint, systemd is asked if possible.
+func (p *StaticPods) awaitKubelet(ctx context.Context, hasSystemctl bool) error {
+	const requiredInARow = 4 // a crashing kubelet is briefly active
+	config := p.host.kubeletConfig()
+	address := config.HealthzBindAddress
+	if address == "" || net.ParseIP(address).IsUnspecified() {
+		address = "127.0.0.1"
+	}
+	healthz := "http://" + net.JoinHostPort(address, strconv.Itoa(config.HealthzPort)) + "/healthz"
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 5 * time.Second}
+	inARow := 0
+	err := p.waitFor(ctx, "the kubelet to start", cmp.Or(p.Timeout, kubeletTimeout), func(ctx context.Context) (err error) {
+		switch {
+		case config.HealthzPort != 0:
+			err = requireOK(ctx, client, healthz)
+		case hasSystemctl:
+			if _, err = p.host.systemctl(ctx, queryTimeout, "is-active", "kubelet"); err != nil {
+				err = fmt.Errorf("its unit is not active: %w", err)
+			}
+		default:
+			return nil
+		}
+		if inARow++; err != nil {
+			inARow = 0
+		} else if inARow < requiredInARow {
+			return errors.New("it has only just started")
+		}
+		return err
+	})
+	if err != nil && ctx.Err() == nil {
+		return fmt.Errorf("%w, so it could not start the static pods again: %w.\nThe pods were not stopped. "+
+			"Run `journalctl -e -u kubelet`, fix the kubelet, and run the command again", ErrKubeletDown, err)
+	}
+	return err
+}

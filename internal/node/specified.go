@@ -1,0 +1,183 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// specified is what the user has said about the member.
+type specified struct {
+	flags settings
+	// startup holds the configuration file or the variables. It is nil if there are none.
+	startup *Startup
+}
+
+// specified reads the configuration file or the ETCD_* variables.
+func (o Options) specified(flags settings) (specified, error) {
+	variables := map[string]word{}
+	for _, flag := range knownFlags() {
+		variables[variableOf(flag)] = word{text: o.getenv(variableOf(flag)), origin: "this command's environment"}
+	}
+	if o.ConfigFile != "" {
+		variables[variableOf(flagConfigFile)] = word{text: o.ConfigFile}
+	}
+	s, err := newStartup(nil, variables, filepath.Abs)
+	if err != nil || len(s.values) == 0 {
+		return specified{flags: flags}, err
+	}
+	s.Source = cmp.Or(s.Source, "the ETCD_* variables")
+	return specified{flags: flags, startup: s}, s.values.makeAbsolute()
+}
+
+func (o Options) getenv(name string) string {
+	if o.Getenv == nil {
+		return ""
+	}
+	return o.Getenv(name)
+}
+
+// values returns the settings. Flags take precedence.
+func (s specified) values() settings {
+	values := settings{}
+	if s.startup != nil {
+		maps.Copy(values, s.startup.values)
+	}
+	maps.Copy(values, s.flags)
+	return values
+}
+
+// withoutManifest returns the member that the user's settings and the systemd units describe.
+func (o Options) withoutManifest(ctx context.Context, given specified) (Member, error) {
+	units, unitsErr := o.units(ctx)
+	if unitsErr != nil && (o.Unit != "" || ctx.Err() != nil) {
+		return Member{}, unitsErr
+	}
+	for _, unit := range units {
+		// Only the unit knows the directory that relative paths in its configuration file refer to.
+		if file := unit.values[flagConfigFile]; given.startup != nil && file != "" && samePath(file, given.startup.values[flagConfigFile]) {
+			for _, flag := range pathFlags() {
+				given.startup.values[flag] = unit.values[flag]
+			}
+		}
+	}
+	values := given.values()
+	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
+	own, err := o.ownUnit(units, values)
+	if err != nil {
+		return Member{}, err
+	}
+	hasDataDir := values[flagDataDir] != ""
+	if own != nil && len(units) == 1 {
+		o.fillIn(values, own)
+	}
+	if len(values) == 0 && own == nil {
+		return Member{}, fmt.Errorf("%w: %s", ErrNoMember, o.whatIsMissing(units, unitsErr))
+	}
+	if err := checkOwnership(values[flagDataDir]); err != nil {
+		return Member{}, err
+	}
+	m := values.member()
+	m.Startup = cmp.Or(own, given.startup)
+	m.host = host{root: o.Root}
+	m.typedDataDir = hasDataDir
+	m.otherUnits = slices.DeleteFunc(units, func(unit *Startup) bool { return unit == own })
+	m.unitsErr = unitsErr
+	if o.Unit != "" && o.Unit != NoUnit {
+		m.Unit = own.Unit
+	}
+	return m, nil
+}
+
+// units returns the unit that the user has specified, or else all units that run etcd.
+func (o Options) units(ctx context.Context) ([]*Startup, error) {
+	switch h := (host{root: o.Root}); o.Unit {
+	case NoUnit:
+		return nil, nil
+	case "":
+		return h.etcdUnits(ctx)
+	default:
+		unit, err := h.namedUnit(ctx, o.Unit)
+		return []*Startup{unit}, err
+	}
+}
+
+// ownUnit returns the unit that runs the member, or nil.
+func (o Options) ownUnit(units []*Startup, given settings) (*Startup, error) {
+	dataDir := given[flagDataDir]
+	isNamed := o.Unit != "" && o.Unit != NoUnit
+	switch {
+	case isNamed && dataDir != "" && units[0].IsComplete() && !samePath(dataDir, units[0].values[flagDataDir]):
+		return nil, fmt.Errorf("%w: the data directory is given as %s, but %s uses %s (%s). Omit the data directory, or change that setting",
+			ErrContradiction, shell.Path(dataDir), units[0].Source, shell.Path(units[0].values[flagDataDir]), units[0].origin(flagDataDir))
+	case isNamed, dataDir == "" && len(units) == 1 && len(given) == 0:
+		return units[0], units[0].Unit.err
+	case dataDir == "" && len(units) == 1 && units[0].Unit.err == nil:
+		return units[0], nil
+	}
+	for _, unit := range units {
+		if dataDir != "" && samePath(dataDir, cmp.Or(unit.values[flagDataDir], unit.Unit.claimedDataDir)) {
+			return unit, nil
+		}
+	}
+	return nil, nil
+}
+
+// fillIn adds the unit's settings that the user has not specified.
+func (o Options) fillIn(values settings, unit *Startup) {
+	// The peer URLs are compared with the plan instead, because etcd ignores this setting once it has data.
+	skip := []string{flagPeerURLs}
+	if values[flagPeerURLs] != "" {
+		skip = append(skip, flagName) // the URLs select the member
+	}
+	if values[flagClientURLs]+o.getenv("ETCDCTL_CACERT")+o.getenv("ETCDCTL_CERT") != "" {
+		skip = append(skip, flagCA, flagCert, flagKey, flagOutgoingCert, flagOutgoingKey) // the user has set up a client
+	}
+	for flag, value := range unit.values {
+		if values[flag] == "" && !slices.Contains(skip, flag) {
+			values[flag] = value
+		}
+	}
+}
+
+// whatIsMissing explains why there are no settings, and names any file that may hold them.
+func (o Options) whatIsMissing(units []*Startup, unitsErr error) string {
+	switch {
+	case len(units) > 1:
+		return "several systemd units run etcd (" + unitNames(units) + ")"
+	case unitsErr != nil:
+		return "no ETCD_* variables are set, and systemd could not be asked (" + unitsErr.Error() + ")"
+	}
+	text := "no systemd unit runs etcd, and no ETCD_* variables are set"
+	if o.Unit == NoUnit {
+		text = "no ETCD_* variables are set"
+	}
+	// These are the files of Kubespray, of the Debian and RHEL packages, and of Patroni's installers.
+	for _, path := range []string{"/etc/etcd.env", "/etc/default/etcd", "/etc/etcd/etcd.conf", "/etc/etcd/etcd.env"} {
+		content, _ := os.ReadFile(filepath.Join(o.Root, path))
+		if variables := parseEnvironmentFile(string(content)); variables["ETCD_DATA_DIR"]+variables["ETCD_NAME"] != "" {
+			return fmt.Sprintf("%s. If %s holds etcd's settings, export them with `set -a; . %[2]s; set +a`", text, path)
+		}
+	}
+	for _, path := range []string{"/etc/etcd/etcd.conf.yml", "/etc/etcd/etcd.yml", "/etc/etcd/etcd.yaml", "/etc/etcd.yaml"} {
+		if _, err := os.Stat(filepath.Join(o.Root, path)); err == nil {
+			return fmt.Sprintf("%s. If %s holds etcd's settings, add --config-file %[2]s", text, path)
+		}
+	}
+	return text
+}
+
+func unitNames(units []*Startup) string {
+	var names []string
+	for _, unit := range units {
+		names = append(names, unit.Source)
+	}
+	return strings.Join(names, ", ")
+}
