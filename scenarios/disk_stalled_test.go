@@ -22,7 +22,7 @@ import (
 
 // The disk of a healthy member stops for a while in the middle of a rehearsal, as disks on shared machines do. That is not a defect of etcd
 // or of the recovery, so the rehearsal must not fail.
-var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3"), func() {
+var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3", needsFaultyDisks), func() {
 	DescribeTable("does not affect the verdict if it lasts three seconds",
 		func(ctx SpecContext, at string) {
 			report := must(rehearseWithStall(ctx, &stall{at: at, duration: 3 * time.Second}, 0))
