@@ -100,6 +100,8 @@ func (m *Member) waitUpTo(ctx context.Context, timeout time.Duration) (Exit, err
 
 // ExpectEnd marks the running process as expected to exit, for example because of an injected fault. Ended does not report that exit.
 // It does not excuse an exit that has already happened.
+//
+//nolint:contextcheck,nolintlint // the released signature has no context; contextcheck reads this directive itself
 func (m *Member) ExpectEnd() {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*slowExitCheckTimeout)
 	defer cancel()
