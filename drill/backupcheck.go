@@ -71,7 +71,10 @@ func (c *backupCheck) obtainCluster(ctx context.Context) error {
 	if err := c.restore(ctx, c.startExtraction); err != nil {
 		return err
 	}
-	return c.checkWatches(ctx)
+	if c.recovery.Plan.BumpRevision == 0 {
+		return nil
+	}
+	return c.checkWatches(collecting(ctx, "watches"))
 }
 
 // fetchAndRestore restores the backup into a new cluster without verifying it.

@@ -39,10 +39,8 @@ type runFunc func(ctx context.Context, t *testing.T, opts drill.Options) (drill.
 // workflows returns the smallest run of each workflow.
 func workflows() map[string]runFunc {
 	return map[string]runFunc{
-		"rehearsal": rehearse(func(*testing.T, *drill.Spec) {}),
-		"runbook test": rehearse(func(_ *testing.T, s *drill.Spec) {
-			s.Runbook = "../docs/examples/runbooks/restore.sh"
-		}),
+		"rehearsal":            rehearse(""),
+		"runbook test":         rehearse("../docs/examples/runbooks/restore.sh"),
 		"interruption":         interrupt,
 		"Kubernetes rehearsal": rehearseKubernetes,
 		"backup check of a URL": checkBackup(func(cluster *fetch.Living, _ string) drill.UserBackup {
@@ -88,10 +86,10 @@ func testOptions(t *testing.T) drill.Options {
 	}
 }
 
-func rehearse(change func(*testing.T, *drill.Spec)) runFunc {
-	return func(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+func rehearse(runbook string) runFunc {
+	return func(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
 		s := smallSpec()
-		change(t, &s)
+		s.Runbook = runbook
 		return drill.Rehearse(ctx, s, opts)
 	}
 }
@@ -177,7 +175,11 @@ func checkBackup(choose func(cluster *fetch.Living, file string) drill.UserBacku
 			plan := must(d.Plan(source, must(d.StopAll(t.Context(), outage))(t), identity.FreshToken()))(t)
 			living.Endpoints = endpointsOf(t, must(d.Restore(t.Context(), plan))(t).Cluster)
 		}
-		return drill.Rehearse(ctx, drill.Spec{Members: 1, UserBackup: &backup}, opts)
+		s := drill.Spec{Members: 1, UserBackup: &backup}
+		if backup.Against != nil {
+			s.BumpRevision = 1000 // adds the check of the watches
+		}
+		return drill.Rehearse(ctx, s, opts)
 	}
 }
 

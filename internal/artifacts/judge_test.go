@@ -123,7 +123,8 @@ func expectCrashTestReproduced(t *testing.T, f Folder, before verify.Verdict) {
 
 func TestInterruptionsAreReproduced(t *testing.T) {
 	f := Folder(t.TempDir())
-	verdict, err := f.RecordInterruptions(nil, []verify.Interruption{{Leftovers: []verify.Leftover{{Start: verify.Ending{Kind: verify.Empty}}}}})
+	empty := verify.Leftover{Start: verify.Ending{Kind: verify.Empty}}
+	verdict, err := f.RecordInterruptions(nil, []verify.Interruption{{Leftovers: []verify.Leftover{empty}}})
 	if err != nil || verdict.Outcome != verify.Damaged {
 		t.Fatalf("got %s, %v; want damaged", verdict.Outcome, err)
 	}

@@ -73,7 +73,11 @@ func (r Report) notRun() []checkRow {
 func (r Report) checkLines() []string {
 	var lines, reasons, waived []string
 	if rows := r.notRun(); len(rows) > 0 {
-		lines = labelLines("Not run:", []string{strings.Join(mapSlice(rows, func(row checkRow) string { return row.Name }), ", ")})
+		lines = labelLines("No result:", []string{namesOf(rows)})
+	}
+	// Normally an answer explains a failed check, but the answers come from report.json, which a stored run may lack.
+	if rows := r.checkRows(verify.Failed, "", ""); len(rows) > 0 && r.outcome() == verify.Intact && Supplements(r) == (verify.Supplements{}) {
+		lines = append(lines, labelLines("Failed:", []string{namesOf(rows)})...)
 	}
 	names := map[string][]string{}
 	for _, row := range r.waived() {
@@ -86,4 +90,8 @@ func (r Report) checkLines() []string {
 		waived = append(waived, fmt.Sprintf("%s: %s", strings.Join(names[reason], ", "), reason))
 	}
 	return append(lines, labelLines("Waived:", waived)...)
+}
+
+func namesOf(rows []checkRow) string {
+	return strings.Join(mapSlice(rows, func(row checkRow) string { return row.Name }), ", ")
 }

@@ -176,9 +176,10 @@ func (v Verdict) withLost(parts []string) Verdict {
 	}
 	text := "the stored evidence is incomplete: all or part of " + joinNames(parts) + " is missing"
 	v.Findings = slices.DeleteFunc(v.Findings, func(f Finding) bool { return f.Outcome != Inconclusive })
-	v.Findings = slices.Insert(v.Findings[:min(len(v.Findings), MaxFindings-1)], 0, Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: text})
+	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings-1)]
 	v.FindingCount = len(v.Findings)
 	v.Outcome = Inconclusive
+	v = v.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: text})
 	for i, c := range v.Claims {
 		if c.State == Disproved {
 			v.Claims[i] = skippedClaim(c.Name, text)

@@ -20,7 +20,7 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 		"reads and events":     {required: clients, clients: &Clients{Reads: 1, Watches: 1, Events: 1}},
 		"no reads":             {required: clients, clients: &Clients{Watches: 1, Events: 1}, missing: `"clients" did not run for reads`},
 		"no watches":           {required: clients, clients: &Clients{Reads: 1}, missing: "for watch events"},
-		"too few reads":        {required: clients.AtLeast(2, CheckClients), clients: &Clients{Reads: 1, Watches: 1, Events: 2}, missing: "1 of 2"},
+		"too few reads":        {required: clients.AtLeast(2, CheckClients), clients: &Clients{Reads: 1}, missing: "1 of 2"},
 		"no clients":           {required: clients, missing: `"clients"`},
 		"waived":               {required: clients.Waive(NoReaders, CheckClients)},
 		"unlisted waiver":      {required: clients.Waive("lazy", CheckClients), missing: `"clients"`},
@@ -50,7 +50,8 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 			if v.Outcome != Inconclusive || v.Findings[0].Kind != NoEvidence || !strings.Contains(v.Findings[0].Text, c.missing) {
 				t.Errorf("got %s with %+v, want no verdict because of %s", v.Outcome, v.Findings, c.missing)
 			}
-			if slices.ContainsFunc(v.Claims, func(claim Claim) bool { return claim.Name == c.required[0].Check.claim() && claim.State == Proved }) {
+			proved := func(claim Claim) bool { return claim.Name == c.required[0].Check.claim() && claim.State == Proved }
+			if slices.ContainsFunc(v.Claims, proved) {
 				t.Errorf("the claim of the missing check is proved: %+v", v.Claims)
 			}
 			ev.Format = requiredFormat - 1
