@@ -16,27 +16,29 @@ import (
 )
 
 // The promotion only ever times out, because etcd's response asks the client to try again. The machine's load must not excuse that.
-var _ = It("fails a drill in which etcd rejects every promotion", Label("defects", "full"), func(ctx SpecContext) {
-	etcd := etcdWithDefects(ctx)
-	GinkgoT().Setenv("DEFECT", "promotion-rejected")
-	runtime := must(host.Open(ctx, host.Config{Choice: host.Process, Etcd: etcd, Program: suite.program, CacheDir: must(userdir.Cache())}))
-	DeferCleanup(runtime.Close)
-	spec := smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.After)
-	spec.History = "promote"
-	report := must(drill.Rehearse(ctx, spec, drill.Options{
-		Runtime:     runtime,
-		Worker:      worker(),
-		Folder:      tempPath("drill"),
-		StateDir:    tempPath("state"),
-		RunID:       harness.NewRunID(),
-		Keep:        drill.KeepNone,
-		ReadyWithin: 20 * time.Second,
-	}))
-	GinkgoWriter.Println(report.Verdict.Findings)
-	Expect(report.Verdict.Outcome).To(Equal(verify.Damaged))
-	Expect(report.Verdict.Findings).To(ContainElement(And(
-		HaveField("Kind", verify.Dead),
-		HaveField("Text", ContainSubstring("promote guest")),
-		HaveField("Text", ContainSubstring("failed to promote a member")),
-	)))
+var _ = Describe("an etcd that rejects every promotion", Label("defects", "full"), func() {
+	It("fails the drill with the warning that it logs", func(ctx SpecContext) {
+		etcd := etcdWithDefects(ctx)
+		GinkgoT().Setenv("DEFECT", "promotion-rejected")
+		runtime := must(host.Open(ctx, host.Config{Choice: host.Process, Etcd: etcd, Program: suite.program, CacheDir: must(userdir.Cache())}))
+		DeferCleanup(runtime.Close)
+		spec := smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.After)
+		spec.History = "promote"
+		report := must(drill.Rehearse(ctx, spec, drill.Options{
+			Runtime:     runtime,
+			Worker:      worker(),
+			Folder:      tempPath("drill"),
+			StateDir:    tempPath("state"),
+			RunID:       harness.NewRunID(),
+			Keep:        drill.KeepNone,
+			ReadyWithin: 20 * time.Second,
+		}))
+		GinkgoWriter.Println(report.Verdict.Findings)
+		Expect(report.Verdict.Outcome).To(Equal(verify.Damaged))
+		Expect(report.Verdict.Findings).To(ContainElement(And(
+			HaveField("Kind", verify.Dead),
+			HaveField("Text", ContainSubstring("promote guest")),
+			HaveField("Text", ContainSubstring("failed to promote a member")),
+		)))
+	})
 })

@@ -9,6 +9,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -53,14 +54,28 @@ func (c warningCounts) add(log io.Reader, since time.Time) {
 	}
 }
 
+// isRoutine reports whether a healthy member logs the warning too: for nearly every request if it is busy, and for the invalid requests
+// that the workload sends on purpose.
+func isRoutine(warning string) bool {
+	routine := []string{"took too long", "request stats", "slow fdatasync", "failed to apply request"}
+	return slices.ContainsFunc(routine, func(text string) bool { return strings.Contains(warning, text) })
+}
+
+// String describes the most frequent warning. Routine warnings count only if there are no others, which they would hide.
 func (c warningCounts) String() string {
-	if len(c) == 0 {
+	warnings := slices.Sorted(maps.Keys(c))
+	if len(warnings) == 0 {
 		return ""
 	}
-	commonest := slices.MaxFunc(slices.Sorted(maps.Keys(c)), func(a, b string) int { return cmp.Compare(c[a], c[b]) })
+	subject := "The members' most frequent warning"
+	if others := slices.DeleteFunc(slices.Clone(warnings), isRoutine); len(others) > 0 && len(others) < len(warnings) {
+		warnings = others
+		subject = "Apart from routine ones, the members' most frequent warning"
+	}
+	commonest := slices.MaxFunc(warnings, func(a, b string) int { return cmp.Compare(c[a], c[b]) })
 	times := fmt.Sprintf("%d times", c[commonest])
 	if c[commonest] == 1 {
 		times = "once"
 	}
-	return fmt.Sprintf("The members' most frequent warning was %q (%s)", commonest, times)
+	return fmt.Sprintf("%s was %q (%s)", subject, commonest, times)
 }

@@ -40,7 +40,9 @@ func TestRetryWaitsWhileThereIsProgress(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				start := time.Now()
-				progress := func(context.Context) (uint64, error) { return 1 + uint64(min(time.Since(start), c.progressFor)), c.progressErr }
+				progress := func(context.Context) (uint64, error) {
+					return 1 + uint64(min(time.Since(start), c.progressFor)), c.progressErr
+				}
 				err := Retry(t.Context(), Request{Name: "x", Patience: time.Minute, Progress: progress}, func(context.Context) error {
 					if time.Since(start) < c.readyAfter {
 						return reason
