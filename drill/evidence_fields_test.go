@@ -98,7 +98,7 @@ func otherFields() map[string]string {
 		"Alarm":         "Member Type",
 		"MemberSeat":    "ID Name PeerURLs Learner",
 		"Origin":        "Revision MinRevision Auth Shared Empty Keys Known Renumbered Duplicates DuplicateKey",
-		"Member":        "Extent HashKV HashFrom Compacted Age Unread",
+		"Member":        "Extent HashKV HashFrom NoHash Compacted Age Unread",
 		"Gap":           "Answered",
 		"Identity":      "Fresh OldCluster OldMembers PlannedCluster PlannedMembers Unplanned Rejoined",
 		"Fence":         "OldMember SizeOne SetAside Removed OldEnded OldSaid OldLed OldServed Answers",

@@ -148,11 +148,17 @@ func (r Reader) readMember(ctx context.Context, m *harness.Member, at ReadPoint,
 		Compacted: at.Compacted,
 		DigestKey: r.DigestKey,
 		MarkerKey: r.FirstKey,
+		// A bump leaves no history, so the keys are all that a hash would cover.
+		HashOptional: at.ofBackup && at.BackupRevision > 0,
 	}
 	if r.SourceRead != nil {
 		spec.PageStarts = r.pageStarts(ctx)
 	}
 	result, err := r.readToFiles(ctx, client, spec, m.Name(), member.Extent)
+	if result.NoHash && extent == verify.HashOnly {
+		return r.readMember(ctx, m, at, verify.KeysOnly)
+	}
+	member.NoHash = result.NoHash
 	member.ID = result.MemberID
 	member.ClusterID = result.ClusterID
 	member.Revision = result.Revision

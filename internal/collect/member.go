@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
@@ -42,6 +43,9 @@ type ReadSpec struct {
 	// MarkerKey is a key that the caller has written after Revision. Its watch event marks the end of the history. It is required if History
 	// is set.
 	MarkerKey string
+	// HashOptional accepts a member that has been compacted at Revision and refuses to hash it, as etcd 3.4 does (HashByRev in
+	// mvcc/kvstore.go).
+	HashOptional bool
 }
 
 // Readback is the result of ReadBack.
@@ -50,6 +54,7 @@ type Readback struct {
 	Keys      int64 // number of keys passed to ReadSpec.Keyspace
 	HashKV    uint32
 	HashFrom  int64 // compaction revision above which HashKV was computed; -1 if there is none
+	NoHash    bool  // see ReadSpec.HashOptional
 	MemberID  identity.MemberID
 	ClusterID identity.ClusterID
 	// OutOfOrder reports whether a record arrived after a record with a higher revision, which only happens with corrupt data. Such a
@@ -113,6 +118,10 @@ func (r *memberReader) readKeyspaceAndHash(ctx context.Context) error {
 		return fmt.Errorf("read keyspace: %w", err)
 	}
 	hash, err := getHash()
+	if r.spec.HashOptional && errors.Is(err, rpctypes.ErrCompacted) {
+		r.result.NoHash = true
+		return nil
+	}
 	if err == nil {
 		err = r.recordHash(hash)
 	}

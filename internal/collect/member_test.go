@@ -21,6 +21,24 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
+// refusesHash imitates etcd 3.4 after a revision bump.
+type refusesHash struct{ clientv3.Maintenance }
+
+func (refusesHash) HashKV(context.Context, string, int64) (*clientv3.HashKVResponse, error) {
+	return nil, rpctypes.ErrCompacted
+}
+
+func TestReadBackAcceptsARefusedHashOnlyIfAskedTo(t *testing.T) {
+	client := loadtest.StartMember(t).Dial(t)
+	client.Maintenance = refusesHash{client.Maintenance}
+	for _, optional := range []bool{false, true} {
+		result, err := ReadBack(t.Context(), client, ReadSpec{Revision: 1, DigestKey: digestKey(), HashOptional: optional})
+		if result.NoHash != optional || errors.Is(err, rpctypes.ErrCompacted) == optional {
+			t.Errorf("optional %t: got %+v and error %v", optional, result, err)
+		}
+	}
+}
+
 func TestReadBackSkipsPartsWithoutCallback(t *testing.T) {
 	ctx := t.Context()
 	client := loadtest.StartMember(t).Dial(t)
