@@ -40,7 +40,8 @@ func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *p
 	needsURL := len(args) == 0 || meansLocal(c.againstURLs) || meansLocal(c.restoredURLs)
 	switch {
 	case !c.local && !needsURL && firstGiven(flags, "manifest-dir", "config-file") != "":
-		return "", usage(fmt.Errorf("--%s applies only to the member on this host. Add --local", firstGiven(flags, "manifest-dir", "config-file")))
+		return "", usage(fmt.Errorf("--%s applies only to the member on this host. Add --local",
+			firstGiven(flags, "manifest-dir", "config-file")))
 	case !c.local && !needsURL:
 		return args[0], nil
 	case !needsURL && c.againstURLs == "" && c.restoredURLs == "" && !isCluster(args[0]):

@@ -88,7 +88,15 @@ func discover(t *testing.T, o Options) Member {
 
 // described returns only the fields that hold the member's settings.
 func described(m Member) Member {
-	return Member{Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: m.ClientURLs, DataDir: m.DataDir, WALDir: m.WALDir, Client: m.Client, Peer: m.Peer}
+	return Member{
+		Name:       m.Name,
+		PeerURLs:   m.PeerURLs,
+		ClientURLs: m.ClientURLs,
+		DataDir:    m.DataDir,
+		WALDir:     m.WALDir,
+		Client:     m.Client,
+		Peer:       m.Peer,
+	}
 }
 
 func variables(values map[string]string) func(string) string {

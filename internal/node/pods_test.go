@@ -246,7 +246,7 @@ func TestWaitReady(t *testing.T) {
 }
 
 func TestStopTerminatesNothingIfTheKubeletIsCrashing(t *testing.T) {
-	unhealthy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) }))
+	unhealthy := httptest.NewServer(http.NotFoundHandler())
 	defer unhealthy.Close()
 	for path, content := range map[string]string{
 		"/var/lib/kubelet/config.yaml": "healthzPort: " + unhealthy.URL[strings.LastIndex(unhealthy.URL, ":")+1:],

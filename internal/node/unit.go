@@ -74,7 +74,7 @@ func (h host) namedUnit(ctx context.Context, name string) (*Startup, error) {
 		name += ".service"
 	}
 	all, err := h.show(ctx, unitProperties(), name)
-	problem := ""
+	var problem string
 	switch {
 	case err != nil:
 		problem = err.Error() + ". If systemd does not run etcd, remove --unit"

@@ -33,7 +33,7 @@ func (u *Unit) Stop(ctx context.Context) error {
 		if u.stopped = ctx.Err() != nil; u.stopped { // systemd continues to stop it
 			err = context.Cause(ctx)
 		}
-		return errors.Join(err, u.PutBack())
+		return errors.Join(err, u.putBack(context.WithoutCancel(ctx)))
 	}
 	u.stopped = true
 	return nil
@@ -62,11 +62,13 @@ func (u *Unit) Start(ctx context.Context) error {
 }
 
 // PutBack starts the unit if Stop has stopped it while it was running.
-func (u *Unit) PutBack() error {
+func (u *Unit) PutBack() error { return u.putBack(context.Background()) }
+
+func (u *Unit) putBack(ctx context.Context) error {
 	if !u.stopped || !u.wasRunning {
 		return nil
 	}
-	return u.StartEtcd(context.Background())
+	return u.StartEtcd(ctx)
 }
 
 // CheckRunning returns an error wrapping ErrUnitFailed if etcd is neither running nor about to start.

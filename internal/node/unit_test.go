@@ -13,7 +13,8 @@ import (
 func unitText(name, command string, more ...string) string {
 	path, _, _ := strings.Cut(command, " ")
 	lines := []string{
-		"Id=" + name + ".service", "LoadState=loaded", "ActiveState=active", "Type=notify", "FragmentPath=/lib/systemd/system/" + name + ".service",
+		"Id=" + name + ".service", "LoadState=loaded", "ActiveState=active", "Type=notify",
+		"FragmentPath=/lib/systemd/system/" + name + ".service",
 		fmt.Sprintf("ExecStart={ path=%s ; argv[]=%s ; ignore_errors=no ; start_time=[n/a] ; pid=0 ; status=0/0 }", path, command),
 	}
 	var kept []string
@@ -203,8 +204,11 @@ func TestConfigFileFlag(t *testing.T) {
 }
 
 func TestEnvironmentFile(t *testing.T) {
-	const text = "A=plain # not a comment  \n; B=1\n  C = 'it''s' \nD=\"a\\\"b\\n\"\nE=one\\\ntwo\nF=\"two\nlines\"\nG=$A\nexport H=1\nI=\nJ=a\"b\"\r\n"
-	want := map[string]string{"A": "plain # not a comment", "C": "its", "D": `a"b\n`, "E": "onetwo", "F": "two\nlines", "G": "$A", "I": "", "J": `a"b"`}
+	const text = "A=plain # not a comment  \n; B=1\n  C = 'it''s' \nD=\"a\\\"b\\n\"\nE=one\\\ntwo\n" +
+		"F=\"two\nlines\"\nG=$A\nexport H=1\nI=\nJ=a\"b\"\r\n"
+	want := map[string]string{
+		"A": "plain # not a comment", "C": "its", "D": `a"b\n`, "E": "onetwo", "F": "two\nlines", "G": "$A", "I": "", "J": `a"b"`,
+	}
 	if got := parseEnvironmentFile(text); !maps.Equal(got, want) {
 		t.Errorf("got %q\nwant %q", got, want)
 	}

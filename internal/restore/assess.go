@@ -237,7 +237,7 @@ func (s situation) localNotices() (notices []notice) {
 	case unused:
 	case continues && revision > s.source.RestorePoint:
 		alternative := ""
-		if s.oldWithQuorum() == nil {
+		if s.oldWithQuorum() == nil && len(s.running.of(planCluster)) == 0 {
 			alternative = " If a majority of the members still have their data, restarting them would lose nothing."
 		}
 		notices = append(notices, noticef(noticeNewerData,

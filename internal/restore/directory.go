@@ -59,7 +59,8 @@ func leftoverNotices(local node.Member, backupFile string) (notices []notice) {
 	layout := datadir.Layout{DataDir: local.DataDir, WALDir: local.WALDir}
 	if keys := v2keys.Count(layout.DB(), layout.WALDir); keys > 0 && backupFile != layout.DB() { // the backup has its own warning
 		notices = append(notices, noticef(noticeV2Keys, "The local data has about %s. No snapshot contains such keys, so the restored "+
-			"cluster will not have them. Clients such as Patroni and flannel may still use the v2 API.", english.Plural(int(keys), "v2 API key", "")))
+			"cluster will not have them. Clients such as Patroni and flannel may still use the v2 API.",
+			english.Plural(int(keys), "v2 API key", "")))
 	}
 	// The start script of Bitnami's image passes the ID in this file to etcdctl.
 	if _, err := os.Stat(filepath.Join(local.DataDir, "member_id")); err == nil {

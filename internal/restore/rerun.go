@@ -170,10 +170,11 @@ func (op *operation) cancel(ctx context.Context, j job) error {
 	if err := op.reload(ctx); err != nil {
 		return err
 	}
-	if service != nil && !op.mustStayStopped() {
-		return service.Start(ctx)
+	// Nothing records who has stopped a unit, so a unit without data stays stopped.
+	if service == nil || op.mustStayStopped() || op.Local.Unit != nil && op.local.DB == "" {
+		return nil
 	}
-	return nil
+	return service.Start(ctx)
 }
 
 // abort cancels the pending job. A plan whose data has never been in place may then be used again.
