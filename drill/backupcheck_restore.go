@@ -69,10 +69,22 @@ func (c *backupCheck) chooseEtcd(ctx context.Context) (string, error) {
 		return "", err
 	}
 	etcd, warning, err := availableEtcd(ctx, c.drill.opts.Runtime, release)
+	if recorded := c.source.RecordedRelease(); err == nil && recorded != release {
+		warning = otherReleaseWarning(etcd, recorded)
+	}
 	if warning != "" {
 		c.source.Warnings = append(c.source.Warnings, warning)
 	}
 	return etcd, err
+}
+
+// otherReleaseWarning returns the warning for a backup that records no release, or one that is too old to be chosen by default.
+func otherReleaseWarning(tested, recorded string) string {
+	const remedy = "Use --etcd to test on the etcd build that your cluster runs"
+	if recorded == "" {
+		return fmt.Sprintf("tested on etcd %s, but the backup does not record its etcd version. %s", tested, remedy)
+	}
+	return fmt.Sprintf("tested on etcd %s, but the backup is from an etcd %s cluster. %s", tested, recorded, remedy)
 }
 
 // availableEtcd returns the given version if it is available without a build. Otherwise it returns the runtime's default etcd and a
@@ -91,7 +103,7 @@ func availableEtcd(ctx context.Context, runtime harness.Runtime, version string)
 	}
 	fallback, err := runtime.Prepare(ctx, "")
 	if err != nil {
-		return "", "", fmt.Errorf("%w: tried etcd %s, which wrote the backup (%w), and then the default etcd (%w). "+
+		return "", "", fmt.Errorf("%w: tried etcd %s (%w), and then the default etcd (%w). "+
 			"Use --etcd to specify a different version", ErrNoEtcd, version, prepareErr, err)
 	}
 	warning = fmt.Sprintf("tested on etcd %s, but etcd %s wrote the backup. Use --etcd %[2]s to test on that version",

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // fixedRuntime is a runtime that maps each requested etcd to a fixed version.
@@ -38,6 +39,20 @@ func TestAvailableEtcdFallsBackToDefault(t *testing.T) {
 		}
 		if err != nil && (!errors.Is(err, ErrNoEtcd) || !strings.Contains(err.Error(), "cannot build etcd 3.6")) {
 			t.Errorf("%s: got %v, want ErrNoEtcd with the build error", name, err)
+		}
+	}
+}
+
+func TestChosenEtcdIsNotMistakenForTheBackupsVersion(t *testing.T) {
+	for clusterVersion, want := range map[string]string{"3.4.0": "from an etcd 3.4 cluster", "": "does not record"} {
+		for _, versions := range []map[string]string{{"": "3.7.4"}, {"3.5": "3.5.21"}} {
+			c := &backupCheck{source: recovery.Source{ClusterVersion: clusterVersion, RestorePoint: 2}}
+			c.drill = &Drill{spec: Spec{UserBackup: new(UserBackup)}}
+			c.drill.opts.Runtime = fixedRuntime{versions: versions}
+			_, err := c.chooseEtcd(t.Context())
+			if got := strings.Join(c.source.Warnings, "\n"); err != nil || !strings.Contains(got, want) || strings.Contains(got, "wrote") {
+				t.Errorf("cluster version %q with %v: got %q, %v, want a warning that contains %q", clusterVersion, versions, got, err, want)
+			}
 		}
 	}
 }
