@@ -86,7 +86,7 @@ func describeQuorum(outage *faults.Outage) string {
 
 // Heal reverts the fault, if possible, and waits until every member responds.
 func (d *Drill) Heal(ctx context.Context, outage *Outage) error {
-	if err := outage.Heal(ctx); err != nil {
+	if err := d.confirm(ctx, outage.cluster, outage.Heal); err != nil {
 		return err
 	}
 	return d.events.Emit(EventHealed, "")
