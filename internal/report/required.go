@@ -59,6 +59,33 @@ func (r Report) checkRows(state verify.State, label, class string) (rows []check
 	return rows
 }
 
+// checkName returns a check's name for use in a sentence.
+func checkName(check verify.Check) string {
+	return cmp.Or(map[verify.Check]string{
+		verify.CheckOutage:          "quorum loss",
+		verify.CheckPrefix:          "acknowledged writes",
+		verify.CheckBackup:          "backup contents",
+		verify.CheckRunningCluster:  "hashes of the running cluster",
+		verify.CheckMembers:         "members' data",
+		verify.CheckBump:            "revision bump",
+		verify.CheckIdentity:        "cluster ID",
+		verify.CheckFence:           "fencing",
+		verify.CheckState:           "leases and users",
+		verify.CheckMemberList:      "member list",
+		verify.CheckWatch:           "watches",
+		verify.CheckClients:         "client guarantees",
+		verify.CheckInvalidRequests: "invalid requests",
+		verify.CheckVersion:         "etcd version",
+		verify.CheckCanary:          "first write",
+		verify.CheckCrashTest:       "crash test",
+		verify.CheckInterruptions:   "interruptions",
+		verify.CheckKubernetes:      "Kubernetes objects",
+		verify.CheckUser:            "--verify command",
+		verify.CheckV2Keys:          "v2 keys",
+		verify.CheckSameCluster:     "same cluster",
+	}[check], string(check))
+}
+
 func (r Report) waived() []checkRow { return r.checkRows(verify.Waived, "waived", "skipped") }
 
 // notRun returns the required checks that did not run. They are omitted from a failure, which ends a run early.
@@ -84,7 +111,8 @@ func (r Report) checkLines() []string {
 		if names[row.Reason] == nil {
 			reasons = append(reasons, row.Reason)
 		}
-		names[row.Reason] = append(names[row.Reason], row.Name)
+		subjects := strings.TrimPrefix(row.Name, row.Check)
+		names[row.Reason] = append(names[row.Reason], checkName(verify.Check(row.Check))+subjects)
 	}
 	for _, reason := range reasons {
 		waived = append(waived, fmt.Sprintf("%s: %s", strings.Join(names[reason], ", "), reason))

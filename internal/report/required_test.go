@@ -25,11 +25,14 @@ func TestReportsListWaivedAndMissingChecks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, out := range []string{text.String(), page.String(), string(document)} {
-		for _, want := range []string{"member-list", verify.ReadOnly.Text(), "shop.example", "does not serve", "own-check"} {
+		for _, want := range []string{verify.ReadOnly.Text(), "shop.example", "does not serve", "own-check"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%q is missing from:\n%.1000s", want, out)
 			}
 		}
+	}
+	if !strings.Contains(text.String(), "member list: ") {
+		t.Errorf("the waived check is not named in plain words:\n%s", &text)
 	}
 	if stored, err := Read(strings.NewReader(string(document))); err != nil || stored.Result() != NoVerdict {
 		t.Errorf("got %s and error %v, want no verdict because a check did not run", stored.Result(), err)
