@@ -68,10 +68,7 @@ func (m Member) Check(ctx context.Context, want Expected) []Problem {
 	if s == nil {
 		return p
 	}
-	if s.isOn(flagForceNew) {
-		p.add(ProblemFlag, want.HasPeers && (s.Unit == nil || s.IsComplete()), "%s makes etcd remove all other members from the cluster "+
-			"whenever it starts. Remove that setting", s.origin(flagForceNew))
-	}
+	p = append(p, m.CheckMembership(want.HasPeers)...)
 	s.checkQuota(&p, want.DatabaseBytes)
 	// etcd 3.4 and later exit (verifyEnv in pkg/flags/flag.go).
 	if len(s.shadowed) > 0 && s.IsComplete() && (want.Version == "" || semver.Compare("v"+want.Version, "v3.4.0") >= 0) {
@@ -82,6 +79,16 @@ func (m Member) Check(ctx context.Context, want Expected) []Problem {
 		m.checkUnit(ctx, &p, want)
 	}
 	m.checkCertificates(&p, want, time.Now())
+	return p
+}
+
+// CheckMembership is the part of Check that detects a setting with which etcd would change the member list in its data.
+func (m Member) CheckMembership(hasPeers bool) []Problem {
+	var p problems
+	if s := m.Startup; s != nil && s.isOn(flagForceNew) {
+		p.add(ProblemFlag, hasPeers && (s.Unit == nil || s.IsComplete()), "%s makes etcd remove all other members from the cluster "+
+			"whenever it starts. Remove that setting", s.origin(flagForceNew))
+	}
 	return p
 }
 
@@ -197,8 +204,9 @@ func (m Member) checkOtherUnits(p *problems, want Expected) {
 			continue
 		}
 		sameURL := slices.ContainsFunc(splitURLs(unit.values[flagPeerURLs]), func(url string) bool { return slices.Contains(want.PeerURLs, url) })
-		if sameURL || unit.values[flagName] == want.Name {
-			p.add(ProblemDirectory, sameURL && unit.Unit.isInUse(), "%s starts the member %s on %s (%s), so it would not use data in %s. Specify "+
+		if sameName := unit.values[flagName] == want.Name; sameURL || sameName {
+			certain := sameURL && (sameName || unit.Unit.isInUse())
+			p.add(ProblemDirectory, certain, "%s starts the member %s on %s (%s), so it would not use data in %s. Specify "+
 				"--data-dir %[3]s, or change that setting first. If that unit will not run the restored member, add --unit %[6]s",
 				unit.Source, shell.Quote(unit.values[flagName]), shell.Path(unit.values[flagDataDir]), unit.origin(flagDataDir),
 				shell.Path(m.DataDir), NoUnit)

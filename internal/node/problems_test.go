@@ -65,7 +65,7 @@ func TestUnitIsComparedWithThePlan(t *testing.T) {
 			o:        Options{Name: "h1", DataDir: "/elsewhere"},
 		},
 	} {
-		c.o.Root = newSystemd(t, map[string]string{"/etc/default/etcd": testSettings + c.settings}, debianUnit())
+		c.o.Root = newSystemd(t, map[string]string{"/etc/default/etcd": testSettings + c.settings}, debianUnit("ActiveState=inactive"))
 		m := discover(t, c.o)
 		want := Expected{Name: "h1", PeerURLs: []string{testPeerURL}, HasPeers: !c.alone, DatabaseBytes: 20_000, Version: "3.4.23"}
 		problems := append(m.CheckDirectories(false), m.Check(t.Context(), want)...)

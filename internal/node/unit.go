@@ -35,6 +35,7 @@ type Unit struct {
 
 	stopped    bool // Stop has stopped it
 	wasRunning bool // before Stop
+	wasPutBack bool
 }
 
 // unitProperties lists the properties that describe how a unit runs etcd.

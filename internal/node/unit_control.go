@@ -68,8 +68,13 @@ func (u *Unit) putBack(ctx context.Context) error {
 	if !u.stopped || !u.wasRunning {
 		return nil
 	}
-	return u.StartEtcd(ctx)
+	err := u.StartEtcd(ctx)
+	u.wasPutBack = err == nil
+	return err
 }
+
+// WasPutBack reports whether the unit has been started again because an operation failed or was canceled.
+func (u *Unit) WasPutBack() bool { return u.wasPutBack }
 
 // CheckRunning returns an error wrapping ErrUnitFailed if etcd is neither running nor about to start.
 func (u *Unit) CheckRunning(ctx context.Context) error {

@@ -130,6 +130,10 @@ func (s situation) checkQuorum() error {
 	if members == nil || s.force {
 		return nil
 	}
+	if len(members[0].list) == 1 && len(s.members) == 1 { // there is no member to replace, and no other node
+		return fmt.Errorf("%w (cluster %s: %s).\nTo roll it back to the backup and lose all later writes, add --force",
+			ErrHasQuorum, members[0].cluster, namesOf(members))
+	}
 	const planAdvice = "If the other nodes have already been restored, run the --plan command that the first node printed."
 	advice := replaceAdvice(s.self)
 	switch last := s.local.last(); {

@@ -49,6 +49,11 @@ func (o Options) detectedUnit() *node.Unit {
 func (op *operation) releaseService() error {
 	s := op.service()
 	pods := op.Local.Pods
+	defer func() {
+		if unit := op.Local.Unit; unit != nil && unit.WasPutBack() {
+			op.linef("%s has been started again.", unit.Name)
+		}
+	}()
 	switch {
 	case s == nil || !s.Stopped():
 	case !op.mustStayStopped() && op.confirmed && !op.isExchanging():

@@ -14,6 +14,8 @@ import (
 var (
 	// ErrSettings means that etcd would not serve the restored data with the settings that it starts with.
 	ErrSettings = errors.New("etcd would not serve the restored data")
+	// ErrChangesOldData means that etcd would change the member list in the data that an undo puts back.
+	ErrChangesOldData = errors.New("etcd would change the old data when it starts")
 	// ErrEmptyBackup means that the backup has no keys, and that the user has not insisted on it.
 	ErrEmptyBackup = errors.New("the backup has no keys")
 )
@@ -104,6 +106,19 @@ func (op *operation) checkResumed(ctx context.Context, j job) error {
 		op.warnings(notices)
 	}
 	return err
+}
+
+// checkOldMembership refuses to start etcd on the data that a job has kept, if that would change the member list in it. If the user starts
+// etcd, it only warns.
+func (op *operation) checkOldMembership(j job) error {
+	problems := op.Local.CheckMembership(len(j.kept.Members) != 1 && j.Kept.DataDir != "" && op.service() != nil)
+	if slices.ContainsFunc(problems, func(p node.Problem) bool { return p.Certain }) {
+		return fmt.Errorf("%w.\n%s", ErrChangesOldData, problems[0].Text)
+	}
+	for _, problem := range problems {
+		op.warnings([]notice{noticef(noticeSettings, "%s.", problem.Text)})
+	}
+	return nil
 }
 
 // self returns the member that the job has restored.

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"errors"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -105,7 +106,8 @@ func locate(kept datadir.Layout) string {
 
 // showOwner says who owns restored files that had no old files to take their owner from.
 func (op *operation) showOwner() {
-	if op.local.DB != "" {
+	kept := op.dir.Status().Pending.Kept
+	if _, err := os.Stat(kept.DB()); err == nil && kept.DataDir != "" {
 		return
 	}
 	for _, advice := range op.Local.OwnerAdvice() {

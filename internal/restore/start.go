@@ -66,14 +66,19 @@ func (op *operation) startRestored(ctx context.Context, j job, backupFile string
 	return errors.Join(err, op.dir.Finish())
 }
 
-// startCompleted starts a unit that is down although its member has been restored by an earlier run.
+// startCompleted starts a unit that is down although its member has been restored by an earlier run. Without --unit, it tells
+// the user to.
 func (op *operation) startCompleted(ctx context.Context) error {
-	unit := op.Local.Unit
+	unit := op.detectedUnit()
 	if unit == nil || op.DryRun {
 		return nil
 	}
-	if err := unit.CheckRunning(ctx); !errors.Is(err, node.ErrUnitFailed) {
+	switch err := unit.CheckRunning(ctx); {
+	case !errors.Is(err, node.ErrUnitFailed):
 		return err
+	case op.Local.Unit == nil:
+		op.showStart()
+		return nil
 	}
 	status, err := datadir.Inspect(op.layout())
 	if err != nil {
@@ -94,7 +99,7 @@ func (op *operation) startCompleted(ctx context.Context) error {
 	if err := op.Confirm(ctx, unit.Name+" is not running. Start it?"); err != nil {
 		return err
 	}
-	op.linef("Starting etcd")
+	op.linef("Starting %s, which was not running", unit.Name)
 	if err := unit.StartEtcd(ctx); err != nil {
 		return err
 	}
@@ -283,7 +288,7 @@ func (op *operation) whyNotRunning(ctx context.Context, j job, all survey) error
 	}
 	if unit := op.Local.Unit; unit != nil {
 		if err := unit.CheckRunning(ctx); errors.Is(err, node.ErrUnitFailed) {
-			return await.Permanent(fmt.Errorf("%w. Check `%s`", err, op.logCommand()))
+			return await.Permanent(fmt.Errorf("%w. Check `%s`, and fix the cause", err, op.logCommand()))
 		}
 	}
 	return fmt.Errorf("%s is not responding as a member of cluster %s; check `%s`", self.peerURLList(), j.clusterID(), op.logCommand())

@@ -40,6 +40,9 @@ func Undo(ctx context.Context, o Options) (err error) {
 	case target.KeptLost && (last.isRestore() || last.Phase == datadir.Finished):
 		return keptLostError(target)
 	}
+	if err := op.checkOldMembership(target); err != nil {
+		return err
+	}
 	resuming := !last.isRestore() && last.Phase != datadir.Finished
 	if resuming && last.Phase != datadir.Staged {
 		op.linef("An earlier attempt to undo the restore with plan %s was interrupted.", target.plan)
