@@ -55,7 +55,7 @@ func (p *StaticPods) awaitKubelet(ctx context.Context, hasSystemctl bool) error 
 	healthz := "http://" + net.JoinHostPort(address, strconv.Itoa(config.HealthzPort)) + "/healthz"
 	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: 5 * time.Second}
 	inARow := 0
-	err := p.waitFor(ctx, "the kubelet to start", cmp.Or(p.Timeout, kubeletTimeout), func(ctx context.Context) (err error) {
+	err := p.waitFor(ctx, "the kubelet to start", cmp.Or(p.kubeletTimeout, kubeletTimeout), func(ctx context.Context) (err error) {
 		switch {
 		case config.HealthzPort != 0:
 			err = requireOK(ctx, client, healthz)

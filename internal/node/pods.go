@@ -43,7 +43,7 @@ var (
 // interruption, a new process can call any method to continue. The usual sequence is Stop, StartEtcd, a wait for quorum, Start and, if
 // there is quorum, WaitReady. Starting kube-apiserver last keeps it out of the kubelet's crash loop back-off.
 type StaticPods struct {
-	// Timeout limits each wait. The default is DefaultTimeout.
+	// Timeout limits each wait for the pods. The default is DefaultTimeout.
 	Timeout time.Duration
 	// Warn, if set, receives problems that do not stop the operation.
 	Warn func(message string)
@@ -53,6 +53,8 @@ type StaticPods struct {
 	dir      string // the manifest directory that the kubelet watches
 	host     host
 	peerURLs []string // the member's advertised peer URLs
+
+	kubeletTimeout time.Duration // tests set it
 }
 
 // StoppedDir returns the directory that holds the manifests while the pods are stopped. It is next to the manifest directory, where the

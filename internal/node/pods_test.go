@@ -256,7 +256,7 @@ func TestStopTerminatesNothingIfTheKubeletIsCrashing(t *testing.T) {
 		write(t, n.root+path, content)
 		etcd := n.run(t, etcdPod, podCgroup)
 		pods := n.pods(t)
-		pods.Timeout = shortTimeout
+		pods.kubeletTimeout = shortTimeout
 		if err := pods.Stop(t.Context()); !errors.Is(err, ErrKubeletDown) || hasExited(etcd) {
 			t.Errorf("%s: got %v, and etcd has exited: %t", path, err, hasExited(etcd))
 		}
