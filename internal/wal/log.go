@@ -1,0 +1,260 @@
+// Package wal reads the write-ahead log (WAL) of an etcd member.
+//
+// Unlike etcd's own reader, it takes no lock, holds only one file in memory, tells damage from the end of the log, and finds the records
+// that follow damage. Malformed input never makes it panic.
+package wal
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+)
+
+// ErrChanged is returned if a file no longer has the content that Open has verified.
+var ErrChanged = errors.New("the WAL changed while it was being read")
+
+// Log is the Raft log that a member's WAL contains. It may have gaps.
+type Log struct {
+	// Dir is the directory of the files.
+	Dir string
+	// Member and Cluster are 0 if no file has a valid header.
+	Member  identity.MemberID
+	Cluster identity.ClusterID
+	// Running is set if a process had locked the WAL.
+	Running bool
+	// Restored is set if the log starts with the entries that etcdutl writes, so that its database did not start empty.
+	Restored bool
+	// Commit is the highest index that is known to be committed. The recorded value can lag, because etcd does not sync it.
+	Commit uint64
+	// Damage lists the corrupt places in the order of the log.
+	Damage []Damage
+	// MayContinue is set if the last file is full, so that a later file may be missing.
+	MayContinue bool
+
+	files     []*os.File
+	runs      []run      // sorted by index, without overlaps
+	snapshots []Position // the Raft snapshots
+}
+
+// Damage is a part of a WAL that cannot be read.
+type Damage struct {
+	File   string
+	Offset int
+	// Next is the index of the first entry after the damage, or 0 if there is none.
+	Next uint64
+}
+
+// run is a sequence of entries with consecutive indexes and one term, which are stored in one file.
+type run struct {
+	first, last uint64
+	term        uint64
+	file        int
+	start, end  int    // offsets
+	checksum    uint32 // before the record at start
+}
+
+var fileName = regexp.MustCompile(`^([0-9a-f]{16})-[0-9a-f]{16}\.wal$`)
+
+// Files returns the names of the WAL files in a directory, in order.
+func Files(dir string) ([]string, error) {
+	entries, err := os.ReadDir(dir)
+	var names []string
+	for _, entry := range entries {
+		if fileName.MatchString(entry.Name()) && !entry.IsDir() {
+			names = append(names, entry.Name())
+		}
+	}
+	return names, err
+}
+
+// Open reads and verifies the WAL in a directory. Corruption is not an error; see Log.Damage. The caller must call Close.
+func Open(dir string) (_ *Log, err error) {
+	names, err := Files(dir)
+	if err != nil {
+		return nil, err
+	}
+	l := &Log{Dir: dir}
+	defer func() {
+		if err != nil {
+			l.Close()
+		}
+	}()
+	for _, name := range names { // all files first, because a running member purges the oldest
+		file, err := os.Open(filepath.Join(dir, name))
+		if errors.Is(err, fs.ErrNotExist) && len(l.files) == 0 {
+			continue
+		}
+		if err != nil {
+			return nil, err
+		}
+		l.files = append(l.files, file)
+	}
+	if len(l.files) == 0 {
+		return nil, fmt.Errorf("%s contains no WAL files: %w", dir, fs.ErrNotExist)
+	}
+	l.Running = slices.ContainsFunc(l.files, isLocked)
+	s := scanner{Log: l}
+	var content []byte
+	for i, file := range l.files {
+		info, err := file.Stat()
+		if err != nil {
+			return nil, err
+		}
+		content = slices.Grow(content[:0], int(info.Size()))[:info.Size()]
+		n, err := file.ReadAt(content, 0)
+		if err != nil && !errors.Is(err, io.EOF) { // a running member truncates a file when it starts the next one
+			return nil, err
+		}
+		s.scan(i, content[:n])
+	}
+	return l, nil
+}
+
+// isLocked reports whether a process holds etcd's lock on the file. It does not take the lock.
+func isLocked(file *os.File) bool {
+	lock := unix.Flock_t{Type: unix.F_RDLCK}
+	return unix.FcntlFlock(file.Fd(), unix.F_GETLK, &lock) == nil && lock.Type != unix.F_UNLCK
+}
+
+// sequenceOf returns the number of a file, which increases by one from file to file.
+func sequenceOf(file *os.File) uint64 {
+	number, _ := strconv.ParseUint(filepath.Base(file.Name())[:16], 16, 64) // Files has matched the name
+	return number
+}
+
+// Close releases the files.
+func (l *Log) Close() {
+	for _, file := range l.files {
+		_ = file.Close() // read-only
+	}
+}
+
+// First returns the index of the first entry, or 0 if there is none.
+func (l *Log) First() uint64 { return l.NextFrom(0) }
+
+// NextFrom returns the lowest index of an entry that is at least index, or 0 if there is none.
+func (l *Log) NextFrom(index uint64) uint64 {
+	for _, r := range l.runs {
+		if r.last >= index {
+			return max(r.first, index)
+		}
+	}
+	return 0
+}
+
+// Last returns the position at which the log ends. That is a Raft snapshot if no entry follows it.
+func (l *Log) Last() (last Position) {
+	if n := len(l.runs); n > 0 {
+		last = Position{Index: l.runs[n-1].last, Term: l.runs[n-1].term}
+	}
+	for _, snapshot := range l.snapshots {
+		if snapshot.Index > last.Index {
+			last = snapshot
+		}
+	}
+	return last
+}
+
+// Term returns the term of the entry or the Raft snapshot at an index, or 0 if the log has neither.
+func (l *Log) Term(index uint64) uint64 {
+	if i := l.runAt(index); i >= 0 {
+		return l.runs[i].term
+	}
+	for _, snapshot := range l.snapshots {
+		if snapshot.Index == index {
+			return snapshot.Term
+		}
+	}
+	return 0
+}
+
+// runAt returns the position of the run that contains an index, or -1.
+func (l *Log) runAt(index uint64) int {
+	i, _ := slices.BinarySearchFunc(l.runs, index, func(r run, index uint64) int {
+		if r.last < index {
+			return -1
+		}
+		return 1
+	})
+	if i < len(l.runs) && l.runs[i].first <= index {
+		return i
+	}
+	return -1
+}
+
+// Span returns the lowest and highest index of the consecutive entries around an index. Both are 0 if the log lacks that entry.
+func (l *Log) Span(index uint64) (first, last uint64) {
+	i := l.runAt(index)
+	if i < 0 {
+		return 0, 0
+	}
+	low, high := i, i
+	for low > 0 && l.runs[low-1].last+1 == l.runs[low].first {
+		low--
+	}
+	for high+1 < len(l.runs) && l.runs[high].last+1 == l.runs[high+1].first {
+		high++
+	}
+	return l.runs[low].first, l.runs[high].last
+}
+
+// Ends returns the indexes at which the term changes or the entries are interrupted, and those of the Raft snapshots. Two logs agree or
+// differ at every index if they do so at the ends of both.
+func (l *Log) Ends() (indexes []uint64) {
+	for _, r := range l.runs {
+		indexes = append(indexes, r.first, r.last)
+	}
+	for _, snapshot := range l.snapshots {
+		indexes = append(indexes, snapshot.Index)
+	}
+	return indexes
+}
+
+// EndIsDamaged reports whether damage may hide how the log ends. Damage is harmless for that purpose if a committed entry follows it.
+func (l *Log) EndIsDamaged() bool {
+	return slices.ContainsFunc(l.Damage, func(d Damage) bool { return d.Next == 0 || d.Next > l.Commit })
+}
+
+// Read calls visit for each entry from first to last that the log contains. It verifies the checksums again. An entry's Data is valid
+// only during the call.
+func (l *Log) Read(first, last uint64, visit func(Entry) error) error {
+	var content []byte
+	for _, r := range l.runs {
+		if r.last < first || r.first > last {
+			continue
+		}
+		content = slices.Grow(content[:0], r.end-r.start)[:r.end-r.start]
+		if _, err := l.files[r.file].ReadAt(content, int64(r.start)); err != nil {
+			return fmt.Errorf("%w: %w", ErrChanged, err)
+		}
+		checksum := r.checksum
+		for offset, index := 0, r.first; index <= min(r.last, last); {
+			rec, ok := parseRecord(content, offset)
+			if !ok || !rec.follows(checksum) {
+				return fmt.Errorf("%w: %s", ErrChanged, l.files[r.file].Name())
+			}
+			offset = rec.end
+			checksum = rec.checksum
+			if rec.kind != entryRecord {
+				continue
+			}
+			if index >= first {
+				if err := visit(parseEntry(rec.data)); err != nil {
+					return err
+				}
+			}
+			index++
+		}
+	}
+	return nil
+}
