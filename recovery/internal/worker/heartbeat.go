@@ -2,40 +2,11 @@ package worker
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 	"time"
 
-	"google.golang.org/protobuf/encoding/protowire"
-
-	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
+	"github.com/etcd-drill/etcd-drill/internal/k8s/stored"
 )
-
-// heartbeatOf returns the renewal time of a Kubernetes Lease. It returns the zero time for other keys and for a Lease that was never
-// renewed.
-func heartbeatOf(key, value []byte) time.Time {
-	if !bytes.Contains(key, []byte("/leases/")) {
-		return time.Time{}
-	}
-	object, isProtobuf := bytes.CutPrefix(value, []byte(protobufPrefix))
-	if !isProtobuf {
-		var lease struct {
-			Spec struct {
-				RenewTime time.Time `json:"renewTime"`
-			} `json:"spec"`
-		}
-		_ = json.Unmarshal(value, &lease) // other values leave RenewTime zero
-		return lease.Spec.RenewTime
-	}
-	// runtime.Unknown.raw, Lease.spec, LeaseSpec.renewTime (generated.proto of k8s.io/apimachinery and k8s.io/api/coordination/v1)
-	for _, number := range []protowire.Number{2, 2, 4} {
-		object = protofield.First(object, number).Bytes
-	}
-	if seconds := protofield.First(object, 1).Varint; seconds > 0 {
-		return time.Unix(int64(seconds), 0).UTC()
-	}
-	return time.Time{}
-}
 
 // heartbeats determines when a Kubernetes cluster was last running, based on Lease renewals. Each node uses its own clock, which can be
 // hours ahead.
@@ -66,7 +37,7 @@ const nodeLeases = "/leases/kube-node-lease/"
 
 // add processes one record. Renewal times after now are ignored.
 func (h *heartbeats) add(key, value []byte, now time.Time) {
-	renewed := heartbeatOf(key, value)
+	renewed := stored.LeaseRenewal(key, value)
 	if renewed.IsZero() || renewed.After(now) {
 		h.currentGap++
 		return

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/etcd-drill/etcd-drill/internal/k8s/stored"
 )
 
 func TestHeartbeatOf(t *testing.T) {
@@ -31,7 +33,7 @@ func TestHeartbeatOf(t *testing.T) {
 		"text":                  {"/registry/leases/kube-node-lease/a", []byte("k8s"), time.Time{}},
 		"object is not a Lease": {"/registry/pods/default/a", object, time.Time{}},
 	} {
-		if got := heartbeatOf([]byte(c.key), c.value); !got.Equal(c.want) {
+		if got := stored.LeaseRenewal([]byte(c.key), c.value); !got.Equal(c.want) {
 			t.Errorf("%s: got %s, want %s", name, got, c.want)
 		}
 	}
