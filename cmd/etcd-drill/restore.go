@@ -158,7 +158,7 @@ func (c *restoreCommand) options(flags *pflag.FlagSet, args []string) (o restore
 		DryRun:          c.dryRun,
 		Worker:          selfWorker(),
 		Log:             wrapped(os.Stderr),
-		Etcdutl:         c.findEtcdutl,
+		Etcdutl:         func(ctx context.Context) (restore.Etcdutl, error) { return findEtcdutl(ctx, c.etcd) },
 		Confirm:         c.confirm,
 		StateDir:        userdir.State,
 		Verify:          verifyRestored,

@@ -76,8 +76,8 @@ func (c *restoreCommand) credentials(member node.Member) (creds restore.Credenti
 }
 
 // findEtcdutl returns the etcdutl that --etcd selects, and builds it if necessary.
-func (c *restoreCommand) findEtcdutl(ctx context.Context) (restore.Etcdutl, error) {
-	etcd, secondEtcd, err := release.Parse(c.etcd, "") // restore rejects the two-build form ORIGINAL,RESTORED
+func findEtcdutl(ctx context.Context, choice string) (restore.Etcdutl, error) {
+	etcd, secondEtcd, err := release.Parse(choice, "") // the two-build form ORIGINAL,RESTORED is rejected
 	embedded := linked.Etcd()
 	switch {
 	case err != nil:
@@ -103,8 +103,8 @@ func (c *restoreCommand) findEtcdutl(ctx context.Context) (restore.Etcdutl, erro
 		built, err := release.Build(ctx, release.Request{Version: etcd, CacheDir: cache, Progress: console.progress})
 		return restore.Etcdutl{Path: built.Etcdutl, Description: "etcdutl " + built.Version}, err
 	}
-	return restore.Etcdutl{}, usage(fmt.Errorf("--etcd %s is not supported by restore. Specify a single version or directory",
-		shell.Quote(c.etcd)))
+	return restore.Etcdutl{}, usage(fmt.Errorf("--etcd %s is not supported by this command. Specify a single version or directory",
+		shell.Quote(choice)))
 }
 
 // confirm asks a yes-or-no question on the terminal, unless --yes is set.

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/v2keys"
 )
@@ -49,6 +51,21 @@ func (op *operation) openDataDir() (*datadir.Dir, error) {
 		return datadir.Open(op.layout())
 	}
 	return datadir.OpenFor(op.layout(), datadir.User{UID: account.UID, GID: account.GID, CanUse: account.CanUse})
+}
+
+// laterWritesNotices points to the replay command if the local WAL has writes that the backup lacks.
+func laterWritesNotices(local node.Member, b backup) []notice {
+	dir := cmp.Or(local.WALDir, local.DataDir)
+	if dir == "" {
+		return nil
+	}
+	writes := replay.WritesAfter(b.source, dir)
+	if writes == 0 {
+		return nil
+	}
+	return []notice{noticef(noticeLaterWrites, "The local WAL has %s that came after the backup. To recover them, run "+
+		"`etcd-drill replay %s %s --save recovered.db`, and restore that file instead.",
+		english.Plural(writes, "write request", ""), shell.Path(b.file()), shell.Path(dir))}
 }
 
 // leftoverNotices returns the warnings about local data that a restore does not carry over or does not replace.

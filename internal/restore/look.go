@@ -47,7 +47,7 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 		op.warnings(leftovers)
 		return s, nil, err
 	}
-	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, notices), nil
+	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, laterWritesNotices(op.Local, b), notices), nil
 }
 
 // explainUnknownMember adds where the member's name comes from, if the user has not typed it.

@@ -21,9 +21,10 @@ var (
 )
 
 const (
-	noticeSettings noticeKind = "settings"
-	noticeV2Keys   noticeKind = "v2 keys"
-	noticeMemberID noticeKind = "member ID"
+	noticeSettings    noticeKind = "settings"
+	noticeV2Keys      noticeKind = "v2 keys"
+	noticeLaterWrites noticeKind = "later writes"
+	noticeMemberID    noticeKind = "member ID"
 )
 
 // checkSettings compares the settings with which etcd starts with the member that it must start as. It returns an error if etcd will not

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -150,6 +151,9 @@ func (u *unpacker) foreignFileError(name string, head []byte) error {
 		return noBackupError{error: u.refuse("%s; %s", f.description, f.remedy)}
 	case hasOnlyZeros(name):
 		return u.fault(recovery.ErrEmpty, "it contains only zeros", nil)
+	}
+	if strings.HasSuffix(filepath.ToSlash(name), "/member/snap/db") {
+		return u.fault(recovery.ErrNotBolt, "the member's database is damaged, but `etcd-drill replay` may recover its data from the WAL", nil)
 	}
 	content := http.DetectContentType(head)
 	if content == "application/octet-stream" {

@@ -70,7 +70,8 @@ func readWAL(tx *bolt.Tx, source *recovery.Source, lg *zap.Logger) {
 	}
 	if writes > 0 {
 		source.Warnings = append(source.Warnings, fmt.Sprintf("a restore would lose %s stored only in the WAL. "+
-			"If most members still have their original data directories, restart etcd from those directories instead",
+			"If most members still have their original data directories, restart etcd from those directories instead. "+
+			"Otherwise, recover the writes with `etcd-drill replay DATA-DIR --save FILE`",
 			english.Plural(writes, "write", "")))
 	}
 }

@@ -1,0 +1,134 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/replay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+)
+
+type replayCommand struct {
+	options     replay.Options
+	out         output
+	list        bool
+	etcd        string
+	maxUnpacked byteSize
+}
+
+func newReplay() *cobra.Command {
+	c := replayCommand{maxUnpacked: byteSize(intake.DefaultMaxBytes)}
+	cmd := &cobra.Command{
+		Use:     "replay [BACKUP] DATA-DIR...",
+		GroupID: groupBackup,
+		Short:   "recover the writes that came after a backup",
+		Long: `Applies the members' write-ahead logs (WALs) to a backup, and saves the result
+as a new snapshot that you can check, open or restore. The inputs are only read,
+even while their member is running.
+
+BACKUP is a backup or a directory of backups. Each DATA-DIR is a member's data
+directory, its WAL directory, or an archive of either. Without BACKUP, the
+replay starts from a member's own database or from the cluster's first entry.
+The result is complete only with the WALs of a majority of stopped members.
+
+Exit codes:
+  0  the snapshot was saved, or the history was listed
+  1  corrupt input, a gap or another cluster's WAL prevented that
+  2  the replay could not run`,
+		Example: `  etcd-drill replay backup.db /var/lib/etcd --list
+  etcd-drill replay backup.db /var/lib/etcd --save recovered.db
+  etcd-drill replay backup.db /var/lib/etcd --before-revision 48211 --save old.db`,
+		RunE: c.execute,
+	}
+	flags := cmd.Flags()
+	flags.BoolVar(&c.list, "list", false, "show the revisions that can be recovered, and the largest deletions among them")
+	flags.StringVar(&c.options.Output, "save", "", "file in which to save the new snapshot. It must not exist")
+	flags.Int64Var(&c.options.Before, "before-revision", 0, "stop before this revision (default: apply all entries)")
+	flags.BoolVar(&c.options.IncludeUncommitted, "include-uncommitted", false,
+		"also apply the last entries of the log, which the cluster may have discarded")
+	flags.StringVar(&c.etcd, "etcd", "",
+		"the etcd that applies the entries: a version such as 3.6, or a directory that contains etcd and etcdutl (default: the embedded etcd)")
+	flags.Var(&c.maxUnpacked, "max-unpacked", maxUnpackedUsage)
+	c.out.add(flags)
+	markAdvanced(flags, "max-unpacked")
+	return cmd
+}
+
+// replayResult is the output of the replay command.
+type replayResult struct {
+	replay.Result
+	// Error is why the target was not reached.
+	Error string `json:"error,omitempty"`
+
+	options replay.Options
+}
+
+func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
+	catchSIGPIPE()
+	o := c.options
+	switch {
+	case len(args) == 0:
+		return usage(fmt.Errorf("no backup or data directory specified. See `%s --help`", cmd.CommandPath()))
+	case c.list == (o.Output != ""):
+		return usage(errors.New("specify either --list to see what can be recovered, or --save FILE to recover it"))
+	case cmd.Flags().Changed("before-revision") && o.Before < 2:
+		return usage(fmt.Errorf("--before-revision %d is too low. The first write creates revision 2", o.Before))
+	}
+	for _, arg := range args {
+		if _, err := os.Stat(arg); errors.Is(err, os.ErrNotExist) {
+			return usage(fmt.Errorf("%s does not exist", shell.Path(arg)))
+		}
+	}
+	if o.Etcd, err = findEtcd(cmd.Context(), c.etcd); err != nil {
+		return err
+	}
+	console := newConsole(os.Stderr)
+	o.Paths = args
+	o.MaxBytes = int64(c.maxUnpacked)
+	o.Worker = selfWorker()
+	o.Progress = console.progress
+	result := replayResult{options: o}
+	result.Result, err = replay.Run(cmd.Context(), o)
+	console.close()
+	if err != nil {
+		result.Error = err.Error()
+	}
+	if hasListing := c.list && result.BeforeRevision > 0; err != nil && !hasListing && !c.out.json() {
+		return err
+	}
+	return errors.Join(err, printResult(c.out, result, writeReplay))
+}
+
+var etcdVersionLine = regexp.MustCompile(`etcd Version: (\d+\.\d+\.\d+)`)
+
+// findEtcd returns the etcd and etcdutl that --etcd selects.
+func findEtcd(ctx context.Context, choice string) (replay.Etcd, error) {
+	etcdutl, err := findEtcdutl(ctx, choice)
+	if embedded := linked.Etcd(); err != nil || etcdutl.Path == embedded.Program {
+		return replay.Etcd{Etcd: embedded.Program, Etcdutl: embedded.Program, Version: embedded.Version}, err
+	}
+	var etcd replay.Etcd
+	if etcd.Etcdutl, err = filepath.Abs(etcdutl.Path); err != nil {
+		return etcd, err
+	}
+	if etcd.Etcd, err = exec.LookPath(filepath.Join(filepath.Dir(etcd.Etcdutl), "etcd")); err != nil {
+		return etcd, usage(fmt.Errorf("--etcd: %w. Specify a directory that contains etcd and etcdutl", err))
+	}
+	text, err := subprocess.Output(ctx, nil, etcd.Etcd, "--version")
+	match := etcdVersionLine.FindStringSubmatch(text)
+	if match == nil {
+		return etcd, errors.Join(fmt.Errorf("%s does not report an etcd version", shell.Path(etcd.Etcd)), err)
+	}
+	etcd.Version = match[1]
+	return etcd, nil
+}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/internal/replay"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
+)
+
+// writeReplay writes the result of a replay as text.
+func writeReplay(w io.Writer, r replayResult) error {
+	var lines []string
+	field := func(label, format string, args ...any) {
+		lines = append(lines, fmt.Sprintf("%-10s %s", label, fmt.Sprintf(format, args...)))
+	}
+	if r.Base == "" {
+		field("Base", "none; the WAL reaches back to the cluster's first entry")
+	} else {
+		field("Base", "%s, revision %d", shell.Path(r.Base), r.BaseRevision)
+	}
+	for _, log := range r.WALs {
+		field("WAL", "%s (member %s, entries %d to %d)", shell.Path(log.Path), log.Member, log.FirstIndex, log.LastIndex)
+	}
+	field("Revisions", "%s", r.revisionsText())
+	field("Complete", "%s", r.completeText())
+	if r.InDoubt > 0 {
+		advice := "left out. To apply them, add --include-uncommitted"
+		if r.IncludesDoubtful {
+			advice = "applied as requested"
+		}
+		field("In doubt", "%s that the cluster may have committed or discarded, %s", english.Plural(r.InDoubt, "entry", "entries"), advice)
+	}
+	for _, warning := range r.Warnings {
+		lines = append(lines, "Warning: "+shell.Escape(warning))
+	}
+	if r.File == "" {
+		lines = append(append(lines, ""), r.deletionLines(wrap.WidthOf(w))...)
+	} else {
+		lines = append(lines, "", fmt.Sprintf("Saved %s. To read it, run `etcd-drill open %[1]s`. To restore the cluster from it, run "+
+			"`etcd-drill restore %[1]s`.", shell.Path(r.File)))
+	}
+	_, err := fmt.Fprintln(w, strings.Join(lines, "\n"))
+	return err
+}
+
+func (r replayResult) revisionsText() string {
+	if r.Revision == r.BaseRevision {
+		return "none after the base"
+	}
+	text := fmt.Sprintf("%d to %d", r.BaseRevision+1, r.Revision)
+	if !r.From.IsZero() {
+		text += fmt.Sprintf(", from about %s to %s UTC", r.From.UTC().Format(time.DateTime), r.To.UTC().Format(time.DateTime))
+	}
+	return text
+}
+
+func (r replayResult) completeText() string {
+	switch {
+	case r.Complete && r.options.Before > 0:
+		return fmt.Sprintf("yes, up to revision %d", r.Revision)
+	case r.Complete:
+		return "yes, unless a member has run since its WAL was copied"
+	}
+	return "not proven: " + cmp.Or(r.Doubt, "the requested revision was not reached")
+}
+
+// deletionLines returns the table of deletions. It contains keys, but never values.
+func (r replayResult) deletionLines(width int) []string {
+	if len(r.Deletions) == 0 {
+		return []string{"No deletions were found."}
+	}
+	rows := [][]string{{"--before-revision", "keys", "time (UTC)", ""}}
+	for _, d := range r.Deletions {
+		when := "unknown"
+		if !d.Time.IsZero() {
+			when = d.Time.UTC().Format(time.DateTime)
+		}
+		rows = append(rows, []string{fmt.Sprint(d.BeforeRevision), fmt.Sprint(d.Keys), when, shell.Escape(describeDeletion(d))})
+	}
+	if r.From.IsZero() {
+		for i := range rows {
+			rows[i] = slices.Delete(rows[i], 2, 3)
+		}
+	}
+	lines := append([]string{"Deletions:"}, report.Table(rows, width)...)
+	if r.SmallerDeletions > 0 {
+		lines = append(lines, english.Plural(r.SmallerDeletions, "smaller deletion is", "smaller deletions are")+" not shown.")
+	}
+	return append(lines, "", "To recover the data from before a deletion, replace --list with --before-revision N --save FILE.")
+}
+
+func describeDeletion(d replay.Deletion) string {
+	const maxResources = 4
+	resources := slices.SortedFunc(maps.Keys(d.Resources), func(a, b string) int {
+		return cmp.Or(d.Resources[b]-d.Resources[a], cmp.Compare(a, b))
+	})
+	resources = slices.DeleteFunc(resources, func(name string) bool { return name == "namespaces" })
+	for i, name := range resources {
+		resources[i] = fmt.Sprintf("%s: %d", name, d.Resources[name])
+	}
+	if len(resources) > maxResources {
+		resources = append(resources[:maxResources], "...")
+	}
+	objects := strings.Join(resources, ", ")
+	switch {
+	case d.DeletesNamespace():
+		return strings.TrimSuffix("namespace "+d.Namespace+" ("+objects+")", " ()")
+	case d.Namespace != "":
+		return "in namespace " + d.Namespace + " (" + objects + ")"
+	case objects != "":
+		return objects
+	case d.Prefix == "":
+		return "keys without a common prefix"
+	case d.Keys == 1:
+		return "key " + shell.Quote(d.Prefix)
+	}
+	return "prefix " + shell.Quote(d.Prefix)
+}

@@ -1,0 +1,125 @@
+package e2e
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/replay"
+)
+
+var _ = Describe("replay", Label("cli", "etcd"), func() {
+	It("recovers every write after all databases have been destroyed", func(ctx SpecContext) {
+		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
+		a := cluster[0]
+		a.write(ctx, "last")
+		for _, n := range cluster {
+			n.kill()
+			Expect(os.WriteFile(filepath.Join(n.dataDir, "member/snap/db"), []byte("destroyed"), 0o600)).To(Succeed())
+		}
+		archive := tempPath("b.tar.gz")
+		Expect(exec.Command("tar", "-C", cluster[1].dataDir, "-czf", archive, ".").Run()).To(Succeed())
+
+		By("being pointed to the command")
+		Expect(string(a.restored(ctx, backup, "--dry-run").Err.Contents())).To(ContainSubstring("2 write requests"))
+		inspection := a.call("inspect", a.dataDir)
+		inspection.expectExit(ctx, 1)
+		Expect(string(inspection.Out.Contents())).To(ContainSubstring("etcd-drill replay"))
+
+		By("replaying a minority, and the WAL alone")
+		Expect(a.replay(ctx, 0, backup, a.dataDir).Complete).To(BeFalse())
+		Expect(a.replay(ctx, 0, a.dataDir, cluster[2].dataDir).Revision).To(BeEquivalentTo(4))
+
+		By("replaying a majority, and restoring the result")
+		var result replay.Result
+		a.expectNoChange(func() { result = a.replay(ctx, 0, backup, a.dataDir, archive) })
+		Expect(result.Complete).To(BeTrue(), result.Doubt)
+		line := a.restored(ctx, result.File).line()
+		cluster[1].restored(ctx, line...)
+		cluster[:2].start()
+		cluster[:2].expectKeys(ctx, "after", "before", "last")
+
+		By("refusing the WAL from the other side of that restore")
+		a.replay(ctx, 1, backup, a.dataDir)
+	})
+
+	It("gives the state at any revision, with transactions, leases, compactions and authentication", func(ctx SpecContext) {
+		cluster, backup := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		client := a.client(ctx)
+		random := rand.New(rand.NewPCG(uint64(GinkgoRandomSeed()), 0))
+		states := recordRandomWrites(ctx, client, random)
+		must(client.UserAdd(ctx, "root", "secret"))
+		must(client.UserGrantRole(ctx, "root", "root"))
+		must(client.AuthEnable(ctx))
+
+		listing := a.call("replay", backup, a.dataDir, "--list")
+		listing.expectExit(ctx, 0)
+		Expect(string(listing.Out.Contents())).To(And(ContainSubstring("/k/"), Not(ContainSubstring("value-"))))
+
+		copied := newOwnCluster(ctx, "http", "a")[0]
+		for range 4 {
+			want := states[random.IntN(len(states)-1)]
+			result := a.replay(ctx, 0, backup, a.dataDir, "--before-revision", fmt.Sprint(want.Header.Revision+1))
+			copied.wipe()
+			Expect(exec.Command(filepath.Join(filepath.Dir(a.etcd), "etcdutl"), "snapshot", "restore", result.File, "--data-dir", copied.dataDir,
+				"--name", "a", "--initial-cluster", "a="+copied.peerURL, "--initial-advertise-peer-urls", copied.peerURL).Run()).To(Succeed())
+			copied.start()
+			got := must(copied.client(ctx).Get(ctx, "", clientv3.WithPrefix()))
+			Expect(got.Header.Revision).To(Equal(want.Header.Revision))
+			Expect(must(json.Marshal(got.Kvs))).To(MatchJSON(must(json.Marshal(want.Kvs))))
+		}
+	})
+})
+
+// recordRandomWrites makes random requests, and returns all keys as of each new revision.
+func recordRandomWrites(ctx context.Context, client *clientv3.Client, random *rand.Rand) (states []*clientv3.GetResponse) {
+	GinkgoHelper()
+	lease := must(client.Grant(ctx, 3600)).ID
+	for i := 0; len(states) < 100; i++ {
+		key := fmt.Sprint("/k/", random.IntN(20))
+		value := fmt.Sprint("value-", i)
+		switch random.IntN(12) {
+		case 0:
+			must(client.Delete(ctx, key, clientv3.WithPrefix()))
+		case 1:
+			must(client.Revoke(ctx, lease))
+			lease = must(client.Grant(ctx, 3600)).ID
+		case 2, 3:
+			must(client.Put(ctx, key, value, clientv3.WithLease(lease)))
+		case 4, 5, 6:
+			must(client.Txn(ctx).If(clientv3.Compare(clientv3.Version(key), ">", 1)).
+				Then(clientv3.OpDelete(key), clientv3.OpPut(key+"x", value)).Commit())
+		default:
+			must(client.Put(ctx, key, value))
+		}
+		state := must(client.Get(ctx, "", clientv3.WithPrefix()))
+		if len(states) > 0 && state.Header.Revision == states[len(states)-1].Header.Revision {
+			continue
+		}
+		if states = append(states, state); len(states)%25 == 0 {
+			must(client.Compact(ctx, state.Header.Revision, clientv3.WithCompactPhysical()))
+		}
+	}
+	return states
+}
+
+// replay runs `etcd-drill replay --save`, and checks that there is a file exactly if the expected exit code is 0.
+func (n *ownNode) replay(ctx context.Context, code int, args ...string) (result replay.Result) {
+	GinkgoHelper()
+	file := tempPath("recovered.db")
+	p := n.call(append([]string{"replay", "--save", file, "-w", "json"}, args...)...)
+	p.expectExit(ctx, code)
+	Expect(json.Unmarshal(p.Out.Contents(), &result)).To(Succeed())
+	_, err := os.Stat(file)
+	Expect(err == nil).To(Equal(code == 0))
+	return result
+}

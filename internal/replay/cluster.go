@@ -1,0 +1,158 @@
+package replay
+
+import (
+	"encoding/json"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
+	"github.com/etcd-drill/etcd-drill/internal/wal"
+)
+
+// member is an entry of the members bucket (membership.Member in etcd's server).
+type member struct {
+	ID         uint64   `json:"id"`
+	PeerURLs   []string `json:"peerURLs"`
+	IsLearner  bool     `json:"isLearner,omitempty"`
+	Name       string   `json:"name,omitempty"`
+	ClientURLs []string `json:"clientURLs,omitempty"`
+}
+
+// cluster is the part of a database that describes the cluster itself. The temporary member must never learn about the real members, so
+// this is the only state to which entries are applied here and not by etcd.
+type cluster struct {
+	members   map[identity.MemberID]member
+	removed   map[identity.MemberID]bool
+	version   string // such as "3.6.0"; empty if none has been set
+	downgrade []byte // as it is stored; nil if there has never been one
+	// spare holds further learners. Whether etcd has accepted them depends on --max-learners, so they count once they are mentioned again.
+	spare map[identity.MemberID]member
+	// v2Writes counts the requests of v2 clients, which no snapshot can contain.
+	v2Writes int
+}
+
+func newCluster() *cluster {
+	return &cluster{members: map[identity.MemberID]member{}, removed: map[identity.MemberID]bool{}, spare: map[identity.MemberID]member{}}
+}
+
+func (c *cluster) clone() *cluster {
+	clone := *c
+	clone.members = maps.Clone(c.members)
+	clone.removed = maps.Clone(c.removed)
+	clone.spare = maps.Clone(c.spare)
+	return &clone
+}
+
+// ids returns the sorted IDs of the voters or of the learners.
+func (c *cluster) ids(learners bool) []identity.MemberID {
+	ids := slices.Sorted(maps.Keys(c.members))
+	return slices.DeleteFunc(ids, func(id identity.MemberID) bool { return c.members[id].IsLearner != learners })
+}
+
+// apply processes an entry of the kind clusterRequest or v2Request.
+func (c *cluster) apply(e wal.Entry) {
+	if e.Type == wal.EntryConfChange {
+		c.changeMembers(e.Data)
+		return
+	}
+	if kindOf(e) == v2Request {
+		c.applyV2(decodeV2(e))
+		return
+	}
+	request := decode(e)
+	if set := request.GetClusterVersionSet(); set != nil {
+		c.version = set.GetVer()
+	}
+	if set := request.GetClusterMemberAttrSet(); set != nil {
+		attributes := set.GetMemberAttributes()
+		c.publish(identity.MemberID(set.GetMember_ID()), member{Name: attributes.GetName(), ClientURLs: attributes.GetClientUrls()})
+	}
+	if set := request.GetDowngradeInfoSet(); set != nil {
+		info := struct {
+			TargetVersion string `json:"target-version"`
+			Enabled       bool   `json:"enabled"`
+		}{Enabled: set.GetEnabled()}
+		if info.Enabled {
+			info.TargetVersion = set.GetVer()
+		}
+		c.downgrade, _ = json.Marshal(info) // these types always encode
+	}
+}
+
+func (c *cluster) applyV2(method, key, value string) {
+	var id identity.MemberID
+	var attributes member
+	switch {
+	case method != "PUT" && method != "POST" && method != "DELETE":
+	case key == "/0/version":
+		c.version = value
+	case !strings.HasPrefix(key, "/0/"):
+		c.v2Writes++
+	case path.Base(key) == "attributes" && id.UnmarshalText([]byte(path.Base(path.Dir(key)))) == nil:
+		if json.Unmarshal([]byte(value), &attributes) == nil {
+			c.publish(id, attributes)
+		}
+	}
+}
+
+// publish records the name and client URLs with which a member has started.
+func (c *cluster) publish(id identity.MemberID, attributes member) {
+	if m, exists := c.lookUp(id); exists {
+		m.Name = attributes.Name
+		m.ClientURLs = attributes.ClientURLs
+		c.members[id] = m
+	}
+}
+
+// lookUp returns a member, and accepts a spare learner as one.
+func (c *cluster) lookUp(id identity.MemberID) (member, bool) {
+	if m, isSpare := c.spare[id]; isSpare {
+		c.members[id] = m
+		delete(c.spare, id)
+	}
+	m, exists := c.members[id]
+	return m, exists
+}
+
+// The values of raftpb.ConfChangeType.
+const (
+	addNode = iota
+	removeNode
+	updateNode
+	addLearnerNode
+)
+
+// changeMembers applies a raftpb.ConfChange, unless etcd would reject it (ValidateConfigurationChange in etcd's membership package).
+func (c *cluster) changeMembers(change []byte) {
+	id := identity.MemberID(protofield.First(change, 3).Varint)
+	var details struct {
+		member
+		IsPromote bool `json:"isPromote"`
+	}
+	_ = json.Unmarshal(protofield.First(change, 4).Bytes, &details) // a removal has none
+	existing, exists := c.lookUp(id)
+	urlIsTaken := slices.ContainsFunc(slices.Collect(maps.Values(c.members)), func(other member) bool {
+		return other.ID != uint64(id) &&
+			slices.ContainsFunc(other.PeerURLs, func(url string) bool { return slices.Contains(details.PeerURLs, url) })
+	})
+	switch kind := protofield.First(change, 2).Varint; {
+	case c.removed[id]:
+	case kind == removeNode && exists:
+		delete(c.members, id)
+		c.removed[id] = true
+	case details.IsPromote && exists:
+		existing.IsLearner = false
+		c.members[id] = existing
+	case kind == removeNode || details.IsPromote || urlIsTaken:
+	case kind == updateNode && exists:
+		existing.PeerURLs = details.PeerURLs
+		c.members[id] = existing
+	case kind == addLearnerNode && !exists && len(c.ids(true)) > 0:
+		c.spare[id] = details.member
+	case (kind == addNode || kind == addLearnerNode) && !exists:
+		c.members[id] = details.member
+	}
+}
