@@ -47,7 +47,7 @@ Exit codes:
   2  the replay could not run`,
 		Example: `  etcd-drill replay backup.db /var/lib/etcd --list
   etcd-drill replay backup.db /var/lib/etcd --save recovered.db
-  etcd-drill replay backup.db /var/lib/etcd --before-revision 48211 --save old.db`,
+  etcd-drill replay backup.db /var/lib/etcd --before-revision 4821 --save old.db`,
 		RunE: c.execute,
 	}
 	flags := cmd.Flags()

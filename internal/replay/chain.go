@@ -121,7 +121,7 @@ func buildChain(b *base, sources []*source) (c chain, err error) {
 	}
 	if c.stop = findStop(end, sources); c.stop != nil {
 		c.doubt = "the log continues after the last entry that could be read"
-		return c, nil
+		return c, nil //nolint:nilerr // the entries before it can still be applied
 	}
 	// Only a log with an intact end can be compared with the others. findStop has ensured that there is one.
 	var newest *source

@@ -29,7 +29,7 @@ type outcome struct {
 	before   int64
 }
 
-func TestSources(t *testing.T) {
+func TestSources(t *testing.T) { //nolint:funlen // one table
 	early := newLog().put("a1", "a2", "a3")
 	backup := backupOf(t, early)
 	n := early.last()

@@ -35,7 +35,10 @@ func kindOf(e wal.Entry) requestKind {
 	case len(e.Data) == 0:
 		return noRequest
 	}
-	for field := range protofield.All(e.Data) {
+	for field, err := range protofield.All(e.Data) {
+		if err != nil {
+			break // etcd reports it
+		}
 		switch field.Number {
 		case 2: // a nested v2 request, or the method of a bare one
 			return v2Request

@@ -170,7 +170,10 @@ type Entry struct {
 
 // parseEntry decodes a raftpb.Entry. Its Data shares memory with data.
 func parseEntry(data []byte) (e Entry) {
-	for field := range protofield.All(data) {
+	for field, err := range protofield.All(data) {
+		if err != nil {
+			return Entry{}
+		}
 		switch field.Number {
 		case 1:
 			e.Type = field.Varint
