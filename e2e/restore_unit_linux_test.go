@@ -136,7 +136,7 @@ start)
   rm -f pid; : >running
   (set -a; . ./env; . ./hidden; "$(cat binary)" & echo $! >pid; wait; rm running) </dev/null >>log 2>&1 &
   until [ -s pid ]; do sleep 0.02; done;;
-stop) while [ -e running ]; do kill "$(cat pid)" 2>/dev/null; sleep 0.05; done;;
+stop) while [ -e running ]; do kill "$(cat pid)" 2>/dev/null; kill -CONT "$(cat pid)" 2>/dev/null; sleep 0.05; done;;
 esac
 exit 0
 `

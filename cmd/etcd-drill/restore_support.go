@@ -22,6 +22,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/restore"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -40,7 +41,7 @@ func (c *connection) addCredentials(flags *pflag.FlagSet) {
 
 // credentials returns the credentials for the running members. Flags take precedence over the member's own certificates, and those over
 // etcdctl's variables.
-func (c *restoreCommand) credentials(member node.Member) (creds restore.Credentials, err error) {
+func (c *connection) credentials(member node.Member) (creds probe.Credentials, err error) {
 	// A file that was not given as a flag may be missing, as in a container that does not mount it. It is needed only if a member responds.
 	optional := func(config *tls.Config, err error) *tls.Config {
 		if err != nil {

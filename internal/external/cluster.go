@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -24,6 +25,8 @@ type Cluster struct {
 	Members []fetch.MemberStatus // the specified members, and the others in the member list
 	From    fetch.MemberStatus   // the member to read
 	hashes  map[identity.MemberID]uint32
+	// lacksQuorum is set if Choose found no member that serves a linearizable read.
+	lacksQuorum bool
 }
 
 // Choose surveys the members of a running cluster and chooses the member to read from. If the error is a *fetch.SeparateError, the cluster
@@ -43,7 +46,20 @@ func Choose(ctx context.Context, target fetch.Living) (*Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}, nil
+	c := &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}
+	c.lacksQuorum = !c.provesQuorum(ctx)
+	return c, nil
+}
+
+// provesQuorum reports whether any member serves a linearizable read.
+func (c *Cluster) provesQuorum(ctx context.Context) bool {
+	return slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool {
+		sighting := probe.FromStatus(m)
+		if m.Fault == "" && m.Leader != 0 {
+			probe.Credentials{Client: c.TLS}.ReadQuorum(ctx, &sighting)
+		}
+		return sighting.Quorum
+	})
 }
 
 // HashesAt requests each member's HashKV at the given revision, and stores the results so that Taken can include them in the report.
@@ -126,15 +142,16 @@ func (c *Cluster) whyUnwritable() string {
 		alarms += strings.Join(m.Errors, " ")
 	}
 	hasLeader := slices.ContainsFunc(c.Members, func(m fetch.MemberStatus) bool { return m.Leader != 0 })
+	const advice = " Fix this first. Run `etcd-drill diagnose` for the next step."
 	switch {
 	case !hasLeader:
-		return "Your running cluster does not accept writes because it has no leader. Fix this first."
+		return "Your running cluster does not accept writes because it has no leader." + advice
+	case c.lacksQuorum:
+		return "Your running cluster does not accept writes because it has no quorum." + advice
 	case strings.Contains(alarms, "CORRUPT"):
-		return "Your running cluster rejects writes because of a CORRUPT alarm, which means that its members hold different data. " +
-			"Fix this first. Start by saving a snapshot of every member."
+		return "Your running cluster rejects writes because of a CORRUPT alarm, which means that its members hold different data." + advice
 	case strings.Contains(alarms, "NOSPACE"):
-		return "Your running cluster rejects writes because of a NOSPACE alarm. Fix this first: compact and defragment every member, or " +
-			"raise --quota-backend-bytes, and then run etcdctl alarm disarm."
+		return "Your running cluster rejects writes because of a NOSPACE alarm." + advice
 	}
 	return ""
 }

@@ -15,6 +15,7 @@ import (
 type member struct {
 	pb.UnimplementedClusterServer
 	pb.UnimplementedMaintenanceServer
+	pb.UnimplementedKVServer
 	header  *pb.ResponseHeader
 	list    []*pb.Member
 	applied uint64
@@ -39,12 +40,17 @@ func (m member) Status(context.Context, *pb.StatusRequest) (*pb.StatusResponse, 
 	}, nil
 }
 
+func (m member) Range(context.Context, *pb.RangeRequest) (*pb.RangeResponse, error) {
+	return &pb.RangeResponse{Header: m.header}, nil
+}
+
 // serve starts the fake member and returns its URL.
 func serve(t *testing.T, m member) string {
 	t.Helper()
 	return listen(t, func(server *grpc.Server) {
 		pb.RegisterClusterServer(server, m)
 		pb.RegisterMaintenanceServer(server, m)
+		pb.RegisterKVServer(server, m)
 	}, m.metrics)
 }
 

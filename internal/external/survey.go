@@ -4,14 +4,13 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"net/netip"
-	"net/url"
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/memberstatus"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -38,11 +37,20 @@ func discover(ctx context.Context, target fetch.Living, userStatuses []fetch.Mem
 		return status, status.Cluster == reference.Cluster && advertises(reference.List, status)
 	})
 	for i, status := range advertised {
-		if status.Fault == "" && !advertises(reference.List, status) {
+		if status.Fault == "" && !advertises(reference.List, status) && !hasLeft(reference, status) {
 			advertised[i] = unexpectedMember(status)
 		}
 	}
 	return append(userStatuses, advertised...)
+}
+
+// hasLeft reports whether a server has the name and the addresses of one of the reference member's peers, but different IDs, as a member
+// does that has restarted as a cluster of its own. It says so only if the advertised addresses are known to lead to this cluster from here.
+func hasLeft(reference, status fetch.MemberStatus) bool {
+	self := fetch.Listed(status.List, status.Member)
+	return self != nil && advertises(reference.List, reference) && slices.ContainsFunc(reference.List, func(m *pb.Member) bool {
+		return m.Name == self.Name && slices.Equal(m.PeerURLs, self.PeerURLs) && slices.Contains(m.ClientURLs, status.Endpoint)
+	})
 }
 
 // survey returns the statuses of the members at the user's endpoints and of the other members in their member list, sorted by name. Even
@@ -172,18 +180,8 @@ func displayName(m *pb.Member) string {
 // candidateURLs returns the advertised URLs that are worth trying in addition to the user's endpoints. A loopback URL can lead to the
 // member only if this process runs on the member's machine, so it is included only if the user also specified a loopback URL.
 func candidateURLs(urls, userURLs []string) []string {
-	sameMachine := slices.ContainsFunc(userURLs, isLocal)
+	sameMachine := slices.ContainsFunc(userURLs, probe.IsLoopback)
 	return slices.DeleteFunc(slices.Clone(urls), func(endpoint string) bool {
-		return (isLocal(endpoint) && !sameMachine) || slices.Contains(userURLs, endpoint)
+		return (probe.IsLoopback(endpoint) && !sameMachine) || slices.Contains(userURLs, endpoint)
 	})
-}
-
-// isLocal reports whether the URL's host is localhost, a loopback address or the unspecified address. An invalid URL counts as local.
-func isLocal(endpoint string) bool {
-	parsed, err := url.Parse(endpoint)
-	if err != nil {
-		return true
-	}
-	address, err := netip.ParseAddr(parsed.Hostname())
-	return parsed.Hostname() == "localhost" || (err == nil && (address.IsLoopback() || address.IsUnspecified()))
 }

@@ -23,6 +23,11 @@ func TokenWarnings(cluster identity.ClusterID, list []*pb.Member) []string {
 	if layout.ClusterID() != cluster {
 		return nil
 	}
-	return []string{"the cluster ID was derived from the default --initial-cluster-token, so members of a different cluster with the " +
-		"same addresses could join. Use a new token for every restore"}
+	return []string{tokenWarning}
 }
+
+const tokenWarning = "the cluster ID was derived from the default --initial-cluster-token, so members of a different cluster with the " +
+	"same addresses could join. Use a new token for every restore"
+
+// IsTokenWarning reports whether a warning comes from TokenWarnings.
+func IsTokenWarning(warning string) bool { return warning == tokenWarning }

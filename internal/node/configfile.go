@@ -30,6 +30,7 @@ func readConfigFile(path string) (settings, error) {
 		ClientURLs   string            `json:"advertise-client-urls"`
 		ListenPeer   string            `json:"listen-peer-urls"`
 		ListenClient string            `json:"listen-client-urls"`
+		Members      string            `json:"initial-cluster"`
 		ForceNew     bool              `json:"force-new-cluster"`
 		Quota        int64             `json:"quota-backend-bytes"`
 		Client       transportSecurity `json:"client-transport-security"`
@@ -51,6 +52,7 @@ func readConfigFile(path string) (settings, error) {
 		flagListenPeer:   file.ListenPeer,
 		flagListenClient: file.ListenClient,
 	}
+	s[flagInitialCluster] = file.Members
 	if file.ForceNew {
 		s[flagForceNew] = "true"
 	}

@@ -71,6 +71,28 @@ func (m Member) RequireData() error {
 	return nil
 }
 
+// AdvertisedPeerURLs is like PeerURLs, but includes those that only a unit specifies.
+func (m Member) AdvertisedPeerURLs() []string {
+	if len(m.PeerURLs) > 0 || m.Startup == nil {
+		return m.PeerURLs
+	}
+	return splitURLs(m.Startup.values[flagPeerURLs])
+}
+
+// InitialCluster returns the peer URLs in --initial-cluster by member name. They may be outdated, because etcd ignores that setting once
+// it has data.
+func (m Member) InitialCluster() map[string][]string {
+	members := map[string][]string{}
+	if m.Startup != nil {
+		for _, pair := range splitURLs(m.Startup.initialCluster) {
+			if name, url, found := strings.Cut(pair, "="); found {
+				members[name] = append(members[name], url)
+			}
+		}
+	}
+	return members
+}
+
 // NameOrigin returns the setting that holds the member's name and the file that it is in, or "" if only a flag specifies the name.
 func (m Member) NameOrigin() string {
 	if m.Startup == nil || m.Name == "" || m.Startup.values[flagName] != m.Name {
@@ -105,6 +127,12 @@ const (
 	flagForceNew     = "force-new-cluster"
 	flagQuota        = "quota-backend-bytes"
 	peerPrefix       = "peer-"
+)
+
+// The names of the etcd flags that apply only to a member without data.
+const (
+	flagInitialCluster = "initial-cluster"
+	flagClusterState   = "initial-cluster-state"
 )
 
 // settings holds the values of etcd's flags, by flag name.

@@ -47,7 +47,7 @@ type StaticPods struct {
 	Timeout time.Duration
 	// Warn, if set, receives problems that do not stop the operation.
 	Warn func(message string)
-	// Progress, if set, is told regularly what a long wait is for.
+	// Progress, if set, is called at intervals during a long wait, with the reason for it.
 	Progress func(message string)
 
 	dir      string // the manifest directory that the kubelet watches

@@ -25,6 +25,8 @@ type Problem struct {
 	Certain bool
 	// Text names the setting, the file that holds it, and the fix.
 	Text string
+	// Renew is the argument with which `kubeadm certs renew` fixes the problem, if there is one.
+	Renew string
 }
 
 // ProblemKind is the subject of a Problem.

@@ -42,6 +42,7 @@ func (m Member) checkCertificates(p *problems, want Expected, now time.Time) {
 	if len(*p) > before && c.kubeadmName(healthCheck) != "" {
 		if fault := c.examine(healthCheck, true, false); fault != nil {
 			p.add(ProblemCertificate, false, "%s %s", shell.Path(healthCheck), fault.text)
+			(*p)[len(*p)-1].Renew = fault.renew
 		}
 	}
 }
@@ -61,6 +62,7 @@ func (c certificateCheck) checkFiles(prefix string, isPresented bool) (ok bool) 
 		if stem := strings.TrimSuffix(path, filepath.Ext(path)); fault != nil && !c.reported[stem] {
 			c.reported[stem] = true
 			c.problems.add(ProblemCertificate, fault.certain, "%s (%s) %s", shell.Path(path), c.Startup.origin(prefix+flag), fault.text)
+			(*c.problems)[len(*c.problems)-1].Renew = fault.renew
 		}
 	}
 	if _, err := tls.LoadX509KeyPair(values[prefix+flagCert], values[prefix+flagKey]); ok && err != nil {
@@ -75,6 +77,7 @@ func (c certificateCheck) checkFiles(prefix string, isPresented bool) (ok bool) 
 type fileFault struct {
 	text    string // completes a sentence that starts with the file's name, and includes the remedy
 	certain bool
+	renew   string // see Problem.Renew
 }
 
 // examine returns the fault of a file, or nil. isPresented is false if nothing verifies the certificate in it.
@@ -110,7 +113,7 @@ func (c certificateCheck) examine(path string, isCertificate, isPresented bool) 
 	case isCA && slices.ContainsFunc(chain, c.isValid), c.isValid(chain[0]): // a bundle may include a CA that is no longer used
 		return nil
 	case c.now.After(chain[0].NotAfter):
-		return &fileFault{certain: isPresented, text: fmt.Sprintf("expired at %s. %s, and restart etcd. %s",
+		return &fileFault{certain: isPresented, renew: name, text: fmt.Sprintf("expired at %s. %s, and restart etcd. %s",
 			chain[0].NotAfter.UTC().Format(time.RFC3339), renew, notCured)}
 	}
 	return &fileFault{certain: isPresented, text: fmt.Sprintf("is not valid until %s. Check this host's clock. %s",

@@ -23,7 +23,7 @@ type specified struct {
 // specified reads the configuration file or the ETCD_* variables.
 func (o Options) specified(flags settings) (specified, error) {
 	variables := map[string]word{}
-	for _, flag := range knownFlags() {
+	for _, flag := range append(knownFlags(), flagInitialCluster) {
 		variables[variableOf(flag)] = word{text: o.getenv(variableOf(flag)), origin: "this command's environment"}
 	}
 	if o.ConfigFile != "" {

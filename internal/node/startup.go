@@ -34,6 +34,10 @@ type Startup struct {
 	origins map[string]string // by flag name, such as "ETCD_NAME in /etc/default/etcd"; missing for a default
 	// shadowed lists the origins of the variables whose flags are on the command line too.
 	shadowed []string
+	// initialCluster is the value of --initial-cluster. It is not among values, because it does not describe the member.
+	initialCluster string
+	// joinFlags lists those of --initial-cluster and --initial-cluster-state that are on the command line.
+	joinFlags []string
 }
 
 // word is an argument or a variable's value, and the file that holds it.
@@ -53,7 +57,11 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 		}
 	}
 	flags := parseFlags(args)
+	s.initialCluster = cmp.Or(flags[flagInitialCluster].text, variables[variableOf(flagInitialCluster)].text)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
+		if flag == flagInitialCluster || flag == flagClusterState {
+			s.joinFlags = append(s.joinFlags, flag)
+		}
 		if variable, isSet := variables[variableOf(flag)]; isSet {
 			s.shadowed = append(s.shadowed, variableOf(flag)+" in "+variable.origin)
 		}
@@ -79,6 +87,8 @@ func startupFromFile(path string) (*Startup, error) {
 		return nil, err
 	}
 	s := &Startup{Kind: FromConfigFile, Source: shell.Path(path), values: values, origins: map[string]string{}}
+	s.initialCluster = values[flagInitialCluster]
+	delete(values, flagInitialCluster)
 	for flag := range values {
 		s.origins[flag] = flag + " in " + shell.Path(path)
 		if key, isPeer := strings.CutPrefix(flag, peerPrefix); isPeer {

@@ -32,6 +32,8 @@ type Unit struct {
 	// claimedDataDir is the data directory that a wrapper is given.
 	claimedDataDir string
 	err            error // why the unit's settings could not be read
+	// lastEnvironmentFile overrides all other variables. It is empty if the unit has no environment file.
+	lastEnvironmentFile string
 
 	stopped    bool // Stop has stopped it
 	wasRunning bool // before Stop
@@ -196,6 +198,9 @@ func (u *Unit) environment() (map[string]word, error) {
 			case err != nil && !optional:
 				return variables, fmt.Errorf("%w. The unit cannot start without this environment file", err)
 			}
+			if err == nil {
+				u.lastEnvironmentFile = path
+			}
 			for name, value := range parseEnvironmentFile(string(text)) {
 				variables[name] = word{text: value, origin: shell.Path(path)}
 			}
@@ -211,8 +216,7 @@ func (u *Unit) environment() (map[string]word, error) {
 
 // fileThatSets returns the last of the unit's files that contains text outside a comment, or else the unit's name.
 func (u *Unit) fileThatSets(text string) string {
-	paths := append([]string{u.properties.get("FragmentPath")}, strings.Fields(u.properties.get("DropInPaths"))...)
-	for _, path := range slices.Backward(paths) {
+	for _, path := range slices.Backward(u.files()) {
 		content, _ := os.ReadFile(filepath.Join(u.host.root, path)) // the file is needed only for messages
 		for line := range strings.Lines(string(content)) {
 			if strings.Contains(line, text) && !strings.HasPrefix(strings.TrimSpace(line), "#") {
@@ -221,6 +225,11 @@ func (u *Unit) fileThatSets(text string) string {
 		}
 	}
 	return u.Name
+}
+
+// files returns the unit's file and its drop-ins, in the order in which systemd applies them.
+func (u *Unit) files() []string {
+	return append([]string{u.properties.get("FragmentPath")}, strings.Fields(u.properties.get("DropInPaths"))...)
 }
 
 // isInUse reports whether the unit is running, has failed, or starts at boot. Any other unit may be a leftover from a package.

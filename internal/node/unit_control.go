@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
 // ErrUnitFailed is returned if a unit does not stop or start, or if its etcd has exited.
@@ -131,8 +133,6 @@ func (u *Unit) Dependents(ctx context.Context) (running []string, err error) {
 	return running, err
 }
 
-var versionLine = regexp.MustCompile(`etcd Version: (\d+\.\d+\.\d+)`)
-
 // version returns the version of the unit's etcd. The binary runs as the unit's user, who may be able to replace it.
 func (u *Unit) version(ctx context.Context) (string, error) {
 	if u.binary == "" || u.Account == nil {
@@ -152,10 +152,7 @@ func (u *Unit) version(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if match := versionLine.FindSubmatch(output); match != nil {
-		return string(match[1]), nil
-	}
-	return "", fmt.Errorf("%s --version printed no version", u.binary)
+	return release.ParseVersion(string(output))
 }
 
 // imageVersion matches the etcd version in an image name such as registry.k8s.io/etcd:3.6.8-0.

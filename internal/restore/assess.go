@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -57,7 +58,7 @@ func (s situation) highestRevision() (highest int64, where string) {
 	}
 	for _, m := range s.running.members {
 		if m.lineage != planCluster {
-			see(m.revision, m.name())
+			see(m.Revision, m.Name())
 		}
 	}
 	return highest, where
@@ -66,7 +67,7 @@ func (s situation) highestRevision() (highest int64, where string) {
 // refusal returns the first reason not to restore, or nil.
 func (s situation) refusal() error {
 	checks := []func() error{
-		s.checkUndone, s.checkSuperseded, s.checkRejoin, s.checkReplay,
+		s.checkUndone, s.checkSuperseded, s.checkRejoin, s.checkReuse,
 		s.checkQuorum, s.checkOutsiders, s.checkUnidentified, s.checkRevision, s.checkWAL,
 	}
 	for _, check := range checks {
@@ -95,9 +96,9 @@ func (s situation) checkRejoin() error {
 		return nil
 	}
 	for _, m := range s.running.of(planCluster) {
-		i := slices.IndexFunc(m.list, func(entry listed) bool { return entry.ID == uint64(s.self.id(s.plan)) })
-		removed := i < 0 && len(m.list) > 0
-		if removed || i >= 0 && len(m.list[i].ClientURLs) > 0 {
+		i := slices.IndexFunc(m.List, func(entry probe.Listed) bool { return entry.ID == uint64(s.self.id(s.plan)) })
+		removed := i < 0 && len(m.List) > 0
+		if removed || i >= 0 && len(m.List[i].ClientURLs) > 0 {
 			return memberLostError(s.self)
 		}
 	}
@@ -130,14 +131,14 @@ func (s situation) checkQuorum() error {
 	if members == nil || s.force {
 		return nil
 	}
-	if len(members[0].list) == 1 && len(s.members) == 1 { // there is no member to replace, and no other node
+	if len(members[0].List) == 1 && len(s.members) == 1 { // there is no member to replace, and no other node
 		return fmt.Errorf("%w (cluster %s: %s).\nTo roll it back to the backup and lose all later writes, add --force",
-			ErrHasQuorum, members[0].cluster, namesOf(members))
+			ErrHasQuorum, members[0].Cluster, namesOf(members))
 	}
 	const planAdvice = "If the other nodes have already been restored, run the --plan command that the first node printed."
 	advice := replaceAdvice(s.self)
 	switch last := s.local.last(); {
-	case last.fits(s.source, s.members) && last.clusterID() == members[0].cluster:
+	case last.fits(s.source, s.members) && last.clusterID() == members[0].Cluster:
 		advice = fmt.Sprintf("The cluster has already been restored from this backup. Restore any remaining nodes with --plan %s.\n%s",
 			last.plan, advice)
 	case !s.createsPlan: // the user has already specified a plan, so there is no need to suggest one
@@ -148,7 +149,7 @@ func (s situation) checkQuorum() error {
 	}
 	return fmt.Errorf("%w (cluster %s: %s), so it does not need a restore.\n%s\n"+
 		"To roll the whole cluster back to the backup and lose all later writes, add --force",
-		ErrHasQuorum, members[0].cluster, namesOf(members), advice)
+		ErrHasQuorum, members[0].Cluster, namesOf(members), advice)
 }
 
 // oldWithQuorum returns the responding members of an old cluster that has quorum, or nil.
@@ -164,7 +165,7 @@ func (s situation) oldWithQuorum() []sighting {
 // checkOutsiders refuses if a running member of the old cluster is not in the plan. No restore would stop that member, so it would keep
 // serving its old data.
 func (s situation) checkOutsiders() error {
-	outsiders := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.isAt(s.members.peerURLs()) })
+	outsiders := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.IsAt(s.members.peerURLs()) })
 	if len(outsiders) == 0 {
 		return nil
 	}
@@ -174,9 +175,9 @@ func (s situation) checkOutsiders() error {
 
 func (s situation) checkUnidentified() error {
 	for _, u := range s.running.unidentified {
-		if u.serving && !s.force {
+		if u.Serving && !s.force {
 			return fmt.Errorf("%w at %s: %w.\nThe member may belong to a cluster that has quorum. Specify --cacert, --cert and --key so that "+
-				"it can be identified. Alternatively, stop the member or add --force", ErrUnidentified, u.url, u.err)
+				"it can be identified. Alternatively, stop the member or add --force", ErrUnidentified, u.URL, u.Err)
 		}
 	}
 	return nil
@@ -199,16 +200,16 @@ func (s situation) notices() []notice {
 		notices = append(notices, noticef(noticeOtherCluster,
 			"A different cluster (%s) is running on %s. It matches neither the backup nor this plan. This can happen when a node "+
 				"starts without its data. If you have already restored another node, run the --plan command that it printed instead.",
-			members[0].cluster, namesOf(members)))
+			members[0].Cluster, namesOf(members)))
 	}
 	for _, u := range s.running.unidentified {
-		notices = append(notices, noticef(noticeUnidentified, "A server responded at %s, but could not be identified: %v.", u.url, u.err))
+		notices = append(notices, noticef(noticeUnidentified, "A server responded at %s, but could not be identified: %v.", u.URL, u.Err))
 	}
 	return append(notices, s.localNotices()...)
 }
 
 func (s situation) oldClusterNotices() []notice {
-	remaining := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.isAt(s.self.PeerURLs) })
+	remaining := slices.DeleteFunc(s.running.of(oldCluster), func(m sighting) bool { return m.IsAt(s.self.PeerURLs) })
 	switch {
 	case s.force && s.oldWithQuorum() != nil:
 		remain := "No other old members are responding."
@@ -233,8 +234,8 @@ func (s situation) localNotices() (notices []notice) {
 	// The revision of restored data that has never run is only the result of the bump.
 	unused := slices.ContainsFunc(s.local.jobs, func(j job) bool { return neverRan(j.plan, s.local.live) })
 	if own, found := s.running.at(s.self.PeerURLs); found && s.local.locked {
-		unused = own.neverHadQuorum()
-		revision = own.revision
+		unused = own.NeverHadQuorum()
+		revision = own.Revision
 		continues = own.lineage == oldCluster
 	}
 	switch {
@@ -278,7 +279,7 @@ func (s situation) isRestored() bool {
 	if len(s.local.Guards) > 0 || !s.local.holds(last.plan) && !s.local.WALMismatch { // checkRestoredWAL reports a mismatch
 		return false
 	}
-	members := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool { return m.cluster != last.clusterID() })
+	members := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool { return m.Cluster != last.clusterID() })
 	if s.force && hasQuorum(members) { // the user wants to roll the restored cluster back again
 		return false
 	}
@@ -286,6 +287,6 @@ func (s situation) isRestored() bool {
 		return neverRan(last.plan, s.local.live)
 	}
 	own, found := survey{members: members}.at(s.self.PeerURLs)
-	// A running member is unchanged if it has never had quorum (see listed.ClientURLs) or has not applied any writes.
-	return found && (len(own.self.ClientURLs) == 0 || own.revision == last.plan.revision)
+	// A running member is unchanged if it has never had quorum (see probe.Listed.ClientURLs) or has not applied any writes.
+	return found && (len(own.Self.ClientURLs) == 0 || own.Revision == last.plan.revision)
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -27,9 +28,12 @@ func newSituation(t *testing.T) situation {
 
 // see adds a running member that serves clients but has no quorum. Its member list is the plan's.
 func (s *situation) see(name string, l lineage) *sighting {
-	m := sighting{cluster: identity.ClusterID(l + 1), lineage: l, peerURL: "http://" + name + ":2380", clientURL: "http://" + name + ":2379"}
+	m := sighting{lineage: l}
+	m.Cluster = identity.ClusterID(l + 1)
+	m.PeerURL = "http://" + name + ":2380"
+	m.ClientURL = "http://" + name + ":2379"
 	for _, planned := range s.members {
-		m.list = append(m.list, listed{ID: uint64(planned.id(s.plan)), Name: planned.Name, PeerURLs: planned.PeerURLs})
+		m.List = append(m.List, probe.Listed{ID: uint64(planned.id(s.plan)), Name: planned.Name, PeerURLs: planned.PeerURLs})
 	}
 	s.running.members = append(s.running.members, m)
 	return &s.running.members[len(s.running.members)-1]
@@ -65,27 +69,29 @@ func TestRefusals(t *testing.T) {
 	}{
 		"nothing is running":          {arrange: func(*situation) {}},
 		"an old survivor":             {arrange: func(s *situation) { s.see("b", oldCluster) }},
-		"an old quorum":               {arrange: func(s *situation) { s.see("b", oldCluster).quorum = true }, want: ErrHasQuorum},
+		"an old quorum":               {arrange: func(s *situation) { s.see("b", oldCluster).Quorum = true }, want: ErrHasQuorum},
 		"two partitioned old members": {arrange: func(s *situation) { s.see("b", oldCluster); s.see("c", oldCluster) }},
 		"an old majority that cannot be queried": {
-			arrange: func(s *situation) { s.see("b", oldCluster).clientURL = ""; s.see("c", oldCluster).clientURL = "" },
+			arrange: func(s *situation) { s.see("b", oldCluster).ClientURL = ""; s.see("c", oldCluster).ClientURL = "" },
 			want:    ErrHasQuorum,
 		},
 		"an old outsider":      {arrange: func(s *situation) { s.see("d", oldCluster) }, want: ErrOutsider, forced: ErrOutsider},
-		"another cluster":      {arrange: func(s *situation) { s.see("d", otherCluster).quorum = true }},
-		"the plan's cluster":   {arrange: func(s *situation) { s.see("b", planCluster).revision = s.plan.revision + 9 }},
-		"an unknown peer port": {arrange: func(s *situation) { s.running.unidentified = []unidentified{{err: errSilent}} }},
+		"another cluster":      {arrange: func(s *situation) { s.see("d", otherCluster).Quorum = true }},
+		"the plan's cluster":   {arrange: func(s *situation) { s.see("b", planCluster).Revision = s.plan.revision + 9 }},
+		"an unknown peer port": {arrange: func(s *situation) { s.running.unidentified = []probe.Unidentified{{Err: probe.ErrSilent}} }},
 		"an unknown client port": {
-			arrange: func(s *situation) { s.running.unidentified = []unidentified{{err: errSilent, serving: true}} },
-			want:    ErrUnidentified,
+			arrange: func(s *situation) {
+				s.running.unidentified = []probe.Unidentified{{Err: probe.ErrSilent, Serving: true}}
+			},
+			want: ErrUnidentified,
 		},
 		"a member that has run": {
-			arrange: func(s *situation) { s.see("b", planCluster).list[0].ClientURLs = []string{"http://a:2379"} },
+			arrange: func(s *situation) { s.see("b", planCluster).List[0].ClientURLs = []string{"http://a:2379"} },
 			want:    ErrMemberLost,
 			forced:  ErrMemberLost,
 		},
 		"a member that was removed": {
-			arrange: func(s *situation) { s.see("b", planCluster).list[0].ID++ },
+			arrange: func(s *situation) { s.see("b", planCluster).List[0].ID++ },
 			want:    ErrMemberLost,
 			forced:  ErrMemberLost,
 		},
@@ -117,8 +123,8 @@ func TestPlanExceedsEveryRevisionSeen(t *testing.T) {
 		"earlier plan": func(s *situation) {
 			s.local.jobs = []job{{Job: datadir.Job{Kind: datadir.Restore}, plan: Plan{revision: high}}}
 		},
-		"old member":    func(s *situation) { s.see("b", oldCluster).revision = high },
-		"other cluster": func(s *situation) { s.see("b", otherCluster).revision = high },
+		"old member":    func(s *situation) { s.see("b", oldCluster).Revision = high },
+		"other cluster": func(s *situation) { s.see("b", otherCluster).Revision = high },
 	} {
 		s := newSituation(t)
 		arrange(&s)
@@ -146,13 +152,13 @@ func TestNotices(t *testing.T) {
 	}{
 		"the plan's cluster":  {arrange: func(s *situation) { s.see("b", planCluster) }},
 		"an old survivor":     {func(s *situation) { s.see("b", oldCluster) }, []noticeKind{noticeOldMembers}},
-		"a forced rollback":   {func(s *situation) { s.force = true; s.see("b", oldCluster).quorum = true }, []noticeKind{noticeForced}},
+		"a forced rollback":   {func(s *situation) { s.force = true; s.see("b", oldCluster).Quorum = true }, []noticeKind{noticeForced}},
 		"another cluster":     {func(s *situation) { s.see("a", otherCluster) }, []noticeKind{noticeOtherCluster}},
 		"same data as backup": {arrange: localRevision(100, true)},
 		"newer data":          {localRevision(101, true), []noticeKind{noticeNewerData}},
 		"a different history": {localRevision(101, false), []noticeKind{noticeOtherData}},
 		"newer data in a running member": {
-			func(s *situation) { s.local.locked = true; s.see("a", oldCluster).revision = 101 },
+			func(s *situation) { s.local.locked = true; s.see("a", oldCluster).Revision = 101 },
 			[]noticeKind{noticeNewerData},
 		},
 	} {

@@ -9,6 +9,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
@@ -64,19 +65,21 @@ func (op *operation) look(ctx context.Context, b backup, s *situation) error {
 	if err != nil {
 		return err
 	}
-	surveyor := surveyor{Credentials: op.Credentials}
-	surveyor.add(s.members.peerURLs(), nil)
-	surveyor.add(s.self.PeerURLs, op.Local.ClientURLs)
+	surveyor := &probe.Surveyor{Credentials: op.Credentials}
+	surveyor.Add(s.members.peerURLs(), nil)
+	surveyor.Add(s.self.PeerURLs, op.Local.ClientURLs)
 	for _, m := range slices.Concat(b.source.Members, op.local.live.Members) {
-		surveyor.add(m.PeerURLs, clientURLs[m.ID])
+		surveyor.Add(m.PeerURLs, clientURLs[m.ID])
 	}
 	var planned identity.ClusterID
 	if !s.plan.IsZero() {
 		planned = s.members.clusterID(s.plan)
 	}
-	if s.running, err = surveyor.run(ctx, planned); err != nil {
+	found, err := surveyor.Run(ctx, planned)
+	if err != nil {
 		return err
 	}
+	s.running = newSurvey(found)
 	if err := s.running.classify(ctx, b, planned, op.local.earlierClusters()); err != nil {
 		return err
 	}

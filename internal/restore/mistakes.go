@@ -55,8 +55,8 @@ func (s situation) otherOwner() string {
 // plan. Such a member is ahead of the backup, in a cluster that is recorded neither in the backup nor on this node.
 func (s situation) checkSamePlan() error {
 	others := slices.DeleteFunc(slices.Clone(s.running.members), func(m sighting) bool {
-		return m.isAt(s.self.PeerURLs) || !m.isAt(s.members.peerURLs()) || m.revision > 0 && m.revision <= s.source.RestorePoint ||
-			m.sharesMember(s.source) || slices.Contains(s.local.earlierClusters(), m.cluster) ||
+		return m.IsAt(s.self.PeerURLs) || !m.IsAt(s.members.peerURLs()) || m.Revision > 0 && m.Revision <= s.source.RestorePoint ||
+			m.sharesMember(s.source) || slices.Contains(s.local.earlierClusters(), m.Cluster) ||
 			slices.ContainsFunc(s.local.jobs, func(j job) bool { return m.sharesMember(j.kept) })
 	})
 	if len(others) == 0 {
@@ -64,7 +64,7 @@ func (s situation) checkSamePlan() error {
 	}
 	return fmt.Errorf("%w: this node was restored into cluster %s, but cluster %s is running on %s. Run the restore with the same "+
 		"--plan value as on the other nodes. To replace cluster %[3]s instead, stop it and run this command again",
-		ErrOtherPlan, s.local.last().clusterID(), others[0].cluster, namesOf(byCluster(others)[0]))
+		ErrOtherPlan, s.local.last().clusterID(), others[0].Cluster, namesOf(byCluster(others)[0]))
 }
 
 // withoutUnusedRestores returns the situation without the restores that never had quorum. No client has seen their revisions, so a node
@@ -87,7 +87,7 @@ func (s situation) withoutUnusedRestores() situation {
 			s.local.live.RestorePoint = 0
 		}
 	}
-	s.running.members = slices.DeleteFunc(slices.Clone(s.running.members), sighting.neverHadQuorum)
+	s.running.members = slices.DeleteFunc(slices.Clone(s.running.members), sighting.NeverHadQuorum)
 	return s
 }
 
@@ -96,8 +96,8 @@ func (s situation) isUnused(j job, all []job) bool {
 	if j.isRestore() && j.Phase == datadir.Staged {
 		return true
 	}
-	if own, found := s.running.at(s.self.PeerURLs); found && own.cluster == j.clusterID() {
-		return own.neverHadQuorum()
+	if own, found := s.running.at(s.self.PeerURLs); found && own.Cluster == j.clusterID() {
+		return own.NeverHadQuorum()
 	}
 	if createdBy(j.plan, s.local.live) {
 		return neverRan(j.plan, s.local.live)

@@ -39,9 +39,9 @@ func TestOtherPlanOnOtherMembers(t *testing.T) {
 		arrange func(s *situation, m *sighting)
 		want    error
 	}{
-		"another plan":         {arrange: func(_ *situation, m *sighting) { m.revision = 4000 }, want: ErrOtherPlan},
-		"the same plan":        {arrange: func(s *situation, m *sighting) { m.cluster = s.members.clusterID(s.plan) }},
-		"a wiped member":       {arrange: func(_ *situation, m *sighting) { m.revision = 1 }},
+		"another plan":         {arrange: func(_ *situation, m *sighting) { m.Revision = 4000 }, want: ErrOtherPlan},
+		"the same plan":        {arrange: func(s *situation, m *sighting) { m.Cluster = s.members.clusterID(s.plan) }},
+		"a wiped member":       {arrange: func(_ *situation, m *sighting) { m.Revision = 1 }},
 		"the backup's cluster": {arrange: func(s *situation, _ *sighting) { s.source.Members = s.database(0).Members }},
 		"the replaced cluster": {arrange: func(s *situation, _ *sighting) { s.local.jobs[0].kept = s.database(0) }},
 	} {
@@ -70,7 +70,7 @@ func TestQuorumRefusalSuggestsThePlan(t *testing.T) {
 	for _, isBackupCluster := range []bool{false, true} {
 		s := newSituation(t)
 		s.createsPlan = true
-		s.see("b", oldCluster).quorum = true
+		s.see("b", oldCluster).Quorum = true
 		if isBackupCluster {
 			s.source.Members = s.database(0).Members
 		}

@@ -33,7 +33,7 @@ const (
 	noticeNoWrites     noticeKind = "no writes"
 	noticeNoOldData    noticeKind = "no old data"
 	noticeGuards       noticeKind = "guards"
-	noticeReplay       noticeKind = "replay"
+	noticeReuse        noticeKind = "reuse"
 	noticeEveryNode    noticeKind = "every node"
 )
 

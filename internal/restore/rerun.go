@@ -9,6 +9,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -114,12 +115,12 @@ func (op *operation) showCompleted(ctx context.Context, outcome string) {
 	op.linef("Plan %s has already been completed on this node. %s", op.Plan, outcome)
 	revision := op.local.live.RestorePoint
 	if j, found := op.local.jobWith(op.Plan); found && op.local.locked {
-		surveyor := surveyor{Credentials: op.Credentials}
+		surveyor := &probe.Surveyor{Credentials: op.Credentials}
 		if i := j.members.index(j.Meta[metaName]); i >= 0 {
-			surveyor.add(j.members[i].PeerURLs, nil)
+			surveyor.Add(j.members[i].PeerURLs, nil)
 		}
-		for _, m := range surveyor.readCluster(ctx, surveyor.identify(ctx, surveyor.addresses), j.clusterID()).members {
-			revision = m.revision
+		for _, m := range newSurvey(surveyor.Identify(ctx)).readCluster(ctx, surveyor, j.clusterID()).members {
+			revision = m.Revision
 		}
 	}
 	switch writes := revision - op.Plan.revision; {

@@ -20,6 +20,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -45,7 +46,7 @@ type Options struct {
 	DryRun bool
 
 	Local       node.Member
-	Credentials Credentials
+	Credentials probe.Credentials
 	Worker      offline.Worker
 	// Etcdutl finds the binary that restores the backup. It is not called for a completed plan.
 	Etcdutl func(ctx context.Context) (Etcdutl, error)
@@ -257,7 +258,7 @@ func (op *operation) restoreFrom(ctx context.Context, b backup) error {
 		s.running = s.running.expecting(s.members.clusterID(s.plan))
 	}
 	op.showPlan(b, s)
-	op.warnings(slices.Concat(notices, s.notices(), s.replayNotices()))
+	op.warnings(slices.Concat(notices, s.notices(), s.reuseNotices()))
 	op.linef("")
 	if err := s.refusal(); err != nil {
 		return err

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -118,26 +119,26 @@ func (op *operation) checkMemberLists(j job, cluster survey) error {
 	for _, running := range cluster.members {
 		var missing, unexpected []string
 		for _, m := range j.members {
-			if !slices.ContainsFunc(running.list, func(entry listed) bool { return entry.ID == uint64(m.id(j.plan)) }) {
+			if !slices.ContainsFunc(running.List, func(entry probe.Listed) bool { return entry.ID == uint64(m.id(j.plan)) }) {
 				missing = append(missing, m.Name)
 			}
 		}
-		for _, entry := range running.list {
+		for _, entry := range running.List {
 			if !slices.ContainsFunc(j.members, func(m Member) bool { return entry.ID == uint64(m.id(j.plan)) }) {
 				unexpected = append(unexpected, strings.Join(entry.PeerURLs, ","))
 			}
 		}
 		switch {
-		case len(running.list) == 0 && running.quorum:
-			return fmt.Errorf("%s did not return its member list", running.name())
-		case len(running.list) == 0: // it has not loaded its data yet
+		case len(running.List) == 0 && running.Quorum:
+			return fmt.Errorf("%s did not return its member list", running.Name())
+		case len(running.List) == 0: // it has not loaded its data yet
 		case len(missing) > 0:
 			return fmt.Errorf("%w: the member list of %s lacks %s. Unless you have removed members yourself, check `%s` for "+
 				"--force-new-cluster and remove that setting. Then run --undo on every restored node, and restore again without --plan",
-				ErrNotAsPlanned, running.name(), list(missing), op.logCommand())
+				ErrNotAsPlanned, running.Name(), list(missing), op.logCommand())
 		case len(unexpected) > 0:
 			return fmt.Errorf("%w: the member list of %s also contains %s. Run `etcdctl member list`, and remove any member that you have "+
-				"not added", ErrNotAsPlanned, running.name(), list(unexpected))
+				"not added", ErrNotAsPlanned, running.Name(), list(unexpected))
 		}
 	}
 	return nil
@@ -181,11 +182,11 @@ func (op *operation) verify(ctx context.Context, j job, backupFile string, clust
 			j.members.quorum()-len(cluster.members), strings.Join(absent.names(), ", "))
 		return nil
 	}
-	login := op.Credentials.loginFor(serving...)
-	if own, _ := cluster.at(j.self().PeerURLs); login != op.Credentials.Login && slices.Contains(op.Local.ClientURLs, own.clientURL) {
+	login := op.Credentials.LoginFor(serving...)
+	if own, _ := cluster.at(j.self().PeerURLs); login != op.Credentials.Login && slices.Contains(op.Local.ClientURLs, own.ClientURL) {
 		// Without TLS, only the URL in this host's own settings can be trusted with the password.
 		login = op.Credentials.Login
-		serving = []string{own.clientURL}
+		serving = []string{own.ClientURL}
 		absent = slices.DeleteFunc(slices.Clone(j.members), func(m Member) bool { return m.Name == j.self().Name })
 	}
 	if err := op.disarmInherited(ctx, j, serving[0], login); err != nil {
@@ -223,7 +224,7 @@ func (op *operation) disarmInherited(ctx context.Context, j job, clientURL strin
 	}
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
-	access := op.Credentials.access(clientURL, j.clusterID())
+	access := op.Credentials.Access(clientURL, j.clusterID())
 	access.Login = login
 	client, err := harness.DialContext(ctx, clientURL, access)
 	if err != nil {
@@ -249,14 +250,14 @@ func (op *operation) disarmInherited(ctx context.Context, j job, clientURL strin
 // members are running for that.
 func (op *operation) awaitCluster(ctx context.Context, j job) (cluster survey, err error) {
 	self := j.self()
-	surveyor := surveyor{Credentials: op.Credentials}
-	surveyor.add(j.members.peerURLs(), nil)
+	surveyor := &probe.Surveyor{Credentials: op.Credentials}
+	surveyor.Add(j.members.peerURLs(), nil)
 	var giveUp time.Time // when to stop waiting for other members
 	condition := await.Condition{Name: "the restored cluster", Interval: 500 * time.Millisecond, Timeout: startTimeout}
 	progress := func(message string) { op.linef("%s", message) }
 	err = await.Until(ctx, condition, node.WithProgress(condition.Name, progress, func(ctx context.Context) error {
-		all := surveyor.identify(ctx, surveyor.addresses)
-		cluster = surveyor.readCluster(ctx, all, j.clusterID())
+		all := newSurvey(surveyor.Identify(ctx))
+		cluster = all.readCluster(ctx, surveyor, j.clusterID())
 		own, found := cluster.at(self.PeerURLs)
 		if !found {
 			return op.whyNotRunning(ctx, j, all)
@@ -266,10 +267,10 @@ func (op *operation) awaitCluster(ctx context.Context, j job) (cluster survey, e
 		}
 		serving, _ := cluster.serving(j)
 		switch {
-		case len(cluster.members) >= j.members.quorum() && !own.quorum:
+		case len(cluster.members) >= j.members.quorum() && !own.Quorum:
 			return fmt.Errorf("%s is not serving clients, although enough members are running for quorum: %s. Check `%s`",
 				self.Name, namesOf(cluster.members), op.logCommand())
-		case (!own.quorum || len(serving) < len(cluster.members)) && time.Now().Before(giveUp):
+		case (!own.Quorum || len(serving) < len(cluster.members)) && time.Now().Before(giveUp):
 			return errors.New("other members may still be starting")
 		}
 		return nil
@@ -284,7 +285,7 @@ func (op *operation) whyNotRunning(ctx context.Context, j job, all survey) error
 	if other, found := all.at(self.PeerURLs); found {
 		return await.Permanent(fmt.Errorf("%w: %s belongs to cluster %s instead of %s, so etcd is not using the data in %s. "+
 			"Check `%s` for its data directory. Then run --undo, and restore into that directory",
-			ErrNotAsPlanned, other.name(), other.cluster, j.clusterID(), shell.Path(op.Local.DataDir), op.logCommand()))
+			ErrNotAsPlanned, other.Name(), other.Cluster, j.clusterID(), shell.Path(op.Local.DataDir), op.logCommand()))
 	}
 	if unit := op.Local.Unit; unit != nil {
 		if err := unit.CheckRunning(ctx); errors.Is(err, node.ErrUnitFailed) {
@@ -297,8 +298,8 @@ func (op *operation) whyNotRunning(ctx context.Context, j job, all survey) error
 // serving returns the client URLs of the members that have quorum, and the job's other members.
 func (s survey) serving(j job) (clientURLs []string, absent Members) {
 	for _, m := range j.members {
-		if running, found := s.at(m.PeerURLs); found && running.quorum {
-			clientURLs = append(clientURLs, running.clientURL)
+		if running, found := s.at(m.PeerURLs); found && running.Quorum {
+			clientURLs = append(clientURLs, running.ClientURL)
 		} else {
 			absent = append(absent, m)
 		}

@@ -1,14 +1,13 @@
 package restore
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
+	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
@@ -25,14 +24,32 @@ const (
 type survey struct {
 	members []sighting
 	// unidentified lists the servers that respond, but not with their IDs.
-	unidentified []unidentified
+	unidentified []probe.Unidentified
 }
 
-// unidentified is a failed attempt to identify the server at a URL.
-type unidentified struct {
-	url     string
-	err     error
-	serving bool // it responds at a client URL, so it may have quorum
+// sighting is a running member and its relation to the restore.
+type sighting struct {
+	probe.Sighting
+	lineage lineage // otherCluster until survey.classify or survey.expecting sets it
+}
+
+func newSurvey(found probe.Survey) survey {
+	s := survey{unidentified: found.Unidentified}
+	for _, m := range found.Members {
+		s.members = append(s.members, sighting{Sighting: m})
+	}
+	return s
+}
+
+// readCluster returns the members that belong to one cluster, and finds out whether they have quorum.
+func (s survey) readCluster(ctx context.Context, surveyor *probe.Surveyor, cluster identity.ClusterID) survey {
+	found := survey{members: s.expecting(cluster).of(planCluster)}
+	var members []*probe.Sighting
+	for i := range found.members {
+		members = append(members, &found.members[i].Sighting)
+	}
+	surveyor.Read(ctx, members)
+	return found
 }
 
 // of returns the members that have the given lineage.
@@ -42,7 +59,7 @@ func (s survey) of(l lineage) []sighting {
 
 // at returns the member that has one of the peer URLs.
 func (s survey) at(peerURLs []string) (sighting, bool) {
-	if i := slices.IndexFunc(s.members, func(m sighting) bool { return m.isAt(peerURLs) }); i >= 0 {
+	if i := slices.IndexFunc(s.members, func(m sighting) bool { return m.IsAt(peerURLs) }); i >= 0 {
 		return s.members[i], true
 	}
 	return sighting{}, false
@@ -52,139 +69,19 @@ func (s survey) at(peerURLs []string) (sighting, bool) {
 func (s survey) expecting(cluster identity.ClusterID) survey {
 	s.members = slices.Clone(s.members)
 	for i, m := range s.members {
-		if m.cluster == cluster {
+		if m.Cluster == cluster {
 			s.members[i].lineage = planCluster
 		}
 	}
 	return s
 }
 
-// surveyor finds the running members. It only reads from them.
-type surveyor struct {
-	Credentials
-	// addresses maps each peer URL at which a member is expected to the client URLs that the member is known to have.
-	addresses map[string][]string
-}
-
-// add records that a member is expected at the peer URLs.
-func (s *surveyor) add(peerURLs, clientURLs []string) {
-	if s.addresses == nil {
-		s.addresses = map[string][]string{}
+// sharesMember reports whether the member's cluster has a member ID in common with a database.
+func (s sighting) sharesMember(database recovery.Source) bool {
+	inDatabase := func(entry probe.Listed) bool {
+		return slices.Contains(database.MemberIDs(), identity.MemberID(entry.ID))
 	}
-	for _, peerURL := range peerURLs {
-		s.addresses[peerURL] = append(s.addresses[peerURL], clientURLs...)
-	}
-}
-
-// identify asks every address for its IDs and its member list.
-func (s *surveyor) identify(ctx context.Context, addresses map[string][]string) survey {
-	var found survey
-	var mu sync.Mutex
-	var wg sync.WaitGroup
-	for peerURL, clientURLs := range addresses {
-		wg.Go(func() {
-			member, failure := s.identifyOne(ctx, peerURL, clientURLs)
-			mu.Lock()
-			defer mu.Unlock()
-			if failure.err == nil {
-				found.addMember(member)
-			} else if !errors.Is(failure.err, errSilent) {
-				found.unidentified = append(found.unidentified, failure)
-			}
-		})
-	}
-	wg.Wait()
-	return found
-}
-
-// identifyOne identifies the member at a peer URL. If the server rejects the request, which may be because peers have their own CA, it
-// tries the client URLs. The sighting is valid only if the second result's err is nil. That err is errSilent if nothing responds.
-func (s *surveyor) identifyOne(ctx context.Context, peerURL string, clientURLs []string) (sighting, unidentified) {
-	member, err := s.probePeer(ctx, peerURL)
-	failure := unidentified{url: peerURL, err: err}
-	if err == nil || errors.Is(err, errSilent) {
-		return member, failure
-	}
-	for _, clientURL := range clientURLs {
-		member, err := s.probeClient(ctx, clientURL)
-		if err == nil {
-			return member, unidentified{}
-		}
-		if !errors.Is(err, errSilent) {
-			failure = unidentified{url: clientURL, err: err, serving: true}
-		}
-	}
-	return sighting{}, failure
-}
-
-// addMember adds a member, unless it has already responded at another URL.
-func (s *survey) addMember(m sighting) {
-	same := func(other sighting) bool {
-		return m.self.ID != 0 && other.self.ID == m.self.ID && other.cluster == m.cluster
-	}
-	if !slices.ContainsFunc(s.members, same) {
-		s.members = append(s.members, m)
-	}
-}
-
-// run identifies the members at the expected addresses and in those members' lists, and reads their state. It does not read the state of
-// members whose cluster ID is skip, which is 0 to read all of them.
-func (s *surveyor) run(ctx context.Context, skip identity.ClusterID) (survey, error) {
-	found := s.identify(ctx, s.addresses)
-	added := map[string][]string{} // members that joined after the backup
-	for _, m := range found.members {
-		for _, entry := range m.list {
-			for _, peerURL := range entry.PeerURLs {
-				if _, known := s.addresses[peerURL]; !known {
-					added[peerURL] = entry.ClientURLs
-				}
-			}
-		}
-	}
-	more := s.identify(ctx, added)
-	for _, m := range more.members {
-		found.addMember(m)
-	}
-	found.unidentified = append(found.unidentified, more.unidentified...)
-	var wg sync.WaitGroup
-	for i := range found.members {
-		m := &found.members[i]
-		wg.Go(func() {
-			if m.cluster == skip {
-				return
-			}
-			s.readData(ctx, m, s.clientURLs(*m))
-			if m.revision == 0 && m.peerURL != "" {
-				m.revision = s.peerRevision(ctx, m.peerURL)
-			}
-		})
-	}
-	wg.Wait()
-	slices.SortFunc(found.members, func(a, b sighting) int { return cmp.Compare(a.name(), b.name()) })
-	slices.SortFunc(found.unidentified, func(a, b unidentified) int { return cmp.Compare(a.url, b.url) })
-	return found, context.Cause(ctx)
-}
-
-// readCluster returns the identified members that belong to one cluster, and finds out whether they have quorum.
-func (s *surveyor) readCluster(ctx context.Context, all survey, cluster identity.ClusterID) survey {
-	found := survey{members: all.expecting(cluster).of(planCluster)}
-	var wg sync.WaitGroup
-	for i, m := range found.members {
-		wg.Go(func() { s.readData(ctx, &found.members[i], s.clientURLs(m)) })
-	}
-	wg.Wait()
-	return found
-}
-
-// clientURLs returns the URLs at which a member may serve clients. A member that has published none has never had quorum, and serves none.
-func (s *surveyor) clientURLs(m sighting) []string {
-	switch {
-	case m.clientURL != "":
-		return []string{m.clientURL}
-	case m.self.ID == 0: // it does not list the peer URL at which it responded
-		return s.addresses[m.peerURL]
-	}
-	return m.self.ClientURLs
+	return inDatabase(s.Self) || slices.ContainsFunc(s.List, inDatabase)
 }
 
 // classify sets the lineage of every member. earlier lists the clusters that earlier restores on this node created.
@@ -192,14 +89,14 @@ func (s *survey) classify(ctx context.Context, b backup, planned identity.Cluste
 	for i := range s.members {
 		m := &s.members[i]
 		switch {
-		case m.cluster == planned:
+		case m.Cluster == planned:
 			m.lineage = planCluster
-		case slices.Contains(earlier, m.cluster):
+		case slices.Contains(earlier, m.Cluster):
 			m.lineage = oldCluster
 		default:
 			descends, err := m.descendsFrom(ctx, b)
 			if err != nil {
-				return fmt.Errorf("compare %s with the backup: %w", m.name(), err)
+				return fmt.Errorf("compare %s with the backup: %w", m.Name(), err)
 			}
 			if descends {
 				m.lineage = oldCluster
@@ -214,12 +111,12 @@ func (s *survey) classify(ctx context.Context, b backup, planned identity.Cluste
 // IDs are not enough to tell. They depend only on the peer URLs and the token, so a node that starts on an empty data directory with its
 // original flags, as kubeadm's first node does, gets the old IDs again. Only its data shows the difference.
 func (s sighting) descendsFrom(ctx context.Context, b backup) (bool, error) {
-	if s.quorum && s.revision > 0 && s.revision < b.source.RestorePoint {
+	if s.Quorum && s.Revision > 0 && s.Revision < b.source.RestorePoint {
 		return false, nil
 	}
 	// A key that has not changed since the restore point must be in the backup, provided that the member has reached that point.
-	unchanged := slices.DeleteFunc(slices.Clone(s.sample), func(put offline.Put) bool { return put.Revision > b.source.RestorePoint })
-	if len(unchanged) > 0 && s.revision >= b.source.RestorePoint {
+	unchanged := slices.DeleteFunc(slices.Clone(s.Sample), func(put offline.Put) bool { return put.Revision > b.source.RestorePoint })
+	if len(unchanged) > 0 && s.Revision >= b.source.RestorePoint {
 		return offline.Contains(ctx, b.worker, b.source.Path, unchanged)
 	}
 	return s.sharesMember(b.source), nil
@@ -231,12 +128,12 @@ func hasQuorum(members []sighting) bool {
 	var voters, responding int
 	asked := false
 	for _, m := range members {
-		if m.quorum {
+		if m.Quorum {
 			return true
 		}
-		asked = asked || m.clientURL != ""
-		voters = max(voters, len(slices.DeleteFunc(slices.Clone(m.list), func(entry listed) bool { return entry.Learner })))
-		if !m.self.Learner {
+		asked = asked || m.ClientURL != ""
+		voters = max(voters, len(slices.DeleteFunc(slices.Clone(m.List), func(entry probe.Listed) bool { return entry.Learner })))
+		if !m.Self.Learner {
 			responding++
 		}
 	}
@@ -246,7 +143,7 @@ func hasQuorum(members []sighting) bool {
 // byCluster groups members by their cluster ID, in the order of their first appearance.
 func byCluster(members []sighting) (clusters [][]sighting) {
 	for _, m := range members {
-		if i := slices.IndexFunc(clusters, func(c []sighting) bool { return c[0].cluster == m.cluster }); i >= 0 {
+		if i := slices.IndexFunc(clusters, func(c []sighting) bool { return c[0].Cluster == m.Cluster }); i >= 0 {
 			clusters[i] = append(clusters[i], m)
 		} else {
 			clusters = append(clusters, []sighting{m})
@@ -258,7 +155,7 @@ func byCluster(members []sighting) (clusters [][]sighting) {
 func namesOf(members []sighting) string {
 	var names []string
 	for _, m := range members {
-		names = append(names, m.name())
+		names = append(names, m.Name())
 	}
 	return list(names)
 }

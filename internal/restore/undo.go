@@ -11,6 +11,7 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -122,9 +123,10 @@ func (op *operation) undoUnfinished(ctx context.Context, j job) error {
 
 // showUndo prints what the undo will do, including the writes that it rolls back.
 func (op *operation) showUndo(ctx context.Context, j job) error {
-	surveyor := surveyor{Credentials: op.Credentials}
-	surveyor.add(j.members.peerURLs(), nil)
-	running, err := surveyor.run(ctx, 0)
+	surveyor := &probe.Surveyor{Credentials: op.Credentials}
+	surveyor.Add(j.members.peerURLs(), nil)
+	found, err := surveyor.Run(ctx, 0)
+	running := newSurvey(found)
 	if err != nil {
 		return err
 	}
@@ -146,7 +148,7 @@ func undoNotices(j job, local localData, running survey) (notices []notice) {
 		revision = local.live.RestorePoint
 	}
 	for _, m := range running.expecting(j.clusterID()).of(planCluster) {
-		revision = max(revision, m.revision)
+		revision = max(revision, m.Revision)
 	}
 	switch writes := revision - j.plan.revision; {
 	case writes > 0:

@@ -57,7 +57,7 @@ func (u usedPlans) remove(j datadir.Job) {
 // read returns the recorded plans, by the paths of their files.
 func (u usedPlans) read() map[string]Plan {
 	plans := map[string]Plan{}
-	entries, _ := os.ReadDir(u.dir) // without a record, replayNotices warns
+	entries, _ := os.ReadDir(u.dir) // without a record, reuseNotices warns
 	for _, entry := range entries {
 		text, _, _ := strings.Cut(entry.Name(), ".")
 		if plan, err := ParsePlan(text); err == nil {
@@ -67,17 +67,17 @@ func (u usedPlans) read() map[string]Plan {
 	return plans
 }
 
-// mayBeReplay reports whether neither this node's data nor a running member shows that the plan is being used here for the first time.
-func (s situation) mayBeReplay() bool {
+// mayBeReuse reports whether neither this node's data nor a running member shows that the plan is being used here for the first time.
+func (s situation) mayBeReuse() bool {
 	_, inJournal := s.local.jobWith(s.plan)
-	hasWitness := slices.ContainsFunc(s.running.of(planCluster), func(m sighting) bool { return !m.neverHadQuorum() }) // see checkRejoin
+	hasWitness := slices.ContainsFunc(s.running.of(planCluster), func(m sighting) bool { return !m.NeverHadQuorum() }) // see checkRejoin
 	return !s.createsPlan && s.self.Name != "" && !inJournal && !hasWitness && !neverRan(s.plan, s.local.live)
 }
 
-// checkReplay refuses a plan that has been applied to this data directory, if its data has since been lost together with the journal.
-func (s situation) checkReplay() error {
+// checkReuse refuses a plan that has been applied to this data directory, if its data has since been lost together with the journal.
+func (s situation) checkReuse() error {
 	path := s.used.path(s.job().Job)
-	if _, used := s.usedBefore[path]; !used || !s.mayBeReplay() {
+	if _, used := s.usedBefore[path]; !used || !s.mayBeReuse() {
 		return nil
 	}
 	return fmt.Errorf("%w\nIf you are certain that the restored cluster has never been started, remove %s and run the command again",
@@ -112,12 +112,12 @@ func (s situation) checkSuperseded() error {
 		"To restore again, create a new plan by running the command without --plan", ErrSuperseded, latest)
 }
 
-// replayNotices warns if an empty node cannot find out whether the plan has been used before.
-func (s situation) replayNotices() []notice {
-	if !s.mayBeReplay() || s.local.locked || s.local.live.RestorePoint > 1 {
+// reuseNotices warns if an empty node cannot find out whether the plan has been used before.
+func (s situation) reuseNotices() []notice {
+	if !s.mayBeReuse() || s.local.locked || s.local.live.RestorePoint > 1 {
 		return nil
 	}
-	return []notice{noticef(noticeReplay,
+	return []notice{noticef(noticeReuse,
 		"This node has no data, and no running member can tell whether this plan has been used before. Continue only if the plan's "+
 			"cluster has never run with this member. Otherwise, its members could serve different values, so create a new plan by "+
 			"running the command without --plan, and use it on every node.")}

@@ -36,12 +36,12 @@ func TestUsedPlanOnAnEmptyNode(t *testing.T) {
 		unknown bool
 	}{
 		"nothing is running":             {arrange: func(*situation) {}, unknown: true},
-		"a member that never had quorum": {arrange: func(s *situation) { s.see("b", planCluster).clientURL = "" }, unknown: true},
+		"a member that never had quorum": {arrange: func(s *situation) { s.see("b", planCluster).ClientURL = "" }, unknown: true},
 		"a member that has had quorum":   {arrange: func(s *situation) { s.see("b", planCluster) }},
 	} {
 		s := newSituation(t)
 		test.arrange(&s)
-		if warns := len(s.replayNotices()) > 0; warns != test.unknown || s.refusal() != nil {
+		if warns := len(s.reuseNotices()) > 0; warns != test.unknown || s.refusal() != nil {
 			t.Errorf("%s, without a record: got warning %t and %v, want warning %t", name, warns, s.refusal(), test.unknown)
 		}
 		s.used = usedPlans{dir: t.TempDir()}
