@@ -66,6 +66,8 @@ const (
 	EventLoadStopped        = artifacts.EventLoadStopped
 	EventStopping           = artifacts.EventStopping
 	EventAllDown            = artifacts.EventAllDown
+	EventReplaying          = artifacts.EventReplaying
+	EventReplayed           = artifacts.EventReplayed
 	EventPlanned            = artifacts.EventPlanned
 	EventHandedOver         = artifacts.EventHandedOver
 	EventStep               = artifacts.EventStep

@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -86,7 +87,7 @@ func (c *backupCheck) saveSnapshot(ctx context.Context, backup UserBackup) (err 
 	progress := c.showBytes("saved")
 	defer d.opts.Progress(nil)
 	// Save fails if the server stops sending. There is no overall timeout, because the user may have limited the transfer rate.
-	file := filepath.Join(c.fetchDir(), "backup.db")
+	file := cmp.Or(backup.SaveTo, filepath.Join(c.fetchDir(), "backup.db"))
 	if err := c.origin.Save(ctx, c.origin.From, file, fetch.WithProgress(progress)); err != nil {
 		return err
 	}

@@ -191,11 +191,14 @@ func (r Recovery) evidence(required verify.Required, ids verify.Identity) verify
 func (d *Drill) outageRestoreEvidence(r Recovery) verify.Evidence {
 	evidence := r.evidence(d.required, r.identityAfterOutage())
 	evidence.Outage = r.Outage.evidence()
+	mayKeepLaterWrites := d.policy.externalRecovery || d.spec.Route == recovery.RouteReplay
 	evidence.Demands = verify.Demands{
 		QuorumLoss:     true,
 		UnknownEntries: d.ledgerOrLast(r.Ledger).wasRunningDuring(r.Outage) && d.spec.Workload != Idle,
 		Unflushed:      r.Source.Kind == recovery.DBCopy && !slices.Contains(r.Down.Flushed, r.Source.Member),
-		LostWrites:     r.Source.Kind == recovery.SavedSnapshot && d.spec.Backup == Before && !d.policy.externalRecovery,
+		LostWrites:     r.Source.Kind == recovery.SavedSnapshot && d.spec.Backup == Before && !mayKeepLaterWrites,
+		NoLoss:         r.inWALs.all,
+		KeptThrough:    r.inWALs.revision,
 	}
 	return evidence
 }

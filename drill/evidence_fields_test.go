@@ -109,7 +109,7 @@ func otherFields() map[string]string {
 		"Use":           "Undone Breaches",
 		"MemberVersion": "Member Requested Unread",
 		"Canary":        "Key Revision",
-		"Demands":       "QuorumLoss UnknownEntries LostWrites Unflushed NoLoss",
+		"Demands":       "QuorumLoss UnknownEntries LostWrites Unflushed NoLoss KeptThrough",
 		"ExternalRecovery": "Program ExitCode People Members Size Missing Elsewhere Apart Leaderless Alarms Unreached Refused Ahead " +
 			"StillListed StillOld Unlinked WentOn CompactedTo ReadOnly Left Deleted Old Warnings Better Alone " +
 			"Restarted Misplaced Ignored Gone Other Removed ShutOut EndedAfter Signalled Discarded Copied OldServes " +

@@ -14,6 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -219,7 +220,9 @@ func (w *interruption) newRunbookRecovery(ctx context.Context, cluster interrupt
 		if d.spec.SeparateWAL {
 			h = userscript.WithWALDirs(h, func(member string) string { return filepath.Join(hostsDir, member, interrupt.WALDir) })
 		}
-		return h.Write(tempDir, w.finder.BinDir)
+		env, err := h.Write(tempDir, w.finder.BinDir)
+		// Each run starts from an earlier state of the disks, so the restore command must not remember the plans of later states.
+		return append(env, userdir.StateVariable+"="+filepath.Join(tempDir, "state")), err
 	}
 	return w.finder.RunbookRecovery(ctx, runbook)
 }

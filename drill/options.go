@@ -18,6 +18,8 @@ type Options struct {
 	Runtime harness.Runtime
 	// Worker is the command that reads and restores untrusted database files. See offline.Worker.
 	Worker offline.Worker
+	// Embedded is the path of a binary that calls linked.Main. recovery.RouteReplay needs it unless the members are local processes.
+	Embedded string
 	// EtcdArgs are additional etcd flags for every member of the original and the recovered cluster.
 	EtcdArgs []string
 	// Login holds the credentials of the drill's clients, if any. Authentication may be enabled later.

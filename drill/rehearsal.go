@@ -141,13 +141,22 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 	if rec.Ledger, err = r.workload.Stop(ctx); err != nil {
 		return err
 	}
+	replays := d.spec.Route == recovery.RouteReplay
+	if replays {
+		if rec.inWALs, err = d.expectedInWALs(ctx, rec.Outage); err != nil {
+			return err
+		}
+	}
 	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
 		return err
 	}
-	if d.spec.Source == recovery.DBCopy {
-		if rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage); err != nil {
-			return err
-		}
+	if replays {
+		err = d.replayWALs(ctx, rec)
+	} else if d.spec.Source == recovery.DBCopy {
+		rec.Source, err = d.CopyDB(ctx, rec.Down, rec.Outage)
+	}
+	if err != nil {
+		return err
 	}
 	newPlan := d.Plan
 	if d.spec.RouteOrDefault() == recovery.RouteSeed {
@@ -164,6 +173,7 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	rec.Plan.Warnings = append(rec.Plan.Warnings, rec.replayWarnings...)
 	if rec.Outage.Traits().Damages {
 		rec.Plan.Warnings = append(rec.Plan.Warnings, rec.Source.OtherWarnings()...)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
 // spec.Required declares a run's checks before it starts. This file adds what only the run can know: the subjects, and further waivers.
@@ -39,9 +40,6 @@ func forRecovery(required verify.Required, r Recovery) verify.Required {
 	return forMembers(required, r.Restored.Cluster)
 }
 
-// maxHashedBytes is the size above which fetch.Living.Hashes does not request a member's hash.
-const maxHashedBytes = 2 << 30
-
 // forRunningCluster returns the required checks with the voting members of the user's running cluster as subjects. A backup of a degraded
 // cluster can still pass, but a member that responded when the snapshot was saved must also return its hash.
 func forRunningCluster(required verify.Required, origin *external.Cluster, hashes []verify.MemberHash) verify.Required {
@@ -53,7 +51,7 @@ func forRunningCluster(required verify.Required, origin *external.Cluster, hashe
 			continue
 		case m.Fault != "":
 			required = required.WaiveFor(verify.MemberUnavailable, verify.CheckRunningCluster, name)
-		case m.DBBytes > maxHashedBytes:
+		case m.DBBytes > fetch.MaxHashedBytes:
 			required = required.WaiveFor(verify.TooLarge, verify.CheckRunningCluster, name)
 		}
 		names = append(names, name)

@@ -101,16 +101,7 @@ func (t *runbookTest) recoverCluster(ctx context.Context) error {
 		return err
 	}
 	if d.spec.Runbook == ByPeople {
-		solution := userscript.Solution{
-			Handover:  handover,
-			Outage:    outage.Outage,
-			Seed:      d.spec.Seed,
-			Source:    t.recovery.Source,
-			Databases: t.candidates,
-			Old:       outage.cluster.Layout(),
-			Places:    d.places(),
-		}
-		if err := solution.Write(string(d.folder), d.run.WorkDir()); err != nil {
+		if err := t.prepareGame(ctx, handover); err != nil {
 			return err
 		}
 	}

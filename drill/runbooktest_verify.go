@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -31,6 +32,7 @@ func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 func (t *runbookTest) verifyContinued(ctx context.Context) (verify.Verdict, error) {
 	rec := &t.recovery
 	rec.runbook.WentOn = true
+	rec.runbook.Warnings = slices.DeleteFunc(rec.runbook.Warnings, external.IsTokenWarning) // nothing was restored
 	rec.Plan.Route = recovery.RouteRestart
 	// New member IDs mean that the cluster was rebuilt around a survivor, as with --force-new-cluster.
 	if rec.Restored.Size() > 0 && len(collect.ContinuedIdentity(rec.Outage.cluster, rec.Restored.Cluster).PlannedMembers) > 0 {

@@ -11,6 +11,7 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gbytes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/replay"
@@ -33,6 +34,9 @@ var _ = Describe("replay", Label("cli", "etcd"), func() {
 		inspection := a.call("inspect", a.dataDir)
 		inspection.expectExit(ctx, 1)
 		Expect(string(inspection.Out.Contents())).To(ContainSubstring("etcd-drill replay"))
+		for _, dir := range []string{a.dataDir, filepath.Join(a.dataDir, "member/wal")} {
+			Eventually(ctx, a.call("inspect", backup, dir).Out).Should(gbytes.Say(`has 2 write requests that \S+backup.db lacks`))
+		}
 
 		By("replaying a minority, and the WAL alone")
 		Expect(a.replay(ctx, 0, backup, a.dataDir).Complete).To(BeFalse())

@@ -51,11 +51,12 @@ func newDamageLogFault() destructiveFault {
 func newCorruptingFault(name, past, path string, corrupt corruptFunc) destructiveFault {
 	return destructiveFault{
 		traits: Traits{
-			Name:     name,
-			Past:     past,
-			Destroys: true,
-			Damages:  true,
-			ByHand:   "pkill -KILL -x etcd",
+			Name:      name,
+			Past:      past,
+			Destroys:  true,
+			Damages:   true,
+			SparesWAL: path != walPath,
+			ByHand:    "pkill -KILL -x etcd",
 		},
 		destroy: func(ctx context.Context, v Victim) error { return corruptFile(ctx, v, path, corrupt) },
 	}

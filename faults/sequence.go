@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
@@ -16,8 +17,10 @@ type sequence []Injury
 func (s sequence) Traits() Traits {
 	combined := s[len(s)-1].Traits()
 	var names, effects, commands []string
+	destroysWAL := false
 	for _, injury := range s {
 		traits := injury.Traits()
+		destroysWAL = destroysWAL || traits.Destroys && !traits.SparesWAL
 		names = append(names, traits.Name)
 		effects = append(effects, traits.Past)
 		commands = append(commands, traits.ByHand)
@@ -27,6 +30,7 @@ func (s sequence) Traits() Traits {
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
 		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork
 	}
+	combined.SparesWAL = combined.Destroys && !destroysWAL
 	combined.Name = strings.Join(names, ",")
 	combined.Past = strings.Join(effects, ", then ")
 	combined.ByHand = strings.Join(commands, "; ")
@@ -48,9 +52,12 @@ func (s sequence) Took(ctx context.Context, v Victim) error {
 	if err := s[0].Took(ctx, v); err != nil {
 		return err
 	}
-	for _, injury := range s[1:] {
-		if err := injury.Hit(ctx, v); err != nil {
-			return err
+	for i, injury := range s[1:] {
+		_, onlyKills := injury.(destructiveFault) // its Took destroys the data, which also works after a power loss, for example
+		if !onlyKills || s[i].Traits().ComesBack || !exitsWithin(ctx, v, time.Second) {
+			if err := injury.Hit(ctx, v); err != nil {
+				return err
+			}
 		}
 		if err := injury.Took(ctx, v); err != nil {
 			return err

@@ -13,6 +13,8 @@ type Traits struct {
 	Destroys bool
 	// Damages reports whether the victims are left with corrupt files.
 	Damages bool
+	// SparesWAL reports whether a fault that destroys data leaves the victims' write-ahead logs intact.
+	SparesWAL bool
 	// Flushes reports whether the victims write all applied entries to their databases before they exit.
 	Flushes bool
 	// ComesBack reports whether the victims keep running and rejoin the cluster as soon as the fault is healed.

@@ -15,11 +15,14 @@ const (
 	RouteReplace Route = "replace"
 	// RouteRestart restarts the members on their existing data.
 	RouteRestart Route = "restart"
+	// RouteReplay applies the surviving write-ahead logs to an earlier snapshot, and then restores every member from the result. Its plan
+	// is that of RouteRestore.
+	RouteReplay Route = "replay"
 )
 
 // Routes returns all recovery methods.
 func Routes() []Route {
-	return []Route{RouteRestore, RouteSeed, RouteForce, RouteReplace, RouteRestart}
+	return []Route{RouteRestore, RouteSeed, RouteForce, RouteReplace, RouteRestart, RouteReplay}
 }
 
 // Known reports whether r is one of Routes.
@@ -63,6 +66,12 @@ func (r Route) traits() routeTraits {
 			text:        "restore one member from the backup, then add the others",
 			needsBackup: true,
 			loses:       "every write after the restore point",
+		}
+	case RouteReplay:
+		return routeTraits{
+			text:        "apply the surviving WALs to an earlier snapshot, then restore every member from the result",
+			needsBackup: true,
+			loses:       "nothing if the WALs of a majority survive, and otherwise the writes that no surviving WAL marks as committed",
 		}
 	case RouteForce:
 		return routeTraits{

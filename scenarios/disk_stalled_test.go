@@ -81,7 +81,7 @@ func rehearseWithStall(ctx SpecContext, s *stall, readyWithin time.Duration) (dr
 	}
 	spec := drill.Spec{Members: 3, Fault: "lose-power", Lose: "quorum", Keys: 300}
 	report, err := drill.Rehearse(ctx, withVersions(withDefaults(spec, seed())), opts)
-	Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v", s.at, err)
+	Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v\n%s", s.at, err, Explain(report.Verdict))
 	Expect(s.err).NotTo(HaveOccurred())
 	return report, err
 }

@@ -71,7 +71,7 @@ func openDrill(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drill.Dril
 // options returns the drill options for the run with this ID.
 func options(id string) drill.Options {
 	return drill.Options{
-		Runtime: suite.runtime, Worker: suite.worker(),
+		Runtime: suite.runtime, Worker: suite.worker(), Embedded: suite.worker().Path,
 		Folder: suite.drill(id), StateDir: suite.state(), RunID: id, Keep: drill.KeepFailed,
 	}
 }

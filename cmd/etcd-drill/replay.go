@@ -7,11 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 
 	"github.com/spf13/cobra"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -109,8 +109,6 @@ func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	return errors.Join(err, printResult(c.out, result, writeReplay))
 }
 
-var etcdVersionLine = regexp.MustCompile(`etcd Version: (\d+\.\d+\.\d+)`)
-
 // findEtcd returns the etcd and etcdutl that --etcd selects.
 func findEtcd(ctx context.Context, choice string) (replay.Etcd, error) {
 	etcdutl, err := findEtcdutl(ctx, choice)
@@ -125,10 +123,11 @@ func findEtcd(ctx context.Context, choice string) (replay.Etcd, error) {
 		return etcd, usage(fmt.Errorf("--etcd: %w. Specify a directory that contains etcd and etcdutl", err))
 	}
 	text, err := subprocess.Output(ctx, nil, etcd.Etcd, "--version")
-	match := etcdVersionLine.FindStringSubmatch(text)
-	if match == nil {
-		return etcd, errors.Join(fmt.Errorf("%s does not report an etcd version", shell.Path(etcd.Etcd)), err)
+	if err == nil {
+		etcd.Version, err = release.ParseVersion(text)
 	}
-	etcd.Version = match[1]
+	if err != nil {
+		return etcd, fmt.Errorf("read the version of %s: %w", shell.Path(etcd.Etcd), err)
+	}
 	return etcd, nil
 }

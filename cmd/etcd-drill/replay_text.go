@@ -35,6 +35,9 @@ func writeReplay(w io.Writer, r replayResult) error {
 	field("Complete", "%s", r.completeText())
 	if r.InDoubt > 0 {
 		advice := "left out. To apply them, add --include-uncommitted"
+		if r.File == "" {
+			advice = "left out. The most recent deletion may be among them. To list it, add --include-uncommitted"
+		}
 		if r.IncludesDoubtful {
 			advice = "applied as requested"
 		}

@@ -74,6 +74,7 @@ func Run(t testing.TB, spec drill.Spec) drill.Report {
 		RunID:    id,
 		Folder:   filepath.Join(t.ArtifactDir(), id),
 		StateDir: stateDir,
+		Embedded: linked.Etcd().Program,
 		Worker:   offline.Worker{Path: linked.Etcd().Program, Env: []string{workerEnv + "=1"}},
 	})
 	if result.SchemaVersion == 0 { // the drill did not start

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"strings"
 	"time"
 
 	"github.com/moby/moby/api/types/mount"
@@ -69,6 +70,28 @@ func (d *volume) Fetch(ctx context.Context, name string, w io.Writer) error {
 		return fmt.Errorf("fetch %s from disk %s: %w", name, d.name, err)
 	}
 	return nil
+}
+
+// List implements harness.Lister. The engine can list a directory only by sending all of it.
+func (d *volume) List(ctx context.Context) (names []string, err error) {
+	archive, err := d.site.runtime.readArchive(ctx, d.helper, dataDir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("list disk %s: %w", d.name, err)
+	}
+	defer archive.Close() //nolint:errcheck // read-only
+	for entries := tar.NewReader(archive); ; {
+		switch header, err := entries.Next(); {
+		case errors.Is(err, io.EOF):
+			return names, nil
+		case err != nil:
+			return nil, fmt.Errorf("list disk %s: %w", d.name, err)
+		case header.Typeflag == tar.TypeReg:
+			names = append(names, strings.TrimPrefix(header.Name, folder.DataName+"/"))
+		}
+	}
 }
 
 // Put uploads the file and its parent directories as a tar archive.

@@ -114,6 +114,7 @@ func (d *disk) do(ctx context.Context, op Operation, change func() syscall.Errno
 		d.changed.Wait()
 	}
 	if d.state == Fails {
+		d.affectedOps.Add(1)
 		return syscall.EIO
 	}
 	if d.recorder.wouldPassKillPoint(op) {

@@ -61,9 +61,9 @@ func (d *disk) delaySync() {
 	}
 }
 
-// countFailure counts errno as an affected operation if it is EIO or ENOSPC, and returns it.
+// countFailure counts errno as an affected operation if it is EIO or ENOSPC, and returns it. In the Fails state, do has counted it.
 func (f *file) countFailure(errno syscall.Errno) syscall.Errno {
-	if errno == syscall.EIO || errno == syscall.ENOSPC {
+	if (errno == syscall.EIO || errno == syscall.ENOSPC) && !f.disk.inState(Fails) {
 		f.disk.affectedOps.Add(1)
 	}
 	return errno

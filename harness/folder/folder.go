@@ -94,6 +94,20 @@ func (d *Disk) fetch(path string, w io.Writer) (err error) {
 	return err
 }
 
+// List implements harness.Lister.
+func (d *Disk) List(ctx context.Context) (names []string, err error) {
+	if _, err := os.Lstat(d.Data()); errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	err = Walk(ctx, d.Data(), func(name string, info fs.FileInfo) error {
+		if !info.IsDir() {
+			names = append(names, filepath.ToSlash(name))
+		}
+		return nil
+	})
+	return names, err
+}
+
 // Put copies a local file to path in the data directory; see Write.
 func (d *Disk) Put(_ context.Context, path, file string) error {
 	source, err := os.Open(file)

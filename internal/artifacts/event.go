@@ -35,6 +35,8 @@ const (
 	EventLoadStopped        EventName = "load-stopped"        // the ledger is closed
 	EventStopping           EventName = "stopping"            // survivors are being stopped
 	EventAllDown            EventName = "all-down"            // no member of the old cluster is running
+	EventReplaying          EventName = "replaying"           // the WALs are being applied to the backup
+	EventReplayed           EventName = "replayed"            // the result has replaced the backup, and was checked offline
 	EventPlanned            EventName = "planned"             // the recovery was planned but has not started
 	EventHandedOver         EventName = "handed-over"         // the user's runbook started
 	EventStep               EventName = "step"                // the runbook started a step; the text is its name

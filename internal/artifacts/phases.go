@@ -43,6 +43,7 @@ func recoveryParts() []Phase {
 		{name: report.PartFetch, from: EventSaving, to: EventFetched},
 		{name: report.PartCheck, from: EventFetched, to: EventChecked},
 		{name: report.PartStop, from: EventStopping, to: EventAllDown},
+		{name: report.PartReplay, from: EventReplaying, to: EventReplayed},
 		{name: report.PartRestore, from: EventPlanned, to: EventRestored},
 		{name: report.PartStart, from: EventRestored, to: EventStarted},
 		{name: report.PartElect, from: EventStarted, to: EventElected},

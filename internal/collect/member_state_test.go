@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"testing"
+	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -17,7 +18,20 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
+
+// awaitStorageVersion waits for the version that etcd sets some time after it has started to serve.
+func awaitStorageVersion(t *testing.T, c *clientv3.Client) {
+	t.Helper()
+	check(t, await.Until(t.Context(), await.Condition{Name: "the storage version", Timeout: time.Minute}, func(ctx context.Context) error {
+		status, err := c.Status(ctx, c.Endpoints()[0])
+		if err == nil && status.StorageVersion != "3.7.0" {
+			return fmt.Errorf("it is %s", status.StorageVersion)
+		}
+		return err
+	}))
+}
 
 func TestReadState(t *testing.T) {
 	ctx := t.Context()
@@ -27,6 +41,7 @@ func TestReadState(t *testing.T) {
 		t.Helper()
 		check(t, err)
 	}
+	awaitStorageVersion(t, c)
 	var want []ledger.Lease
 	for id := int64(40); id > 0; id-- { // more than leaseConcurrency, granted in descending order
 		must(pb.NewLeaseClient(c.ActiveConnection()).LeaseGrant(ctx, &pb.LeaseGrantRequest{ID: id, TTL: 600 + id}))

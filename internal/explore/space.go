@@ -60,7 +60,7 @@ func dimensions() []Dimension {
 		}},
 		{Name: "lose", Values: []string{"quorum", "quorum", "minority", "all", "leader"}},
 		{Name: "during", Values: append([]string{"", "", "", ""}, spec.Moments()...)},
-		{Name: "recovery", Values: []string{"snapshot", "snapshot-before", "db", "seed", "force-new-cluster", "replace", "restart"}},
+		{Name: "recovery", Values: []string{"snapshot", "snapshot-before", "replay", "db", "seed", "force-new-cluster", "replace", "restart"}},
 		{Name: "survivors", Values: []string{"", string(spec.Killed)}},
 		{Name: "history", Values: []string{
 			"", "", historyOfPromoting, historyWithLearner, historyOfReplacing, "users,promote,replace", "alarms,downgrade,restart",
@@ -81,6 +81,11 @@ func dimensions() []Dimension {
 		{Name: "compaction-batch-limit", Etcd: true, Values: []string{"", "", "100"}, since: "3.6"},
 		{Name: "watch-progress-notify-interval", Etcd: true, Values: []string{"", "200ms"}, since: "3.6"},
 	}
+}
+
+// IsDrawn reports whether a flag of the rehearse command is one that an Explorer draws.
+func IsDrawn(flag string) bool {
+	return flag == "etcd-flag" || slices.ContainsFunc(dimensions(), func(d Dimension) bool { return !d.Etcd && d.Name == flag })
 }
 
 // theme fixes several settings, by name. The other settings are drawn.
@@ -124,6 +129,9 @@ func (m Machine) unable(d Dimension, value string) error {
 	if d.Name == "fault" {
 		return spec.Spec{Fault: value, Lose: faults.All}.FaultTraits().Unable(m.Abilities)
 	}
+	if d.Name == "during" && value == string(spec.LeaderPartition) {
+		return m.Abilities.Cut
+	}
 	since := d.since
 	if d.Name == "history" && (spec.Spec{History: value}).HasEpisode(spec.EpisodeDowngrade) {
 		since = "3.6"
@@ -140,15 +148,19 @@ func flaws(s spec.Spec) (n int) {
 	fault := s.FaultTraits()
 	lost, _ := s.Lose.Size(s.Members) // the spec is valid
 	restarts := s.RouteOrDefault() == recovery.RouteRestart
+	replays := s.Route == recovery.RouteReplay
 	for _, flawed := range []bool{
-		// These faults test how the affected members resume, which only the restart method exercises.
-		(fault.FaultyDisks || fault.Answers) && !restarts,
+		// These faults test how the affected members resume, which only the restart method exercises. A replay also reads what a power loss
+		// has left.
+		(fault.FaultyDisks || fault.Answers) && !restarts && (!replays || s.Fault != "lose-power"),
+		// Only a replay reads the entries that a partitioned leader has left in its WAL.
+		s.During == spec.LeaderPartition && (!replays || s.Workload == spec.Idle || s.Fault != "kill" && s.Fault != "damage"),
 		// A disk that is slow or hangs has no effect without writes.
 		fault.FaultyDisks && fault.ComesBack && s.Workload == spec.Idle,
 		// The victim falls behind only after enough writes.
 		strings.HasPrefix(s.Fault, "lag") && (s.EtcdFlag("snapshot-count") == "" || s.Workers < 8),
-		// Corruption matters only when a database copy is restored. The database must span several pages, and one copy must stay intact.
-		fault.Damages && (s.Source != recovery.DBCopy || lost == s.Members || s.Keys < 1000 || s.Workload == spec.Heavy),
+		// Corruption matters only for a replay, or when an intact database copy is restored. The database must span several pages.
+		fault.Damages && (!replays && (s.Source != recovery.DBCopy || lost == s.Members) || s.Keys < 1000 || s.Workload == spec.Heavy),
 		// A restore's verdict requires a write in flight during the fault, and a single writer often has none.
 		s.Workers == 1 && s.RouteOrDefault().NeedsSource() && s.Workload != spec.Idle,
 		// Without later writes, the compaction leaves no history to compare with the ledger.

@@ -18,6 +18,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/wal"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
@@ -140,6 +141,13 @@ func (w *testWAL) snapshot(index, term uint64) *testWAL {
 func (w *testWAL) stop() string {
 	w.t.Helper()
 	check(w.t, w.log.Close())
+	// A process that another test is starting shares the locks until it has called exec.
+	for running := true; running; {
+		log, err := wal.Open(w.dir)
+		check(w.t, err)
+		running = log.Running
+		log.Close()
+	}
 	return w.dir
 }
 

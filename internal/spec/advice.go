@@ -27,7 +27,8 @@ func KubernetesAdvice(bump uint64, isRestored bool, revisionsAhead int64) []stri
 	if isRestored {
 		return []string{risk + ". Restart the API servers, then the controller managers, schedulers, kubelets and all other watch clients."}
 	}
-	return []string{fmt.Sprintf("%s. Pass --bump-revision %d --mark-compacted to etcdutl snapshot restore.", risk, recommended)}
+	return []string{fmt.Sprintf("%s. Use `etcd-drill restore`, which prevents this, or pass --bump-revision %d --mark-compacted to "+
+		"etcdutl snapshot restore.", risk, recommended)}
 }
 
 // NotRestored lists the old cluster's data that restoring the backup does not recover. members is the size of the restored cluster.

@@ -64,6 +64,13 @@ func RecoveryMethods() []RecoveryMethod {
 			Backup: Before,
 			Text:   "restore all members from an earlier snapshot",
 		},
+		{
+			Name:   "replay",
+			Route:  recovery.RouteReplay,
+			Source: recovery.SavedSnapshot,
+			Backup: Before,
+			Text:   recovery.RouteReplay.Text(),
+		},
 	}
 }
 

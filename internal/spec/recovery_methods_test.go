@@ -14,8 +14,8 @@ func TestPossibleRecoveryMethods(t *testing.T) {
 		lose  faults.Target
 		want  string
 	}{
-		"quorum killed":   {"kill", faults.Quorum, "restart snapshot-after db seed force-new-cluster snapshot-before"},
-		"all killed":      {"kill", faults.All, "restart db seed snapshot-before"},
+		"quorum killed":   {"kill", faults.Quorum, "restart snapshot-after db seed force-new-cluster snapshot-before replay"},
+		"all killed":      {"kill", faults.All, "restart db seed snapshot-before replay"},
 		"all wiped":       {"wipe", faults.All, "seed snapshot-before"},
 		"minority killed": {"kill", faults.Minority, "restart replace"},
 		"minority wiped":  {"wipe", faults.Minority, "replace"},

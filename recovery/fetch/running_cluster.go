@@ -193,8 +193,8 @@ type Said struct {
 	Fault string
 }
 
-// maxHashedBytes is the size of the largest database whose hash is requested, because a member delays writes while it computes a hash.
-const maxHashedBytes = 2 << 30
+// MaxHashedBytes is the size of the largest database whose hash is requested, because a member delays writes while it computes a hash.
+const MaxHashedBytes = 2 << 30
 
 // Hashes requests each member's HashKV at the revision, one member at a time. It skips learners and members with a Fault.
 func (l Living) Hashes(ctx context.Context, members []MemberStatus, revision int64) []Said {
@@ -204,7 +204,7 @@ func (l Living) Hashes(ctx context.Context, members []MemberStatus, revision int
 			continue
 		}
 		result := Said{Member: member}
-		if member.DBBytes > maxHashedBytes {
+		if member.DBBytes > MaxHashedBytes {
 			result.Fault = fmt.Sprintf("hashing its %d MiB database would delay writes", member.DBBytes>>20)
 		} else if err := l.hash(ctx, member, revision, &result); err != nil {
 			result.Fault = err.Error()

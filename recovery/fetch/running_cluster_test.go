@@ -75,7 +75,7 @@ func TestSurveySaveAndHashes(t *testing.T) {
 	if len(hashes) != 1 || hashes[0].Fault != "" || hashes[0].HashKV != contents.HashKV || hashes[0].From != contents.CompactRevision {
 		t.Errorf("got %+v, want hash %d from compaction revision %d", hashes, contents.HashKV, contents.CompactRevision)
 	}
-	best.DBBytes = maxHashedBytes + 1
+	best.DBBytes = MaxHashedBytes + 1
 	best.Cluster = 5
 	hashes = l.Hashes(ctx, []MemberStatus{best, {Learner: true}, {Fault: "mute"}}, 5)
 	if len(hashes) != 1 || !strings.Contains(hashes[0].Fault, "delay writes") {

@@ -75,8 +75,11 @@ func inSeparateClusters(a, b MemberStatus) bool {
 	bListsA := Listed(b.List, a.Member) != nil
 	if aListsB != bListsA {
 		// This also happens within one cluster while a membership change has reached only one of the two members. Treat them as
-		// separate clusters only if each considers itself the leader.
-		return a.Leader == a.Member && b.Leader == b.Member
+		// separate clusters only if the one that lacks the other is a leader that the other does not follow.
+		if aListsB {
+			a, b = b, a
+		}
+		return a.isLeader() && b.Leader != a.Member && (b.isLeader() || len(a.List) == 1)
 	}
 	return !aListsB
 }

@@ -1,0 +1,114 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"go.etcd.io/etcd/api/v3/version"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/replay"
+	"github.com/etcd-drill/etcd-drill/recovery"
+	"github.com/etcd-drill/etcd-drill/recovery/fetch"
+	"github.com/etcd-drill/etcd-drill/recovery/intake"
+	"github.com/etcd-drill/etcd-drill/recovery/offline"
+)
+
+// walContents is what the surviving WALs must contain. It follows from the fault, so it does not depend on what the replay finds.
+type walContents struct {
+	// all is set if a majority of the members have an intact WAL. Every acknowledged write is in one of those.
+	all bool
+	// revision is the highest revision that a survivor had applied before it was stopped gracefully, which syncs its commit index.
+	revision int64
+}
+
+// expectedInWALs returns what the WALs must contain. Call it before the survivors are stopped.
+func (d *Drill) expectedInWALs(ctx context.Context, outage *Outage) (walContents, error) {
+	traits := outage.Traits()
+	if !traits.Destroys || traits.SparesWAL || len(outage.Survivors) > outage.cluster.Size()/2 {
+		return walContents{all: true}, nil
+	}
+	if d.spec.Survivors == Killed {
+		return walContents{}, nil
+	}
+	best, err := d.BestSurvivor(ctx, outage)
+	if err != nil {
+		return walContents{}, err
+	}
+	revision, err := best.Revision(ctx)
+	return walContents{revision: revision}, err
+}
+
+// replayWALs applies the WALs of the stopped members to the recovery's snapshot, and replaces that snapshot with the result. It reads no
+// member's database.
+func (d *Drill) replayWALs(ctx context.Context, rec *Recovery) (err error) {
+	if err := d.events.Emit(EventReplaying, "onto revision %d", rec.Source.RestorePoint); err != nil {
+		return err
+	}
+	dir := filepath.Join(d.run.WorkDir(), "replay")
+	o := replay.Options{
+		Paths:    []string{rec.Source.Path},
+		Output:   filepath.Join(filepath.Dir(d.folder.Backup()), "replayed.db"),
+		MaxBytes: intake.DefaultMaxBytes,
+		Worker:   d.opts.Worker,
+		Progress: func(string) {},
+	}
+	var names []string
+	for _, m := range rec.Down.Cluster.Members() {
+		found, err := fetch.WAL(ctx, m.Disk(), filepath.Join(dir, m.Name()))
+		if err != nil {
+			return fmt.Errorf("copy the WAL of %s: %w", m.Name(), err)
+		}
+		if found {
+			names = append(names, m.Name())
+			o.Paths = append(o.Paths, filepath.Join(dir, m.Name()))
+		}
+	}
+	if o.Etcd, err = d.replayingEtcd(ctx); err != nil {
+		return err
+	}
+	result, err := replay.Run(ctx, o)
+	if rec.inWALs.all && (errors.Is(err, replay.ErrCorrupt) || errors.Is(err, replay.ErrForeign)) { // a gap only means that etcd purged files
+		err = fmt.Errorf("%w: %w", ErrNotServing, err)
+	}
+	if err != nil {
+		return fmt.Errorf("replay: %w", err)
+	}
+	rec.inWALs.all = rec.inWALs.all || result.Complete
+	if err := errors.Join(os.Rename(o.Output, d.folder.Backup()), os.RemoveAll(dir)); err != nil {
+		return err
+	}
+	if rec.Source, err = offline.Check(ctx, d.opts.Worker, recovery.SavedSnapshot, d.folder.Backup()); err != nil {
+		return err
+	}
+	rec.replayWarnings = slices.Clone(result.Warnings)
+	if !result.Complete {
+		rec.replayWarnings = append(rec.replayWarnings, "the replay is not proved to be complete: "+result.Doubt)
+	}
+	return errors.Join(artifacts.WriteJSON(d.folder.Source(), rec.Source),
+		d.events.Emit(EventReplayed, "the WAL of %s, restore point %d", strings.Join(names, ", "), rec.Source.RestorePoint))
+}
+
+// replayingEtcd returns the etcd under test if it runs on this machine, and otherwise the embedded one.
+func (d *Drill) replayingEtcd(ctx context.Context) (replay.Etcd, error) {
+	if site, isLocal := d.site.(harness.Workplace); isLocal {
+		dir, err := site.Programs(ctx, d.spec.Etcd)
+		if err != nil {
+			return replay.Etcd{}, err
+		}
+		etcd := replay.Etcd{Etcd: filepath.Join(dir, "etcd"), Etcdutl: filepath.Join(dir, "etcdutl"), Version: d.originalEtcd.Version}
+		if _, err := os.Stat(etcd.Etcdutl); err == nil { // etcd 3.4 has none
+			return etcd, nil
+		}
+	}
+	if d.opts.Embedded == "" {
+		return replay.Etcd{}, fmt.Errorf("%w: a replay needs an etcd on this machine. Set drill.Options.Embedded", ErrUsage)
+	}
+	return replay.Etcd{Etcd: d.opts.Embedded, Etcdutl: d.opts.Embedded, Version: version.Version}, nil
+}

@@ -1,0 +1,41 @@
+package fetch
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+// WAL copies the write-ahead log on a stopped member's disk to dir, which it creates. It reports whether the disk has one.
+func WAL(ctx context.Context, disk harness.Disk, dir string) (found bool, err error) {
+	lister, ok := disk.(harness.Lister)
+	if !ok {
+		return false, fmt.Errorf("%w: the runtime cannot list a member's files", harness.ErrUnsupported)
+	}
+	names, err := lister.List(ctx)
+	if err != nil {
+		return false, err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return false, err
+	}
+	for _, name := range names {
+		if path.Ext(name) != ".wal" {
+			continue
+		}
+		file, err := os.OpenFile(filepath.Join(dir, path.Base(name)), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+		if err != nil {
+			return false, err
+		}
+		if err := errors.Join(disk.Fetch(ctx, name, file), file.Close()); err != nil {
+			return false, err
+		}
+		found = true
+	}
+	return found, nil
+}
