@@ -142,7 +142,7 @@ var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
 	It("restarts the members, and then replaces one", Label("full"), func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		failed := hosts[2]
-		failed.repeat(ctx, clusterDownSteps("My cluster is down", 1)[0])
+		failed.repeat(ctx, clusterDownSteps("My cluster is down", 2)[1]+" --unit none --manifest-dir none")
 		failed.repeat(ctx, "etcdctl put /a 1")
 		steps := clusterDownSteps("1. Restart the members", 2)
 		for _, h := range hosts {
@@ -281,7 +281,7 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 		k.create(ctx, "/api/v1/namespaces", "metadata: {name: shop, labels: {team: sales}}")
 		k.create(ctx, crdPath, strings.Replace(relicCRD, "scope: Cluster", "scope: Namespaced", 1))
 		k.create(ctx, "/apis/shop.example/v1/namespaces/shop/relics", "{apiVersion: shop.example/v1, kind: Relic, metadata: {name: r1}}")
-		k.create(ctx, core+"secrets", "{metadata: {name: key, "+fmt.Sprintf(owner, false)+"}, data: {binary: AP8KAA==}}")
+		k.create(ctx, core+"secrets", "{metadata: {name: key, "+fmt.Sprintf(owner, true)+"}, data: {binary: AP8KAA==}}")
 		k.create(ctx, core+"configmaps", "{metadata: {name: settings}, data: {version: old}}")
 		k.create(ctx, apps+"deployments", "metadata: {name: web}\n"+workload)
 		k.create(ctx, apps+"replicasets", "metadata: {name: web-1, "+fmt.Sprintf(owner, true)+"}\n"+workload)
@@ -296,11 +296,12 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 		}
 		first := u.shell("ETCDCTL_ENDPOINTS="+k.endpoints(ctx)[0], "KUBECONFIG="+u.put("kubeconfig", must(k.Kubeconfig())), "namespace=shop")
 		open, second := openAsDocumented(ctx, u, first)
-		steps := clusterDownSteps("A Kubernetes namespace", 2)
-		must(second.run(ctx, steps[0]))
+		steps := clusterDownSteps("A Kubernetes namespace", 3)
+		Expect(second.run(ctx, steps[0])).To(ContainSubstring("left out: ReplicaSet web-1"))
 		Expect(second.run(ctx, steps[1])).Error().To(MatchError(ContainSubstring("Forbidden")), "the second terminal is read-only")
 		open.closeBackup(ctx)
 		must(first.run(ctx, steps[1]))
+		must(first.run(ctx, steps[2]))
 
 		get := func(arguments string) (string, error) { return first.run(ctx, "kubectl get -n shop "+arguments) }
 		Expect(get("namespace shop -o jsonpath={.metadata.labels.team}")).To(Equal("sales"))

@@ -25,12 +25,12 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 	// In each entry, typed returns the commands that the players type, wantLog matches commands.log, and maxLost is the number of
 	// acknowledged writes that the recovery may lose.
 	DescribeTable("measures the players' recovery time and records their commands", func(
-		ctx SpecContext, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, maxLost int64,
+		ctx SpecContext, fault string, typed func(ctx context.Context, u user) string, wantLog types.GomegaMatcher, maxLost int64,
 	) {
 		u := processUser()
 		stdin, enter := io.Pipe()
 		u.stdin = stdin
-		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", "kill")
+		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", fault)
 		DeferCleanup(enter.Close) // the game day ends when its input is closed
 		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))
 		briefing := string(game.Err.Contents())
@@ -47,6 +47,7 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		Expect(enter.Close()).To(Succeed())
 		game.expectExit(ctx, 0)
 		Expect(string(game.Out.Contents())).To(ContainSubstring("PASSED"))
+		Expect(string(game.Out.Contents())).NotTo(ContainSubstring("--initial-cluster-token"))
 		Expect(string(must(os.ReadFile(filepath.Join(game.out, "commands.log"))))).To(wantLog)
 		Expect(game.report().Verdict.Loss.Writes).To(BeNumerically("<=", maxLost))
 		Expect(filepath.Join(game.out, "commands.log")).To(BeARegularFile())
@@ -57,28 +58,31 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		late.expectExit(ctx, 2)
 		Expect(string(late.Err.Contents())).To(ContainSubstring("no game"))
 	},
-		Entry("a script", func(context.Context, user) string {
+		Entry("a script", "kill", func(context.Context, user) string {
 			return absolute(filepath.Join(runbooks, "restore.sh")) + "\n"
 		}, ContainSubstring("restore.sh"), int64(math.MaxInt64)),
-		Entry("a restart, which the hints recommend first", Label("full"), func(context.Context, user) string {
-			return `for m in $DRILL_MEMBERS; do pid=DRILL_${m}_PID data=DRILL_${m}_DATA_DIR flags=DRILL_${m}_FLAGS; ` +
-				`if [ -z "${!pid}" ]; then etcd --data-dir "${!data}" ${!flags} >$m.log 2>&1 & fi; done` + "\n"
-		}, ContainSubstring("etcd --data-dir"), int64(0)),
-		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), func(ctx context.Context, u user) string {
-			var hints []string
-			for range 4 {
-				hint := u.call("gameday", "hint")
-				hint.expectExit(ctx, 0)
-				hints = append(hints, string(hint.Out.Contents()))
-			}
-			Expect(hints[1]).To(MatchRegexp(`(?s)restart.*replace.*etcd-drill open.*etcd-drill restore`))
-			// The first hint has a command after the colon in its first line. The fourth hint is a heading followed by commands.
-			_, firstCommand, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
-			_, commands, _ := strings.Cut(hints[3], "\n")
-			return firstCommand + "\n" + commands
-		}, ContainSubstring("etcdutl snapshot restore"), int64(100)),
+		Entry("the hints, which restart members that have their data", Label("full"), "kill", followHints,
+			And(ContainSubstring("--data-dir"), Not(ContainSubstring("restore"))), int64(0)),
+		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), "wipe", followHints,
+			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 })
+
+// followHints returns the commands in the first and the last hint.
+func followHints(ctx context.Context, u user) string {
+	GinkgoHelper()
+	var hints []string
+	for range 4 {
+		hint := u.call("gameday", "hint")
+		hint.expectExit(ctx, 0)
+		hints = append(hints, string(hint.Out.Contents()))
+	}
+	Expect(hints[1]).To(MatchRegexp(`(?s)restart.*replace.*etcd-drill open.*etcd-drill restore`))
+	// The first hint has a command after the colon in its first line. The fourth hint is a heading followed by commands.
+	_, firstCommand, _ := strings.Cut(strings.SplitN(hints[0], "\n", 2)[0], ": ")
+	_, commands, _ := strings.Cut(hints[3], "\n")
+	return firstCommand + "\netcdctl --endpoints $DRILL_m1_CLIENT_URL --dial-timeout 1s endpoint status\n" + commands
+}
 
 var _ = Describe("check --restored", Label("cli", "etcd"), func() {
 	It("compares an externally restored cluster without changing it", func(ctx SpecContext) {

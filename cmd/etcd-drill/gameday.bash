@@ -1,6 +1,12 @@
 PS1='gameday \w \$ '
 HISTFILE= HISTTIMEFORMAT='%s '
 export ETCDCTL_ENDPOINTS=$DRILL_ENDPOINTS
+etcdctl() { # etcdctl rejects --endpoints while the variable is set
+  case " $* " in
+  *" --endpoints"*) env -u ETCDCTL_ENDPOINTS etcdctl "$@" ;;
+  *) command etcdctl "$@" ;;
+  esac
+}
 PROMPT_COMMAND='history 1 >>"$DRILL_COMMANDS"'
 echo "Commands in this shell are recorded for the report. Members:"
 for m in $DRILL_MEMBERS; do

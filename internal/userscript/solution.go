@@ -10,11 +10,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
-	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // Solution describes the disaster of a game day, and the commands that recover the cluster.
@@ -22,23 +21,16 @@ type Solution struct {
 	Handover Handover
 	Outage   *faults.Outage
 	Seed     uint64
-	// Source is the latest backup.
-	Source recovery.Source
-	// Databases are the members' databases after the disaster.
-	Databases []recovery.Source
+	// Program is the word with which a shell runs etcd-drill.
+	Program string
 	// Old is the cluster's layout before the disaster.
-	Old    harness.Layout
-	Places harness.Placer
+	Old harness.Layout
 }
 
 // Write writes the solution for the game day's facilitator to the run directory, and the players' hints to the game directory.
 func (s Solution) Write(runDir, gameDir string) error {
-	commands, err := s.commands()
-	if err != nil {
-		return err
-	}
 	var lines []string
-	for _, command := range commands {
+	for _, command := range s.commands() {
 		lines = append(lines, shell.Wrap(command)...)
 	}
 	solution := strings.Join(shell.HereDocument("bash -ex", "END_OF_SOLUTION", lines), "\n")
@@ -47,13 +39,12 @@ func (s Solution) Write(runDir, gameDir string) error {
 		survivors = fmt.Sprintf("Still running: %s. The cluster has lost quorum, so clients cannot write.",
 			strings.Join(s.Outage.Survivors, ", "))
 	}
-	err = artifacts.WriteJSON(filepath.Join(gameDir, hintsFile), []string{
-		"Check the state of every member: etcdctl endpoint status -w table",
+	err := artifacts.WriteJSON(filepath.Join(gameDir, hintsFile), []string{
+		"Check the state of every member: " + s.Program + ` diagnose "$DRILL_ENDPOINTS" --unit none --manifest-dir none`,
 		survivors + " Check which members still have their data directories.\n" + strings.Join(report.RecoveryOrder(), "\n"),
 		"To restart a member with its existing data: etcd --data-dir $DRILL_m1_DATA_DIR $DRILL_m1_FLAGS >m1.log 2>&1 &\n" +
-			"To restore, save a snapshot from a running member with etcdctl snapshot save, then stop etcd. " +
-			"If no member is running, use the latest backup, $DRILL_BACKUP. Restore every member from the same file with " +
-			"etcd-drill restore, or with etcdutl snapshot restore and a new --initial-cluster-token.",
+			"If a majority has no data, stop the survivors, and save their data with etcd-drill replay. If there is no survivor, use " +
+			"the latest backup, $DRILL_BACKUP. Restore every member from the same file with etcd-drill restore.",
 		"These commands recover the cluster:\n" + solution,
 	})
 	if err != nil {
@@ -76,61 +67,66 @@ func (s Solution) Write(runDir, gameDir string) error {
 	return nil
 }
 
-// commands returns the commands that recover the cluster from the surviving member with the most data, or from the latest backup if no
-// member survived.
-func (s Solution) commands() ([]string, error) {
-	source := s.Source
-	source.Path = s.Handover.Backup
-	commands := []string{
-		"test -e " + shell.Path(s.Handover.Backup) + " # must run on the game day host",
-		"test ! -e " + shell.Path(s.Handover.Members[0].DataDir+"-restored") + " # must run only once",
-	}
-	if survivors := s.survivors(); len(survivors) > 0 {
-		source = slices.MinFunc(survivors, recovery.Better)
-		source.Path = filepath.Join(filepath.Dir(s.Handover.Backup), "survivor.db")
-		commands = append(commands, s.saveAndStop(source, survivors)...)
-	}
-	dirs := map[string]string{}
+// commands returns the commands for the step that loses least, which is the one that the diagnose command would advise.
+func (s Solution) commands() []string {
+	var states []diagnose.Member
 	for _, m := range s.Handover.Members {
-		dirs[m.Name] = m.DataDir + "-restored"
-	}
-	plan, err := recovery.NewPlan(source, s.Old, identity.FreshToken(),
-		recovery.WithDataDir(func(member string) string { return dirs[member] }))
-	if err != nil {
-		return nil, err
-	}
-	commands = append(commands, plan.Commands()...)
-	for _, seat := range plan.Layout.Seats {
-		place, err := s.Places.Place(seat.Name)
-		if err != nil {
-			return nil, err
+		state := diagnose.Stopped
+		if s.survived(m) {
+			state = diagnose.NoQuorum
+		} else if s.Outage.Traits().Destroys {
+			state = diagnose.NoData
 		}
-		place.DataDir = dirs[seat.Name]
-		commands = append(commands, "etcd "+shell.Join(harness.Flags(plan.Layout, seat, place)...)+" >/dev/null 2>&1 &")
+		states = append(states, diagnose.Member{State: state})
 	}
-	return commands, nil
+	commands := []string{"test -e " + shell.Path(s.Handover.Backup) + " # must run on the game day host"}
+	condition := diagnose.ConditionOf(states)
+	if condition != diagnose.QuorumLost && condition != diagnose.NoDatabase {
+		return append(commands, start(slices.DeleteFunc(slices.Clone(s.Handover.Members), s.survived))...)
+	}
+	done := shell.Path(filepath.Join(filepath.Dir(s.Handover.Backup), "solution-started"))
+	commands = append(commands, "mkdir "+done+" # must run only once", `bin=$(dirname "$(command -v etcdutl)")`)
+	file := s.Handover.Backup
+	if condition == diagnose.QuorumLost {
+		file = filepath.Join(filepath.Dir(file), "recovered.db")
+		commands = append(commands, s.replay(file)...)
+	}
+	return slices.Concat(commands, s.restore(file), start(s.Handover.Members))
 }
 
-// survivors returns the databases of the members that are still running.
-func (s Solution) survivors() []recovery.Source {
-	return slices.DeleteFunc(slices.Clone(s.Databases), func(db recovery.Source) bool {
-		return !slices.Contains(s.Outage.Survivors, db.Member)
-	})
-}
+func (s Solution) survived(m Member) bool { return slices.Contains(s.Outage.Survivors, m.Name) }
 
-// saveAndStop returns the commands that save a snapshot from source's member and then stop all survivors.
-func (s Solution) saveAndStop(source recovery.Source, survivors []recovery.Source) []string {
-	var save string
-	var stop []string
+// replay returns the commands that stop the survivors and save their data, including the writes that are only in their WALs.
+func (s Solution) replay(file string) (commands []string) {
+	replay := s.Program + " replay"
 	for _, m := range s.Handover.Members {
-		if m.Name == source.Member {
-			// The player's shell sets ETCDCTL_ENDPOINTS, and etcdctl rejects that variable in combination with --endpoints.
-			save = fmt.Sprintf("test -e %[1]s || ETCDCTL_ENDPOINTS=%[2]s etcdctl snapshot save %[1]s", shell.Path(source.Path),
-				shell.Quote(m.ClientURL))
-		}
-		if slices.ContainsFunc(survivors, func(db recovery.Source) bool { return db.Member == m.Name }) {
-			stop = append(stop, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))
+		if s.survived(m) {
+			commands = append(commands, fmt.Sprintf("kill %d; while kill -0 %[1]d 2>/dev/null; do sleep 0.1; done", m.PID))
+			replay += " " + shell.Path(m.DataDir)
 		}
 	}
-	return append([]string{save}, stop...)
+	return append(commands, replay+` --etcd "$bin" --include-uncommitted --save `+shell.Path(file))
+}
+
+// restore returns the commands that restore every member with one plan. The members are unrelated to any etcd that this host runs.
+func (s Solution) restore(file string) []string {
+	commands := []string{fmt.Sprintf(`restore() { %s restore %s --etcd "$bin" --manifest-dir none --unit none --yes "$@"; }`,
+		s.Program, shell.Path(file))}
+	for i, m := range s.Handover.Members {
+		command := "restore " + shell.Join("--name", m.Name, "--data-dir", m.DataDir)
+		if i == 0 {
+			commands = append(commands, "next=$("+command+")", `plan=$(echo "$next" | sed 's/.* --plan //; s/ .*//')`)
+		} else {
+			commands = append(commands, command+` --plan "$plan"`)
+		}
+	}
+	return commands
+}
+
+// start returns the commands that start members on their data directories.
+func start(members []Member) (commands []string) {
+	for _, m := range members {
+		commands = append(commands, "etcd --data-dir "+shell.Path(m.DataDir)+" "+shell.Join(m.Flags...)+" >/dev/null 2>&1 &")
+	}
+	return commands
 }

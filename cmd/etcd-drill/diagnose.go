@@ -1,0 +1,165 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcd-drill/etcd-drill/internal/diagnose"
+	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+type diagnoseCommand struct {
+	connection
+	discovery node.Options
+	lost      []string
+	out       output
+}
+
+func newDiagnose() *cobra.Command {
+	var c diagnoseCommand
+	cmd := &cobra.Command{
+		Use:     "diagnose [URLS]",
+		GroupID: groupBackup,
+		Short:   "find out what is wrong, and the step that loses least",
+		Long: `Shows the state of every member, says what is wrong, and prints the next step.
+It changes nothing, and finishes within 15 seconds.
+
+On a member's host, run it as root and without arguments. It then also examines
+the member's files and certificates, and prints commands for that host.
+Elsewhere, specify client URLs. Separate multiple URLs with commas.
+
+Exit codes:
+  0  the cluster is healthy
+  1  there is a problem
+  2  the cluster's state could not be determined`,
+		Example: `  etcd-drill diagnose
+  etcd-drill diagnose --lost cp2,cp3      # these hosts are gone for good
+  etcd-drill diagnose 10.0.0.1:2379 --cacert ca.crt --cert my.crt --key my.key`,
+		RunE: c.execute,
+	}
+	flags := cmd.Flags()
+	flags.StringSliceVar(&c.lost, "lost", nil, "names or IDs of the members whose data or host you know to be gone")
+	c.connection.addCredentials(flags)
+	c.out.add(flags)
+	flags.StringVar(&c.discovery.Unit, "unit", "",
+		`systemd unit that runs the member, or "`+node.NoUnit+`" to ignore units (default: the only unit that runs etcd)`)
+	flags.StringVar(&c.discovery.ManifestDir, "manifest-dir", "", node.ManifestDirUsage)
+	flags.StringVar(&c.discovery.ConfigFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
+	markAdvanced(flags, "unit", "manifest-dir", "config-file")
+	return cmd
+}
+
+func (c *diagnoseCommand) execute(cmd *cobra.Command, args []string) (err error) {
+	catchSIGPIPE()
+	ctx, cancel := context.WithTimeout(cmd.Context(), diagnose.Timeout)
+	defer cancel()
+	o := diagnose.Options{Worker: selfWorker()}
+	if o.Local, err = c.discover(ctx, len(args) > 0); err != nil {
+		return err
+	}
+	if err := c.connect(&o, strings.Join(args, ",")); err != nil {
+		return err
+	}
+	o.Program = programName()
+	o.Lost = c.lost
+	o.Flags = c.givenFlags("unit", "manifest-dir", "config-file")
+	o.ClientFlags = c.givenFlags("cacert", "cert", "key")
+	if o.User != "" {
+		o.ClientFlags = append(o.ClientFlags, "--user", o.User)
+	}
+	diagnosis := diagnose.Run(ctx, o)
+	if err := context.Cause(cmd.Context()); err != nil {
+		return err
+	}
+	result := report.Failed
+	switch diagnosis.Condition { //nolint:exhaustive // all others are problems
+	case diagnose.Healthy:
+		result = report.Passed
+	case diagnose.Unknown:
+		result = report.NoVerdict
+	}
+	return errors.Join(printResult(c.out, diagnosis, diagnose.WriteText), errorForResult(result))
+}
+
+// discover finds the member on this host. With URLs, there need not be one.
+func (c *diagnoseCommand) discover(ctx context.Context, hasURLs bool) (node.Member, error) {
+	c.discovery.Getenv = os.Getenv
+	var member node.Member
+	err, finished := diagnose.Begin(ctx, func() (err error) {
+		member, err = node.Discover(ctx, c.discovery)
+		return err
+	})()
+	const remedy = "Run this command on a member's host, or specify the members' client URLs"
+	switch isAbsent := errors.Is(err, node.ErrNoMember) || errors.As(err, new(*node.DistributionError)); {
+	case !finished:
+		return node.Member{}, fmt.Errorf("etcd's settings could not be read in time. Add --unit %s and --manifest-dir %s, and specify the "+
+			"members' client URLs", node.NoUnit, node.NoManifests)
+	case err == nil:
+		return member, nil
+	case !hasURLs && isAbsent:
+		return node.Member{}, usage(fmt.Errorf("%w. %s", err, remedy))
+	case !hasURLs || errors.Is(err, node.ErrBadUnit) && c.discovery.Unit != "":
+		return node.Member{}, err
+	case !isAbsent:
+		fmt.Fprintln(wrapped(os.Stderr), "Warning: this host was not examined:", shell.Escape(err.Error()))
+	}
+	return node.Member{}, nil
+}
+
+// connect fills in the URLs and the credentials for o.Local.
+func (c *connection) connect(o *diagnose.Options, urls string) (err error) {
+	if o.Credentials, err = c.credentials(o.Local); err != nil {
+		return err
+	}
+	if o.Local.Client != (node.Certificates{}) && firstGiven(c.flagSet, "cacert", "cert", "key") == "" {
+		c.cacert, c.cert, c.key = o.Local.Client.CA, o.Local.Client.Cert, o.Local.Client.Key
+	}
+	o.Certificates = node.Certificates{CA: c.cacert, Cert: c.cert, Key: c.key}
+	o.User = o.Credentials.Login.User
+	if urls == "" {
+		return nil
+	}
+	for _, endpoint := range splitEndpoints(urls) {
+		url, err := parseEndpoint(endpoint, c.defaultScheme())
+		if err != nil {
+			return err
+		}
+		o.URLs = append(o.URLs, url)
+	}
+	return nil
+}
+
+// givenFlags returns those of the named flags that were set, each followed by its value.
+func (c *connection) givenFlags(names ...string) (words []string) {
+	for _, name := range names {
+		if c.flagSet.Changed(name) {
+			words = append(words, "--"+name, c.flagSet.Lookup(name).Value.String())
+		}
+	}
+	return words
+}
+
+// programName returns the word with which a shell on this host runs etcd-drill.
+func programName() string {
+	const name = "etcd-drill"
+	self, err := os.Executable()
+	if found, lookErr := exec.LookPath(name); err != nil || lookErr == nil && isSameFile(found, self) {
+		return name
+	}
+	return shell.Path(filepath.Clean(self))
+}
+
+func isSameFile(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}

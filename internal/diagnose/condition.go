@@ -1,0 +1,170 @@
+package diagnose
+
+import (
+	"errors"
+	"io/fs"
+	"maps"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
+)
+
+// Condition is what is wrong with a cluster. If several things are, it is the one to fix first. The values are part of the JSON output.
+type Condition string
+
+// The conditions that follow from the members' states alone.
+const (
+	Healthy          Condition = "healthy"
+	Unknown          Condition = "unknown"
+	Degraded         Condition = "degraded"           // the cluster has quorum, but a member does not respond
+	MembersDown      Condition = "members-down"       // the cluster has no quorum, but restarting members may restore it
+	MemberLost       Condition = "member-lost"        // a minority must be replaced
+	MemberNotStarted Condition = "member-not-started" // a member was added but never started
+	QuorumLost       Condition = "quorum-lost"        // a majority has lost its data, but not every member
+	NoDatabase       Condition = "no-database"        // every member has lost its data
+	Certificates     Condition = "certificates"
+	Partition        Condition = "partition" // members are running, but are not connected
+	Inconsistent     Condition = "inconsistent"
+)
+
+// The other conditions.
+const (
+	Stalled           Condition = "stalled" // members are connected, but do not serve reads
+	Split             Condition = "split"   // several clusters have several members each
+	NoSpaceAlarm      Condition = "nospace-alarm"
+	CorruptAlarm      Condition = "corrupt-alarm"
+	DiskFull          Condition = "disk-full"
+	DiskError         Condition = "disk-error"
+	BadSettings       Condition = "settings"
+	UnfinishedRestore Condition = "unfinished-restore"
+)
+
+// ConditionOf returns the condition of a cluster whose members have the given states.
+//
+// The order of the cases puts steps that lose nothing first. A member counts as lost only if that was observed or the user has said so,
+// so a restore is advised only if no restart can bring quorum back.
+func ConditionOf(all []Member) Condition {
+	list := members(all)
+	has := func(states ...State) bool { return len(list.in(states...)) > 0 }
+	voters := list.voters()
+	remaining := voters.where(func(m Member) bool { return !m.isLost() })
+	switch {
+	case len(voters) == 0:
+		return Unknown
+	case has(Ahead):
+		return Inconsistent
+	case has(Rejected):
+		return Certificates
+	case len(remaining) == 0:
+		return NoDatabase
+	case len(remaining) < list.majority() && !list.hasQuorum():
+		return QuorumLost
+	case list.local().is(NotStarted):
+		return MemberNotStarted
+	case !list.hasQuorum() && len(voters.in(NoQuorum)) >= list.majority():
+		return Partition
+	case has(Down, Silent, Stopped, Hung) && list.hasQuorum():
+		return Degraded
+	case has(Down, Silent, Stopped, Hung):
+		return MembersDown
+	case has(NotStarted):
+		return MemberNotStarted
+	case has(NoQuorum) && (list.hasQuorum() || !has(Unreachable)):
+		return Partition
+	case len(list.where(Member.isLost)) > 0 && list.hasQuorum():
+		return MemberLost
+	case has(Unreachable):
+		return Unknown
+	}
+	return Healthy
+}
+
+// condition refines ConditionOf with the facts about this host and about the cluster as a whole.
+func (c cluster) condition() Condition {
+	if condition := c.hostCondition(); condition != "" {
+		return condition
+	}
+	condition := ConditionOf(c.members)
+	local := c.members.local()
+	switch {
+	case c.isSplit && !c.members.hasQuorum():
+		return Split
+	case differ(c.Hashes) && len(c.members.in(Corrupt)) == 0:
+		return Inconsistent
+	case condition == NoDatabase && len(c.members) == 1 && local.ID == 0 && !c.isDeclaredLost(local):
+		return Unknown // kubeadm's first node lists only itself
+	case local.is(Removed) && len(c.members) == 2 && len(c.URLs) == 0 && !c.isDeclaredLost(local):
+		return Unknown // the other member may have restarted as an empty cluster
+	case c.hasAlarm("NOSPACE") && c.members.hasQuorum() && !local.is(Stopped, Hung) && !local.isLost():
+		return NoSpaceAlarm
+	case condition == Partition && c.isConnected():
+		return Stalled
+	case condition != Healthy:
+		return condition
+	case c.hasAlarm("CORRUPT") && len(c.Hashes) == len(c.members.voters()):
+		return CorruptAlarm
+	case c.hasAlarm("CORRUPT"):
+		return Inconsistent
+	case len(c.members.where(Member.responds)) == 0 || len(c.strangers()) > 0:
+		return Unknown
+	}
+	return Healthy
+}
+
+// hostCondition returns the problem on this host that must be fixed before anything else, or "".
+func (c cluster) hostCondition() Condition {
+	h := c.Host
+	if h == nil {
+		return ""
+	}
+	isServing := c.members.local().is(Serving)
+	switch {
+	case h.Data.Unfinished:
+		return UnfinishedRestore
+	case len(c.problems(node.ProblemCertificate)) > 0:
+		return Certificates
+	case h.Data.Full != "":
+		return DiskFull
+	case h.Data.Err != nil && !errors.Is(h.Data.Err, fs.ErrPermission) && !isServing:
+		return DiskError
+	case len(c.problems(node.ProblemFlag, node.ProblemAddress)) > 0 && len(c.members) > 1:
+		return BadSettings
+	}
+	return ""
+}
+
+// problems returns the problems of the given kinds that keep the member on this host from working. A doubtful certificate counts only if
+// the member has no quorum and a TLS connection has failed.
+func (c cluster) problems(kinds ...node.ProblemKind) []node.Problem {
+	if c.Host == nil {
+		return nil
+	}
+	failedTLS := !c.members.local().is(Serving) &&
+		slices.ContainsFunc(slices.Collect(maps.Values(c.Responses)), func(r probe.Response) bool { return isRejection(r.Err) })
+	return slices.DeleteFunc(slices.Clone(c.Host.Problems), func(p node.Problem) bool {
+		return !slices.Contains(kinds, p.Kind) || !p.Certain && (p.Kind != node.ProblemCertificate || !failedTLS)
+	})
+}
+
+// isConnected reports whether the metrics show that all running members are connected to each other.
+func (c cluster) isConnected() bool {
+	running := c.members.in(Serving, NoQuorum)
+	return !slices.ContainsFunc(running, func(m Member) bool { return len(c.unlinked(m)) > 0 }) &&
+		slices.ContainsFunc(running, func(m Member) bool { return m.response.Links != nil })
+}
+
+// unlinked returns the running members that m is known not to be connected to.
+func (c cluster) unlinked(m Member) members {
+	return c.members.in(Serving, NoQuorum).where(func(other Member) bool {
+		return m.response.Links != nil && other.ID != m.ID && !m.response.Links[other.ID]
+	})
+}
+
+// strangers returns the URLs that the user has specified, and at which no member of this cluster has responded.
+func (c cluster) strangers() []string {
+	return slices.DeleteFunc(slices.Clone(c.URLs), func(url string) bool {
+		r := c.Responses[url]
+		return r.Err == nil && viewOf(r).agrees(c.view) || r.Quorum && r.Err != nil
+	})
+}
