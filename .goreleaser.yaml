@@ -48,11 +48,13 @@ nfpms:
     description: |-
       Test etcd backups and rehearse disaster recovery
       etcd-drill tests whether you can recover etcd, how long it takes, and what
-      you would lose. It includes a systemd timer for a nightly backup check.
+      you would lose. It includes systemd timers for backups and a nightly check.
     # Do not add etcd, etcdctl or etcdutl: they would shadow, or conflict with, those of the host's own etcd.
     contents:
       - {src: deploy/systemd/etcd-drill.service, dst: /usr/lib/systemd/system/etcd-drill.service, file_info: &readable {mode: 0644}}
       - {src: deploy/systemd/etcd-drill.timer, dst: /usr/lib/systemd/system/etcd-drill.timer, file_info: *readable}
+      - {src: deploy/systemd/etcd-drill-backup.service, dst: /usr/lib/systemd/system/etcd-drill-backup.service, file_info: *readable}
+      - {src: deploy/systemd/etcd-drill-backup.timer, dst: /usr/lib/systemd/system/etcd-drill-backup.timer, file_info: *readable}
       - {src: deploy/systemd/etcd-drill.preset, dst: /usr/lib/systemd/system-preset/80-etcd-drill.preset, file_info: *readable}
       - {src: deploy/systemd/etcd-drill.sysusers, dst: /usr/lib/sysusers.d/etcd-drill.conf, file_info: *readable}
       - {src: deploy/systemd/etcd-drill.env, dst: /etc/default/etcd-drill, type: config|noreplace, file_info: *readable}

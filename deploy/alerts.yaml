@@ -1,4 +1,4 @@
-# Prometheus alerting rules for the metrics that `etcd-drill check --metrics FILE` writes. See docs/nightly.md.
+# Prometheus alerting rules for the metrics that etcd-drill writes with --metrics FILE. See docs/nightly.md.
 #
 # A run that did not pass has exactly one etcd_drill_failure series, so it fires exactly one alert. After you change a rule, run:
 #
@@ -58,13 +58,27 @@ groups:
 
       # If you have several jobs, copy this rule for each job and add its name to the selector: {command="check", name="main"}.
       - alert: EtcdBackupTestNeverRan
-        expr: absent(etcd_drill_last_run_timestamp_seconds{command="check"})
+        expr: |
+          absent(etcd_drill_last_run_timestamp_seconds{command="check"})
+            unless on () etcd_drill_last_run_timestamp_seconds{command="backup"}
         for: 1h
         labels:
           severity: warning
         annotations:
           summary: "Prometheus has no result from an etcd backup test."
           description: "Check that the job has run and that node exporter's textfile collector reads its metrics file."
+
+      # 3 hours suits an hourly `etcd-drill backup`, and tolerates one failure. Adjust both values if your job has a different schedule.
+      - alert: EtcdNoRecentVerifiedBackup
+        expr: |
+          max_over_time(etcd_drill_passed{command="backup"}[3h]) == 0
+            or time() - etcd_drill_last_run_timestamp_seconds{command="backup"} > 3 * 3600
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "No etcd backup job has succeeded for 3 hours ({{ $labels.name }} on {{ $labels.instance }})."
+          description: "Check that the job is still scheduled, and read its output: `journalctl -u etcd-drill-backup.service`."
 
       - alert: EtcdRehearsalDidNotPass
         expr: etcd_drill_passed{command=~"rehearse|observe"} == 0

@@ -186,3 +186,31 @@ tests:
           - labels: 'ALERTS{alertname="EtcdRehearsalDidNotPass",alertstate="firing",severity="warning",
               command="rehearse",name="events"}'
             value: 1
+
+  - name: backups fail
+    interval: 5m
+    input_series:
+      - {series: 'etcd_drill_last_run_timestamp_seconds{command="backup",name="main"}', values: 0+300x360}
+      - {series: 'etcd_drill_passed{command="backup",name="main"}', values: 0+0x360}
+      - {series: 'etcd_drill_failure{command="backup",name="main",reason="no_verdict"}', values: 1+0x360}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4h
+        exp_samples:
+          - labels: 'ALERTS{alertname="EtcdNoRecentVerifiedBackup",alertstate="firing",severity="critical",command="backup",name="main"}'
+            value: 1
+
+  - name: backups have stopped
+    interval: 5m
+    input_series:
+      - {series: 'etcd_drill_last_run_timestamp_seconds{command="backup",name="main"}', values: 0+0x360}
+      - {series: 'etcd_drill_passed{command="backup",name="main"}', values: 1+0x360}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 2h
+        exp_samples: []
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4h
+        exp_samples:
+          - labels: 'ALERTS{alertname="EtcdNoRecentVerifiedBackup",alertstate="firing",severity="critical",command="backup",name="main"}'
+            value: 1

@@ -139,7 +139,8 @@ func TestReleaseUsesModuleGoVersion(t *testing.T) {
 }
 
 func TestEnvironmentFileShowsTheServiceDefaults(t *testing.T) {
-	defaults := strings.Join(submatches(t, `^Environment=(.*)`, "../deploy/systemd/etcd-drill.service"), " ")
+	defaults := strings.Join(append(submatches(t, `^Environment=(.*)`, "../deploy/systemd/etcd-drill.service"),
+		submatches(t, `^Environment=(.*)`, "../deploy/systemd/etcd-drill-backup.service")...), " ")
 	defaults = " " + strings.ReplaceAll(defaults, `"`, "") + " "
 	for _, setting := range submatches(t, `^#([A-Z_]+=.*)`, "../deploy/systemd/etcd-drill.env") {
 		if !strings.Contains(defaults, " "+strings.ReplaceAll(setting, `"`, "")+" ") {

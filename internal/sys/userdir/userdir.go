@@ -10,15 +10,15 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Environment variables that override the directories.
-const (
-	envState = "ETCD_DRILL_STATE_DIR"
-	envCache = "ETCD_DRILL_CACHE_DIR"
-)
+// StateVariable is the environment variable that overrides the state directory.
+const StateVariable = "ETCD_DRILL_STATE_DIR"
+
+// envCache overrides the cache directory.
+const envCache = "ETCD_DRILL_CACHE_DIR"
 
 // State returns the directory that holds the records of the user's runs.
 func State() (string, error) {
-	if dir := os.Getenv(envState); dir != "" {
+	if dir := os.Getenv(StateVariable); dir != "" {
 		return dir, nil
 	}
 	if dir := os.Getenv("XDG_STATE_HOME"); dir != "" {
@@ -28,7 +28,7 @@ func State() (string, error) {
 	if err == nil {
 		home = filepath.Join(home, ".local", "state", "etcd-drill")
 	}
-	return writableOrTemp(home, "state", envState)
+	return writableOrTemp(home, "state", StateVariable)
 }
 
 // Cache returns the directory that holds etcd binaries built from source.

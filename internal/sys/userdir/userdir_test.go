@@ -13,7 +13,7 @@ func TestFallbackWithoutHomeDirectory(t *testing.T) {
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{envState, envCache, "XDG_STATE_HOME", "XDG_CACHE_HOME"} {
+	for _, name := range []string{StateVariable, envCache, "XDG_STATE_HOME", "XDG_CACHE_HOME"} {
 		t.Setenv(name, "")
 	}
 	t.Setenv("TMPDIR", temp)
@@ -33,7 +33,7 @@ func TestFallbackWithoutHomeDirectory(t *testing.T) {
 	if err := os.Chmod(private[0], 0o777); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := State(); err == nil || !strings.Contains(err.Error(), envState) {
-		t.Errorf("world-writable directory: got %v, want an error that mentions %s", err, envState)
+	if _, err := State(); err == nil || !strings.Contains(err.Error(), StateVariable) {
+		t.Errorf("world-writable directory: got %v, want an error that mentions %s", err, StateVariable)
 	}
 }

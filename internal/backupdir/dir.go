@@ -1,0 +1,187 @@
+// Package backupdir manages the directory into which the backup command saves snapshots. The process may be killed at any time without
+// losing a backup.
+//
+// A snapshot is saved to Dir.Partial, and gets its final name only after it has been verified. Each verified backup has a record in a
+// hidden subdirectory. A file is deleted only if its record still describes it, so nothing that a user or another tool has written is
+// touched.
+package backupdir
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// stateDir holds the lock, the records and the partial snapshot. A search for backups skips hidden directories.
+const stateDir = ".etcd-drill"
+
+// Dir is a backup directory that is locked against other jobs.
+type Dir struct {
+	path string
+	lock *os.File
+	// beforeChange is called before each change to the directory. Tests use it to simulate failures and kills.
+	beforeChange func() error
+}
+
+// Open creates the directory if necessary, and waits until no other job is using it. It calls waiting if it has to wait.
+func Open(ctx context.Context, path string, waiting func()) (*Dir, error) {
+	if err := os.MkdirAll(filepath.Join(path, stateDir), 0o700); err != nil {
+		return nil, err
+	}
+	lock, err := os.OpenFile(filepath.Join(path, stateDir, "lock"), os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	hasWaited := false
+	err = await.Until(ctx, await.Condition{Name: "another backup job", Interval: 200 * time.Millisecond}, func(context.Context) error {
+		err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		switch {
+		case err != nil && !errors.Is(err, unix.EWOULDBLOCK):
+			return await.Permanent(&fs.PathError{Op: "lock", Path: lock.Name(), Err: err})
+		case err != nil && !hasWaited:
+			hasWaited = true
+			waiting()
+		}
+		return err
+	})
+	if err != nil {
+		return nil, errors.Join(err, lock.Close())
+	}
+	return &Dir{path: path, lock: lock, beforeChange: func() error { return nil }}, nil
+}
+
+// Close releases the lock.
+func (d *Dir) Close() error { return d.lock.Close() }
+
+// Partial returns the path to which a snapshot is saved. Call Salvage first, because a killed job may have left a file there.
+func (d *Dir) Partial() string { return filepath.Join(d.path, stateDir, "snapshot.part") }
+
+// Salvage keeps a complete snapshot at Partial as an unverified backup, and returns its path. It removes an incomplete one, and then
+// returns "".
+func (d *Dir) Salvage() (string, error) {
+	info, err := os.Stat(d.Partial())
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	}
+	if err != nil {
+		return "", err
+	}
+	isComplete, err := hasValidChecksum(d.Partial(), info.Size())
+	if err != nil {
+		return "", err
+	}
+	if !isComplete {
+		return "", d.remove(d.Partial())
+	}
+	path, err := d.freeName(info.ModTime(), "unverified")
+	if err != nil {
+		return "", err
+	}
+	return path, d.rename(d.Partial(), path)
+}
+
+// Commit gives the verified snapshot at Partial its final name, and returns its path.
+func (d *Dir) Commit(b Backup) (string, error) {
+	records, err := d.records()
+	if err != nil {
+		return "", err
+	}
+	r := record{Backup: b, Sequence: 1}
+	if earlier := records.of(b.Source); len(earlier) > 0 {
+		r.Sequence = earlier[0].Sequence + 1
+	}
+	if r.Checksum, err = readChecksum(d.Partial()); err != nil {
+		return "", err
+	}
+	if r.path, err = d.freeName(b.Time, b.Source.Cluster.String()); err != nil {
+		return "", err
+	}
+	// The record comes first, because a record without its file is harmless.
+	if err := d.write(r); err != nil {
+		return "", err
+	}
+	return r.path, d.rename(d.Partial(), r.path)
+}
+
+// freeName returns a path that has the time and a suffix in its name, and that does not exist. The time is increased if necessary.
+func (d *Dir) freeName(at time.Time, suffix string) (string, error) {
+	for ; ; at = at.Add(time.Second) {
+		path := filepath.Join(d.path, fmt.Sprintf("etcd-%s-%s.db", at.UTC().Format("20060102T150405Z"), suffix))
+		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
+			return path, nil
+		} else if err != nil {
+			return "", err
+		}
+	}
+}
+
+// rename moves a file durably.
+func (d *Dir) rename(from, to string) error {
+	if err := d.beforeChange(); err != nil {
+		return err
+	}
+	if err := sync(from); err != nil {
+		return err
+	}
+	if err := os.Rename(from, to); err != nil {
+		return err
+	}
+	return sync(filepath.Dir(to))
+}
+
+func (d *Dir) remove(path string) error {
+	if err := d.beforeChange(); err != nil {
+		return err
+	}
+	return os.Remove(path)
+}
+
+func sync(path string) error {
+	file, err := os.Open(path)
+	if err != nil {
+		return err
+	}
+	return errors.Join(file.Sync(), file.Close())
+}
+
+// hasValidChecksum reports whether a file ends with the SHA-256 hash of the rest, as a snapshot does.
+func hasValidChecksum(path string, size int64) (bool, error) {
+	if size <= sha256.Size {
+		return false, nil
+	}
+	file, err := os.Open(path)
+	if err != nil {
+		return false, err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	hash := sha256.New()
+	if _, err := io.CopyN(hash, file, size-sha256.Size); err != nil {
+		return false, err
+	}
+	checksum, err := io.ReadAll(file)
+	return bytes.Equal(checksum, hash.Sum(nil)), err
+}
+
+// readChecksum returns the end of a snapshot, which identifies its content.
+func readChecksum(path string) ([]byte, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	if _, err := file.Seek(-sha256.Size, io.SeekEnd); err != nil {
+		return nil, err
+	}
+	return io.ReadAll(file)
+}

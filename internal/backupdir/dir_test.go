@@ -1,0 +1,168 @@
+package backupdir
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func snapshot(id int) []byte {
+	content := fmt.Appendf(nil, "snapshot %d", id)
+	sum := sha256.Sum256(content)
+	return append(content, sum[:]...)
+}
+
+// contents returns the names of the files in a directory, by their content.
+func contents(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	names := map[string]string{}
+	paths, _ := filepath.Glob(filepath.Join(dir, "*"))
+	for _, path := range append(paths, filepath.Join(dir, stateDir, "snapshot.part")) {
+		if text, err := os.ReadFile(path); err == nil {
+			names[string(text)] = filepath.Base(path)
+		}
+	}
+	return names
+}
+
+// job does what the backup command does. It fails at the change with the given number, counting from 1. If isKilled is set, it does not
+// clean up after that.
+type job struct {
+	backup   Backup
+	content  []byte
+	verified bool
+	policy   Policy
+	failAt   int
+	isKilled bool
+}
+
+func (j job) run(t *testing.T, dir string) (saved, committed bool, pruning Pruning) {
+	t.Helper()
+	d, err := Open(t.Context(), dir, func() {})
+	check(t, err)
+	defer func() { check(t, d.Close()) }()
+	changes := 0
+	d.beforeChange = func() error {
+		if changes++; changes == j.failAt || j.isKilled && j.failAt > 0 && changes > j.failAt {
+			return syscall.ENOSPC
+		}
+		return nil
+	}
+	if _, err := d.Salvage(); err != nil {
+		return false, false, pruning
+	}
+	defer d.Salvage() //nolint:errcheck // the directory's content is checked instead
+	check(t, os.WriteFile(d.Partial(), j.content, 0o600))
+	if !j.verified {
+		return true, false, pruning
+	}
+	if _, err := d.Commit(j.backup); err != nil {
+		return true, false, pruning
+	}
+	pruning, _ = d.Prune(j.backup.Source, j.policy)
+	return true, true, pruning
+}
+
+func TestRandomJobsLoseNothing(t *testing.T) {
+	deleted := 0
+	for seed := range uint64(8) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		dir := t.TempDir()
+		now := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+		var required []string // the contents that must never be deleted
+		newest := map[Source]job{}
+		for id := range 60 {
+			now = now.Add(time.Duration(random.IntN(8)-2) * 5 * time.Hour) // the clock may stand still or go back
+			j := job{content: snapshot(id), verified: random.IntN(5) > 0, failAt: random.IntN(12), isKilled: random.IntN(2) == 0}
+			j.backup = Backup{Source: Source{Cluster: 1, Host: fmt.Sprint(random.IntN(2))}, Time: now, Keys: 1000 - 500*int64(random.IntN(12)/11)}
+			j.policy = Policy{Last: random.IntN(3), Daily: random.IntN(3)}
+			if name := contents(t, dir)[string(newest[j.backup.Source].content)]; name != "" && random.IntN(10) == 0 {
+				// The user replaces a backup with a file of their own.
+				required = slices.DeleteFunc(required, func(content string) bool { return content == string(newest[j.backup.Source].content) })
+				required = append(required, string(snapshot(-id)))
+				check(t, os.WriteFile(filepath.Join(dir, name), snapshot(-id), 0o600))
+				delete(newest, j.backup.Source)
+			}
+			saved, committed, pruning := j.run(t, dir)
+			deleted += len(pruning.Deleted)
+			if previous := newest[j.backup.Source]; committed && j.backup.Keys < previous.backup.Keys {
+				required = append(required, string(previous.content))
+			}
+			if committed {
+				newest[j.backup.Source] = j
+			} else if saved {
+				required = append(required, string(j.content))
+			}
+			files := contents(t, dir)
+			for _, last := range newest {
+				if name := files[string(last.content)]; !strings.HasSuffix(name, "-1.db") {
+					t.Fatalf("seed %d, job %d: the newest verified backup has the name %q", seed, id, name)
+				}
+			}
+			if i := slices.IndexFunc(required, func(content string) bool { return files[content] == "" }); i >= 0 {
+				t.Fatalf("seed %d, job %d: %.11q was deleted", seed, id, required[i])
+			}
+		}
+	}
+	if deleted == 0 {
+		t.Error("no job has deleted anything")
+	}
+}
+
+func TestPolicy(t *testing.T) {
+	hours := []int{0, 1, 24, 25, 26, 96, 97} // days 1, 2 and 5
+	for policy, want := range map[Policy]string{
+		{}:                  "0 1 24 25 26 96 97",
+		{Last: 2}:           "96 97",
+		{Daily: 2}:          "26 97",
+		{Last: 2, Daily: 3}: "1 26 96 97",
+		{Daily: 4}:          "0 1 26 97",
+	} {
+		dir := t.TempDir()
+		for _, hour := range hours {
+			job{backup: Backup{Time: time.Unix(int64(hour)*3600, 0)}, content: snapshot(hour), verified: true, policy: policy}.run(t, dir)
+		}
+		kept := slices.DeleteFunc(slices.Clone(hours), func(hour int) bool { return contents(t, dir)[string(snapshot(hour))] == "" })
+		if got := strings.Trim(fmt.Sprint(kept), "[]"); got != want {
+			t.Errorf("%+v keeps %s, want %s", policy, got, want)
+		}
+	}
+}
+
+func TestIncompleteSnapshotIsRemoved(t *testing.T) {
+	dir := t.TempDir()
+	job{content: snapshot(1)[1:]}.run(t, dir)
+	if files := contents(t, dir); len(files) > 0 {
+		t.Errorf("got %q", files)
+	}
+}
+
+func TestSecondJobWaits(t *testing.T) {
+	dir := t.TempDir()
+	first, err := Open(t.Context(), dir, func() {})
+	check(t, err)
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	if _, err := Open(ctx, dir, cancel); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v while the directory is locked", err)
+	}
+	second, err := Open(t.Context(), dir, func() { check(t, first.Close()) })
+	check(t, err)
+	check(t, second.Close())
+}
