@@ -21,7 +21,7 @@ spec:
       containers:
         - name: rehearse
           image: etcd-drill:devel
-          args: [rehearse, --runtime=process, --duration=10m, --quiet, --shard=$(INDEX)/4] # 4 is the number of completions
+          args: [rehearse, --runtime=process, --duration=10m, --keep-going, --quiet, --shard=$(INDEX)/4] # 4 is the number of completions
           env:
             - name: INDEX
               valueFrom: {fieldRef: {fieldPath: "metadata.annotations['batch.kubernetes.io/job-completion-index']"}}

@@ -34,6 +34,13 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(os.ReadDir(filepath.Join(p.out, "1"))).To(ConsistOf(HaveField("Name()", "report.json")))
 	})
 
+	It("groups equal failures with --keep-going", Label("full"), func(ctx SpecContext) {
+		flags := shortRehearsal("--duration", "40s", "--members", "1", "--keys", "300", "--rto", "1ms", "--keep-going")
+		p := processUser().run("rehearse", flags...)
+		p.expectExit(ctx, 1)
+		Expect(summaryOf(p).Exploration.Findings).To(ConsistOf(HaveField("Rehearsals", ContainElements(1, 2))))
+	})
+
 	It("stops at the first failure, and prints a command that replays it", Label("full"), func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--max-lost", "0")...)
 		p.expectExit(ctx, 1)

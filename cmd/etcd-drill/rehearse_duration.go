@@ -18,12 +18,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/explore"
+	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// durationFlags holds --duration and --shard.
+// durationFlags holds --duration and the flags that require it.
 type durationFlags struct {
+	huntFlags
 	duration time.Duration
 	shard    explore.Shard
 }
@@ -33,6 +35,12 @@ func (d *durationFlags) add(flags *pflag.FlagSet) {
 		"run rehearsals with random settings for this duration (for example, 10m), stopping at the first failure")
 	flags.Var(&d.shard, "shard", "run only shard I of N, so that CI jobs can split the rehearsals. Requires --duration")
 	markAdvanced(flags, "shard")
+	d.huntFlags.add(flags)
+}
+
+// durationFlagNames returns the names of durationFlags.
+func durationFlagNames() []string {
+	return []string{"duration", "shard", "known", "keep-going", "shrink"}
 }
 
 const (
@@ -47,7 +55,7 @@ const (
 // validateDuration checks the flags for --duration and sets their defaults.
 func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	if !flags.Changed("duration") {
-		return usage(errors.New("--shard requires --duration"))
+		return usage(fmt.Errorf("--%s requires --duration", firstGiven(flags, durationFlagNames()...)))
 	}
 	if err := requirePositive("duration", r.duration); err != nil {
 		return err
@@ -113,7 +121,7 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	if r.etcd != "" { // it may come from the environment
 		args = append(args, "--etcd", r.etcd)
 	}
-	omitted := []string{"duration", "shard", "seed", "out", "quiet", "write-out", "keep", "runtime", "etcd", "etcd-flag"}
+	omitted := append(durationFlagNames(), "seed", "out", "quiet", "write-out", "keep", "runtime", "etcd", "etcd-flag")
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case slices.Contains(omitted, flag.Name):
@@ -132,8 +140,10 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 // exploration is a run of rehearse --duration.
 type exploration struct {
 	*drillBatch
-	explorer     *explore.Explorer
-	replayPrefix []string // the part of the replay command that all rehearsals share
+	explorer   *explore.Explorer
+	hunt       *hunt.Hunt
+	keepGoing  bool
+	sharedArgs []string // the arguments that all replay commands have
 
 	reports        []report.Report
 	replayCommands []string // the replay command for each report
@@ -149,7 +159,10 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	if _, err := r.newExplorer(flags, explore.Machine{}); err != nil { // report invalid flags before etcd is prepared
 		return err
 	}
-	e := &exploration{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{r.spec}}}
+	e := &exploration{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{r.spec}}, keepGoing: r.keepGoing}
+	if e.hunt, err = r.newHunt(flags); err != nil {
+		return err
+	}
 	if r.script != "" {
 		if _, err := r.scriptCommand(); err != nil {
 			return e.reportNotStarted(ctx, err)
@@ -166,18 +179,23 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	if err != nil {
 		return e.reportNotStarted(ctx, err)
 	}
-	e.replayPrefix = append([]string{"etcd-drill", "rehearse", "--runtime", e.runtime.Name()}, r.fixedArgs(flags)...)
+	e.sharedArgs = append([]string{"--runtime", e.runtime.Name()}, r.fixedArgs(flags)...)
 	err = e.runUntil(ctx, time.Now().Add(r.duration))
+	replays := &replayer{exploration: e}
+	if r.shrink > 0 && (err == nil || errors.Is(err, errNoVerdicts)) {
+		err = errors.Join(err, e.hunt.Shrink(ctx, replays, r.shrink))
+	}
 	e.console.pause()
 	if len(e.reports) == 0 {
 		return e.reportNotStarted(ctx, err)
 	}
-	summary := report.NewSummary(e.reports, time.Since(start), e.findLeftovers(ctx, e.reports))
+	summary := report.NewSummary(e.reports, time.Since(start), e.findLeftovers(ctx, slices.Concat(e.reports, replays.runs)))
 	summary.Exploration = &report.Exploration{
 		Seed:     r.spec.Seed,
 		Shard:    r.shard.String(),
 		Commands: e.replayCommands,
 		Coverage: e.explorer.Coverage(e.passed),
+		Hunt:     e.hunt.Result(),
 	}
 	e.publish(ctx, summary)
 	return errors.Join(err, printResult(r.output, summary, report.WriteExploration), errorForResult(summary.Result()))
@@ -201,76 +219,88 @@ func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (ma
 	return machine, nil
 }
 
-// runUntil runs rehearsals until one fails or the deadline has passed. It runs at least one, and lets the last one finish, because a
-// rehearsal that is waiting for a stuck cluster is about to report a failure.
+// errNoVerdicts ends a run after maxWithoutVerdict rehearsals.
+var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row had no verdict. See their reports for the cause",
+	maxWithoutVerdict)
+
+// runUntil runs rehearsals until the deadline has passed or, without --keep-going, until one has a failure that is not known. It runs at
+// least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
-	withoutVerdict := 0
-	for {
-		result, err := e.rehearse(ctx, e.explorer.Next())
-		if err != nil || result == report.Failed || !time.Now().Before(deadline) {
+	for withoutVerdict := 0; withoutVerdict < maxWithoutVerdict; {
+		result, class, err := e.rehearse(ctx, e.explorer.Next())
+		stops := result == report.Failed && class != hunt.Known && !e.keepGoing
+		if err != nil || stops || !time.Now().Before(deadline) {
 			return err
 		}
-		if withoutVerdict++; result == report.Passed {
+		if withoutVerdict++; result != report.NoVerdict {
 			withoutVerdict = 0
 		}
-		if withoutVerdict == maxWithoutVerdict {
-			return fmt.Errorf("stopped early, because %d rehearsals in a row had no verdict. See their reports for the cause", withoutVerdict)
-		}
 	}
+	return errNoVerdicts
 }
 
 // rehearse runs and prints one rehearsal. It returns an error only if no further rehearsal can run.
-func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal) (report.Result, error) {
+func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal) (report.Result, hunt.Class, error) {
 	start := time.Now()
 	number := len(e.reports) + 1
 	opts := e.optionsAt(position{number: number})
 	if e.flags.out != "" {
 		opts.Folder = filepath.Join(e.flags.out, strconv.Itoa(number))
 	}
-	e.flags.verifyFlags.apply(&opts)
 	e.console.begin(position{number: number}, fmt.Sprintf("rehearsal %d: %s", number, rehearsal.Spec.Title()))
-	timeoutCtx, cancel := context.WithTimeoutCause(ctx, e.flags.timeout, timeoutError(e.flags.timeout))
-	defer cancel()
-	result, err := drill.Rehearse(timeoutCtx, rehearsal.Spec, opts)
-	if !hasStarted(result) {
-		return report.NoVerdict, err
-	}
-	if ctx.Err() != nil && result.Result() == report.NoVerdict { // an interrupted rehearsal does not count
-		return report.NoVerdict, cmp.Or(err, context.Cause(ctx))
+	result, err := e.run(ctx, rehearsal.Spec, opts)
+	if !hasStarted(result) || ctx.Err() != nil && result.Result() == report.NoVerdict { // an interrupted rehearsal does not count
+		return report.NoVerdict, hunt.Clean, cmp.Or(err, context.Cause(ctx))
 	}
 	args := slices.Concat(rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
+	command := hunt.NewCommand(slices.Concat(e.sharedArgs, args))
 	e.reports = append(e.reports, result)
-	e.replayCommands = append(e.replayCommands, shell.Join(slices.Concat(e.replayPrefix, args)...))
+	e.replayCommands = append(e.replayCommands, command.String())
 	if result.Result() == report.Passed {
 		e.passed = append(e.passed, rehearsal)
+	}
+	class, huntErr := e.hunt.Add(hunt.Rehearsal{Number: number, Command: command, Report: result})
+	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(args...)}
+	line.Elapsed = time.Since(start)
+	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
+	return result.Result(), class, errors.Join(err, context.Cause(ctx), huntErr, printErr, e.discard(result, class))
+}
+
+// run runs one rehearsal with the --timeout limit. It returns an error only if no further rehearsal can run.
+func (e *exploration) run(ctx context.Context, spec drill.Spec, opts drill.Options) (report.Report, error) {
+	e.flags.verifyFlags.apply(&opts)
+	ctx, cancel := context.WithTimeoutCause(ctx, e.flags.timeout, timeoutError(e.flags.timeout))
+	defer cancel()
+	result, err := drill.Rehearse(ctx, spec, opts)
+	if !hasStarted(result) {
+		return result, err
 	}
 	err = markReported(err, result.Failure)
 	if alreadyReported(err) && !errors.Is(err, drill.ErrNoEtcd) && !errors.Is(err, drill.ErrNoSpace) {
 		err = nil // the next rehearsal may succeed
 	}
-	printErr := e.print(ctx, result, shell.Join(args...), time.Since(start))
-	return result.Result(), errors.Join(err, context.Cause(ctx), printErr, e.discard(result))
+	return result, err
 }
 
-// print prints one line for the latest rehearsal, and its report unless it passed.
-func (e *exploration) print(ctx context.Context, result report.Report, drawnArgs string, elapsed time.Duration) error {
+// print prints one line for a rehearsal, and optionally its report.
+func (e *exploration) print(ctx context.Context, result report.Report, line report.Drawn, withReport bool) error {
 	if e.flags.json() {
 		return nil
 	}
 	e.console.pause()
-	err := report.WriteDrawn(wrapped(os.Stdout), len(e.reports), result.Result(), drawnArgs, elapsed, report.Style{Color: useColor(os.Stdout)})
-	if err != nil || result.Result() == report.Passed {
+	if err := report.WriteDrawn(wrapped(os.Stdout), line, report.Style{Color: useColor(os.Stdout)}); err != nil || !withReport {
 		return err
 	}
-	return e.show(ctx, result, elapsed)
+	return e.show(ctx, result, line.Elapsed)
 }
 
-// discard keeps a long run from filling the disk. A rehearsal that passed keeps only its result, and one without a verdict keeps its
-// evidence but not its data directories.
-func (e *exploration) discard(result report.Report) (err error) {
+// discard keeps a long run from filling the disk. Only a rehearsal with a new failure keeps everything. One that has passed, or that
+// repeats a failure, keeps only its result. The others keep their evidence, but not their data directories.
+func (e *exploration) discard(result report.Report, class hunt.Class) (err error) {
+	hasFailed := result.Result() == report.Failed
 	switch {
-	case e.flags.keep == drill.KeepAll || result.Result() == report.Failed:
-	case result.Result() == report.Passed:
+	case e.flags.keep == drill.KeepAll || hasFailed && class == hunt.Fresh:
+	case class == hunt.Clean || hasFailed && class == hunt.Repeated:
 		err = artifacts.Folder(result.Folder).KeepOnlyResult()
 	default:
 		for _, data := range drill.KeptData(result.Folder) {

@@ -34,7 +34,7 @@ jobs:
     timeout-minutes: 30
     steps:
       # Download the backup with your storage provider's client, for example:
-      # - run: aws s3 cp s3://backups/etcd/latest.db backup.db
+      # - run: aws s3 cp "s3://backups/etcd/$NAME" backup.db # docs/check.md shows how to find the newest object
       - id: drill
         uses: etcd-drill/etcd-drill@main
         with:

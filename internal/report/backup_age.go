@@ -33,6 +33,8 @@ func (r Report) backupAge() (age time.Duration, unknown string) {
 		return 0, "the snapshot was saved for this test"
 	case b.Canary == "" && b.Mistimed != "":
 		return 0, b.Mistimed
+	case source == "" && b.Given == "-":
+		return 0, "a piped backup has no name or modification time, so download it to a file under its own name and check that file"
 	case source == "":
 		return 0, "the backup has no timestamp"
 	}

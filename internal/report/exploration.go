@@ -18,6 +18,7 @@ type Exploration struct {
 	Commands []string `json:"commands"`
 	// Coverage describes the rehearsals that passed.
 	Coverage Coverage `json:"coverage"`
+	Hunt
 }
 
 // Coverage describes which of the drawn settings were rehearsed.
@@ -52,26 +53,57 @@ type SkippedValue struct {
 const passesPerNoVerdict = 9
 
 // decisive returns the drills that determine the result.
-func (s Summary) decisive() []Report {
-	if s.Exploration == nil || s.count(Passed) < passesPerNoVerdict*s.count(NoVerdict) {
+func (s Summary) decisive() (drills []Report) {
+	if s.Exploration == nil {
 		return s.Drills
 	}
-	return slices.DeleteFunc(slices.Clone(s.Drills), func(r Report) bool { return r.Result() == NoVerdict })
+	isRare := s.count(Passed) >= passesPerNoVerdict*s.count(NoVerdict)
+	for i, r := range s.Drills {
+		isOutweighed := r.Result() == NoVerdict && isRare && !s.Exploration.hasFinding(i+1)
+		if !isOutweighed && !s.isKnown(i) {
+			drills = append(drills, r)
+		}
+	}
+	return drills
 }
 
-// count returns the number of drills with the result.
+// isKnown reports whether the drill with the index has failed only in known ways.
+func (s Summary) isKnown(i int) bool {
+	return s.Exploration != nil && slices.Contains(s.Exploration.KnownRehearsals, i+1)
+}
+
+// needsDetails reports whether an exploration shows the report and the replay command of the drill with the index.
+func (s Summary) needsDetails(i int) bool {
+	isRepeated := s.Exploration.hasFinding(i+1) && !s.Exploration.isFirst(i+1)
+	return s.Drills[i].Result() != Passed && !s.isKnown(i) && !isRepeated
+}
+
+// count returns the number of drills with the result, without the known failures.
 func (s Summary) count(result Result) (n int) {
-	for _, r := range s.Drills {
-		if r.Result() == result {
+	for i, r := range s.Drills {
+		if r.Result() == result && !s.isKnown(i) {
 			n++
 		}
 	}
 	return n
 }
 
-// WriteDrawn writes a one-line result for a rehearsal of an exploration. The flags are those that were drawn.
-func WriteDrawn(w io.Writer, number int, result Result, flags string, elapsed time.Duration, s Style) error {
-	return WriteLines(w, []string{fmt.Sprintf("%3d  %s  %4.0fs  %s", number, paddedLabel(result, s), elapsed.Seconds(), printable(flags))})
+// Drawn describes a rehearsal of an exploration.
+type Drawn struct {
+	Number  int
+	Result  Result
+	Known   bool   // all its failures are known
+	Flags   string // those that were drawn
+	Elapsed time.Duration
+}
+
+// WriteDrawn writes a one-line result for a rehearsal of an exploration.
+func WriteDrawn(w io.Writer, d Drawn, s Style) error {
+	label := paddedLabel(d.Result, s)
+	if d.Known {
+		label = fmt.Sprintf("%-*s", len(NoVerdict.label()), "KNOWN")
+	}
+	return WriteLines(w, []string{fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(d.Flags))})
 }
 
 // WriteExploration writes the result of an exploration: the command that replays a failure or else the coverage, and the resources that
@@ -91,11 +123,14 @@ func (s Summary) explorationLines() (lines []string) {
 	lines = append(lines, fmt.Sprintf("%s in %s (%s): %s",
 		pluralize(int64(len(s.Drills)), "rehearsal"), s.Elapsed.Round(time.Second), origin, s.countsText()))
 	for i, r := range s.Drills {
-		if r.Result() != Passed {
+		if s.needsDetails(i) {
 			lines = append(lines, "", fmt.Sprintf("To replay rehearsal %d (%s):", i+1, r.Result().label()), "  "+s.Exploration.Commands[i])
 		}
 	}
-	return lines
+	if len(s.decisive()) == 0 {
+		lines = append(lines, "There is no verdict, because no rehearsal has passed.")
+	}
+	return append(lines, s.Exploration.Hunt.lines()...)
 }
 
 // lines returns a table with one row per setting, followed by the skipped values.

@@ -142,6 +142,9 @@ func (c Comparison) Past() RunSummary {
 	return entry
 }
 
+// IsSharpDrop reports whether a count of keys or objects has dropped by 10% or more between two backups.
+func IsSharpDrop(previous, current int64) bool { return current < previous && 10*current <= 9*previous }
+
 // NewHistory sorts the runs and compares each backup with the previous one from the same directory.
 func NewHistory(folder string, size int64, runs []RunSummary) History {
 	slices.SortStableFunc(runs, func(a, b RunSummary) int { return a.At.Compare(b.At) })
@@ -151,8 +154,8 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 			continue
 		}
 		for name, previous := range lastCounts[run.series] {
-			// Report drops of 10% or more. Kubernetes events are exempt because they expire after an hour.
-			if current := run.counts[name]; name != "events" && 10*current <= 9*previous {
+			// Kubernetes events are exempt because they expire after an hour.
+			if current := run.counts[name]; name != "events" && IsSharpDrop(previous, current) {
 				runs[i].Fell = append(runs[i].Fell, fmt.Sprintf("%s: %d → %d", name, previous, current))
 			}
 		}

@@ -40,5 +40,8 @@ func (s Summary) countsText() string {
 			text += fmt.Sprintf(", %d %s", n, result.label())
 		}
 	}
+	if s.Exploration != nil && len(s.Exploration.KnownRehearsals) > 0 {
+		text += fmt.Sprintf(", %d KNOWN", len(s.Exploration.KnownRehearsals))
+	}
 	return text
 }

@@ -35,7 +35,7 @@ func TestLostQuorumHeadline(t *testing.T) {
 	r := backupSample()
 	r.Backup.Taken = &SnapshotOrigin{Halted: "Your running cluster takes no writes: b does not answer."}
 	var text strings.Builder
-	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), "\nPASSED\n"+r.Backup.Taken.Halted+"\n") {
-		t.Errorf("got error %v and:\n%s\nwant PASSED followed by the lost quorum headline", err, text.String())
+	if err := WriteText(&text, r, Style{}); err != nil || !strings.Contains(text.String(), r.Backup.Taken.Halted+"\nPASSED\n") {
+		t.Errorf("got error %v and:\n%s\nwant the lost quorum headline followed by PASSED", err, text.String())
 	}
 }

@@ -16,6 +16,8 @@ type Summary struct {
 	Elapsed       time.Duration `json:"elapsedNanoseconds"` // duration of the whole run
 	Left          Leftovers     `json:"left"`
 	Drills        []Report      `json:"drills"`
+	// BackupFile is the path at which the backup command has stored its verified snapshot.
+	BackupFile string `json:"backupFile,omitempty"`
 	// Exploration is set if the drills were drawn at random.
 	Exploration *Exploration `json:"exploration,omitempty"`
 }
@@ -62,8 +64,8 @@ func WriteSummary(w io.Writer, s Summary) error {
 
 // lines returns the text form of every drill, followed by the remaining resources.
 func (s Summary) lines() (lines []string) {
-	for _, r := range s.Drills {
-		if s.Exploration == nil || r.Result() != Passed {
+	for i, r := range s.Drills {
+		if s.Exploration == nil || s.needsDetails(i) {
 			lines = append(lines, r.lines(Style{})...)
 		}
 	}

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/explore"
+	"github.com/etcd-drill/etcd-drill/internal/hunt"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// huntFlags holds the flags that say what --duration does with a failure.
+type huntFlags struct {
+	known     string
+	keepGoing bool
+	shrink    time.Duration
+}
+
+func (h *huntFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&h.known, "known", "", "file of known findings, which do not stop or fail the run. Requires --duration")
+	flags.BoolVar(&h.keepGoing, "keep-going", false, "continue after a failure, and group equal findings. Requires --duration")
+	durationVar(flags, &h.shrink, "shrink", 0,
+		"look for the shortest command that reproduces each finding, for up to 10m or the given time. Requires --duration")
+	flags.Lookup("shrink").NoOptDefVal = "10m"
+	markAdvanced(flags, "known", "keep-going", "shrink")
+}
+
+// newHunt validates the flags and reads the --known file.
+func (h *huntFlags) newHunt(flags *pflag.FlagSet) (*hunt.Hunt, error) {
+	if flags.Changed("shrink") {
+		if err := requirePositive("shrink", h.shrink); err != nil {
+			return nil, err
+		}
+	}
+	if !flags.Changed("known") {
+		return hunt.New(nil), nil
+	}
+	if h.known == "" {
+		return nil, usage(errors.New("--known is empty. Check the command for an unset variable"))
+	}
+	text, err := os.ReadFile(h.known)
+	if err != nil {
+		return nil, usage(fmt.Errorf("read --known: %w", err))
+	}
+	entries, err := hunt.ParseKnown(text, func(name string) bool { return flags.Lookup(name) != nil })
+	if err != nil {
+		return nil, usage(fmt.Errorf("invalid --known %s: %w", shell.Path(h.known), err))
+	}
+	return hunt.New(entries), nil
+}
+
+// replayer runs the commands of --shrink in the session of an exploration.
+type replayer struct {
+	*exploration
+	// runs holds the IDs of the replays, so that their resources can be looked for.
+	runs []report.Report
+}
+
+// IsSetting implements hunt.Replayer.
+func (*replayer) IsSetting(name string) bool { return explore.IsDrawn(name) }
+
+// IsValid implements hunt.Replayer.
+func (*replayer) IsValid(c hunt.Command) bool {
+	_, err := specsOf(c)
+	return err == nil
+}
+
+// specsOf returns the rehearsals that a user would get by typing the command.
+func specsOf(c hunt.Command) ([]drill.Spec, error) {
+	var r rehearseCommand
+	r.spec = drill.DefaultSpec()
+	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
+	r.addFlags(flags)
+	if err := flags.Parse(c.Args()); err != nil {
+		return nil, err
+	}
+	if err := r.validate(flags); err != nil {
+		return nil, err
+	}
+	r.spec.Lose = faults.Target(r.lose)
+	specs, err := r.specs(flags)
+	if err != nil {
+		return nil, err
+	}
+	return specs, r.checkMeasurable(specs)
+}
+
+// Replay implements hunt.Replayer.
+func (r *replayer) Replay(ctx context.Context, c hunt.Command) (failures []hunt.Failure, err error) {
+	specs, err := specsOf(c)
+	if err != nil {
+		return nil, err
+	}
+	for _, spec := range specs {
+		more, err := r.replayOne(ctx, spec)
+		if err != nil {
+			return nil, err
+		}
+		failures = append(failures, more...)
+	}
+	return failures, nil
+}
+
+// replayOne runs a rehearsal and removes its run directory, so that it does not appear in the history.
+func (r *replayer) replayOne(ctx context.Context, spec drill.Spec) ([]hunt.Failure, error) {
+	r.console.begin(position{}, fmt.Sprintf("shrinking, run %d: %s", len(r.runs)+1, spec.Title()))
+	opts := r.optionsAt(position{})
+	opts.Keep = drill.KeepNone
+	if r.flags.out != "" {
+		opts.Folder = filepath.Join(r.flags.out, "shrink")
+	}
+	result, err := r.run(ctx, spec, opts)
+	if !hasStarted(result) {
+		return nil, errors.Join(err, context.Cause(ctx))
+	}
+	r.runs = append(r.runs, report.Report{RunID: result.RunID, Folder: result.Folder})
+	failures := hunt.Failures(result)
+	return failures, errors.Join(err, context.Cause(ctx), os.RemoveAll(result.Folder))
+}

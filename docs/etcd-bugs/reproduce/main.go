@@ -1,0 +1,66 @@
+// Reproduce demonstrates open bugs in etcd. It needs only an etcd binary and the etcd client, so you can copy this directory into any
+// module.
+//
+// Usage:
+//
+//	go run . -etcd PATH [-n ATTEMPTS] paused-leader|removed-compacting|single-voter
+//
+// It exits with code 1 if the bug has occurred, with 0 if it has not, and with 2 if an attempt could not be made.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+// A bug describes what went wrong, or returns "" if etcd behaved correctly.
+type bug func(context.Context, *cluster) (string, error)
+
+func main() {
+	etcd := flag.String("etcd", "etcd", "the etcd binary")
+	attempts := flag.Int("n", 10, "the number of attempts")
+	flag.Parse()
+	run := map[string]bug{"paused-leader": pausedLeader, "removed-compacting": removedCompacting, "single-voter": singleVoter}[flag.Arg(0)]
+	if run == nil || flag.NArg() > 1 || *attempts < 1 {
+		fmt.Fprintln(os.Stderr, "usage: reproduce -etcd PATH [-n ATTEMPTS] paused-leader|removed-compacting|single-voter")
+		os.Exit(2)
+	}
+	hits := 0
+	for i := 1; i <= *attempts; i++ {
+		symptom, err := attempt(run, *etcd)
+		switch {
+		case err != nil:
+			fmt.Fprintf(os.Stderr, "attempt %d: %v\n", i, err)
+			os.Exit(2)
+		case symptom == "":
+			fmt.Printf("attempt %d: not reproduced\n", i)
+		default:
+			fmt.Printf("attempt %d: %s\n", i, symptom)
+			hits++
+		}
+	}
+	fmt.Printf("reproduced in %d of %d attempts\n", hits, *attempts)
+	os.Exit(min(hits, 1))
+}
+
+func attempt(run bug, etcd string) (string, error) {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, 3*time.Minute)
+	defer cancel()
+	dir, err := os.MkdirTemp("", "etcd-bug")
+	if err != nil {
+		return "", err
+	}
+	c := &cluster{etcd: etcd, dir: dir}
+	symptom, err := run(ctx, c)
+	err = errors.Join(err, ctx.Err())
+	c.stop()
+	return symptom, errors.Join(err, os.RemoveAll(dir))
+}

@@ -1,0 +1,43 @@
+# Nightly bug hunt, for a repository that builds etcd. See docs/bug-hunt.md.
+name: bug hunt
+
+on:
+  schedule:
+    - cron: "30 1 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  hunt:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 100
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2]
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/checkout@v5
+        with:
+          repository: etcd-drill/etcd-drill
+          path: etcd-drill
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.mod
+      - run: make build && make -C etcd-drill build
+      - name: Rehearse as root, which disk faults require
+        run: >-
+          sudo --preserve-env=GITHUB_ACTIONS,GITHUB_STEP_SUMMARY etcd-drill/build/etcd-drill rehearse
+          --etcd ./bin --runtime process --duration 1h --shard ${{ matrix.shard }}/2 --out hunt
+          --known etcd-drill/deploy/known-findings.yaml --keep-going --shrink
+      - if: failure()
+        run: sudo chown -R "$USER" hunt
+      - uses: actions/upload-artifact@v4
+        if: failure()
+        with:
+          name: hunt-${{ matrix.shard }}
+          path: |
+            hunt
+            !hunt/*/work

@@ -1,0 +1,55 @@
+package hunt
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// Command is a rehearse command, as a list of flags.
+type Command []Flag
+
+// Flag is a flag, followed by its value if it has one.
+type Flag []string
+
+// NewCommand groups the arguments of the rehearse command.
+func NewCommand(args []string) (c Command) {
+	for _, arg := range args {
+		if strings.HasPrefix(arg, "--") || len(c) == 0 {
+			c = append(c, nil)
+		}
+		c[len(c)-1] = append(c[len(c)-1], arg)
+	}
+	return c
+}
+
+// Args returns the arguments that follow "rehearse".
+func (c Command) Args() []string { return slices.Concat(c...) }
+
+// String returns the command for a shell.
+func (c Command) String() string { return "etcd-drill rehearse " + shell.Join(c.Args()...) }
+
+func (c Command) without(drop func(Flag) bool) Command {
+	return slices.DeleteFunc(slices.Clone(c), drop)
+}
+
+// has reports whether a flag has the value, alone or in a comma-separated list.
+func (c Command) has(name, value string) bool {
+	return slices.ContainsFunc(c, func(f Flag) bool { return f.name() == name && slices.Contains(strings.Split(f.value(), ","), value) })
+}
+
+func (f Flag) name() string {
+	name, _, _ := strings.Cut(strings.TrimPrefix(f[0], "--"), "=")
+	return name
+}
+
+func (f Flag) value() string {
+	if len(f) > 1 {
+		return f[1]
+	}
+	if _, value, found := strings.Cut(f[0], "="); found {
+		return value
+	}
+	return "true"
+}

@@ -1,0 +1,179 @@
+package hunt
+
+import (
+	"cmp"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// The kinds of failures that are not findings of a verdict. No known entry can match them.
+const (
+	kindTarget    verify.Kind = "target"     // a target such as --rto was missed
+	kindScript    verify.Kind = "verify"     // the --verify script failed
+	kindOther     verify.Kind = "other"      // the report names no cause
+	kindNoVerdict verify.Kind = "no-verdict" // the rehearsal neither passed nor failed
+)
+
+// Failure is one reason why a rehearsal did not pass.
+type Failure struct {
+	Kind   verify.Kind
+	Text   string
+	Member string
+	// Stack is the zero value unless a member has crashed.
+	Stack exitcause.Stack
+	// node is the node whose log contains Stack.
+	node string
+}
+
+// Failures returns every reason why a rehearsal did not pass. It reads the members' logs from the run directory.
+func Failures(r report.Report) (failures []Failure) {
+	switch r.Result() {
+	case report.Passed:
+		return nil
+	case report.NoVerdict:
+		return []Failure{{Kind: kindNoVerdict, Text: whyNoVerdict(r)}}
+	case report.Failed:
+	}
+	for _, f := range r.Verdict.Findings {
+		if f.Outcome == verify.Damaged {
+			failures = append(failures, Failure{Kind: f.Kind, Text: f.Text, Member: f.Member})
+		}
+	}
+	if slices.ContainsFunc(failures, func(f Failure) bool { return f.Kind == verify.Ended }) {
+		failures = withStacks(failures, readLogs(r.Folder))
+	}
+	for _, t := range r.Targets {
+		if !t.Met && t.Unmeasured == "" {
+			failures = append(failures, Failure{Kind: kindTarget, Text: "the target --" + t.Name + " was missed"})
+		}
+	}
+	if check := report.Supplements(r).UserCheck; check != nil && check.Failed {
+		failures = append(failures, Failure{Kind: kindScript, Text: "the --verify script failed"})
+	}
+	if len(failures) == 0 {
+		failures = append(failures, Failure{Kind: kindOther, Text: "see the rehearsal's report"})
+	}
+	return failures
+}
+
+func whyNoVerdict(r report.Report) string {
+	if r.Failure == "" && len(r.Verdict.Findings) > 0 {
+		return r.Verdict.Findings[0].Text
+	}
+	return cmp.Or(r.Failure, "a target or the --verify script has no result")
+}
+
+// memberLog is the log of one node. A member has a new node after each restore.
+type memberLog struct {
+	node  string
+	lines []string
+}
+
+func (l memberLog) isOf(member string) bool {
+	return l.node == member || strings.HasPrefix(l.node, member+"-")
+}
+
+// readLogs returns the logs that a run has saved. A failure whose log is missing has no stack, so no entry with frames matches it.
+func readLogs(runDir string) (logs []memberLog) {
+	f := artifacts.Folder(runDir)
+	nodes, _ := os.ReadDir(f.Members())
+	for _, node := range nodes {
+		if text, err := os.ReadFile(f.EtcdLog(node.Name())); err == nil {
+			logs = append(logs, memberLog{node: node.Name(), lines: strings.Split(strings.TrimRight(string(text), "\n"), "\n")})
+		}
+	}
+	return logs
+}
+
+// withStacks adds the stack to each failure that reports an exit. A verdict has only the first runtime error of each member, so the others
+// become failures of their own.
+func withStacks(failures []Failure, logs []memberLog) []Failure {
+	var crashes []Failure
+	for _, log := range logs {
+		for _, stack := range exitcause.Stacks(log.lines) {
+			member, _, _ := strings.Cut(log.node, "-")
+			crashes = append(crashes, Failure{Kind: verify.Ended, Text: member + ": " + stack.Message, Member: member, Stack: stack, node: log.node})
+		}
+	}
+	for i, f := range failures {
+		best := -1
+		for _, crash := range crashes {
+			isCandidate := f.Kind == verify.Ended && memberLog{node: crash.node}.isOf(f.Member) && strings.Contains(f.Text, crash.Stack.Message)
+			if n := framesIn(f.Text, crash.Stack); isCandidate && n >= best {
+				best = n
+				failures[i].Stack = crash.Stack
+				failures[i].node = crash.node
+			}
+		}
+	}
+	for _, crash := range crashes {
+		if crash.Stack.IsRuntimeError && !slices.ContainsFunc(failures, func(f Failure) bool { return f.Key() == crash.Key() }) {
+			failures = append(failures, crash)
+		}
+	}
+	return failures
+}
+
+// framesIn returns how many of the innermost frames a finding's text quotes.
+func framesIn(text string, stack exitcause.Stack) (n int) {
+	for n < len(stack.Frames) && strings.Contains(text, stack.Frames[n]) {
+		n++
+	}
+	return n
+}
+
+const (
+	// keyFrames is the number of frames that identify a crash. Deeper frames differ with the request that has triggered it.
+	keyFrames = 3
+	// stepClauses is the number of leading clauses of an error that name the step, as in "recover: restore member m1: ...".
+	stepClauses = 2
+)
+
+// Key is equal for failures that count as one finding. The text of a finding about data or responses describes a random request, so only
+// its kind counts.
+func (f Failure) Key() string {
+	if frames := f.Stack.Frames; len(frames) > 0 {
+		return string(f.Kind) + ": " + pattern(f.Stack.Message) + ": " + strings.Join(frames[:min(len(frames), keyFrames)], " ")
+	}
+	if !slices.Contains([]verify.Kind{verify.Ended, kindTarget, kindNoVerdict}, f.Kind) {
+		return string(f.Kind)
+	}
+	text := f.summary()
+	if f.Kind == kindNoVerdict {
+		clauses := strings.Split(text, ": ")
+		text = strings.Join(clauses[:min(len(clauses), stepClauses)], ": ")
+	}
+	return string(f.Kind) + ": " + pattern(text)
+}
+
+// summary describes the failure in one line.
+func (f Failure) summary() string {
+	if f.Stack.Message != "" {
+		return f.Stack.Message
+	}
+	lines := strings.Split(strings.TrimSpace(f.Text), "\n")
+	if f.Kind == verify.Ended { // the first line has only the exit code
+		return lines[len(lines)-1]
+	}
+	return lines[0]
+}
+
+// variable matches what differs between occurrences of a finding: quoted text, details in parentheses, and words with a digit or a slash.
+var variable = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\([^()]*\)|\S*[0-9/]\S*`)
+
+// pattern returns the words of a text that do not vary, in the singular.
+func pattern(text string) string {
+	words := strings.FieldsFunc(variable.ReplaceAllString(text, " "), func(r rune) bool { return strings.ContainsRune(" ,.:;", r) })
+	words = slices.DeleteFunc(words, func(word string) bool { return word == "and" })
+	for i, word := range words {
+		words[i] = strings.TrimSuffix(word, "s")
+	}
+	return strings.Join(words, " ")
+}

@@ -1,0 +1,130 @@
+// Package hunt handles the failures of "rehearse --duration". It recognizes known findings, groups the others, shortens the commands that
+// reproduce them, and writes a bug report for each group.
+//
+// It never changes the verdict of a rehearsal. It only decides which rehearsals count toward the result of the whole run.
+package hunt
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// Rehearsal is a rehearsal that has finished.
+type Rehearsal struct {
+	// Number is its position in the run, starting at 1.
+	Number  int
+	Command Command
+	Report  report.Report
+}
+
+// Hunt collects the failures of one run.
+type Hunt struct {
+	entries []Entry
+	matched [][]int // the rehearsals that each entry has matched
+	known   []int   // the rehearsals whose failures were all known
+	groups  []*group
+}
+
+// group is a failure that no entry matches, and its occurrences.
+type group struct {
+	number     int
+	failure    Failure
+	first      Rehearsal
+	rehearsals []int
+	shrunk     *report.Shrunk
+}
+
+// New returns a Hunt with the given known findings.
+func New(known []Entry) *Hunt { return &Hunt{entries: known, matched: make([][]int, len(known))} }
+
+// Class says what a rehearsal has contributed.
+type Class int
+
+// The classes of rehearsals.
+const (
+	Clean    Class = iota // it has passed
+	Known                 // all its failures are known
+	Repeated              // all its other failures have occurred before
+	Fresh                 // it has a failure that is neither known nor has occurred before
+)
+
+// Add records a rehearsal, and writes its replay command and the reports of its new failures to its run directory. Failures without a
+// verdict get a report only if Shrink reproduces them.
+func (h *Hunt) Add(r Rehearsal) (class Class, err error) {
+	failures := Failures(r.Report)
+	if len(failures) == 0 {
+		return Clean, nil
+	}
+	class = Known
+	// A verdict lists a limited number of findings. Those that it has only counted may be different ones.
+	isComplete := r.Report.Verdict.FindingCount <= len(r.Report.Verdict.Findings)
+	for _, f := range failures {
+		if isComplete && h.recognize(f, r) {
+			continue
+		}
+		class = max(class, Repeated)
+		i := slices.IndexFunc(h.groups, func(g *group) bool { return g.failure.Key() == f.Key() })
+		if i >= 0 {
+			h.groups[i].rehearsals = appendOnce(h.groups[i].rehearsals, r.Number)
+			continue
+		}
+		class = Fresh
+		g := &group{number: len(h.groups) + 1, failure: f, first: r, rehearsals: []int{r.Number}}
+		h.groups = append(h.groups, g)
+	}
+	if class == Known {
+		h.known = append(h.known, r.Number)
+	}
+	for _, g := range h.groups {
+		if g.first.Number == r.Number {
+			err = errors.Join(err, g.writeIssue())
+		}
+	}
+	return class, errors.Join(err, r.writeReplay())
+}
+
+// recognize reports whether an entry matches the failure, and records the matches.
+func (h *Hunt) recognize(f Failure, r Rehearsal) (isKnown bool) {
+	for i, entry := range h.entries {
+		if entry.matches(f, r) {
+			h.matched[i] = appendOnce(h.matched[i], r.Number)
+			isKnown = true
+		}
+	}
+	return isKnown
+}
+
+func appendOnce(numbers []int, n int) []int { return slices.Compact(append(numbers, n)) }
+
+// isReported reports whether the group counts as a finding. One without a verdict does only if a replay has reproduced it.
+func (g *group) isReported() bool {
+	return g.failure.Kind != kindNoVerdict || g.shrunk != nil && g.shrunk.Hits > 0
+}
+
+// Result returns what the run has found.
+func (h *Hunt) Result() (result report.Hunt) {
+	result.KnownRehearsals = h.known
+	for i, entry := range h.entries {
+		result.Known = append(result.Known, report.KnownFinding{
+			Kind:       string(entry.Kind),
+			Link:       entry.Link,
+			Reason:     entry.Reason,
+			Rehearsals: append([]int{}, h.matched[i]...),
+		})
+	}
+	for _, g := range h.groups {
+		if g.isReported() {
+			result.Findings = append(result.Findings, report.GroupedFinding{
+				Kind:       string(g.failure.Kind),
+				Text:       g.failure.summary(),
+				Frames:     g.failure.Stack.Frames,
+				Rehearsals: g.rehearsals,
+				IssueFile:  g.issuePath(),
+				Shrunk:     g.shrunk,
+			})
+		}
+	}
+	return result
+}

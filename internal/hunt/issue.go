@@ -1,0 +1,156 @@
+package hunt
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+const (
+	// logLines and logLineBytes limit the excerpt of each log, so that the text fits into a GitHub issue.
+	logLines     = 12
+	logLineBytes = 400
+)
+
+func (g *group) issuePath() string {
+	return filepath.Join(g.first.Report.Folder, fmt.Sprintf("issue-%d.md", g.number))
+}
+
+// writeReplay writes the command that replays the rehearsal to its run directory.
+func (r Rehearsal) writeReplay() error {
+	return writeFile(filepath.Join(r.Report.Folder, "replay.sh"), "#!/bin/sh\nexec "+r.Command.String()+` "$@"`+"\n")
+}
+
+// writeIssue writes a bug report in Markdown, with the headings of etcd's issue template.
+func (g *group) writeIssue() error {
+	if !g.isReported() {
+		return nil
+	}
+	f := g.failure
+	r := g.first.Report
+	versions := []string{"etcd " + r.Runtime.EtcdVersion + " (" + r.Runtime.EtcdOrigin + ")"}
+	if restored := r.Runtime.RestoreVersion; restored != "" && restored != r.Runtime.EtcdVersion {
+		versions = append(versions, "etcd "+restored+" after the restore")
+	}
+	versions = append(versions, fmt.Sprintf("etcd-drill %s, runtime %s, %s/%s", r.ToolVersion, r.Runtime.Name, runtime.GOOS, runtime.GOARCH))
+	parts := []string{
+		"### What happened?", fmt.Sprintf("etcd-drill reported a finding of the kind `%s`:", f.Kind), code(f.Text),
+		"### What did you expect to happen?", expectation(f.Kind),
+		"### How can we reproduce it?", g.reproduction(),
+		"### Versions", code(strings.Join(versions, "\n")),
+	}
+	if f.Stack.Text != "" {
+		parts = append(parts, "### Stack", code(f.Stack.Text))
+	}
+	parts = append(parts, "### Relevant log output")
+	parts = append(parts, f.excerpts(readLogs(r.Folder))...)
+	return writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n")
+}
+
+func (g *group) reproduction() string {
+	original := "The finding first occurred in this rehearsal:\n\n" + code(g.first.Report.Title+"\n"+g.first.Command.String())
+	switch s := g.shrunk; {
+	case s == nil || s.Runs == 0:
+		return original
+	case s.Hits == 0:
+		return fmt.Sprintf("%s\n\nIt recurred in 0 of %d replays.", original, s.Runs)
+	default:
+		return fmt.Sprintf("This command reproduced the finding in %d of %d runs:\n\n%s\n\n%s", s.Hits, s.Runs, code(s.Command), original)
+	}
+}
+
+// excerpts returns the lines that precede a crash. For other failures, it returns the last warnings and errors of the member that the
+// failure names, or else of every member.
+func (f Failure) excerpts(logs []memberLog) (parts []string) {
+	for _, log := range logs {
+		var lines []string
+		switch {
+		case f.node == log.node:
+			lines = log.lines[:f.Stack.Line+1]
+		case f.node == "" && (f.Member == "" || log.isOf(f.Member)):
+			lines = lastOfEachProblem(log.lines)
+		}
+		lines = slices.Clone(lines[max(0, len(lines)-logLines):])
+		for i, line := range lines {
+			if len(line) > logLineBytes {
+				lines[i] = strings.ToValidUTF8(line[:logLineBytes], "") + "..."
+			}
+		}
+		if len(lines) > 0 {
+			parts = append(parts, "`"+log.node+"`:", code(strings.Join(lines, "\n")))
+		}
+	}
+	if len(parts) == 0 {
+		return []string{"The saved logs contain no warnings or errors."}
+	}
+	return parts
+}
+
+// lastOfEachProblem returns the last entry for each message above the info level.
+func lastOfEachProblem(log []string) (lines []string) {
+	seen := map[string]bool{}
+	for _, line := range slices.Backward(log) {
+		var entry struct{ Level, Msg string }
+		if json.Unmarshal([]byte(line), &entry) == nil && entry.Level != "info" && entry.Level != "debug" && !seen[entry.Msg] {
+			seen[entry.Msg] = true
+			lines = append(lines, line)
+		}
+	}
+	slices.Reverse(lines)
+	return lines
+}
+
+// code returns text as an indented code block, which no content can end early.
+func code(text string) string {
+	return "    " + strings.ReplaceAll(strings.TrimSpace(text), "\n", "\n    ")
+}
+
+// expectation returns the guarantee that a kind of finding violates.
+func expectation(kind verify.Kind) string {
+	for _, guarantee := range []struct {
+		text  string
+		kinds []verify.Kind
+	}{
+		{"The member keeps running, or shuts down without a panic.", []verify.Kind{verify.Ended}},
+		{"The cluster has every acknowledged write exactly once, and nothing else.", []verify.Kind{
+			verify.Missing, verify.Changed, verify.Undeleted, verify.Phantom, verify.Torn, verify.Lost, verify.Twice, verify.Outdated,
+		}},
+		{"All members have the same data and the same hash at the same revision.", []verify.Kind{verify.Diverged, verify.WrongHash}},
+		{"The cluster has only the members, leases, users, roles and alarms that were created.", []verify.Kind{verify.Stray}},
+		{"A watch receives every event once, in order, and with the values that were written.", []verify.Kind{
+			verify.WatchOrder, verify.WatchGap, verify.WatchWrong, verify.Deaf,
+		}},
+		{"A response reflects all earlier acknowledged writes, and matches the data at its revision.", []verify.Kind{
+			verify.Rewound, verify.StaleRead, verify.WrongRead, verify.WrongBranch,
+		}},
+		{"A lease lasts for its TTL after the last renewal, and then expires.", []verify.Kind{verify.LeaseEarly, verify.LeaseLate}},
+		{"A range deletion or the end of a lease deletes exactly the keys that it covers.", []verify.Kind{verify.KeysLeft, verify.LeaseKept}},
+		{"A user can do what its roles allow, and nothing else.", []verify.Kind{verify.Unprotected, verify.Denied}},
+		{"etcd accepts valid requests, and rejects invalid ones without any effect.", []verify.Kind{
+			verify.AcceptedInvalid, verify.WrongError, verify.UnsafeAdd, verify.Uncompacted,
+		}},
+		{"The restored cluster has new IDs and rejects the old members.", []verify.Kind{verify.StaleID, verify.WrongID, verify.Unfenced}},
+		{"Every step of the rehearsal completes.", []verify.Kind{kindNoVerdict}},
+	} {
+		if slices.Contains(guarantee.kinds, kind) {
+			return guarantee.text
+		}
+	}
+	return "The recovery succeeds, and the recovered cluster passes all checks."
+}
+
+func writeFile(path, text string) error {
+	file, err := artifacts.Create(path)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteString(text)
+	return errors.Join(err, file.Close())
+}

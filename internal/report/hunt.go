@@ -1,0 +1,111 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Hunt describes the failures of an exploration. Rehearsals are identified by their position in Summary.Drills, starting at 1.
+type Hunt struct {
+	// Findings are the distinct failures that are not known, and the causes of NO VERDICT that recurred in a replay.
+	Findings []GroupedFinding `json:"findings,omitempty"`
+	// Known has an element for each entry of the --known file.
+	Known []KnownFinding `json:"known,omitempty"`
+	// KnownRehearsals are the failed rehearsals whose failures were all known. They do not affect the result.
+	KnownRehearsals []int `json:"knownRehearsals,omitempty"`
+}
+
+// GroupedFinding is a failure and the rehearsals in which it occurred.
+type GroupedFinding struct {
+	Kind       string   `json:"kind"`
+	Text       string   `json:"text"`             // from the first rehearsal
+	Frames     []string `json:"frames,omitempty"` // the stack of a crash, innermost first
+	Rehearsals []int    `json:"rehearsals"`
+	IssueFile  string   `json:"issueFile"`
+	Shrunk     *Shrunk  `json:"shrunk,omitempty"`
+}
+
+// Shrunk is the shortest command that was found for a finding. The finding occurred in Hits of the command's Runs.
+type Shrunk struct {
+	Command string `json:"command"`
+	Hits    int    `json:"hits"`
+	Runs    int    `json:"runs"`
+	// Complete is set if there was time to try the command without each of its settings.
+	Complete bool `json:"complete"`
+}
+
+// KnownFinding is an entry of the --known file, and the rehearsals in which it matched a failure.
+type KnownFinding struct {
+	Kind       string `json:"kind"`
+	Link       string `json:"link"`
+	Reason     string `json:"reason"`
+	Rehearsals []int  `json:"rehearsals"`
+}
+
+// IsFindingKind reports whether a verdict can contain a finding of the kind.
+func IsFindingKind(kind verify.Kind) bool { return findingLabels()[kind] != "" }
+
+// hasFinding reports whether a rehearsal belongs to one of the findings.
+func (h Hunt) hasFinding(number int) bool {
+	return slices.ContainsFunc(h.Findings, func(f GroupedFinding) bool { return slices.Contains(f.Rehearsals, number) })
+}
+
+// isFirst reports whether one of the findings first occurred in a rehearsal.
+func (h Hunt) isFirst(number int) bool {
+	return slices.ContainsFunc(h.Findings, func(f GroupedFinding) bool { return f.Rehearsals[0] == number })
+}
+
+func (h Hunt) lines() (lines []string) {
+	var unmatched []string
+	for i, known := range h.Known {
+		text := fmt.Sprintf("  Entry %d: %s", i+1, oneLine(known.Reason))
+		if len(known.Rehearsals) == 0 {
+			unmatched = append(unmatched, text)
+		} else {
+			lines = append(lines, "", "Known finding in "+rehearsalsText(known.Rehearsals)+":", text, "  "+known.Link)
+		}
+	}
+	if len(unmatched) > 0 {
+		lines = append(append(lines, "", "These known findings did not occur:"), unmatched...)
+	}
+	for _, f := range h.Findings {
+		lines = append(lines, f.lines()...)
+	}
+	return mapSlice(lines, printable)
+}
+
+func (f GroupedFinding) lines() []string {
+	lines := []string{"", fmt.Sprintf("New finding (%s) in %s:", f.Kind, rehearsalsText(f.Rehearsals)), "  " + f.Text}
+	if len(f.Frames) > 0 {
+		lines = append(lines, "  in "+f.Frames[0])
+	}
+	switch s := f.Shrunk; {
+	case s == nil:
+	case s.Runs == 0:
+		lines = append(lines, "  There was no time to replay it. To allow more, use --shrink=DURATION.")
+	case s.Hits == 0:
+		lines = append(lines, fmt.Sprintf("  It recurred in 0 of %d replays.", s.Runs))
+	case s.Complete:
+		lines = append(lines, fmt.Sprintf("  Shortest command, which reproduced it in %d of %d runs:", s.Hits, s.Runs), "  "+s.Command)
+	default:
+		lines = append(lines, fmt.Sprintf("  Shortest command when the time was up, which reproduced it in %d of %d runs:", s.Hits, s.Runs),
+			"  "+s.Command)
+	}
+	return append(lines, "  Bug report: "+f.IssueFile)
+}
+
+// rehearsalsText lists the first few numbers, as in "rehearsals 2, 5, 7 and 12 more".
+func rehearsalsText(numbers []int) string {
+	const listed = 3
+	text := strings.Join(mapSlice(numbers[:min(len(numbers), listed)], func(n int) string { return fmt.Sprint(n) }), ", ")
+	switch {
+	case len(numbers) == 1:
+		return "rehearsal " + text
+	case len(numbers) > listed:
+		return fmt.Sprintf("rehearsals %s and %d more", text, len(numbers)-listed)
+	}
+	return "rehearsals " + text
+}
