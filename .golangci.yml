@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  timeout: 10m
+  timeout: 20m
 
 linters:
   default: none
@@ -87,6 +87,8 @@ linters:
       - path: _test\.go$
         linters: [forbidigo]
         text: a library never prints|dial with harness
+      - path: ^docs/etcd-bugs/
+        linters: [forbidigo] # the reproductions cannot import this module
       - path: ^recovery/internal/recoverytest/
         linters: [contextcheck] # its helpers belong to a test, which has a context of its own
       - path: ^(harness/dial\.go|bench/)

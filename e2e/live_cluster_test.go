@@ -258,7 +258,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 			BeEquivalentTo("/b"), BeEquivalentTo("/a"), BeEquivalentTo("/c"), BeEquivalentTo("/registry/pods/default/api")))
 		Expect(string(p.Out.Contents())).To(ContainSubstring("reverts passwords"))
 		Expect(p.report().Backup.Against.Resources).To(HaveKeyWithValue("pods", HaveField("New", BeEquivalentTo(1))))
-		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("KV/Range", 1),
+		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("KV/Range", 2),
 			HaveKey("Maintenance/HashKV"), HaveKey("Maintenance/Status"), HaveKey("Cluster/MemberList")),
 			"only these read-only requests are allowed")
 		p.expectNoLeak("secret-value")

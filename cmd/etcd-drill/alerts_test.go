@@ -51,6 +51,8 @@ func TestAlertTestsUseRealSeries(t *testing.T) {
 		return d.read(file)
 	}
 	passed := metrics("check good.db --rto 5m", "main.prom", exitPassed)
+	// A backup needs a running cluster. Its series are those of a check without targets, as e2e/backup_test.go shows.
+	backedUp := regexp.MustCompile(`.*target_met.*\n`).ReplaceAllString(strings.ReplaceAll(passed, `"check"`, `"backup"`), "")
 	situations := map[string][]string{
 		"passed":                 {passed},
 		"corrupt backup":         {metrics("check bad.db --rto 5m", "main.prom", exitFailed)},
@@ -61,6 +63,8 @@ func TestAlertTestsUseRealSeries(t *testing.T) {
 		"job stopped running":    {passed},
 		"never ran":              {},
 		"one of two jobs failed": {passed, metrics("check bad.db --rto 5m", "events.prom", exitFailed)},
+		"backups fail":           {metrics("backup", "main.prom", exitUsage)},
+		"backups have stopped":   {backedUp},
 		"rehearsal did not pass": {passed, metrics("rehearse --members 10", "events.prom", exitUsage)},
 	}
 	var unit alertTests

@@ -97,13 +97,13 @@ func (c commandLine) isInformational() bool {
 	return c.isEnabled("help") || dryRun || c.cmd.Name() == "plan" // plan is the deprecated name of rehearse --dry-run
 }
 
-// runsTest reports whether the command is check, rehearse or observe, or one of their deprecated names.
+// runsTest reports whether the command is backup, check, rehearse or observe, or one of their deprecated names.
 func (c commandLine) runsTest() bool { return c.cmd.Flags().Lookup(metricsFlag) != nil }
 
 // command returns the value of the metrics label "command". A mistyped command counts as check, so that the alerts for backups fire.
 func (c commandLine) command() string {
-	if c.cmd.Name() == "observe" {
-		return "observe"
+	if name := c.cmd.Name(); name == "observe" || name == "backup" {
+		return name
 	}
 	if c.runsTest() && c.cmd.Name() != "check" && !c.has("snapshot") && !c.has("endpoints") {
 		return "rehearse"

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -38,6 +39,8 @@ type drillFlags struct {
 	table   bool             // print one table row per drill instead of full results
 	skipped []report.Skipped // disasters that were not rehearsed
 	count   int              // value of --count; 0 for commands without that flag
+	// conclude, if set, is called after the drills have run, and before their results are published.
+	conclude func(context.Context, *report.Summary) error
 }
 
 // outUsage describes --out in every command that has it.

@@ -29,7 +29,7 @@ func embeddedToolCommands() []*cobra.Command {
 		}
 	}
 	return []*cobra.Command{
-		tool("etcdctl", "--endpoints 127.0.0.1:2379 snapshot save backup.db"),
+		tool("etcdctl", "--endpoints 127.0.0.1:2379 member list"),
 		tool("etcdutl", "snapshot status backup.db -w table"),
 	}
 }

@@ -82,8 +82,8 @@ func (e *fakeEngine) command(t *testing.T, args ...string) *exec.Cmd {
 	return cmd
 }
 
-// diagnose runs a doctor command and returns the runtime that it selects and its finding for the container engine.
-func diagnose(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
+// runDoctor runs a doctor command and returns the runtime that it selects and its finding for the container engine.
+func runDoctor(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
 	t.Helper()
 	cmd.Args = append(cmd.Args, "-w", "json")
 	output, runErr := cmd.Output()
@@ -96,7 +96,7 @@ func diagnose(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
 
 func TestProcessRuntimeDoesNotContactEngine(t *testing.T) {
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
-	selected, finding := diagnose(t, engine.command(t, "doctor", "--runtime", "process"))
+	selected, finding := runDoctor(t, engine.command(t, "doctor", "--runtime", "process"))
 	if selected != "process" || finding.State != doctor.Unknown {
 		t.Errorf("got runtime %q and %+v, want the process runtime and an unchecked engine", selected, finding)
 	}
@@ -122,7 +122,7 @@ func TestDoctorSelectsRuntimeForEnginePlatform(t *testing.T) {
 		"the official image":   {&fakeEngine{os: "plan9", hasImage: true}, "", "docker"},
 		"an explicit runtime":  {&fakeEngine{os: "plan9"}, "--runtime docker", "docker"},
 	} {
-		if got, finding := diagnose(t, c.engine.start(t).command(t, strings.Fields("doctor "+c.flags)...)); got != c.want {
+		if got, finding := runDoctor(t, c.engine.start(t).command(t, strings.Fields("doctor "+c.flags)...)); got != c.want {
 			t.Errorf("%s: got runtime %q and %+v, want %s", name, got, finding, c.want)
 		}
 	}
@@ -149,7 +149,7 @@ func TestDockerContextSelectsEngine(t *testing.T) {
 	}
 	cmd := engine.command(t, "doctor")
 	cmd.Env = append(cmd.Env, "DOCKER_HOST=", "DOCKER_CONFIG="+configDir)
-	if selected, finding := diagnose(t, cmd); selected != "docker" || !strings.Contains(finding.Detail, engine.host) {
+	if selected, finding := runDoctor(t, cmd); selected != "docker" || !strings.Contains(finding.Detail, engine.host) {
 		t.Errorf("got runtime %q and %+v, want the context's engine", selected, finding)
 	}
 	if !engine.sawTestcontainers.Load() {

@@ -78,6 +78,8 @@ func flagSyntax(flag *pflag.Flag) string {
 	switch kind := flag.Value.Type(); {
 	case kind == "bool":
 		return syntax
+	case flag.NoOptDefVal != "":
+		return syntax + "[=" + strings.ToUpper(kind) + "]"
 	case kind == "intSlice":
 		return syntax + " N,..."
 	case strings.Contains(kind, "int"):

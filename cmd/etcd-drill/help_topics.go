@@ -45,7 +45,8 @@ func flagTopics(command string) []flagTopic {
 		{title: "Additional checks", flags: "verify verify-timeout"},
 		{title: "Kubernetes API server", flags: "kubernetes kube-apiserver encryption-provider-config etcd-prefix"},
 		{title: "Connection to a running cluster", flags: "local manifest-dir cacert cert key user rate"},
-		{title: "Execution", flags: "dry-run count duration shard seed timeout"},
+		{title: "Bug hunting", flags: "duration known keep-going shrink shard"},
+		{title: "Execution", flags: "dry-run count seed timeout"},
 		{title: "Kubernetes runtime", flags: "kubeconfig context namespace storage-class volume-size pod-template lose-node-command"},
 		{title: "Output", flags: "write-out quiet out output plot metrics metrics-name keep"},
 	}...)
@@ -57,7 +58,7 @@ func placeholder(flag string) string {
 		"COMMAND":  "lose-node-command",
 		"DIR":      "out dir data-dir wal-dir manifest-dir",
 		"ETCD":     "etcd",
-		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config",
+		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known",
 		"FORMAT":   "write-out",
 		"I/N":      "shard",
 		"ID":       "run",

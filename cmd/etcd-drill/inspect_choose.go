@@ -124,6 +124,7 @@ func (i *inspection) advise(ambiguity string) {
 		return
 	}
 	i.Restore = i.Backups[firstUsable].Path
+	i.noteFewerKeys(i.Backups[firstUsable:])
 	file := i.Restore
 	if database := filepath.Join(file, "snap", "db"); isFile(database) { // the member directory of a data directory
 		file = database
@@ -132,6 +133,18 @@ func (i *inspection) advise(ambiguity string) {
 	}
 	i.advice += fmt.Sprintf("Restore every member from %s. Use `etcd-drill restore`, or print the commands with: etcd-drill runbook %s",
 		intake.DisplayName(file), recovery.QuotePath(file))
+}
+
+// noteFewerKeys warns if the first backup has far fewer keys than one of the others, because it may have been taken after a deletion.
+func (i *inspection) noteFewerKeys(rows []backupRow) {
+	keys := rows[0].Source.Keys
+	for _, row := range rows[1:] {
+		if row.Source != nil && report.IsSharpDrop(row.Source.Keys, keys) {
+			i.note("%s has %d%% fewer keys than %s. If keys were deleted by mistake, use that backup instead",
+				shell.Path(rows[0].Path), 100*(row.Source.Keys-keys)/row.Source.Keys, shell.Path(row.Path))
+			return
+		}
+	}
 }
 
 func writeInspection(w io.Writer, i inspection) error {

@@ -155,7 +155,7 @@ func TestInspectRecommendsTheNewestBackup(t *testing.T) {
 		},
 		"after a compaction": {
 			[]backup{{name: "a", values: "abc"}, {name: "b", values: "   de", compacted: 5}}, exitPassed, "b",
-			"no history in common\nRestore every member from b. ",
+			"no history in common\nWarning: b has 33% fewer keys...\nRestore every member from b. ",
 		},
 		"a newer copy without a checksum": {
 			[]backup{{name: "copy", values: "abcde", unhashed: true}, {name: "saved", values: "abc"}}, exitPassed, "copy",
