@@ -31,15 +31,22 @@ func Save(ctx context.Context, client *clientv3.Client) error {
 
 // Compact compacts the cluster at its current revision and waits until the member has removed the old revisions.
 func Compact(ctx context.Context, client *clientv3.Client) error {
-	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly()) // any key will do: only the revision in the header is used
-	if err != nil {
+	return compactKeeping(0)(ctx, client)
+}
+
+// compactKeeping returns a task that is like Compact, but keeps the given number of revisions.
+func compactKeeping(revisions int64) Task {
+	return func(ctx context.Context, client *clientv3.Client) error {
+		resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly()) // any key will do: only the revision in the header is used
+		if err != nil || resp.Header.GetRevision() <= revisions {
+			return err
+		}
+		_, err = client.Compact(ctx, resp.Header.GetRevision()-revisions, clientv3.WithCompactPhysical())
+		if errors.Is(err, rpctypes.ErrCompacted) { // another client was faster
+			return nil
+		}
 		return err
 	}
-	_, err = client.Compact(ctx, resp.Header.GetRevision(), clientv3.WithCompactPhysical())
-	if errors.Is(err, rpctypes.ErrCompacted) { // another client was faster
-		return nil
-	}
-	return err
 }
 
 // Defragment defragments the member's database.
