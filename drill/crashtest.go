@@ -195,12 +195,14 @@ func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.
 // killAndRestart kills all members and restarts them.
 func (c *crashTest) killAndRestart(ctx context.Context) (*Outage, error) {
 	d := c.drill
+	// The workload resumes as soon as a quorum is back, and its later writes cannot be in the WALs from which the members restarted.
+	acknowledged := c.workload.Tally().Acknowledged
 	outage, err := d.Inject(ctx, c.cluster, d.fault)
 	if err != nil {
 		return nil, err
 	}
 	if err := d.classifyFailure(ctx, d.Heal(ctx, outage)); err != nil {
-		err = readiness.DiagnoseLostWAL(ctx, c.cluster, outage.SignalAt, c.workload.Tally().Acknowledged, err)
+		err = readiness.DiagnoseLostWAL(ctx, c.cluster, outage.SignalAt, acknowledged, err)
 		return nil, fmt.Errorf("restart the killed members: %w", err)
 	}
 	if c.origin == generatedData {
