@@ -1,6 +1,6 @@
 # Checks the newest backup every night, in the namespace of role.yaml. The Job fails if the backup is missing, corrupt or too old, or if
 # the restore takes too long. The etcd-drill-reports volume holds the metrics file and the history page, .drill/history.html.
-# Nothing scrapes that volume by default; see "Alerts" in docs/kubernetes.md.
+# Nothing scrapes that volume by default; see "Alerts" in docs/kubernetes-runtime.md.
 #
 #   kubectl apply -n etcd-drill -f nightly.yaml
 apiVersion: v1

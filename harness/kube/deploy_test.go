@@ -19,7 +19,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
-// TestNightly applies the manifests in deploy/ as described in docs/kubernetes.md, and runs the CronJob on a valid and on a corrupt backup.
+// TestNightly applies the manifests in deploy/ as described in docs/kubernetes-runtime.md, and runs the CronJob on a valid and on a corrupt
+// backup.
 // The service account has only the permissions from role.yaml.
 func TestNightly(t *testing.T) {
 	t.Parallel()

@@ -67,7 +67,7 @@ func (s timestamp) latest() time.Time {
 	return s.At
 }
 
-// backupTime determines when a backup was taken. docs/own-backup.md describes this for users under "Backup age".
+// backupTime determines when a backup was taken. docs/backup-formats.md describes this for users under "Backup age".
 //
 // Evidence inside the database takes precedence. Otherwise the oldest timestamp is used, because copying, renaming and archiving a backup
 // can only add later times. A timestamp without a zone is used only if it is the oldest in every possible zone.

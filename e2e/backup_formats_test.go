@@ -11,10 +11,10 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// checkLine matches a row of the table in docs/own-backup.md and captures its command.
+// checkLine matches a row of the table in docs/backup-formats.md and captures its command.
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
-var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
+var _ = Describe("docs/backup-formats.md", Label("cli", "etcd", "full"), func() {
 	It("has a working check command for each backup tool", func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))
@@ -49,7 +49,7 @@ var _ = Describe("docs/own-backup.md", Label("cli", "etcd", "full"), func() {
 		shell.program = "sh"
 		shell.env = append(u.env, "PATH="+filepath.Join(u.home, "bin")+":"+os.Getenv("PATH"))
 
-		lines := checkLine.FindAllStringSubmatch(string(must(os.ReadFile("../docs/own-backup.md"))), -1)
+		lines := checkLine.FindAllStringSubmatch(string(must(os.ReadFile("../docs/backup-formats.md"))), -1)
 		Expect(len(lines)).To(BeNumerically(">", 10))
 		for _, line := range lines {
 			// Unescape the table's pipes, and move absolute paths into the home directory.
