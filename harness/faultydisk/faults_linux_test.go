@@ -71,3 +71,19 @@ func TestSlowAndUnreadableDisk(t *testing.T) {
 		t.Errorf("got %q, want the written text", mapped)
 	}
 }
+
+// An idle member may touch its disk only to remove an old file, so that must count as an effect of the fault.
+func TestFailedRemovalIsCounted(t *testing.T) {
+	m, _, disk := open(t)
+	path := filepath.Join(disk, "old.snap")
+	check(t, os.WriteFile(path, nil, 0o600))
+	check(t, m.Set("m1", Fails))
+	if err := syscall.Unlink(path); !errors.Is(err, syscall.EIO) {
+		t.Fatalf("removing a file returned %v, want EIO", err)
+	}
+	n, err := m.Hindered("m1")
+	check(t, err)
+	if n != 1 {
+		t.Errorf("%d operations were counted, want 1", n)
+	}
+}
