@@ -19,7 +19,7 @@ updates:
       - dependency-name: go.etcd.io/bbolt
       - dependency-name: go.etcd.io/raft/v3
       - dependency-name: google.golang.org/grpc
-      # See docs/decisions/0002-pin-testcontainers.md.
+      # See "Pin testcontainers-go" in docs/developers/design-decisions.md.
       - dependency-name: github.com/testcontainers/testcontainers-go
         versions: ["0.45.0"]
 

@@ -64,6 +64,9 @@ func TestStageTaggedRelease(t *testing.T) {
 	if !strings.Contains(read(t, filepath.Join(stage, "deploy/nightly.yaml")), image) {
 		t.Errorf("nightly.yaml does not refer to %s", image)
 	}
+	if read(t, filepath.Join(stage, "CHANGELOG.md")) != read(t, "../CHANGELOG.md") {
+		t.Error("the release has a different changelog than the repository")
+	}
 	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
 		if target, err := os.Readlink(filepath.Join(stage, name)); target != "etcd-drill" {
 			t.Errorf("%s links to %q (%v), want etcd-drill", name, target, err)

@@ -66,8 +66,8 @@ func TestCommandsInDocs(t *testing.T) {
 	// backtick, pipe, redirection or comment.
 	command := regexp.MustCompile("(?m)(?:^|\\$ |`|\\| )(?:[a-z.]*/)?etcd-drill( [^`|>#\n]*)")
 	for path, text := range pages(t) {
-		if strings.Contains(path, "/changes/") {
-			continue // these pages mention commands from earlier versions
+		if filepath.Base(path) == "CHANGELOG.md" {
+			continue // this page mentions commands from earlier versions
 		}
 		shown := strings.ReplaceAll(strings.Join(code.FindAllString(text, -1), "\n"), "\\\n", " ")
 		for _, match := range command.FindAllStringSubmatch(shown, -1) {
