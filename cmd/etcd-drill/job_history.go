@@ -45,6 +45,7 @@ func (j *job) recordUnstarted(code int, reason error) error {
 	id := harness.NewRunID()
 	// A missing file is a usage error too, but it can mean that the backup job failed, so it does not count as a typing mistake.
 	mistyped := code == exitUsage && !j.isMissingPathError(reason)
+	unstarted.UsageError = mistyped || code == exitUsage && j.metrics == nil // an unattended test that finds no backup lowers the pass rate
 	dir := j.unstartedDir(id, mistyped)
 	if dir == "" {
 		return nil

@@ -312,6 +312,13 @@ func TestMissingPathsGetAHistoryRow(t *testing.T) {
 		}
 		d.run("report "+runs[0].Folder, exitNoVerdict)
 	}
+	var usageErrors []bool
+	for _, run := range d.history(drillsDir) {
+		usageErrors = append(usageErrors, run.UsageError)
+	}
+	if want := []bool{false, true, false, false, true, false}; !slices.Equal(usageErrors, want) {
+		t.Errorf("got usage errors %v, want %v: a missing backup in an unattended test is not one", usageErrors, want)
+	}
 	if !strings.Contains(d.read(".drill/history.html"), "missing.crt") {
 		t.Error("the HTML history does not show the reason")
 	}

@@ -65,3 +65,42 @@ func checkClass(state string) string {
 	}
 	return "unproved"
 }
+
+// eventLabel returns the display form of an event's name. Names that need no explanation are returned unchanged.
+func eventLabel(name string) string {
+	labels := map[string]string{
+		"opened":              "run started",
+		"swept":               "earlier runs cleaned up",
+		"entered":             "operation running",
+		"handed-over":         "runbook started",
+		"disarmed":            "alarms disarmed",
+		"asking-kubernetes":   "starting kube-apiserver",
+		"kubernetes-answered": "objects read",
+		"own-check":           "your check started",
+		"healed":              "fault reverted",
+		"gave-up":             "run stopped",
+		"setting-aside":       "copying an old member",
+		"prepared":            "etcd prepared",
+		"loading":             "workload started",
+		"filled":              "keys created",
+		"signalled":           "injecting fault",
+		"struck":              "fault injected",
+		"fetched":             "backup fetched",
+		"checked":             "backup checked",
+		"load-stopped":        "workload stopped",
+		"all-down":            "all members stopped",
+		"planned":             "recovery planned",
+		"elected":             "leader elected",
+		"first-read":          "first read",
+		"first-write":         "first write",
+		"agreed":              "members agree",
+		"fencing":             "starting an old member",
+		"fenced":              "old member tested",
+		"read-back":           "data read back",
+		"judged":              "verdict",
+		"using":               "crash test started",
+		"used":                "crash test finished",
+		"closed":              "run finished",
+	}
+	return cmp.Or(labels[name], name)
+}

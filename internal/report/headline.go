@@ -1,6 +1,8 @@
 package report
 
 import (
+	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -11,11 +13,14 @@ import (
 const (
 	TitleRestoredAs   = ", restored as "
 	TitleComparedWith = ", compared with a running cluster"
+	// TitleOriginalSize stands for the number of members until the backup has been read.
+	TitleOriginalSize = "a cluster of its original size"
 )
 
 // Headline returns the title of a finished drill. Title describes the drill as it was planned, which is corrected here if the recovery did
 // not happen.
 func (r Report) Headline() string {
+	r.Title = r.titleWithSize()
 	if r.recovered() {
 		return r.Title
 	}
@@ -33,6 +38,46 @@ func (r Report) Headline() string {
 		return r.Title[:i] + ", not restored"
 	}
 	return r.Title[:i] + ", restore attempted as " + r.Title[i+len(TitleRestoredAs):]
+}
+
+// restoreInTitle matches the title of a backup check that started a restore. It captures the text before the size of the test cluster, the
+// size, and the settings that follow it.
+var restoreInTitle = regexp.MustCompile(`(?s)^(.*, (?:restored|restore attempted) as )(\d+ members?|` + TitleOriginalSize + `)(.*)$`)
+
+// titleWithSize returns the title with the number of members in place of TitleOriginalSize.
+func (r Report) titleWithSize() string {
+	match := restoreInTitle.FindStringSubmatch(r.Title)
+	if match == nil || match[2] != TitleOriginalSize || r.expectedMembers() == 0 {
+		return r.Title
+	}
+	return match[1] + pluralize(int64(r.expectedMembers()), "member") + match[3]
+}
+
+// splitTitle returns a headline that fits on one line, and the rest of the title as details to show below the result. Only the title of a
+// backup check is split.
+func (r Report) splitTitle() (headline string, details []fact) {
+	if r.Backup == nil {
+		return r.Title, nil
+	}
+	headline = r.titleWithSize()
+	file := r.describeFile()
+	if rest, found := strings.CutPrefix(headline, "backup "+file+", "); found {
+		headline = "backup " + filepath.Base(filepath.Join(r.Backup.Given, r.Backup.Inside)) + ", " + rest
+		details = append(details, fact{Label: "Backup", Value: file})
+	}
+	if match := restoreInTitle.FindStringSubmatch(headline); match != nil && match[3] != "" {
+		headline = match[1] + match[2]
+		details = append(details, fact{Label: "Test cluster", Value: match[2] + withRestoreScript(match[3])})
+	}
+	return headline, details
+}
+
+// withRestoreScript rewords the settings in a title so that they can follow a number of members.
+func withRestoreScript(settings string) string {
+	if strings.HasPrefix(settings, " by ") {
+		return ", restored" + settings
+	}
+	return settings
 }
 
 // recovered reports whether the drill got as far as a recovered cluster, whatever the state of its data.

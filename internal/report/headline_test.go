@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -121,6 +122,31 @@ func TestTableAdaptsToTheWidth(t *testing.T) {
 		var got strings.Builder
 		if err := WriteLines(&got, Table(rows, width)); err != nil || got.String() != want {
 			t.Errorf("width %d: got %v\n%s\nwant\n%s", width, err, &got, want)
+		}
+	}
+}
+
+func TestCheckHasAShortHeadline(t *testing.T) {
+	r := backupSample()
+	r.Title = "backup etcd.db" + TitleRestoredAs + TitleOriginalSize + " by restore.sh on etcd 3.7, TLS"
+	r.Phases[0].StartedAt = begin()
+	r.Backup.Given = "/var/backups/etcd.db"
+	r.Backup.Saved = begin().Add(-time.Hour)
+	r.TellAge(false)
+	if got := r.Headline(); !strings.Contains(got, "restored as 3 members by") {
+		t.Errorf("got the title %q, want the number of members", got)
+	}
+	var page strings.Builder
+	if err := WriteHTML(&page, Page{Report: r}); err != nil {
+		t.Fatal(err)
+	}
+	const headline = "backup etcd.db, restored as 3 members"
+	for start, got := range map[string]string{headline + "\nPASSED\n": textAt(t, r, 0), "<span>" + headline + "</span></h1>": page.String()} {
+		_, below, _ := strings.Cut(got, start)
+		for _, detail := range []string{"/var/backups/etcd.db, 1h0m0s old, revision 7", "3 members, restored by restore.sh on etcd 3.7, TLS"} {
+			if !strings.Contains(below, detail) {
+				t.Errorf("want %q below %q in:\n%s", detail, start, got)
+			}
 		}
 	}
 }

@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"fmt"
-	"io"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -28,6 +27,8 @@ type RunSummary struct {
 	Host     string        `json:"host,omitempty"`
 	User     string        `json:"user,omitempty"`
 	SHA256   string        `json:"backupSHA256,omitempty"` // of the backup's database
+	// UsageError is set if the test did not start because of a mistake in the command line. Such a run does not count toward the pass rate.
+	UsageError bool `json:"usageError,omitempty"`
 	// Reports holds the paths of the run's HTML reports that still exist. A comparison has one for each recovery method.
 	Reports []string `json:"reports,omitempty"`
 
@@ -55,6 +56,8 @@ func (r Report) Past() RunSummary {
 		Host:   r.Execution.Host,
 		User:   r.Execution.User,
 		SHA256: r.databaseDigest(),
+
+		UsageError: r.UsageError,
 	}
 	if r.RTO.Complete {
 		entry.Recovery = r.RTO.Total
@@ -165,17 +168,12 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 	return History{Folder: folder, Size: size, Runs: runs}
 }
 
-// cells returns the run's table row, without the details column.
-func (entry RunSummary) cells() []string {
-	return []string{
-		formatMinute(entry.At),
-		oneLine(entry.Test),
-		formatOr(entry.Age, formatAge, "-"),
-		formatOr(entry.Size, formatSize, "-"),
-		formatOr(entry.Keys, formatValue, "-"),
-		entry.Result.label(),
-		formatOr(entry.Recovery, formatDuration, "-"),
+// Label returns the display form of the run's result.
+func (entry RunSummary) Label() string {
+	if entry.UsageError {
+		return "USAGE ERROR"
 	}
+	return entry.Result.label()
 }
 
 // Details returns why the run did not pass, followed by the first few counts that dropped since the previous backup.
@@ -197,14 +195,4 @@ func (entry RunSummary) Fewer() string {
 		return printable(fmt.Sprintf("%s and %d more", strings.Join(entry.Fell[:shown], ", "), more))
 	}
 	return printable(strings.Join(entry.Fell, ", "))
-}
-
-// WriteHistory writes the history as a text table with one row per run.
-func WriteHistory(w io.Writer, h History) error {
-	rows := [][]string{{"TIME (UTC)", "TEST", "AGE", "SIZE", "KEYS", "RESULT", "RECOVERY", "DETAILS"}}
-	for _, run := range h.Runs {
-		rows = append(rows, append(run.cells(), run.Details()))
-	}
-	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))
-	return WriteLines(w, append(Table(rows, wrap.WidthOf(w)), total))
 }

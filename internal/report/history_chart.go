@@ -58,7 +58,7 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 
 	charts := &historyCharts{Dates: dateTicks(axis)}
 	for _, row := range rows {
-		charts.Results = append(charts.Results, row.point(axis, row.Result.label()))
+		charts.Results = append(charts.Results, row.point(axis, row.Label()))
 	}
 	for _, m := range []measurement{
 		{
@@ -72,6 +72,12 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 			value:  func(row historyRow) int64 { return row.Size },
 			format: formatSize,
 			scale:  sizeScale,
+		},
+		{
+			title:  "Backup age",
+			value:  func(row historyRow) int64 { return int64(row.Age) },
+			format: func(value int64) string { return formatAge(time.Duration(value)) },
+			scale:  ageScale,
 		},
 	} {
 		if c := m.plot(axis, rows); len(c.Points) > 0 {
@@ -106,7 +112,7 @@ func (m measurement) plot(axis span, rows []historyRow) chart {
 	}
 	for _, row := range rows {
 		if value := m.value(row); value > 0 {
-			p := row.point(axis, row.Result.label()+", "+m.format(value))
+			p := row.point(axis, row.Label()+", "+m.format(value))
 			p.Y = y(float64(value))
 			c.Points = append(c.Points, p)
 		}
@@ -122,6 +128,21 @@ func durationScale(highest int64) scale {
 	return scale{
 		step:   int64(roundStep(time.Duration(highest))),
 		format: func(value int64) string { return CompactDuration(time.Duration(value)) },
+	}
+}
+
+// ageScale is like durationScale, but counts whole days if the oldest backup is more than two days old.
+func ageScale(highest int64) scale {
+	const (
+		day      = int64(24 * time.Hour)
+		maxSteps = 5
+	)
+	if highest <= 2*day {
+		return durationScale(highest)
+	}
+	return scale{
+		step:   day * ((highest-1)/(maxSteps*day) + 1),
+		format: func(value int64) string { return pluralize(value/day, "day") },
 	}
 }
 

@@ -24,7 +24,6 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 	functions := template.FuncMap{
 		"age":    formatAge,
 		"day":    formatDay,
-		"label":  Result.label,
 		"line":   oneLine,
 		"minute": formatMinute,
 		"plural": func(n int, noun string) string { return pluralize(int64(n), noun) },
@@ -67,10 +66,11 @@ type month struct {
 
 // tally counts runs by result.
 type tally struct {
-	Runs      int
-	Passed    int
-	Failed    int
-	NoVerdict int
+	Runs        int // excludes the usage errors
+	Passed      int
+	Failed      int
+	NoVerdict   int
+	UsageErrors int
 }
 
 func newHistoryView(h History) historyView {
@@ -81,7 +81,7 @@ func newHistoryView(h History) historyView {
 	for i, run := range h.Runs {
 		rows[i] = historyRow{RunSummary: run, ID: fmt.Sprintf("run-%d", i+1)}
 		v.Latest = &rows[i]
-		v.Tally.add(run.Result)
+		v.Tally.add(run)
 		if run.Result == Passed {
 			v.LastPassed = &rows[i]
 			v.RunsSince = len(rows) - i - 1
@@ -153,14 +153,18 @@ func groupByMonth(rows []historyRow) (months []month) {
 		}
 		last := &months[len(months)-1]
 		last.Rows = append(last.Rows, row)
-		last.Tally.add(row.Result)
+		last.Tally.add(row.RunSummary)
 	}
 	return months
 }
 
-func (t *tally) add(result Result) {
+func (t *tally) add(run RunSummary) {
+	if run.UsageError {
+		t.UsageErrors++
+		return
+	}
 	t.Runs++
-	switch result {
+	switch run.Result {
 	case Passed:
 		t.Passed++
 	case Failed:
@@ -169,6 +173,9 @@ func (t *tally) add(result Result) {
 		t.NoVerdict++
 	}
 }
+
+// Total returns the number of runs, including the usage errors.
+func (t tally) Total() int { return t.Runs + t.UsageErrors }
 
 // Rate returns the share of runs that passed. It is rounded down to 0.1%, so that it is 100% only if every run passed.
 func (t tally) Rate() string {
@@ -184,6 +191,9 @@ func (t tally) String() string {
 	}
 	if t.NoVerdict > 0 {
 		text += fmt.Sprintf(", %d without a verdict", t.NoVerdict)
+	}
+	if t.UsageErrors > 0 {
+		text += "; " + pluralize(int64(t.UsageErrors), "usage error")
 	}
 	return text
 }

@@ -73,3 +73,25 @@ func TestHistoryLinksStayLocal(t *testing.T) {
 		}
 	}
 }
+
+func TestUsageErrorsDoNotLowerThePassRate(t *testing.T) {
+	mistake := report.Report{UsageError: true, Failure: "unknown flag"}.Past()
+	got := historyPage(t, report.RunSummary{At: noon(), Result: report.Passed}, mistake)
+	for _, want := range []string{">100%<", "1 of 1 run, not counting 1 usage error", "2 runs of etcd-drill", "USAGE ERROR"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("want %q in:\n%s", want, got)
+		}
+	}
+	if got := historyPage(t, mistake); strings.Contains(got, ">0%<") {
+		t.Errorf("want no pass rate without a test in:\n%s", got)
+	}
+}
+
+func TestHistoryChartsTheBackupAge(t *testing.T) {
+	for top, age := range map[string]time.Duration{">2h<": 2 * time.Hour, ">12 days<": 11 * 24 * time.Hour} {
+		_, chart, _ := strings.Cut(historyPage(t, report.RunSummary{At: noon(), Result: report.Passed, Age: age}), "<h2>Backup age</h2>")
+		if chart, _, _ = strings.Cut(chart, "</section>"); !strings.Contains(chart, top) || !strings.Contains(chart, "<circle") {
+			t.Errorf("age %s: want a point and the grid line %s in:\n%s", age, top, chart)
+		}
+	}
+}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// fact is a labeled value in the HTML report.
+// fact is a labeled value in a report.
 type fact struct {
 	Label    string
 	Value    string

@@ -30,6 +30,11 @@ type checkRow struct {
 	Reason string
 }
 
+// Subjects returns the row's subjects in parentheses, or "" if the row covers all subjects of the check.
+func (row checkRow) Subjects() string {
+	return strings.TrimSpace(strings.TrimPrefix(row.Name, row.Check))
+}
+
 // checkRows returns the rows for the results in the given state.
 func (r Report) checkRows(state verify.State, label, class string) (rows []checkRow) {
 	results := r.Verdict.Checks
