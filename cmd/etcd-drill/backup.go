@@ -36,9 +36,8 @@ type backupCommand struct {
 func newBackup() *cobra.Command {
 	var c backupCommand
 	cmd := &cobra.Command{
-		Use:     "backup DIR [URLS]",
-		GroupID: groupBackup,
-		Short:   "save a snapshot of a running cluster and verify it",
+		Use:   "backup DIR [URLS]",
+		Short: "save a snapshot of a running cluster and verify it",
 		Long: `Saves a snapshot of a running cluster, verifies it as "check" does, and then
 stores it in DIR under a name that contains the time in UTC. A snapshot that
 could not be verified is kept as etcd-TIME-unverified.db.

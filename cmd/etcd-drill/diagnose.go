@@ -27,9 +27,8 @@ type diagnoseCommand struct {
 func newDiagnose() *cobra.Command {
 	var c diagnoseCommand
 	cmd := &cobra.Command{
-		Use:     "diagnose [URLS]",
-		GroupID: groupBackup,
-		Short:   "find out what is wrong, and the step that loses least",
+		Use:   "diagnose [URLS]",
+		Short: "find out what is wrong, and the step that loses least",
 		Long: `Shows the state of every member, says what is wrong, and prints the next step.
 It changes nothing, and finishes within 15 seconds.
 

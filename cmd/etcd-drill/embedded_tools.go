@@ -14,9 +14,8 @@ import (
 func embeddedToolCommands() []*cobra.Command {
 	tool := func(name, example string) *cobra.Command {
 		return &cobra.Command{
-			Use:     name + " ARGS",
-			GroupID: groupMachine,
-			Short:   "run the embedded " + name,
+			Use:   name + " ARGS",
+			Short: "run the embedded " + name,
 			Long: fmt.Sprintf("Runs the embedded %[1]s with the given arguments and exits with its exit code.\n"+
 				"Use \"etcd-drill %[1]s --help\" to list its commands.", name),
 			Example:               "  etcd-drill " + name + " " + example,

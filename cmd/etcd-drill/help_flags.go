@@ -14,11 +14,8 @@ import (
 
 // documentedCommands returns the commands that the main help lists, in its order. Each is followed by its subcommands.
 func documentedCommands(root *cobra.Command) (commands []*cobra.Command) {
-	for _, group := range root.Groups() {
-		for _, cmd := range root.Commands() {
-			if cmd.GroupID != group.ID || cmd.Hidden {
-				continue
-			}
+	for _, group := range commandGroups() {
+		for _, cmd := range group.commands(root) {
 			commands = append(commands, cmd)
 			for _, sub := range cmd.Commands() {
 				if sub.IsAvailableCommand() {
@@ -30,10 +27,10 @@ func documentedCommands(root *cobra.Command) (commands []*cobra.Command) {
 	return commands
 }
 
-// documentedFlags returns the command's flags, except --help and the deprecated ones.
+// documentedFlags returns the command's flags, except --help and the deprecated and unlisted ones.
 func documentedFlags(cmd *cobra.Command) (flags []*pflag.Flag) {
 	cmd.Flags().VisitAll(func(flag *pflag.Flag) {
-		if flag.Name != "help" && flag.Deprecated == "" {
+		if flag.Name != "help" && flag.Deprecated == "" && flag.Annotations[unlistedAnnotation] == nil {
 			flags = append(flags, flag)
 		}
 	})

@@ -99,3 +99,33 @@ func TestHelpDescribesEtcdFlagPerCommand(t *testing.T) {
 		described[flag.Usage] = cmd.Name()
 	}
 }
+
+func TestMainHelpIsGroupedBySituation(t *testing.T) {
+	var got []string
+	for line := range strings.Lines(helpOf(t, "--help")) {
+		if name, _, _ := strings.Cut(strings.TrimPrefix(line, "  "), " "); strings.HasPrefix(line, "  ") {
+			line = name
+		}
+		got = append(got, strings.Fields(line)...)
+	}
+	const want = "Every day backup check report In an outage diagnose inspect replay open restore runbook " +
+		"Practice rehearse gameday observe bench Other commands"
+	if !strings.Contains(strings.Join(got, " "), want) {
+		t.Errorf("got %q, want it to contain %q", got, want)
+	}
+}
+
+func TestHelpMentionsFaultFlagOnlyIfCommandHasIt(t *testing.T) {
+	for _, cmd := range documentedCommands(newRoot()) {
+		hasFault := cmd.Flags().Lookup("fault") != nil
+		for _, flag := range documentedFlags(cmd) {
+			if strings.Contains(flag.Usage, "--fault") && !hasFault {
+				t.Errorf("%s lists --%s, which needs --fault", cmd.Name(), flag.Name)
+			}
+		}
+	}
+	if !strings.Contains(helpOf(t, "rehearse", helpAll), "--lose-node-command") {
+		t.Error("rehearse does not list --lose-node-command")
+	}
+	helpOf(t, "check", "--lose-node-command", "true", "--help") // released command lines must still parse
+}

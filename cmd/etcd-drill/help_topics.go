@@ -3,7 +3,35 @@ package main
 import (
 	"slices"
 	"strings"
+
+	"github.com/spf13/cobra"
 )
+
+// commandGroup is a heading in the main help, with the names of its commands separated by spaces.
+type commandGroup struct {
+	title string
+	names string
+}
+
+// commandGroups returns the headings of the main help. Commands are listed in the order in which they are typically used.
+func commandGroups() []commandGroup {
+	return []commandGroup{
+		{title: "Every day", names: "backup check report"},
+		{title: "In an outage", names: "diagnose inspect replay open restore runbook"},
+		{title: "Practice", names: "rehearse gameday observe bench"},
+		{title: "Other commands", names: "doctor clean etcdctl etcdutl version"},
+	}
+}
+
+// commands returns the group's commands, in order.
+func (g commandGroup) commands(root *cobra.Command) (commands []*cobra.Command) {
+	for name := range strings.FieldsSeq(g.names) {
+		if i := slices.IndexFunc(root.Commands(), func(cmd *cobra.Command) bool { return cmd.Name() == name }); i >= 0 {
+			commands = append(commands, root.Commands()[i])
+		}
+	}
+	return commands
+}
 
 // flagTopic is a heading in the help, with the names of its flags separated by spaces.
 type flagTopic struct {
@@ -24,7 +52,7 @@ func flagTopics(command string) []flagTopic {
 		},
 		"restore": {
 			{title: "Restore", flags: "plan member initial-cluster dry-run yes force undo bump-revision etcd max-unpacked"},
-			{title: "This node's member", flags: "name data-dir wal-dir initial-advertise-peer-urls manifest-dir"},
+			{title: "This node's member", flags: "name data-dir wal-dir initial-advertise-peer-urls manifest-dir config-file"},
 			{title: "Credentials", flags: "cacert cert key user"},
 		},
 		"runbook": {{title: "Restored cluster", flags: "member for data-dir etcd bump-revision no-bump"}},
@@ -44,7 +72,7 @@ func flagTopics(command string) []flagTopic {
 		{title: "Workload", flags: "load keys value-size workers"},
 		{title: "Additional checks", flags: "verify verify-timeout"},
 		{title: "Kubernetes API server", flags: "kubernetes kube-apiserver encryption-provider-config etcd-prefix"},
-		{title: "Connection to a running cluster", flags: "local manifest-dir cacert cert key user rate"},
+		{title: "Connection to a running cluster", flags: "local manifest-dir config-file cacert cert key user rate"},
 		{title: "Bug hunting", flags: "duration known keep-going shrink shard"},
 		{title: "Execution", flags: "dry-run count seed timeout"},
 		{title: "Kubernetes runtime", flags: "kubeconfig context namespace storage-class volume-size pod-template lose-node-command"},
@@ -58,7 +86,7 @@ func placeholder(flag string) string {
 		"COMMAND":  "lose-node-command",
 		"DIR":      "out dir data-dir wal-dir manifest-dir",
 		"ETCD":     "etcd",
-		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known",
+		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known config-file",
 		"FORMAT":   "write-out",
 		"I/N":      "shard",
 		"ID":       "run",

@@ -3,12 +3,14 @@ package main
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -71,8 +73,13 @@ func renamedCommands() []renamedCommand {
 
 // translateVerify translates the verify command to a report command that writes no HTML report.
 func translateVerify(_ *pflag.FlagSet, args []string) ([]string, error) {
-	if info, err := os.Stat(args[0]); err == nil && !info.IsDir() {
-		return nil, fmt.Errorf("%s is not a run directory. To test a backup, run `etcd-drill check %s`", args[0], shell.Path(args[0]))
+	path := args[0]
+	if _, err := os.Stat(path); err == nil && !artifacts.IsRun(path) {
+		remedy := "To test a backup, run `etcd-drill check %s`"
+		if filepath.Base(path) == drillsDir {
+			remedy = "To list its runs, run `etcd-drill report %s`"
+		}
+		return nil, fmt.Errorf("%s is not a run directory. "+remedy, path, shell.Path(path))
 	}
 	return []string{"report", args[0], "--output=" + os.DevNull}, nil
 }

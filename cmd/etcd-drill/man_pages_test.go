@@ -5,8 +5,6 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-
-	"github.com/spf13/pflag"
 )
 
 func TestManPagesCoverEveryCommandAndFlag(t *testing.T) {
@@ -27,11 +25,11 @@ func TestManPagesCoverEveryCommandAndFlag(t *testing.T) {
 		if want := cmd.IsAvailableCommand(); (err == nil) != want || listed != want {
 			t.Errorf("%s: reading the page returned %v and listed is %t, want a listed page only for a visible command", name, err, listed)
 		}
-		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
-			if err == nil && flag.Deprecated == "" && !strings.Contains(string(page), roffEscape(flagSyntax(flag))+`\fR`) {
+		for _, flag := range documentedFlags(cmd) {
+			if err == nil && !strings.Contains(string(page), roffEscape(flagSyntax(flag))+`\fR`) {
 				t.Errorf("%s does not describe --%s", name, flag.Name)
 			}
-		})
+		}
 	}
 }
 

@@ -39,9 +39,8 @@ const readyFile = "ready"
 func newObserve() *cobra.Command {
 	var o observeCommand
 	cmd := &cobra.Command{
-		Use:     "observe URLS [-- CMD]",
-		GroupID: groupProcedure,
-		Short:   "verify how your own tooling recovers your test cluster",
+		Use:   "observe URLS [-- CMD]",
+		Short: "verify how your own tooling recovers your test cluster",
 		Long: `Writes to a running test cluster and records every write, while your own tooling
 breaks the cluster and recovers it. Every member's data is then compared with
 the recorded writes.

@@ -29,9 +29,8 @@ type replayCommand struct {
 func newReplay() *cobra.Command {
 	c := replayCommand{maxUnpacked: byteSize(intake.DefaultMaxBytes)}
 	cmd := &cobra.Command{
-		Use:     "replay [BACKUP] DATA-DIR...",
-		GroupID: groupBackup,
-		Short:   "recover the writes that came after a backup",
+		Use:   "replay [BACKUP] DATA-DIR...",
+		Short: "recover the writes that came after a backup",
 		Long: `Applies the members' write-ahead logs (WALs) to a backup, and saves the result
 as a new snapshot that you can check, open or restore. The inputs are only read,
 even while their member is running.

@@ -44,9 +44,8 @@ type restoreCommand struct {
 func newRestore() *cobra.Command {
 	c := restoreCommand{maxUnpacked: byteSize(intake.DefaultMaxBytes)}
 	cmd := &cobra.Command{
-		Use:     "restore BACKUP",
-		GroupID: groupBackup,
-		Short:   "restore this node's etcd member from a backup",
+		Use:   "restore BACKUP",
+		Short: "restore this node's etcd member from a backup",
 		Long: `Restores the etcd member on this node from a backup. Run this command on one
 node first. It shows the restore plan, asks for confirmation, and prints the
 command to run on the other nodes. The old data is kept, and you can revert to

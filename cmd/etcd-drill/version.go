@@ -45,10 +45,9 @@ type versionInfo struct {
 func newVersion() *cobra.Command {
 	var out output
 	cmd := &cobra.Command{
-		Use:     "version",
-		GroupID: groupMachine,
-		Short:   "print the etcd-drill version and the default etcd version",
-		Args:    noArgs,
+		Use:   "version",
+		Short: "print the etcd-drill version and the default etcd version",
+		Args:  noArgs,
 		RunE: func(*cobra.Command, []string) error {
 			info := versionInfo{Version: toolVersion(), Go: runtime.Version(), Etcd: release.Default}
 			if out.json() {

@@ -4,6 +4,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
@@ -32,6 +33,32 @@ type Finding struct {
 	Impact string `json:"meansForDrills"`  // the consequence for drills
 	Remedy string `json:"do,omitempty"`    // the remedy, if one is needed
 	Fatal  bool   `json:"fatal,omitempty"` // whether the problem prevents a default drill
+}
+
+// The names of checks that have a different Label. Scripts select findings by these names, so they must not change.
+const (
+	diskCheck      = "free disk"
+	runsDirCheck   = "folder of drills"
+	leftoversCheck = "no leftovers"
+)
+
+// Label returns the display form of the check's name.
+func (f Finding) Label() string {
+	labels := map[string]string{diskCheck: "free disk space", runsDirCheck: "output directory", leftoversCheck: "cleanup"}
+	return cmp.Or(labels[f.What], f.What)
+}
+
+// Status returns the display form of the check's result.
+func (f Finding) Status() string {
+	switch {
+	case f.Fatal:
+		return "error"
+	case f.State == No:
+		return "warning"
+	case f.State == Yes:
+		return "ok"
+	}
+	return string(f.State)
 }
 
 // Diagnosis holds the results of all checks.

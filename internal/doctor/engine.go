@@ -42,7 +42,7 @@ func examineEngine(ctx context.Context, cfg host.Config) (engineResult, error) {
 	cfg.Choice = host.Docker
 	hostRuntime, err := host.Open(ctx, cfg)
 	if errors.Is(err, docker.ErrConfig) {
-		finding := fatalFinding(engineCheck, err, "drills cannot run with --runtime "+string(requested))
+		finding := fatalFinding(engineCheck, err, "tests cannot run with --runtime "+string(requested))
 		return engineResult{runtime: host.Docker, finding: finding}, nil
 	}
 	if err != nil {
@@ -96,7 +96,7 @@ func noEngineResult(requested host.Choice, reason error) engineResult {
 	if requested == host.Docker {
 		result.runtime = host.Docker
 		finding.Fatal = true
-		finding.Impact = "drills cannot run with --runtime docker"
+		finding.Impact = "tests cannot run with --runtime docker"
 	}
 	result.finding = finding
 	return result

@@ -13,7 +13,7 @@ import (
 // etcdFinding reports where a default drill would get its etcd binaries.
 func etcdFinding(ctx context.Context, cfg host.Config, engine engineResult) Finding {
 	etcd := cmp.Or(cfg.Etcd, release.Default)
-	finding := Finding{What: "etcd " + etcd, State: Yes, Impact: "members can run"}
+	finding := Finding{What: "etcd " + etcd, State: Yes, Impact: "tests can start etcd"}
 	_, built := release.Cached(release.Request{Version: etcd, CacheDir: cfg.CacheDir})
 	_, goErr := exec.LookPath("go")
 	switch {
@@ -37,7 +37,7 @@ func etcdFinding(ctx context.Context, cfg host.Config, engine engineResult) Find
 		finding.State = No
 		finding.Fatal = true
 		finding.Detail = "not found, and cannot be built because Go is not installed"
-		finding.Impact = "drills cannot run"
+		finding.Impact = "tests cannot run"
 		finding.Remedy = "install Go 1.26 or newer, or use --etcd to specify a directory with etcd, etcdutl and etcdctl"
 	}
 	return finding
@@ -47,7 +47,7 @@ func etcdFinding(ctx context.Context, cfg host.Config, engine engineResult) Find
 func checkBinaries(ctx context.Context, cfg host.Config, finding Finding) Finding {
 	prepared, err := process.New(process.Config{Etcd: cfg.Etcd, CacheDir: cfg.CacheDir}).Prepare(ctx, "")
 	if err != nil {
-		finding = fatalFinding(finding.What, err, "drills cannot run")
+		finding = fatalFinding(finding.What, err, "tests cannot run")
 		finding.Remedy = "specify a different directory with --etcd, or omit the flag"
 		return finding
 	}

@@ -11,7 +11,7 @@ import (
 // diskFinding checks that dir has enough free space for a default rehearsal.
 func diskFinding(capacity spec.Room, dir string) Finding {
 	disk := Finding{
-		What:   "free disk",
+		What:   diskCheck,
 		State:  Yes,
 		Impact: "enough for a default rehearsal",
 		Detail: fmt.Sprintf("%s in %s; a default rehearsal needs up to %s",
@@ -49,7 +49,7 @@ func memoryFinding(capacity spec.Room, membersAreLocal bool) Finding {
 
 // runsDirFinding checks that run directories can be created in dir.
 func runsDirFinding(dir string) Finding {
-	finding := Finding{What: "folder of drills", State: Yes, Detail: "writable: " + dir, Impact: "results can be stored"}
+	finding := Finding{What: runsDirCheck, State: Yes, Detail: "writable: " + dir, Impact: "results can be stored"}
 	if err := tryToWrite(dir); err != nil {
 		finding.State = No
 		finding.Fatal = true
@@ -79,12 +79,12 @@ func mebibytes(n uint64) string { return fmt.Sprintf("%d MiB", n>>20) }
 
 // leftoversFinding reports the runs that exited without cleaning up, given their IDs.
 func leftoversFinding(runIDs []string) Finding {
-	finding := Finding{What: "no leftovers", State: Yes, Detail: "found no resources from interrupted runs", Impact: "nothing to clean up"}
+	finding := Finding{What: leftoversCheck, State: Yes, Detail: "found no resources from interrupted runs", Impact: "nothing to clean up"}
 	if len(runIDs) > 0 {
 		finding.State = No
 		finding.Detail = "resources remain from interrupted runs: " + strings.Join(runIDs, ", ")
 		finding.Impact = "these resources use space until the next run on the same runtime removes them"
-		finding.Remedy = "etcd-drill clean"
+		finding.Remedy = "run `etcd-drill clean`"
 	}
 	return finding
 }
