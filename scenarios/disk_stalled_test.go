@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -52,6 +53,13 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 		Entry("during the crash test", string(drill.EventUsing)),
 	)
 
+	It("does not fail the rehearsal if the member is too slow to catch up with the workload", func(ctx SpecContext) {
+		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 2), duration: timeout, state: faultydisk.Slow}, 0)
+		GinkgoWriter.Println("the rehearsal returned:", err)
+		Expect(err).To(Or(Succeed(), MatchError(collect.ErrStalled)))
+		Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
+	})
+
 	It("is named as the cause if it outlasts the time limit", func(ctx SpecContext) {
 		report, err := rehearseWithStall(ctx, &stall{at: startOf("m1", 2, 1), duration: timeout}, 30*time.Second)
 		Expect(err).To(MatchError(collect.ErrStalled))
@@ -100,6 +108,7 @@ func creationOf(member string, generation int) string {
 type stall struct {
 	at       string // the name of an event, or a result of startOf or creationOf
 	duration time.Duration
+	state    faultydisk.State // Hangs by default
 
 	mu    sync.Mutex
 	nodes []*stallingNode
@@ -120,7 +129,7 @@ func (s *stall) reach(ctx context.Context, moment string, disk harness.Disk) {
 		}
 	}
 	faulty := disk.(harness.Misbehaving)
-	s.err = faulty.Behave(ctx, faultydisk.Hangs)
+	s.err = faulty.Behave(ctx, cmp.Or(s.state, faultydisk.Hangs))
 	resume := sync.OnceFunc(func() { _ = faulty.Behave(ctx, faultydisk.Works) }) // if this fails, the rehearsal does not finish
 	timer := time.AfterFunc(s.duration, resume)
 	s.end = func() {

@@ -54,7 +54,7 @@ func Confirm(ctx context.Context, cluster *harness.Cluster, limit time.Duration,
 	switch {
 	case err == nil && repeated && isDuplicate(last):
 		return fmt.Errorf("%w because the change was applied after its time limit: %w", ErrStalled, last)
-	case err == nil:
+	case err == nil || errors.Is(last, ErrStalled):
 		return last
 	case ctx.Err() != nil || errors.Is(err, ErrStalled):
 		return err

@@ -41,6 +41,30 @@ func CheckDisks(ctx context.Context, members ...*harness.Member) error {
 	return fmt.Errorf("%w because the disk of %s is stalled", ErrStalled, slices.Min(slices.Collect(maps.Values(blocked))))
 }
 
+// CheckBacklog takes backlogSamples samples of the members' threads, backlogInterval apart.
+const (
+	backlogSamples  = 20
+	backlogInterval = 100 * time.Millisecond
+)
+
+// CheckBacklog returns an error that wraps ErrStalled if one of the members waits for its disk at least half of the time. Call it only
+// while no workload is writing: such a member is then still applying earlier writes. Its applied index would not show that, because a
+// restarted member does not serve clients until it has caught up. Like CheckDisks, CheckBacklog sees only members on this Linux kernel.
+func CheckBacklog(ctx context.Context, members ...*harness.Member) error {
+	waits := map[string]int{}
+	for range backlogSamples {
+		for _, name := range slices.Compact(slices.Sorted(maps.Values(blockedThreads(members)))) {
+			if waits[name]++; waits[name] == backlogSamples/2 {
+				return fmt.Errorf("%w because %s is still catching up on a slow disk", ErrStalled, name)
+			}
+		}
+		if err := await.Pause(ctx, backlogInterval); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // blockedThread identifies one wait of one thread.
 type blockedThread struct {
 	dir      string // in /proc
