@@ -136,6 +136,10 @@ func (c cluster) bringBack() (string, []Step) {
 		}
 		summary = fmt.Sprintf("%s not respond, and the cluster %s.", subject(missing, "does", "do"), margin)
 	}
+	if local.is(NoQuorum) && len(c.members.in(Silent)) == len(c.members)-1 {
+		summary = fmt.Sprintf("%s has no quorum, and %s not respond. This host may be cut off from a cluster that still works.",
+			local.Name, subject(missing, "does", "do"))
+	}
 	steps := c.keepWAL()
 	switch local.State { //nolint:exhaustive // other states need no restart
 	case Stopped:
@@ -156,10 +160,15 @@ func (c cluster) bringBack() (string, []Step) {
 		return summary, steps
 	}
 	text := "From this host, a stopped member and one that has lost its data look alike."
+	var network []Step
 	if len(unseen.in(Silent)) > 0 {
 		text += " So does a member that is frozen, or cut off by the network."
+		network = []Step{{
+			Text:        "If a member responds only on its own host, the network has failed, and a restore will not help. " + c.checkNetwork(),
+			Alternative: true,
+		}}
 	}
-	return summary, slices.Concat(steps, []Step{{Text: text}}, c.goTo(unseen.remote()), []Step{{
+	return summary, slices.Concat(steps, []Step{{Text: text}}, c.goTo(unseen.remote()), network, []Step{{
 		Text:        "If a host is gone for good, run this here with only the members that are really lost:",
 		Script:      c.diagnoseHere(unseen),
 		Alternative: true,
@@ -202,14 +211,19 @@ func (c cluster) fixNetwork() (string, []Step) {
 			steps = append(steps, Step{Text: fmt.Sprintf("%s is not connected to %s.", m.Name, series(unlinked.names()))})
 		}
 	}
+	return fmt.Sprintf("%s running without quorum, although enough members are running. A restore will not help.",
+			subject(c.members.in(NoQuorum), "is", "are")),
+		append(steps, Step{Text: c.checkNetwork()})
+}
+
+// checkNetwork returns the advice for members that cannot reach each other.
+func (c cluster) checkNetwork() string {
 	var peerURLs []string
 	for _, m := range c.members {
 		peerURLs = append(peerURLs, m.PeerURLs...)
 	}
-	return fmt.Sprintf("%s running without quorum, although enough members are running. A restore will not help.",
-			subject(c.members.in(NoQuorum), "is", "are")),
-		append(steps, Step{Text: fmt.Sprintf("Make sure that every member can reach %s. Check routes, firewalls, DNS and the peer "+
-			"certificates. Each member's log%s shows why its connections fail.", series(peerURLs), c.logCommand())})
+	return fmt.Sprintf("Make sure that every member can reach %s. Check routes, firewalls, DNS and the peer certificates. Each member's "+
+		"log%s shows why its connections fail.", series(peerURLs), c.logCommand())
 }
 
 func (c cluster) findStall() (string, []Step) {

@@ -94,6 +94,8 @@ func (c cluster) condition() Condition {
 		return Inconsistent
 	case condition == NoDatabase && len(c.members) == 1 && local.ID == 0 && !c.isDeclaredLost(local):
 		return Unknown // kubeadm's first node lists only itself
+	case condition == NoDatabase && c.hasOwnDatabase():
+		return QuorumLost
 	case local.is(Removed) && len(c.members) == 2 && len(c.URLs) == 0 && !c.isDeclaredLost(local):
 		return Unknown // the other member may have restarted as an empty cluster
 	case c.hasAlarm("NOSPACE") && c.members.hasQuorum() && !local.is(Stopped, Hung) && !local.isLost():

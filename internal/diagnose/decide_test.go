@@ -3,8 +3,11 @@ package diagnose
 import (
 	"context"
 	"crypto/x509"
+	"encoding/json"
 	"fmt"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"os/exec"
 	"strings"
 	"syscall"
@@ -12,6 +15,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -128,6 +132,59 @@ func TestDecide(t *testing.T) {
 				t.Errorf("got %+v, want %s", d, c.want)
 			}
 		})
+	}
+}
+
+// cutOff leaves m1 running without a response from the other members.
+func cutOff(f *Facts) {
+	f.run(false, nil, 1)
+	f.fail(2, context.DeadlineExceeded)
+	f.fail(3, context.DeadlineExceeded)
+}
+
+// withOnlyCorruptWAL leaves m1 with a corrupt WAL, and the other members without usable data.
+func withOnlyCorruptWAL(f *Facts) {
+	f.Host.Data.Damage = "its WAL is damaged"
+	f.Lost = []string{"m2", "m3"}
+}
+
+func TestAdvice(t *testing.T) {
+	for name, c := range map[string]struct {
+		arrange        func(f *Facts)
+		want           Condition
+		says, saysNone string
+	}{
+		"a host that may be cut off":    {cutOff, MembersDown, "every member can reach", "The cluster has no quorum"},
+		"hosts that refuse connections": {func(f *Facts) { f.run(false, nil, 1) }, MembersDown, "The cluster has no quorum", "can reach"},
+		"an intact database": {
+			func(f *Facts) { withOnlyCorruptWAL(f); f.Host.Data.IntactDB = true }, QuorumLost, "etcd-drill replay /data $(", "BACKUP",
+		},
+		"a database that may be intact on another host": {withOnlyCorruptWAL, NoDatabase, "diagnose --lost m1,m2,m3", "replay /data $("},
+		"a removal that may have been done": {
+			func(f *Facts) { f.run(true, nil, 1, 2); f.Lost = []string{"m3"} }, MemberLost, "grep -q '^ *3,'; then", "etcd-drill restore",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			f := newFacts()
+			c.arrange(f)
+			d := Decide(*f)
+			text := fmt.Sprint(d.Summary, d.Steps)
+			if d.Condition != c.want || !strings.Contains(text, c.says) || strings.Contains(text, c.saysNone) {
+				t.Errorf("got %s: %s\nwant %s with %q and without %q", d.Condition, text, c.want, c.says, c.saysNone)
+			}
+		})
+	}
+}
+
+func TestHostKnowsTheURLsThatItsRunningMemberLists(t *testing.T) {
+	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Etcd-Cluster-ID", "7")
+		_ = json.NewEncoder(w).Encode(three()) // the test fails without the list
+	}))
+	defer peer.Close()
+	h := Host{Data: lookAtMember(t.Context(), Options{Local: node.Member{PeerURLs: []string{peer.URL}}}, datadir.Layout{})}
+	if !h.knows(entry(2).ClientURLs) || h.knows(entry(4).ClientURLs) {
+		t.Errorf("got %+v, want it to know m2 but not m4", h)
 	}
 }
 

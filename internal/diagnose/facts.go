@@ -69,9 +69,13 @@ type Data struct {
 	// Revision and List come from the database.
 	Revision int64
 	List     []probe.Listed
+	// ListedURLs holds the client URLs in the member list of the running etcd, if it responds at its peer URL.
+	ListedURLs []string
 	// Verified is set if both the database and the WAL have been read completely. Damage describes what is wrong with either.
 	Verified bool
 	Damage   string
+	// IntactDB is set if the database has been read completely and is valid, even if the WAL is not.
+	IntactDB bool
 	// Full is a directory whose file system lacks the space for another WAL file.
 	Full string
 }

@@ -102,6 +102,9 @@ func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data
 	for _, peerURL := range o.Local.AdvertisedPeerURLs() {
 		if s, err := o.Credentials.IdentifyPeer(askCtx, peerURL); err == nil {
 			d = Data{Locked: true, HasDB: true, HasWAL: true, Member: identity.MemberID(s.Self.ID), Cluster: s.Cluster}
+			for _, entry := range s.List {
+				d.ListedURLs = append(d.ListedURLs, entry.ClientURLs...)
+			}
 		}
 	}
 	if !d.Locked {
@@ -167,12 +170,14 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 		d.Err = walErr
 	case len(log.Damage) > 0:
 		d.Damage = fmt.Sprintf("its WAL is damaged at offset %d of %s", log.Damage[0].Offset, filepath.Base(log.Damage[0].File))
+		d.IntactDB = dbErr == nil
 	case log.Last().Index == 0: // etcd has started without its data, and has received none
 		d.HasWAL = false
 	case recovery.ProvedBad(dbErr):
 		d.Damage = "its database is damaged"
 	default:
 		d.Verified = dbErr == nil
+		d.IntactDB = d.Verified
 	}
 	return d
 }
@@ -192,10 +197,10 @@ func (h Host) addresses() (peerURLs, clientURLs []string) {
 	return peerURLs, clientURLs
 }
 
-// knows reports whether one of the client URLs belongs to the member on this host or to a member that its data lists.
+// knows reports whether one of the client URLs belongs to the member on this host or to a member that it lists.
 func (h Host) knows(clientURLs []string) bool {
 	_, known := h.addresses()
-	return overlap(known, clientURLs)
+	return overlap(known, clientURLs) || overlap(h.Data.ListedURLs, clientURLs)
 }
 
 // isAt reports whether an entry of a member list has this host's peer URL.

@@ -17,6 +17,9 @@ const walArchives = "$(ls etcd-wal-*.tar.gz 2>/dev/null)"
 func (c cluster) recoverFromSurvivor() (string, []Step) {
 	lost := c.members.where(Member.isLost)
 	survivors := c.members.where(func(m Member) bool { return !m.isLost() && !m.is(NotStarted) })
+	if len(survivors) == 0 && c.hasOwnDatabase() {
+		return c.recoverFromDatabase()
+	}
 	if len(survivors) == 0 {
 		return c.recoverFromBackup()
 	}
@@ -30,13 +33,27 @@ func (c cluster) recoverFromSurvivor() (string, []Step) {
 	if others := survivors.remote(); len(others) > 0 {
 		steps = append(append(steps, Step{Text: "The other survivors may have newer writes, so fetch their WALs first."}), c.goTo(others)...)
 	}
+	return summary, append(steps, c.restoreOwnData()...)
+}
+
+// recoverFromDatabase advises on a cluster in which no member can start, although the database on this host is intact.
+func (c cluster) recoverFromDatabase() (string, []Step) {
+	summary := fmt.Sprintf("No member can start, but the database of %s is intact, so the cluster must be restored from it.", c.Host.Name)
+	return summary, slices.Concat(c.saveSnapshots(c.members.in(Separate)), c.restoreOwnData(), []Step{{
+		Text:        "If replay stops at a corrupt entry, the later writes are lost. Add the --before-revision flag that it prints.",
+		Alternative: true,
+	}})
+}
+
+// restoreOwnData returns the steps that restore the cluster from this host's database and from all WALs.
+func (c cluster) restoreOwnData() (steps []Step) {
 	text := "Recover every write in the surviving WALs, including those that a snapshot would lack, and restore this member. If diagnose " +
 		"has archived a WAL on another host, copy that archive to the current directory first."
 	if len(c.Host.Commands.Stop) == 0 {
 		steps = append(steps, Step{Text: "Stop etcd on this host."})
 	}
 	replay := unlessExists(c.recovered(), c.Host.Commands.Stop, []string{c.replay(c.ownData())})
-	return summary, append(steps,
+	return append(steps,
 		Step{Text: text, Script: script(c.onThisHost(), replay, []string{c.restore(c.recovered())})},
 		c.restoreOthers(c.recovered()))
 }
@@ -59,6 +76,11 @@ func (c cluster) recoverFromBackup() (string, []Step) {
 	if !c.hasOwnWAL() {
 		replay = slices.Concat([]string{`test -n "` + walArchives + `" || exec ` + direct}, replay)
 	}
+	lastResort := "If no WAL continues the backup, all later writes are lost. In that case, restore the backup itself:"
+	if len(c.members.in(Lost).remote()) > 0 {
+		lastResort = fmt.Sprintf("If no WAL continues the backup, run `%s` on the other hosts, which may have an intact database. If none "+
+			"does, all later writes are lost. In that case, restore the backup itself:", c.diagnose(nil, c.lostFlag(nil)))
+	}
 	return summary, append(steps,
 		Step{
 			Text: "Set BACKUP to your backup or to the directory of your backups. If diagnose has archived a WAL on another host, copy " +
@@ -66,7 +88,7 @@ func (c cluster) recoverFromBackup() (string, []Step) {
 			Script: script(c.onThisHost(), []string{": " + backup}, replay),
 		},
 		Step{
-			Text:        "If no WAL continues the backup, all later writes are lost. In that case, restore the backup itself:",
+			Text:        lastResort,
 			Script:      script(c.onThisHost(), []string{direct}),
 			Alternative: true,
 		},
@@ -112,6 +134,11 @@ func (c cluster) ownWAL() string {
 func (c cluster) hasOwnWAL() bool {
 	local := c.members.local()
 	return local.Local && c.Host.Data.HasWAL && !local.is(Separate, NoData, NotStarted, Removed)
+}
+
+// hasOwnDatabase reports whether only the WAL of the member on this host is corrupt, and the database is from this cluster.
+func (c cluster) hasOwnDatabase() bool {
+	return c.members.local().is(Corrupt) && c.Host.Data.IntactDB && (len(c.Host.Data.List) > 1 || len(c.members) == 1)
 }
 
 // keepWAL is archiveWAL for a member that cannot be restarted, in a cluster that may have to be restored.

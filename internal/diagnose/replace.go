@@ -45,9 +45,20 @@ func (c cluster) afterwards(others members) []Step {
 func (c cluster) remove(m Member) Step {
 	return Step{
 		Text:        fmt.Sprintf("If the host of %s is gone for good, remove the member instead:", m.Name),
-		Script:      script(c.clientSetup(c.members.in(Serving).voters()), []string{c.etcdctl("member remove ", m.ID)}),
+		Script:      script(c.clientSetup(c.members.in(Serving).voters()), []string{retryFunction, c.readMembers(), c.removeIfListed(m)}),
 		Alternative: true,
 	}
+}
+
+// retryFunction defines the shell function retry, which repeats a membership change once.
+const retryFunction = `retry() { "$@" || { sleep 6; "$@"; }; }`
+
+// readMembers returns the command that stores the member list in $members.
+func (c cluster) readMembers() string { return "members=$(" + c.etcdctl("member list") + ")" }
+
+// removeIfListed returns the command that removes a member. It requires retryFunction and readMembers.
+func (c cluster) removeIfListed(m Member) string {
+	return fmt.Sprintf(`if echo "$members" | grep -q '^ *%s,'; then retry %s; fi`, m.ID, c.etcdctl("member remove ", m.ID))
 }
 
 // replaceLocal returns the procedure that removes the member on this host from the cluster, and adds it again without data.
@@ -56,16 +67,16 @@ func (c cluster) remove(m Member) Step {
 // server/etcdserver/server.go). The same check needs the connections to be five seconds old, which is the reason for the second attempt.
 func (c cluster) replaceLocal(local Member) []Step {
 	setup := slices.Concat(c.onThisHost(), c.clientSetup(c.members.in(Serving).voters()), []string{
-		`retry() { "$@" || { sleep 6; "$@"; }; }`,
+		retryFunction,
 		c.etcdctl("endpoint status >/dev/null"),
-		"members=$(" + c.etcdctl("member list") + ")",
+		c.readMembers(),
 		fmt.Sprintf(`if echo "$members" | grep -v '^ *%s,' | grep -F %s | grep -q ', started,'; then`, local.ID, peerField(local)),
 		"  echo The member has already been replaced.; exit",
 		"fi",
 	})
 	var change []string
 	for _, m := range c.members.where(Member.isLost).where(func(m Member) bool { return m.State != Removed }) {
-		change = append(change, fmt.Sprintf(`if echo "$members" | grep -q '^ *%s,'; then retry %s; fi`, m.ID, c.etcdctl("member remove ", m.ID)))
+		change = append(change, c.removeIfListed(m))
 	}
 	add := c.etcdctl("member add ", shell.Join(c.Host.Name, "--peer-urls", commas(local.PeerURLs)))
 	if local.Learner {
