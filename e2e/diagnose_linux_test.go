@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"net"
 	"os"
@@ -17,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/pki"
 	"github.com/etcd-drill/etcd-drill/internal/diagnose"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
@@ -37,6 +39,53 @@ func afterCrash(change func(h *unitNode)) hostFault {
 func signaled(signal syscall.Signal) hostFault {
 	return func(context.Context, ownCluster) func(*outage, *unitNode) {
 		return func(_ *outage, h *unitNode) { h.signal(signal) }
+	}
+}
+
+// crashLooping kills a member, and then again at several points during its startup.
+func crashLooping(ctx context.Context, _ ownCluster) func(*outage, *unitNode) {
+	return func(_ *outage, h *unitNode) {
+		h.crash(ctx)
+		for _, uptime := range []time.Duration{20 * time.Millisecond, 100 * time.Millisecond, 500 * time.Millisecond} {
+			h.systemctl("start")
+			await.Sleep(ctx, uptime)
+			h.crash(ctx)
+		}
+	}
+}
+
+// leftBehind returns the fault that signals the first member, and waits until the others have discarded the log entries that it lacks. It
+// signals any other victim after that.
+func leftBehind(signal syscall.Signal) hostFault {
+	return func(ctx context.Context, cluster ownCluster) func(*outage, *unitNode) {
+		for _, n := range cluster {
+			n.flags = append(n.flags, "--snapshot-count=20", "--snapshot-catchup-entries=10")
+		}
+		return func(o *outage, h *unitNode) {
+			h.signal(signal)
+			if h == o.hosts[0] {
+				o.awaitWrites(ctx, 60)
+			}
+		}
+	}
+}
+
+// withDamagedWAL corrupts the same record in each victim's WAL. The record is newer than the backup, and the database contains its write.
+func withDamagedWAL(ctx context.Context, _ ownCluster) func(*outage, *unitNode) {
+	return func(o *outage, h *unitNode) {
+		const key = "/load/"
+		for _, other := range o.hosts {
+			Eventually(ctx, func() (bool, error) {
+				database, err := os.ReadFile(filepath.Join(other.dataDir, "member/snap/db"))
+				return bytes.Contains(database, []byte(key)), err
+			}).Should(BeTrue())
+		}
+		h.crash(ctx)
+		file := must(os.OpenFile(filepath.Join(h.dataDir, "member/wal/0000000000000000-0000000000000000.wal"), os.O_RDWR, 0))
+		start := make([]byte, 1<<20)
+		must(file.Read(start))
+		must(file.WriteAt([]byte("!"), int64(bytes.Index(start, []byte(key)))))
+		Expect(file.Close()).To(Succeed())
 	}
 }
 
@@ -148,6 +197,17 @@ func wipeData(h *unitNode) { Expect(os.RemoveAll(h.dataDir)).To(Succeed()) }
 
 func damageDatabase(h *unitNode) { h.put("data/member/snap/db", []byte("destroyed")) }
 
+// restartWithValue changes a value in a member's database to another of the same length.
+func (u *unitNode) restartWithValue(ctx context.Context, right, wrong string) {
+	GinkgoHelper()
+	u.write(ctx, "stopping") // it has applied all earlier writes
+	u.systemctl("stop")
+	database := must(os.ReadFile(filepath.Join(u.dataDir, "member/snap/db")))
+	u.put("data/member/snap/db", bytes.ReplaceAll(database, []byte(right), []byte(wrong)))
+	u.systemctl("start")
+	u.write(ctx, "restarted")
+}
+
 // restartAlone starts a member without its data and with only itself in --initial-cluster, as kubeadm does on its first node.
 func restartAlone(h *unitNode) {
 	wipeData(h)
@@ -197,16 +257,25 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("kill of a minority", full, killed, 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("kill of a majority", killed, 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("kill of all members", full, killed, 3, diagnose.MembersDown, nothingWithoutRestore),
+		Entry("kill of a majority, one by one", full, leftBehind(syscall.SIGKILL), 2, diagnose.MembersDown, nothingWithoutRestore),
+		Entry("a crash loop of a minority", full, hostFault(crashLooping), 1, diagnose.Degraded, nothingWithoutRestore),
+		Entry("a crash loop of a majority", full, hostFault(crashLooping), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("stop of a minority", full, signaled(syscall.SIGTERM), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("stop of a majority", full, signaled(syscall.SIGTERM), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("pause of a minority", full, signaled(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("pause of a majority", full, signaled(syscall.SIGSTOP), 2, diagnose.MembersDown, nothingWithoutRestore),
+		Entry("lag of a minority", full, leftBehind(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
+		Entry("node loss of a minority", full, hostFault(withoutNode), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("node loss of a majority", full, hostFault(withoutNode), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("wipe of a minority", afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("wipe of a majority", full, afterCrash(wipeData), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("wipe of all members", full, afterCrash(wipeData), 3, diagnose.NoDatabase, allSinceBackup),
 		Entry("damage to a minority", full, afterCrash(damageDatabase), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("damage to a majority", full, afterCrash(damageDatabase), 2, diagnose.QuorumLost, nothing),
 		Entry("damage to all members", full, afterCrash(damageDatabase), 3, diagnose.NoDatabase, nothing),
+		Entry("a corrupt WAL on a minority", full, hostFault(withDamagedWAL), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("corrupt WALs on a majority", full, hostFault(withDamagedWAL), 2, diagnose.QuorumLost, nothing),
+		Entry("corrupt WALs on all members", full, hostFault(withDamagedWAL), 3, diagnose.QuorumLost, nothing),
 		Entry("a minority as a separate cluster", full, afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("a majority as separate clusters", full, afterCrash(restartAlone), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("power loss of a minority", full, onFaultyDisk(faultydisk.LostPower, ""), 1, diagnose.Degraded, nothingWithoutRestore),
@@ -224,6 +293,10 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("hanging disks on a majority", full, onFaultyDisk(faultydisk.Hangs, diagnose.Stalled), 2, diagnose.Stalled, nothingWithoutRestore),
 		Entry("a full disk on a minority", full, hostFault(withFullDisk), 1, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("full disks on a majority", full, hostFault(withFullDisk), 2, diagnose.DiskFull, nothingWithoutRestore),
+		Entry("isolation of a minority", full, onNetwork(touchesVictim), 1, diagnose.Degraded, nothingWithoutRestore),
+		Entry("isolation of a majority", full, onNetwork(touchesVictim), 2, diagnose.MembersDown, nothingWithoutRestore),
+		Entry("a partition of a minority", full, onNetwork(crossesPartition), 1, diagnose.Partition, nothingWithoutRestore),
+		Entry("a partition of a majority", full, onNetwork(crossesPartition), 2, diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of all members", full, hostFault(partitioned), 3, diagnose.Partition, nothingWithoutRestore),
 		Entry("foreign certificates on a minority", full, hostFault(withForeignCertificates), 1, diagnose.Certificates, nothingWithoutRestore),
 		Entry("foreign certificates on a majority", full, hostFault(withForeignCertificates), 2, diagnose.Certificates, nothingWithoutRestore),
@@ -250,16 +323,33 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		o.underLoad(ctx, func() {})
 		a := o.hosts[0]
 		must(a.client(ctx).Put(ctx, "secret", "the right value"))
-		a.systemctl("stop")
-		database := must(os.ReadFile(filepath.Join(a.dataDir, "member/snap/db")))
-		a.put("data/member/snap/db", []byte(strings.ReplaceAll(string(database), "the right value", "the wrong value")))
-		a.systemctl("start")
-		a.write(ctx, "restarted")
+		a.restartWithValue(ctx, "the right value", "the wrong value")
 		o.recover(ctx, "c")
 		Expect(o.seen).To(ContainElement(diagnose.MemberLost))
 		Expect(must(a.client(ctx).Get(ctx, "secret")).Kvs[0].Value).To(BeEquivalentTo("the right value"))
 		Expect(filepath.Glob(filepath.Join(filepath.Dir(o.backup), "etcd-a-*.db"))).To(HaveLen(1))
 		o.expectLoss(ctx, nothingWithoutRestore)
+	})
+
+	It("leaves the choice to the operator if a majority has corrupt values", full, func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
+		o.underLoad(ctx, func() {})
+		must(o.hosts[0].client(ctx).Put(ctx, "secret", "the right value"))
+		for _, h := range o.hosts[:2] {
+			h.restartWithValue(ctx, "the right value", "the wrong one "+h.name)
+		}
+		var d diagnose.Diagnosis
+		Eventually(ctx, func() diagnose.Condition {
+			d = o.diagnose(ctx, "c", "etcd-drill diagnose")
+			return d.Condition
+		}).Should(Equal(diagnose.Inconsistent))
+		Expect(o.seen).NotTo(ContainElement(diagnose.MemberLost))
+		o.paste(ctx, "c", d.Steps[0].Script)
+		Expect(d.Steps[1].Text).To(ContainSubstring("`etcd-drill restore --force`"))
+		o.paste(ctx, "c", "etcd-drill restore --force etcd-c-*.db --unit etcd --manifest-dir none")
+		o.recover(ctx, "c")
+		Expect(must(o.hosts[0].client(ctx).Get(ctx, "secret")).Kvs[0].Value).To(BeEquivalentTo("the right value"))
+		o.expectLoss(ctx, nothing)
 	})
 
 	DescribeTable("handles a member that has never started", full, func(ctx SpecContext, names []string, canStart bool, allowed loss) {

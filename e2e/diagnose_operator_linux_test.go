@@ -28,13 +28,15 @@ import (
 type outage struct {
 	cluster ownCluster
 	hosts   []*unitNode
-	shells  map[string]userShell // by member name; all have the same working directory, so that no file needs to be copied
-	backup  string
+	// shells holds a shell for each host that still exists, by member name. They share a working directory, so no file needs to be copied.
+	shells map[string]userShell
+	backup string
 	// repair does what the given condition leaves to the operator, such as fixing the network.
 	repair map[diagnose.Condition]func()
 
 	mu     sync.Mutex
 	ledger map[string]int64 // the revision of every acknowledged write, by its key, which is also its value
+	host   string           // where the operator is logged in
 
 	seen     []diagnose.Condition
 	restored bool
@@ -44,6 +46,7 @@ type outage struct {
 func startOutage(ctx context.Context, cluster ownCluster) *outage {
 	GinkgoHelper()
 	o := &outage{cluster: cluster, shells: map[string]userShell{}, ledger: map[string]int64{}, backup: tempPath("backup.db")}
+	o.host = cluster[len(cluster)-1].name
 	o.repair = map[diagnose.Condition]func(){}
 	for _, n := range cluster {
 		o.addHost(n).systemctl("start")
@@ -89,17 +92,38 @@ func (o *outage) underLoad(ctx context.Context, inject func()) {
 			}
 		})
 	}
-	Eventually(ctx, func() int {
+	o.awaitWrites(ctx, 60)
+	inject()
+}
+
+// awaitWrites waits until more than the given number of further writes have been acknowledged.
+func (o *outage) awaitWrites(ctx context.Context, more int) {
+	GinkgoHelper()
+	acknowledged := func() int {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		return len(o.ledger)
-	}).Should(BeNumerically(">", 60))
-	inject()
+	}
+	Eventually(ctx, acknowledged).Should(BeNumerically(">", acknowledged()+more))
+}
+
+func (o *outage) currentHost() string {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.host
+}
+
+func (o *outage) isGone(host string) bool {
+	_, exists := o.shells[host]
+	return host != "" && !exists
 }
 
 // diagnose runs a diagnose command on a host, and checks that its exit code matches its result.
 func (o *outage) diagnose(ctx context.Context, host, command string) (d diagnose.Diagnosis) {
 	GinkgoHelper()
+	o.mu.Lock()
+	o.host = host
+	o.mu.Unlock()
 	out := must(o.shells[host].run(ctx, command+" --manifest-dir none -w json; echo $?"))
 	end := strings.LastIndex(out, "}") + 1
 	Expect(json.Unmarshal([]byte(out[:end]), &d)).To(Succeed())
@@ -118,21 +142,26 @@ func (o *outage) diagnose(ctx context.Context, host, command string) (d diagnose
 func (o *outage) recover(ctx context.Context, host string) {
 	GinkgoHelper()
 	const plain = "etcd-drill diagnose"
-	command := plain
+	first, command := host, plain
 	for range 30 {
 		d := o.diagnose(ctx, host, command)
 		if d.Condition == diagnose.Healthy {
 			return
 		}
-		if repair := o.repair[d.Condition]; repair != nil {
+		cause := d.Condition
+		if host != first && blamesNetwork(d) {
+			cause = diagnose.Partition
+		}
+		if repair := o.repair[cause]; repair != nil {
 			repair()
-			delete(o.repair, d.Condition)
+			delete(o.repair, cause)
 		}
 		command = plain
 		acted := false
-		for _, step := range d.Steps {
+		for _, step := range o.applicable(d.Steps) {
 			switch {
-			case step.Alternative || step.Script == "":
+			case step.On == "" && strings.HasPrefix(step.Script, plain):
+				command = step.Script
 			case step.On == "":
 				o.paste(ctx, host, step.Script)
 				acted = acted || !strings.Contains(step.Script, "tar -czf")
@@ -147,6 +176,30 @@ func (o *outage) recover(ctx context.Context, host string) {
 	Fail(fmt.Sprint("the advice has not led to a healthy cluster: ", o.seen))
 }
 
+// blamesNetwork reports whether the member on this host is running, and the advice for that case is to fix the network.
+func blamesNetwork(d diagnose.Diagnosis) bool {
+	return slices.ContainsFunc(d.Members, func(m diagnose.Member) bool { return m.Local && m.State == diagnose.NoQuorum }) &&
+		slices.ContainsFunc(d.Steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, "every member can reach") })
+}
+
+// applicable returns the steps that have commands for the operator, who follows the instructions for hosts that are gone for good.
+func (o *outage) applicable(steps []diagnose.Step) (chosen []diagnose.Step) {
+	const goneForGood = "is gone for good"
+	needsGoneHost := slices.ContainsFunc(steps, func(s diagnose.Step) bool { return o.isGone(s.On) })
+	remaining := slices.DeleteFunc(slices.Clone(o.cluster), func(n *ownNode) bool { return o.isGone(n.name) })
+	listsMembers := len(remaining) < len(o.cluster) &&
+		slices.ContainsFunc(steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, goneForGood+", add `--member") })
+	for _, step := range steps {
+		if listsMembers {
+			step.Script = strings.ReplaceAll(step.Script, "etcd-drill restore ", "etcd-drill restore --member "+remaining.memberList()+" ")
+		}
+		if step.Script != "" && !o.isGone(step.On) && (!step.Alternative || needsGoneHost && strings.Contains(step.Text, goneForGood)) {
+			chosen = append(chosen, step)
+		}
+	}
+	return chosen
+}
+
 // paste runs a script twice. If it restores the member, the other hosts then run the command that restore has printed.
 func (o *outage) paste(ctx context.Context, host, script string) {
 	GinkgoHelper()
@@ -156,7 +209,7 @@ func (o *outage) paste(ctx context.Context, host, script string) {
 	must(o.shells[host].run(ctx, script))
 	if next := regexp.MustCompile(`(?m)^etcd-drill restore .*`).FindString(out); next != "" {
 		for _, h := range o.hosts {
-			if h.name != host && strings.Contains(o.cluster.memberList(), h.peerURL) {
+			if h.name != host && !o.isGone(h.name) && strings.Contains(o.cluster.memberList(), h.peerURL) {
 				must(o.shells[h.name].run(ctx, next))
 			}
 		}
