@@ -11,7 +11,7 @@ permissions:
 
 jobs:
   rehearse:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - id: drill
@@ -30,7 +30,7 @@ jobs:
           path: ${{ steps.drill.outputs.folder }}
 
   backup:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       # Download the backup with your storage provider's client, for example:
