@@ -1,9 +1,11 @@
 package apiserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -38,7 +40,9 @@ type Search struct {
 	Requested string // a path, version or image; empty for the version in Facts
 	Facts     Facts
 	Images    harness.Images // nil without a container engine
-	Dir       string         // directory for a binary that is extracted from an image
+	Dir       string         // directory for a binary that is extracted from an image or copied from the node's API server
+
+	root string // replaces the root directory in tests
 }
 
 var versionPattern = regexp.MustCompile(`^v?1\.\d+(\.\d+)?$`)
@@ -52,7 +56,8 @@ func IsPath(requested string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// Find returns the requested binary. For a version, it uses the kube-apiserver in $PATH, which must have that version.
+// Find returns the requested binary. For a version, it uses the kube-apiserver in $PATH or else the node's own API server, which
+// must have that version.
 func (s Search) Find(ctx context.Context) (Binary, error) {
 	version := s.Facts.Version
 	switch {
@@ -63,13 +68,22 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 	case s.Requested != "":
 		return s.fromImage(ctx, s.Requested)
 	}
+	// A kubelet's version is only a lower bound for the API server's version. Facts.CheckVersion enforces that bound later.
+	isLowerBound := s.Requested == "" && !s.Facts.Exact
+	suitable := func(binary Binary) bool { return version == "" || isLowerBound || isRelease(binary.Version, version) }
 	if path, err := exec.LookPath(binaryName); err == nil {
-		binary, err := inspectBinary(ctx, path)
-		// A kubelet's version is only a lower bound for the API server's version. Facts.CheckVersion enforces that bound later.
-		isLowerBound := s.Requested == "" && !s.Facts.Exact
-		anyVersion := version == "" || isLowerBound
-		suitable := anyVersion || isRelease(binary.Version, version)
-		if err == nil && suitable {
+		if binary, err := inspectBinary(ctx, path); err == nil && suitable(binary) {
+			return binary, nil
+		}
+	}
+	if server := openNodeServer(cmp.Or(s.root, "/")); server != nil {
+		defer server.Close() //nolint:errcheck // read-only
+		// A path in /proc would be invalid, or belong to a different process, after the API server has restarted.
+		binary, err := s.install(ctx, func(w io.Writer) error {
+			_, err := io.Copy(w, server)
+			return err
+		})
+		if err == nil && suitable(binary) {
 			return binary, nil
 		}
 	}
@@ -85,6 +99,9 @@ func (s Search) Find(ctx context.Context) (Binary, error) {
 func CheckRequested(ctx context.Context, requested string) error {
 	switch {
 	case requested == "" || versionPattern.MatchString(requested):
+		if server := openNodeServer("/"); server != nil {
+			return server.Close()
+		}
 		if _, err := exec.LookPath(binaryName); err != nil {
 			return notInPathError(strings.TrimPrefix(requested, "v"), "", runningBinary(procDir))
 		}
@@ -142,6 +159,16 @@ func (s Search) fromImage(ctx context.Context, image string) (Binary, error) {
 	if s.Images == nil {
 		return Binary{}, fmt.Errorf("%w: %s is not a file, and using it as an image requires a container engine", ErrNoBinary, image)
 	}
+	return s.install(ctx, func(w io.Writer) error {
+		if err := s.Images.CopyFromImage(ctx, image, pathInImage, w); err != nil {
+			return fmt.Errorf("%w: %w. Pass the path of a binary to --kube-apiserver instead", ErrNoBinary, err)
+		}
+		return nil
+	})
+}
+
+// install creates a binary in s.Dir with the content that write produces.
+func (s Search) install(ctx context.Context, write func(io.Writer) error) (Binary, error) {
 	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
 		return Binary{}, err
 	}
@@ -150,8 +177,8 @@ func (s Search) fromImage(ctx context.Context, image string) (Binary, error) {
 	if err != nil {
 		return Binary{}, err
 	}
-	if err := errors.Join(s.Images.CopyFromImage(ctx, image, pathInImage, file), file.Close()); err != nil {
-		return Binary{}, fmt.Errorf("%w: %w. Pass the path of a binary to --kube-apiserver instead", ErrNoBinary, err)
+	if err := errors.Join(write(file), file.Close()); err != nil {
+		return Binary{}, err
 	}
 	return inspectBinary(ctx, path)
 }

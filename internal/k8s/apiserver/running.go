@@ -35,3 +35,48 @@ func runningBinary(proc string) string {
 	}
 	return ""
 }
+
+// staticPodCgroup matches /proc/PID/cgroup of a process in a static pod, with either cgroup driver, and captures the pod's UID. The kubelet
+// derives the UID of a static pod from its manifest, as 32 hexadecimal digits. Pods from the API server have a UUID, which contains
+// separators. The pattern starts at the root, because a container may be able to create cgroups with any name below its own.
+var staticPodCgroup = regexp.MustCompile(
+	`(?m)^\d+:[^:\n]*:(?:/kubelet(?:\.slice)?)?/(?:kubelet-)?kubepods(?:\.slice)?/` +
+		`(?:(?:burstable|besteffort)/|(?:kubelet-)?kubepods-(?:burstable|besteffort)\.slice/)?` +
+		`(?:[a-z-]+-)?pod([0-9a-f]{32})(?:\.slice)?/`)
+
+// isNodeServer reports whether the process is the node's own API server: a kube-apiserver in a static pod that has a container of that
+// name. Only the node's administrator can create a static pod, so such a binary is safe to run as root. dir is the process's directory in
+// /proc, and root is the root directory.
+func isNodeServer(root, dir string) bool {
+	status, _ := os.ReadFile(filepath.Join(dir, "status")) // the process may have exited
+	if !rootServerStatus.Match(status) {
+		return false
+	}
+	cgroups, _ := os.ReadFile(filepath.Join(dir, "cgroup"))
+	match := staticPodCgroup.FindSubmatch(cgroups)
+	if match == nil {
+		return false
+	}
+	_, err := os.Stat(filepath.Join(root, "var/lib/kubelet/pods", string(match[1]), "containers", binaryName))
+	return err == nil
+}
+
+// openNodeServer opens the binary of the node's own API server. It returns nil if there is none, or if this user cannot read it. root is
+// "/", except in tests.
+func openNodeServer(root string) *os.File {
+	processes, _ := filepath.Glob(filepath.Join(root, procDir, "[0-9]*")) // the pattern is valid
+	for _, dir := range processes {
+		if !isNodeServer(root, dir) {
+			continue
+		}
+		file, err := os.Open(filepath.Join(dir, "exe"))
+		if err != nil {
+			continue
+		}
+		if isNodeServer(root, dir) { // the PID may have been reused in the meantime
+			return file
+		}
+		file.Close() //nolint:errcheck // read-only
+	}
+	return nil
+}
