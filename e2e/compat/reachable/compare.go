@@ -56,13 +56,19 @@ func (c *comparison) compatible(path string, before, after types.Type) bool {
 	case *types.Map:
 		current := after.(*types.Map)
 		return c.compatible(path, old.Key(), current.Key()) && c.compatible(path, old.Elem(), current.Elem())
+	case *types.Array:
+		current := after.(*types.Array)
+		return old.Len() == current.Len() && c.compatible(path, old.Elem(), current.Elem())
+	case *types.Chan:
+		current := after.(*types.Chan)
+		return old.Dir() == current.Dir() && c.compatible(path, old.Elem(), current.Elem())
 	case container:
 		return c.compatible(path, old.Elem(), after.(container).Elem())
 	}
 	return before.String() == after.String()
 }
 
-// container is a pointer, slice, array or channel type.
+// container is a pointer or slice type.
 type container interface{ Elem() types.Type }
 
 func (c *comparison) tuples(path string, before, after *types.Tuple) bool {
@@ -108,6 +114,29 @@ func (c *comparison) members(path string, before, after types.Type) {
 	for _, old := range exportedMembers(before) {
 		current, _, _ := types.LookupFieldOrMethod(after, true, nil, old.Name())
 		c.objects(path+"."+old.Name(), old, current)
+	}
+	c.addedMethods(path, before, after)
+}
+
+// addedMethods records the methods that were added to an interface, because a program's own implementations lack them. An interface that
+// already had an unexported method is exempt: only its own package can implement it.
+func (c *comparison) addedMethods(path string, before, after types.Type) {
+	old, wasInterface := before.Underlying().(*types.Interface)
+	current, isInterface := after.Underlying().(*types.Interface)
+	if !wasInterface || !isInterface {
+		return
+	}
+	existed := map[string]bool{}
+	for method := range old.Methods() {
+		if !method.Exported() {
+			return
+		}
+		existed[method.Name()] = true
+	}
+	for method := range current.Methods() {
+		if !existed[method.Name()] {
+			c.changes = append(c.changes, path+"."+method.Name()+": added to an interface")
+		}
 	}
 }
 
