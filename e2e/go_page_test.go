@@ -24,9 +24,11 @@ var _ = Describe("the test in docs/go.md", Label("etcd", "full"), func() {
 			"recovery_test.go": code[1]} {
 			Expect(os.WriteFile(filepath.Join(dir, name), text, 0o600)).To(Succeed())
 		}
-		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-count=1", ".")
+		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-count=1", "-v", ".")
 		command.Dir = dir
 		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
-		Eventually(ctx, must(gexec.Start(command, GinkgoWriter, GinkgoWriter))).Should(gexec.Exit(0))
+		session := must(gexec.Start(command, GinkgoWriter, GinkgoWriter))
+		Eventually(ctx, session).Should(gexec.Exit(0))
+		Expect(string(session.Out.Contents())).To(ContainSubstring("Ran 1 of 1 Specs"))
 	})
 })

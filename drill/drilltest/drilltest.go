@@ -2,6 +2,8 @@
 //
 //	func TestRecovery(t *testing.T) { drilltest.Run(t, drill.DefaultSpec()) }
 //
+// In a Ginkgo spec, pass GinkgoTB() as t. To run the phases of a drill one by one, use Open.
+//
 // Import it only from tests. It re-executes the test binary to run members and to read backups. Those processes run neither the tests nor
 // TestMain.
 //
@@ -9,6 +11,7 @@
 package drilltest
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -48,6 +51,44 @@ func init() { //nolint:gochecknoinits // the only hook that runs before the test
 // As for the etcd-drill command, the environment variables ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD select the runtime and the etcd version.
 func Run(t testing.TB, spec drill.Spec) drill.Report {
 	t.Helper()
+	spec, opts := setUp(t, spec)
+	result, err := drill.Rehearse(t.Context(), spec, opts)
+	if result.SchemaVersion == 0 { // the drill did not start
+		t.Fatal(err)
+	}
+	var text strings.Builder
+	if err := errors.Join(err, report.WriteText(&text, result, report.Style{})); err != nil {
+		t.Error(err)
+	}
+	if result.Result() != report.Passed {
+		t.Error(text.String())
+	}
+	return result
+}
+
+// Open opens a drill whose phases the test runs itself, and closes it when the test ends. It fails the test if the drill cannot be opened
+// or cleaned up. The environment variables and the run directory are the same as for Run.
+func Open(t testing.TB, spec drill.Spec) *drill.Drill {
+	t.Helper()
+	spec, opts := setUp(t, spec)
+	ctx := t.Context()
+	d, err := drill.Open(ctx, spec, opts)
+	t.Cleanup(func() {
+		// The test's context may be canceled by now, which Close would take for an interruption.
+		if err := d.Close(context.WithoutCancel(ctx)); err != nil {
+			t.Error(err)
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Log("run directory: " + d.Folder())
+	return d
+}
+
+// setUp opens the runtime for the rest of the test. It returns the spec, completed from the environment, and the options of a new run.
+func setUp(t testing.TB, spec drill.Spec) (drill.Spec, drill.Options) {
+	t.Helper()
 	stateDir, stateErr := userdir.State()
 	cacheDir, cacheErr := userdir.Cache()
 	etcd, restoreEtcd, err := release.Parse(os.Getenv("ETCD_DRILL_ETCD"), "")
@@ -67,25 +108,14 @@ func Run(t testing.TB, spec drill.Spec) drill.Report {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer runtime.Close() //nolint:errcheck // Rehearse has cleaned up
+	t.Cleanup(func() { runtime.Close() }) //nolint:errcheck // the drill has cleaned up by then
 	id := harness.NewRunID()
-	result, err := drill.Rehearse(t.Context(), spec, drill.Options{
+	return spec, drill.Options{
 		Runtime:  runtime,
 		RunID:    id,
 		Folder:   filepath.Join(t.ArtifactDir(), id),
 		StateDir: stateDir,
 		Embedded: linked.Etcd().Program,
 		Worker:   offline.Worker{Path: linked.Etcd().Program, Env: []string{workerEnv + "=1"}},
-	})
-	if result.SchemaVersion == 0 { // the drill did not start
-		t.Fatal(err)
 	}
-	var text strings.Builder
-	if err := errors.Join(err, report.WriteText(&text, result, report.Style{})); err != nil {
-		t.Error(err)
-	}
-	if result.Result() != report.Passed {
-		t.Error(text.String())
-	}
-	return result
 }

@@ -19,6 +19,24 @@ type errorRecorder struct {
 
 func (f *errorRecorder) Error(args ...any) { f.messages += fmt.Sprint(args...) }
 
+func TestOpenedDrillIsClosedWithTheTest(t *testing.T) {
+	t.Setenv("ETCD_DRILL_RUNTIME", "process")
+	state := t.TempDir()
+	t.Setenv("ETCD_DRILL_STATE_DIR", state)
+	records := func() []string {
+		paths, _ := filepath.Glob(filepath.Join(state, "*.jsonl"))
+		return paths
+	}
+	t.Run("spec", func(t *testing.T) {
+		if _, err := drilltest.Open(t, drill.DefaultSpec()).Start(t.Context()); err != nil || len(records()) != 1 {
+			t.Errorf("got error %v and the run records %q, want one running cluster", err, records())
+		}
+	})
+	if left := records(); len(left) > 0 {
+		t.Errorf("the run was not cleaned up: %q", left)
+	}
+}
+
 func TestCorruptBackupFailsTest(t *testing.T) {
 	t.Setenv("ETCD_DRILL_RUNTIME", "process")
 	t.Setenv("ETCD_DRILL_STATE_DIR", t.TempDir())
