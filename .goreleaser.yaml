@@ -68,6 +68,7 @@ nfpms:
       - {dst: /usr/share/etcd-drill, type: dir}
       - {src: build/stage/deploy, dst: /usr/share/etcd-drill/deploy, type: tree}
       - {src: build/stage/docs, dst: /usr/share/etcd-drill/docs, type: tree}
+      - {src: build/stage/CHANGELOG.md, dst: /usr/share/etcd-drill/CHANGELOG.md}
       - {src: build/stage/LICENSE, dst: /usr/share/etcd-drill/LICENSE}
       - {src: build/stage/THIRD_PARTY_LICENSES, dst: /usr/share/etcd-drill/THIRD_PARTY_LICENSES}
     scripts:
@@ -96,20 +97,16 @@ checksum:
 kos:
   - repositories: [ghcr.io/etcd-drill/etcd-drill] # KO_DOCKER_REPO takes precedence
     bare: true
-    base_image: 127.0.0.1:22750/etcd-drill-base # served by packaging/with-base-image
+    # packaging/with-base-image serves this image. ko records the name in the result, so make publish replaces it with a published copy.
+    base_image: 127.0.0.1:22750/etcd-drill-base
     platforms: [linux/amd64, linux/arm64]
-    tags:
-      - "{{ .Tag }}"
-      - "{{ if not .Prerelease }}latest{{ end }}"
+    tags: ["{{ .Tag }}"] # the release workflow adds latest after it has tested the image
     creation_time: "{{ .CommitTimestamp }}"
     labels:
       org.opencontainers.image.source: '{{ trimsuffix .GitURL ".git" }}' # links the image to the GitHub repository
       org.opencontainers.image.version: "{{ .Tag }}"
       org.opencontainers.image.revision: "{{ .FullCommit }}"
       org.opencontainers.image.licenses: Apache-2.0
-
-changelog:
-  use: github-native
 
 release:
   github: # by default, GoReleaser requires a Git remote, even to check this file

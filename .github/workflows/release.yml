@@ -13,22 +13,25 @@ permissions:
 
 jobs:
   release:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          fetch-depth: 0 # the release notes start at the previous tag
+          fetch-depth: 0 # GoReleaser needs the tags
       - uses: actions/setup-go@v6
         with:
           go-version: 1.26.x # the newest patch release; go.mod specifies the oldest
           check-latest: true
           cache: false # a release must not depend on what other workflows have cached
       - run: echo "KO_DOCKER_REPO=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
+      - run: docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
+        env:
+          TOKEN: ${{ github.token }}
       - run: make publish
         env:
-          GITHUB_TOKEN: ${{ github.token }} # ko also uses it to log in to ghcr.io
+          GITHUB_TOKEN: ${{ github.token }}
           GORELEASER_CURRENT_TAG: ${{ github.ref_name }} # a release and its last prerelease can be the same commit
       - id: image
         run: |
@@ -46,7 +49,10 @@ jobs:
           subject-digest: ${{ steps.image.outputs.digest }}
       - name: Test the published image
         run: |
-          docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$TOKEN"
-          docker run --rm "$KO_DOCKER_REPO:$GITHUB_REF_NAME" version | grep -F "etcd-drill $GITHUB_REF_NAME,"
+          image=$KO_DOCKER_REPO:$GITHUB_REF_NAME
+          docker run --rm "$image" version | grep -F "etcd-drill $GITHUB_REF_NAME,"
+          docker run --rm --interactive "$image" check - <recovery/testdata/kubernetes-1.36-etcd-3.6.16.db
+      - if: ${{ !contains(github.ref_name, '-') }} # not a prerelease
+        run: make publish-latest
         env:
-          TOKEN: ${{ github.token }}
+          GORELEASER_CURRENT_TAG: ${{ github.ref_name }}

@@ -1,0 +1,100 @@
+package etcddrill_test
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func readText(t *testing.T, path string) string {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
+
+func TestWorkflowsPinTheirRunners(t *testing.T) {
+	paths, _ := filepath.Glob(".github/workflows/*.yml") // the pattern is valid
+	for _, path := range paths {
+		text := readText(t, path)
+		next := strings.Count(text, "runs-on: ubuntu-26.04")
+		if strings.Count(text, "runs-on:") != strings.Count(text, "runs-on: ubuntu-24.04")+next {
+			t.Errorf("%s has a job that does not pin its Ubuntu version", path)
+		}
+		if (next > 0) != (filepath.Base(path) == "nightly.yml") {
+			t.Errorf("%s has %d jobs on Ubuntu 26.04, which only the nightly workflow must test", path, next)
+		}
+	}
+	if !regexp.MustCompile(`\n  test:\n.*\n +timeout-minutes: 90\n`).MatchString(readText(t, ".github/workflows/ci.yml")) {
+		t.Error("the CI job takes an hour, and needs a limit of 90 minutes")
+	}
+}
+
+func TestLatestImageIsTestedFirst(t *testing.T) {
+	if regexp.MustCompile(`(?m)^[^#\n]*\blatest\b`).MatchString(readText(t, ".goreleaser.yaml")) {
+		t.Error("GoReleaser pushes the latest image before it is tested")
+	}
+	_, afterTest, _ := strings.Cut(readText(t, ".github/workflows/release.yml"), "name: Test the published image")
+	if !strings.Contains(afterTest, "make publish-latest") {
+		t.Error("the release workflow does not push the latest image after the test")
+	}
+}
+
+// TestPublishUsesTheChangelogAndAPublishedBase runs the Makefile in a copy, with scripts in place of the tools that publish.
+func TestPublishUsesTheChangelogAndAPublishedBase(t *testing.T) {
+	dir := t.TempDir()
+	for name, text := range map[string]string{
+		"Makefile":                  readText(t, "Makefile"),
+		".goreleaser.yaml":          readText(t, ".goreleaser.yaml"),
+		".github/release-notes":     readText(t, ".github/release-notes"),
+		"CHANGELOG.md":              "## 1.2.3\n\n- A fix.\n",
+		"packaging/with-base-image": "#!/bin/sh\nexec \"$@\"\n",
+	} {
+		path := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.CommandContext(t.Context(), "make", "-C", dir, "publish", "publish-latest", "CRANE=echo crane", "GORELEASER=echo goreleaser")
+	cmd.Env = append(os.Environ(), "MAKEFLAGS=", "KO_DOCKER_REPO=registry.example/r", "GORELEASER_CURRENT_TAG=v1.2.3")
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	config := readText(t, filepath.Join(dir, "build/goreleaser.yaml"))
+	got := string(out) + config + readText(t, filepath.Join(dir, "build/release-notes.md"))
+	for _, want := range []string{
+		"etcd-drill-base registry.example/r:base-v1.2.3\n", "base_image: registry.example/r:base-v1.2.3\n",
+		"--config build/goreleaser.yaml", "--release-notes build/release-notes.md", "- A fix.", "crane tag registry.example/r:v1.2.3 latest",
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the commands, the configuration and the notes lack %q. The commands were:\n%s", want, out)
+		}
+	}
+}
+
+func TestReleaseNotes(t *testing.T) {
+	const changelog = "# Changelog\n\n## Unreleased\n\nNext.\n\n## 1.2.30\n\nOther.\n\n" +
+		"## 1.2.3\n\n### Fixes\n\n[a](docs/a.md) [b](https://b.example)\n\n## 1.2.2\n\nOld.\n"
+	for tag, want := range map[string]string{
+		"v1.2.3":      "### Fixes\n\n[a](https://github.com/o/r/blob/v1.2.3/docs/a.md) [b](https://b.example)\n",
+		"v1.2.2-rc.1": "Old.\n",
+		"v1.3.0-rc.1": "Next.\n",
+		"v1.3.0":      "", // an error
+	} {
+		cmd := exec.CommandContext(t.Context(), ".github/release-notes", tag)
+		cmd.Env = append(os.Environ(), "GITHUB_REPOSITORY=o/r")
+		cmd.Stdin = strings.NewReader(changelog)
+		if got, err := cmd.Output(); string(got) != want || (err != nil) != (want == "") {
+			t.Errorf("%s: got %q and error %v, want %q", tag, got, err, want)
+		}
+	}
+}
