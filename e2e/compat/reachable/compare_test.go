@@ -52,7 +52,10 @@ func TestComparison(t *testing.T) {
 		"unnamed interface":      {edits: []string{"Log()", "Log(); Sync()"}, want: []string{"p.Report.Logger.Sync: added to an interface"}},
 		"sealed interface grows": {edits: []string{"private()", "private(); Added()"}},
 		"array length":           {edits: []string{"[32]", "[64]"}, want: []string{"p.Report.Digest: changed from [32]byte to [64]byte"}},
-		"channel restricted":     {edits: []string{"chan bool", "<-chan bool"}, want: []string{"p.Report.Done: changed from chan bool to <-chan bool"}},
+		"channel restricted": {
+			edits: []string{"chan bool", "<-chan bool"},
+			want:  []string{"p.Report.Done: changed from chan bool to <-chan bool"},
+		},
 		"channel reversed": {
 			edits: []string{"<-chan int8", "chan<- int8"},
 			want:  []string{"p.Report.Events: changed from <-chan int8 to chan<- int8"},
