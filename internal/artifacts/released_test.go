@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -66,9 +67,15 @@ func expectRunOpens(t *testing.T, run string, want report.Result) {
 	if err := errors.Join(err, result.RenderTo(&page), report.WriteText(&text, result.Report, report.Style{})); err != nil {
 		t.Error(err)
 	}
-	for _, out := range []string{html.UnescapeString(page.String()), text.String(), string(document)} {
-		if !strings.Contains(out, result.Report.Title) {
-			t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, out)
+	if !strings.Contains(string(document), result.Report.Title) {
+		t.Errorf("the title %q is not in:\n%.500s", result.Report.Title, document)
+	}
+	// The text and the page split the title of a backup check into a headline and details, and give the cluster's size as a number.
+	for _, part := range regexp.MustCompile(", |restored as |"+report.TitleOriginalSize).Split(result.Report.Title, -1) {
+		for _, out := range []string{html.UnescapeString(page.String()), text.String()} {
+			if !strings.Contains(out, part) {
+				t.Errorf("%q of the title %q is not in:\n%.500s", part, result.Report.Title, out)
+			}
 		}
 	}
 	old := Folder(run).htmlReport()
