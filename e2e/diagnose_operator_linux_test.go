@@ -149,6 +149,9 @@ func (o *outage) recover(ctx context.Context, host string) {
 			return
 		}
 		cause := d.Condition
+		if cause == diagnose.Partition {
+			Expect(d.Steps).To(ContainElement(HaveField("Text", ContainSubstring(networkAdvice))))
+		}
 		if host != first && blamesNetwork(d) {
 			cause = diagnose.Partition
 		}
@@ -176,10 +179,13 @@ func (o *outage) recover(ctx context.Context, host string) {
 	Fail(fmt.Sprint("the advice has not led to a healthy cluster: ", o.seen))
 }
 
+// networkAdvice is part of the step that tells the operator to fix the network.
+const networkAdvice = "every member can reach"
+
 // blamesNetwork reports whether the member on this host is running, and the advice for that case is to fix the network.
 func blamesNetwork(d diagnose.Diagnosis) bool {
 	return slices.ContainsFunc(d.Members, func(m diagnose.Member) bool { return m.Local && m.State == diagnose.NoQuorum }) &&
-		slices.ContainsFunc(d.Steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, "every member can reach") })
+		slices.ContainsFunc(d.Steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, networkAdvice) })
 }
 
 // applicable returns the steps that have commands for the operator, who follows the instructions for hosts that are gone for good.
