@@ -172,7 +172,7 @@ func (o *Observation) options() observe.Options {
 	}
 }
 
-// logTransition logs the start or the end of an interruption. If the disk is full, a later write reports the error.
+// logTransition logs the start or the end of an interruption. If that fails, closing the event log returns an error.
 func (o *Observation) logTransition(transition observe.Transition, interruption observe.Interruption) {
 	switch transition {
 	case observe.WentDown:

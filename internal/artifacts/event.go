@@ -2,6 +2,7 @@ package artifacts
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"sync"
@@ -83,6 +84,9 @@ type Event struct {
 	Text string `json:"text,omitempty"`
 }
 
+// ErrEventsLost means that an event could not be written.
+var ErrEventsLost = errors.New("the event log is incomplete")
+
 // Events is a run's event log. It is safe for concurrent use. Events are written unbuffered, so the log of a killed run shows its last
 // phase.
 type Events struct {
@@ -92,6 +96,7 @@ type Events struct {
 
 	mu     sync.Mutex
 	logged []Event
+	lost   error // ErrEventsLost after a failed write
 }
 
 // Emit logs an event with the current time.
@@ -112,6 +117,7 @@ func (e *Events) EmitAt(at time.Time, name EventName, format string, args ...any
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if _, err := e.Out.Write(append(line, '\n')); err != nil {
+		e.lost = ErrEventsLost
 		return fmt.Errorf("log event %s: %w", name, err)
 	}
 	e.logged = append(e.logged, event)
@@ -133,10 +139,12 @@ func (e *Events) At(name EventName) time.Time {
 	return time.Time{}
 }
 
-// Close closes the log.
+// Close closes the log. The error wraps ErrEventsLost if any write has failed.
 func (e *Events) Close() error {
+	e.mu.Lock()
+	defer e.mu.Unlock()
 	if out, ok := e.Out.(io.Closer); ok {
-		return out.Close()
+		return errors.Join(e.lost, out.Close())
 	}
-	return nil
+	return e.lost
 }
