@@ -19,10 +19,6 @@ const (
 	defragmentInterval = 2 * time.Second
 )
 
-// keptRevisions is the number of revisions that the periodic compaction keeps. A fault can stop the writes just before a compaction, and
-// compacting at the current revision would then leave no history to compare with the ledger.
-const keptRevisions = 10
-
 // StartMaintenance periodically compacts the cluster and defragments its members in turn, until stop is called. It ignores errors, because
 // members are expected to fail during a drill.
 func StartMaintenance(ctx context.Context, cluster *harness.Cluster) (stop func()) {
@@ -42,7 +38,7 @@ func StartMaintenance(ctx context.Context, cluster *harness.Cluster) (stop func(
 			}
 		})
 	}
-	repeat(compactInterval, compactKeeping(keptRevisions))
+	repeat(compactInterval, Compact)
 	repeat(defragmentInterval, Defragment)
 	return func() {
 		cancel()

@@ -29,24 +29,21 @@ func Save(ctx context.Context, client *clientv3.Client) error {
 	return err
 }
 
-// Compact compacts the cluster at its current revision and waits until the member has removed the old revisions.
-func Compact(ctx context.Context, client *clientv3.Client) error {
-	return compactKeeping(0)(ctx, client)
-}
+// keptRevisions is the number of revisions that Compact keeps. A fault can stop the writes just before a compaction, and
+// compacting at the current revision would then leave no history to compare with the ledger.
+const keptRevisions = 10
 
-// compactKeeping returns a task that is like Compact, but keeps the given number of revisions.
-func compactKeeping(revisions int64) Task {
-	return func(ctx context.Context, client *clientv3.Client) error {
-		resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly()) // any key will do: only the revision in the header is used
-		if err != nil || resp.Header.GetRevision() <= revisions {
-			return err
-		}
-		_, err = client.Compact(ctx, resp.Header.GetRevision()-revisions, clientv3.WithCompactPhysical())
-		if errors.Is(err, rpctypes.ErrCompacted) { // another client was faster
-			return nil
-		}
+// Compact compacts all but the cluster's last revisions, and waits until the member has removed the old ones.
+func Compact(ctx context.Context, client *clientv3.Client) error {
+	resp, err := client.Get(ctx, "\x00", clientv3.WithCountOnly()) // any key will do: only the revision in the header is used
+	if err != nil || resp.Header.GetRevision() <= keptRevisions {
 		return err
 	}
+	_, err = client.Compact(ctx, resp.Header.GetRevision()-keptRevisions, clientv3.WithCompactPhysical())
+	if errors.Is(err, rpctypes.ErrCompacted) { // another client was faster
+		return nil
+	}
+	return err
 }
 
 // Defragment defragments the member's database.
