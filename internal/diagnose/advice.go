@@ -2,7 +2,9 @@ package diagnose
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -77,8 +79,12 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	if local.is(Stopped) && !c.Host.Data.Verified {
 		add("The files in %s were not completely verified.", shell.Path(c.Host.DataDir))
 	}
-	if c.Host != nil && c.Host.Data.Err != nil && condition != DiskError {
-		add("The files in %s could not be examined: %v. Run the command as root.", shell.Path(c.Host.DataDir), c.Host.Data.Err)
+	if c.Host != nil && c.Host.Data.Err != nil && condition != DiskError && (condition != Unknown || !c.hasUnreadFiles()) {
+		remedy := ""
+		if errors.Is(c.Host.Data.Err, fs.ErrPermission) {
+			remedy = " Run the command as root."
+		}
+		add("The files in %s could not be examined: %v.%s", shell.Path(c.Host.DataDir), c.Host.Data.Err, remedy)
 	}
 	for _, m := range c.members.in(Separate) {
 		if m.Revision > c.view.revision && c.view.revision > 0 {
@@ -98,6 +104,9 @@ func (c cluster) healthy() (string, []Step) {
 
 func (c cluster) unknown() (string, []Step) {
 	switch unreachable := c.members.in(Unreachable); {
+	case c.hasUnreadFiles():
+		return fmt.Sprintf("Reading the files in %s timed out. Either the disk has stalled, or this host is overloaded.",
+			shell.Path(c.Host.DataDir)), []Step{{Text: "Check `dmesg` and `uptime`."}, c.again()}
 	case len(c.members) == 0:
 		var reasons []Step
 		for _, url := range slices.Sorted(maps.Keys(c.Responses)) {

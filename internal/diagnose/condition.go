@@ -128,12 +128,19 @@ func (c cluster) hostCondition() Condition {
 		return Certificates
 	case h.Data.Full != "":
 		return DiskFull
+	case c.hasUnreadFiles():
+		return Unknown
 	case h.Data.Err != nil && !errors.Is(h.Data.Err, fs.ErrPermission) && !isServing:
 		return DiskError
 	case len(c.problems(node.ProblemFlag, node.ProblemAddress)) > 0 && len(c.members) > 1:
 		return BadSettings
 	}
 	return ""
+}
+
+// hasUnreadFiles reports whether the advice depends on this host's files, but reading them has timed out.
+func (c cluster) hasUnreadFiles() bool {
+	return c.Host != nil && errors.Is(c.Host.Data.Err, errStalled) && !c.members.local().is(Serving)
 }
 
 // problems returns the problems of the given kinds that keep the member on this host from working. A doubtful certificate counts only if

@@ -119,6 +119,8 @@ func TestDecide(t *testing.T) {
 		"a setting that would remove the other members": {func(f *Facts) {
 			f.Host.Problems = []node.Problem{{Kind: node.ProblemFlag, Certain: true}}
 		}, BadSettings},
+		"files that cannot be read":        {func(f *Facts) { f.run(true, nil, 2, 3); f.Host.Data = Data{Err: syscall.EIO} }, DiskError},
+		"files that were not read in time": {func(f *Facts) { f.run(true, nil, 2, 3); f.Host.Data = Data{Err: errStalled} }, Unknown},
 		"a URL that leads elsewhere": {func(f *Facts) {
 			f.run(true, nil, 1, 2, 3)
 			f.URLs = []string{entry(1).ClientURLs[0], "https://other:2379"}

@@ -29,8 +29,8 @@ const (
 	walFileBytes = 64_000_000
 )
 
-// errStalled means that a file system has not responded in time.
-var errStalled = errors.New("the file system did not respond in time")
+// errStalled means that the member's files were not read within lookTimeout. Both a stalled disk and an overloaded host cause that.
+var errStalled = errors.New("reading them timed out")
 
 // Begin starts work, which may block on a stalled disk regardless of its context. The returned function waits for the result, and reports
 // false if ctx is done first.
