@@ -45,6 +45,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
 			c.User = s.user()
+			c.NetworkDisabled = spec.offline // even the network mode "none" has a setup step that delays the start
 			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 		},
 		HostConfigModifier: func(h *container.HostConfig) {
@@ -88,6 +89,12 @@ func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
 	h.NetworkMode = "none"
 	if !spec.offline {
 		h.NetworkMode = container.NetworkMode(s.network.name)
+	}
+	if !spec.offline && !s.runtime.facts.podman {
+		// Docker would forward a lookup of a stopped member's name to the host's name servers. On an internal network, that lookup times out
+		// and delays etcd's start and shutdown. With ndots set, Docker forwards no name without a dot (libnetwork/resolver.go).
+		h.DNSOptions = []string{"ndots:1"}
+		h.DNSSearch = []string{"."} // no search domains
 	}
 	// With SELinux, a container can access a bind mount only if its files have a container label. Disable labeling for the container
 	// instead of relabeling the user's files.

@@ -207,6 +207,19 @@ func TestNothingIsExposed(t *testing.T) {
 	}
 }
 
+// A member that joins a cluster logs why it cannot reach its peer, and exits.
+func TestLookupOfAStoppedMemberDoesNotTimeOut(t *testing.T) {
+	s, _ := openSite(t, Config{})
+	n := startNode(t, s, "m1", "--name=m1", "--data-dir=/disk/data", "--initial-advertise-peer-urls=http://127.0.0.1:2380",
+		"--initial-cluster=m1=http://127.0.0.1:2380,m2=http://m2:2380", "--initial-cluster-state=existing",
+		"--election-timeout=8000") // raises the dial timeout, for a busy machine
+	_, err := n.Wait(t.Context())
+	check(t, err)
+	if log := n.tail(t.Context(), n.container.GetContainerID()); !strings.Contains(log, "no such host") {
+		t.Errorf("the lookup of m2 did not fail with \"no such host\"%s", log)
+	}
+}
+
 // testcontainers must neither create a network nor pull an image.
 func TestTestcontainersIsRestricted(t *testing.T) {
 	s, _ := openSite(t, Config{})
