@@ -44,6 +44,9 @@ type readers struct {
 	cancel      context.CancelFunc
 	wg          sync.WaitGroup
 
+	// wake ends the pause between a member's watches of all keys. It is keyed by member name.
+	wake map[string]chan struct{}
+
 	mu       sync.Mutex
 	progress map[string]watchProgress // keyed by member name
 }
@@ -57,9 +60,11 @@ func startReaders(ctx context.Context, options Options, targets []Target) *reade
 		batches:     make(chan struct{}, maxPendingBatches),
 		hasBaseline: make(chan struct{}),
 		cancel:      cancel,
+		wake:        map[string]chan struct{}{},
 		progress:    map[string]watchProgress{},
 	}
 	for _, target := range targets {
+		r.wake[target.Name()] = make(chan struct{})
 		r.progress[target.Name()] = watchProgress{}
 	}
 	r.wg.Go(func() { r.run(ctx, newConnections(targets, options.Access), options.Seed) })

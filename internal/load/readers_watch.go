@@ -32,6 +32,7 @@ type watchProgress struct {
 // watches, each of which resumes where the previous one stopped.
 func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 	last := r.recorder.baselineRevision()
+	var wake <-chan struct{} // nil during the first pause, so that even a short workload has a watch that resumes far behind
 	for ctx.Err() == nil {
 		w, err := r.startWatcher(ctx, c, last+1)
 		if err == nil {
@@ -44,7 +45,12 @@ func (r *readers) watchAllKeys(ctx context.Context, c *connection) {
 		r.mu.Lock()
 		r.progress[c.target.Name()] = watchProgress{revision: last, stalled: err != nil}
 		r.mu.Unlock()
-		await.Sleep(ctx, allKeysWatchInterval)
+		select {
+		case <-ctx.Done():
+		case <-wake:
+		case <-time.After(allKeysWatchInterval):
+		}
+		wake = r.wake[c.target.Name()]
 	}
 }
 
@@ -140,14 +146,19 @@ func (r *readers) waitForWatches(ctx context.Context) {
 	revision := r.recorder.LatestRevision()
 	condition := await.Condition{Name: "the watches to catch up", Interval: 20 * time.Millisecond, Timeout: 2 * stallTimeout}
 	// The error is not needed, because a watch that misses events records that in its summary.
-	_ = await.Until(ctx, condition, func(context.Context) error {
+	_ = await.Until(ctx, condition, func(context.Context) (behind error) {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for member, progress := range r.progress {
-			if progress.revision < revision && !progress.stalled {
-				return fmt.Errorf("the watch on %s is at revision %d", member, progress.revision)
+			if progress.revision >= revision || progress.stalled {
+				continue
+			}
+			behind = fmt.Errorf("the watch on %s is at revision %d", member, progress.revision)
+			select {
+			case r.wake[member] <- struct{}{}:
+			default: // a watch is open, or this is the first pause
 			}
 		}
-		return nil
+		return behind
 	})
 }
