@@ -35,6 +35,8 @@ type reading struct {
 	afterMembers func() error
 	// concurrentTask, if not nil, runs while the data is read.
 	concurrentTask func(context.Context) error
+	// start, if not nil, delays the reads until it is closed. concurrentTask must close it, even if the task fails.
+	start <-chan struct{}
 }
 
 // readInto reads the members and the backup into the evidence. It returns the backup's contents, even if reading a member failed.
@@ -47,6 +49,12 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	}
 	var contents recovery.Contents
 	group, ctx := errgroup.WithContext(ctx)
+	if r.concurrentTask != nil {
+		group.Go(func() error { return r.concurrentTask(ctx) })
+	}
+	if r.start != nil {
+		<-r.start
+	}
 	// The members' keys are requested in the pages into which a large backup is divided, so the backup has to be read first.
 	sourceRead := make(chan struct{})
 	if evidence.Source != nil && r.reader.Large {
@@ -66,9 +74,6 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 			}
 			return err
 		})
-	}
-	if r.concurrentTask != nil {
-		group.Go(func() error { return r.concurrentTask(ctx) })
 	}
 	if err := group.Wait(); err != nil {
 		return contents, fmt.Errorf("collect evidence: %w", err)

@@ -39,6 +39,8 @@ type FenceCheck struct {
 	MaxLeaseExpiries int64
 	// Removed indicates that Member was removed from a cluster that continues under its old ID.
 	Removed bool
+	// OnRunning, if not nil, is called when the old member has first responded. It is not called for a removed member.
+	OnRunning func()
 }
 
 // Observe runs the check. It returns the restarted old member, which is stopped by then, and the evidence. The member is nil if it could
@@ -106,6 +108,9 @@ func (c FenceCheck) observeOldMember(ctx context.Context, m *harness.Member, fen
 	})
 	if err != nil {
 		return fmt.Errorf("check fencing: %w", err)
+	}
+	if c.OnRunning != nil {
+		c.OnRunning()
 	}
 	fence.SizeOne = c.Old.Size() == 1
 	if fence.SizeOne {
