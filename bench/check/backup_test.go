@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/bench/internal/stats"
 )
 
 // BenchmarkBackup reports the median ratio of etcd-drill backup's duration to the duration of etcdctl snapshot save followed by etcd-drill
@@ -50,7 +52,7 @@ func BenchmarkBackup(b *testing.B) {
 		b.Logf("backup %.2f s, save and check %.2f s, ratio %.2f", backups[pair], separate[pair], ratios[pair])
 	}
 	b.ReportMetric(0, "ns/op")
-	b.ReportMetric(median(ratios), "times-save-and-check")
+	b.ReportMetric(stats.Median(ratios), "times-save-and-check")
 }
 
 // serve starts a member on the backup's data until the benchmark ends, and returns its client URL.

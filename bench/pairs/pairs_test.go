@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/bench/internal/stats"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -27,30 +28,29 @@ type timings struct {
 	total    float64
 }
 
-// BenchmarkDrillVsManual reports ratios: 0.5 means that a drill takes half as long as the script. "recovery" is the time from the start
-// of the snapshot to the first acknowledged write on the restored cluster. "total" is the time from the start of the command to the
-// verdict.
+// BenchmarkDrillVsManual reports median ratios: 0.5 means that a drill takes half as long as the script. "recovery" is the time from the
+// start of the snapshot to the first acknowledged write on the restored cluster. "total" is the time from the start of the command to the
+// verdict on the restored data.
 func BenchmarkDrillVsManual(b *testing.B) {
 	timeDrill(b) // warms up the container engine
 	var drill, manual timings
-	runs := []func(){func() { drill.add(timeDrill(b)) }, func() { manual.add(timeScript(b)) }}
+	var recoveries, totals []float64
+	runs := []func(){func() { drill = timeDrill(b) }, func() { manual = timeScript(b) }}
 	for b.Loop() {
 		for _, run := range runs {
 			run()
 		}
 		slices.Reverse(runs) // so that changes in the machine's speed affect both equally
+		recoveries = append(recoveries, drill.recovery/manual.recovery)
+		totals = append(totals, drill.total/manual.total)
+		b.Logf("drill %.2f s, script %.2f s, ratio %.2f", drill.total, manual.total, drill.total/manual.total)
 	}
-	b.ReportMetric(drill.recovery/manual.recovery, "recovery-of-hand")
-	b.ReportMetric(drill.total/manual.total, "total-of-hand")
+	b.ReportMetric(stats.Median(recoveries), "recovery-of-hand")
+	b.ReportMetric(stats.Median(totals), "total-of-hand")
 }
 
-func (s *timings) add(other timings) {
-	s.recovery += other.recovery
-	s.total += other.total
-}
-
-// timeDrill runs one drill. It excludes the steps that the manual procedure does not have: observing the outage, the fencing check, and
-// cleanup.
+// timeDrill runs one drill. It excludes the steps that the manual procedure does not have: observing the outage, observing the old
+// member, the crash test and cleanup.
 func timeDrill(b *testing.B) timings {
 	start := time.Now()
 	stdout := output(b, exec.Command("../../build/etcd-drill", "rehearse", "--recovery", "snapshot", "--keys", keys, "--keep", "none",
