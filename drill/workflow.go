@@ -55,6 +55,8 @@ type policy struct {
 	discardData bool
 	// largeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
 	largeBackup bool
+	// noReaders is set if the workload only writes.
+	noReaders bool
 }
 
 func policyFor(s Spec) policy {

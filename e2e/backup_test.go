@@ -59,6 +59,15 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("2 keys on 1 of 1"), ContainSubstring("Saved ")))
 	})
 
+	It("stores a good snapshot although etcd has a bug in its watches", Label("full"), func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		u := processUser()
+		u.env = append(u.env, "DEFECT=watch-wrong-previous")
+		p := u.run("backup", tempPath("backups"), cluster[0].clientURL, "--etcd", etcdWithDefects(ctx))
+		p.expectExit(ctx, 0)
+		Expect(string(p.Out.Contents())).To(And(ContainSubstring("Saved "), MatchRegexp("Waived:.*client")))
+	})
+
 	It("keeps the snapshot of a job that was killed", Label("full"), func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		a := cluster[0]

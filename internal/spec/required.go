@@ -85,6 +85,9 @@ func requiredForBackup(r verify.Required, s Spec) verify.Required {
 	if backup.Living != nil {
 		r = r.With(verify.CheckRunningCluster)
 	}
+	if backup.SaveTo != "" { // its crash test has no readers or watchers
+		r = r.With(verify.CheckClients).Waive(verify.BackupOnly, verify.CheckClients)
+	}
 	if backup.Against != nil {
 		r = r.With(verify.CheckSameCluster)
 	}
