@@ -35,10 +35,10 @@ func writeReplay(w io.Writer, r replayResult) error {
 	field("Complete", "%s", r.completeText())
 	if r.InDoubt > 0 {
 		advice := "left out. To apply them, add --include-uncommitted"
-		if r.File == "" {
-			advice = "left out. The most recent deletion may be among them. To list it, add --include-uncommitted"
-		}
-		if r.IncludesDoubtful {
+		switch {
+		case r.IncludesDoubtful && r.File == "":
+			advice = "included in this list"
+		case r.IncludesDoubtful:
 			advice = "applied as requested"
 		}
 		field("In doubt", "%s that the cluster may have committed or discarded, %s", english.Plural(r.InDoubt, "entry", "entries"), advice)
@@ -46,9 +46,13 @@ func writeReplay(w io.Writer, r replayResult) error {
 	for _, warning := range r.Warnings {
 		lines = append(lines, "Warning: "+shell.Escape(warning))
 	}
-	if r.File == "" {
+	switch {
+	case r.File == "":
 		lines = append(append(lines, ""), r.deletionLines(wrap.WidthOf(w))...)
-	} else {
+	case r.options.Before > 0:
+		lines = append(lines, "", fmt.Sprintf("Saved %s. To copy keys back, run `etcd-drill open %[1]s` and see docs/cluster-down.md. "+
+			"`etcd-drill restore %[1]s` would discard all later writes.", shell.Path(r.File)))
+	default:
 		lines = append(lines, "", fmt.Sprintf("Saved %s. To read it, run `etcd-drill open %[1]s`. To restore the cluster from it, run "+
 			"`etcd-drill restore %[1]s`.", shell.Path(r.File)))
 	}
@@ -99,7 +103,8 @@ func (r replayResult) deletionLines(width int) []string {
 	if r.SmallerDeletions > 0 {
 		lines = append(lines, english.Plural(r.SmallerDeletions, "smaller deletion is", "smaller deletions are")+" not shown.")
 	}
-	return append(lines, "", "To recover the data from before a deletion, replace --list with --before-revision N --save FILE.")
+	return append(lines, "", "To recover the data from before a deletion, replace --list with --before-revision N --save FILE. "+
+		"The cluster can keep running.")
 }
 
 func describeDeletion(d replay.Deletion) string {

@@ -159,7 +159,10 @@ func (r *replay) run(ctx context.Context, b *base, c chain, result *Result) erro
 		return err
 	}
 	links := c.committed
-	if c.doubt == "" || r.IncludeUncommitted {
+	// The deletion that the user is looking for may be a running cluster's last write. A listing that falls short omits the tail, because
+	// its error says what can be saved.
+	listsAll := r.Output == "" && r.Before == 0 && c.stop == nil
+	if c.doubt == "" || r.IncludeUncommitted || listsAll {
 		links = slices.Concat(c.committed, c.tail)
 	}
 	done, err := r.apply(ctx, b, links)

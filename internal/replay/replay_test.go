@@ -247,6 +247,23 @@ func TestResultDescribesTheRealClusterAndCanBeReplayedAgain(t *testing.T) {
 	}
 }
 
+// A member records that its last entry was committed only with the next one.
+func TestListedLastDeletionCanBeUndone(t *testing.T) {
+	t.Parallel()
+	l := newLog().put("a", "b").request(deleteRequest("a", "c"))
+	dir := stopped(t, 1, l, l.last()-1)
+	listing, err := Run(t.Context(), withTools(Options{}, []string{dir}))
+	check(t, err)
+	if len(listing.Deletions) != 1 || !listing.IncludesDoubtful || listing.Complete {
+		t.Fatalf("got %+v, want one deletion, and an entry in doubt", listing)
+	}
+	saved, err := replayed(t, Options{Before: listing.Deletions[0].BeforeRevision}, dir)
+	check(t, err)
+	if got := keysIn(t, saved.File); got != "a b" || !saved.Complete {
+		t.Errorf("got %q and %+v, want a complete result with a and b", got, saved)
+	}
+}
+
 func TestTargetAmongRequestsThatCreateNoRevision(t *testing.T) {
 	t.Parallel()
 	l := newLog().put("a")
