@@ -42,6 +42,9 @@ type flagTopic struct {
 // flagTopics returns the headings for a command's flags, in order. A flag is listed under the first topic that has it.
 func flagTopics(command string) []flagTopic {
 	own := map[string][]flagTopic{
+		"backup":   {{title: "Storage", flags: "keep-last keep-daily upload"}},
+		"diagnose": {{title: "Members", flags: "lost unit"}},
+		"replay":   {{title: "Replay", flags: "list save before-revision include-uncommitted etcd max-unpacked"}},
 		"check": {
 			{title: "Comparison with a cluster", flags: "against restored"},
 			{title: "Backup", flags: "canary read max-unpacked"},
@@ -52,7 +55,7 @@ func flagTopics(command string) []flagTopic {
 		},
 		"restore": {
 			{title: "Restore", flags: "plan member initial-cluster dry-run yes force undo bump-revision etcd max-unpacked"},
-			{title: "This node's member", flags: "name data-dir wal-dir initial-advertise-peer-urls manifest-dir config-file"},
+			{title: "This node's member", flags: "name data-dir wal-dir initial-advertise-peer-urls manifest-dir config-file unit"},
 			{title: "Credentials", flags: "cacert cert key user"},
 		},
 		"runbook": {{title: "Restored cluster", flags: "member for data-dir etcd bump-revision no-bump"}},
@@ -83,17 +86,17 @@ func flagTopics(command string) []flagTopic {
 // placeholder returns the word that stands for a flag's value in the help, or "" if the value's type describes it well enough.
 func placeholder(flag string) string {
 	for word, flags := range map[string]string{
-		"COMMAND":  "lose-node-command",
+		"COMMAND":  "lose-node-command upload",
 		"DIR":      "out dir data-dir wal-dir manifest-dir",
 		"ETCD":     "etcd",
-		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known config-file",
+		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known config-file save",
 		"FORMAT":   "write-out",
 		"I/N":      "shard",
 		"ID":       "run",
 		"KEY":      "canary",
 		"LIST":     "history",
 		"METHOD":   "recovery",
-		"NAME":     "name context namespace storage-class metrics-name disaster fault runtime for load during interrupt",
+		"NAME":     "name context namespace storage-class metrics-name disaster fault runtime for load during interrupt lost unit",
 		"NAME=URL": "member initial-cluster",
 		"PLAN":     "plan",
 		"PREFIX":   "etcd-prefix",

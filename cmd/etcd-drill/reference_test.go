@@ -105,3 +105,18 @@ func inline(text string) string {
 	text = strings.ReplaceAll(text, "\x00", " ")
 	return regexp.MustCompile(`docs/([a-z/-]+\.md)`).ReplaceAllString(text, "[$1]($1)")
 }
+
+func TestEveryFlagHasATopicAndAPlaceholder(t *testing.T) {
+	for _, cmd := range newRoot().Commands() {
+		if !cmd.IsAvailableCommand() {
+			continue
+		}
+		for _, group := range flagGroups(cmd, true) {
+			for _, f := range group.flags {
+				if syntax := flagSyntax(f); group.title == "Other flags" || strings.Contains(syntax, " VALUE") {
+					t.Errorf("%s lists %q under %q; add it to flagTopics and placeholder", cmd.Name(), syntax, group.title)
+				}
+			}
+		}
+	}
+}
