@@ -23,7 +23,7 @@ const (
 
 // rangesAhead is the number of ranges that are requested ahead of the one that is being stored, so that the member never waits for a
 // request.
-const rangesAhead = 2
+const rangesAhead = 6
 
 // keyRange is the part [from, end) of the keyspace.
 type keyRange struct {
