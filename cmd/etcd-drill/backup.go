@@ -196,6 +196,7 @@ func (c *backupCommand) runUpload(ctx context.Context, file string) error {
 	if err != nil {
 		return fmt.Errorf("the --upload command failed: %w. The backup was kept, and nothing was deleted", err)
 	}
+	c.sayf("The --upload command succeeded.")
 	return nil
 }
 
