@@ -153,8 +153,9 @@ func (p *StaticPods) checkPeerPortsClosed(ctx context.Context) error {
 		if err != nil || !isLocalAddress(parsed.Hostname()) { // a proxy on another host could accept connections without etcd
 			continue
 		}
+		// A dial fails at the context's deadline, slightly before the context is canceled. That must not count as a closed port.
 		dialer := net.Dialer{Timeout: time.Second}
-		if conn, err := dialer.DialContext(ctx, "tcp", parsed.Host); err == nil {
+		if conn, err := dialer.DialContext(context.WithoutCancel(ctx), "tcp", parsed.Host); err == nil {
 			return errors.Join(fmt.Errorf("a process is still listening on %s", shell.Escape(parsed.Host)), conn.Close())
 		}
 	}

@@ -263,3 +263,19 @@ func TestStopTerminatesNothingIfTheKubeletIsCrashing(t *testing.T) {
 		n.expectUnchanged(t)
 	}
 }
+
+// overdueContext is a context whose deadline has passed, but whose timer has yet to cancel it.
+type overdueContext struct {
+	context.Context //nolint:containedctx // the type is a context
+}
+
+func (overdueContext) Deadline() (time.Time, bool) { return time.Now().Add(-time.Millisecond), true }
+
+func TestOpenPeerPortIsDetectedAtTheDeadline(t *testing.T) {
+	peer := httptest.NewServer(http.NotFoundHandler())
+	defer peer.Close()
+	pods := StaticPods{peerURLs: []string{peer.URL}}
+	if err := pods.checkPeerPortsClosed(overdueContext{Context: t.Context()}); err == nil {
+		t.Error("an open port counts as closed")
+	}
+}
