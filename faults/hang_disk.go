@@ -47,7 +47,7 @@ func (hangDiskFault) Took(ctx context.Context, v Victim) error {
 		if err == nil {
 			return fmt.Errorf("%s: %w", v.Name(), errResponded)
 		}
-		if ctx.Err() != nil || !errors.Is(requestCtx.Err(), context.DeadlineExceeded) { // only a read that had its full time counts
+		if await.Err(ctx) != nil || !errors.Is(requestCtx.Err(), context.DeadlineExceeded) { // only a read that had its full time counts
 			return err
 		}
 		return nil

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
 // DefaultWindow is how long quorum must stay lost for the loss to be confirmed. Losing only the leader also makes linearizable reads fail
@@ -85,7 +87,7 @@ func observeQuorum(ctx context.Context, o *Outage, urls map[string]string) (Proo
 		proof, err = observeSurvivors(observeCtx, o)
 	}
 	proof.At = time.Now()
-	timedOut := observeCtx.Err() != nil && ctx.Err() == nil
+	timedOut := await.Err(observeCtx) != nil && await.Err(ctx) == nil
 	if err != nil && timedOut && o.Traits().Bearable {
 		return Proof{At: proof.At, Reason: "the cluster had a leader intermittently"}, nil
 	}
@@ -169,7 +171,7 @@ func checkPortClosed(ctx context.Context, name, clientURL string) error {
 	dialer := net.Dialer{Timeout: readTimeout}
 	conn, err := dialer.DialContext(ctx, "tcp", parsed.Host)
 	if err != nil {
-		return ctx.Err() // a refused or timed-out connection is the expected result
+		return await.Err(ctx) // a refused or timed-out connection is the expected result
 	}
 	return errors.Join(quorumKeptError{reason: fmt.Sprintf("the client port of %s still accepts connections", name)}, conn.Close())
 }

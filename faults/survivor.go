@@ -130,7 +130,7 @@ func (o *survivorObserver) confirmReadsFail(ctx context.Context) bool {
 		return err
 	}
 	err := await.Confirm(ctx, read, status)
-	return err != nil && ctx.Err() == nil && !errors.Is(err, await.ErrUnconfirmed)
+	return err != nil && await.Err(ctx) == nil && !errors.Is(err, await.ErrUnconfirmed)
 }
 
 // checkLinearizableReadFails returns a quorumKeptError if the member serves a linearizable read within timeout.

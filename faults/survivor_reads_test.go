@@ -31,20 +31,25 @@ func (m *leaderlessMember) Range(ctx context.Context, r *pb.RangeRequest) (*pb.R
 	return &pb.RangeResponse{Header: &pb.ResponseHeader{ClusterId: 1}}, nil
 }
 
+// serve runs the member until the test ends.
+func (m *leaderlessMember) serve(t *testing.T) *harness.Member {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := grpc.NewServer()
+	pb.RegisterKVServer(server, m)
+	pb.RegisterMaintenanceServer(server, m)
+	go func() { _ = server.Serve(listener) }() // returns on Stop
+	t.Cleanup(server.Stop)
+	started := harness.Started{Seat: harness.Seat{Name: "m1"}, Endpoint: harness.Endpoint{Client: "http://" + listener.Addr().String()}}
+	return harness.Attach(1, []harness.Started{started}, harness.Access{}).Members()[0]
+}
+
 func TestSlowSerializableReadsAreNotAViolation(t *testing.T) {
 	for needs, wantViolation := range map[time.Duration]bool{readTimeout: false, time.Hour: true} {
-		listener, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		server := grpc.NewServer()
-		member := &leaderlessMember{needs: needs}
-		pb.RegisterKVServer(server, member)
-		pb.RegisterMaintenanceServer(server, member)
-		go func() { _ = server.Serve(listener) }() // returns on Stop
-		t.Cleanup(server.Stop)
-		started := harness.Started{Seat: harness.Seat{Name: "m1"}, Endpoint: harness.Endpoint{Client: "http://" + listener.Addr().String()}}
-		probe, err := harness.Attach(1, []harness.Started{started}, harness.Access{}).Members()[0].Probe(t.Context())
+		probe, err := (&leaderlessMember{needs: needs}).serve(t).Probe(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -66,5 +66,5 @@ func checkUnresponsive(ctx context.Context, m *harness.Member, timeout time.Dura
 	if _, err := probe.Health(requestCtx); err == nil {
 		return fmt.Errorf("%s: %w", m.Name(), errResponded)
 	}
-	return ctx.Err()
+	return await.Err(ctx)
 }

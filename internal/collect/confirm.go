@@ -56,7 +56,7 @@ func Confirm(ctx context.Context, cluster *harness.Cluster, limit time.Duration,
 		return fmt.Errorf("%w because the change was applied after its time limit: %w", ErrStalled, last)
 	case err == nil || errors.Is(last, ErrStalled):
 		return last
-	case ctx.Err() != nil || errors.Is(err, ErrStalled):
+	case await.Err(ctx) != nil || errors.Is(err, ErrStalled):
 		return err
 	}
 	if stalled := CheckDisks(ctx, cluster.Members()...); stalled != nil {

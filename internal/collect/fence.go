@@ -1,6 +1,7 @@
 package collect
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -80,8 +81,8 @@ func (c FenceCheck) Observe(ctx context.Context) (oldMember *harness.Member, fen
 		}
 		fence.Answers = append(fence.Answers, result)
 	}
-	if ctx.Err() != nil { // a canceled request must not count as a member that did not respond
-		return oldMember, nil, fmt.Errorf("check fencing: %w", context.Cause(ctx))
+	if err := await.Err(ctx); err != nil { // a canceled request must not count as a member that did not respond
+		return oldMember, nil, fmt.Errorf("check fencing: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return oldMember, fence, nil
 }

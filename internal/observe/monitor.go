@@ -71,7 +71,7 @@ func (o *Observer) watchMembers(ctx context.Context) {
 		var suspicious bool
 		o.update(func(m *machine) { suspicious = m.needsMembersDown(now) })
 		if suspicious {
-			if ids := o.membersDown(ctx); ctx.Err() == nil {
+			if ids := o.membersDown(ctx); await.Err(ctx) == nil {
 				o.update(func(m *machine) { m.membersDown(now, ids) })
 			}
 		}

@@ -107,8 +107,8 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 	condition := await.Condition{Name: "the members to form one cluster", Interval: 500 * time.Millisecond, Timeout: timeout}
 	err := await.Until(ctx, condition, func(ctx context.Context) error {
 		latest := Survey(ctx, cluster, key)
-		if ctx.Err() != nil {
-			return ctx.Err() // the survey was cut short, so keep the previous one
+		if err := await.Err(ctx); err != nil {
+			return err // the survey was cut short, so keep the previous one
 		}
 		statuses = latest
 		var recovery verify.ExternalRecovery
@@ -125,7 +125,7 @@ func WaitJoined(ctx context.Context, cluster *harness.Cluster, key string, timeo
 		return nil
 	})
 	if err != nil && ctx.Err() == nil { // the statuses show what is wrong, so a member that is merely slow must get enough time
-		if latest := survey(ctx, cluster, key, finalSurvey); ctx.Err() == nil {
+		if latest := survey(ctx, cluster, key, finalSurvey); await.Err(ctx) == nil {
 			return latest
 		}
 	}

@@ -69,6 +69,15 @@ func Until(ctx context.Context, c Condition, attempt func(context.Context) error
 	}
 }
 
+// Err is like ctx.Err, but also reports a deadline that has passed before the context's timer has fired. Dials and gRPC calls already fail
+// in that interval. Check Err before taking a failed request as evidence about the server.
+func Err(ctx context.Context) error {
+	if deadline, ok := ctx.Deadline(); ok && ctx.Err() == nil && !time.Now().Before(deadline) {
+		return context.DeadlineExceeded
+	}
+	return ctx.Err()
+}
+
 // isOutOfTime reports whether ctx is done, or will be before the next attempt. An attempt that fails at this point may only have run out of
 // time, which a server can notice just before the client does. Its error would hide the more useful error from the previous attempt.
 func isOutOfTime(ctx context.Context, interval time.Duration) bool {

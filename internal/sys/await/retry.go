@@ -132,13 +132,13 @@ var ErrUnconfirmed = errors.New("the control request failed too")
 // error then wraps ErrConfirmed. Any other result of the first attempt is returned unchanged. The step must be safe to repeat.
 func Confirm(ctx context.Context, step, control func(context.Context) error) error {
 	err := step(ctx)
-	if ctx.Err() != nil || !errors.Is(err, context.DeadlineExceeded) {
+	if Err(ctx) != nil || !errors.Is(err, context.DeadlineExceeded) {
 		return err
 	}
 	if controlErr := control(ctx); controlErr != nil {
 		return fmt.Errorf("%w; %w: %w", err, ErrUnconfirmed, controlErr)
 	}
-	if err = step(ctx); err == nil || ctx.Err() != nil {
+	if err = step(ctx); err == nil || Err(ctx) != nil {
 		return err
 	}
 	return fmt.Errorf("%w: %w", ErrConfirmed, err)

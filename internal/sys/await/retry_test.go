@@ -111,3 +111,23 @@ func TestConfirm(t *testing.T) {
 		}
 	}
 }
+
+// expiringContext is a context whose timer never cancels it.
+type expiringContext struct {
+	context.Context //nolint:containedctx // the type is a context
+	deadline        time.Time
+}
+
+func (c *expiringContext) Deadline() (time.Time, bool) { return c.deadline, true }
+
+func TestConfirmIgnoresAStepThatTheCallersDeadlineCutShort(t *testing.T) {
+	ctx := &expiringContext{Context: t.Context(), deadline: time.Now().Add(time.Hour)}
+	step := func(context.Context) error { return context.DeadlineExceeded }
+	err := Confirm(ctx, step, func(context.Context) error {
+		ctx.deadline = time.Now()
+		return nil
+	})
+	if !errors.Is(err, context.DeadlineExceeded) || errors.Is(err, ErrConfirmed) {
+		t.Errorf("got %v, want an unconfirmed timeout", err)
+	}
+}
