@@ -103,7 +103,7 @@ func (r Report) whyNotPassed() string {
 		case r.outcome() == verify.Intact && r.fromOtherCluster():
 			reasons = append(reasons, "the backup belongs to a different cluster")
 		case r.outcome() == verify.Intact && len(r.notRun()) > 0:
-			reasons = append(reasons, "a required check did not run: "+r.notRun()[0].Name)
+			reasons = append(reasons, "a required check did not run: "+r.notRun()[0].name())
 		default:
 			reasons = append(reasons, shortReason(r.recoveryAnswer().Text))
 		}

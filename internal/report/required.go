@@ -23,16 +23,16 @@ func Supplements(r Report) verify.Supplements {
 
 // checkRow describes the subjects of one required check that have the same state for the same reason.
 type checkRow struct {
-	Check  string
-	Name   string // the check and, unless the row covers all of them, its subjects
-	Label  string
-	Class  string // the CSS class
-	Reason string
+	Check    string
+	Subjects string // in parentheses, or empty if the row covers all subjects of the check
+	Label    string
+	Class    string // the CSS class
+	Reason   string
 }
 
-// Subjects returns the row's subjects in parentheses, or "" if the row covers all subjects of the check.
-func (row checkRow) Subjects() string {
-	return strings.TrimSpace(strings.TrimPrefix(row.Name, row.Check))
+// name returns the check in plain words, followed by its subjects.
+func (row checkRow) name() string {
+	return strings.TrimSpace(verify.CheckName(verify.Check(row.Check)) + " " + row.Subjects)
 }
 
 // checkRows returns the rows for the results in the given state.
@@ -54,41 +54,14 @@ func (r Report) checkRows(state verify.State, label, class string) (rows []check
 				partial = true
 			}
 		}
-		name := string(result.Check)
-		if partial {
-			name += " (" + strings.Join(subjects, ", ") + ")"
-		}
 		reason := cmp.Or(result.Reason, "the evidence has no result for this check")
-		rows = append(rows, checkRow{Check: string(result.Check), Name: name, Label: label, Class: class, Reason: reason})
+		row := checkRow{Check: string(result.Check), Label: label, Class: class, Reason: reason}
+		if partial {
+			row.Subjects = "(" + strings.Join(subjects, ", ") + ")"
+		}
+		rows = append(rows, row)
 	}
 	return rows
-}
-
-// checkName returns a check's name for use in a sentence.
-func checkName(check verify.Check) string {
-	return cmp.Or(map[verify.Check]string{
-		verify.CheckOutage:          "quorum loss",
-		verify.CheckPrefix:          "acknowledged writes",
-		verify.CheckBackup:          "backup contents",
-		verify.CheckRunningCluster:  "hashes of the running cluster",
-		verify.CheckMembers:         "members' data",
-		verify.CheckBump:            "revision bump",
-		verify.CheckIdentity:        "cluster ID",
-		verify.CheckFence:           "fencing",
-		verify.CheckState:           "leases and users",
-		verify.CheckMemberList:      "member list",
-		verify.CheckWatch:           "watches",
-		verify.CheckClients:         "client guarantees",
-		verify.CheckInvalidRequests: "invalid requests",
-		verify.CheckVersion:         "etcd version",
-		verify.CheckCanary:          "first write",
-		verify.CheckCrashTest:       "crash test",
-		verify.CheckInterruptions:   "interruptions",
-		verify.CheckKubernetes:      "Kubernetes objects",
-		verify.CheckUser:            "--verify command",
-		verify.CheckV2Keys:          "v2 keys",
-		verify.CheckSameCluster:     "same cluster",
-	}[check], string(check))
 }
 
 func (r Report) waived() []checkRow { return r.checkRows(verify.Waived, "waived", "skipped") }
@@ -116,8 +89,7 @@ func (r Report) checkLines() []string {
 		if names[row.Reason] == nil {
 			reasons = append(reasons, row.Reason)
 		}
-		subjects := strings.TrimPrefix(row.Name, row.Check)
-		names[row.Reason] = append(names[row.Reason], checkName(verify.Check(row.Check))+subjects)
+		names[row.Reason] = append(names[row.Reason], row.name())
 	}
 	for _, reason := range reasons {
 		waived = append(waived, fmt.Sprintf("%s: %s", strings.Join(names[reason], ", "), reason))
@@ -126,5 +98,5 @@ func (r Report) checkLines() []string {
 }
 
 func namesOf(rows []checkRow) string {
-	return strings.Join(mapSlice(rows, func(row checkRow) string { return row.Name }), ", ")
+	return strings.Join(mapSlice(rows, checkRow.name), ", ")
 }

@@ -25,14 +25,19 @@ func TestReportsListWaivedAndMissingChecks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, out := range []string{text.String(), page.String(), string(document)} {
-		for _, want := range []string{verify.ReadOnly.Text(), "shop.example", "does not serve", "own-check"} {
+		for _, want := range []string{verify.ReadOnly.Text(), "shop.example", "does not serve"} {
 			if !strings.Contains(out, want) {
 				t.Errorf("%q is missing from:\n%.1000s", want, out)
 			}
 		}
 	}
-	if !strings.Contains(text.String(), "member list: ") {
-		t.Errorf("the waived check is not named in plain words:\n%s", &text)
+	for _, name := range []string{"member list: ", "--verify command"} {
+		if !strings.Contains(text.String(), name) {
+			t.Errorf("the check %q is not named in plain words:\n%s", name, &text)
+		}
+	}
+	if !strings.Contains(page.String(), "own-check") || !strings.Contains(string(document), "own-check") {
+		t.Error("the HTML or JSON report omits the check that did not run")
 	}
 	if stored, err := Read(strings.NewReader(string(document))); err != nil || stored.Result() != NoVerdict {
 		t.Errorf("got %s and error %v, want no verdict because a check did not run", stored.Result(), err)

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 )
@@ -41,6 +42,33 @@ const (
 	CheckV2Keys      Check = "v2-keys"
 	CheckSameCluster Check = "same-cluster"
 )
+
+// CheckName returns a check's name for use in a sentence.
+func CheckName(check Check) string {
+	return cmp.Or(map[Check]string{
+		CheckOutage:          "quorum loss",
+		CheckPrefix:          "acknowledged writes",
+		CheckBackup:          "backup contents",
+		CheckRunningCluster:  "hashes of the running cluster",
+		CheckMembers:         "members' data",
+		CheckBump:            "revision bump",
+		CheckIdentity:        "cluster ID",
+		CheckFence:           "fencing",
+		CheckState:           "leases and users",
+		CheckMemberList:      "member list",
+		CheckWatch:           "watches",
+		CheckClients:         "client guarantees",
+		CheckInvalidRequests: "invalid requests",
+		CheckVersion:         "etcd version",
+		CheckCanary:          "first write",
+		CheckCrashTest:       "crash test",
+		CheckInterruptions:   "interruptions",
+		CheckKubernetes:      "Kubernetes objects",
+		CheckUser:            "--verify command",
+		CheckV2Keys:          "v2 keys",
+		CheckSameCluster:     "same cluster",
+	}[check], string(check))
+}
 
 // The subjects of CheckClients.
 const (

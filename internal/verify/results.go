@@ -86,7 +86,7 @@ func (q Requirement) result(subject string, seen observation) Result {
 
 // missingFinding returns the finding for a required check that did not run.
 func (r Result) missingFinding() Finding {
-	text := fmt.Sprintf("the required check %q did not run", r.Check)
+	text := fmt.Sprintf("the required check %q did not run", CheckName(r.Check))
 	if r.Subject != "" {
 		text += " for " + r.Subject
 	}

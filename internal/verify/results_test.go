@@ -18,19 +18,19 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 		missing  string // in the finding; empty if the run passes
 	}{
 		"reads and events":     {required: clients, clients: &Clients{Reads: 1, Watches: 1, Events: 1}},
-		"no reads":             {required: clients, clients: &Clients{Watches: 1, Events: 1}, missing: `"clients" did not run for reads`},
+		"no reads":             {required: clients, clients: &Clients{Watches: 1, Events: 1}, missing: "did not run for reads"},
 		"no watches":           {required: clients, clients: &Clients{Reads: 1}, missing: "for watch events"},
 		"too few reads":        {required: clients.AtLeast(2, CheckClients), clients: &Clients{Reads: 1}, missing: "1 of 2"},
-		"no clients":           {required: clients, missing: `"clients"`},
+		"no clients":           {required: clients, missing: `"client guarantees"`},
 		"waived":               {required: clients.Waive(NoReaders, CheckClients)},
-		"unlisted waiver":      {required: clients.Waive("lazy", CheckClients), missing: `"clients"`},
-		"omitted member":       {required: versions, ran: []MemberVersion{m1}, missing: `"version" did not run for m2`},
+		"unlisted waiver":      {required: clients.Waive("lazy", CheckClients), missing: `"client guarantees"`},
+		"omitted member":       {required: versions, ran: []MemberVersion{m1}, missing: `"etcd version" did not run for m2`},
 		"unread member":        {required: versions, ran: []MemberVersion{m1, {Member: "m2", Unread: "timeout"}}, missing: "m2: timeout"},
-		"unknown subjects":     {required: Required{}.With(CheckVersion), ran: []MemberVersion{m1}, missing: `"version"`},
+		"unknown subjects":     {required: Required{}.With(CheckVersion), ran: []MemberVersion{m1}, missing: `"etcd version"`},
 		"permissions":          {required: permissions, clients: &Clients{Denied: 2}},
 		"some permissions":     {required: permissions, clients: &Clients{Denied: 1, PermissionsUnchecked: "no login"}, missing: "no login"},
 		"unknown check":        {required: Required{}.With("future"), missing: `"future"`},
-		"crash test never ran": {required: Required{}.With(CheckCrashTest), missing: `"use"`},
+		"crash test never ran": {required: Required{}.With(CheckCrashTest), missing: `"crash test"`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			ev := newWorld(seeded(1), ordinary).evidence()
