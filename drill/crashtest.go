@@ -114,7 +114,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	}
 	healed := Healed{Cluster: c.cluster}
 	if healed.base, err = d.reader().Base(collecting(ctx, "base"), c.cluster.Members()[0]); err != nil {
-		return err
+		return fmt.Errorf("read the initial data from %s: %w", c.cluster.Members()[0].Name(), err)
 	}
 	if c.workload, err = d.StartLoad(ctx, c.cluster, load.Mixed); err != nil {
 		return err
@@ -256,7 +256,7 @@ func (c *crashTest) awaitServing(ctx context.Context) (verify.Canary, error) {
 // probe runs the probes through the first member. If authentication is enabled, it checks the users' logins at the same time.
 func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Use, error) {
 	m := c.cluster.Members()[0]
-	client, err := m.Dial(ctx)
+	client, err := collect.Dial(ctx, m)
 	if err != nil {
 		return nil, err
 	}
