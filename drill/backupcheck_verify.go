@@ -34,7 +34,8 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 	if c.extraction != nil {
 		read.readBackup = c.extraction.wait
 	}
-	read.concurrentTask = func(ctx context.Context) error {
+	read.concurrentTask = func(ctx context.Context, startReads func()) error {
+		startReads()
 		if c.origin != nil {
 			evidence.Living = c.origin.HashesAt(collecting(ctx, "running cluster"), c.source.RestorePoint)
 			evidence.Required = forRunningCluster(evidence.Required, c.origin, evidence.Living)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 
@@ -33,10 +34,8 @@ type reading struct {
 	readBackup func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error)
 	// afterMembers, if not nil, is called when the members have been read, while concurrentTask may still be running.
 	afterMembers func() error
-	// concurrentTask, if not nil, runs while the data is read.
-	concurrentTask func(context.Context) error
-	// start, if not nil, delays the reads until it is closed. concurrentTask must close it, even if the task fails.
-	start <-chan struct{}
+	// concurrentTask, if not nil, runs while the data is read. The reads wait until it calls startReads or succeeds.
+	concurrentTask func(ctx context.Context, startReads func()) error
 }
 
 // readInto reads the members and the backup into the evidence. It returns the backup's contents, even if reading a member failed.
@@ -50,10 +49,17 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 	var contents recovery.Contents
 	group, ctx := errgroup.WithContext(ctx)
 	if r.concurrentTask != nil {
-		group.Go(func() error { return r.concurrentTask(ctx) })
-	}
-	if r.start != nil {
-		<-r.start
+		proceed := make(chan bool, 1)
+		var once sync.Once
+		decide := func(read bool) { once.Do(func() { proceed <- read }) }
+		group.Go(func() error {
+			err := r.concurrentTask(ctx, func() { decide(true) })
+			decide(err == nil)
+			return err
+		})
+		if !<-proceed {
+			return contents, fmt.Errorf("collect evidence: %w", group.Wait())
+		}
 	}
 	// The members' keys are requested in the pages into which a large backup is divided, so the backup has to be read first.
 	sourceRead := make(chan struct{})

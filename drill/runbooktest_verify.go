@@ -85,7 +85,10 @@ func (t *runbookTest) verifyUnknownBackup(ctx context.Context, newest recovery.S
 	evidence := d.outageRestoreEvidence(*rec)
 	evidence.Source = nil
 	evidence.Origin = &verify.Origin{MinRevision: t.minBackupRevision, Auth: d.spec.Auth}
-	read.concurrentTask = func(ctx context.Context) error { return d.checkFence(ctx, *rec, &evidence, nil) }
+	read.concurrentTask = func(ctx context.Context, startReads func()) error {
+		startReads()
+		return d.checkFence(ctx, *rec, &evidence, nil)
+	}
 	if _, err := read.readInto(ctx, &evidence); err != nil {
 		return verify.Verdict{}, err
 	}
