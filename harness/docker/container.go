@@ -92,7 +92,7 @@ func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
 	}
 	if !spec.offline && !s.runtime.facts.podman {
 		// Docker would forward a lookup of a stopped member's name to the host's name servers. On an internal network, that lookup times out
-		// and delays etcd's start and shutdown. With ndots set, Docker forwards no name without a dot (libnetwork/resolver.go).
+		// and delays etcd's start. With ndots set, Docker forwards no name without a dot (libnetwork/resolver.go).
 		h.DNSOptions = []string{"ndots:1"}
 		h.DNSSearch = []string{"."} // no search domains
 	}
