@@ -11,10 +11,19 @@ import (
 // Connections that were open before the isolation resume only if the node gets its address back.
 func TestRejoinRestoresAddress(t *testing.T) {
 	s, _ := openSite(t, Config{})
-	nodes := []*node{startNode(t, s, "m1", "--data-dir=/disk/data"), startNode(t, s, "m2", "--data-dir=/disk/data")}
+	// The nodes may still be starting when they are isolated. Docker then rewrites /etc/hosts in place (moby issue 17190), and etcd exits
+	// if it cannot resolve its default listen address, localhost.
+	args := []string{
+		"--data-dir=/disk/data", "--listen-peer-urls=http://127.0.0.1:2380", "--listen-client-urls=http://127.0.0.1:2379",
+		"--advertise-client-urls=http://127.0.0.1:2379",
+	}
+	nodes := []*node{startNode(t, s, "m1", args...), startNode(t, s, "m2", args...)}
 	address := func(n *node) string {
 		found, err := s.runtime.engine.ContainerInspect(t.Context(), n.container.GetContainerID(), client.ContainerInspectOptions{})
 		check(t, err)
+		if state := found.Container.State; !state.Running {
+			t.Fatalf("%s exited with status %d%s", n.spec.Name, state.ExitCode, n.tail(t.Context(), found.Container.ID))
+		}
 		if addr := found.Container.NetworkSettings.Networks[s.network.name]; addr != nil {
 			return addr.IPAddress.String()
 		}
