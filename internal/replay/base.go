@@ -32,13 +32,18 @@ type base struct {
 func (b *base) isEmpty() bool { return b.name == "" }
 
 // candidate is a backup that may serve as the base. Its path is empty for a start from the first entry.
-type candidate struct{ path, name string }
+type candidate struct {
+	path, name string
+	// isUndated is set if only the modification time shows the backup's age. Copying changes that time.
+	isUndated bool
+}
 
 // candidates returns the possible bases, newest first.
 func (r *replay) candidates(ctx context.Context, firstHasWAL bool) (candidates []candidate, err error) {
 	if !firstHasWAL {
 		for _, backup := range intake.Backups(ctx, r.Paths[0]) {
-			candidates = append(candidates, candidate{path: backup.Name, name: backup.Name})
+			isUndated := backup.SavedSource == intake.FromModified || backup.Saved.IsZero()
+			candidates = append(candidates, candidate{path: backup.Name, name: backup.Name, isUndated: isUndated})
 		}
 		return candidates, context.Cause(ctx)
 	}
@@ -65,6 +70,47 @@ func (r *replay) chooseBase(ctx context.Context, firstHasWAL bool) (*base, chain
 	if r.Output == "" {
 		slices.Reverse(candidates)
 	}
+	b, entries, err := r.firstBase(ctx, candidates, firstHasWAL)
+	fallsShort := errors.Is(err, ErrGap) || err == nil && entries.stop != nil
+	mayBeMisordered := len(candidates) > 1 && slices.ContainsFunc(candidates, func(c candidate) bool { return c.isUndated })
+	if r.Output == "" || !fallsShort || !mayBeMisordered {
+		return b, entries, err
+	}
+	return r.farthestBase(ctx, candidates, err)
+}
+
+// farthestBase returns the base from which the WALs lead farthest. It may have to read every backup. If no backup is usable, it returns
+// the given error.
+func (r *replay) farthestBase(ctx context.Context, candidates []candidate, noBase error) (*base, chain, error) {
+	best := candidates[0]
+	var farthest uint64
+	for _, c := range candidates {
+		b, entries, err := r.tryBase(ctx, c)
+		switch {
+		case ctx.Err() != nil:
+			return nil, chain{}, context.Cause(ctx)
+		case rulesOutBackup(err):
+			continue
+		case err != nil || entries.stop == nil:
+			return b, entries, err
+		}
+		if last := entries.committed[len(entries.committed)-1].last; last > farthest {
+			best, farthest = c, last
+		}
+	}
+	if farthest == 0 && noBase != nil {
+		return nil, chain{}, noBase
+	}
+	return r.tryBase(ctx, best) // each attempt replaces the previous one's files
+}
+
+// rulesOutBackup reports whether an error of tryBase concerns only that candidate.
+func rulesOutBackup(err error) bool {
+	return IsFailure(err) || errors.As(err, new(*recovery.SourceError)) || errors.Is(err, errTooNew)
+}
+
+// firstBase returns the first candidate that the WALs continue.
+func (r *replay) firstBase(ctx context.Context, candidates []candidate, firstHasWAL bool) (*base, chain, error) {
 	var failures []error
 	for _, c := range candidates {
 		b, entries, err := r.tryBase(ctx, c)
@@ -78,7 +124,7 @@ func (r *replay) chooseBase(ctx context.Context, firstHasWAL bool) (*base, chain
 			return b, entries, nil
 		case ctx.Err() != nil:
 			return nil, chain{}, context.Cause(ctx)
-		case !IsFailure(err) && !errors.As(err, new(*recovery.SourceError)) && !errors.Is(err, errTooNew):
+		case !rulesOutBackup(err):
 			return nil, chain{}, err
 		}
 		failures = append(failures, err)

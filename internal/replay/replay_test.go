@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -278,13 +279,36 @@ func TestTargetAmongRequestsThatCreateNoRevision(t *testing.T) {
 	}
 }
 
+// backupsOf returns a directory with a backup of each log. The files are named 1.db, 2.db and so on, and were modified in that order.
+func backupsOf(t *testing.T, logs ...raftLog) string {
+	t.Helper()
+	dir := t.TempDir()
+	for i, l := range logs {
+		path := filepath.Join(dir, fmt.Sprintf("%d.db", i+1))
+		check(t, os.Rename(backupOf(t, l), path))
+		check(t, os.Chtimes(path, time.Time{}, time.Now().Add(time.Duration(i-len(logs))*time.Hour)))
+	}
+	return dir
+}
+
+// Copying a directory can give an old backup the latest modification time.
+func TestGapAfterOneBackupDoesNotHideANewerOne(t *testing.T) {
+	t.Parallel()
+	l := newLog().put("a", "b", "c", "d", "e")
+	dir := backupsOf(t, l[:8], l[:5])
+	for name, beforeGap := range map[string]uint64{"the gap follows the backup": 5, "an entry precedes the gap": 6} {
+		walDir := newWAL(t, 1, 7).save(l[:beforeGap], beforeGap).snapshot(7, 2).save(l[7:], l.last()).stop()
+		result, err := replayed(t, Options{}, dir, walDir)
+		if err != nil || keysIn(t, result.File) != "a b c d e" {
+			t.Errorf("%s: got %+v and error %v, want all keys", name, result, err)
+		}
+	}
+}
+
 func TestBackupIsChosenForTheTarget(t *testing.T) {
 	t.Parallel()
 	l := newLog().put("a", "b", "c", "d")
-	dir := t.TempDir()
-	for name, log := range map[string]raftLog{"1.db": l[:5], "2.db": l[:7]} {
-		check(t, os.Rename(backupOf(t, log), filepath.Join(dir, name)))
-	}
+	dir := backupsOf(t, l[:5], l[:7])
 	for before, want := range map[int64]string{4: "1.db", 5: "2.db"} {
 		result, err := replayed(t, Options{Before: before}, dir, stopped(t, 1, l, l.last()))
 		if err != nil || filepath.Base(result.Base) != want || result.Revision != before-1 {
