@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +12,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -63,8 +65,8 @@ func isOneOf(err error, etcdErrors ...error) bool {
 	return slices.ContainsFunc(etcdErrors, func(target error) bool { return errors.Is(rpctypes.Error(err), target) })
 }
 
-// try sends the request to a member and reports a wrong result. It returns false if there was no conclusive response.
-func (o *Observer) try(ctx context.Context, client *clientv3.Client, member string, r testRequest) (conclusive bool) {
+// try sends the request to a member and reports a wrong result. It returns an error if there was no conclusive response.
+func (o *Observer) try(ctx context.Context, client *clientv3.Client, member string, r testRequest) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	err := r.send(ctx, client.ActiveConnection())
@@ -81,13 +83,20 @@ func (o *Observer) try(ctx context.Context, client *clientv3.Client, member stri
 	case errors.Is(err, errOtherWatchAffected):
 		o.report(verify.WatchWrong, member, "mishandled %s: %v", r.name, err)
 	case !isOneOf(err, rejectionErrors()...):
-		return false
+		return fmt.Errorf("no conclusive response: %w", err)
 	case r.want == nil:
 		o.report(verify.WrongError, member, "rejected %s with %q, although the request is valid", r.name, rpctypes.Error(err))
 	default:
 		o.report(verify.WrongError, member, "rejected %s with %q instead of %q", r.name, rpctypes.Error(err), r.want)
 	}
-	return true
+	return nil
+}
+
+// tryPatiently repeats try until the response is conclusive. An earlier attempt can still be applied afterward, so the request must remain
+// invalid, or change nothing.
+func (o *Observer) tryPatiently(ctx context.Context, client *clientv3.Client, member string, r testRequest) error {
+	request := await.Request{Name: member + " to respond to " + r.name, Interval: retryDelay}
+	return await.Retry(ctx, request, func(ctx context.Context) error { return o.try(ctx, client, member, r) })
 }
 
 // checkMarkers reports the invalid requests that the member has applied. The read is linearizable, so the member has processed every

@@ -68,8 +68,8 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 	// A write that timed out may still be applied after the alarm is disarmed, when it is valid. These requests therefore have no deadline,
 	// and the run ends if the outcome of one of them is unknown.
 	for _, r := range outOfSpaceRequests() {
-		if !observer.try(ctx, client, member.Name(), r.whileOutOfSpace(observer, member.Name())) {
-			return fmt.Errorf("send %s: no conclusive response from %s", r.name, member.Name())
+		if err := observer.try(ctx, client, member.Name(), r.whileOutOfSpace(observer, member.Name())); err != nil {
+			return fmt.Errorf("send %s to %s: %w", r.name, member.Name(), err)
 		}
 	}
 	switch {
@@ -84,20 +84,11 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 	return nil
 }
 
-// errInconclusive indicates that etcd neither accepted nor rejected a request, for example because it timed out.
-var errInconclusive = errors.New("no conclusive response")
-
 // tryForbidden sends each request until it gets a conclusive response, and records the result for Permissions. The requests change nothing
 // even if etcd accepts them, so they are safe to repeat.
 func (o *Observer) tryForbidden(ctx context.Context, client *clientv3.Client, member string, requests []testRequest) {
 	for _, r := range requests {
-		err := await.Retry(ctx, await.Request{Name: member + " to deny " + r.name}, func(ctx context.Context) error {
-			if !o.try(ctx, client, member, r) {
-				return errInconclusive
-			}
-			return nil
-		})
-		if err != nil {
+		if err := o.tryPatiently(ctx, client, member, r); err != nil {
 			o.recordPermissions(0, err)
 			return
 		}
@@ -156,7 +147,7 @@ func (l *Load) sendInvalidRequests(ctx context.Context, connections []*connectio
 		requestCtx, cancel := context.WithTimeout(ctx, readTimeout)
 		observer := l.options.Observer
 		if observer.checkMarkers(requestCtx, client, c.target.Name()) != nil ||
-			!observer.try(requestCtx, client, c.target.Name(), requests[n%len(requests)]) {
+			observer.try(requestCtx, client, c.target.Name(), requests[n%len(requests)]) != nil {
 			c.invalidate()
 		}
 		cancel()

@@ -28,6 +28,19 @@ func checkKinds(t *testing.T, observer *Observer, want ...verify.Kind) {
 	}
 }
 
+// enableAuth enables authentication and returns the login of root.
+func enableAuth(t *testing.T, client *clientv3.Client) harness.Login {
+	t.Helper()
+	root := harness.Login{User: "root", Password: "root"}
+	_, err := client.UserAdd(t.Context(), root.User, root.Password)
+	check(t, err)
+	_, err = client.UserGrantRole(t.Context(), root.User, "root")
+	check(t, err)
+	_, err = client.AuthEnable(t.Context())
+	check(t, err)
+	return root
+}
+
 // TestEveryRequestIsConclusive guards against a request that tests nothing because etcd's response is always inconclusive.
 func TestEveryRequestIsConclusive(t *testing.T) {
 	ctx := t.Context()
@@ -36,8 +49,8 @@ func TestEveryRequestIsConclusive(t *testing.T) {
 	observer := &Observer{}
 	tryEach := func(client *clientv3.Client, requests []testRequest) {
 		for _, r := range requests {
-			if !observer.try(ctx, client, "m1", r) {
-				t.Errorf("%s: inconclusive response: %v", r.name, r.send(ctx, client.ActiveConnection()))
+			if err := observer.try(ctx, client, "m1", r); err != nil {
+				t.Errorf("%s: %v", r.name, err)
 			}
 		}
 	}
@@ -55,12 +68,7 @@ func TestEveryRequestIsConclusive(t *testing.T) {
 
 	limited := LimitedUser(harness.Login{})
 	check(t, createLimitedUser(ctx, client, limited))
-	_, err = client.UserAdd(ctx, "root", "root")
-	check(t, err)
-	_, err = client.UserGrantRole(ctx, "root", "root")
-	check(t, err)
-	_, err = client.AuthEnable(ctx)
-	check(t, err)
+	enableAuth(t, client)
 	limitedClient, err := harness.Dial(member.URL(), harness.Access{Login: limited})
 	check(t, err)
 	defer limitedClient.Close() //nolint:errcheck // all requests have completed by then
@@ -98,7 +106,10 @@ func TestTryReportsWrongResults(t *testing.T) {
 		t.Run(test.name, func(t *testing.T) {
 			observer := &Observer{}
 			respond := func(context.Context, *grpc.ClientConn) error { return test.got }
-			observer.try(t.Context(), client, "m1", testRequest{name: "a request", want: test.want, send: respond})
+			err := observer.try(t.Context(), client, "m1", testRequest{name: "a request", want: test.want, send: respond})
+			if (err == nil) != (len(test.kinds) > 0) {
+				t.Errorf("got error %v, want either an error or a violation", err)
+			}
 			checkKinds(t, observer, test.kinds...)
 			if observer.Rejected() != 0 {
 				t.Error("the request was counted as correctly rejected")

@@ -39,7 +39,9 @@ func (m Misbehavior) ProbesWhileIdle() []Probe {
 	}
 	if m.DefaultLimits {
 		probes = append(probes, Probe{name: "oversized requests and responses", run: func(ctx context.Context, p *prober) error {
-			p.load.tryOnAllMembers(ctx, oversizedRequests())
+			if err := p.load.tryOnAllMembers(ctx, oversizedRequests()); err != nil {
+				return err
+			}
 			return probeFragments(ctx, p)
 		}})
 	}
@@ -47,10 +49,7 @@ func (m Misbehavior) ProbesWhileIdle() []Probe {
 }
 
 func probeInvalidRequests(ctx context.Context, p *prober) error {
-	if p.load.tryOnAllMembers(ctx, invalidRequests()) == 0 {
-		return fmt.Errorf("check that no request was applied: %w", errUnreachable)
-	}
-	return nil
+	return p.load.tryOnAllMembers(ctx, invalidRequests())
 }
 
 // probeNegativeLeaseID grants a lease with a negative ID, which is unusual but valid. The verifier checks that it survives a restart.
@@ -90,110 +89,109 @@ func (c *connection) awaitClient(ctx context.Context) (client *clientv3.Client, 
 }
 
 // tryOnAllMembers distributes the requests among the members, and then checks that no member has applied one. The seed selects the member
-// for each request. It returns the number of members that were checked.
-func (l *Load) tryOnAllMembers(ctx context.Context, requests []testRequest) (checked int) {
+// for each request.
+func (l *Load) tryOnAllMembers(ctx context.Context, requests []testRequest) error {
 	members := len(l.options.Targets)
-	observer := l.options.Observer
-	// An unreachable member is not a violation, and the drill notices it elsewhere.
-	_ = l.onAllMembers(ctx, func(client *clientv3.Client, member string, index int) error {
+	err := l.onAllMembers(ctx, func(client *clientv3.Client, member string, index int) error {
 		var share []testRequest
 		for i := (index + int(l.options.Seed%uint64(members))) % members; i < len(requests); i += members {
 			share = append(share, requests[i])
 		}
-		observer.tryAll(ctx, client, member, share)
-		return nil
+		return l.options.Observer.tryAll(ctx, client, member, share)
 	})
+	if err != nil {
+		return err
+	}
 	return l.checkAllMarkers(ctx)
 }
 
-// allMembersCaughtUp reports whether every member has confirmed, with a linearizable read, that it has applied all acknowledged requests.
-func (l *Load) allMembersCaughtUp(ctx context.Context) bool {
-	return l.checkAllMarkers(ctx) == len(l.options.Targets)
-}
-
-// checkAllMarkers checks every member for applied invalid requests, and returns the number of members that responded.
-func (l *Load) checkAllMarkers(ctx context.Context) (checked int) {
-	responded := make([]bool, len(l.options.Targets))
-	_ = l.onAllMembers(ctx, func(client *clientv3.Client, member string, index int) error {
-		ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
-		defer cancel()
-		responded[index] = l.options.Observer.checkMarkers(ctx, client, member) == nil
-		return nil
+// checkAllMarkers checks every member for applied invalid requests. If it returns nil, every member has applied all acknowledged requests.
+func (l *Load) checkAllMarkers(ctx context.Context) error {
+	return l.onAllMembers(ctx, func(client *clientv3.Client, member string, _ int) error {
+		return await.Retry(ctx, await.Request{Name: "a linearizable read from " + member}, func(ctx context.Context) error {
+			return l.options.Observer.checkMarkers(ctx, client, member)
+		})
 	})
-	return len(slices.DeleteFunc(responded, func(ok bool) bool { return !ok }))
 }
 
-// tryAll sends the requests to one member. It gives up on the remaining ones if they take longer than probeRequestTimeout in total. It
-// returns false if any request got no conclusive response.
-func (o *Observer) tryAll(ctx context.Context, client *clientv3.Client, member string, requests []testRequest) (conclusive bool) {
-	ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
-	defer cancel()
-	var group errgroup.Group
+// tryAll sends the requests to one member with tryPatiently. It returns an error unless every request got a conclusive response.
+func (o *Observer) tryAll(ctx context.Context, client *clientv3.Client, member string, requests []testRequest) error {
+	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(concurrentRequests)
 	for _, r := range requests {
-		group.Go(func() error {
-			if !o.try(ctx, client, member, r) {
-				return errors.New("no conclusive response")
-			}
-			return nil
-		})
+		group.Go(func() error { return o.tryPatiently(ctx, client, member, r) })
 	}
-	return group.Wait() == nil
+	return group.Wait()
 }
 
 // probeIdleWatches checks that every member sends progress notifications to idle watches.
 func probeIdleWatches(ctx context.Context, p *prober) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	return p.load.onAllMembers(ctx, func(client *clientv3.Client, member string, _ int) error {
-		if watches, err := p.load.options.Observer.openIdleWatches(ctx, client, member); err == nil {
-			_ = watches.check(ctx) // it reports a violation itself; other errors mean that the member was too slow to be checked
-		}
-		return nil
+		// An attempt must last long enough to prove a stall.
+		request := await.Request{Name: "a progress notification from " + member, FirstAttempt: 3 * stallTimeout, Interval: retryDelay}
+		return await.Retry(ctx, request, func(ctx context.Context) error {
+			watches, err := p.load.options.Observer.openIdleWatches(ctx, client, member)
+			if err != nil {
+				return err
+			}
+			return watches.check(ctx)
+		})
 	})
 }
 
-// probeLeaseMisuse grants a lease and checks that it can neither be granted again nor be used by the limited user. It then revokes the
-// lease and checks that no member lets a client use it.
+// grantWithKey grants a long lease and attaches key to it.
+func (p *prober) grantWithKey(ctx context.Context, key string) (id int64, err error) {
+	id = time.Now().UnixNano() / 2 // outside the range of the other probes' IDs
+	if _, err = p.grant(ctx, clientv3.LeaseID(id), sessionTTL); err == nil {
+		_, err = p.put(ctx, key, "x", clientv3.LeaseID(id))
+	}
+	return id, err
+}
+
+// probeLeaseMisuse grants a lease and checks that it can neither be granted again nor be used by the limited user. It then checks a
+// revoked lease. The first lease is never revoked, because a request that has timed out could be applied afterward, when it is valid.
 func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
 	key := p.key("/use/lease/misused")
-	id := time.Now().UnixNano() / 2 // outside the range of the other probes' IDs
-	if _, err := p.grant(ctx, clientv3.LeaseID(id), sessionTTL); err != nil {
+	id, err := p.grantWithKey(ctx, key)
+	if err != nil {
 		return err
 	}
-	if _, err := p.put(ctx, key, "x", clientv3.LeaseID(id)); err != nil {
-		return err
-	}
-	// A request without a conclusive response could be applied after the revocation, when it is valid. The lease is then left in place.
-	observer := p.load.options.Observer
 	duplicate := testRequest{"a lease grant with an ID that is already in use", rpctypes.ErrLeaseExist, grant(id, minLeaseTTL)}
-	if !observer.try(ctx, p.client, p.member, duplicate) {
-		return nil
+	if err := p.load.options.Observer.tryPatiently(ctx, p.client, p.member, duplicate); err != nil {
+		return err
 	}
 	if m.Limited.User != "" {
-		if conclusive := p.tryAs(ctx, m.Limited, forbiddenRequests(id)); !conclusive {
-			return nil
+		if err := p.tryAs(ctx, m.Limited, forbiddenRequests(id)); err != nil {
+			return err
 		}
 	}
 	if err := p.expectPresent(ctx, key, verify.AcceptedInvalid,
 		"deleted key %s after rejecting invalid requests for the key's lease", key); err != nil {
 		return err
 	}
+	return probeRevokedLease(ctx, p)
+}
+
+// probeRevokedLease checks that no member lets a client use a revoked lease.
+func probeRevokedLease(ctx context.Context, p *prober) error {
+	id, err := p.grantWithKey(ctx, p.key("/use/lease/revoked"))
+	if err != nil {
+		return err
+	}
 	if err := p.revoke(ctx, clientv3.LeaseID(id)); err != nil {
 		return err
 	}
 	// The leader renews a lease without waiting for its own log to be applied, so every member must have applied the revocation first.
-	if !p.load.allMembersCaughtUp(ctx) {
-		return nil
+	if err := p.load.checkAllMarkers(ctx); err != nil {
+		return err
 	}
 	return p.load.onAllMembers(ctx, func(client *clientv3.Client, member string, _ int) error {
-		observer.tryAll(ctx, client, member, missingLeaseRequests(id, "a revoked lease"))
-		return nil
+		return p.load.options.Observer.tryAll(ctx, client, member, missingLeaseRequests(id, "a revoked lease"))
 	})
 }
 
-// tryAs sends the requests to the prober's member as a different user. It returns false if one of them may still be in flight.
-func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []testRequest) (conclusive bool) {
+// tryAs sends the requests to the prober's member as a different user.
+func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []testRequest) error {
 	access := p.load.options.Access
 	access.Login = login
 	index := slices.IndexFunc(p.load.options.Targets, func(t Target) bool { return t.Name() == p.member })
@@ -201,7 +199,7 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 	defer c.close()
 	client, err := c.awaitClient(ctx)
 	if err != nil {
-		return true // nothing was sent, so nothing can be in flight
+		return fmt.Errorf("log in as %s: %w", login.User, err)
 	}
 	return p.load.options.Observer.tryAll(ctx, client, p.member, requests)
 }

@@ -133,15 +133,14 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 			t.Parallel()
 			m := loadtest.StartMember(t)
 			client := tc.failing.dial(t, m)
-			options := Options{Ledger: newMemLedger(), Targets: []Target{m}, DigestKey: digestKey()}.withDefaults()
-			workload := &Load{options: options, recorder: NewRecorder(digestKey(), nil)}
+			workload := idleLoad(m)
 			workload.Hold(t.Context())()
 
 			result := workload.RunProbes(t.Context(), client, m.Name(), tc.probe)
 			if !errors.Is(result.Err, tc.want) {
 				t.Errorf("got error %v, want %v", result.Err, tc.want)
 			}
-			if violations := append(result.Violations, options.Observer.seen.Violations...); len(violations) > 0 {
+			if violations := append(result.Violations, workload.options.Observer.seen.Violations...); len(violations) > 0 {
 				t.Errorf("got violations %+v, want none", violations)
 			}
 			if tc.failing.calls.Load() == 0 {

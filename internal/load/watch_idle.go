@@ -68,7 +68,8 @@ func (w *idleWatches) memberRevision(ctx context.Context) (int64, error) {
 	return resp.Header.GetRevision(), nil
 }
 
-// check requests progress notifications until one confirms the member's current revision. It returns an error if none did.
+// check requests progress notifications until one confirms the member's current revision. It returns an error if the check
+// was inconclusive.
 //
 // etcd may drop any single request, but only while a watch is catching up, which takes it one pass every 100 ms
 // (server/storage/mvcc/watchable_store.go, progressIfSync). A violation therefore requires that the member kept serving reads of that
@@ -87,6 +88,7 @@ func (w *idleWatches) check(ctx context.Context) error {
 	if stall.Revision != 0 {
 		w.observer.report(verify.WatchGap, w.member, "sent no progress notification to an idle watch for %s, although the client kept "+
 			"requesting one and the member had applied revision %d", stall.Waited, stall.Revision)
+		return nil
 	}
 	return err
 }

@@ -140,8 +140,11 @@ func probeSlowWatches(ctx context.Context, p *prober) error {
 	if err := stream.stream.Send(createMessage(h.watch(start + 1))); err != nil {
 		return err
 	}
-	if p.load.allMembersCaughtUp(ctx) { // a member computes a hash without waiting for the compaction to arrive
-		p.load.tryOnAllMembers(ctx, compactedRequests(h.revisions[0]))
+	if err := p.load.checkAllMarkers(ctx); err != nil { // a member computes a hash without waiting for the compaction to arrive
+		return err
+	}
+	if err := p.load.tryOnAllMembers(ctx, compactedRequests(h.revisions[0])); err != nil {
+		return err
 	}
 	await.Sleep(ctx, resyncDelay)
 	if err := h.write(ctx, 0); err != nil {
