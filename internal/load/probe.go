@@ -123,6 +123,7 @@ func (p *prober) put(ctx context.Context, key, value string, lease clientv3.Leas
 // grantedLease is a lease that a prober has granted.
 type grantedLease struct {
 	id             clientv3.LeaseID
+	ttl            time.Duration
 	earliestExpiry time.Time
 	granted        renewal
 }
@@ -131,7 +132,7 @@ type grantedLease struct {
 func (p *prober) grant(ctx context.Context, id clientv3.LeaseID, ttl int64) (grantedLease, error) {
 	sentAt := time.Now()
 	result, err := p.write(ctx, operation{kind: ledger.OpGrant, lease: int64(id), ttl: ttl})
-	return grantedLease{id: id, earliestExpiry: sentAt.Add(result.ttl), granted: p.grants[int64(id)]}, err
+	return grantedLease{id: id, ttl: result.ttl, earliestExpiry: sentAt.Add(result.ttl), granted: p.grants[int64(id)]}, err
 }
 
 func (p *prober) revoke(ctx context.Context, id clientv3.LeaseID) error {
@@ -166,15 +167,4 @@ func (p *prober) expectAbsent(ctx context.Context, key string, kind verify.Kind,
 		p.report(kind, revision, format, args...)
 	}
 	return err
-}
-
-// reportOverdueKey reports a key that still exists although its lease should have expired. It queries the lease to distinguish a late
-// expiry from an expiry that failed to delete the key.
-func (p *prober) reportOverdueKey(ctx context.Context, key string, lease clientv3.LeaseID, overdue time.Duration) {
-	overdue = overdue.Round(time.Second)
-	if resp, err := p.client.TimeToLive(ctx, lease); err == nil && resp.GrantedTTL == 0 {
-		p.report(verify.KeysLeft, 0, "still has key %s, although the key's lease %x expired %s ago and no longer exists", key, lease, overdue)
-		return
-	}
-	p.report(verify.LeaseLate, 0, "still has key %s and its lease %x, although the lease should have expired %s ago", key, lease, overdue)
 }

@@ -13,9 +13,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// errLockHeld is the reason to keep waiting for a lock key to be deleted.
-var errLockHeld = errors.New("the lock is still held")
-
 // HeldLeases returns a probe that checks leases that were granted before an outage.
 //
 // It relies on Load.Hold, whose client leaves behind a short lock lease, a long session lease and four keys: one on each lease, one that
@@ -60,8 +57,8 @@ func (a abandonedLock) check(ctx context.Context) error {
 	if err != nil || !sessionExists {
 		return err
 	}
-	lockExpired, err := a.waitForLockExpiry(ctx)
-	if err != nil || !lockExpired {
+	expiredBy, err := a.awaitExpiry(ctx, a.keys.lock, lockTTL*time.Second, func() {})
+	if err != nil || expiredBy == 0 {
 		return err
 	}
 	if err := a.checkMovedKeysSurvived(ctx); err != nil {
@@ -100,49 +97,6 @@ func (a abandonedLock) checkSessionRenewal(ctx context.Context) (exists bool, er
 			a.sessionLease, lease.TTL, sessionTTL)
 	}
 	return true, nil
-}
-
-// waitForLockExpiry waits until the lock key is deleted. If the key outlives its TTL by more than the grace period, it reports a violation
-// and returns false. A new leader extends all leases, so the wait restarts whenever the Raft term changes or the member fails to respond.
-func (a abandonedLock) waitForLockExpiry(ctx context.Context) (expired bool, err error) {
-	const ttl = lockTTL * time.Second
-	var term uint64
-	var waitedInTerm time.Duration
-	var overdue bool // a violation has been reported
-	lastResponse := time.Now()
-	condition := await.Condition{
-		Name:     "lock " + a.keys.lock + " to expire",
-		Interval: 100 * time.Millisecond,
-		Timeout:  10 * expiryGracePeriod,
-	}
-	err = await.Until(ctx, condition, func(ctx context.Context) error {
-		ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
-		defer cancel()
-		resp, err := a.client.Get(ctx, a.keys.lock)
-		if err != nil {
-			term = 0 // matches no real term, so the next response restarts the wait
-			return err
-		}
-		// Count at most one second per poll. A longer gap suggests that this machine stalled, which is not the member's fault.
-		waitedInTerm += min(time.Since(lastResponse), time.Second)
-		lastResponse = time.Now()
-		switch {
-		case len(resp.Kvs) == 0:
-			return nil
-		case resp.Header.RaftTerm != term:
-			term = resp.Header.RaftTerm
-			waitedInTerm = 0
-		case waitedInTerm > ttl+expiryGracePeriod:
-			a.reportOverdueKey(ctx, a.keys.lock, clientv3.LeaseID(resp.Kvs[0].Lease), waitedInTerm-ttl)
-			overdue = true
-			return await.Permanent(errLockHeld)
-		}
-		return errLockHeld
-	})
-	if overdue {
-		return false, ctx.Err()
-	}
-	return err == nil, err
 }
 
 // checkMovedKeysSurvived checks that the expiry of the lock lease did not delete the keys that had been moved off it.

@@ -3,7 +3,6 @@ package load
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -20,13 +19,9 @@ const (
 	// maxLeaseTTL is the TTL, in seconds, of the lease probe's last attempt. On a busy machine, a lease can expire before its keys are
 	// written. The probe then retries with twice the TTL.
 	maxLeaseTTL = 32
-	// expiryGracePeriod is how late a lease may expire. It allows for a leader change, which extends all leases.
-	expiryGracePeriod = 20 * time.Second
 	// renewedLeaseHeadStart is the delay between granting the renewed lease and granting the expiring lease. It exceeds the 500ms interval
 	// at which etcd checks for expired leases, so the renewed lease expires first if renewals have no effect.
 	renewedLeaseHeadStart = 700 * time.Millisecond
-	// keepAliveInterval is the delay between renewals.
-	keepAliveInterval = 300 * time.Millisecond
 )
 
 // The keys of the lease probe.
@@ -36,12 +31,8 @@ const (
 	renewedKey  = "/use/lease/kept-alive"        // attached to the renewed lease
 )
 
-var (
-	// errTooSlow indicates that a lease expired on time, but before the probe had written its key or renewed it.
-	errTooSlow = errors.New("the lease expired before it could be used")
-	// errKeyExists is the reason to keep waiting for a key to be deleted.
-	errKeyExists = errors.New("the key still exists")
-)
+// errTooSlow indicates that a lease expired on time, but before the probe had written its key or renewed it.
+var errTooSlow = errors.New("the lease expired before it could be used")
 
 // Leases returns a probe that lets one lease expire while it keeps a second lease alive. Only the key that is attached to the first lease
 // may be deleted, and not before its TTL has elapsed.
@@ -120,34 +111,21 @@ func checkRenewedKeySurvived(ctx context.Context, p *prober, renewed grantedLeas
 // waitForExpiry keeps the renewed lease alive until expiringKey is deleted, and reports a violation if that happens too early. If the key
 // is not deleted within the grace period, waitForExpiry reports a violation and returns false.
 func waitForExpiry(ctx context.Context, p *prober, expiring grantedLease, renewed *grantedLease) (expired bool, err error) {
-	condition := await.Condition{
-		Name:     fmt.Sprintf("lease %x to expire", expiring.id),
-		Interval: keepAliveInterval,
-		Timeout:  time.Until(expiring.earliestExpiry) + expiryGracePeriod,
-	}
-	err = await.Until(ctx, condition, func(ctx context.Context) error {
+	key := p.key(expiringKey)
+	revision, err := p.awaitExpiry(ctx, key, expiring.ttl, func() {
 		ctx, cancel := context.WithTimeout(ctx, minLeaseTTL*time.Second) // a stuck renewal must not outlast the lease
 		defer cancel()
 		sentAt := time.Now()
 		if resp, err := p.client.KeepAliveOnce(ctx, renewed.id); err == nil {
 			renewed.earliestExpiry = sentAt.Add(time.Duration(resp.TTL) * time.Second)
 		}
-		exists, revision, err := p.keyExists(ctx, p.key(expiringKey))
-		if err != nil {
-			return err
-		}
-		if exists {
-			return errKeyExists
-		}
-		if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
-			p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early",
-				p.key(expiringKey), expiring.id, remaining.Round(time.Millisecond))
-		}
-		return nil
 	})
-	if errors.Is(err, errKeyExists) && ctx.Err() == nil {
-		p.reportOverdueKey(ctx, p.key(expiringKey), expiring.id, time.Since(expiring.earliestExpiry))
-		return false, nil
+	if err != nil || revision == 0 {
+		return false, err
 	}
-	return err == nil, err
+	if remaining := time.Until(expiring.earliestExpiry); remaining > 0 {
+		p.report(verify.LeaseEarly, revision, "deleted key %s because lease %x expired %s too early",
+			key, expiring.id, remaining.Round(time.Millisecond))
+	}
+	return true, nil
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
 
@@ -33,5 +34,35 @@ func TestLeaseProbeRetriesOnSlowMachine(t *testing.T) {
 	check(t, probeLeases(t.Context(), p))
 	if len(p.violations) > 0 {
 		t.Errorf("got violations %+v, want none", p.violations)
+	}
+}
+
+// Each election extends all leases, so a lease can rightly outlive the grace period.
+func TestLeaseProbeAllowsForRepeatedElections(t *testing.T) {
+	t.Parallel()
+	m := loadtest.StartMember(t)
+	other := m.Dial(t)
+	stable := time.Now().Add(expiryGracePeriod + 3*minLeaseTTL*time.Second)
+	var elections uint64
+	// Simulate an election after each read of a key with a lease.
+	elect := func(ctx context.Context, method string, req, reply any, conn *grpc.ClientConn, invoke grpc.UnaryInvoker,
+		opts ...grpc.CallOption,
+	) error {
+		err := invoke(ctx, method, req, reply, conn, opts...)
+		if resp, isRead := reply.(*pb.RangeResponse); isRead && err == nil {
+			if len(resp.Kvs) > 0 && time.Now().Before(stable) {
+				elections++
+				_, _ = other.KeepAliveOnce(ctx, clientv3.LeaseID(resp.Kvs[0].Lease)) // on a busy machine, the lease may have expired
+			}
+			resp.Header.RaftTerm += elections
+		}
+		return err
+	}
+	dialOptions := []grpc.DialOption{grpc.WithChainUnaryInterceptor(elect)}
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.URL()}, DialOptions: dialOptions})
+	check(t, err)
+	t.Cleanup(func() { check(t, client.Close()) })
+	if result := idleLoad(m).RunProbes(t.Context(), client, m.Name(), Leases()); result.Err != nil || len(result.Violations) > 0 {
+		t.Errorf("got %+v, want a completed probe without violations", result)
 	}
 }
