@@ -34,7 +34,8 @@ var _ = Describe("a bug hunt", Label("cli", "defects", "full"), func() {
 	})
 
 	It("recognizes a known crash, and does not pass without a rehearsal that passed", func(ctx SpecContext) {
-		const flags = "--duration 1ms --fault kill --recovery snapshot --members 3 --load= --workers 8"
+		// The member crashes at Raft index 600, so the workload must write more keys than that.
+		const flags = "--duration 1ms --fault kill --recovery snapshot --members 3 --load= --workers 8 --keys 800"
 		first := huntIn(ctx, "member-ends", flags)
 		first.expectExit(ctx, 1)
 		crash := summaryOf(first).Exploration.Findings[0]
