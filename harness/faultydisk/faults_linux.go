@@ -23,13 +23,11 @@ const (
 	maxSyncDelay = 2 * time.Second
 )
 
-// setState sets the state. For Unreadable, it also invalidates the kernel's page cache, so that reads reach this file system.
+// setState sets the state. For Unreadable and LostPower, it also drops the kernel's page cache, so that reads reach this file system.
 func (d *disk) setState(state State) error {
 	err := d.switchState(state)
-	if state == Unreadable {
-		for open := range d.openFiles.Range {
-			_ = open.(*file).inode.NotifyContent(0, 0) // fails harmlessly if the file was closed
-		}
+	if state == Unreadable || state == LostPower {
+		d.dropCache()
 	}
 	return err
 }

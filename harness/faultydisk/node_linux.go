@@ -57,6 +57,7 @@ func (d *disk) open(inode *fs.Inode, handle fs.FileHandle) fs.FileHandle {
 func (n *node) Open(ctx context.Context, flags uint32) (fs.FileHandle, uint32, syscall.Errno) {
 	d, _ := n.resolve("")
 	handle, fuseFlags, errno := n.LoopbackNode.Open(ctx, flags)
+	fuseFlags |= d.cacheFlags(n.EmbeddedInode())
 	return d.open(n.EmbeddedInode(), handle), fuseFlags, errno
 }
 

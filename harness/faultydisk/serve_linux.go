@@ -89,7 +89,13 @@ func (s *server) mount(dir, path, name string) (*fuse.Server, error) {
 	mounted, err := fs.Mount(path, s.wrap(root), &fs.Options{
 		AttrTimeout:  &noCache,
 		EntryTimeout: &noCache,
-		MountOptions: fuse.MountOptions{DirectMountStrict: true, FsName: name, Name: "etcd-drill", DisableXAttrs: true},
+		MountOptions: fuse.MountOptions{
+			DirectMountStrict:        true,
+			FsName:                   name,
+			Name:                     "etcd-drill",
+			DisableXAttrs:            true,
+			ExplicitDataCacheControl: true, // see cache_linux.go
+		},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("mount FUSE file system: %w", err)
