@@ -96,6 +96,9 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 		add = client.MemberAddAsLearner
 	}
 	goal := "the cluster to add " + addition.Seat.Name
+	// etcd derives the ID from the peer URL and the current second. Within that second, the ID can therefore belong to a member that was just
+	// removed, which etcd reports as "not found", or to one that an earlier attempt has added.
+	idCollisions := []error{rpctypes.ErrMemberNotFound, rpctypes.ErrMemberExist}
 	maybeApplied := false
 	err = reconfigure(ctx, goal, addition.Within, rpctypes.ErrPeerURLExist, func(ctx context.Context) error {
 		response, err := add(ctx, []string{addition.Seat.PeerURL})
@@ -108,7 +111,7 @@ func (c *Cluster) register(ctx context.Context, addition Addition) (id identity.
 			id, lookupErr = memberIDByURL(ctx, client, addition.Seat.PeerURL)
 			return lookupErr
 		})
-	})
+	}, idCollisions...)
 	if err != nil || id != 0 {
 		return id, err
 	}
@@ -180,8 +183,11 @@ func memberIDByURL(ctx context.Context, client *clientv3.Client, peerURL string)
 //
 // alreadyDone is the error that etcd returns if the change has already been made. It normally counts as a failure. However, an attempt that
 // times out or is interrupted by an election may still have been applied, so after such an attempt alreadyDone counts as success. An
-// attempt that etcd rejects because the cluster is not ready has no effect and is simply retried.
-func reconfigure(ctx context.Context, goal string, timeout time.Duration, alreadyDone error, request func(context.Context) error) error {
+// attempt that etcd rejects because the cluster is not ready, or with an error in alsoRetry, has no effect and is simply retried.
+func reconfigure(
+	ctx context.Context, goal string, timeout time.Duration, alreadyDone error, request func(context.Context) error, alsoRetry ...error,
+) error {
+	retryable := append([]error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberNotEnoughStarted, rpctypes.ErrMemberLearnerNotReady}, alsoRetry...)
 	maybeApplied := false
 	policy := await.Request{Name: goal, Patience: patience(timeout), FirstAttempt: reconfigureTimeout, Interval: 200 * time.Millisecond}
 	return await.Retry(ctx, policy, func(ctx context.Context) error {
@@ -193,8 +199,8 @@ func reconfigure(ctx context.Context, goal string, timeout time.Duration, alread
 			maybeApplied = true
 			return err
 		}
-		for _, notReady := range []error{rpctypes.ErrUnhealthy, rpctypes.ErrMemberNotEnoughStarted, rpctypes.ErrMemberLearnerNotReady} {
-			if errors.Is(err, notReady) {
+		for _, rejection := range retryable {
+			if errors.Is(err, rejection) {
 				return err
 			}
 		}

@@ -56,7 +56,7 @@ func TestIgnoreIfAdded(t *testing.T) {
 	for name, c := range map[string]struct{ addErr, lookupErr, want error }{
 		"added before":    {rpctypes.ErrMemberNotEnoughStarted, nil, nil},
 		"not added yet":   {rpctypes.ErrMemberNotEnoughStarted, absent, rpctypes.ErrMemberNotEnoughStarted},
-		"permanent error": {rpctypes.ErrMemberExist, nil, rpctypes.ErrMemberExist},
+		"permanent error": {rpctypes.ErrMemberBadURLs, nil, rpctypes.ErrMemberBadURLs},
 		"accepted":        {nil, absent, nil},
 	} {
 		got := ignoreIfAdded(c.addErr, true, func() error { return c.lookupErr })

@@ -65,6 +65,19 @@ var _ = Describe("membership churn", Label("etcd", "disaster:all-killed-after-ch
 	)
 })
 
+// etcd derives a member's ID from its peer URL and the current second, and never accepts the ID of a removed member.
+var _ = Describe("a removed member", Label("etcd", "size:1"), func() {
+	It("can be added again at once", func(ctx SpecContext) {
+		cluster := must(openDrill(ctx, drill.Spec{Members: 1, Fault: "kill", Lose: faults.All}).Start(ctx))
+		seat := harness.Seat{Name: "m2", PeerURL: must(cluster.Site().Place("m2")).PeerURL}
+		for generation := 1; generation <= 4; generation++ {
+			grown := must(cluster.Add(ctx, harness.Addition{Seat: seat, Via: "m1", Learner: true, Generation: generation, Within: timeout}))
+			Expect(membership(ctx, must(grown.Member("m1")))).To(ContainElement(HaveField("ID", must(grown.Member("m2")).ID())))
+			must(grown.Remove(ctx, "m1", "m2", timeout))
+		}
+	})
+})
+
 // churn adds a learner, promotes it, and removes one of the initial members.
 func churn(ctx context.Context, cluster *harness.Cluster) *harness.Cluster {
 	GinkgoHelper()
