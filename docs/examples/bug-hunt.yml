@@ -26,7 +26,9 @@ jobs:
       - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - run: make build && make -C etcd-drill build
+      - run: make build
+      # etcd-drill is not part of etcd's go.work, and may need a newer Go than etcd does.
+      - run: GOWORK=off GOTOOLCHAIN=auto make -C etcd-drill build
       - name: Rehearse as root, which disk faults require
         run: >-
           sudo --preserve-env=GITHUB_ACTIONS,GITHUB_STEP_SUMMARY etcd-drill/build/etcd-drill rehearse
