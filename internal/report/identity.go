@@ -1,0 +1,62 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// identityLines returns the line with the old and new cluster IDs, the result of the fencing check, and whether the restore checked the
+// snapshot's hash. It returns no line unless both IDs were observed. A backup check has no old cluster.
+func (r Report) identityLines() []string {
+	oldID, newID := r.Identity.OldCluster, r.Identity.NewCluster
+	if r.Backup != nil || oldID == 0 || newID == 0 {
+		return nil
+	}
+	short, parts := "new", []string{fmt.Sprintf("%s (was %s)", newID, oldID)}
+	if newID == oldID {
+		short, parts = "same", []string{newID.String()}
+	}
+	if r.claimState("identity") == verify.Disproved {
+		parts = append(parts, "identity check failed")
+	}
+	if r.Fence != nil || newID != oldID { // a cluster that keeps its ID and its members has nothing to fence
+		parts = append(parts, r.fencingText())
+	}
+	if r.fromBackup() && r.Runbook == nil { // the flags that a runbook passes to etcdutl are unknown
+		parts = append(parts, r.Plan.hashText())
+	}
+	return []string{fmt.Sprintf("%-20s %-9s %s", "Cluster ID:", short, strings.Join(parts, "; "))}
+}
+
+func (r Report) fencingText() string {
+	switch state := r.claimState("fence"); {
+	case r.Fence == nil:
+		return "fencing not tested"
+	case state == verify.Disproved:
+		return "old member not fenced off"
+	case r.Fence.SizeOne: // it has quorum by itself
+		return "old member can still serve clients"
+	case state != verify.Proved:
+		return "fencing inconclusive"
+	}
+	return "old member fenced off"
+}
+
+func (p Plan) hashText() string {
+	if p.HashChecked {
+		return "snapshot hash checked"
+	}
+	return "hash check skipped"
+}
+
+// claimState returns the state of the named check, or "" if the verdict does not have it.
+func (r Report) claimState(name string) string {
+	for _, claim := range r.Verdict.Claims {
+		if claim.Name == name {
+			return claim.State
+		}
+	}
+	return ""
+}

@@ -1,0 +1,50 @@
+package report_test
+
+import (
+	"io"
+	"regexp"
+	"slices"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
+	withClaim := func(name, state string) func(*report.Report) {
+		return func(r *report.Report) {
+			others := slices.DeleteFunc(r.Verdict.Claims, func(c verify.Claim) bool { return c.Name == name })
+			r.Verdict.Claims = append(others, verify.Claim{Name: name, State: state})
+		}
+	}
+	const newID = "new       2 (was 1); "
+	for name, test := range map[string]struct {
+		change func(*report.Report)
+		want   string
+	}{
+		"snapshot":        {func(*report.Report) {}, newID + "old member fenced off; snapshot hash checked"},
+		"database file":   {func(r *report.Report) { r.Plan.HashChecked = false }, newID + "old member fenced off; hash check skipped"},
+		"runbook":         {func(r *report.Report) { r.Runbook = &verify.ExternalRecovery{} }, newID + "old member fenced off"},
+		"single member":   {func(r *report.Report) { r.Fence.SizeOne = true }, newID + "old member can still serve clients; snapshot hash checked"},
+		"no old member":   {func(r *report.Report) { r.Fence = nil }, newID + "fencing not tested; snapshot hash checked"},
+		"failed fencing":  {withClaim("fence", verify.Disproved), newID + "old member not fenced off; snapshot hash checked"},
+		"unclear fencing": {withClaim("fence", "not proved"), newID + "fencing inconclusive; snapshot hash checked"},
+		"unplanned ID":    {withClaim("identity", verify.Disproved), newID + "identity check failed; old member fenced off; snapshot hash checked"},
+		"restart":         {func(r *report.Report) { r.Identity.NewCluster, r.Plan, r.Fence = 1, nil, nil }, "same      1"},
+		"no recovery":     {func(r *report.Report) { r.Identity.NewCluster = 0 }, ""},
+		"backup check":    {func(r *report.Report) { r.Backup = &report.Backup{} }, ""},
+	} {
+		r := intactDrill()
+		r.Identity.OldCluster = 1
+		r.Identity.NewCluster = 2
+		test.change(&r)
+		text := render(t, func(w io.Writer) error { return report.WriteText(w, r, report.Style{}) })
+		got := ""
+		if match := regexp.MustCompile(`(?m)^Cluster ID: +(.*)$`).FindStringSubmatch(text); match != nil {
+			got = match[1]
+		}
+		if got != test.want {
+			t.Errorf("%s: got %q, want %q", name, got, test.want)
+		}
+	}
+}
