@@ -34,6 +34,14 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"refused":  report.Failed,
 		},
 		"ca862fa3": {"passed": report.Passed, "own": report.Passed, "lost": report.Failed, "refused": report.Failed},
+		"2a7829e9": {
+			"passed":   report.Passed,
+			"own":      report.Passed,
+			"replayed": report.Passed,
+			"backup":   report.Passed,
+			"lost":     report.Failed,
+			"refused":  report.Failed,
+		},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
