@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -269,19 +268,6 @@ func TestUnreadablePathDoesNotFailReceive(t *testing.T) {
 	if err != nil || received.Inside != "a.db" {
 		t.Errorf("got %+v, %v; want a.db", received, err)
 	}
-}
-
-// asNobody makes the test access files as the user "nobody" if it runs as root, which bypasses permission checks.
-func asNobody(t *testing.T) {
-	t.Helper()
-	if os.Geteuid() != 0 {
-		return
-	}
-	runtime.LockOSThread() // only this thread changes its user
-	const nobody = 65534
-	setUser := func(id uintptr) { _, _, _ = unix.RawSyscall(unix.SYS_SETFSUID, id, 0, 0) } // returns the previous user ID, never an error
-	setUser(nobody)
-	t.Cleanup(func() { setUser(0) })
 }
 
 func TestRunningMemberIsSkipped(t *testing.T) {

@@ -24,6 +24,11 @@ func TestPermissionErrorProvesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	t.Cleanup(func() { // only root can remove a directory without permissions
+		for _, name := range []string{".", "member", "member/snap"} {
+			recoverytest.Check(t, os.Chmod(filepath.Join(dir, name), 0o700)) //nolint:gosec // a directory
+		}
+	})
 	asNobody(t)
 	for _, name := range []string{"member/snap/db", "member/snap", "member", "."} { // innermost first
 		// asNobody affects only the test's own thread, so another goroutine still has the permissions to change the mode.
