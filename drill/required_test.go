@@ -20,12 +20,14 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // TestPassedRequiresEvidence lets each workflow pass once. It then removes each part of that run's evidence in turn, and repeats the run
 // with each of its collectors failing in turn.
 func TestPassedRequiresEvidence(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	for name, run := range workflows() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

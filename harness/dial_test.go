@@ -5,14 +5,12 @@ import (
 	"errors"
 	"io"
 	"net"
-	"net/url"
 	"strings"
 	"sync"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
-	"go.etcd.io/etcd/server/v3/embed"
 	"go.uber.org/zap"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -20,6 +18,7 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // server is an embedded single-member etcd cluster.
@@ -30,26 +29,11 @@ type server struct {
 
 func startServer(t *testing.T, token string) *server {
 	t.Helper()
-	config := embed.NewConfig()
-	config.Dir = t.TempDir()
-	config.LogLevel = "fatal"
-	config.UnsafeNoFsync = true
+	config := etcdtest.Config("m1", t.TempDir())
 	config.InitialClusterToken = token
-	anyPort := url.URL{Scheme: "http", Host: "127.0.0.1:0"}
-	advertised := url.URL{Scheme: "http", Host: "127.0.0.1:1"}
-	config.ListenClientUrls = []url.URL{anyPort}
-	config.ListenPeerUrls = []url.URL{anyPort}
-	config.AdvertiseClientUrls = []url.URL{advertised}
-	config.AdvertisePeerUrls = []url.URL{advertised}
-	config.InitialCluster = config.InitialClusterFromName(config.Name)
-	etcd, err := embed.StartEtcd(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(etcd.Close)
-	<-etcd.Server.ReadyNotify()
+	etcd := etcdtest.Start(t, config)
 	return &server{
-		url:     "http://" + etcd.Clients[0].Addr().String(),
+		url:     etcdtest.ClientURL(etcd),
 		cluster: identity.ClusterID(etcd.Server.Cluster().ID()),
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // promtool runs promtool. If it is not installed, the test is skipped, or fails in CI.
@@ -41,6 +43,7 @@ type alertTests struct {
 }
 
 func TestAlertTestsUseRealSeries(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	d.write("good.db", validBackup(d))
 	d.write("old.db", validBackup(d))
@@ -110,6 +113,7 @@ func statusSeries(files []string) map[string]string {
 
 // TestDocumentedCronLine runs the crontab entry in docs/nightly.md as cron does, with its absolute paths moved to a temporary directory.
 func TestDocumentedCronLine(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	page, err := os.ReadFile("../../docs/nightly.md")
 	d.check(err)

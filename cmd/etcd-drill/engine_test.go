@@ -18,6 +18,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/doctor"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // fakeEngine is a container engine that describes itself and has no containers.
@@ -95,6 +96,7 @@ func runDoctor(t *testing.T, cmd *exec.Cmd) (string, doctor.Finding) {
 }
 
 func TestProcessRuntimeDoesNotContactEngine(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	engine := (&fakeEngine{os: runtime.GOOS}).start(t)
 	selected, finding := runDoctor(t, engine.command(t, "doctor", "--runtime", "process"))
 	if selected != "process" || finding.State != doctor.Unknown {
@@ -130,6 +132,7 @@ func TestDoctorSelectsRuntimeForEnginePlatform(t *testing.T) {
 
 // The fake engine cannot run containers, so the check passes only with local processes.
 func TestAutoUsesLocalProcessesIfEngineCannotRunEmbeddedEtcd(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	engine := (&fakeEngine{os: "plan9"}).start(t)
 	requireExit(t, engine.command(t, "check", realSnapshot(t), "--members", "1", "--etcd", "3.7"), exitPassed)
 }

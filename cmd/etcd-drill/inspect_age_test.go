@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 type inspectJSON struct {
@@ -46,6 +48,7 @@ func TestInspectReportsTheAgeSource(t *testing.T) {
 
 // The files have no dates and were copied together, so only their revisions give the order.
 func TestInspectFindsNewestBackupBeyondFileLimit(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	t.Parallel()
 	cmd := program(t, "inspect", ".", "-w", "json")
 	backup{name: "newest.db", values: "abcd"}.write(t, cmd.Dir)

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // skipUnderRace skips a test that limits virtual memory, because the race detector reserves terabytes of it.
@@ -19,6 +21,7 @@ func skipUnderRace(t *testing.T) {
 }
 
 func TestResourceLimitGivesNoVerdict(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	skipUnderRace(t)
 	runbook := writeScript(t, "#!/bin/sh\nexec etcdutl snapshot restore \"$DRILL_BACKUP\" --data-dir restored\n")
 	for name, c := range map[string]struct {
@@ -54,6 +57,7 @@ func TestDatabaseTooLargeToMapIsNotCorrupt(t *testing.T) {
 }
 
 func TestCorruptBackupFailsUnderResourceLimit(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	skipUnderRace(t)
 	data, err := os.ReadFile(realSnapshot(t))
 	if err != nil {

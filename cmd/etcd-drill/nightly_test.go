@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // lastNight is the metrics file of a test that passed.
@@ -98,6 +99,7 @@ func (d jobDir) history(dir string) []report.RunSummary {
 }
 
 func TestEveryFailureReplacesTheMetrics(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	for line, code := range map[string]int{
 		"check missing.db --metrics m.prom":                               exitUsage,
 		"check missing/ --metrics=m.prom":                                 exitUsage,
@@ -156,6 +158,7 @@ func corruptBackup(d jobDir) string {
 }
 
 func TestSignalsReplaceTheMetrics(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	for signal, code := range map[syscall.Signal]int{syscall.SIGTERM: exitInterrupted, syscall.SIGQUIT: exitNoVerdict} {
 		d := newJobDir(t)
 		d.write("m.prom", lastNight)
@@ -195,6 +198,7 @@ func TestHelpAndDryRunsDoNotChangeMetrics(t *testing.T) {
 }
 
 func TestMetricsNeverOverwriteOtherFiles(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	files := map[string]string{
 		"bad.db":   corruptBackup(d),
@@ -260,6 +264,7 @@ func TestUnwritableMetricsAreReportedWithTheResult(t *testing.T) {
 }
 
 func TestEachJobHasItsOwnSeries(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	d := newJobDir(t)
 	d.write("bad.db", corruptBackup(d))
 	for _, c := range []struct{ line, file, name string }{

@@ -7,12 +7,15 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // latin1 is a file name that is not valid UTF-8.
 const latin1 = "m\xe4rz"
 
 func TestPathsNeedNotBeUTF8(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	dir := filepath.Join(t.TempDir(), latin1)
 	backups := filepath.Join(dir, "backups")
 	if err := os.MkdirAll(backups, 0o700); err != nil {

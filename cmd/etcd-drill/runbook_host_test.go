@@ -22,6 +22,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
@@ -38,6 +39,7 @@ type testHost struct {
 // newTestHost returns a host with a snapshot in backup.db and old data in data/member.
 func newTestHost(t *testing.T) *testHost {
 	t.Helper()
+	etcdtest.SkipIfShort(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("runbooks are scripts for Linux")
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // lifeline is a named pipe that test scripts open and pass on to their children. It reaches EOF when all of them have exited.
@@ -81,6 +82,7 @@ func TestVerifyScriptMayLeaveChildren(t *testing.T) {
 }
 
 func TestVerifyScriptDoesNotOutliveKilledRun(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	l := newLifeline(t)
 	tmp := t.TempDir()
 	check := userCommand(t, "check", realSnapshot(t), "--members", "1", "--verify", l.script(t, "echo started >&3; exec sleep 90"))
@@ -142,6 +144,7 @@ func TestVerifyScriptDoesNotInheritCertificates(t *testing.T) {
 }
 
 func TestRunDirectoryIsPrivateWithAnyUmask(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	cmd := userCommand(t, "check", realSnapshot(t), "--members", "1", "--keep", "all", "--out", "run")
 	cmd.Path = "/bin/sh"
 	cmd.Args = append([]string{"sh", "-c", `umask 0 && mkdir run && exec "$@"`, "sh"}, cmd.Args...)

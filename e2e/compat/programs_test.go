@@ -3,9 +3,12 @@ package compat_test
 import (
 	"os/exec"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 func TestProgramsForTheFirstReleaseCompile(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	if out, err := exec.CommandContext(t.Context(), "go", "vet", "./testdata/first").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}

@@ -8,12 +8,14 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // NeedEngine fails the test if err, the result of connecting to the engine, is not nil. It skips the test instead if no engine is expected:
 // with ETCD_DRILL_RUNTIME=process, or if the runtime is selected automatically and no engine is available.
 func NeedEngine(t *testing.T, err error) {
 	t.Helper()
+	etcdtest.SkipIfShort(t)
 	switch wanted := os.Getenv("ETCD_DRILL_RUNTIME"); {
 	case wanted == "process":
 		t.Skip("ETCD_DRILL_RUNTIME=process disables container tests")

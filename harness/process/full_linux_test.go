@@ -13,11 +13,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/process"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 )
 
 // The two members get less space than one WAL segment needs.
 func TestFullDiskIsReported(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	if os.Getuid() != 0 {
 		t.Skip("only root can mount a small file system")
 	}
@@ -60,6 +62,7 @@ func TestFullDiskIsReported(t *testing.T) {
 
 // Another listener takes the port of a member that is not running.
 func TestStartFailsIfPortIsInUse(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	rt := runtimeWith(t, process.Config{})
 	run, err := harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
 	check(t, err)

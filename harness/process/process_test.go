@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/process"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/harness/runtimetest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // open returns a runtime that uses the embedded etcd, unless ETCD_DRILL_ETCD selects a different build.
@@ -36,6 +37,7 @@ func runtimeWith(t *testing.T, cfg process.Config) *process.Runtime {
 }
 
 func TestProcesses(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	runtimetest.Suite{Open: open, Other: os.Getenv("ETCD_DRILL_OTHER_VERSION")}.Run(t)
 }
 

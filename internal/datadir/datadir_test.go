@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
@@ -37,6 +39,7 @@ func TestRepeatedRestoresAndUndosKeepAllData(t *testing.T) {
 }
 
 func TestInterruptedJobIsSafeAndCanBeFinished(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	for kind := range hostKinds() {
 		for _, c := range []struct {
 			name          string

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 )
@@ -50,6 +51,7 @@ type server struct {
 // startEtcd starts etcd with --initial-cluster-state=new, so it starts empty unless something prevents that.
 func startEtcd(t *testing.T, l Layout, token string) *server {
 	t.Helper()
+	etcdtest.SkipIfShort(t)
 	client, clientErr := loopback.FreeAddress(t.Context())
 	peer, peerErr := loopback.FreeAddress(t.Context())
 	check(t, errors.Join(clientErr, peerErr))
@@ -141,9 +143,6 @@ func stageRealData(t *testing.T, d *Dir) {
 func forEachMethod(t *testing.T, test func(t *testing.T, h host)) {
 	for _, kind := range []string{"default", "no atomic exchange", "WAL elsewhere"} {
 		t.Run(kind, func(t *testing.T) {
-			if testing.Short() {
-				t.Skip("starts etcd")
-			}
 			test(t, newHost(t, kind))
 		})
 	}

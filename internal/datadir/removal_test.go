@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 func removeMatches(t *testing.T, patterns ...string) {
@@ -34,6 +36,7 @@ func settle(t *testing.T, d *Dir, _ string) {
 
 // After every step of a job, some files are removed. The job must then be finished or canceled, and a new restore must succeed.
 func TestInterruptedJobCanBeEndedAfterARemoval(t *testing.T) {
+	etcdtest.SkipIfShort(t)
 	for _, kind := range []string{"default", "no atomic exchange", "WAL elsewhere"} {
 		for jobName, do := range map[string]job{"restore": restore, "undo": undo} {
 			for _, pattern := range []string{"etcd-drill/incoming-*", "etcd-drill/before-*", "etcd-drill", "member", startGuardName} {

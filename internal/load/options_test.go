@@ -3,14 +3,12 @@ package load
 import (
 	"context"
 	"fmt"
-	"net/url"
 	"os"
 	"slices"
 	"sync"
 	"testing"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	"go.etcd.io/etcd/server/v3/embed"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -18,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/load/loadtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // TestAllRequestOptionsAreCovered checks that a drill's clients use every method, request field and enum value of the KV, Watch and Lease
@@ -63,18 +62,7 @@ type requestLog struct {
 // serve starts an in-process etcd server that records its requests in r.
 func (r *requestLog) serve(t *testing.T) *loadtest.Member {
 	t.Helper()
-	config := embed.NewConfig()
-	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
-	advertised := []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
-	config.Dir = t.TempDir()
-	config.LogLevel = "fatal"
-	config.LogOutputs = []string{"stderr"}
-	config.UnsafeNoFsync = true
-	config.ListenClientUrls = anyPort
-	config.ListenPeerUrls = anyPort
-	config.AdvertiseClientUrls = advertised
-	config.AdvertisePeerUrls = advertised
-	config.InitialCluster = config.InitialClusterFromName(config.Name)
+	config := etcdtest.Config("m1", t.TempDir())
 	config.GRPCAdditionalServerOptions = []grpc.ServerOption{
 		grpc.ChainUnaryInterceptor(func(ctx context.Context, req any, call *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 			r.record(call.FullMethod, req)
@@ -84,11 +72,7 @@ func (r *requestLog) serve(t *testing.T) *loadtest.Member {
 			return handler(srv, &loggedStream{s, call.FullMethod, r})
 		}),
 	}
-	etcd, err := embed.StartEtcd(config)
-	check(t, err)
-	t.Cleanup(etcd.Close)
-	<-etcd.Server.ReadyNotify()
-	return loadtest.MemberAt("http://" + etcd.Clients[0].Addr().String())
+	return loadtest.MemberAt(etcdtest.ClientURL(etcdtest.Start(t, config)))
 }
 
 type loggedStream struct {

@@ -1,8 +1,6 @@
 package readiness
 
 import (
-	"net/url"
-	"path/filepath"
 	"slices"
 	"testing"
 
@@ -10,30 +8,15 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // startSingleMember starts a cluster with one member. All such clusters have the same cluster ID and member ID.
 func startSingleMember(t *testing.T, name string) (*embed.Etcd, harness.Started) {
 	t.Helper()
-	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
-	config := embed.NewConfig()
-	config.Name = name
-	config.Dir = filepath.Join(t.TempDir(), name)
-	config.LogLevel = "fatal"
-	config.UnsafeNoFsync = true
-	config.ListenClientUrls = anyPort
-	config.ListenPeerUrls = anyPort
-	config.AdvertiseClientUrls = anyPort
-	config.AdvertisePeerUrls = []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
-	config.InitialCluster = config.InitialClusterFromName(name)
-	etcd, err := embed.StartEtcd(config)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(etcd.Close)
-	<-etcd.Server.ReadyNotify()
-	endpoint := harness.Endpoint{Client: "http://" + etcd.Clients[0].Addr().String()}
+	etcd := etcdtest.Start(t, etcdtest.Config(name, t.TempDir()))
+	endpoint := harness.Endpoint{Client: etcdtest.ClientURL(etcd)}
 	return etcd, harness.Started{Seat: harness.Seat{Name: name}, Endpoint: endpoint}
 }
 

@@ -7,7 +7,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net/url"
 	"os"
 	"os/exec"
 	"strings"
@@ -18,6 +17,7 @@ import (
 	"go.etcd.io/etcd/server/v3/embed"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // dataDirVariable is the environment variable that makes the test binary run etcd on the given data directory instead of the tests.
@@ -37,26 +37,14 @@ func Main(m *testing.M) {
 
 // serve starts etcd, prints its client URL, and blocks until standard input is closed, which also happens if the test process dies.
 func serve(dir string) error {
-	anyPort := []url.URL{{Scheme: "http", Host: "127.0.0.1:0"}}
-	advertised := []url.URL{{Scheme: "http", Host: "127.0.0.1:1"}}
-	config := embed.NewConfig()
-	config.Dir = dir
-	config.LogLevel = "fatal"
-	config.LogOutputs = []string{"stderr"}
-	config.UnsafeNoFsync = true
+	config := etcdtest.Config("m1", dir)
 	config.InitialClusterToken = dir // gives each data directory its own cluster ID
-	config.ListenClientUrls = anyPort
-	config.ListenPeerUrls = anyPort
-	config.AdvertiseClientUrls = advertised
-	config.AdvertisePeerUrls = advertised
-	config.InitialCluster = config.InitialClusterFromName(config.Name)
 	etcd, err := embed.StartEtcd(config)
 	if err != nil {
 		return err
 	}
 	defer etcd.Close()
-	<-etcd.Server.ReadyNotify()
-	if _, err := fmt.Fprintln(os.Stdout, "http://"+etcd.Clients[0].Addr().String()); err != nil {
+	if _, err := fmt.Fprintln(os.Stdout, etcdtest.ClientURL(etcd)); err != nil {
 		return err
 	}
 	_, err = io.Copy(io.Discard, os.Stdin)
@@ -75,6 +63,7 @@ type Member struct {
 // StartMember starts a member with an empty data directory. The member is killed when the test finishes.
 func StartMember(t testing.TB) *Member {
 	t.Helper()
+	etcdtest.SkipIfShort(t)
 	m := &Member{dir: t.TempDir()}
 	m.Start(t)
 	return m

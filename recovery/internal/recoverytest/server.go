@@ -18,6 +18,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
@@ -41,11 +42,8 @@ type Server struct {
 // modify its configuration.
 func Start(t *testing.T, dir string, seat harness.Seat, initialCluster string, options ...func(*embed.Config)) *Server {
 	t.Helper()
-	config := embed.NewConfig()
-	config.Dir = dir
-	config.Name = seat.Name
-	config.LogLevel = "fatal"
-	config.UnsafeNoFsync = true
+	etcdtest.SkipIfShort(t)
+	config := etcdtest.Config(seat.Name, dir)
 	peer := testURL(t, seat.PeerURL)
 	config.ListenPeerUrls = []url.URL{peer}
 	config.AdvertisePeerUrls = []url.URL{peer}
