@@ -48,7 +48,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		Entry("members without --initial-cluster", Label("full"), "no-initial-cluster", "formed a separate cluster"),
 		Entry("one token for every restore", Label("full"), "same-token", "same cluster ID as before", "--disaster", "second-restore"),
 		Entry("no restore where a directory exists", Label("full"), "keep-directory", "nothing restored", "--disaster", "second-restore"),
-		Entry("an ignored checksum", Label("full"), "no-checksum", "corrupt backup accepted", "--disaster", "damaged-backup"),
+		Entry("an ignored checksum", "no-checksum", "corrupt backup accepted", "--disaster", "damaged-backup"),
 		Entry("the oldest backup", Label("full"), "oldest", "writes made before the backup are missing", "--disaster", "cut-backup"),
 		Entry("no restore at all", "nothing", "nothing restored"),
 		Entry("old members that keep running", Label("full"), "old-runs", "different cluster ID", "--disaster", "old-returns"),
@@ -81,7 +81,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		)
 	})
 
-	It("fail if the backup is from a different cluster", Label("full"), func(ctx SpecContext) {
+	It("fail if the backup is from a different cluster", func(ctx SpecContext) {
 		u := processUser()
 		// the store is in the script's working directory
 		save := u.put("save.sh", []byte("#!/bin/sh\ncp "+absolute(kubernetesBackup)+" store/other.db\n"))
@@ -109,7 +109,7 @@ var _ = Describe("user-supplied backup and restore scripts", Label("cli", "etcd"
 		Entry("because it hangs", Label("full"), "setsid sleep 1000 & sleep 1000", "did not finish", "--timeout", "60s"),
 	)
 
-	It("do not leak passwords or keys into the run's logs", Label("full"), func(ctx SpecContext) {
+	It("do not leak passwords or keys into the run's logs", func(ctx SpecContext) {
 		u := processUser()
 		save := u.put("save.sh", []byte("#!/bin/sh\necho password: $DRILL_PASSWORD.; cat $DRILL_KEY; exit 1\n"))
 		Expect(os.Chmod(save, 0o700)).To(Succeed())

@@ -14,7 +14,7 @@ import (
 // checkLine matches a row of the table in docs/backup-formats.md and captures its command.
 var checkLine = regexp.MustCompile("(?m)^\\|.*\\| `(.*etcd-drill check .*)` \\|$")
 
-var _ = Describe("docs/backup-formats.md", Label("cli", "etcd", "full"), func() {
+var _ = Describe("docs/backup-formats.md", Label("cli", "etcd"), func() {
 	It("has a working check command for each backup tool", func(ctx SpecContext) {
 		u := processUser()
 		good := must(os.ReadFile(kubernetesBackup))

@@ -25,7 +25,7 @@ func (n *ownNode) backUp(ctx context.Context, code int, dir string, args ...stri
 }
 
 var _ = Describe("backup", Label("cli", "etcd"), func() {
-	It("deletes old backups only after a verified and uploaded one, and keeps what it could not verify", func(ctx SpecContext) {
+	It("deletes old backups only after a verified and uploaded one, and keeps what it could not verify", Label("smoke", "command:backup"), func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		dir := filepath.Join(a.home, "my backups")
@@ -45,7 +45,7 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(string(a.restored(ctx, dir, "--dry-run", "--force").Out.Contents())).To(ContainSubstring(filepath.Base(last)))
 	})
 
-	It("never saves a member that has restarted as an empty cluster", Label("full"), func(ctx SpecContext) {
+	It("never saves a member that has restarted as an empty cluster", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a", "b", "c")
 		a, b := cluster[0], cluster[1]
 		dir := tempPath("backups")
@@ -59,7 +59,7 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("2 keys on 1 of 1"), ContainSubstring("Saved ")))
 	})
 
-	It("stores a good snapshot although etcd has a bug in its watches", Label("full"), func(ctx SpecContext) {
+	It("stores a good snapshot although etcd has a bug in its watches", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		u := processUser()
 		u.env = append(u.env, "DEFECT=watch-wrong-previous")
@@ -68,7 +68,7 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(string(p.Out.Contents())).To(And(ContainSubstring("Saved "), MatchRegexp("Waived:.*client")))
 	})
 
-	It("keeps the snapshot of a job that was killed", Label("full"), func(ctx SpecContext) {
+	It("keeps the snapshot of a job that was killed", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		dir := tempPath("backups")

@@ -28,7 +28,7 @@ copy) cp -p "$(echo "$4" | tr : /)" "$(echo "$5" | tr : /)";;
 esac
 `
 
-var _ = Describe("docs/backup.md", Label("cli", "etcd", "full"), func() {
+var _ = Describe("docs/backup.md", Label("cli", "etcd"), func() {
 	It("leads to verified backups, an uploaded copy and metrics", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := newUnit(cluster[0])

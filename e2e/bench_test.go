@@ -9,7 +9,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-var _ = Describe("a benchmark", Label("bench", "etcd", "full"), func() {
+var _ = Describe("a benchmark", Label("bench", "etcd", "smoke", "command:bench"), func() {
 	It("prints every restore with its phases, draws a chart, and leaves nothing else behind", func(ctx SpecContext) {
 		u := newUser()
 		chart := filepath.Join(u.home, "time.svg")

@@ -39,7 +39,7 @@ var _ = Describe("check --local", Label("cli", "etcd"), func() {
 		Expect(p.report().Backup.Taken.Member).To(Equal("m1"))
 	})
 
-	It("compares a backup with the member that etcd's variables describe", Label("full"), func(ctx SpecContext) {
+	It("compares a backup with the member that etcd's variables describe", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		cluster.put(ctx, map[string]string{"/a": "1"})
 		backup := cluster.snapshot(ctx)

@@ -95,7 +95,7 @@ var _ = Describe("check", Label("cli", "etcd"), func() {
 		Expect(string(must(os.ReadFile(summary)))).To(And(ContainSubstring("etcd-drill"), Not(ContainSubstring(secret))))
 	})
 
-	It("restores a data directory", Label("full"), func(ctx SpecContext) {
+	It("restores a data directory", func(ctx SpecContext) {
 		u = processUser() // its data directories are on the local file system
 		first := u.run("check", u.put("backup.db", good), "--keep", "all")
 		first.expectExit(ctx, 0)

@@ -24,13 +24,19 @@ import (
 //	drill CODE ARGS...   runs etcd-drill, which must exit with this code
 //	json                 standard output holds one JSON document and nothing else
 //	[engine]             is true if the suite has a container engine
+//	$BACKUP              is the path of a snapshot
 var _ = Describe("the command line", Label("cli"), func() {
 	scripts := must(filepath.Glob("testdata/*.txtar"))
 
 	It("has scripts", func() { Expect(len(scripts)).To(BeNumerically(">=", 6)) })
 
+	labels := map[string]Labels{
+		"clean.txtar": {"smoke", "command:clean"},
+		"help.txtar":  {"smoke", "command:help", "command:version"},
+		"tools.txtar": {"smoke", "command:etcdctl", "command:etcdutl"},
+	}
 	for _, script := range scripts {
-		It("passes "+filepath.Base(script), func(SpecContext) { runScript(script) })
+		It("passes "+filepath.Base(script), labels[filepath.Base(script)], func(SpecContext) { runScript(script) })
 	}
 })
 
@@ -42,6 +48,7 @@ func runScript(script string) {
 		env.Setenv("ETCD_DRILL_CACHE_DIR", filepath.Join(env.WorkDir, "cache"))
 		env.Setenv("DOCKER_HOST", os.Getenv("DOCKER_HOST"))
 		env.Setenv("ETCD_DRILL_RUNTIME", suite.runtime.Name())
+		env.Setenv("BACKUP", absolute(kubernetesBackup))
 		return nil
 	}}
 	params.Condition = func(name string) (bool, error) {

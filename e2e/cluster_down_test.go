@@ -139,7 +139,7 @@ func keysAndValues(ctx context.Context, client *clientv3.Client) map[string]stri
 }
 
 var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
-	It("restarts the members, and then replaces one", Label("full"), func(ctx SpecContext) {
+	It("restarts the members, and then replaces one", func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		failed := hosts[2]
 		failed.repeat(ctx, clusterDownSteps("My cluster is down", 2)[1]+" --unit none --manifest-dir none")
@@ -228,7 +228,7 @@ var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
 		Expect(must(client.Get(ctx, "any")).Header.Revision).To(Equal(revision))
 	})
 
-	It("restores the cluster", Label("full"), func(ctx SpecContext) {
+	It("restores the cluster", func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		first := hosts[0]
 		first.repeat(ctx, "etcdctl put /a 1")

@@ -254,8 +254,8 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 			Expect(o.seen).To(ContainElement(want))
 			o.expectLoss(ctx, allowed)
 		},
-		Entry("kill of a minority", full, killed, 1, diagnose.Degraded, nothingWithoutRestore),
-		Entry("kill of a majority", killed, 2, diagnose.MembersDown, nothingWithoutRestore),
+		Entry("kill of a minority", Label("condition:degraded"), killed, 1, diagnose.Degraded, nothingWithoutRestore),
+		Entry("kill of a majority", Label("condition:members-down"), killed, 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("kill of all members", full, killed, 3, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("kill of a majority, one by one", full, leftBehind(syscall.SIGKILL), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("a crash loop of a minority", full, hostFault(crashLooping), 1, diagnose.Degraded, nothingWithoutRestore),
@@ -267,16 +267,16 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("lag of a minority", full, leftBehind(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("node loss of a minority", full, hostFault(withoutNode), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("node loss of a majority", full, hostFault(withoutNode), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
-		Entry("wipe of a minority", afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("wipe of a minority", Label("smoke", "command:diagnose", "condition:member-lost"), afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("wipe of a majority", full, afterCrash(wipeData), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("wipe of all members", full, afterCrash(wipeData), 3, diagnose.NoDatabase, allSinceBackup),
 		Entry("damage to a minority", full, afterCrash(damageDatabase), 1, diagnose.MemberLost, nothingWithoutRestore),
-		Entry("damage to a majority", full, afterCrash(damageDatabase), 2, diagnose.QuorumLost, nothing),
-		Entry("damage to all members", full, afterCrash(damageDatabase), 3, diagnose.NoDatabase, nothing),
+		Entry("damage to a majority", Label("condition:quorum-lost"), afterCrash(damageDatabase), 2, diagnose.QuorumLost, nothing),
+		Entry("damage to all members", Label("condition:no-database"), afterCrash(damageDatabase), 3, diagnose.NoDatabase, nothing),
 		Entry("a corrupt WAL on a minority", full, hostFault(withDamagedWAL), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("corrupt WALs on a majority", full, hostFault(withDamagedWAL), 2, diagnose.QuorumLost, nothing),
 		Entry("corrupt WALs on all members", full, hostFault(withDamagedWAL), 3, diagnose.QuorumLost, nothing),
-		Entry("a minority as a separate cluster", full, afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("a minority as a separate cluster", afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("a majority as separate clusters", full, afterCrash(restartAlone), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("power loss of a minority", full, onFaultyDisk(faultydisk.LostPower, ""), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("power loss of a majority", full, onFaultyDisk(faultydisk.LostPower, ""), 2, diagnose.MembersDown, nothingWithoutRestore),
@@ -284,25 +284,25 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 			nothingWithoutRestore),
 		Entry("failing writes on a majority", full, onFaultyDisk(faultydisk.Fails, diagnose.MembersDown), 2, diagnose.MembersDown,
 			nothingWithoutRestore),
-		Entry("failing reads on a minority", full, onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 1, diagnose.DiskError,
+		Entry("failing reads on a minority", Label("condition:disk-error"), onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 1, diagnose.DiskError,
 			nothingWithoutRestore),
 		Entry("failing reads on a majority", full, onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 2, diagnose.DiskError,
 			nothingWithoutRestore),
 		Entry("a hanging disk on a minority", full, onFaultyDisk(faultydisk.Hangs, diagnose.Degraded), 1, diagnose.Degraded,
 			nothingWithoutRestore),
-		Entry("hanging disks on a majority", full, onFaultyDisk(faultydisk.Hangs, diagnose.Stalled), 2, diagnose.Stalled, nothingWithoutRestore),
-		Entry("a full disk on a minority", full, hostFault(withFullDisk), 1, diagnose.DiskFull, nothingWithoutRestore),
+		Entry("hanging disks on a majority", Label("condition:stalled"), onFaultyDisk(faultydisk.Hangs, diagnose.Stalled), 2, diagnose.Stalled, nothingWithoutRestore),
+		Entry("a full disk on a minority", Label("condition:disk-full"), hostFault(withFullDisk), 1, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("full disks on a majority", full, hostFault(withFullDisk), 2, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("isolation of a minority", full, onNetwork(touchesVictim), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("isolation of a majority", full, onNetwork(touchesVictim), 2, diagnose.MembersDown, nothingWithoutRestore),
-		Entry("a partition of a minority", full, onNetwork(crossesPartition), 1, diagnose.Partition, nothingWithoutRestore),
+		Entry("a partition of a minority", Label("condition:partition"), onNetwork(crossesPartition), 1, diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of a majority", full, onNetwork(crossesPartition), 2, diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of all members", full, hostFault(partitioned), 3, diagnose.Partition, nothingWithoutRestore),
-		Entry("foreign certificates on a minority", full, hostFault(withForeignCertificates), 1, diagnose.Certificates, nothingWithoutRestore),
+		Entry("foreign certificates on a minority", Label("condition:certificates"), hostFault(withForeignCertificates), 1, diagnose.Certificates, nothingWithoutRestore),
 		Entry("foreign certificates on a majority", full, hostFault(withForeignCertificates), 2, diagnose.Certificates, nothingWithoutRestore),
 	)
 
-	DescribeTable("clears an alarm", full, func(ctx SpecContext, alarm pb.AlarmType, want diagnose.Condition) {
+	DescribeTable("clears an alarm", func(ctx SpecContext, alarm pb.AlarmType, want diagnose.Condition) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		client := o.hosts[0].client(ctx)
 		o.underLoad(ctx, func() {
@@ -314,11 +314,11 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(o.seen).To(ContainElement(want))
 		o.expectLoss(ctx, nothingWithoutRestore)
 	},
-		Entry("NOSPACE", pb.AlarmType_NOSPACE, diagnose.NoSpaceAlarm),
-		Entry("CORRUPT", pb.AlarmType_CORRUPT, diagnose.CorruptAlarm),
+		Entry("NOSPACE", Label("condition:nospace-alarm"), pb.AlarmType_NOSPACE, diagnose.NoSpaceAlarm),
+		Entry("CORRUPT", Label("condition:corrupt-alarm"), pb.AlarmType_CORRUPT, diagnose.CorruptAlarm),
 	)
 
-	It("replaces a running member whose data differs", full, func(ctx SpecContext) {
+	It("replaces a running member whose data differs", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		o.underLoad(ctx, func() {})
 		a := o.hosts[0]
@@ -331,7 +331,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		o.expectLoss(ctx, nothingWithoutRestore)
 	})
 
-	It("leaves the choice to the operator if a majority has corrupt values", full, func(ctx SpecContext) {
+	It("leaves the choice to the operator if a majority has corrupt values", Label("condition:inconsistent"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		o.underLoad(ctx, func() {})
 		must(o.hosts[0].client(ctx).Put(ctx, "secret", "the right value"))
@@ -352,7 +352,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		o.expectLoss(ctx, nothing)
 	})
 
-	DescribeTable("handles a member that has never started", full, func(ctx SpecContext, names []string, canStart bool, allowed loss) {
+	DescribeTable("handles a member that has never started", func(ctx SpecContext, names []string, canStart bool, allowed loss) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", names...))
 		added := newOwnCluster(ctx, "http", "z")[0]
 		o.underLoad(ctx, func() {
@@ -374,12 +374,12 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		o.recover(ctx, "a")
 		o.expectLoss(ctx, allowed)
 	},
-		Entry("by starting it", []string{"a"}, true, nothingWithoutRestore),
-		Entry("by removing it", []string{"a", "b"}, false, nothingWithoutRestore),
-		Entry("by recovering from the survivor", []string{"a"}, false, nothing),
+		Entry("by starting it", Label("condition:member-not-started"), []string{"a"}, true, nothingWithoutRestore),
+		Entry("by removing it", full, []string{"a", "b"}, false, nothingWithoutRestore),
+		Entry("by recovering from the survivor", full, []string{"a"}, false, nothing),
 	)
 
-	It("changes nothing in a healthy cluster, and agrees with check about a split and a lost quorum", func(ctx SpecContext) {
+	It("changes nothing in a healthy cluster, and agrees with check about a split and a lost quorum", Label("condition:healthy"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		a, b, c := o.hosts[0], o.hosts[1], o.hosts[2]
 		revision := o.cluster.expectKeys(ctx, "first", "ready")

@@ -41,7 +41,7 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 		Expect(summaryOf(p).Exploration.Findings).To(ConsistOf(HaveField("Rehearsals", ContainElements(1, 2))))
 	})
 
-	It("stops at the first failure, and prints a command that replays it", Label("full"), func(ctx SpecContext) {
+	It("stops at the first failure, and prints a command that replays it", func(ctx SpecContext) {
 		p := processUser().run("rehearse", shortRehearsal("--duration", "1h", "--members", "1", "--keys", "300", "--max-lost", "0")...)
 		p.expectExit(ctx, 1)
 		summary := summaryOf(p)
@@ -56,13 +56,13 @@ var _ = Describe("rehearse --duration", Label("cli", "etcd"), func() {
 	})
 })
 
-var _ = DescribeTable("rehearse --history passes", Label("cli", "etcd", "full"),
+var _ = DescribeTable("rehearse --history passes", Label("cli", "etcd"),
 	func(ctx SpecContext, flags string) {
 		p := processUser().run("rehearse", strings.Fields("--keys 300 --workers 8 "+flags)...)
 		p.expectExit(ctx, 0)
 		p.expectNothingLeft(ctx)
 	},
-	Entry("with every episode and a forced new cluster",
+	Entry("with every episode and a forced new cluster", Label("full"),
 		"--history alarms,users,downgrade,promote,replace,learner,restart --auth --recovery force-new-cluster --survivors kill --load idle"),
 	Entry("with one member", "--members 1 --history alarms,users,promote,restart --lose all --recovery restart"),
 )

@@ -9,7 +9,7 @@ import (
 )
 
 var _ = Describe("a player's shell", Label("cli", "etcd"), func() {
-	It("exits when the game day ends, and leaves no stopped job in the terminal", Label("full"), func(ctx SpecContext) {
+	It("exits when the game day ends, and leaves no stopped job in the terminal", func(ctx SpecContext) {
 		u := processUser()
 		game := u.run("gameday", "--within", "1s")
 		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))

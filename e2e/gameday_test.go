@@ -58,12 +58,12 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		late.expectExit(ctx, 2)
 		Expect(string(late.Err.Contents())).To(ContainSubstring("no game"))
 	},
-		Entry("a script", "kill", func(context.Context, user) string {
+		Entry("a script", Label("smoke", "command:gameday"), "kill", func(context.Context, user) string {
 			return absolute(filepath.Join(runbooks, "restore.sh")) + "\n"
 		}, ContainSubstring("restore.sh"), int64(math.MaxInt64)),
 		Entry("the hints, which restart members that have their data", Label("full"), "kill", followHints,
 			And(ContainSubstring("--data-dir"), Not(ContainSubstring("restore"))), int64(0)),
-		Entry("the hints, which lose only writes that the survivor had not received", Label("full"), "wipe", followHints,
+		Entry("the hints, which lose only writes that the survivor had not received", "wipe", followHints,
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
 })

@@ -11,7 +11,7 @@ import (
 	"github.com/onsi/gomega/gexec"
 )
 
-var _ = Describe("the test in docs/go.md", Label("etcd", "full"), func() {
+var _ = Describe("the test in docs/go.md", Label("etcd"), func() {
 	It("passes unchanged in a separate module", func(ctx SpecContext) {
 		root := must(filepath.Abs(".."))
 		dir := tempPath("go-page")

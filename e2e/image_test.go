@@ -20,7 +20,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 )
 
-var _ = Describe("the container image", Label("cli", "etcd", "full"), func() {
+var _ = Describe("the container image", Label("cli", "etcd"), func() {
 	It("contains only the binary, and checks a backup as the file's owner", func(ctx SpecContext) {
 		requireEngine()
 		socket, group := engineSocket() // skips if the engine is remote and cannot mount local directories

@@ -41,7 +41,7 @@ func (p *invocation) leftovers() []verify.Leftover {
 	return results[0].Leftovers
 }
 
-var _ = Describe("an interrupted user runbook", Label("cli", "etcd", "full"), func() {
+var _ = Describe("an interrupted user runbook", Label("cli", "etcd"), func() {
 	DescribeTable("is killed at every file change",
 		func(ctx SpecContext, name string, code int, wantOutput ...string) {
 			p := interruptRunbook(exampleRunbook(name))
@@ -51,12 +51,12 @@ var _ = Describe("an interrupted user runbook", Label("cli", "etcd", "full"), fu
 			}
 			p.expectNothingLeft(ctx)
 		},
-		Entry("and leaves no unsafe state if it restores next to the data directory", "restore.sh", 0, "PASSED", "SAFE"),
+		Entry("and leaves no unsafe state if it restores next to the data directory", Label("full"), "restore.sh", 0, "PASSED", "SAFE"),
 		Entry("and leaves unsafe states if it restores in place", "kubeadm.sh", 1, "FAILED", "etcd starts empty: killed after",
 			"etcd never accepts writes: killed after"),
 	)
 
-	It("leaves an unsafe state if it moves the old data away first", func(ctx SpecContext) {
+	It("leaves an unsafe state if it moves the old data away first", Label("full"), func(ctx SpecContext) {
 		// The number of etcdutl's writes depends on timing. The wrapper exaggerates this: every run writes more than the previous one.
 		wrapper := filepath.Join(GinkgoT().TempDir(), "restore.sh")
 		Expect(os.WriteFile(wrapper, []byte(`#!/bin/sh
@@ -73,7 +73,7 @@ exec "$1"
 		p.expectNothingLeft(ctx)
 	})
 
-	It("leaves an unsafe state if the power is lost between two renames", func(ctx SpecContext) {
+	It("leaves an unsafe state if the power is lost between two renames", Label("full"), func(ctx SpecContext) {
 		p := interruptRunbook(exampleRunbook("mistake-move-then-restore.sh"), "--old-data", "--fault", "lose-power")
 		p.expectExit(ctx, 1)
 		Expect(p.leftovers()).To(ContainElement(And(HaveField("After", HavePrefix("rename ")), HaveField("Start.Kind", verify.Empty))))

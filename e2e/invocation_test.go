@@ -13,6 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"strconv"
 	"strings"
 	"syscall"
 	"time"
@@ -102,11 +103,15 @@ func (u user) call(args ...string) *invocation {
 	return p
 }
 
-// run calls a command with a new --out directory.
+// run calls a command with a new --out directory. A command that chooses its victims at random gets the suite's seed.
 func (u user) run(command string, args ...string) *invocation {
 	GinkgoHelper()
 	out := filepath.Join(u.home, "out-"+harness.NewRunID())
-	p := u.call(append([]string{command, "--out", out}, args...)...)
+	flags := []string{command, "--out", out}
+	if command == "rehearse" || command == "gameday" { // a --seed in args overrides this one
+		flags = append(flags, "--seed", strconv.FormatInt(GinkgoRandomSeed(), 10))
+	}
+	p := u.call(append(flags, args...)...)
 	p.out = out
 	return p
 }

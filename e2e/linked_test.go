@@ -115,7 +115,7 @@ var _ = Describe("the embedded etcd", Label("etcd", "full"), func() {
 	})
 })
 
-var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "full"), func() {
+var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd"), func() {
 	It("is distinguished from a restored one, although etcd serves it until the next restart", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
 		old := newStandalone(ctx, "old")
@@ -151,7 +151,7 @@ var _ = Describe("a snapshot that was copied to member/snap/db", Label("etcd", "
 	})
 })
 
-var _ = Describe("a member that was killed before etcd first wrote to its database", Label("etcd", "full"), func() {
+var _ = Describe("a member that was killed before etcd first wrote to its database", Label("etcd"), func() {
 	It("is not reported as empty, because its WAL contains the writes", func(ctx SpecContext) {
 		binDir := installEmbeddedEtcd()
 		member := newStandalone(ctx, "m1")

@@ -198,7 +198,7 @@ func (l liveCluster) requestsSince(ctx context.Context, before map[string]int) m
 }
 
 var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
-	It("only reads from a cluster with TLS and authentication, and works after quorum is lost", Label("full"), func(ctx SpecContext) {
+	It("only reads from a cluster with TLS and authentication, and works after quorum is lost", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 3, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1", "/b": "2", "/c": "3"})
 		revision := must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision
@@ -335,7 +335,7 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		Entry("by their values, after a compaction", true),
 	)
 
-	It("takes a password and does not print it", Label("full"), func(ctx SpecContext) {
+	It("takes a password and does not print it", func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		cluster.put(ctx, map[string]string{"/a": "1"})
 		u := newUser()

@@ -110,7 +110,7 @@ var _ = Describe("observe -- COMMAND", Label("cli", "etcd", "process"), func() {
 		Eventually(ctx, p.processes).Should(BeEmpty())
 	})
 
-	It("fails if an acknowledged write disappears although quorum is never lost", Label("full"), func(ctx SpecContext) {
+	It("fails if an acknowledged write disappears although quorum is never lost", func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		p := f.observeCommand(f.urls(), `stop c; start c; put c /mine
 			`+deleteWorkerKeys)

@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
 )
 
-var _ = Describe("observe of a cluster in externally managed containers", Label("cli", "etcd", "full"), func() {
+var _ = Describe("observe of a cluster in externally managed containers", Label("cli", "etcd"), func() {
 	It("verifies a restore by an independent script", func(ctx SpecContext) {
 		requireEngine()
 		image := newImage()

@@ -8,7 +8,7 @@ import (
 )
 
 // These specs guard against false alarms: every kind of correct recovery must pass through every kind of address.
-var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "process", "full"), func() {
+var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "process"), func() {
 	const bump = `flags="--bump-revision 1000000000 --mark-compacted"; `
 	recoveries := []struct {
 		name     string
@@ -45,9 +45,13 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 			urls:    func(ctx context.Context, f *externalCluster) string { return f.forwards(ctx) },
 		},
 	}
-	for _, topology := range topologies {
-		for _, recovery := range recoveries {
-			It(topology.name+": "+recovery.name, func(ctx SpecContext) {
+	for t, topology := range topologies {
+		for r, recovery := range recoveries {
+			labels := Label("full")
+			if r%len(topologies) == t { // CI covers each recovery and each topology, but not every pair
+				labels = Label()
+			}
+			It(topology.name+": "+recovery.name, labels, func(ctx SpecContext) {
 				f := newExternalCluster(ctx, topology.changes...)
 				p := f.observeCommand(topology.urls(ctx, f), recovery.script)
 				p.expectExit(ctx, 0)

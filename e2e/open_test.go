@@ -76,7 +76,7 @@ func (p *invocation) closeBackup(ctx context.Context) {
 }
 
 var _ = Describe("open", Label("cli", "etcd"), func() {
-	It("serves a backup with authentication, an alarm and a lease, read-only and only to the user", func(ctx SpecContext) {
+	It("serves a backup with authentication, an alarm and a lease, read-only and only to the user", Label("smoke", "command:open"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		client := cluster.client(ctx)
 		cluster.put(ctx, map[string]string{"/a": "old"})
@@ -112,7 +112,7 @@ var _ = Describe("open", Label("cli", "etcd"), func() {
 		Expect(digest(backup)).To(Equal(before))
 	})
 
-	It("keeps leases and their keys after their TTL", Label("full"), func(ctx SpecContext) {
+	It("keeps leases and their keys after their TTL", func(ctx SpecContext) {
 		const ttl = 10 // long enough to save the snapshot on a busy machine
 		cluster := startCluster(ctx, drill.Spec{Members: 1})
 		client := cluster.client(ctx)

@@ -13,7 +13,7 @@ import (
 var readmeCommand = regexp.MustCompile(`(?m)^etcd-drill ([a-z]+ \S+) *(?:#.*)?$`)
 
 var _ = Describe("README.md", Label("cli", "etcd"), func() {
-	It("has commands that work as written", func(ctx SpecContext) {
+	It("has commands that work as written", Label("smoke", "command:check"), func(ctx SpecContext) {
 		u := processUser()
 		u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 

@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"os"
 	"os/exec"
 	"path/filepath"
 
@@ -44,5 +45,22 @@ var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), 
 		restore("--undo")
 		a.start()
 		cluster.expectKeys(ctx, "after", "before")
+	})
+})
+
+// The archive contains two backups that the release saved, and the data directory of their member, whose keys have not changed since.
+var _ = Describe("a backup that release 2a7829e9 saved", Label("cli", "etcd"), func() {
+	It("is replayed with the same result", Label("smoke", "command:replay"), func(ctx SpecContext) {
+		const released = "compat/testdata/2a7829e9/"
+		u := processUser()
+		Expect(exec.CommandContext(ctx, "tar", "-C", u.home, "-xzf", released+"backup-directory.tar.gz").CombinedOutput()).To(BeEmpty())
+		want := document(must(os.ReadFile(released + "replay.json")))
+		p := u.call("replay", want["base"].(string), "d", "--save", "r.db", "-w", "json")
+		p.expectExit(ctx, 0)
+		got := document(p.Out.Contents())
+		for _, field := range []string{"file", "base", "baseRevision", "revision", "entries", "complete", "inDoubt"} {
+			Expect(got).To(HaveKeyWithValue(field, want[field]))
+		}
+		u.call("inspect", "r.db").expectExit(ctx, 0)
 	})
 })

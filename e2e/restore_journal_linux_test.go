@@ -13,7 +13,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/restore"
 )
 
-var _ = Describe("restore does not trust its journal about", Label("cli", "etcd", "full"), func() {
+var _ = Describe("restore does not trust its journal about", Label("cli", "etcd"), func() {
 	It("a plan whose data has been replaced", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]

@@ -19,7 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-var _ = Describe("restore of static pods", Label("cli", "etcd", "full"), func() {
+var _ = Describe("restore of static pods", Label("cli", "etcd"), func() {
 	It("stops and starts etcd, verifies the cluster once it has quorum, and undoes the restore", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a, b, c := cluster[0], cluster[1], cluster[2]

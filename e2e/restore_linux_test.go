@@ -22,7 +22,7 @@ import (
 )
 
 var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
-	It("leaves the node unchanged if the disk is full", Label("full"), func(ctx SpecContext) {
+	It("leaves the node unchanged if the disk is full", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -42,7 +42,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		a.expectRefusal(ctx, 2, recovery.ErrNoSpace, backup, "--etcd", filepath.Dir(script))
 	})
 
-	It("works as an init container that has only the binary, its variables and its volumes", Label("full"), func(ctx SpecContext) {
+	It("works as an init container that has only the binary, its variables and its volumes", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		a.wipe()
@@ -77,7 +77,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "before", "later")
 	})
 
-	It("keeps the data of a wiped member that has joined the restored cluster by itself", Label("full"), func(ctx SpecContext) {
+	It("keeps the data of a wiped member that has joined the restored cluster by itself", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b")
 		a, b := cluster[0], cluster[1]
 		a.wipe()
@@ -102,7 +102,7 @@ var _ = Describe("restore on Linux", Label("cli", "etcd"), func() {
 		b.expectNoChange(func() { b.restored(ctx, backup, "--plan", plan) })
 	})
 
-	It("asks on a terminal, and changes nothing unless the answer is yes", Label("full"), func(ctx SpecContext) {
+	It("asks on a terminal, and changes nothing unless the answer is yes", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)

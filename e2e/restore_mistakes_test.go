@@ -12,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/restore"
 )
 
-var _ = Describe("restore catches a mistake:", Label("cli", "etcd", "full"), func() {
+var _ = Describe("restore catches a mistake:", Label("cli", "etcd"), func() {
 	It("a forgotten or changed --wal-dir", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]

@@ -60,7 +60,7 @@ var _ = Describe("restore leaves the node unchanged", Label("cli", "etcd"), func
 		Expect(dir.Close()).To(Succeed())
 	})
 
-	It("if etcdutl fails, or the backup changes while it is restored", Label("full"), func(ctx SpecContext) {
+	It("if etcdutl fails, or the backup changes while it is restored", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		cluster.stop(ctx)
@@ -76,7 +76,7 @@ var _ = Describe("restore leaves the node unchanged", Label("cli", "etcd"), func
 		a.expectRefusal(ctx, 2, recovery.ErrInUse, withScript(etcdutl+` "$@"; echo >> "$3"`)...)
 	})
 
-	It("for the backup of a distribution that has its own procedure", Label("full"), func(ctx SpecContext) {
+	It("for the backup of a distribution that has its own procedure", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		cluster[0].expectRefusal(ctx, 2, restore.ErrOwnProcedure, absolute("../recovery/testdata/k3s-snapshot"),
 			"--member", cluster.memberList())

@@ -18,7 +18,7 @@ import (
 )
 
 var _ = Describe("restore", Label("cli", "etcd"), func() {
-	It("brings a cluster back with one command per node", func(ctx SpecContext) {
+	It("brings a cluster back with one command per node", Label("smoke", "command:restore"), func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a, b, c := cluster[0], cluster[1], cluster[2]
 		lastRevision := cluster.expectKeys(ctx, "after", "before")
@@ -53,7 +53,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		c.expectRefusal(ctx, 2, restore.ErrMemberLost, line...)
 	})
 
-	It("runs on all nodes in parallel with the command printed by a dry run, and with new addresses", Label("full"), func(ctx SpecContext) {
+	It("runs on all nodes in parallel with the command printed by a dry run, and with new addresses", func(ctx SpecContext) {
 		old, backup := startOwnCluster(ctx, "old")
 		cluster := newOwnCluster(ctx, "http", "x", "y", "z")
 		args := []string{backup, "--member", cluster.memberList(), "--force"}
@@ -74,7 +74,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("rolls back a healthy cluster only with --force, and --undo returns it to its previous state", Label("full"), func(ctx SpecContext) {
+	It("rolls back a healthy cluster only with --force, and --undo returns it to its previous state", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b", "c")
 		a, b, c := cluster[0], cluster[1], cluster[2]
 		oldRevision := cluster.expectKeys(ctx, "after", "before")
@@ -114,7 +114,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "before", "hidden 1", "hidden 2")
 	})
 
-	It("never reuses a revision when the same backup is restored again", Label("full"), func(ctx SpecContext) {
+	It("never reuses a revision when the same backup is restored again", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		var highest int64
@@ -146,7 +146,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		restoreAgain()
 	})
 
-	It("prints the same command on the first node until its cluster has accepted writes", Label("full"), func(ctx SpecContext) {
+	It("prints the same command on the first node until its cluster has accepted writes", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a", "b")
 		a, b := cluster[0], cluster[1]
 		cluster.stop(ctx)
@@ -171,7 +171,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		b.expectNoChange(func() { b.restored(ctx, line...) })
 	})
 
-	It("only warns if a wiped first node has started a new cluster with the old IDs", Label("full"), func(ctx SpecContext) {
+	It("only warns if a wiped first node has started a new cluster with the old IDs", func(ctx SpecContext) {
 		cluster, backup := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		oldID := must(a.client(ctx).Get(ctx, "x")).Header.ClusterId
@@ -189,7 +189,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		}
 	})
 
-	It("identifies a cluster behind TLS and authentication, and refuses if it cannot", Label("full"), func(ctx SpecContext) {
+	It("identifies a cluster behind TLS and authentication, and refuses if it cannot", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "https", "a")
 		a := cluster[0]
 		clientFlags := cluster.secure()
@@ -209,7 +209,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		a.expectRefusal(ctx, 2, restore.ErrHasQuorum, backup, "--dry-run")
 	})
 
-	It("restores a learner as a voting member, and leaves out a member that never started", Label("full"), func(ctx SpecContext) {
+	It("restores a learner as a voting member, and leaves out a member that never started", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a", "learner", "unstarted")
 		a, learner := cluster[0], cluster[1]
 		a.flags = []string{"--initial-cluster=" + cluster[:1].memberList(), "--max-learners=2", "--strict-reconfig-check=false"}
@@ -230,7 +230,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		Expect(must(a.client(ctx).MemberList(ctx)).Members).To(And(HaveLen(2), HaveEach(HaveField("IsLearner", false))))
 	})
 
-	It("restores from the member's own database, and refers to the kept file in the printed command", Label("full"), func(ctx SpecContext) {
+	It("restores from the member's own database, and refers to the kept file in the printed command", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a", "b")
 		cluster.stop(ctx)
 		cluster[1].wipe()
@@ -239,7 +239,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "after", "before")
 	})
 
-	It("skips corrupt backups in a directory, with a warning", Label("full"), func(ctx SpecContext) {
+	It("skips corrupt backups in a directory, with a warning", func(ctx SpecContext) {
 		cluster, intact := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		later := tempPath("later.db")
@@ -261,7 +261,7 @@ var _ = Describe("restore", Label("cli", "etcd"), func() {
 		cluster.expectKeys(ctx, "before")
 	})
 
-	It("restores a compressed backup into a separate WAL directory with the etcdutl from --etcd", Label("full"), func(ctx SpecContext) {
+	It("restores a compressed backup into a separate WAL directory with the etcdutl from --etcd", func(ctx SpecContext) {
 		cluster := newOwnCluster(ctx, "http", "a")
 		a := cluster[0]
 		walDir := filepath.Join(a.home, "wal")

@@ -148,6 +148,9 @@ type unitNode struct{ *ownNode }
 func newUnit(n *ownNode, properties ...string) *unitNode {
 	GinkgoHelper()
 	u := &unitNode{ownNode: n}
+	if os.Getuid() != 0 { // a unit without these properties runs as root
+		properties = append(properties, fmt.Sprint("User=", os.Getuid()), fmt.Sprint("Group=", os.Getgid()))
+	}
 	dir := filepath.Join(n.home, "systemd")
 	Expect(os.Mkdir(dir, 0o700)).To(Succeed())
 	Expect(os.WriteFile(filepath.Join(dir, "systemctl"), []byte(fakeSystemctl), 0o700)).To(Succeed())

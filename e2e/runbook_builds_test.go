@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-var _ = Describe("a runbook rehearsal with two etcd builds", Label("cli", "etcd", "full"), func() {
+var _ = Describe("a runbook rehearsal with two etcd builds", Label("cli", "etcd"), func() {
 	It("runs the runbook with the build for the restored cluster", func(ctx SpecContext) {
 		oldBuild := GinkgoT().TempDir()
 		newBuild := GinkgoT().TempDir()

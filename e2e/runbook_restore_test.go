@@ -40,7 +40,7 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 	oldDataStates := []verify.EndingKind{verify.OldData, verify.Complete}
 	separateWALStates := []verify.EndingKind{verify.OldData, verify.Refused, verify.Complete}
 	emptyHostStates := []verify.EndingKind{verify.Refused, verify.Complete}
-	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again", Label("full"),
+	DescribeTable("leaves no unsafe state when it is interrupted, and finishes when it is run again",
 		func(ctx SpecContext, etcdFlags string, wantStates []verify.EndingKind, args ...string) {
 			p := interruptRunbook(exampleRunbook(name)+etcdFlags, args...)
 			p.expectExit(ctx, 0)
@@ -53,11 +53,11 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 			Expect(slices.Collect(maps.Keys(states))).To(ConsistOf(wantStates))
 			p.expectNothingLeft(ctx)
 		},
-		Entry("by a kill on an empty host", "", emptyHostStates),
-		Entry("by a power loss on an empty host", "", emptyHostStates, "--fault", "lose-power"),
-		Entry("by a kill on old data", stateNew, oldDataStates, "--old-data"),
+		Entry("by a kill on an empty host", Label("full"), "", emptyHostStates),
+		Entry("by a power loss on an empty host", Label("full"), "", emptyHostStates, "--fault", "lose-power"),
+		Entry("by a kill on old data", Label("full"), stateNew, oldDataStates, "--old-data"),
 		Entry("by a power loss on old data", stateNew, oldDataStates, "--old-data", "--fault", "lose-power"),
-		Entry("by a kill with a separate WAL", stateNew, separateWALStates, "--old-data", "--separate-wal"),
-		Entry("by a power loss with a separate WAL", stateNew, separateWALStates, "--old-data", "--separate-wal", "--fault", "lose-power"),
+		Entry("by a kill with a separate WAL", Label("full"), stateNew, separateWALStates, "--old-data", "--separate-wal"),
+		Entry("by a power loss with a separate WAL", Label("full"), stateNew, separateWALStates, "--old-data", "--separate-wal", "--fault", "lose-power"),
 	)
 })

@@ -45,7 +45,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 		Entry("plan.txt", Label("full"), func(_ user, checked *invocation) string {
 			return dataDirFlag.ReplaceAllString(string(must(os.ReadFile(filepath.Join(checked.out, "plan.txt")))), "--data-dir restored")
 		}),
-		Entry("runbook", func(u user, _ *invocation) string {
+		Entry("runbook", Label("smoke", "command:runbook"), func(u user, _ *invocation) string {
 			peer := "http://" + must(loopback.FreeAddress(context.Background()))
 			p := u.call("runbook", "backup.db", "--for", "plain", "--member", "a="+peer, "--data-dir", "restored/")
 			Expect(p.Wait(specTimeout)).To(gexec.Exit(0))
@@ -66,7 +66,7 @@ var _ = Describe("the generated restore commands", Label("cli", "etcd"), func() 
 		p.expectNothingLeft(ctx)
 	},
 		Entry("three machines", "3", ""),
-		Entry("a kubeadm node with a dedicated etcd disk", Label("full"), "1", "kubeadm"),
+		Entry("a kubeadm node with a dedicated etcd disk", "1", "kubeadm"),
 	)
 })
 

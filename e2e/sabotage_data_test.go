@@ -36,7 +36,7 @@ var _ = Describe("an altered database", Label("etcd", "sabotage"), func() {
 	})
 
 	// Health checks, alarms and Raft do not reveal that members have different data.
-	It("on one restored member fails the drill, with a finding for the member and each key", Label("full"), func(ctx SpecContext) {
+	It("on one restored member fails the drill, with a finding for the member and each key", func(ctx SpecContext) {
 		const victim = "m2"
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		restored := s.rebuild(ctx)

@@ -19,7 +19,7 @@ import (
 )
 
 // This spec is also the control for the other sabotage specs: without an alteration, the same drill is intact.
-var _ = Describe("stored evidence", Label("etcd", "sabotage", "full"), func() {
+var _ = Describe("stored evidence", Label("etcd", "sabotage"), func() {
 	It("is judged intact again, unless it has been altered", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		verdict := s.finish(ctx, s.rebuild(ctx))

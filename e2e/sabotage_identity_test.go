@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-var _ = Describe("the old cluster's token", Label("etcd", "sabotage", "full"), func() {
+var _ = Describe("the old cluster's token", Label("etcd", "sabotage"), func() {
 	It("is rejected by a plan; a cluster restored with it is reported to have the old ID and to accept old members", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Quorum, recovery.SavedSnapshot, drill.Before))
 		old := s.proof.Down.Layout()
@@ -41,7 +41,7 @@ var _ = Describe("the old cluster's token", Label("etcd", "sabotage", "full"), f
 	})
 })
 
-var _ = Describe("a drill that took down too few members", Label("etcd", "sabotage", "full"), func() {
+var _ = Describe("a drill that took down too few members", Label("etcd", "sabotage"), func() {
 	It("is inconclusive, and reports the member that responded", func(ctx SpecContext) {
 		s := runUntilDown(ctx, smallSpec(faults.Leader, recovery.SavedSnapshot, drill.After))
 		verdict := s.finish(ctx, s.rebuild(ctx))

@@ -42,7 +42,7 @@ var _ = Describe("the restored copy of a user's backup", Label("cli", "etcd"), f
 		Expect(p.report().Backup.Warnings).To(warnsAboutTLS)
 	})
 
-	It("refuses a script's client without a certificate when --tls is given", Label("full"), func(ctx SpecContext) {
+	It("refuses a script's client without a certificate when --tls is given", func(ctx SpecContext) {
 		u := processUser()
 		script := u.put("verify.sh", []byte("#!/bin/sh -e\netcdctl get a\nunset ETCDCTL_CERT ETCDCTL_KEY\n! etcdctl get a\n"))
 		Expect(os.Chmod(script, 0o700)).To(Succeed())

@@ -12,7 +12,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// envShare limits the long specs (label full) to one share, written as INDEX/COUNT with an index from 1. CI runs one share per commit.
+// envShare limits the long specs (label full) to one share, written as INDEX/COUNT with an index from 1.
 const envShare = "E2E_SHARE"
 
 // otherShares returns skip patterns for the long specs outside the share. An empty share skips nothing. The split does not depend on

@@ -26,6 +26,7 @@ var suite struct {
 	runtime host.Chosen
 	temp    string // this process's temporary directory
 	etcd    string // from ETCD_DRILL_ETCD; empty for the default
+	preview Report // all specs, whether or not they are selected
 }
 
 // specTimeout aborts a hanging spec. On an idle machine, the slowest spec takes a tenth of this time.
@@ -35,11 +36,15 @@ const envEtcd = "ETCD_DRILL_ETCD"
 
 func TestE2E(t *testing.T) {
 	RegisterFailHandler(Fail)
-	skip, err := otherShares(PreviewSpecs("e2e"), os.Getenv(envShare))
+	config, _ := GinkgoConfiguration()
+	if testing.Short() {
+		config.LabelFilter = cmp.Or(config.LabelFilter, "smoke")
+	}
+	suite.preview = PreviewSpecs("e2e", config)
+	skip, err := otherShares(suite.preview, os.Getenv(envShare))
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, _ := GinkgoConfiguration()
 	config.SkipStrings = append(config.SkipStrings, skip...)
 	RunSpecs(t, "e2e", config, AroundNode(func(ctx context.Context, body func(context.Context)) {
 		ctx, cancel := context.WithTimeout(ctx, specTimeout)

@@ -52,9 +52,9 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
-		Entry("1 member", Label("size:1"), 1),
-		Entry("3 members", Label("size:3", "short"), 3),
-		Entry("5 members", Label("size:5"), 5),
+		Entry("1 member", Label("size:1", "full"), 1),
+		Entry("3 members", Label("size:3", "short", "via:snapshot-before"), 3),
+		Entry("5 members", Label("size:5", "full"), 5),
 		Entry("7 members", Label("size:7", "full"), 7),
 	)
 
@@ -103,7 +103,7 @@ var _ = Describe("all killed", Label("etcd", "disaster:all-killed"), func() {
 		},
 		Entry("1 member", Label("size:1"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
-		Entry("5 members", Label("size:5"), 5),
+		Entry("5 members", Label("size:5", "full"), 5),
 		Entry("7 members", Label("size:7", "full"), 7),
 		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6", "full"), 3),
 		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5", "full"), 3),

@@ -54,7 +54,7 @@ var _ = Describe("all wiped", Label("etcd", "disaster:all-wiped"), func() {
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeNumerically(">=", 100), "the writes after the snapshot should be lost")
 		},
-		Entry("1 member", Label("size:1"), 1),
+		Entry("1 member", Label("size:1", "full"), 1),
 		Entry("3 members", Label("size:3", "short"), 3),
 	)
 

@@ -33,7 +33,7 @@ var _ = Describe("all killed, revision bumped", Label("etcd", "disaster:all-kill
 		},
 		Entry("3 members from a snapshot", Label("via:snapshot", "size:3", "short"),
 			drill.Spec{Members: 3, Source: recovery.SavedSnapshot, Backup: drill.Before}),
-		Entry("1 member from a snapshot", Label("via:snapshot", "size:1"),
+		Entry("1 member from a snapshot", Label("via:snapshot", "size:1", "full"),
 			drill.Spec{Members: 1, Source: recovery.SavedSnapshot, Backup: drill.Before}),
 		Entry("1 member of etcd 3.5", Label("via:snapshot", "size:1", "version:3.5"),
 			drill.Spec{Members: 1, Source: recovery.SavedSnapshot, Backup: drill.Before}),

@@ -30,17 +30,17 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 			Expect(report.Verdict).To(BeIntact())
 		},
 		Entry("while the cluster starts", startOf("m1", 1, 1)),
-		Entry("while alarms are raised and leadership is transferred", string(drill.EventReady)),
-		Entry("during the workload", string(drill.EventLoading)),
+		Entry("while alarms are raised and leadership is transferred", Label("full"), string(drill.EventReady)),
+		Entry("during the workload", Label("full"), string(drill.EventLoading)),
 		Entry("during the backup", string(drill.EventSaving)),
-		Entry("while quorum is lost", string(drill.EventStruck)),
-		Entry("while the survivor stops", string(drill.EventStopping)),
+		Entry("while quorum is lost", Label("full"), string(drill.EventStruck)),
+		Entry("while the survivor stops", Label("full"), string(drill.EventStopping)),
 		Entry("during the restore", creationOf("m1", 2)),
-		Entry("while the restored cluster starts", startOf("m1", 2, 1)),
+		Entry("while the restored cluster starts", Label("full"), startOf("m1", 2, 1)),
 		Entry("during the first write", string(drill.EventRead)),
-		Entry("during the verification", string(drill.EventAgreed)),
+		Entry("during the verification", Label("full"), string(drill.EventAgreed)),
 		Entry("during the crash test", string(drill.EventUsing)),
-		Entry("while the members restart after the crash", startOf("m1", 2, 2)),
+		Entry("while the members restart after the crash", Label("full"), startOf("m1", 2, 2)),
 	)
 
 	DescribeTable("does not fail the rehearsal if it lasts longer",
@@ -48,9 +48,9 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 			report, _ := rehearseWithStall(ctx, &stall{at: at, duration: 25 * time.Second}, 0) // an error means that there is no verdict
 			Expect(report.Verdict.Outcome).NotTo(Equal(drill.Damaged), Explain(report.Verdict))
 		},
-		Entry("during the first write", string(drill.EventRead)),
+		Entry("during the first write", Label("full"), string(drill.EventRead)),
 		Entry("during the verification", string(drill.EventAgreed)),
-		Entry("during the crash test", string(drill.EventUsing)),
+		Entry("during the crash test", Label("full"), string(drill.EventUsing)),
 	)
 
 	It("does not fail the rehearsal if the member is too slow to catch up with the workload", func(ctx SpecContext) {

@@ -33,7 +33,7 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 			Expect(slices.Collect(maps.Keys(found))).To(ConsistOf(wantKinds))
 		},
 		Entry("1 member", Label("size:1", "short"), 1, verify.StartsEmpty, verify.NeverWrites),
-		Entry("3 members", Label("size:3"), 3, verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),
+		Entry("3 members", Label("size:3", "full"), 3, verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),
 		Entry("3 members of etcd 3.6", Label("size:3", "version:3.6"), 3,
 			verify.JoinsEmpty, verify.StartsEmpty, verify.NeverWrites),
 		Entry("3 members of etcd 3.5", Label("size:3", "version:3.5"), 3,
@@ -44,8 +44,8 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 		func(ctx SpecContext, fault string) {
 			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, Members: 3, Fault: fault})).To(BeIntact())
 		},
-		Entry("when it is killed", Label("size:3", "half:1"), "kill"),
-		Entry("when the power is lost", Label("size:3", "half:2"), "lose-power"),
+		Entry("when it is killed", Label("size:3"), "kill"),
+		Entry("when the power is lost", Label("size:3", "full"), "lose-power"),
 		Entry("when it is killed, with etcd 3.6", Label("size:3", "version:3.6"), "kill"),
 		Entry("when it is killed, with etcd 3.5", Label("size:3", "version:3.5"), "kill"),
 	)
@@ -54,8 +54,8 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 		func(ctx SpecContext, fault string) {
 			Expect(runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRunbook, OldData: true, Members: 3, Fault: fault})).To(BeIntact())
 		},
-		Entry("when it is killed", Label("size:3", "half:2"), "kill"),
-		Entry("when the power is lost", Label("size:3", "half:1"), "lose-power"),
+		Entry("when it is killed", Label("size:3", "full"), "kill"),
+		Entry("when the power is lost", Label("size:3"), "lose-power"),
 	)
 
 	It("leaves no unsafe state with --force-new-cluster", Label("size:3"), func(ctx SpecContext) {

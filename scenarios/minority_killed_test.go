@@ -39,7 +39,7 @@ var _ = Describe("loss of a minority", Label("etcd", "disaster:tolerable-loss"),
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},
 		Entry("3 members lose 1", Label("size:3", "short"), 3),
-		Entry("5 members lose 2", Label("size:5"), 5),
+		Entry("5 members lose 2", Label("size:5", "full"), 5),
 		Entry("7 members lose 3", Label("size:7", "full"), 7),
 	)
 })

@@ -38,13 +38,13 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
-		Entry("it is killed at every start", faults.CrashLoop(faults.Minority)),
-		Entry("it lags so far behind that it needs a Raft snapshot", faults.Lag(faults.Minority)),
-		Entry("its disk hangs", Label(needsFaultyDisks), faults.HangDisk(faults.Minority)),
-		Entry("its disk is full", Label(needsFaultyDisks), faults.FullDisk(faults.Minority)),
-		Entry("its disk fails", Label(needsFaultyDisks), faults.FailDisk(faults.Minority)),
-		Entry("its disk is slow", Label(needsFaultyDisks), faults.SlowDisk(faults.Minority)),
-		Entry("its network is slow", Label(needsLatency), faults.SlowNetwork(faults.Minority)),
-		Entry("its network loses packets", faults.LossyNetwork(faults.Minority)),
+		Entry("it is killed at every start", Label("fault:crash-loop"), faults.CrashLoop(faults.Minority)),
+		Entry("it lags so far behind that it needs a Raft snapshot", Label("fault:lag"), faults.Lag(faults.Minority)),
+		Entry("its disk hangs", Label(needsFaultyDisks, "fault:hang-disk"), faults.HangDisk(faults.Minority)),
+		Entry("its disk is full", Label(needsFaultyDisks, "fault:full-disk"), faults.FullDisk(faults.Minority)),
+		Entry("its disk fails", Label(needsFaultyDisks, "fault:fail-disk"), faults.FailDisk(faults.Minority)),
+		Entry("its disk is slow", Label(needsFaultyDisks, "fault:slow-disk"), faults.SlowDisk(faults.Minority)),
+		Entry("its network is slow", Label(needsLatency, "fault:slow-network"), faults.SlowNetwork(faults.Minority)),
+		Entry("its network loses packets", Label("fault:lossy-network"), faults.LossyNetwork(faults.Minority)),
 	)
 })

@@ -43,8 +43,8 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},
-		Entry("3 members, 1+1+1", Label("size:3", "kube"), 3, []int{1, 1}, []string{"1--", "-1-", "--1"}),
-		Entry("5 members, 2+2+1", Label("size:5"), 5, []int{2, 1}, []string{"11---", "11---", "--11-", "--11-", "----1"}),
+		Entry("3 members, 1+1+1", Label("size:3", "kube", "fault:partition", "short"), 3, []int{1, 1}, []string{"1--", "-1-", "--1"}),
+		Entry("5 members, 2+2+1", Label("size:5", "full"), 5, []int{2, 1}, []string{"11---", "11---", "--11-", "--11-", "----1"}),
 	)
 
 	DescribeTable("leaves the majority accepting writes, and the minority catches up",
@@ -74,7 +74,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
 		Entry("3 members, 2+1", Label("size:3"), 3, 1, []string{"11-", "11-", "--1"}),
-		Entry("5 members, 3+2", Label("size:5"), 5, 2, []string{"111--", "111--", "111--", "---11", "---11"}),
+		Entry("5 members, 3+2", Label("size:5", "full"), 5, 2, []string{"111--", "111--", "111--", "---11", "---11"}),
 	)
 })
 

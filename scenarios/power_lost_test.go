@@ -37,8 +37,8 @@ var _ = Describe("power lost", Label("etcd", "disaster:power-lost", needsFaultyD
 			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
-		Entry("1 member", Label("size:1"), 1),
-		Entry("3 members", Label("size:3"), 3),
+		Entry("1 member", Label("size:1", "full"), 1),
+		Entry("3 members", Label("size:3", "fault:lose-power"), 3),
 	)
 
 	It("a member that does not sync loses all keys", Label("size:1"), func(ctx SpecContext) {

@@ -9,8 +9,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// Only the process runtime can inject disk faults and latency. CI runs the specs with these labels in a separate suite; see .ci/suites.
+// Only the process runtime can run users' scripts, and inject disk faults and latency. The specs with these labels run in a separate suite;
+// see .ci/suites.
 const (
+	needsProcesses   = "needs:processes"
 	needsFaultyDisks = "needs:faulty-disks"
 	needsLatency     = "needs:latency"
 )

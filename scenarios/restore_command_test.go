@@ -21,7 +21,7 @@ import (
 // etcd-drill restore uses its embedded etcdutl regardless of the server's version. The wrong etcdutl can produce data that works until
 // the next upgrade, so the restored cluster is upgraded through every later version.
 var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
-	"etcd", "disaster:back-on-another-version", "via:snapshot", "size:3", "full",
+	"etcd", "disaster:back-on-another-version", "via:snapshot", "size:3", "full", needsProcesses,
 ), func() {
 	DescribeTable("restores a cluster that has all data and can be upgraded",
 		func(ctx SpecContext, versions ...string) {

@@ -41,7 +41,7 @@ var _ = Describe("quorum killed, TLS", Label("etcd", "disaster:quorum-killed-tls
 			))
 		},
 		Entry("from a snapshot", Label("via:snapshot", "size:3", "short"), recovery.SavedSnapshot),
-		Entry("from a db copy", Label("via:db", "size:3"), recovery.DBCopy),
+		Entry("from a db copy", Label("via:db", "size:3", "full"), recovery.DBCopy),
 	)
 
 	It("peers reject a member that is restored at a new address until its certificate lists that address", Label("via:new-address", "size:3"),

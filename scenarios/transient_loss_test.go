@@ -41,12 +41,12 @@ var _ = Describe("transient loss", Label("etcd", "disaster:transient-loss"), fun
 			Expect(verdict.Tally.Unknown).To(BeNumerically(">", 0), "the fault should interrupt in-flight requests")
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},
-		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members stopped and restarted", Label("size:3", "short", "via:restart", "fault:stop"), SpecTimeout(3*time.Minute),
 			faults.Stop(faults.Quorum)),
-		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw"), SpecTimeout(3*time.Minute),
+		Entry("2 of 3 members frozen and thawed", Label("size:3", "short", "via:thaw", "fault:pause"), SpecTimeout(3*time.Minute),
 			faults.Pause(faults.Quorum)),
-		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin"),
+		Entry("2 of 3 members disconnected and reconnected", Label("size:3", "short", "via:rejoin", "fault:isolate"),
 			SpecTimeout(3*time.Minute), faults.Isolate(faults.Quorum)),
-		Entry("2 of 3 members killed one by one and restarted", Label("size:3", "via:restart"), faults.Roll(faults.Quorum)),
+		Entry("2 of 3 members killed one by one and restarted", Label("size:3", "via:restart", "fault:roll"), faults.Roll(faults.Quorum)),
 	)
 })
