@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // Report.Assumed lists what a verdict relies on without testing it. An error belongs in Report.Failure.
@@ -50,5 +51,14 @@ func TestKeptData(t *testing.T) {
 	}
 	if got := KeptData(string(f)); !slices.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
+	}
+}
+
+func TestSkippedHashIsNotReportedAsChecked(t *testing.T) {
+	for _, skip := range []bool{false, true} {
+		plan := recovery.Plan{Route: recovery.RouteRestore, Source: recovery.Source{Kind: recovery.SavedSnapshot}, SkipHashCheck: skip}
+		if got := planReport(plan).HashChecked; got == skip {
+			t.Errorf("with SkipHashCheck %t: got HashChecked %t", skip, got)
+		}
 	}
 }
