@@ -211,8 +211,8 @@ var _ = Describe("check of a running cluster", Label("cli", "etcd"), func() {
 		expectNoCopies(p.out)
 		Expect(string(p.Out.Contents())).To(ContainSubstring("3 keys on 3 of 3 members"))
 		Expect(p.report().Backup.ExtraSteps).NotTo(needRootLogin(), "the check has already used the root login")
-		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(4), HaveKeyWithValue("Maintenance/Snapshot", 1),
-			HaveKey("Maintenance/Status"), HaveKey("Maintenance/HashKV"), HaveKey("Cluster/MemberList")),
+		Expect(cluster.requestsSince(ctx, before)).To(And(HaveLen(5), HaveKeyWithValue("Maintenance/Snapshot", 1),
+			HaveKey("KV/Range"), HaveKey("Maintenance/Status"), HaveKey("Maintenance/HashKV"), HaveKey("Cluster/MemberList")),
 			"only these read-only requests are allowed")
 		Expect(must(cluster.client(ctx).Get(ctx, "/a")).Header.Revision).To(Equal(revision), "the cluster must not be written to")
 
