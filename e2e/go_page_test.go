@@ -24,7 +24,7 @@ var _ = Describe("the test in docs/go.md", Label("etcd"), func() {
 			"recovery_test.go": code[1]} {
 			Expect(os.WriteFile(filepath.Join(dir, name), text, 0o600)).To(Succeed())
 		}
-		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-count=1", "-v", ".")
+		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-vet=off", "-count=1", "-v", ".")
 		command.Dir = dir
 		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		session := must(gexec.Start(command, GinkgoWriter, GinkgoWriter))

@@ -55,7 +55,7 @@ var _ = Describe("quorum killed, authentication on", Label("etcd", "disaster:quo
 		Entry("with root's certificate", Label("via:snapshot", "size:3"), recovery.SavedSnapshot),
 		Entry("with root's certificate, etcd 3.5", Label("via:snapshot", "size:3", "version:3.5"),
 			recovery.SavedSnapshot),
-		Entry("with a copy of the database", Label("via:db", "size:3"), recovery.DBCopy),
+		Entry("with a copy of the database", Label("via:db", "size:3", "full"), recovery.DBCopy),
 	)
 })
 

@@ -29,7 +29,7 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 			report := must(rehearseWithStall(ctx, &stall{at: at, duration: 3 * time.Second}, 0))
 			Expect(report.Verdict).To(BeIntact())
 		},
-		Entry("while the cluster starts", startOf("m1", 1, 1)),
+		Entry("while the cluster starts", Label("full"), startOf("m1", 1, 1)),
 		Entry("while alarms are raised and leadership is transferred", Label("full"), string(drill.EventReady)),
 		Entry("during the workload", Label("full"), string(drill.EventLoading)),
 		Entry("during the backup", string(drill.EventSaving)),
@@ -37,7 +37,7 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 		Entry("while the survivor stops", Label("full"), string(drill.EventStopping)),
 		Entry("during the restore", creationOf("m1", 2)),
 		Entry("while the restored cluster starts", Label("full"), startOf("m1", 2, 1)),
-		Entry("during the first write", string(drill.EventRead)),
+		Entry("during the first write", Label("full"), string(drill.EventRead)),
 		Entry("during the verification", Label("full"), string(drill.EventAgreed)),
 		Entry("during the crash test", string(drill.EventUsing)),
 		Entry("while the members restart after the crash", Label("full"), startOf("m1", 2, 2)),
