@@ -45,6 +45,6 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 		Entry("its disk fails", Label(needsFaultyDisks, "fault:fail-disk"), faults.FailDisk(faults.Minority)),
 		Entry("its disk is slow", Label(needsFaultyDisks, "fault:slow-disk"), faults.SlowDisk(faults.Minority)),
 		Entry("its network is slow", Label(needsLatency, "fault:slow-network"), faults.SlowNetwork(faults.Minority)),
-		Entry("its network loses packets", Label("fault:lossy-network", "short"), faults.LossyNetwork(faults.Minority)),
+		Entry("its network loses packets", Label("fault:lossy-network", "containers"), faults.LossyNetwork(faults.Minority)),
 	)
 })

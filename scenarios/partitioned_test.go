@@ -43,7 +43,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			Expect(verdict).To(BeIntact())
 			Expect(verdict.Loss.Writes).To(BeZero())
 		},
-		Entry("3 members, 1+1+1", Label("size:3", "kube", "fault:partition", "short"), 3, []int{1, 1}, []string{"1--", "-1-", "--1"}),
+		Entry("3 members, 1+1+1", Label("size:3", "kube", "fault:partition", "containers"), 3, []int{1, 1}, []string{"1--", "-1-", "--1"}),
 		Entry("5 members, 2+2+1", Label("size:5", "full"), 5, []int{2, 1}, []string{"11---", "11---", "--11-", "--11-", "----1"}),
 	)
 
@@ -73,7 +73,7 @@ var _ = Describe("partition", Label("etcd", "disaster:partition"), func() {
 			By("verifying the data")
 			Expect(must(d.VerifyHealed(ctx, drill.Healed{Ledger: written, Outage: outage, Cluster: cluster}))).To(BeIntact())
 		},
-		Entry("3 members, 2+1", Label("size:3", "short"), 3, 1, []string{"11-", "11-", "--1"}),
+		Entry("3 members, 2+1", Label("size:3", "containers"), 3, 1, []string{"11-", "11-", "--1"}),
 		Entry("5 members, 3+2", Label("size:5", "full"), 5, 2, []string{"111--", "111--", "111--", "---11", "---11"}),
 	)
 })

@@ -19,7 +19,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 		func(ctx SpecContext, spec drill.Spec) {
 			Expect(rehearseReplay(ctx, spec).Loss.Writes).To(BeZero())
 		},
-		Entry("after a partition of the leader, with authentication and a separate WAL", Label("short"),
+		Entry("after a partition of the leader, with authentication and a separate WAL", Label("containers"),
 			drill.Spec{Fault: "damage", Lose: faults.All, During: drill.LeaderPartition, Auth: true, SeparateWAL: true}),
 		Entry("after a power loss", Label(needsFaultyDisks), drill.Spec{Fault: "lose-power,damage", Lose: faults.All}),
 	)
