@@ -96,8 +96,9 @@ func startFollower(ctx context.Context, etcd Etcd, database, dir string, keepHis
 	args := []string{
 		"--name=follower", "--data-dir=data", "--listen-peer-urls=" + followerURL, "--initial-advertise-peer-urls=" + followerURL,
 		"--listen-client-urls=unix://client:0", "--advertise-client-urls=unix://client:0", "--listen-metrics-urls=unix://metrics:0",
-		"--unsafe-no-fsync", "--quota-backend-bytes=-1", "--election-timeout=50000", "--max-wals=1", "--log-level=error",
-		"--snapshot-count=" + strconv.Itoa(snapshotCount),
+		"--unsafe-no-fsync", "--quota-backend-bytes=-1", "--max-wals=1", "--log-level=error", "--snapshot-count=" + strconv.Itoa(snapshotCount),
+		// etcd raises a lease's TTL to one and a half election timeouts. With pre-vote, a timeout does not change the follower's term.
+		"--heartbeat-interval=100", "--election-timeout=600", "--pre-vote=true",
 	}
 	if prefix := "--"; keepHistory {
 		if strings.HasPrefix(etcd.Version, "3.5.") {

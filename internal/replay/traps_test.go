@@ -7,7 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	bolt "go.etcd.io/bbolt"
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/server/v3/lease/leasepb"
+	"google.golang.org/protobuf/proto"
 )
 
 // A restore with the old token gives the members their old IDs, and the new log soon reaches the backup's index in the same term.
@@ -50,7 +53,7 @@ func TestMemberAppendsAndPurgesDuringTheReplay(t *testing.T) {
 	later := l.put("c")
 	running := newWAL(t, 1, 7).save(l, l.last())
 	defer running.stop()
-	o := withTools(Options{Output: filepath.Join(t.TempDir(), "odd name;'\n.db")}, []string{running.dir})
+	o := withTools(t, Options{Output: filepath.Join(t.TempDir(), "odd name;'\n.db")}, []string{running.dir})
 	purged := false
 	o.Progress = func(step string) {
 		if step == "applying the entries" {
@@ -81,8 +84,22 @@ func TestCompactionRejectsALaterTransaction(t *testing.T) {
 	const want = 4 // only the first transaction creates a revision
 	dir := stopped(t, 1, l, l.last())
 	for _, output := range []string{"", filepath.Join(t.TempDir(), "out.db")} {
-		if result, err := Run(t.Context(), withTools(Options{Output: output}, []string{dir})); err != nil || result.Revision != want {
+		if result, err := Run(t.Context(), withTools(t, Options{Output: output}, []string{dir})); err != nil || result.Revision != want {
 			t.Errorf("output %q: got revision %d and error %v, want revision %d", output, result.Revision, err, want)
 		}
+	}
+}
+
+// etcd raises a TTL to one and a half election timeouts, so the temporary member's timeout must be short.
+func TestLeaseKeepsItsTTL(t *testing.T) {
+	t.Parallel()
+	l := newLog().request(&pb.InternalRaftRequest{LeaseGrant: &pb.LeaseGrantRequest{ID: 5, TTL: 1}})
+	var lease leasepb.Lease
+	check(t, useDatabase(backupOf(t, l), false, func(tx *bolt.Tx) error {
+		_, value := tx.Bucket([]byte("lease")).Cursor().First()
+		return proto.Unmarshal(value, &lease)
+	}))
+	if lease.GetTTL() != 1 {
+		t.Errorf("got a TTL of %d seconds, want 1", lease.GetTTL())
 	}
 }
