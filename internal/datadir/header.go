@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
+	"github.com/etcd-drill/etcd-drill/internal/wal"
 )
 
 // readHeader returns the first size bytes of a file, or nil if it is shorter or cannot be read.
@@ -38,50 +38,14 @@ func IsTiny(db string) bool {
 
 // WALOwner returns the IDs of the member that wrote the WAL and of its cluster, or zeros if they cannot be read. It takes no lock.
 func (l Layout) WALOwner() (member, cluster uint64) {
-	metadata := l.walMetadata()
-	return protofield.First(metadata, walNodeID).Varint, protofield.First(metadata, walClusterID).Varint
-}
-
-// walMetadata returns the WAL's encoded metadata, or nil.
-func (l Layout) walMetadata() []byte {
 	p, err := l.resolve()
 	if err != nil {
-		return nil
+		return 0, 0
 	}
 	files, _ := p.live().walFiles() // the owner remains unknown
 	if len(files) == 0 {
-		return nil
+		return 0, 0
 	}
-	// Every segment starts with a checksum record and a metadata record. Each is preceded by its length and followed by padding.
-	const (
-		headerSize = 256 // enough for both records
-		lengthSize = 8   // the field is little-endian, and these records are so short that its first two bytes hold the length
-		alignment  = 8   // a record is padded to a multiple of this size
-	)
-	rest := readHeader(files[0], headerSize)
-	for range 2 {
-		if len(rest) < lengthSize {
-			return nil
-		}
-		length := int(binary.LittleEndian.Uint16(rest))
-		end := lengthSize + (length+alignment-1)/alignment*alignment
-		if end > len(rest) {
-			return nil
-		}
-		record := rest[lengthSize : lengthSize+length]
-		if protofield.First(record, walRecordType).Varint == walMetadata {
-			return protofield.First(record, walRecordData).Bytes
-		}
-		rest = rest[end:]
-	}
-	return nil
+	memberID, clusterID := wal.Owner(files[0])
+	return uint64(memberID), uint64(clusterID)
 }
-
-// The parts of the WAL's format that WALOwner needs.
-const (
-	walRecordType = 1 // a field of walpb.Record
-	walRecordData = 3 // a field of walpb.Record
-	walMetadata   = 1 // a record type
-	walNodeID     = 1 // a field of etcdserverpb.Metadata
-	walClusterID  = 2 // a field of etcdserverpb.Metadata
-)

@@ -96,14 +96,14 @@ func (r *replay) applyOnce(ctx context.Context, b *base, links []link, steps *st
 	r.Progress("applying the entries")
 	result := applied{database: f.database(), position: b.position, cluster: b.cluster.clone()}
 	err = each(links, func(e wal.Entry) (err error) {
-		switch kindOf(e) {
-		case keyRequest:
+		switch e.Kind() {
+		case wal.KeyRequest:
 			if err = steps.admit(ctx, f, e.Index); err == nil {
 				err = f.add(ctx, e.Data)
 			}
-		case otherRequest:
+		case wal.OtherRequest:
 			err = f.add(ctx, e.Data)
-		case clusterRequest, v2Request:
+		case wal.ClusterRequest, wal.V2Request:
 			result.cluster.apply(e)
 		}
 		if err == nil {

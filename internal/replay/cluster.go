@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"path"
@@ -52,20 +53,18 @@ func (c *cluster) ids(learners bool) []identity.MemberID {
 	return slices.DeleteFunc(ids, func(id identity.MemberID) bool { return c.members[id].IsLearner != learners })
 }
 
-// apply processes an entry of the kind clusterRequest or v2Request.
+// apply processes an entry of the kind wal.ClusterRequest or wal.V2Request.
 func (c *cluster) apply(e wal.Entry) {
 	if e.Type == wal.EntryConfChange {
 		c.changeMembers(e.Data)
 		return
 	}
-	if kindOf(e) == v2Request {
-		c.applyV2(decodeV2(e))
+	c.version = cmp.Or(e.ClusterVersion(), c.version)
+	if e.Kind() == wal.V2Request {
+		c.applyV2(e.V2())
 		return
 	}
-	request := decode(e)
-	if set := request.GetClusterVersionSet(); set != nil {
-		c.version = set.GetVer()
-	}
+	request := e.Request()
 	if set := request.GetClusterMemberAttrSet(); set != nil {
 		attributes := set.GetMemberAttributes()
 		c.publish(identity.MemberID(set.GetMember_ID()), member{Name: attributes.GetName(), ClientURLs: attributes.GetClientUrls()})
@@ -82,17 +81,15 @@ func (c *cluster) apply(e wal.Entry) {
 	}
 }
 
-func (c *cluster) applyV2(method, key, value string) {
+func (c *cluster) applyV2(r wal.V2) {
 	var id identity.MemberID
 	var attributes member
 	switch {
-	case method != "PUT" && method != "POST" && method != "DELETE":
-	case key == "/0/version":
-		c.version = value
-	case !strings.HasPrefix(key, "/0/"):
+	case r.Method != "PUT" && r.Method != "POST" && r.Method != "DELETE":
+	case !strings.HasPrefix(r.Path, "/0/"):
 		c.v2Writes++
-	case path.Base(key) == "attributes" && id.UnmarshalText([]byte(path.Base(path.Dir(key)))) == nil:
-		if json.Unmarshal([]byte(value), &attributes) == nil {
+	case path.Base(r.Path) == "attributes" && id.UnmarshalText([]byte(path.Base(path.Dir(r.Path)))) == nil:
+		if json.Unmarshal([]byte(r.Value), &attributes) == nil {
 			c.publish(id, attributes)
 		}
 	}

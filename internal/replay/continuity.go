@@ -94,7 +94,7 @@ func compareData(b *base, s *source) (string, error) {
 	for last := b.position.Index; first > 0 && last >= first && !found; last -= min(last, step) {
 		var requests []loggedRequest
 		err := s.Read(last-min(last, step)+1, last, func(e wal.Entry) error {
-			if kind := kindOf(e); e.Index >= first && (kind == keyRequest || kind == otherRequest) {
+			if kind := e.Kind(); e.Index >= first && (kind == wal.KeyRequest || kind == wal.OtherRequest) {
 				requests = append(requests, summarize(e, newest))
 			}
 			return nil
@@ -136,7 +136,7 @@ type loggedRequest struct {
 }
 
 func summarize(e wal.Entry, newest record) loggedRequest {
-	request := decode(e)
+	request := e.Request()
 	put := request.GetPut()
 	puts := putsIn(put, request.GetTxn())
 	return loggedRequest{
@@ -148,4 +148,15 @@ func summarize(e wal.Entry, newest record) loggedRequest {
 		}),
 		liftsRejections: request.GetAlarm().GetAction() == pb.AlarmRequest_DEACTIVATE || request.GetAuthDisable() != nil,
 	}
+}
+
+// putsIn returns the puts that a request may execute.
+func putsIn(put *pb.PutRequest, txn *pb.TxnRequest) (puts []*pb.PutRequest) {
+	if put != nil {
+		puts = append(puts, put)
+	}
+	for _, op := range slices.Concat(txn.GetSuccess(), txn.GetFailure()) {
+		puts = append(puts, putsIn(op.GetRequestPut(), op.GetRequestTxn())...)
+	}
+	return puts
 }

@@ -24,7 +24,7 @@ func WritesAfter(backup recovery.Source, dir string) (writes int) {
 		return 0
 	}
 	_ = log.Read(backup.RaftIndex+1, last, func(e wal.Entry) error { // after an error, the count so far is still true
-		if kindOf(e) == keyRequest {
+		if e.Kind() == wal.KeyRequest {
 			writes++
 		}
 		return nil

@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/dustin/go-humanize"
 	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
@@ -22,6 +23,12 @@ import (
 
 // ErrChanged is returned if a file no longer has the content that Open has verified.
 var ErrChanged = errors.New("the WAL changed while it was being read")
+
+// ErrTooLarge is returned for a file that is far larger than any that etcd writes.
+var ErrTooLarge = errors.New("the file is too large to be part of a WAL")
+
+// maxFileBytes limits the memory for one file. etcd starts a new file after the first write that passes FileBytes.
+const maxFileBytes = 1 << 30
 
 // Log is the Raft log that a member's WAL contains. It may have gaps.
 type Log struct {
@@ -40,6 +47,16 @@ type Log struct {
 	Damage []Damage
 	// MayContinue is set if the last file is full, so that a later file may be missing.
 	MayContinue bool
+	// CutShort is set if the last file ends with a complete record, but before the end of the space that etcd allocates in advance.
+	CutShort bool
+	// LastTerm is the highest term that the member has recorded, with or without an entry.
+	LastTerm uint64
+	// Changes holds the entries that change the membership.
+	Changes []Entry
+	// Voters holds the members that any Raft snapshot lists as voters. etcd 3.4 lists none.
+	Voters map[identity.MemberID]bool
+	// Startup is what etcd finds when it reads the files.
+	Startup Startup
 
 	files     []*os.File
 	runs      []run      // sorted by index, without overlaps
@@ -50,9 +67,14 @@ type Log struct {
 type Damage struct {
 	File   string
 	Offset int
+	// Previous is the position of the last entry before the damage, or zero if there is none.
+	Previous Position
 	// Next is the index of the first entry after the damage, or 0 if there is none.
 	Next uint64
 }
+
+// String returns the place of the damage.
+func (d Damage) String() string { return fmt.Sprintf("offset %d of %s", d.Offset, filepath.Base(d.File)) }
 
 // run is a sequence of entries with consecutive indexes and one term, which are stored in one file.
 type run struct {
@@ -83,7 +105,7 @@ func Open(dir string) (_ *Log, err error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Log{Dir: dir}
+	l := &Log{Dir: dir, Voters: map[identity.MemberID]bool{}}
 	defer func() {
 		if err != nil {
 			l.Close()
@@ -110,6 +132,9 @@ func Open(dir string) (_ *Log, err error) {
 		if err != nil {
 			return nil, err
 		}
+		if info.Size() > maxFileBytes {
+			return nil, fmt.Errorf("%s has %s: %w. Move it out of the directory", file.Name(), humanize.IBytes(uint64(info.Size())), ErrTooLarge)
+		}
 		content = slices.Grow(content[:0], int(info.Size()))[:info.Size()]
 		n, err := file.ReadAt(content, 0)
 		if err != nil && !errors.Is(err, io.EOF) { // a running member truncates a file when it starts the next one
@@ -117,7 +142,24 @@ func Open(dir string) (_ *Log, err error) {
 		}
 		s.scan(i, content[:n])
 	}
+	s.endStartup(Accepts)
 	return l, nil
+}
+
+// Owner returns the IDs in the header of a WAL file, or zeros if they cannot be read.
+func Owner(path string) (identity.MemberID, identity.ClusterID) {
+	file, err := os.Open(path)
+	if err != nil {
+		return 0, 0
+	}
+	defer file.Close()          //nolint:errcheck // read-only
+	header := make([]byte, 256) // enough for the first two records
+	n, _ := file.ReadAt(header, 0)
+	first, _ := parseRecord(header[:n], 0)
+	if r, ok := parseRecord(header[:n], first.end); ok && r.kind == metadataRecord && r.follows(first.checksum) {
+		return parseMetadata(r.data)
+	}
+	return 0, 0
 }
 
 // isLocked reports whether a process holds etcd's lock on the file. It does not take the lock.
@@ -130,6 +172,12 @@ func isLocked(file *os.File) bool {
 func sequenceOf(file *os.File) uint64 {
 	number, _ := strconv.ParseUint(filepath.Base(file.Name())[:16], 16, 64) // Files has matched the name
 	return number
+}
+
+// firstIndexOf returns the index with which a file was meant to start. It is 0 for a WAL's first file.
+func firstIndexOf(file *os.File) uint64 {
+	index, _ := strconv.ParseUint(filepath.Base(file.Name())[17:33], 16, 64) // Files has matched the name
+	return index
 }
 
 // Close releases the files.
@@ -223,6 +271,16 @@ func (l *Log) Ends() (indexes []uint64) {
 // EndIsDamaged reports whether damage may hide how the log ends. Damage is harmless for that purpose if a committed entry follows it.
 func (l *Log) EndIsDamaged() bool {
 	return slices.ContainsFunc(l.Damage, func(d Damage) bool { return d.Next == 0 || d.Next > l.Commit })
+}
+
+// Size returns at least the number of bytes that the entries from first to last occupy.
+func (l *Log) Size(first, last uint64) (size uint64) {
+	for _, r := range l.runs {
+		if r.last >= first && r.first <= last {
+			size += uint64(r.end - r.start)
+		}
+	}
+	return size
 }
 
 // Read calls visit for each entry from first to last that the log contains. It verifies the checksums again. An entry's Data is valid

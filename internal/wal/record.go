@@ -7,6 +7,7 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 )
 
@@ -24,6 +25,7 @@ const (
 
 const (
 	lengthBytes = 8
+	lengthMask  = 1<<56 - 1 // the last byte holds the length of the padding
 	sectorBytes = 512
 )
 
@@ -42,7 +44,7 @@ func frameEnd(file []byte, offset int) (end, size int, ok bool) {
 		return 0, 0, false
 	}
 	field := binary.LittleEndian.Uint64(file[offset:])
-	length := field & (1<<56 - 1)
+	length := field & lengthMask
 	var padding uint64
 	if field>>63 == 1 {
 		padding = field >> 56 & 7
@@ -132,6 +134,11 @@ func isTorn(file []byte, offset int, checksum uint32) bool {
 	if _, _, hasMore := resynchronize(file[:end], offset); hasMore || len(r.data) > 0 && r.follows(checksum) {
 		return false
 	}
+	return hasZeroSector(file, offset, end)
+}
+
+// hasZeroSector reports whether the frame from offset to end has only zeros in one of its sectors.
+func hasZeroSector(file []byte, offset, end int) bool {
 	for start := offset + lengthBytes; start < end; {
 		next := min(end, (start/sectorBytes+1)*sectorBytes)
 		if next-start >= lengthBytes && isZero(file[start:next]) { // fewer bytes may be padding
@@ -140,6 +147,44 @@ func isTorn(file []byte, offset int, checksum uint32) bool {
 		start = next
 	}
 	return false
+}
+
+// isCutOff reports whether the file ends within the frame at offset, as it does after a write to a full disk. A corrupt length also
+// reaches beyond the end of the file, but it contradicts the length of the record's data.
+func isCutOff(file []byte, offset int) bool {
+	const maxHeadBytes = 16 // a record's type, its checksum and the length of its data
+	if _, _, fits := frameEnd(file, offset); fits {
+		return false
+	}
+	if len(file)-offset < lengthBytes+maxHeadBytes {
+		return true
+	}
+	length := binary.LittleEndian.Uint64(file[offset:]) & lengthMask
+	head := file[offset+lengthBytes:][:maxHeadBytes]
+	var value uint64
+	for range 6 { // the tag and the first number of each of the three fields
+		var size int
+		if value, size = protowire.ConsumeVarint(head); size < 0 {
+			return false
+		}
+		head = head[size:]
+	}
+	return value > 0 && length == uint64(maxHeadBytes-len(head))+value
+}
+
+// parseMetadata decodes an etcdserverpb.Metadata.
+func parseMetadata(data []byte) (identity.MemberID, identity.ClusterID) {
+	return identity.MemberID(protofield.First(data, 1).Varint), identity.ClusterID(protofield.First(data, 2).Varint)
+}
+
+// parseVoters returns the voters in a raftpb.ConfState.
+func parseVoters(data []byte) (voters []identity.MemberID) {
+	for field, err := range protofield.All(data) {
+		if err == nil && field.Number == 1 && field.Type == protowire.VarintType {
+			voters = append(voters, identity.MemberID(field.Varint))
+		}
+	}
+	return voters
 }
 
 func isZero(data []byte) bool { return bytes.Count(data, []byte{0}) == len(data) }
