@@ -74,7 +74,7 @@ type Data struct {
 	// Verified is set if both the database and the WAL have been read completely. Damage describes what is wrong with either.
 	Verified bool
 	Damage   string
-	// IntactDB is set if the database has been read completely and is valid, even if the WAL is not.
+	// IntactDB is set if a database is valid, and either the WAL continues it or the WAL itself has lost entries.
 	IntactDB bool
 	// Full is a directory whose file system lacks the space for another WAL file.
 	Full string

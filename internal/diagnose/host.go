@@ -1,12 +1,12 @@
 package diagnose
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
@@ -22,12 +23,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-const (
-	// lookTimeout limits the first look at the member's files, which reads only a few pages.
-	lookTimeout = 6 * time.Second
-	// walFileBytes is the space that etcd allocates for each WAL file (SegmentSizeBytes in server/storage/wal/wal.go).
-	walFileBytes = 64_000_000
-)
+// lookTimeout limits the first look at the member's files, which reads only a few pages.
+const lookTimeout = 6 * time.Second
 
 // errStalled means that the member's files were not read within lookTimeout. Both a stalled disk and an overloaded host cause that.
 var errStalled = errors.New("reading them timed out")
@@ -112,7 +109,7 @@ func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data
 	}
 	for _, dir := range []string{layout.DataDir, layout.WALDir} {
 		var fs unix.Statfs_t
-		if unix.Statfs(dir, &fs) == nil && fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < walFileBytes {
+		if unix.Statfs(dir, &fs) == nil && fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < wal.FileBytes {
 			d.Full = dir
 		}
 	}
@@ -155,29 +152,25 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 	if d.Err != nil || d.Locked || !d.HasDB || !d.HasWAL {
 		return d
 	}
-	_, dbErr := offline.Check(ctx, worker, recovery.DBCopy, layout.DB(), offline.InPlace())
-	walDir := layout.WALDir
-	if walDir == "" {
-		walDir = filepath.Join(layout.DataDir, "member", "wal")
-	}
-	log, walErr := wal.Open(walDir)
-	if walErr == nil {
-		defer log.Close()
+	examine := func(path string) (recovery.Source, error) { return offline.Examine(ctx, worker, path) }
+	files, err := memberfiles.Read(memberfiles.At(layout.DataDir, layout.WALDir), examine)
+	if err == nil {
+		defer files.Close()
 	}
 	switch {
 	case errors.Is(datadir.CheckUnlocked(layout), datadir.ErrLocked): // etcd has started meanwhile, and may have changed the files
-	case walErr != nil:
-		d.Err = walErr
-	case len(log.Damage) > 0:
-		d.Damage = fmt.Sprintf("its WAL is damaged at offset %d of %s", log.Damage[0].Offset, filepath.Base(log.Damage[0].File))
-		d.IntactDB = dbErr == nil
-	case log.Last().Index == 0: // etcd has started without its data, and has received none
+	case err != nil:
+		d.Err = err
+	case files.WAL == nil, files.WALProblem() == "" && files.WAL.Last().Index == 0: // etcd has started without its data, and has received none
 		d.HasWAL = false
-	case recovery.ProvedBad(dbErr):
-		d.Damage = "its database is damaged"
 	default:
-		d.Verified = dbErr == nil
-		d.IntactDB = d.Verified
+		_, whyNoStart := files.WouldStart()
+		if d.Damage = cmp.Or(files.WALProblem(), whyNoStart); files.WALProblem() == "" && files.Database.IsCorrupt() {
+			d.Damage = "its database is corrupt"
+		}
+		reach := files.Reach()
+		d.IntactDB = reach.HasDatabase && (reach.ToEnd != memberfiles.No || files.WALProblem() != "")
+		d.Verified = d.Damage == "" && files.Database.IsIntact()
 	}
 	return d
 }

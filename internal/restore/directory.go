@@ -10,10 +10,9 @@ import (
 	"github.com/dustin/go-humanize/english"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/node"
-	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
-	"github.com/etcd-drill/etcd-drill/internal/sys/v2keys"
 )
 
 // checkDataDir rejects directories in which etcd would not look for its data.
@@ -53,31 +52,23 @@ func (op *operation) openDataDir() (*datadir.Dir, error) {
 	return datadir.OpenFor(op.layout(), datadir.User{UID: account.UID, GID: account.GID, CanUse: account.CanUse})
 }
 
-// laterWritesNotices points to the replay command if the local WAL has writes that the backup lacks.
-func laterWritesNotices(local node.Member, b backup) []notice {
-	dir := cmp.Or(local.WALDir, local.DataDir)
-	if dir == "" {
-		return nil
-	}
-	writes := replay.WritesAfter(b.source, dir)
-	if writes == 0 {
-		return nil
-	}
-	return []notice{noticef(noticeLaterWrites, "The local WAL has %s that came after the backup. To recover them, run "+
-		"`etcd-drill replay %s %s --save recovered.db`, and restore that file instead.",
-		english.Plural(writes, "write request", ""), shell.Path(b.file()), shell.Path(dir))}
-}
-
 // leftoverNotices returns the warnings about local data that a restore does not carry over or does not replace.
-func leftoverNotices(local node.Member, backupFile string) (notices []notice) {
-	if local.DataDir == "" {
-		return nil
+func leftoverNotices(local node.Member, b backup) (notices []notice) {
+	if files, err := memberfiles.Read(memberfiles.At(local.DataDir, local.WALDir), nil); err == nil { // a restore does not need them
+		defer files.Close()
+		if keys := files.V2Keys(); keys > 0 && b.file() != files.DB() { // the backup has its own warning
+			notices = append(notices, noticef(noticeV2Keys, "The local data has about %s. No snapshot contains such keys, so the restored "+
+				"cluster will not have them. Clients such as Patroni and flannel may still use the v2 API.",
+				english.Plural(int(keys), "v2 API key", "")))
+		}
+		if writes := files.WritesAfterBackup(b.source); writes > 0 {
+			notices = append(notices, noticef(noticeLaterWrites, "The local WAL has %s that came after the backup. To recover them, run "+
+				"`etcd-drill replay %s %s --save recovered.db`, and restore that file instead.",
+				english.Plural(writes, "write request", ""), shell.Path(b.file()), shell.Path(cmp.Or(local.WALDir, local.DataDir))))
+		}
 	}
-	layout := datadir.Layout{DataDir: local.DataDir, WALDir: local.WALDir}
-	if keys := v2keys.Count(layout.DB(), layout.WALDir); keys > 0 && backupFile != layout.DB() { // the backup has its own warning
-		notices = append(notices, noticef(noticeV2Keys, "The local data has about %s. No snapshot contains such keys, so the restored "+
-			"cluster will not have them. Clients such as Patroni and flannel may still use the v2 API.",
-			english.Plural(int(keys), "v2 API key", "")))
+	if local.DataDir == "" {
+		return notices
 	}
 	// The start script of Bitnami's image passes the ID in this file to etcdctl.
 	if _, err := os.Stat(filepath.Join(local.DataDir, "member_id")); err == nil {

@@ -43,12 +43,12 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 	if err != nil {
 		return s, nil, err
 	}
-	leftovers := leftoverNotices(op.Local, b.file())
+	leftovers := leftoverNotices(op.Local, b)
 	if err := checkNotEmpty(b.source, op.Force); err != nil {
 		op.warnings(leftovers)
 		return s, nil, err
 	}
-	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, laterWritesNotices(op.Local, b), notices), nil
+	return s, slices.Concat(b.notices(op.service() != nil), settingsNotices, leftovers, notices), nil
 }
 
 // explainUnknownMember adds where the member's name comes from, if the user has not typed it.

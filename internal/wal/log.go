@@ -55,6 +55,9 @@ type Log struct {
 	Changes []Entry
 	// Voters holds the members that any Raft snapshot lists as voters. etcd 3.4 lists none.
 	Voters map[identity.MemberID]bool
+	// Version is the last cluster version that an entry sets, and VersionIndex is that entry's index.
+	Version      string
+	VersionIndex uint64
 	// Startup is what etcd finds when it reads the files.
 	Startup Startup
 
@@ -74,7 +77,9 @@ type Damage struct {
 }
 
 // String returns the place of the damage.
-func (d Damage) String() string { return fmt.Sprintf("offset %d of %s", d.Offset, filepath.Base(d.File)) }
+func (d Damage) String() string {
+	return fmt.Sprintf("offset %d of %s", d.Offset, filepath.Base(d.File))
+}
 
 // run is a sequence of entries with consecutive indexes and one term, which are stored in one file.
 type run struct {
@@ -266,6 +271,12 @@ func (l *Log) Ends() (indexes []uint64) {
 		indexes = append(indexes, snapshot.Index)
 	}
 	return indexes
+}
+
+// StartsEmpty reports whether the log provably reaches back to an empty database. Damage after the entries that a member is created with
+// may hide the record that marks a restore.
+func (l *Log) StartsEmpty() bool {
+	return l.First() == 1 && !l.Restored && !slices.ContainsFunc(l.Damage, func(d Damage) bool { return d.Previous.Term == 1 })
 }
 
 // EndIsDamaged reports whether damage may hide how the log ends. Damage is harmless for that purpose if a committed entry follows it.

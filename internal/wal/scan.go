@@ -142,6 +142,10 @@ func (s *scanner) addEntry(e Entry, r record, offset int) bool {
 	}
 	s.truncate(e.Index)
 	s.LastTerm = max(s.LastTerm, e.Term)
+	if version := e.ClusterVersion(); version != "" {
+		s.Version = version
+		s.VersionIndex = e.Index
+	}
 	if e.Type == EntryConfChange {
 		s.Changes = append(s.Changes, Entry{Position: e.Position, Type: e.Type, Data: bytes.Clone(e.Data)})
 	}

@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -48,8 +49,21 @@ func TestCheckCountsWritesOnlyInWAL(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
+	// etcd's own reader takes the zeros for the end of the WAL.
+	zeroedWAL := t.TempDir()
+	walFile := filepath.Join(zeroedWAL, "member/wal/0000000000000000-0000000000000000.wal")
+	copyErr := os.CopyFS(zeroedWAL, os.DirFS(crashed))
+	content, readErr := os.ReadFile(walFile)
+	clear(content[bytes.Index(content, []byte("flushed")):bytes.Index(content, []byte("also logged"))])
+	if err := errors.Join(copyErr, readErr, os.WriteFile(walFile, content, 0o600)); err != nil {
+		t.Fatal(err)
+	}
 	for dir, want := range map[string]string{
-		crashed: "a restore would lose 3 writes", server.Dir: "", separateWAL: "has no WAL", corruptWAL: "WAL cannot be read",
+		zeroedWAL:   "WAL cannot be read at offset",
+		crashed:     "a restore would lose 3 writes",
+		server.Dir:  "",
+		separateWAL: "has no WAL",
+		corruptWAL:  "WAL cannot be read",
 	} {
 		source, err := Check(ctx, worker, recovery.DBCopy, filepath.Join(dir, "member/snap/db"))
 		if err != nil {

@@ -3,6 +3,7 @@ package worker
 import (
 	"bytes"
 	"cmp"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -14,15 +15,13 @@ import (
 	bolterrors "go.etcd.io/bbolt/errors"
 	"go.etcd.io/etcd/server/v3/storage/mvcc"
 	"go.etcd.io/etcd/server/v3/storage/schema"
-	"go.uber.org/zap"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
-	"github.com/etcd-drill/etcd-drill/internal/sys/v2keys"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // check implements offline.Check in the worker process.
-func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
+func check(task CheckTask) (*recovery.Source, error) {
 	source, err := verifyFile(task)
 	if err != nil {
 		return nil, err
@@ -42,7 +41,6 @@ func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 				return err
 			}
 		}
-		readWAL(tx, source, lg)
 		if task.Digests == "" {
 			return nil
 		}
@@ -51,8 +49,8 @@ func check(task CheckTask, lg *zap.Logger) (*recovery.Source, error) {
 	if err != nil {
 		return nil, asSourceError(source.Path, err)
 	}
-	if source.StorageVersion == "" { // etcd 3.6 has no v2 API
-		source.V2Keys = v2keys.Count(source.Path, "")
+	if !task.DatabaseOnly {
+		readMemberFiles(source)
 	}
 	return source, nil
 }
@@ -269,4 +267,12 @@ func missingMeta(path string) error {
 func compactionPoint(tx *bolt.Tx) (int64, error) {
 	finished, scheduled, err := compactions(tx)
 	return max(finished, scheduled), err
+}
+
+// decodeUint64 decodes a big-endian integer from a bucket. It returns 0 if the value is missing or has the wrong length.
+func decodeUint64(stored []byte) uint64 {
+	if len(stored) != 8 {
+		return 0
+	}
+	return binary.BigEndian.Uint64(stored)
 }

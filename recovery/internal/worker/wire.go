@@ -30,6 +30,8 @@ type CheckTask struct {
 	Digests string
 	// Canary is the key whose timestamp becomes the manifest's Heartbeat (see offline.WithCanary). It is empty if there is no such key.
 	Canary string
+	// DatabaseOnly skips the other files of the data directory that contains the database.
+	DatabaseOnly bool
 }
 
 // RevisionBytes is the length of a revision in the keys of etcd's "key" bucket: two big-endian numbers and a separator

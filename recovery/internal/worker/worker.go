@@ -6,19 +6,16 @@ import (
 	"fmt"
 	"io"
 	"os"
-
-	"go.uber.org/zap"
-	"go.uber.org/zap/zapcore"
 )
 
 // Serve implements offline.Serve.
-func Serve(stdin io.Reader, stdout, stderr io.Writer) error {
+func Serve(stdin io.Reader, stdout io.Writer) error {
 	var req Request
 	if err := Decode(stdin, &req); err != nil {
 		return fmt.Errorf("read request: %w", err)
 	}
 	go ExitOnEOF(stdin)
-	resp, err := handle(req, newLogger(stderr))
+	resp, err := handle(req)
 	resp.Failure = failureOf(err)
 	if err := Encode(stdout, resp); err != nil {
 		return fmt.Errorf("write response: %w", err)
@@ -32,20 +29,11 @@ func ExitOnEOF(stdin io.Reader) {
 	os.Exit(1)
 }
 
-// newLogger returns the logger for etcd's libraries, which would otherwise exit silently on a fatal error. Fatal panics instead of exiting,
-// so that the reason can be included in the response.
-func newLogger(w io.Writer) *zap.Logger {
-	config := zap.NewProductionEncoderConfig()
-	config.TimeKey = zapcore.OmitKey
-	core := zapcore.NewCore(zapcore.NewConsoleEncoder(config), zapcore.Lock(zapcore.AddSync(w)), zapcore.InfoLevel)
-	return zap.New(core, zap.WithFatalHook(zapcore.WriteThenPanic))
-}
-
 // handle performs the task in a request.
-func handle(req Request, lg *zap.Logger) (Response, error) {
+func handle(req Request) (Response, error) {
 	switch {
 	case req.Check != nil:
-		source, err := check(*req.Check, lg)
+		source, err := check(*req.Check)
 		return Response{Source: source}, err
 	case req.Extract != nil:
 		contents, err := extract(*req.Extract)

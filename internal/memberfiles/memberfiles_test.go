@@ -1,0 +1,88 @@
+package memberfiles
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
+	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
+	"go.etcd.io/raft/v3/raftpb"
+	"go.uber.org/zap"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func read(t *testing.T, dataDir string, examine Examiner) *Files {
+	t.Helper()
+	files, err := Read(At(dataDir, ""), examine)
+	check(t, err)
+	t.Cleanup(files.Close)
+	return files
+}
+
+// newDataDir returns a data directory whose WAL has the entries first to 20 and a Raft snapshot at index 10, but no snapshot file.
+func newDataDir(t *testing.T, first uint64) string {
+	t.Helper()
+	etcdwal.SegmentSizeBytes = 1 << 16
+	dir := t.TempDir()
+	check(t, os.MkdirAll(At(dir, "").SnapDir, 0o700))
+	log, err := etcdwal.Create(zap.NewNop(), At(dir, "").WALDir, []byte("\x08\x01\x10\x07"))
+	check(t, err)
+	log.SetUnsafeNoFsync()
+	term := new(uint64(2))
+	for index := min(first, 10); index <= 20; index++ {
+		if index >= first {
+			check(t, log.Save(&raftpb.HardState{Term: term, Commit: &index}, []*raftpb.Entry{{Index: &index, Term: term}}))
+		}
+		if index == 10 {
+			check(t, log.SaveSnapshot(&walpb.Snapshot{Index: &index, Term: term, ConfState: &raftpb.ConfState{Voters: []uint64{1}}}))
+		}
+	}
+	check(t, log.Close())
+	return dir
+}
+
+// The seeded test of the replay command compares these answers with a real etcd.
+func TestStartAndReachAreSeparate(t *testing.T) {
+	type databases = map[string]Database
+	at := func(index uint64, version string) Database {
+		return Database{Source: recovery.Source{RaftIndex: index, ClusterVersion: version}}
+	}
+	for name, c := range map[string]struct {
+		first     uint64
+		databases databases
+		starts    Answer
+		reach     Reach
+	}{
+		"intact":                      {1, databases{"db": at(15, "3.7.0")}, Yes, Reach{20, true, Yes}},
+		"a database before the snap":  {1, databases{"db": at(5, "3.7.0")}, No, Reach{20, true, Yes}},
+		"3.5 without a snapshot file": {1, databases{"db": at(5, "3.5.0")}, Yes, Reach{20, true, Yes}},
+		"a database after the WAL":    {1, databases{"db": at(30, "3.7.0")}, Yes, Reach{30, true, Unknown}},
+		"a corrupt database":          {1, databases{"db": {Err: recovery.ErrBadStructure}}, No, Reach{20, false, Yes}},
+		"an unreadable database":      {11, databases{"db": {Err: recovery.ErrUnreadable}}, Unknown, Reach{0, false, Unknown}},
+		"a gap":                       {11, databases{"db": at(5, "3.7.0")}, No, Reach{5, true, No}},
+		"a received database": {
+			11, databases{"db": at(5, "3.7.0"), "000000000000000a.snap.db": at(10, "3.7.0")}, Yes, Reach{20, true, Yes},
+		},
+	} {
+		dir := newDataDir(t, c.first)
+		for file := range c.databases {
+			check(t, os.WriteFile(filepath.Join(At(dir, "").SnapDir, file), nil, 0o600))
+		}
+		files := read(t, dir, func(path string) (recovery.Source, error) {
+			d := c.databases[filepath.Base(path)]
+			return d.Source, d.Err
+		})
+		if starts, reason := files.WouldStart(); starts != c.starts || files.Reach() != c.reach {
+			t.Errorf("%s: got %v (%s) and %+v, want %v and %+v", name, starts, reason, files.Reach(), c.starts, c.reach)
+		}
+	}
+}
