@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 
 	"github.com/dustin/go-humanize"
-	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -26,16 +24,16 @@ const (
 // checkSpace returns an error wrapping recovery.ErrNoSpace if the restored data would not fit. Finding that out by filling the disk could
 // crash an etcd that is still running on it.
 func checkSpace(layout datadir.Layout, source recovery.Source) error {
-	dataDevice, dataFree := freeSpace(layout.DataDir)
+	dataDevice, dataFree := diskspace.Free(layout.DataDir)
 	needed := uint64(source.SizeBytes) + growthBytes
-	if walDevice, _ := freeSpace(layout.WALDir); walDevice != dataDevice {
+	if walDevice, _ := diskspace.Free(layout.WALDir); walDevice != dataDevice {
 		needed += layout.WALBytes() // the old WAL is kept in the data directory
 	}
 	noSpace := func(dir string, needed, free uint64) error {
 		return fmt.Errorf("%w: the restore needs %s in %s, but only %s is available. The old data is kept, so its space cannot be reused. "+
 			"Free up space and run the command again", recovery.ErrNoSpace, humanize.IBytes(needed), shell.Path(dir), humanize.IBytes(free))
 	}
-	if walDevice, walFree := freeSpace(layout.WALDir); layout.WALDir == "" || walDevice == dataDevice {
+	if walDevice, walFree := diskspace.Free(layout.WALDir); layout.WALDir == "" || walDevice == dataDevice {
 		needed += walBytes
 	} else if walFree < walBytes {
 		return noSpace(layout.WALDir, walBytes, walFree)
@@ -44,21 +42,6 @@ func checkSpace(layout datadir.Layout, source recovery.Source) error {
 		return noSpace(layout.DataDir, needed, dataFree)
 	}
 	return nil
-}
-
-// freeSpace returns the device on which a directory is or would be created, and the bytes available there. If the file system does not
-// report its size, the space is unlimited.
-func freeSpace(dir string) (device, free uint64) {
-	var info unix.Stat_t
-	for errors.Is(unix.Stat(dir, &info), os.ErrNotExist) && dir != filepath.Dir(dir) {
-		dir = filepath.Dir(dir)
-	}
-	device = uint64(info.Dev) //nolint:unconvert // the type depends on the platform
-	var fs unix.Statfs_t
-	if unix.Statfs(dir, &fs) != nil || fs.Blocks == 0 {
-		return device, ^uint64(0)
-	}
-	return device, fs.Bavail * uint64(fs.Bsize)
 }
 
 // settle ends a job that an interruption has left pending, so that a new one can start. A job that has not changed the member's data is
