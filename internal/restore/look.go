@@ -25,6 +25,9 @@ func (op *operation) prepare(ctx context.Context, b backup) (s situation, notice
 		}
 	}
 	if len(s.members) == 0 {
+		if err := checkNames(b.source); err != nil {
+			return s, nil, err
+		}
 		if s.members, notices, err = membersOf(b.source.Members); err != nil {
 			return s, nil, err
 		}

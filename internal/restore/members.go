@@ -8,10 +8,13 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/dustin/go-humanize/english"
 	"go.etcd.io/etcd/client/pkg/v3/types"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // Member is a member of the restored cluster.
@@ -51,6 +54,29 @@ func parsePairs(pairs []string) (Members, error) {
 		}
 	}
 	return members.normalize()
+}
+
+// checkNames returns an error wrapping ErrNoMembers if a member without a name may have run. etcd 3.5.1 to 3.5.19 never store the name of a
+// member that was added later, and a backup does not show the patch release.
+func checkNames(source recovery.Source) error {
+	if !strings.HasPrefix(source.ClusterVersion, "3.5.") {
+		return nil
+	}
+	var nameless, flags []string
+	for _, m := range source.Members {
+		if m.Name == "" {
+			nameless = append(nameless, strings.Join(m.PeerURLs, ","))
+		}
+		for _, url := range m.PeerURLs {
+			flags = append(flags, "--member", cmp.Or(m.Name, "NAME")+"="+url)
+		}
+	}
+	if len(nameless) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%w: the backup has no name for the %s at %s, because etcd 3.5 may not store it. Specify every member with its etcd's "+
+		"--name in place of NAME, and omit any that has never run: `%s`",
+		ErrNoMembers, english.PluralWord(len(nameless), "member", ""), english.WordSeries(nameless, "and"), shell.Join(flags...))
 }
 
 // membersOf returns the members that a backup lists, and notices about the differences that a restore makes.

@@ -140,3 +140,14 @@ func TestLocalMember(t *testing.T) {
 		}
 	}
 }
+
+func TestNamelessMemberOfEtcd35IsNotLeftOut(t *testing.T) {
+	source := testSource()
+	source.Members = []ledger.MemberSeat{{Name: "a", PeerURLs: []string{"http://a:2380"}}, {PeerURLs: []string{"http://b:2380"}}}
+	for version, want := range map[string]error{"3.4.0": nil, "3.5.0": ErrNoMembers, "3.6.0": nil} {
+		source.ClusterVersion = version
+		if err := checkNames(source); !errors.Is(err, want) {
+			t.Errorf("etcd %s: got %v, want %v", version, err, want)
+		}
+	}
+}

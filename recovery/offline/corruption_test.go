@@ -246,21 +246,27 @@ func TestCheckWarnsAboutMissingRevision(t *testing.T) {
 func TestCheckWarnsAboutLearner(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 10)
-	db, err := bolt.Open(b.DB, 0o600, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	err = db.Update(func(tx *bolt.Tx) error {
-		members := tx.Bucket(schema.Members.Name())
-		id, _ := members.Cursor().First()
-		return members.Put(slices.Clone(id), []byte(`{"id":1,"peerURLs":["http://a:2380"],"isLearner":true,"name":"m4"}`))
-	})
-	if err := errors.Join(err, db.Close()); err != nil {
-		t.Fatal(err)
-	}
-	source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
-	if want := "m4 was a learner, and a restore makes it a voting member"; err != nil || !slices.Contains(source.Warnings, want) {
-		t.Errorf("got %q, %v; want %q", source.Warnings, err, want)
+	for _, isPromoted := range []bool{true, false} { // etcd 3.5.1 to 3.5.19 record a promotion only in the Raft configuration
+		db, err := bolt.Open(b.DB, 0o600, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = db.Update(func(tx *bolt.Tx) (err error) {
+			if !isPromoted {
+				err = tx.Bucket(schema.Meta.Name()).Put(schema.MetaConfStateName, []byte(`{"voters":[2]}`))
+			}
+			members := tx.Bucket(schema.Members.Name())
+			id, _ := members.Cursor().First()
+			return errors.Join(err, members.Put(slices.Clone(id), []byte(`{"id":1,"peerURLs":["http://a:2380"],"isLearner":true,"name":"m4"}`)))
+		})
+		if err := errors.Join(err, db.Close()); err != nil {
+			t.Fatal(err)
+		}
+		source, err := Check(ctx, testWorker(t, "serve"), recovery.DBCopy, b.DB)
+		const want = "m4 was a learner, and a restore makes it a voting member"
+		if err != nil || slices.Contains(source.Warnings, want) == isPromoted {
+			t.Errorf("promoted %t: got %q, %v; want %q only for a learner", isPromoted, source.Warnings, err, want)
+		}
 	}
 }
 

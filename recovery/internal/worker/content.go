@@ -69,6 +69,7 @@ func downgradeOf(cluster *bolt.Bucket) (string, error) {
 // membersOf returns the members, sorted by ID.
 func membersOf(tx *bolt.Tx) ([]ledger.MemberSeat, error) {
 	members := []ledger.MemberSeat{}
+	voters := votersOf(tx)
 	err := forEachIn(tx, schema.Members.Name(), func(key, value []byte) error {
 		var stored struct { // Member in etcd's server/etcdserver/api/membership
 			Name     string   `json:"name"`
@@ -79,12 +80,24 @@ func membersOf(tx *bolt.Tx) ([]ledger.MemberSeat, error) {
 		err := errors.Join(json.Unmarshal(value, &stored), m.ID.UnmarshalText(key))
 		m.Name = stored.Name
 		m.PeerURLs = stored.PeerURLs
-		m.Learner = stored.Learner
+		m.Learner = stored.Learner && !slices.Contains(voters, uint64(m.ID))
 		members = append(members, m)
 		return err
 	})
 	slices.SortFunc(members, func(a, b ledger.MemberSeat) int { return cmp.Compare(a.ID, b.ID) })
 	return members, err
+}
+
+// votersOf returns the voters in the Raft configuration that etcd stores since 3.5. Releases 3.5.1 to 3.5.19 record a learner's promotion
+// only there. The configuration is outdated after a restore, so it cannot show that a member is not a voter.
+func votersOf(tx *bolt.Tx) []uint64 {
+	var state struct {
+		Voters []uint64 `json:"voters"`
+	}
+	if meta := tx.Bucket(schema.Meta.Name()); meta != nil {
+		_ = json.Unmarshal(meta.Get(schema.MetaConfStateName), &state) // it may be missing
+	}
+	return state.Voters
 }
 
 // forEachIn calls visit for every entry of a bucket, if the bucket exists. An error from visit is reported as recovery.ErrBadStructure.
