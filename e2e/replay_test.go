@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/replay"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
 var _ = Describe("replay", Label("cli", "etcd"), func() {
@@ -53,6 +55,34 @@ var _ = Describe("replay", Label("cli", "etcd"), func() {
 
 		By("refusing the WAL from the other side of that restore")
 		a.replay(ctx, 1, backup, a.dataDir)
+	})
+
+	It("prints a command that recovers an intact database whose WAL is corrupt", func(ctx SpecContext) {
+		cluster, backup := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		cluster.stop(ctx)
+		file := filepath.Join(a.dataDir, "member/wal/0000000000000000-0000000000000000.wal")
+		Expect(os.Truncate(file, int64(bytes.Index(must(os.ReadFile(file)), []byte("after"))))).To(Succeed())
+		dir := filepath.Dir(a.dataDir)
+		Expect(os.Rename(a.dataDir, filepath.Join(dir, "old data"))).To(Succeed())
+		run := func(line string) (result replay.Result, code int) {
+			command := exec.CommandContext(ctx, "sh", "-c", line+" -w json")
+			command.Dir = dir
+			command.Env = []string{"HOME=" + a.home}
+			output, _ := command.Output() // the exit code is checked
+			Expect(json.Unmarshal(output, &result)).To(Succeed())
+			return result, command.ProcessState.ExitCode()
+		}
+
+		// The directory has an etcd, but no etcdutl.
+		bare := filepath.Join(GinkgoT().TempDir(), "etcd")
+		Expect(os.Symlink(a.etcd, bare)).To(Succeed())
+		failed, code := run(shell.Join(suite.program, "replay", backup, "old data", "--etcd", bare, "--save", "out.db"))
+		Expect(code).To(Equal(1))
+		Expect(failed.Remedies).To(HaveLen(1))
+		saved, code := run(failed.Remedies[0].Command)
+		Expect(code).To(Equal(0))
+		Expect(saved.Revision).To(BeEquivalentTo(3))
 	})
 
 	It("gives the state at any revision, with transactions, leases, compactions and authentication", func(ctx SpecContext) {

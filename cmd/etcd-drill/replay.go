@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 
 	"github.com/spf13/cobra"
 
@@ -37,12 +38,14 @@ even while their member is running.
 
 BACKUP is a backup or a directory of backups. Each DATA-DIR is a member's data
 directory, its WAL directory, or an archive of either. Without BACKUP, the
-replay starts from a member's own database or from the cluster's first entry.
-The result is complete only with the WALs of a majority of stopped members.
+replay starts from a member's own database or from the cluster's first entry,
+whichever leads farthest. The result is compared with the members' databases.
+It is complete only with the WALs of a majority of stopped members.
 
 Exit codes:
   0  the snapshot was saved, or the history was listed
-  1  corrupt input, a gap or another cluster's WAL prevented that
+  1  corrupt input, a gap, another cluster's WAL or a differing database
+     prevented that; the error shows the command that recovers the most
   2  the replay could not run`,
 		Example: `  etcd-drill replay backup.db /var/lib/etcd --list
   etcd-drill replay backup.db /var/lib/etcd --save recovered.db
@@ -55,11 +58,13 @@ Exit codes:
 	flags.Int64Var(&c.options.Before, "before-revision", 0, "stop before this revision (default: apply all entries)")
 	flags.BoolVar(&c.options.IncludeUncommitted, "include-uncommitted", false,
 		"also apply the last entries of the log, which the cluster may have discarded")
+	flags.StringArrayVar(&c.options.Ignore, "ignore", nil,
+		"a database to neither start from nor compare the result with, because it is corrupt. Can be repeated")
 	flags.StringVar(&c.etcd, "etcd", "",
-		"the etcd that applies the entries: a version such as 3.6, or a directory that contains etcd and etcdutl (default: the embedded etcd)")
+		"the etcd that applies the entries: a version such as 3.6, an etcd binary, or a directory that contains one (default: the embedded etcd)")
 	flags.Var(&c.maxUnpacked, "max-unpacked", maxUnpackedUsage)
 	c.out.add(flags)
-	markAdvanced(flags, "max-unpacked")
+	markAdvanced(flags, "ignore", "max-unpacked")
 	return cmd
 }
 
@@ -96,9 +101,19 @@ func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	o.MaxBytes = int64(c.maxUnpacked)
 	o.Worker = selfWorker()
 	o.Progress = console.progress
+	o.Program = programName()
+	if c.etcd != "" {
+		o.Flags = append(o.Flags, "--etcd", c.etcd)
+	}
+	if cmd.Flags().Changed("max-unpacked") {
+		o.Flags = append(o.Flags, "--max-unpacked", strconv.FormatInt(o.MaxBytes, 10))
+	}
 	result := replayResult{options: o}
 	result.Result, err = replay.Run(cmd.Context(), o)
 	console.close()
+	if errors.Is(err, replay.ErrUnknownDatabase) {
+		return usage(err)
+	}
 	if err != nil {
 		result.Error = err.Error()
 	}
@@ -108,18 +123,31 @@ func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	return errors.Join(err, printResult(c.out, result, writeReplay))
 }
 
-// findEtcd returns the etcd and etcdutl that --etcd selects.
+// findEtcd returns the etcd that --etcd selects. If it has no etcdutl next to it, as in etcd 3.4 and in most packages, the embedded one
+// prepares its data directory.
 func findEtcd(ctx context.Context, choice string) (replay.Etcd, error) {
-	etcdutl, err := findEtcdutl(ctx, choice)
-	if embedded := linked.Etcd(); err != nil || etcdutl.Path == embedded.Program {
-		return replay.Etcd{Etcd: embedded.Program, Etcdutl: embedded.Program, Version: embedded.Version}, err
+	embedded := linked.Etcd()
+	etcd := replay.Etcd{Etcd: embedded.Program, Etcdutl: embedded.Program, Version: embedded.Version}
+	path, second, err := release.Parse(choice, "")
+	if err != nil || second != "" || !release.IsFolder(path) {
+		etcdutl, err := findEtcdutl(ctx, choice)
+		if err != nil || etcdutl.Path == embedded.Program {
+			return etcd, err
+		}
+		if path, err = filepath.Abs(filepath.Dir(etcdutl.Path)); err != nil {
+			return etcd, err
+		}
 	}
-	var etcd replay.Etcd
-	if etcd.Etcdutl, err = filepath.Abs(etcdutl.Path); err != nil {
-		return etcd, err
+	if !release.IsProgram(path) {
+		path = filepath.Join(path, "etcd")
+	} else if name := filepath.Base(path); name == "etcdutl" || name == "etcdctl" {
+		path = filepath.Join(filepath.Dir(path), "etcd")
 	}
-	if etcd.Etcd, err = exec.LookPath(filepath.Join(filepath.Dir(etcd.Etcdutl), "etcd")); err != nil {
-		return etcd, usage(fmt.Errorf("--etcd: %w. Specify a directory that contains etcd and etcdutl", err))
+	if etcd.Etcd, err = exec.LookPath(path); err != nil {
+		return etcd, usage(fmt.Errorf("--etcd: %w. Specify an etcd binary or a directory that contains one", err))
+	}
+	if etcdutl, err := exec.LookPath(filepath.Join(filepath.Dir(path), "etcdutl")); err == nil {
+		etcd.Etcdutl = etcdutl
 	}
 	text, err := subprocess.Output(ctx, nil, etcd.Etcd, "--version")
 	if err == nil {

@@ -32,6 +32,12 @@ func writeReplay(w io.Writer, r replayResult) error {
 		field("WAL", "%s (member %s, entries %d to %d)", shell.Path(log.Path), log.Member, log.FirstIndex, log.LastIndex)
 	}
 	field("Revisions", "%s", r.revisionsText())
+	for _, witness := range r.CheckedAgainst {
+		field("Checked", "against %s, which has the same keys at revision %d", shell.Path(witness.Path), witness.Revision)
+	}
+	if len(r.CheckedAgainst) == 0 {
+		field("Checked", "against nothing, because no other intact database is within these revisions")
+	}
 	field("Complete", "%s", r.completeText())
 	if r.InDoubt > 0 {
 		advice := "left out. To apply them, add --include-uncommitted"

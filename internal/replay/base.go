@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,178 +17,199 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// base is the database to which the entries are applied.
+// base is a verified database. The entries are applied to one base, and the others are witnesses against which the result is checked.
 type base struct {
-	// name is the backup as the user knows it. It is empty if the replay starts with the cluster's first entry.
-	name      string
-	received  intake.Received
+	// name is the database as the user knows it. It is empty for the database that precedes the cluster's first entry.
+	name string
+	// argument selects this database if it is the command's first argument.
+	argument string
+	// isBackup is set if the user has specified it as the backup, or its directory.
+	isBackup bool
+	// own is the WAL in the same data directory, or nil.
+	own *source
+	// received and dir are set for a backup. dir has its extracted files.
+	received intake.Received
+	dir      string
+
 	source    recovery.Source
 	position  wal.Position // of the last entry that it contains; the term is 0 for etcd 3.4
 	cluster   *cluster
 	newestPut record // its revision is 0 if there is none
+	overlap   overlap
 }
 
 func (b *base) isEmpty() bool { return b.name == "" }
 
-// candidate is a backup that may serve as the base. Its path is empty for a start from the first entry.
-type candidate struct {
-	path, name string
-	// isUndated is set if only the modification time shows the backup's age. Copying changes that time.
-	isUndated bool
+// read fills in what the database says about its place in the log.
+func (b *base) read() (err error) {
+	if b.source.Path, err = filepath.Abs(b.source.Path); err != nil { // etcdutl runs in a different directory
+		return err
+	}
+	b.cluster = newCluster()
+	return useDatabase(b.source.Path, false, func(tx *bolt.Tx) error { return readBase(tx, b) })
 }
 
-// candidates returns the possible bases, newest first.
-func (r *replay) candidates(ctx context.Context, firstHasWAL bool) (candidates []candidate, err error) {
-	if !firstHasWAL {
-		for _, backup := range intake.Backups(ctx, r.Paths[0]) {
-			isUndated := backup.SavedSource == intake.FromModified || backup.Saved.IsZero()
-			candidates = append(candidates, candidate{path: backup.Name, name: backup.Name, isUndated: isUndated})
-		}
-		return candidates, context.Cause(ctx)
-	}
-	sources := slices.Clone(r.sources)
-	slices.SortStableFunc(sources, func(a, b *source) int { return cmp.Compare(b.Commit, a.Commit) })
-	for _, s := range sources {
-		if s.database != "" {
-			candidates = append(candidates, candidate{path: s.database, name: filepath.Join(s.name, "..", "snap", "db")})
-		}
-	}
-	return append(candidates, candidate{}), nil
+// emptyBase returns the base that precedes the cluster's first entry.
+func (r *replay) emptyBase() (*base, error) {
+	b := &base{cluster: newCluster(), source: recovery.Source{Path: filepath.Join(r.scratch, "empty.db"), RestorePoint: 1}}
+	return b, createEmptyDatabase(b.source.Path)
 }
 
 // errTooNew means that a backup already contains the revision before which the replay must stop.
 var errTooNew = errors.New("no backup precedes that revision")
 
-// chooseBase returns the newest base that the WALs continue and that precedes the target. For a listing, it returns the oldest instead,
-// because any revision since then can be recovered.
-func (r *replay) chooseBase(ctx context.Context, firstHasWAL bool) (*base, chain, error) {
-	candidates, err := r.candidates(ctx, firstHasWAL)
-	if err != nil {
-		return nil, chain{}, err
-	}
-	if r.Output == "" {
-		slices.Reverse(candidates)
-	}
-	b, entries, err := r.firstBase(ctx, candidates, firstHasWAL)
-	fallsShort := errors.Is(err, ErrGap) || err == nil && entries.stop != nil
-	mayBeMisordered := len(candidates) > 1 && slices.ContainsFunc(candidates, func(c candidate) bool { return c.isUndated })
-	if r.Output == "" || !fallsShort || !mayBeMisordered {
-		return b, entries, err
-	}
-	return r.farthestBase(ctx, candidates, err)
+func tooNewError(name string, revision int64) error {
+	return fmt.Errorf("%w: %s is already at revision %d. Specify an older backup", errTooNew, shell.Path(name), revision)
 }
 
-// farthestBase returns the base from which the WALs lead farthest. It may have to read every backup. If no backup is usable, it returns
-// the given error.
-func (r *replay) farthestBase(ctx context.Context, candidates []candidate, noBase error) (*base, chain, error) {
-	best := candidates[0]
-	var farthest uint64
-	for _, c := range candidates {
-		b, entries, err := r.tryBase(ctx, c)
-		switch {
-		case ctx.Err() != nil:
-			return nil, chain{}, context.Cause(ctx)
-		case rulesOutBackup(err):
-			continue
-		case err != nil || entries.stop == nil:
-			return b, entries, err
-		}
-		if last := entries.committed[len(entries.committed)-1].last; last > farthest {
-			best, farthest = c, last
-		}
-	}
-	if farthest == 0 && noBase != nil {
-		return nil, chain{}, noBase
-	}
-	return r.tryBase(ctx, best) // each attempt replaces the previous one's files
-}
-
-// rulesOutBackup reports whether an error of tryBase concerns only that candidate.
+// rulesOutBackup reports whether an error concerns only one backup.
 func rulesOutBackup(err error) bool {
 	return IsFailure(err) || errors.As(err, new(*recovery.SourceError)) || errors.Is(err, errTooNew)
 }
 
-// firstBase returns the first candidate that the WALs continue.
-func (r *replay) firstBase(ctx context.Context, candidates []candidate, firstHasWAL bool) (*base, chain, error) {
+// chooseBackup returns the newest backup that the WALs continue and that precedes the target. For a listing, it returns the oldest instead,
+// because any revision since then can be recovered. Verifying a backup is expensive, so it reads no more of them than it must.
+func (r *replay) chooseBackup(ctx context.Context) (*base, error) {
+	backups := slices.DeleteFunc(intake.Backups(ctx, r.backup), func(b *intake.Backup) bool {
+		r.seen = append(r.seen, b.Name)
+		return r.ignores(b.Name)
+	})
+	// If only the modification time shows a backup's age, copying may have changed the order.
+	mayBeMisordered := slices.ContainsFunc(backups, func(b *intake.Backup) bool { return b.SavedSource == intake.FromModified || b.Saved.IsZero() })
+	if r.isListing() {
+		slices.Reverse(backups)
+	}
+	var best *base
 	var failures []error
-	for _, c := range candidates {
-		b, entries, err := r.tryBase(ctx, c)
-		switch {
-		case err == nil:
-			for _, failure := range failures {
-				if !errors.Is(failure, errTooNew) && (r.Output != "" || !errors.Is(failure, ErrGap)) {
-					r.warnings = append(r.warnings, "a backup was skipped: "+failure.Error())
-				}
-			}
-			return b, entries, nil
-		case ctx.Err() != nil:
-			return nil, chain{}, context.Cause(ctx)
-		case !rulesOutBackup(err):
-			return nil, chain{}, err
+	for _, backup := range backups {
+		b, err := r.readBackup(ctx, backup.Name)
+		var p plan
+		if err == nil {
+			p = planFor(b, r.sources, r.Before)
+			err = p.refusal
 		}
-		failures = append(failures, err)
-		if r.Output != "" && !firstHasWAL && errors.Is(err, ErrGap) {
-			break // the older backups have the same gap
+		switch {
+		case ctx.Err() != nil:
+			return nil, context.Cause(ctx)
+		case err != nil && !rulesOutBackup(err):
+			return nil, err
+		case err != nil:
+			failures = append(failures, errors.Join(err, os.RemoveAll(b.dir)))
+			continue
+		}
+		if best != nil {
+			if p.reach() <= planFor(best, r.sources, r.Before).reach() {
+				best, b = b, best
+			}
+			if err := os.RemoveAll(best.dir); err != nil {
+				return nil, err
+			}
+		}
+		best = b
+		if p.stop == nil || r.isListing() && len(p.committed) > 0 || !r.isListing() && !mayBeMisordered {
+			break
 		}
 	}
-	if r.Output == "" {
+	if best == nil {
+		return nil, r.noBackupError(failures)
+	}
+	for _, failure := range failures {
+		if !errors.Is(failure, errTooNew) {
+			r.skipped = append(r.skipped, fmt.Errorf("a backup was skipped: %w", failure))
+		}
+	}
+	if r.isListing() || mayBeMisordered || len(failures) > 0 {
+		return best, r.addLaterBackup(ctx, best, backups)
+	}
+	return best, nil
+}
+
+// noBackupError returns the reason why the newest backup that precedes the target cannot be used.
+func (r *replay) noBackupError(failures []error) error {
+	if len(failures) == 0 {
+		return fmt.Errorf("%s is not a backup", shell.Path(r.backup))
+	}
+	if r.isListing() {
 		slices.Reverse(failures)
 	}
-	if firstHasWAL { // say why neither the member's database nor its WAL alone will do
-		return nil, chain{}, errors.Join(failures...)
-	}
 	if i := slices.IndexFunc(failures, func(err error) bool { return !errors.Is(err, errTooNew) }); i >= 0 {
-		return nil, chain{}, failures[i]
+		return failures[i]
 	}
-	if len(failures) == 0 {
-		return nil, chain{}, fmt.Errorf("%s is not a backup", shell.Path(r.Paths[0]))
-	}
-	return nil, chain{}, failures[len(failures)-1]
+	return failures[len(failures)-1]
 }
 
-// tryBase verifies a candidate, and checks that the WALs continue it.
-func (r *replay) tryBase(ctx context.Context, c candidate) (*base, chain, error) {
-	dir := filepath.Join(r.scratch, "base")
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
-		return nil, chain{}, err
+// addLaterBackup makes the farthest uncompressed backup of the same members a witness, if it comes after the chosen one.
+func (r *replay) addLaterBackup(ctx context.Context, chosen *base, backups []*intake.Backup) error {
+	var paths []string
+	for _, backup := range backups {
+		if info, err := os.Stat(backup.Name); err == nil && info.Mode().IsRegular() && backup.Name != chosen.name {
+			paths = append(paths, backup.Name)
+		}
 	}
-	b := &base{name: c.name, cluster: newCluster(), source: recovery.Source{Path: filepath.Join(dir, "empty.db"), RestorePoint: 1}}
-	var err error
-	if b.isEmpty() {
-		err = createEmptyDatabase(b.source.Path)
-	} else {
-		err = r.readBackup(ctx, b, intake.Offer{Path: c.path, Dir: dir, MaxBytes: r.MaxBytes, Worker: r.Worker, Command: "replay"})
-	}
+	peeked, err := offline.Peek(ctx, r.Worker, paths)
 	if err != nil {
-		return nil, chain{}, err
+		return err
 	}
-	entries, err := buildChain(b, r.sources)
-	if err == nil {
-		err = checkContinuity(b, r.sources, entries)
+	latest := chosen.source
+	for _, p := range peeked {
+		sharesMember := slices.ContainsFunc(r.sources, func(s *source) bool { return slices.Contains(p.MemberIDs(), s.Member) })
+		if sharesMember && p.RaftIndex > latest.RaftIndex && p.RestorePoint >= latest.RestorePoint && (r.Before == 0 || p.RestorePoint < r.Before) {
+			latest = p
+		}
 	}
-	if err == nil && entries.stop != nil && len(entries.committed) == 0 {
-		err = entries.stop
+	if latest.Path == chosen.source.Path {
+		return nil
 	}
-	return b, entries, err
+	b, err := r.readBackup(ctx, latest.Path)
+	switch {
+	case rulesOutBackup(err):
+		r.traces = append(r.traces, trace{name: latest.Path, revision: latest.RestorePoint})
+	case err != nil:
+		return err
+	case planFor(b, r.sources, 0).refusal == nil: // otherwise, it is from the other side of a restore
+		r.traces = append(r.traces, trace{name: b.name, revision: b.source.RestorePoint})
+		r.laterBackups = append(r.laterBackups, b)
+	}
+	return nil
 }
 
-// readBackup extracts, verifies and reads a backup.
-func (r *replay) readBackup(ctx context.Context, b *base, offer intake.Offer) (err error) {
-	r.Progress("checking " + shell.Path(b.name))
+// readBackup extracts, verifies and reads a backup. The result is never nil, so that the caller can remove its directory.
+func (r *replay) readBackup(ctx context.Context, name string) (b *base, err error) {
+	r.Progress("checking " + shell.Path(name))
+	b = &base{name: name, argument: name, isBackup: true}
+	if b.dir, err = os.MkdirTemp(r.scratch, "backup-"); err != nil {
+		return b, err
+	}
+	offer := intake.Offer{Path: name, Dir: b.dir, MaxBytes: r.MaxBytes, Worker: r.Worker, Command: "replay"}
 	if b.received, err = intake.Receive(ctx, offer); err != nil {
-		return err
+		return b, err
 	}
 	if r.Before > 0 { // without the cost of a check
 		peeked, err := offline.Peek(ctx, r.Worker, []string{b.received.Path})
 		if err != nil {
-			return err
+			return b, err
 		}
 		if revision := peeked[0].RestorePoint; revision >= r.Before {
-			return fmt.Errorf("%w: %s is already at revision %d. Specify an older backup", errTooNew, shell.Path(b.name), revision)
+			return b, tooNewError(name, revision)
 		}
 	}
 	if b.source, err = b.received.Check(ctx, r.Worker, offline.InPlace()); err != nil {
-		return err
+		return b, err
 	}
-	return useDatabase(b.source.Path, false, func(tx *bolt.Tx) error { return readBase(tx, b) })
+	if i := slices.IndexFunc(r.databases, b.isCopyOf); i >= 0 {
+		b.own = r.databases[i].own
+	}
+	if err := b.read(); err != nil {
+		return b, err
+	}
+	return b, b.findOverlap(r.sources)
+}
+
+func (b *base) isCopyOf(other *base) bool {
+	return !b.isEmpty() && b.source.SHA256 == other.source.SHA256
+}
+
+// ignores reports whether the user has excluded a database.
+func (o Options) ignores(name string) bool {
+	return slices.ContainsFunc(o.Ignore, func(ignored string) bool { return filepath.Clean(ignored) == filepath.Clean(name) })
 }

@@ -2,14 +2,9 @@ package replay
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/dustin/go-humanize/english"
-
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 )
@@ -103,9 +98,10 @@ func compare(a, b *source) error {
 	})
 }
 
-// buildChain returns the entries that follow the base. The sources must have been reconciled.
-func buildChain(b *base, sources []*source) (c chain, err error) {
-	end := b.position.Index
+// buildChain returns the entries that follow a position. The sources must have been reconciled. It does no I/O.
+func buildChain(start wal.Position, sources []*source) (c chain) {
+	end := start.Index
+	term := start.Term
 	for {
 		i := slices.IndexFunc(sources, func(s *source) bool { return s.Commit > end && s.NextFrom(end+1) == end+1 })
 		if i < 0 {
@@ -114,14 +110,11 @@ func buildChain(b *base, sources []*source) (c chain, err error) {
 		_, last := sources[i].Span(end + 1)
 		c.committed = append(c.committed, link{source: sources[i], first: end + 1, last: min(last, sources[i].Commit)})
 		end = min(last, sources[i].Commit)
+		term = sources[i].Term(end)
 	}
-	term := b.position.Term
-	if n := len(c.committed); n > 0 {
-		term = c.committed[n-1].source.Term(end)
-	}
-	if c.stop = findStop(end, sources); c.stop != nil {
-		c.doubt = "the log continues after the last entry that could be read"
-		return c, nil //nolint:nilerr // the entries before it can still be applied
+	if stop := findStop(end, sources); stop != nil {
+		c.stopWith(stop)
+		return c
 	}
 	// Only a log with an intact end can be compared with the others. findStop has ensured that there is one.
 	var newest *source
@@ -136,14 +129,44 @@ func buildChain(b *base, sources []*source) (c chain, err error) {
 	}
 	if end != newest.Last().Index {
 		c.doubt = "no undamaged WAL ends with the last entry"
-		return c, nil
 	}
-	c.doubt, err = c.findDoubt(b, sources)
-	return c, err
+	return c
+}
+
+// stopWith records that the log continued after the committed entries.
+func (c *chain) stopWith(reason error) {
+	c.stop = reason
+	c.tail = nil
+	c.doubt = "the log may continue after the last entry that could be read"
+}
+
+// length returns the number of entries.
+func (c chain) length() int { return count(c.committed) + count(c.tail) }
+
+func count(links []link) (entries int) {
+	for _, l := range links {
+		entries += int(l.last - l.first + 1)
+	}
+	return entries
+}
+
+// changes returns the entries that change the membership.
+func (c chain) changes() (changes []wal.Entry) {
+	for _, l := range slices.Concat(c.committed, c.tail) {
+		for _, e := range l.source.Changes {
+			if e.Index >= l.first && e.Index <= l.last {
+				changes = append(changes, e)
+			}
+		}
+	}
+	return changes
 }
 
 // findStop returns why the log cannot be read beyond the index end, if there is evidence that it continued.
 func findStop(end uint64, sources []*source) error {
+	if len(sources) == 0 {
+		return fmt.Errorf("%w next to the database. If etcd has a separate --wal-dir, add that directory", ErrNoWAL)
+	}
 	var committed, resumes uint64 // resumes is the first entry after the gap
 	for _, s := range sources {
 		committed = max(committed, s.Commit)
@@ -169,65 +192,4 @@ func findStop(end uint64, sources []*source) error {
 	}
 	return fmt.Errorf("%w: no WAL has the entries %d to %d. Add a member's WAL that has them, or use a backup whose Raft index is at least "+
 		"%[3]d, which `etcd-drill inspect -w json` shows as raftIndex", ErrGap, end+1, resumes-1)
-}
-
-// findDoubt checks that a majority of the voters have stopped and have intact WALs. The most up-to-date of their logs then has every
-// acknowledged write, and the cluster cannot have committed anything else. That must hold for each membership that may have been in effect
-// since the last entry that is known to be committed. It returns "" if it does.
-func (c chain) findDoubt(b *base, sources []*source) (string, error) {
-	cl := b.cluster.clone()
-	memberships := [][]identity.MemberID{cl.ids(false)}
-	track := func(isCommitted bool) func(wal.Entry) error {
-		return func(e wal.Entry) error {
-			if isCommitted { // a change takes effect only when it is applied, so the previous membership counts until the next entry
-				memberships = memberships[len(memberships)-1:]
-			}
-			if e.Type == wal.EntryConfChange {
-				cl.apply(e)
-				memberships = append(memberships, cl.ids(false))
-			}
-			return nil
-		}
-	}
-	if err := errors.Join(each(c.committed, track(true)), each(c.tail, track(false))); err != nil {
-		return "", err
-	}
-	for _, voters := range memberships {
-		witnesses := map[identity.MemberID]bool{}
-		var excluded []string
-		for _, s := range sources {
-			if why := s.whyNoWitness(b, voters); why == "" {
-				witnesses[s.Member] = true
-			} else {
-				excluded = append(excluded, shell.Path(s.name)+" "+why)
-			}
-		}
-		if needed := len(voters)/2 + 1; len(witnesses) < needed {
-			doubt := fmt.Sprintf("that needs intact WALs from %d of the %s, all stopped, but the sources have %d",
-				needed, english.Plural(len(voters), "voting member", ""), len(witnesses))
-			if len(excluded) > 0 {
-				doubt += " (" + strings.Join(excluded, "; ") + ")"
-			}
-			return doubt, nil
-		}
-	}
-	return "", nil
-}
-
-// whyNoWitness returns why the WAL does not count toward a majority of the voters, or "".
-func (s *source) whyNoWitness(b *base, voters []identity.MemberID) string {
-	reachesBase := func(s *source) bool { return s.Last().Index >= b.position.Index && s.Last().Term > 1 }
-	switch {
-	case !slices.Contains(voters, s.Member):
-		return "is not from a voting member"
-	case s.Running:
-		return "belongs to a running member"
-	case s.EndIsDamaged():
-		return "is corrupt"
-	case s.MayContinue:
-		return "may lack its last file"
-	case !reachesBase(s) && !slices.ContainsFunc(s.related, reachesBase):
-		return "may be from a member that has started without its data"
-	}
-	return ""
 }

@@ -53,6 +53,36 @@ func (c *cluster) ids(learners bool) []identity.MemberID {
 	return slices.DeleteFunc(ids, func(id identity.MemberID) bool { return c.members[id].IsLearner != learners })
 }
 
+// promote makes a member a voter.
+func (c *cluster) promote(id identity.MemberID) {
+	if m, exists := c.members[id]; exists {
+		m.IsLearner = false
+		c.members[id] = m
+	}
+}
+
+// withPromotions returns a copy in which a learner is a voter if the WALs show that it was promoted by the given index. etcd 3.5.1 to
+// 3.5.19 do not record a promotion in the members bucket.
+func (c *cluster) withPromotions(index uint64, sources []*source) *cluster {
+	c = c.clone()
+	for _, id := range c.ids(true) {
+		var isVoter, isPromotedLater bool
+		for _, s := range sources {
+			isVoter = isVoter || s.Voters[id]
+			for _, e := range s.Changes {
+				if changed, details := parseChange(e.Data); changed == id && details.IsPromote {
+					isVoter = isVoter || e.Index <= s.Commit
+					isPromotedLater = isPromotedLater || e.Index > index
+				}
+			}
+		}
+		if isVoter && !isPromotedLater {
+			c.promote(id)
+		}
+	}
+	return c
+}
+
 // apply processes an entry of the kind wal.ClusterRequest or wal.V2Request.
 func (c *cluster) apply(e wal.Entry) {
 	if e.Type == wal.EntryConfChange {
@@ -122,14 +152,20 @@ const (
 	addLearnerNode
 )
 
+// changeDetails is the context of a raftpb.ConfChange.
+type changeDetails struct {
+	member
+	IsPromote bool `json:"isPromote"`
+}
+
+func parseChange(change []byte) (id identity.MemberID, details changeDetails) {
+	_ = json.Unmarshal(protofield.First(change, 4).Bytes, &details) // a removal has none
+	return identity.MemberID(protofield.First(change, 3).Varint), details
+}
+
 // changeMembers applies a raftpb.ConfChange, unless etcd would reject it (ValidateConfigurationChange in etcd's membership package).
 func (c *cluster) changeMembers(change []byte) {
-	id := identity.MemberID(protofield.First(change, 3).Varint)
-	var details struct {
-		member
-		IsPromote bool `json:"isPromote"`
-	}
-	_ = json.Unmarshal(protofield.First(change, 4).Bytes, &details) // a removal has none
+	id, details := parseChange(change)
 	existing, exists := c.lookUp(id)
 	urlIsTaken := slices.ContainsFunc(slices.Collect(maps.Values(c.members)), func(other member) bool {
 		return other.ID != uint64(id) &&
@@ -141,8 +177,7 @@ func (c *cluster) changeMembers(change []byte) {
 		delete(c.members, id)
 		c.removed[id] = true
 	case details.IsPromote && exists:
-		existing.IsLearner = false
-		c.members[id] = existing
+		c.promote(id)
 	case kind == removeNode || details.IsPromote || urlIsTaken:
 	case kind == updateNode && exists:
 		existing.PeerURLs = details.PeerURLs

@@ -17,6 +17,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 )
 
@@ -93,15 +94,32 @@ func readBase(tx *bolt.Tx, b *base) error {
 			return fmt.Errorf("read the bucket %s: %w", name, err)
 		}
 	}
+	for _, m := range b.source.Members { // the manifest accounts for promotions that the bucket lacks
+		if !m.Learner {
+			b.cluster.promote(m.ID)
+		}
+	}
+	if !storesRaftState(b.cluster.version) {
+		b.position.Term = 0
+	}
 	records := tx.Bucket([]byte("key")).Cursor()
 	for key, value := records.Last(); key != nil && len(value) > 0; key, value = records.Prev() { // an empty record marks a bump
 		if r, err := decodeRecord(key, value); err != nil || !r.isDeletion {
-			b.newestPut = r
+			b.newestPut = r // proto.Unmarshal has copied the bytes
 			return err
 		}
 	}
 	return nil
 }
+
+// storesRaftState reports whether a cluster's etcd keeps the term and the voters in its database up to date. etcd 3.4 leaves whatever a
+// newer etcdutl has written.
+func storesRaftState(clusterVersion string) bool { return !memberfiles.IsBefore(clusterVersion, "3.5") }
+
+// revisionBytes is the length of a key in the bucket "key". The key of a deletion has one more byte.
+const revisionBytes = 8 + 1 + 8
+
+func revisionOf(key []byte) int64 { return int64(binary.BigEndian.Uint64(key)) }
 
 // record is one change of one key.
 type record struct {
@@ -111,12 +129,11 @@ type record struct {
 }
 
 func decodeRecord(key, value []byte) (record, error) {
-	const revisionBytes = 8 + 1 + 8 // a deletion has one more
 	var kv mvccpb.KeyValue
 	if err := proto.Unmarshal(value, &kv); err != nil || len(key) < revisionBytes {
 		return record{}, errors.Join(errors.New("invalid record"), err)
 	}
-	return record{revision: int64(binary.BigEndian.Uint64(key)), key: kv.Key, value: kv.Value, isDeletion: len(key) > revisionBytes}, nil
+	return record{revision: revisionOf(key), key: kv.Key, value: kv.Value, isDeletion: len(key) > revisionBytes}, nil
 }
 
 // eachRecord calls visit for every record after a revision, in order.
@@ -171,6 +188,10 @@ func restoreIdentity(tx *bolt.Tx, c *cluster, at wal.Position, storageVersion st
 	putJSON("meta", "confState", state)
 	put("meta", "consistent_index", binary.BigEndian.AppendUint64(nil, at.Index))
 	put("meta", "term", binary.BigEndian.AppendUint64(nil, at.Term))
+	if !storesRaftState(c.version) {
+		put("meta", "confState", nil)
+		put("meta", "term", nil)
+	}
 	put("meta", "storageVersion", []byte(storageVersion))
 	put("cluster", "clusterVersion", []byte(c.version))
 	put("cluster", "downgrade", c.downgrade)

@@ -1,6 +1,8 @@
 package replay
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"fmt"
 	"os"
@@ -219,4 +221,50 @@ func keysIn(t *testing.T, path string) string {
 	}))
 	slices.Sort(keys)
 	return strings.Join(keys, " ")
+}
+
+// cutShort removes the unused space from a WAL's first file.
+func cutShort(t *testing.T, dir string) string {
+	t.Helper()
+	path := filepath.Join(dir, firstFile)
+	content, err := os.ReadFile(path)
+	check(t, err)
+	ends := recordEnds(content)
+	check(t, os.Truncate(path, int64(ends[len(ends)-1])))
+	return dir
+}
+
+// recordEnds returns the offsets at which the records of an undamaged WAL file end.
+func recordEnds(content []byte) (ends []int) {
+	for end := 0; end+8 <= len(content) && binary.LittleEndian.Uint32(content[end:]) > 0; {
+		end += 8 + int(binary.LittleEndian.Uint32(content[end:])+7)&^7
+		ends = append(ends, end)
+	}
+	return ends
+}
+
+// withDatabase returns the data directory of a member with a WAL, which it moves, and with the database of a snapshot.
+func withDatabase(t *testing.T, walDir, snapshot string) string {
+	t.Helper()
+	dir := t.TempDir()
+	content, err := os.ReadFile(snapshot)
+	check(t, err)
+	check(t, os.MkdirAll(filepath.Dir(databaseIn(dir)), 0o700))
+	check(t, os.WriteFile(databaseIn(dir), content[:len(content)-sha256.Size], 0o600))
+	check(t, os.Rename(walDir, filepath.Join(dir, "member/wal")))
+	return dir
+}
+
+func databaseIn(dataDir string) string { return filepath.Join(dataDir, "member/snap/db") }
+
+// follow runs a remedy.
+func follow(t *testing.T, o Options, remedy Remedy) Result {
+	t.Helper()
+	o.Ignore = remedy.ignore
+	o.Before = remedy.before
+	result, err := replayed(t, o, remedy.paths...)
+	if err != nil || result.Revision != remedy.Revision {
+		t.Fatalf("%s: got revision %d and %v, want revision %d", remedy.Command, result.Revision, err, remedy.Revision)
+	}
+	return result
 }

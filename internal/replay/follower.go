@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/restoreargs"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -62,6 +63,9 @@ const (
 	// stallTimeout is how long the follower may go without applying an entry. It needs minutes to load a large database.
 	stallTimeout = 30 * time.Minute
 )
+
+// canKeepHistory reports whether etcd has a flag that delays its compactions. etcd 3.5.16 was the first that is known to.
+func (e Etcd) canKeepHistory() bool { return !memberfiles.IsBefore(e.Version, "3.5.16") }
 
 // startFollower restores a database into the new directory dir and starts etcd on it. If keepHistory is set, compactions take effect for
 // requests but remove no records. The caller must call stop.
@@ -270,6 +274,8 @@ func (f *follower) do(request *http.Request, want int) ([]byte, error) {
 	return body, err
 }
 
+var errNoMetric = errors.New("the temporary etcd does not have the metric")
+
 // gauge returns the value of a metric. Metrics are the only state that etcd serves without a quorum and without a login.
 func (f *follower) gauge(ctx context.Context, name string) (uint64, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://metrics:0/metrics", nil)
@@ -290,7 +296,7 @@ func (f *follower) gauge(ctx context.Context, name string) (uint64, error) {
 			return uint64(value), err
 		}
 	}
-	return 0, await.Permanent(fmt.Errorf("the temporary etcd does not have the metric %s", name))
+	return 0, await.Permanent(fmt.Errorf("%w %s", errNoMetric, name))
 }
 
 // await waits until the follower responds and has applied an index that it has been sent.
@@ -317,20 +323,29 @@ func (f *follower) revision(ctx context.Context) (int64, error) {
 	return int64(revision), err
 }
 
-// finish stops the follower once its database contains all entries, and returns its revision. A member that has never had quorum does not
-// shut down gracefully, so enough empty entries are added to trigger a Raft snapshot, which flushes the database.
-func (f *follower) finish(ctx context.Context) (revision int64, err error) {
+// rejectedTransactions returns the number of transactions that the follower has applied with an error.
+func (f *follower) rejectedTransactions(ctx context.Context) (uint64, error) {
+	rejected, err := f.gauge(ctx, `etcd_server_apply_duration_seconds_count{op="Txn",success="false",version="v3"}`)
+	if errors.Is(err, errNoMetric) { // it appears with the first one
+		return 0, nil
+	}
+	return rejected, err
+}
+
+// finish stops the follower once its database contains all entries. A member that has never had quorum does not shut down gracefully, so
+// enough empty entries are added to trigger a Raft snapshot, which flushes the database.
+func (f *follower) finish(ctx context.Context) error {
 	needed := f.last
 	for _, count := range []int{snapshotCount + 1, 1} { // etcd applies the last one only after it has taken the snapshot
 		for range count {
 			f.appendEntry(nil)
 		}
-		if revision, err = f.revision(ctx); err != nil {
-			return 0, err
+		if _, err := f.revision(ctx); err != nil {
+			return err
 		}
 	}
 	f.stop()
-	return revision, useDatabase(f.database(), false, func(tx *bolt.Tx) error {
+	return useDatabase(f.database(), false, func(tx *bolt.Tx) error {
 		if flushed := getNumber(tx, "consistent_index"); flushed < needed {
 			return fmt.Errorf("the temporary etcd has flushed only %d of %d entries", flushed, needed)
 		}

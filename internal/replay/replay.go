@@ -1,7 +1,7 @@
 // Package replay recovers the writes that came after a backup from the members' write-ahead logs (WALs).
 //
-// It proves that the WALs continue the backup, has a temporary etcd apply their entries, and saves the result as an ordinary snapshot. It
-// only reads its inputs.
+// It chooses the database that the WALs continue farthest, has a temporary etcd apply their entries, checks the result against the other
+// databases, and saves it as an ordinary snapshot. It only reads its inputs.
 package replay
 
 import (
@@ -11,13 +11,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"time"
 
-	"github.com/dustin/go-humanize/english"
 	bolt "go.etcd.io/bbolt"
 
-	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/wal"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -30,6 +29,8 @@ var (
 	ErrCorrupt = errors.New("the WAL is corrupt")
 	// ErrForeign means that a WAL belongs to a different cluster, or to the other side of a restore.
 	ErrForeign = errors.New("the sources do not belong together")
+	// ErrDiffers means that the result differs from a database at the same index.
+	ErrDiffers = errors.New("the result differs")
 	// ErrShort means that the WALs end before the requested revision.
 	ErrShort = errors.New("the WAL ends before that revision")
 )
@@ -37,10 +38,13 @@ var (
 // ErrNoWAL means that an argument contains no WAL.
 var ErrNoWAL = errors.New("there is no WAL")
 
+// ErrUnknownDatabase means that Options.Ignore lists a database that is not among the sources.
+var ErrUnknownDatabase = errors.New("the database to ignore is not among the sources")
+
 // IsFailure reports whether an error proves that the sources cannot yield the target, rather than that the replay could not run.
 func IsFailure(err error) bool {
-	return recovery.ProvedBad(err) ||
-		slices.ContainsFunc([]error{ErrGap, ErrCorrupt, ErrForeign, ErrShort}, func(failure error) bool { return errors.Is(err, failure) })
+	failures := []error{ErrGap, ErrCorrupt, ErrForeign, ErrDiffers, ErrShort}
+	return recovery.ProvedBad(err) || slices.ContainsFunc(failures, func(failure error) bool { return errors.Is(err, failure) })
 }
 
 // Etcd specifies the binaries that apply the entries. They are started under the names etcd and etcdutl.
@@ -53,8 +57,10 @@ type Etcd struct {
 // Options describes a replay.
 type Options struct {
 	// Paths are a backup or a directory of backups, followed by data directories, WAL directories or archives of them. If the first path
-	// has a WAL too, the base is a member's own database, or else the empty one.
+	// is a member's directory too, the base is one of the members' databases or the empty one.
 	Paths []string
+	// Ignore lists databases that must serve neither as the base nor as a witness, by the names that Result and errors use.
+	Ignore []string
 	// Output is the snapshot to create. If it is empty, the deletions are listed instead.
 	Output string
 	// Before is the first revision that must not be applied, or 0.
@@ -65,55 +71,27 @@ type Options struct {
 	MaxBytes int64
 	Etcd     Etcd
 	Worker   offline.Worker
+	// Program and Flags are the command that runs etcd-drill and the flags for Etcd and MaxBytes, which a Remedy repeats.
+	Program string
+	Flags   []string
 	// Progress receives the current step. It must not be nil.
 	Progress func(step string)
-}
-
-// Result describes a replay. After an error, the fields that were known by then are set.
-type Result struct {
-	// File is the snapshot that was written.
-	File string `json:"file,omitempty"`
-	// Base is the backup that the entries were applied to. It is empty if they were applied from the cluster's first entry.
-	Base         string `json:"base,omitempty"`
-	BaseRevision int64  `json:"baseRevision"`
-	WALs         []WAL  `json:"wals"`
-	// Revision is the last revision that was recovered, and Entries is the number of Raft entries that were applied.
-	Revision int64 `json:"revision"`
-	Entries  int   `json:"entries"`
-	// Complete is set if the sources prove that the result has every acknowledged write, up to Options.Before if that is set. Otherwise,
-	// Doubt says why they do not.
-	Complete bool   `json:"complete"`
-	Doubt    string `json:"doubt,omitempty"`
-	// InDoubt is the number of entries that the cluster may have either committed or discarded. They were applied if IncludesDoubtful is set.
-	InDoubt          int  `json:"inDoubt"`
-	IncludesDoubtful bool `json:"includesDoubtful,omitempty"`
-	// BeforeRevision is the highest value of --before-revision that works, if the target could not be reached.
-	BeforeRevision int64 `json:"beforeRevision,omitempty"`
-	// Deletions lists the largest deletions in the order of their revisions, and SmallerDeletions counts the rest. From and To are the
-	// times of the first and last Kubernetes heartbeat. Only a listing sets these fields.
-	Deletions        []Deletion `json:"deletions,omitempty"`
-	SmallerDeletions int        `json:"smallerDeletions,omitempty"`
-	From             time.Time  `json:"from,omitzero"`
-	To               time.Time  `json:"to,omitzero"`
-	Warnings         []string   `json:"warnings,omitempty"`
-}
-
-// WAL describes one source of entries.
-type WAL struct {
-	Path       string            `json:"path"`
-	Member     identity.MemberID `json:"member"`
-	FirstIndex uint64            `json:"firstIndex"`
-	LastIndex  uint64            `json:"lastIndex"`
-	Running    bool              `json:"running,omitempty"`
-	Corrupt    bool              `json:"corrupt,omitempty"`
 }
 
 // replay is the state of one call to Run.
 type replay struct {
 	Options
-	scratch  string
-	sources  []*source
-	warnings []string
+	scratch string
+	// backup is the first path, if that is a backup or a directory of backups.
+	backup  string
+	sources []*source
+	// databases holds the members' intact databases, and laterBackups the backups that only serve as witnesses.
+	databases    []*base
+	laterBackups []*base
+	traces       []trace
+	// seen holds the names of all databases and backups, and skipped the reasons why some cannot be used.
+	seen    []string
+	skipped []error
 }
 
 // Run replays the WALs. Unless it succeeds, it leaves no file.
@@ -137,106 +115,132 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 			})
 			s.Close()
 		}
-		result.Warnings = r.warnings
 		err = errors.Join(err, removeScratch())
 	}()
-	firstHasWAL, err := r.openSources(ctx)
-	if err != nil {
-		return result, err
+	watched, stopWatching := diskspace.Watch(ctx, filepath.Dir(r.scratch))
+	defer stopWatching()
+	err = r.run(watched, &result)
+	if cause := context.Cause(watched); err != nil && errors.Is(cause, diskspace.ErrLow) {
+		err = cause
 	}
-	b, entries, err := r.chooseBase(ctx, firstHasWAL)
-	if err != nil {
-		return result, err
+	if errors.Is(err, diskspace.ErrLow) {
+		remedy := "Free up space, or save the file on a different file system"
+		if r.isListing() {
+			remedy = "Free up space, or set $TMPDIR to a directory on a different file system"
+		}
+		err = fmt.Errorf("%w. %s", err, remedy)
 	}
-	result.Base = b.name
-	result.BaseRevision = b.source.RestorePoint
-	return result, r.run(ctx, b, entries, &result)
+	return result, err
 }
 
-// run applies the chain to the base, and lists or saves the outcome.
-func (r *replay) run(ctx context.Context, b *base, c chain, result *Result) error {
-	if _, err := recovery.CheckVersion(b.source.ClusterVersion, r.Etcd.Version); err != nil {
+func (o Options) isListing() bool { return o.Output == "" }
+
+// run chooses the sources, applies the entries, and lists or saves the outcome.
+func (r *replay) run(ctx context.Context, result *Result) error {
+	if err := diskspace.Check(filepath.Dir(r.scratch), 2*wal.FileBytes); err != nil {
 		return err
 	}
-	links := c.committed
-	// The deletion that the user is looking for may be a running cluster's last write. A listing that falls short omits the tail, because
-	// its error says what can be saved.
-	listsAll := r.Output == "" && r.Before == 0 && c.stop == nil
-	if c.doubt == "" || r.IncludeUncommitted || listsAll {
-		links = slices.Concat(c.committed, c.tail)
+	if err := r.openMembers(ctx); err != nil {
+		return err
 	}
-	done, err := r.apply(ctx, b, links)
+	c, err := r.choose(ctx)
 	if err != nil {
 		return err
 	}
-	result.Revision = done.revision
-	result.Entries = done.entries
-	reached := r.Before > 0 && done.revision == r.Before-1
-	usesTail := len(c.tail) > 0 && done.position.Index >= c.tail[0].first
-	if result.Complete = c.doubt == "" || reached && !usesTail; !result.Complete {
-		result.Doubt = c.doubt
-		result.IncludesDoubtful = usesTail
-		for _, l := range c.tail {
-			result.InDoubt += int(l.last - l.first + 1)
+	if c.chosen.refusal != nil {
+		return r.refuse(ctx, c, result)
+	}
+	result.Base = c.chosen.base.name
+	result.BaseRevision = c.chosen.base.source.RestorePoint
+	a, err := r.try(ctx, c.chosen, r.witnesses(), r.isListing())
+	if err != nil {
+		return err
+	}
+	r.describe(a, result)
+	if len(a.differing()) > 0 {
+		return r.fail(ctx, a, c.other, result)
+	}
+	if r.isListing() {
+		if err := useDatabase(a.database, false, func(tx *bolt.Tx) error { return listDeletions(ctx, tx, result) }); err != nil {
+			return err
 		}
 	}
-	r.warn(b, done)
-	if r.Output == "" {
-		err = useDatabase(done.database, false, func(tx *bolt.Tx) error { return listDeletions(ctx, tx, result) })
-	}
 	switch {
-	case err != nil:
-		return err
-	case !reached && (c.stop != nil || r.Before > 0):
+	case !a.hasReached(r.Before) && (a.stop != nil || r.Before > 0):
 		result.Complete = false
-		result.BeforeRevision = done.revision + 1
-		return shortError(c, result)
-	case r.Output == "":
+		result.BeforeRevision = a.revision + 1
+		return r.fail(ctx, a, c.other, result)
+	case r.isListing():
 		return nil
 	}
-	if err := r.save(ctx, b, done); err != nil {
+	if err := r.save(ctx, a); err != nil {
 		return err
 	}
 	result.File = r.Output
 	return nil
 }
 
-// shortError explains why the target was not reached, and what can be recovered instead.
-func shortError(c chain, result *Result) error {
-	reason := c.stop
-	if reason == nil {
-		reason = ErrShort
+// choose reads what the choice of the sources depends on, and makes it.
+func (r *replay) choose(ctx context.Context) (choice, error) {
+	empty, err := r.emptyBase()
+	others := []*base{empty}
+	for _, b := range r.databases {
+		err = errors.Join(err, b.findOverlap(r.sources))
+		if !r.ignores(b.name) {
+			others = append(others, b)
+		}
 	}
-	if result.InDoubt > 0 && !result.IncludesDoubtful {
-		reason = fmt.Errorf("%w. --include-uncommitted would apply %s", reason, english.Plural(result.InDoubt, "more entry", "more entries"))
+	if err != nil {
+		return choice{}, err
 	}
-	return fmt.Errorf("%w.\nTo recover everything up to revision %d, use --before-revision %d", reason, result.Revision, result.BeforeRevision)
+	var backup *base
+	var noBackup error
+	if r.seen = append(r.seen, r.backup); r.backup != "" && !r.ignores(r.backup) {
+		if backup, noBackup = r.chooseBackup(ctx); noBackup != nil && !rulesOutBackup(noBackup) {
+			return choice{}, noBackup
+		}
+	}
+	for _, name := range r.Ignore {
+		if !slices.ContainsFunc(r.seen, Options{Ignore: []string{name}}.ignores) {
+			return choice{}, fmt.Errorf("%w: %s. Specify it as the output of replay does", ErrUnknownDatabase, shell.Path(name))
+		}
+	}
+	c := choose(backup, others, r.sources, r.Before)
+	switch {
+	case noBackup != nil && c.chosen.refusal == nil:
+		return choice{chosen: plan{refusal: noBackup}, other: &c.chosen}, nil
+	case noBackup != nil:
+		c.chosen.refusal = noBackup
+	case backup == nil && c.chosen.refusal != nil: // say why neither a member's database nor a WAL alone will do
+		c.chosen.refusal = errors.Join(append(r.skipped, c.chosen.refusal)...)
+	}
+	return c, nil
 }
 
-// warn records what the user must know although the replay works.
-func (r *replay) warn(b *base, done applied) {
-	if !b.isEmpty() && !b.source.Hashed() {
-		r.warnings = append(r.warnings, shell.Path(b.name)+" has no checksum, so a corrupt value in it cannot be detected")
-	}
-	if n := done.cluster.v2Writes; n > 0 {
-		r.warnings = append(r.warnings, english.Plural(n, "write", "")+
-			" through the v2 API could not be recovered, because a snapshot has no v2 data")
-	}
+// witnesses returns the databases against which a result may be checked.
+func (r *replay) witnesses() []*base {
+	return slices.DeleteFunc(slices.Concat(r.databases, r.laterBackups), func(b *base) bool { return r.ignores(b.name) })
 }
 
 // save writes the follower's database as a snapshot of the real cluster.
-func (r *replay) save(ctx context.Context, b *base, done applied) error {
+func (r *replay) save(ctx context.Context, done attempt) error {
+	b := done.base
 	r.Progress("saving " + shell.Path(r.Output))
 	storageVersion := b.source.StorageVersion
-	if done.cluster.version != b.cluster.version {
-		storageVersion = storageVersionOf(done.cluster.version)
+	if done.final.version != b.cluster.version {
+		storageVersion = storageVersionOf(done.final.version)
 	}
 	path := filepath.Join(r.scratch, "snapshot.db")
 	err := useDatabase(done.database, true, func(tx *bolt.Tx) error {
-		return restoreIdentity(tx, done.cluster, done.position, storageVersion)
+		return restoreIdentity(tx, done.final, done.position, storageVersion)
 	})
 	if err == nil {
-		err = useDatabase(done.database, false, func(tx *bolt.Tx) error { return writeSnapshot(tx, path) })
+		err = useDatabase(done.database, false, func(tx *bolt.Tx) error {
+			if err := diskspace.Check(filepath.Dir(r.scratch), uint64(tx.Size())); err != nil {
+				return err
+			}
+			return writeSnapshot(tx, path)
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("save the snapshot: %w", err)

@@ -82,6 +82,39 @@ func TestSources(t *testing.T) { //nolint:funlen // one table
 			wals: func(t *testing.T) []string { return slices.Concat(whole(1, grown)(t), whole(2, grown)(t)) },
 			want: outcome{keys: a + "b"},
 		},
+		"two copies that a third WAL proves stale": {
+			wals: func(t *testing.T) []string {
+				running := newWAL(t, 3, 7).save(full, full.last())
+				t.Cleanup(func() { running.stop() })
+				return slices.Concat(whole(1, early)(t), whole(2, early)(t), []string{running.dir})
+			},
+			want: outcome{keys: a + "b c"},
+		},
+		"two copies that a stopped member proves stale": {
+			wals: func(t *testing.T) []string {
+				return slices.Concat(whole(1, early)(t), whole(2, early)(t), whole(3, full)(t))
+			},
+			want: outcome{keys: a + "b c"},
+		},
+		"two copies from before an election": {
+			wals: func(t *testing.T) []string {
+				return slices.Concat(whole(1, early)(t), whole(2, early)(t), []string{stopped(t, 3, elected, n)})
+			},
+			want: outcome{keys: strings.TrimSpace(a), inDoubt: 2},
+		},
+		"a file that is cut off between two records": {
+			wals: func(t *testing.T) []string { return append(whole(1, full)(t), cutShort(t, whole(2, full)(t)[0])) },
+			want: outcome{keys: a + "b c"},
+		},
+		"WALs that start right after the backup": {
+			wals: func(t *testing.T) (dirs []string) {
+				for member := range uint64(2) {
+					dirs = append(dirs, newWAL(t, member+1, 7).snapshot(n, 2).save(full[n:], full.last()).stop())
+				}
+				return dirs
+			},
+			want: outcome{keys: a + "b c"},
+		},
 		"a longer suffix that the cluster has discarded": {
 			wals: func(t *testing.T) []string { return []string{stopped(t, 1, isolated, n), stopped(t, 2, elected, n)} },
 			want: outcome{keys: a + "b", complete: true},
@@ -97,7 +130,7 @@ func TestSources(t *testing.T) { //nolint:funlen // one table
 				later := elected.put("c", "d")
 				return []string{newWAL(t, 1, 7).save(isolated, n).snapshot(n+3, 3).save(later[n+3:], n+4).stop()}
 			},
-			want: outcome{err: ErrGap},
+			want: outcome{err: ErrGap, before: 5},
 		},
 		"a gap that another member fills": {
 			wals: func(t *testing.T) []string {
@@ -158,7 +191,7 @@ func TestSources(t *testing.T) { //nolint:funlen // one table
 		"a different term":              {wals: whole(1, newLog().elect(3).put("a2", "a3", "b")), want: outcome{err: ErrForeign}},
 		"the same IDs, but other data":  {wals: whole(1, newLog().put("o1", "o2", "o3", "b")), want: outcome{err: ErrForeign}},
 		"an index ahead of the data":    {wals: whole(1, newLog().put("a2", "a3", "lost", "b")), want: outcome{err: ErrForeign}},
-		"a WAL that ends before it":     {wals: whole(1, early[:n-1]), want: outcome{err: ErrForeign}},
+		"a WAL that ends before it":     {wals: whole(1, early[:n-1]), want: outcome{err: ErrForeign, before: 5}},
 		"a WAL that has nothing to add": {wals: whole(1, early), want: outcome{keys: strings.TrimSpace(a)}},
 		"an alarm that rejects a write": {
 			wals: whole(1, early.request(alarm(pb.AlarmRequest_ACTIVATE)).put("rejected").request(alarm(pb.AlarmRequest_DEACTIVATE)).put("b")),

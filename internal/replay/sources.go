@@ -10,8 +10,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
+	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -21,8 +23,8 @@ type source struct {
 	*wal.Log
 	// name is the directory as the user knows it, which differs from Dir for an archive.
 	name string
-	// database is the path of the member's database. It is empty if there is none, or if the member is running.
-	database string
+	// isBehind is set if the member's database has entries that the WAL lacks.
+	isBehind bool
 	// bumpedTo is the revision at which the member's cluster was restored, if its database shows that.
 	bumpedTo int64
 	// related lists the WALs with which this one shares entries.
@@ -32,79 +34,112 @@ type source struct {
 // nameOf returns the path of one of the WAL's files as the user knows it.
 func (s *source) nameOf(file string) string { return filepath.Join(s.name, filepath.Base(file)) }
 
-// openSources opens the WALs in the arguments. The first argument may be only a backup. It reports whether that argument has a WAL.
-func (r *replay) openSources(ctx context.Context) (firstHasWAL bool, err error) {
+// trace shows how far the cluster got, even if its file is of no other use.
+type trace struct {
+	name string
+	// index and revision are 0 if they are unknown.
+	index    uint64
+	revision int64
+}
+
+// openMembers reads the members' files in the arguments. It sets backup if the first argument is a backup instead.
+func (r *replay) openMembers(ctx context.Context) error {
 	for i, path := range r.Paths {
-		isBackup := i == 0 && len(r.Paths) > 1
 		info, err := os.Stat(path)
 		if err != nil {
-			return false, err
+			return err
 		}
-		var dirs []string
+		// A directory of backups may contain old copies of data directories, so it is not searched.
+		if _, isMember := memberfiles.Locate(path); i == 0 && len(r.Paths) > 1 && !isMember {
+			r.backup = path
+			continue
+		}
 		root := path
-		switch {
-		case isBackup && !info.IsDir():
-		case isBackup: // a directory of backups may contain old copies of data directories
-			dirs = walDirOf(path)
-		case info.IsDir():
-			dirs, err = findWALDirs(path)
-		default:
+		if !info.IsDir() {
 			offer := intake.Offer{Path: path, Dir: filepath.Join(r.scratch, "archives"), MaxBytes: r.MaxBytes}
-			if root, err = intake.Extract(ctx, offer); err == nil && root != "" {
-				dirs, err = findWALDirs(root)
+			if root, err = intake.Extract(ctx, offer); err != nil {
+				return err
 			}
 		}
+		layouts, err := findMembers(root)
 		if err != nil {
-			return false, err
+			return err
 		}
-		if len(dirs) == 0 && !isBackup {
-			return false, fmt.Errorf("%w in %s. Specify a member's data directory, its --wal-dir, or an archive of either",
-				ErrNoWAL, shell.Path(path))
+		if len(layouts) == 0 {
+			return noWALError(path)
 		}
-		firstHasWAL = firstHasWAL || i == 0 && len(dirs) > 0
-		for _, dir := range dirs {
-			if err := r.openSource(ctx, dir, filepath.Join(path, strings.TrimPrefix(dir, filepath.Clean(root)))); err != nil {
-				return false, err
+		for _, layout := range layouts {
+			if err := r.openMember(ctx, layout, path, root); err != nil {
+				return err
 			}
 		}
 	}
-	return firstHasWAL, reconcile(r.sources)
+	creditDatabases(r.databases, r.sources)
+	return reconcile(r.sources)
 }
 
-func (r *replay) openSource(ctx context.Context, dir, name string) error {
-	r.Progress("reading " + shell.Path(name))
-	log, err := wal.Open(dir)
+func noWALError(path string) error {
+	return fmt.Errorf("%w in %s. Specify a member's data directory, its --wal-dir, or an archive of either", ErrNoWAL, shell.Path(path))
+}
+
+// openMember reads the files of a member that was found in the argument given, whose content is in root.
+func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, given, root string) error {
+	nameOf := func(path string) string {
+		relative, _ := filepath.Rel(root, path) // the path was derived from root
+		return filepath.Join(given, relative)
+	}
+	r.Progress("reading " + shell.Path(nameOf(layout.WALDir)))
+	files, err := memberfiles.Read(layout, func(path string) (recovery.Source, error) { return offline.Examine(ctx, r.Worker, path) })
 	if err != nil {
 		return err
 	}
-	s := &source{Log: log, name: name}
-	r.sources = append(r.sources, s)
-	database := filepath.Join(filepath.Dir(dir), "snap", "db")
-	if _, err := os.Stat(database); err != nil || log.Running {
+	var own *source
+	if files.WAL != nil {
+		own = &source{Log: files.WAL, name: nameOf(layout.WALDir), isBehind: files.WALIsBehind()}
+		if files.Database != nil {
+			own.bumpedTo = files.Database.BumpedTo
+		}
+		r.sources = append(r.sources, own)
+	}
+	if files.IsRunning() || ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	s.database = database
-	peeked, err := offline.Peek(ctx, r.Worker, []string{database})
-	if err == nil {
-		s.bumpedTo = peeked[0].BumpedTo
-	}
-	return err
-}
-
-// walDirOf returns the WAL directory of a data directory, a member directory or a WAL directory, if there is one.
-func walDirOf(dir string) []string {
-	for _, candidate := range []string{filepath.Join(dir, "member", "wal"), filepath.Join(dir, "wal"), filepath.Clean(dir)} {
-		if names, _ := wal.Files(candidate); len(names) > 0 { // findWALDirs reports an unreadable directory
-			return []string{candidate}
+	r.traces = append(r.traces, trace{name: nameOf(layout.SnapDir), index: files.Applied()})
+	for _, d := range files.Databases() {
+		b := &base{name: nameOf(d.Path), argument: nameOf(d.Path), source: d.Source, own: own}
+		if root != given {
+			b.argument = given
+		}
+		r.traces = append(r.traces, trace{name: b.name, revision: d.RestorePoint})
+		r.seen = append(r.seen, b.name)
+		if d.Err == nil {
+			d.Err = b.read()
+		}
+		if d.Err != nil {
+			r.skipped = append(r.skipped, unusableError(b.name, d.Err))
+		} else {
+			r.databases = append(r.databases, b)
 		}
 	}
 	return nil
 }
 
-// findWALDirs returns the directory's own WAL or, if it has none, those below it. It skips the data that the restore command has kept.
-func findWALDirs(root string) (dirs []string, err error) {
-	if own := walDirOf(root); own != nil {
-		return own, nil
+// unusableError returns the reason why a member's database cannot be used, with its path as the user knows it.
+func unusableError(name string, err error) error {
+	if sourceErr, ok := errors.AsType[*recovery.SourceError](err); ok {
+		err = sourceErr.Fault
+	}
+	return fmt.Errorf("%s cannot be used (%w)", shell.Path(name), err)
+}
+
+// findMembers returns the directory's own member or, if it has none, those below it. It skips the data that the restore command has kept.
+// It finds nothing if root is empty.
+func findMembers(root string) (layouts []memberfiles.Layout, err error) {
+	if root == "" {
+		return nil, nil
+	}
+	if own, ok := memberfiles.Locate(root); ok {
+		return []memberfiles.Layout{own}, nil
 	}
 	entries, err := os.ReadDir(root)
 	if slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() == "journal.json" }) {
@@ -114,11 +149,11 @@ func findWALDirs(root string) (dirs []string, err error) {
 		if !entry.IsDir() || entry.Name() == "lost+found" || strings.HasPrefix(entry.Name(), scratchPrefix) {
 			continue
 		}
-		below, belowErr := findWALDirs(filepath.Join(root, entry.Name()))
+		below, belowErr := findMembers(filepath.Join(root, entry.Name()))
 		if !errors.Is(belowErr, fs.ErrNotExist) {
 			err = errors.Join(err, belowErr)
 		}
-		dirs = append(dirs, below...)
+		layouts = append(layouts, below...)
 	}
-	return dirs, err
+	return layouts, err
 }
