@@ -93,6 +93,12 @@ func (s *stepper) admit(ctx context.Context, f *follower, index uint64) error {
 	return nil
 }
 
+// crashError means that the temporary etcd or etcdutl has exited during an attempt. Damage that passes verification can cause that.
+type crashError struct {
+	error
+	base *base
+}
+
 // try has etcd apply a plan's entries up to the target, and compares the outcome with the witnesses. If lists is set, the history is kept.
 func (r *replay) try(ctx context.Context, p plan, witnesses []*base, lists bool) (attempt, error) {
 	version := p.cluster.version
@@ -121,6 +127,9 @@ func (r *replay) try(ctx context.Context, p plan, witnesses []*base, lists bool)
 			hasAuth:   p.base.source.AuthEnabled,
 		}
 		err := a.run(ctx, links)
+		if errors.As(err, new(exitError)) && ctx.Err() == nil {
+			return attempt{}, crashError{error: err, base: p.base}
+		}
 		overshot, isOvershot := errors.AsType[overshotError](err)
 		if !isOvershot || steps.safe > 0 {
 			return a.attempt, err

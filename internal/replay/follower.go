@@ -161,7 +161,14 @@ func (f *follower) dial(ctx context.Context, _, address string) (net.Conn, error
 	return new(net.Dialer).DialContext(ctx, "unix", path)
 }
 
-// exitError describes why the last process has exited.
+// exitError describes why a temporary process has exited.
+type exitError struct{ name, status, reason string }
+
+func (e exitError) Error() string {
+	return fmt.Sprintf("the temporary %s failed (%s): %.500s", e.name, e.status, e.reason)
+}
+
+// exitError returns the error for the last process, which has exited.
 func (f *follower) exitError() error {
 	log, _ := os.ReadFile(f.path("log")) // the exit status remains
 	lines := strings.Split(strings.TrimSpace(string(log)), "\n")
@@ -172,7 +179,7 @@ func (f *follower) exitError() error {
 		i = len(lines) - 1
 	}
 	reason, _, _ := strings.Cut(lines[i], `,"stacktrace"`)
-	return fmt.Errorf("the temporary %s failed (%s): %.500s", f.process.Args[0], f.process.ProcessState, shell.Escape(reason))
+	return exitError{name: f.process.Args[0], status: f.process.ProcessState.String(), reason: shell.Escape(reason)}
 }
 
 // stop kills the follower. Its files remain.

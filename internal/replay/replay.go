@@ -83,8 +83,12 @@ type replay struct {
 	Options
 	scratch string
 	// backup is the first path, if that is a backup or a directory of backups.
-	backup  string
-	sources []*source
+	backup string
+	// named is the backup that was chosen from it. If that is nil, noBackup says why.
+	named    *base
+	noBackup error
+	empty    *base
+	sources  []*source
 	// databases holds the members' intact databases, and laterBackups the backups that only serve as witnesses.
 	databases    []*base
 	laterBackups []*base
@@ -143,10 +147,27 @@ func (r *replay) run(ctx context.Context, result *Result) error {
 	if err := r.openMembers(ctx); err != nil {
 		return err
 	}
-	c, err := r.choose(ctx)
-	if err != nil {
+	if err := r.readBases(ctx); err != nil {
 		return err
 	}
+	for {
+		*result = Result{}
+		err := r.carryOut(ctx, r.choose(), result)
+		crashed, ok := errors.AsType[crashError](err)
+		if !ok || !slices.Contains(r.databases, crashed.base) {
+			return err
+		}
+		// The database is to blame if etcd works without it.
+		if _, otherErr := r.try(ctx, plan{base: r.empty, cluster: newCluster()}, nil, false); otherErr != nil {
+			return err
+		}
+		r.databases = slices.DeleteFunc(r.databases, func(b *base) bool { return b == crashed.base })
+		r.skipped = append(r.skipped, unusableError(crashed.base.name, crashed.error))
+	}
+}
+
+// carryOut applies the chosen plan, and lists or saves the outcome.
+func (r *replay) carryOut(ctx context.Context, c choice, result *Result) error {
 	if c.chosen.refusal != nil {
 		return r.refuse(ctx, c, result)
 	}
@@ -180,41 +201,41 @@ func (r *replay) run(ctx context.Context, result *Result) error {
 	return nil
 }
 
-// choose reads what the choice of the sources depends on, and makes it.
-func (r *replay) choose(ctx context.Context) (choice, error) {
-	empty, err := r.emptyBase()
-	others := []*base{empty}
+// readBases reads the rest of what the choice of the sources depends on.
+func (r *replay) readBases(ctx context.Context) (err error) {
+	r.empty, err = r.emptyBase()
 	for _, b := range r.databases {
 		err = errors.Join(err, b.findOverlap(r.sources))
-		if !r.ignores(b.name) {
-			others = append(others, b)
-		}
 	}
 	if err != nil {
-		return choice{}, err
+		return err
 	}
-	var backup *base
-	var noBackup error
 	if r.seen = append(r.seen, r.backup); r.backup != "" && !r.ignores(r.backup) {
-		if backup, noBackup = r.chooseBackup(ctx); noBackup != nil && !rulesOutBackup(noBackup) {
-			return choice{}, noBackup
+		if r.named, r.noBackup = r.chooseBackup(ctx); r.noBackup != nil && !rulesOutBackup(r.noBackup) {
+			return r.noBackup
 		}
 	}
 	for _, name := range r.Ignore {
 		if !slices.ContainsFunc(r.seen, Options{Ignore: []string{name}}.ignores) {
-			return choice{}, fmt.Errorf("%w: %s. Specify it as the output of replay does", ErrUnknownDatabase, shell.Path(name))
+			return fmt.Errorf("%w: %s. Specify it as the output of replay does", ErrUnknownDatabase, shell.Path(name))
 		}
 	}
-	c := choose(backup, others, r.sources, r.Before)
+	return nil
+}
+
+// choose calls the function choose, and adds the reasons why databases were ruled out before.
+func (r *replay) choose() choice {
+	others := slices.DeleteFunc(slices.Clone(r.databases), func(b *base) bool { return r.ignores(b.name) })
+	c := choose(r.named, append([]*base{r.empty}, others...), r.sources, r.Before)
 	switch {
-	case noBackup != nil && c.chosen.refusal == nil:
-		return choice{chosen: plan{refusal: noBackup}, other: &c.chosen}, nil
-	case noBackup != nil:
-		c.chosen.refusal = noBackup
-	case backup == nil && c.chosen.refusal != nil: // say why neither a member's database nor a WAL alone will do
+	case r.noBackup != nil && c.chosen.refusal == nil:
+		return choice{chosen: plan{refusal: r.noBackup}, other: &c.chosen}
+	case r.noBackup != nil:
+		c.chosen.refusal = r.noBackup
+	case r.named == nil && c.chosen.refusal != nil: // say why neither a member's database nor a WAL alone will do
 		c.chosen.refusal = errors.Join(append(r.skipped, c.chosen.refusal)...)
 	}
-	return c, nil
+	return c
 }
 
 // witnesses returns the databases against which a result may be checked.

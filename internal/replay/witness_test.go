@@ -129,3 +129,13 @@ func TestUnknownDatabaseCannotBeIgnored(t *testing.T) {
 		t.Errorf("got %v, want %v", err, ErrUnknownDatabase)
 	}
 }
+
+func TestDatabaseThatCrashesEtcdIsSkipped(t *testing.T) {
+	t.Parallel()
+	l := soleVoter().put("a", "b", "c")
+	database := edited(t, backupOf(t, l), "authUsers", map[string][]byte{"root": []byte("\xff")})
+	result, err := replayed(t, Options{}, withDatabase(t, stopped(t, 1, l[:4], 4), database))
+	if err != nil || result.Revision != 3 || result.Complete || len(result.Warnings) != 1 {
+		t.Errorf("got %+v and %v, want what the WAL has, and a warning", result, err)
+	}
+}
