@@ -27,6 +27,9 @@ import (
 const workerEnv = "ETCD_DRILL_TEST_WORKER"
 
 func TestMain(m *testing.M) {
+	if os.Getenv(smallFilesEnv) != "" {
+		etcdwal.SegmentSizeBytes = smallFileBytes
+	}
 	linked.Main()
 	if os.Getenv(workerEnv) != "" {
 		if offline.Serve(os.Stdin, os.Stdout, os.Stderr) != nil {
