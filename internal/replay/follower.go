@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -151,14 +152,22 @@ func (f *follower) path(name string) string { return filepath.Join(f.dir.Name(),
 // database returns the path of the follower's database.
 func (f *follower) database() string { return f.path("data/member/snap/db") }
 
-// dial connects to the socket that is named like the address.
+// dial connects to the socket that is named like the address. If its path is too long for a socket address, it goes through a link.
 func (f *follower) dial(ctx context.Context, _, address string) (net.Conn, error) {
 	const maxSocketPath = 100
 	path := f.path(address)
-	if len(path) > maxSocketPath {
-		path = fmt.Sprintf("/proc/self/fd/%d/%s", f.dir.Fd(), address)
+	if len(path) <= maxSocketPath {
+		return new(net.Dialer).DialContext(ctx, "unix", path)
 	}
-	return new(net.Dialer).DialContext(ctx, "unix", path)
+	link := fmt.Sprintf("/proc/self/fd/%d", f.dir.Fd())
+	if _, err := os.Stat(link); err != nil { // as on macOS, whose $TMPDIR is long too
+		link = "/tmp/etcd-drill-" + rand.Text()
+		if err := os.Symlink(f.dir.Name(), link); err != nil {
+			return nil, await.Permanent(fmt.Errorf("the path %s is too long for a socket: %w", shell.Path(path), err))
+		}
+		defer os.Remove(link) //nolint:errcheck // it reveals only a path
+	}
+	return new(net.Dialer).DialContext(ctx, "unix", filepath.Join(link, address))
 }
 
 // exitError describes why a temporary process has exited.
