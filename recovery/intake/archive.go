@@ -23,6 +23,7 @@ type archive struct {
 type archiveEntry struct {
 	storedName string // the name as stored in the archive
 	modTime    timestamp
+	size       uint64 // as the archive declares it
 	open       func() (io.ReadCloser, error)
 }
 
@@ -49,6 +50,7 @@ func untar(from io.Reader, visit func(archiveEntry) error) error {
 		if header.FileInfo().Mode().IsRegular() && header.Linkname == "" && !isDir {
 			open := func() (io.ReadCloser, error) { return io.NopCloser(in), nil }
 			entry := archiveEntry{storedName: header.Name, modTime: exactTimestamp(header.ModTime, FromArchive), open: open}
+			entry.size = uint64(header.Size)
 			if err := visit(entry); err != nil {
 				return err
 			}
@@ -89,7 +91,7 @@ func unzip(from io.ReaderAt, size int64, visit func(archiveEntry) error) error {
 		}
 		modTime := exactTimestamp(file.Modified, FromArchive)
 		modTime.zoneless = file.Modified.Location() == time.UTC // archive/zip uses UTC only if there is no extended timestamp
-		if err := visit(archiveEntry{storedName: file.Name, modTime: modTime, open: open}); err != nil {
+		if err := visit(archiveEntry{storedName: file.Name, modTime: modTime, size: file.UncompressedSize64, open: open}); err != nil {
 			return err
 		}
 	}

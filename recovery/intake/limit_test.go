@@ -1,0 +1,29 @@
+package intake
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+func TestEntryAboveTheLimitIsNotExtracted(t *testing.T) {
+	const limit = 1 << 20
+	var archive bytes.Buffer
+	writer := tar.NewWriter(&archive)
+	headerErr := writer.WriteHeader(&tar.Header{Name: "0.wal", Size: limit + 1})
+	_, writeErr := writer.Write(make([]byte, limit+1))
+	path := filepath.Join(t.TempDir(), "wal.tar")
+	if err := errors.Join(headerErr, writeErr, writer.Close(), os.WriteFile(path, archive.Bytes(), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	var written int64
+	_, err := Extract(t.Context(), Offer{Path: path, Dir: t.TempDir(), MaxBytes: limit, Progress: func(bytes int64) { written = bytes }})
+	if !errors.Is(err, recovery.ErrTooLarge) || written > 0 {
+		t.Errorf("got %v after %d bytes, want %v at once", err, written, recovery.ErrTooLarge)
+	}
+}
