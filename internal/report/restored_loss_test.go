@@ -1,0 +1,18 @@
+package report
+
+import (
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// A file that replay has saved after an outage has every write, however old its last heartbeat is.
+func TestAgeOfARestoredBackupIsNotALoss(t *testing.T) {
+	r := Report{Backup: &Backup{ComparedOnly: true}, Plan: &Plan{}, Verdict: verify.Verdict{Outcome: verify.Intact}}
+	r.Phases = []Phase{{StartedAt: time.Now()}}
+	r.Backup.Heartbeat = time.Now().Add(-time.Hour)
+	if a := r.lossAnswer(); a.Short != "UNKNOWN" || len(a.More) != 1 {
+		t.Errorf("got %+v, want an unknown loss and a line with the age", a)
+	}
+}
