@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"io/fs"
 	"math/rand/v2"
 	"os"
 	"os/exec"
@@ -13,7 +14,9 @@ import (
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 	"github.com/onsi/gomega/gbytes"
+	"github.com/onsi/gomega/gexec"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -83,6 +86,21 @@ var _ = Describe("replay", Label("cli", "etcd"), func() {
 		saved, code := run(failed.Remedies[0].Command)
 		Expect(code).To(Equal(0))
 		Expect(saved.Revision).To(BeEquivalentTo(3))
+	})
+
+	It("leaves nothing that clean cannot find if it is killed", func(ctx SpecContext) {
+		u := processUser()
+		pipe := tempPath("archive") // the replay waits for the rest of this archive, of which it has stored a part
+		Expect(unix.Mkfifo(pipe, 0o600)).To(Succeed())
+		writer := must(os.OpenFile(pipe, os.O_RDWR, 0))
+		DeferCleanup(writer.Close)
+		must(writer.WriteString("secret"))
+		dir := GinkgoT().TempDir()
+		p := u.call("replay", pipe, "--save", filepath.Join(dir, "out.db"))
+		Eventually(ctx, func() ([]string, error) { return fs.Glob(os.DirFS(dir), "*/*") }).ShouldNot(BeEmpty())
+		Eventually(ctx, p.Kill()).Should(gexec.Exit())
+		u.call("clean").expectExit(ctx, 0)
+		Expect(os.ReadDir(dir)).To(BeEmpty())
 	})
 
 	It("gives the state at any revision, with transactions, leases, compactions and authentication", func(ctx SpecContext) {

@@ -16,6 +16,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/replay"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
 )
 
@@ -102,6 +103,7 @@ func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	o.Worker = selfWorker()
 	o.Progress = console.progress
 	o.Program = programName()
+	o.StateDir, _ = userdir.State() // a replay works without one
 	if c.etcd != "" {
 		o.Flags = append(o.Flags, "--etcd", c.etcd)
 	}

@@ -71,6 +71,8 @@ type Options struct {
 	MaxBytes int64
 	Etcd     Etcd
 	Worker   offline.Worker
+	// StateDir is where the temporary directory is recorded for Clean. It may be empty.
+	StateDir string
 	// Program and Flags are the command that runs etcd-drill and the flags for Etcd and MaxBytes, which a Remedy repeats.
 	Program string
 	Flags   []string
@@ -109,7 +111,7 @@ func Run(ctx context.Context, o Options) (result Result, err error) {
 		parent = filepath.Dir(o.Output) // the temporary directory may be small, or in memory
 	}
 	var removeScratch func() error
-	if r.scratch, removeScratch, err = newScratch(parent); err != nil {
+	if r.scratch, removeScratch, err = newScratch(parent, o.StateDir); err != nil {
 		return result, err
 	}
 	defer func() {

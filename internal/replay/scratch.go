@@ -1,12 +1,14 @@
 package replay
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -18,31 +20,60 @@ import (
 const scratchPrefix = ".etcd-drill-replay-"
 
 // newScratch creates a private directory in parent, and removes any that a killed replay has left there. The directory is locked until
-// remove is called.
-func newScratch(parent string) (dir string, remove func() error, err error) {
+// remove is called. A link in stateDir, if that is writable, lets Clean find it.
+func newScratch(parent, stateDir string) (dir string, remove func() error, err error) {
 	if parent, err = filepath.Abs(parent); err != nil {
 		return "", nil, err
 	}
-	for _, old := range glob.In(parent, scratchPrefix+"*") {
-		// A new directory may not have been locked yet.
-		if info, err := os.Lstat(old); err == nil && info.IsDir() && time.Since(info.ModTime()) > time.Minute {
-			if lock, err := lockDir(old); err == nil {
-				_ = errors.Join(os.RemoveAll(old), lock.Close()) // it may belong to a different user
-			}
-		}
+	_, _ = Clean(false, parent) // they may belong to a different user
+	dir = filepath.Join(parent, scratchPrefix+rand.Text()[:10])
+	link := filepath.Join(stateDir, filepath.Base(dir))
+	if stateDir == "" || os.MkdirAll(stateDir, 0o700) != nil || os.Symlink(dir, link) != nil {
+		link = ""
 	}
-	if dir, err = os.MkdirTemp(parent, scratchPrefix); err != nil {
-		return "", nil, fmt.Errorf("create a temporary directory: %w", err)
+	if err = os.Mkdir(dir, 0o700); err != nil {
+		return "", nil, errors.Join(fmt.Errorf("create a temporary directory: %w", err), os.RemoveAll(link))
 	}
 	lock, _ := lockDir(dir) // without locks, no directory is ever taken for a leftover
 	return dir, func() error {
 		defer lock.Close() //nolint:errcheck // read-only, and nil if there is no lock
-		return os.RemoveAll(dir)
+		if err := os.RemoveAll(dir); err != nil {
+			return err
+		}
+		return os.RemoveAll(link)
 	}, nil
 }
 
+// Clean removes the temporary directories of killed replays, which contain secrets. It looks for them, and for links to them, in the given
+// directories. It returns those that it has removed or, if dryRun is set, would remove.
+func Clean(dryRun bool, parents ...string) (removed []string, err error) {
+	for _, parent := range parents {
+		for _, entry := range glob.In(parent, scratchPrefix+"*") {
+			dir, _ := filepath.Abs(entry) // without a working directory, nothing is found
+			if target, linkErr := os.Readlink(entry); linkErr == nil && filepath.Base(target) == filepath.Base(entry) {
+				dir = target
+			}
+			// A replay creates its link, then its directory, and fills that only after it has locked it.
+			info, statErr := os.Lstat(entry)
+			content, readErr := os.ReadDir(dir)
+			if statErr != nil || len(content) == 0 && time.Since(info.ModTime()) < time.Minute {
+				continue
+			}
+			lock, lockErr := lockDir(dir)
+			if lockErr == nil && !slices.Contains(removed, dir) {
+				removed = append(removed, dir)
+			}
+			if isLeftover := lockErr == nil || errors.Is(readErr, fs.ErrNotExist); isLeftover && !dryRun {
+				err = errors.Join(err, os.RemoveAll(dir), os.RemoveAll(entry))
+			}
+			_ = lock.Close() // read-only, and nil if there is no lock
+		}
+	}
+	return removed, err
+}
+
 func lockDir(dir string) (*os.File, error) {
-	file, err := os.Open(dir)
+	file, err := os.OpenFile(dir, os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW, 0)
 	if err != nil {
 		return nil, err
 	}
