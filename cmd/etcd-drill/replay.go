@@ -55,6 +55,7 @@ Exit codes:
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&c.list, "list", false, "show the revisions that can be recovered, and the largest deletions among them")
+	flags.StringVar(&c.options.Prefix, "prefix", "", "with --list, show every change to the keys with this prefix instead of the deletions")
 	flags.StringVar(&c.options.Output, "save", "", "file in which to save the new snapshot. It must not exist")
 	flags.Int64Var(&c.options.Before, "before-revision", 0, "stop before this revision (default: apply all entries)")
 	flags.BoolVar(&c.options.IncludeUncommitted, "include-uncommitted", false,
@@ -86,6 +87,8 @@ func (c *replayCommand) execute(cmd *cobra.Command, args []string) (err error) {
 		return usage(fmt.Errorf("no backup or data directory specified. See `%s --help`", cmd.CommandPath()))
 	case c.list == (o.Output != ""):
 		return usage(errors.New("specify either --list to see what can be recovered, or --save FILE to recover it"))
+	case cmd.Flags().Changed("prefix") && (!c.list || o.Prefix == ""):
+		return usage(errors.New("--prefix requires --list and a prefix that is not empty. A saved snapshot always contains all keys"))
 	case cmd.Flags().Changed("before-revision") && o.Before < 2:
 		return usage(fmt.Errorf("--before-revision %d is too low. The first write creates revision 2", o.Before))
 	}

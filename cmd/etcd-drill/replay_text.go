@@ -53,6 +53,8 @@ func writeReplay(w io.Writer, r replayResult) error {
 		lines = append(lines, "Warning: "+shell.Escape(warning))
 	}
 	switch {
+	case r.File == "" && r.options.Prefix != "":
+		lines = append(append(lines, ""), r.changeLines(wrap.WidthOf(w))...)
 	case r.File == "":
 		lines = append(append(lines, ""), r.deletionLines(wrap.WidthOf(w))...)
 	case r.options.Before > 0:
@@ -87,29 +89,52 @@ func (r replayResult) completeText() string {
 	return "not proven: " + cmp.Or(r.Doubt, "the requested revision was not reached")
 }
 
-// deletionLines returns the table of deletions. It contains keys, but never values.
-func (r replayResult) deletionLines(width int) []string {
-	if len(r.Deletions) == 0 {
-		return []string{"No deletions were found."}
+const prefixHint = "To list every change to some keys, including updates, add --prefix PREFIX."
+
+// changeLines returns the table of changes. It contains keys, but never values.
+func (r replayResult) changeLines(width int) []string {
+	if len(r.Changes) == 0 {
+		return []string{"No key with the prefix " + shell.Escape(shell.Quote(r.options.Prefix)) + " has changed in these revisions."}
 	}
-	rows := [][]string{{"--before-revision", "keys", "time (UTC)", ""}}
-	for _, d := range r.Deletions {
-		when := "unknown"
-		if !d.Time.IsZero() {
-			when = d.Time.UTC().Format(time.DateTime)
-		}
-		rows = append(rows, []string{fmt.Sprint(d.BeforeRevision), fmt.Sprint(d.Keys), when, shell.Escape(describeDeletion(d))})
+	rows := [][]string{{"--before-revision", "change", "time (UTC)", ""}}
+	for _, c := range r.Changes {
+		rows = append(rows, []string{fmt.Sprint(c.Revision), c.Kind, timeText(c.Time), shell.Escape(shell.Quote(c.Key))})
 	}
+	return slices.Concat([]string{"Changes:"}, r.table(rows, width), []string{"",
+		"To recover the data from before a change, replace --list and --prefix with --before-revision N --save FILE. The cluster can keep running."})
+}
+
+// table formats rows whose third column is a time. It omits that column if no times are known.
+func (r replayResult) table(rows [][]string, width int) []string {
 	if r.From.IsZero() {
 		for i := range rows {
 			rows[i] = slices.Delete(rows[i], 2, 3)
 		}
 	}
-	lines := append([]string{"Deletions:"}, report.Table(rows, width)...)
+	return report.Table(rows, width)
+}
+
+func timeText(t time.Time) string {
+	if t.IsZero() {
+		return "unknown"
+	}
+	return t.UTC().Format(time.DateTime)
+}
+
+// deletionLines returns the table of deletions. It contains keys, but never values.
+func (r replayResult) deletionLines(width int) []string {
+	if len(r.Deletions) == 0 {
+		return []string{"No deletions were found.", prefixHint}
+	}
+	rows := [][]string{{"--before-revision", "keys", "time (UTC)", ""}}
+	for _, d := range r.Deletions {
+		rows = append(rows, []string{fmt.Sprint(d.BeforeRevision), fmt.Sprint(d.Keys), timeText(d.Time), shell.Escape(describeDeletion(d))})
+	}
+	lines := append([]string{"Deletions:"}, r.table(rows, width)...)
 	if r.SmallerDeletions > 0 {
 		lines = append(lines, english.Plural(r.SmallerDeletions, "smaller deletion is", "smaller deletions are")+" not shown.")
 	}
-	return append(lines, "", "To recover the data from before a deletion, replace --list with --before-revision N --save FILE. "+
+	return append(lines, prefixHint, "", "To recover the data from before a deletion, replace --list with --before-revision N --save FILE. "+
 		"The cluster can keep running.")
 }
 
@@ -118,7 +143,9 @@ func describeDeletion(d replay.Deletion) string {
 	resources := slices.SortedFunc(maps.Keys(d.Resources), func(a, b string) int {
 		return cmp.Or(d.Resources[b]-d.Resources[a], cmp.Compare(a, b))
 	})
-	resources = slices.DeleteFunc(resources, func(name string) bool { return name == "namespaces" })
+	resources = slices.DeleteFunc(resources, func(name string) bool {
+		return name == "namespaces" || strings.HasPrefix(name, "customresourcedefinitions.")
+	})
 	for i, name := range resources {
 		resources[i] = fmt.Sprintf("%s: %d", name, d.Resources[name])
 	}
@@ -127,6 +154,8 @@ func describeDeletion(d replay.Deletion) string {
 	}
 	objects := strings.Join(resources, ", ")
 	switch {
+	case d.Definition != "":
+		return strings.TrimSuffix("CustomResourceDefinition "+d.Definition+" ("+objects+")", " ()")
 	case d.DeletesNamespace():
 		return strings.TrimSuffix("namespace "+d.Namespace+" ("+objects+")", " ()")
 	case d.Namespace != "":

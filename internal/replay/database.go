@@ -125,6 +125,7 @@ func revisionOf(key []byte) int64 { return int64(binary.BigEndian.Uint64(key)) }
 type record struct {
 	revision   int64
 	key, value []byte
+	isCreation bool
 	isDeletion bool
 }
 
@@ -133,7 +134,13 @@ func decodeRecord(key, value []byte) (record, error) {
 	if err := proto.Unmarshal(value, &kv); err != nil || len(key) < revisionBytes {
 		return record{}, errors.Join(errors.New("invalid record"), err)
 	}
-	return record{revision: revisionOf(key), key: kv.Key, value: kv.Value, isDeletion: len(key) > revisionBytes}, nil
+	return record{
+		revision:   revisionOf(key),
+		key:        kv.Key,
+		value:      kv.Value,
+		isCreation: kv.Version == 1,
+		isDeletion: len(key) > revisionBytes,
+	}, nil
 }
 
 // eachRecord calls visit for every record after a revision, in order.

@@ -6,7 +6,9 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strings"
 	"time"
+	"unicode/utf8"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -24,21 +26,27 @@ type Deletion struct {
 	// Namespace is the namespace of the Kubernetes objects, and Resources counts them by resource. The namespace itself counts as one.
 	Namespace string         `json:"namespace,omitempty"`
 	Resources map[string]int `json:"resources,omitempty"`
+	// Definition is the name of the CustomResourceDefinition whose deletion has removed the objects, if there is one.
+	Definition string `json:"definition,omitempty"`
 	// Time is that of the last Kubernetes heartbeat before the deletion, if there was one.
 	Time time.Time `json:"time,omitzero"`
 
 	group  string
-	isOpen bool // the namespace is terminating, so later deletions in it belong to this one
+	isOpen bool // the namespace or the definition is terminating, so later deletions of its objects belong to this one
 }
 
 // DeletesNamespace reports whether the namespace itself was deleted, or had begun to be.
-func (d Deletion) DeletesNamespace() bool { return d.isOpen || d.Resources["namespaces"] > 0 }
+func (d Deletion) DeletesNamespace() bool {
+	return d.Definition == "" && (d.isOpen || d.Resources["namespaces"] > 0)
+}
 
 const (
 	// maxDeletions is the number of deletions that a listing shows.
 	maxDeletions = 20
 	// burstGap is the number of revisions after which a further deletion in the same group counts as a new one.
 	burstGap = 100
+	// definitions is the resource of CustomResourceDefinitions. A definition is named like the resource that it defines.
+	definitions = "customresourcedefinitions.apiextensions.k8s.io"
 )
 
 // moment is a revision and its approximate time.
@@ -52,17 +60,32 @@ type history struct {
 	now         time.Time
 	first       time.Time         // of the first heartbeat
 	terminating map[string]moment // when each Kubernetes object got its deletion timestamp
-	current     map[string]*Deletion
-	finished    []Deletion
-	omitted     int
-	batch       Deletion // the keys that the current revision deletes, except for Kubernetes objects
+	// lineages holds the existing objects, and cascades the group of each deleted object whose dependents may be in other namespaces.
+	lineages map[string]stored.Lineage
+	cascades map[string]string
+	current  map[string]*Deletion
+	finished []Deletion
+	omitted  int
+	batch    Deletion // the keys that the current revision deletes, except for Kubernetes objects
 }
 
 // listDeletions fills in the largest deletions after the base, and the times of the first and last heartbeat.
 func listDeletions(ctx context.Context, tx *bolt.Tx, result *Result) error {
-	h := history{terminating: map[string]moment{}, current: map[string]*Deletion{}}
-	err := eachRecord(tx, result.BaseRevision, func(r record) error {
-		h.add(r)
+	h := history{
+		terminating: map[string]moment{},
+		lineages:    map[string]stored.Lineage{},
+		cascades:    map[string]string{},
+		current:     map[string]*Deletion{},
+	}
+	err := eachRecord(tx, 0, func(r record) error {
+		if r.revision > result.BaseRevision {
+			h.add(r)
+		}
+		if r.isDeletion {
+			delete(h.lineages, string(r.key))
+		} else if _, isObject := stored.ParseKey(string(r.key)); isObject {
+			h.lineages[string(r.key)] = stored.LineageOf(r.value)
+		}
 		return ctx.Err()
 	})
 	h.endBatch()
@@ -125,13 +148,18 @@ func (h *history) addObject(r record, key stored.Key) {
 		key.Namespace = key.Name
 	}
 	d := Deletion{BeforeRevision: began.revision, LastRevision: r.revision, Namespace: key.Namespace, Time: began.time}
-	if d.group = "namespace " + key.Namespace; key.Namespace == "" {
-		d.group = "resource " + key.Resource
+	if key.Resource == definitions {
+		d.Definition = key.Name
+	}
+	lineage := h.lineages[string(r.key)]
+	d.group = h.groupOf(key, lineage)
+	if (r.isDeletion || stored.IsTerminating(r.value)) && lineage.UID != "" && !strings.HasPrefix(d.group, "namespace ") {
+		h.cascades[lineage.UID] = d.group
 	}
 	switch {
 	case !r.isDeletion && !isTerminating && stored.IsTerminating(r.value):
 		h.terminating[string(r.key)] = began
-		if isNamespace {
+		if isNamespace || d.Definition != "" {
 			if earlier := h.current[d.group]; earlier != nil {
 				h.finish(*earlier)
 			}
@@ -147,12 +175,37 @@ func (h *history) addObject(r record, key stored.Key) {
 			burst.Resources = map[string]int{}
 		}
 		burst.Resources[key.Resource]++
-		if isNamespace {
+		if isNamespace || d.Definition != "" {
 			burst.isOpen = false
+		}
+		if isNamespace { // the dependents of a definition's objects may still follow
 			h.finish(*burst)
 			delete(h.current, d.group)
 		}
 	}
+}
+
+// groupOf returns the group to which an object's deletion belongs: that of its definition or its owner if either is being deleted, and
+// otherwise that of its namespace or resource.
+func (h *history) groupOf(key stored.Key, lineage stored.Lineage) string {
+	definition := h.current["definition "+key.Resource]
+	switch {
+	case key.Resource == "namespaces":
+		return "namespace " + key.Name
+	case key.Resource == definitions:
+		return "definition " + key.Name
+	case definition != nil && definition.isOpen:
+		return definition.group
+	}
+	for _, owner := range lineage.Owners {
+		if group := h.cascades[owner]; h.current[group] != nil {
+			return group
+		}
+	}
+	if key.Namespace == "" {
+		return "resource " + key.Resource
+	}
+	return "namespace " + key.Namespace
 }
 
 // burst returns the deletion that d continues, or else starts one.
@@ -195,10 +248,10 @@ func (h *history) finish(d Deletion) {
 	}
 }
 
-// prune keeps the most important deletions: namespaces, then the largest, then the latest.
+// prune keeps the most important deletions: namespaces and definitions, then the largest, then the latest.
 func (h *history) prune() {
 	rank := func(d Deletion) int {
-		if d.DeletesNamespace() {
+		if d.DeletesNamespace() || d.Definition != "" {
 			return 0
 		}
 		return 1
@@ -210,10 +263,14 @@ func (h *history) prune() {
 	h.finished = h.finished[:min(len(h.finished), maxDeletions)]
 }
 
+// commonPrefix returns the common prefix of two keys. It does not end within a UTF-8 character.
 func commonPrefix(a, b string) string {
 	n := 0
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++
+	}
+	for n > 0 && n < len(a) && !utf8.RuneStart(a[n]) && utf8.ValidString(a) {
+		n--
 	}
 	return a[:n]
 }

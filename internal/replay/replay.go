@@ -63,6 +63,8 @@ type Options struct {
 	Ignore []string
 	// Output is the snapshot to create. If it is empty, the deletions are listed instead.
 	Output string
+	// Prefix makes a listing show every change to the keys that start with it, instead of the deletions.
+	Prefix string
 	// Before is the first revision that must not be applied, or 0.
 	Before int64
 	// IncludeUncommitted applies the entries at the end of the log even if the cluster may have discarded them.
@@ -184,7 +186,7 @@ func (r *replay) carryOut(ctx context.Context, c choice, result *Result) error {
 		return r.fail(ctx, a, c.other, result)
 	}
 	if r.isListing() {
-		if err := useDatabase(a.database, false, func(tx *bolt.Tx) error { return listDeletions(ctx, tx, result) }); err != nil {
+		if err := useDatabase(a.database, false, func(tx *bolt.Tx) error { return list(ctx, tx, r.Prefix, result) }); err != nil {
 			return err
 		}
 	}

@@ -40,7 +40,9 @@ type Result struct {
 	SmallerDeletions int        `json:"smallerDeletions,omitempty"`
 	From             time.Time  `json:"from,omitzero"`
 	To               time.Time  `json:"to,omitzero"`
-	Warnings         []string   `json:"warnings,omitempty"`
+	// Changes lists every change to the keys with Options.Prefix, in order.
+	Changes  []Change `json:"changes,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // Witness is a database that has confirmed a replay.

@@ -47,6 +47,42 @@ func IsTerminating(value []byte) bool {
 		object.Metadata.DeletionTimestamp != ""
 }
 
+// Lineage holds the UIDs of an object and of its owners.
+type Lineage struct {
+	UID    string
+	Owners []string
+}
+
+// LineageOf returns an object's lineage. It is empty for an encrypted object.
+func LineageOf(value []byte) (l Lineage) {
+	if object, isProtobuf := bytes.CutPrefix(value, []byte(protobufPrefix)); isProtobuf {
+		metadata := protofield.First(protofield.First(object, 2).Bytes, 1).Bytes
+		for field := range protofield.All(metadata) { // a malformed field has the number 0
+			switch field.Number {
+			case 5: // ObjectMeta.uid
+				l.UID = string(field.Bytes)
+			case 13: // ObjectMeta.ownerReferences
+				l.Owners = append(l.Owners, string(protofield.First(field.Bytes, 4).Bytes))
+			}
+		}
+		return l
+	}
+	var object struct {
+		Metadata struct {
+			UID    string `json:"uid"`
+			Owners []struct {
+				UID string `json:"uid"`
+			} `json:"ownerReferences"`
+		} `json:"metadata"`
+	}
+	_ = json.Unmarshal(value, &object) // other values have none
+	l.UID = object.Metadata.UID
+	for _, owner := range object.Metadata.Owners {
+		l.Owners = append(l.Owners, owner.UID)
+	}
+	return l
+}
+
 // timeAt returns the timestamp in the nested field with the given numbers, or the zero time.
 func timeAt(message []byte, path ...protowire.Number) time.Time {
 	for _, number := range path {
