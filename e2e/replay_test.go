@@ -175,3 +175,12 @@ func (n *ownNode) replay(ctx context.Context, code int, args ...string) (result 
 	Expect(err == nil).To(Equal(code == 0))
 	return result
 }
+
+var _ = Describe("docs/cluster-down.md after a replay", Label("cli"), func() {
+	It("does not write Kubernetes objects to etcd", func(ctx SpecContext) {
+		u := processUser()
+		u.put("etcd-keys.txt", []byte("\"Key\" : \"/registry/pods/shop/web\"\n\"Value\" : \"k8s\"\n\"Lease\" : 0\n"))
+		sh := u.shell("ETCDCTL_ENDPOINTS=unix://"+tempPath("absent"), "ETCDCTL_DIAL_TIMEOUT=1s")
+		Expect(sh.run(ctx, clusterDownSteps("A prefix", 2)[1])).To(HavePrefix("refused "))
+	})
+})
