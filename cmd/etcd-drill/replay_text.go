@@ -101,7 +101,8 @@ func (r replayResult) changeLines(width int) []string {
 		rows = append(rows, []string{fmt.Sprint(c.Revision), c.Kind, timeText(c.Time), shell.Escape(shell.Quote(c.Key))})
 	}
 	return slices.Concat([]string{"Changes:"}, r.table(rows, width), []string{"",
-		"To recover the data from before a change, replace --list and --prefix with --before-revision N --save FILE. The cluster can keep running."})
+		"To recover the data from before a change, replace --list and --prefix with --before-revision N --save FILE. " +
+			"The cluster can keep running."})
 }
 
 // table formats rows whose third column is a time. It omits that column if no times are known.

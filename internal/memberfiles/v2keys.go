@@ -2,6 +2,7 @@ package memberfiles
 
 import (
 	"encoding/json"
+	"net/http"
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
@@ -62,9 +63,9 @@ func addSnapshotKeys(keys map[string]bool, snapshot []byte) {
 func applyV2(keys map[string]bool, r wal.V2) {
 	switch {
 	case !strings.HasPrefix(r.Path, v2Root):
-	case (r.Method == "PUT" || r.Method == "POST") && !r.IsDir:
+	case (r.Method == http.MethodPut || r.Method == http.MethodPost) && !r.IsDir:
 		keys[r.Path] = true
-	case r.Method == "DELETE":
+	case r.Method == http.MethodDelete:
 		for key := range keys {
 			if key == r.Path || strings.HasPrefix(key, r.Path+"/") {
 				delete(keys, key)

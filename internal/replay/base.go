@@ -75,7 +75,9 @@ func (r *replay) chooseBackup(ctx context.Context) (*base, error) {
 		return r.ignores(b.Name)
 	})
 	// If only the modification time shows a backup's age, copying may have changed the order.
-	mayBeMisordered := slices.ContainsFunc(backups, func(b *intake.Backup) bool { return b.SavedSource == intake.FromModified || b.Saved.IsZero() })
+	mayBeMisordered := slices.ContainsFunc(backups, func(b *intake.Backup) bool {
+		return b.SavedSource == intake.FromModified || b.Saved.IsZero()
+	})
 	if r.isListing() {
 		slices.Reverse(backups)
 	}
@@ -153,7 +155,8 @@ func (r *replay) addLaterBackup(ctx context.Context, chosen *base, backups []*in
 	latest := chosen.source
 	for _, p := range peeked {
 		sharesMember := slices.ContainsFunc(r.sources, func(s *source) bool { return slices.Contains(p.MemberIDs(), s.Member) })
-		if sharesMember && p.RaftIndex > latest.RaftIndex && p.RestorePoint >= latest.RestorePoint && (r.Before == 0 || p.RestorePoint < r.Before) {
+		precedesTarget := r.Before == 0 || p.RestorePoint < r.Before
+		if sharesMember && precedesTarget && p.RaftIndex > latest.RaftIndex && p.RestorePoint >= latest.RestorePoint {
 			latest = p
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"maps"
+	"net/http"
 	"path"
 	"slices"
 	"strings"
@@ -115,7 +116,7 @@ func (c *cluster) applyV2(r wal.V2) {
 	var id identity.MemberID
 	var attributes member
 	switch {
-	case r.Method != "PUT" && r.Method != "POST" && r.Method != "DELETE":
+	case r.Method != http.MethodPut && r.Method != http.MethodPost && r.Method != http.MethodDelete:
 	case !strings.HasPrefix(r.Path, "/0/"):
 		c.v2Writes++
 	case path.Base(r.Path) == "attributes" && id.UnmarshalText([]byte(path.Base(path.Dir(r.Path)))) == nil:

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 
@@ -181,7 +182,8 @@ func (r *recorder) awaitRevision(s *server) (client *clientv3.Client) {
 	until(r.t, s.name, func(ctx context.Context) (err error) {
 		ctx, cancel := context.WithTimeout(ctx, 500*time.Millisecond) // a new connection avoids the client's back-off
 		defer cancel()
-		if client, err = clientv3.New(clientv3.Config{Endpoints: []string{s.clientURL}, Logger: zap.NewNop(), MaxCallSendMsgSize: 1 << 24}); err != nil {
+		config := clientv3.Config{Endpoints: []string{s.clientURL}, Logger: zap.NewNop(), MaxCallSendMsgSize: 1 << 24}
+		if client, err = clientv3.New(config); err != nil {
 			return err
 		}
 		if _, err = client.Get(ctx, "any"); err != nil { // a linearizable read
@@ -209,7 +211,8 @@ func (r *recorder) fillFile() {
 		size, count = 8_100_000, 8
 	}
 	for range count {
-		if _, err := r.client.Put(r.t.Context(), "filler", strings.Repeat("x", size), clientv3.WithLease(1)); !strings.Contains(fmt.Sprint(err), "lease not found") {
+		_, err := r.client.Put(r.t.Context(), "filler", strings.Repeat("x", size), clientv3.WithLease(1))
+		if !errors.Is(err, rpctypes.ErrLeaseNotFound) {
 			r.t.Fatalf("got %v for a missing lease", err)
 		}
 	}
@@ -225,7 +228,8 @@ func (r *recorder) write(count int) {
 		r.revision++
 		state := maps.Clone(r.states[r.revision-1])
 		key := fmt.Sprint("/k/", r.random.IntN(12))
-		next := keyState{value: marker(r.revision), created: cmp.Or(state[key].created, r.revision), modified: r.revision, version: state[key].version + 1}
+		old := state[key]
+		next := keyState{value: marker(r.revision), created: cmp.Or(old.created, r.revision), modified: r.revision, version: old.version + 1}
 		ops := []clientv3.Op{clientv3.OpPut(key, next.value)}
 		switch other := fmt.Sprint("/k/", r.random.IntN(12)); r.random.IntN(8) {
 		case 0:

@@ -123,7 +123,8 @@ func (r *replay) sides(ctx context.Context, a attempt) ([]Remedy, error) {
 	differing := a.differing()
 	for _, t := range differing {
 		w := t.witness
-		remedies[0].condition = english.PluralWord(len(differing), "the database that differs is corrupt", "the databases that differ are corrupt")
+		remedies[0].condition = english.PluralWord(len(differing),
+			"the database that differs is corrupt", "the databases that differ are corrupt")
 		remedies[0].ignore = append(remedies[0].ignore, w.name)
 		remedy := Remedy{Base: w.name, Revision: w.source.RestorePoint}
 		if p := planFor(w, r.sources, r.Before); p.refusal == nil {

@@ -126,7 +126,8 @@ func TestRejectionThatDependsOnTheVersion(t *testing.T) {
 				Txn:    &pb.TxnRequest{Success: []*pb.RequestOp{put}},
 			}))
 		}
-		if result, err := replayed(t, Options{}, stopped(t, 1, l, l.last())); err != nil || result.Revision != 3 || result.Complete != wantComplete {
+		result, err := replayed(t, Options{}, stopped(t, 1, l, l.last()))
+		if err != nil || result.Revision != 3 || result.Complete != wantComplete {
 			t.Errorf("etcd %s: got %+v and %v, want revision 3 and complete = %t", version, result, err, wantComplete)
 		}
 	}

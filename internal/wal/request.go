@@ -1,6 +1,7 @@
 package wal
 
 import (
+	"net/http"
 	"slices"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
@@ -83,7 +84,7 @@ func (e Entry) ClusterVersion() string {
 	case ClusterRequest:
 		return e.Request().GetClusterVersionSet().GetVer()
 	case V2Request:
-		if request := e.V2(); request.Method == "PUT" && request.Path == "/0/version" {
+		if request := e.V2(); request.Method == http.MethodPut && request.Path == "/0/version" {
 			return request.Value
 		}
 	}

@@ -57,7 +57,10 @@ type Lineage struct {
 func LineageOf(value []byte) (l Lineage) {
 	if object, isProtobuf := bytes.CutPrefix(value, []byte(protobufPrefix)); isProtobuf {
 		metadata := protofield.First(protofield.First(object, 2).Bytes, 1).Bytes
-		for field := range protofield.All(metadata) { // a malformed field has the number 0
+		for field, err := range protofield.All(metadata) {
+			if err != nil {
+				return Lineage{}
+			}
 			switch field.Number {
 			case 5: // ObjectMeta.uid
 				l.UID = string(field.Bytes)
