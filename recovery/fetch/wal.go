@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 )
@@ -25,6 +26,11 @@ func WAL(ctx context.Context, disk harness.Disk, dir string) (found bool, err er
 		return false, err
 	}
 	for _, name := range names {
+		if strings.HasSuffix(name, ".wal.broken") { // its name shows that etcd has shortened the file to repair it
+			if err := os.WriteFile(filepath.Join(dir, path.Base(name)), nil, 0o600); err != nil {
+				return false, err
+			}
+		}
 		if path.Ext(name) != ".wal" {
 			continue
 		}
