@@ -27,7 +27,10 @@ import (
 	"go.etcd.io/etcd/server/v3/lease/leasepb"
 	"google.golang.org/protobuf/proto"
 
+	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
+	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -66,7 +69,7 @@ func TestRandomDamage(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 0))
 			o := newOracle(t, random, recordings[seed%uint64(len(recordings))])
-			o.checkReplay(t)
+			o.checkReplay(t, appliedBy(t, seed))
 			if o.checkStart(t) == memberfiles.Unknown {
 				unknown.Add(1)
 			}
@@ -74,16 +77,30 @@ func TestRandomDamage(t *testing.T) {
 	}
 }
 
+// appliedBy returns options with which the etcd that has written the files also applies the entries, for half of the seeds.
+func appliedBy(t *testing.T, seed uint64) (options Options) {
+	path := os.Getenv(etcdEnv)
+	if path == "" || seed/4%2 == 0 {
+		return options
+	}
+	text, err := subprocess.Output(t.Context(), nil, path, "--version")
+	check(t, err)
+	options.Etcd = Etcd{Etcd: path, Etcdutl: linked.Etcd().Program}
+	options.Etcd.Version, err = release.ParseVersion(text)
+	check(t, err)
+	return options
+}
+
 // checkReplay runs a replay and every command that it prints.
-func (o *oracle) checkReplay(t *testing.T) {
-	result, err := replayed(t, Options{}, o.paths...)
+func (o *oracle) checkReplay(t *testing.T, options Options) {
+	result, err := replayed(t, options, o.paths...)
 	t.Logf("got revision %d, the doubt %q and the error %v", result.Revision, result.Doubt, err)
 	results := []Result{result}
 	if err != nil {
 		results = nil
 		for _, remedy := range result.Remedies {
 			if len(remedy.paths) > 0 {
-				results = append(results, follow(t, Options{}, remedy))
+				results = append(results, follow(t, options, remedy))
 			} else {
 				results = append(results, Result{File: remedy.Base, Base: remedy.Base, Revision: remedy.Revision})
 			}

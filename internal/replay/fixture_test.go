@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/json"
@@ -196,7 +197,7 @@ func withTools(t testing.TB, o Options, paths []string) Options {
 	}
 	etcd := linked.Etcd()
 	o.Paths = paths
-	o.Etcd = Etcd{Etcd: etcd.Program, Etcdutl: etcd.Program, Version: etcd.Version}
+	o.Etcd = cmp.Or(o.Etcd, Etcd{Etcd: etcd.Program, Etcdutl: etcd.Program, Version: etcd.Version})
 	o.Worker = offline.Worker{Path: etcd.Program, Env: []string{workerEnv + "=1"}}
 	o.Progress = func(string) {}
 	return o
