@@ -41,6 +41,9 @@ func Locate(dir string) (_ Layout, ok bool) {
 		{SnapDir: filepath.Join(dir, "snap"), WALDir: filepath.Join(dir, "wal")},
 		{SnapDir: filepath.Join(filepath.Dir(filepath.Clean(dir)), "snap"), WALDir: filepath.Clean(dir)},
 	}
+	if _, err := os.Stat(layouts[0].SnapDir); err == nil { // the restore command keeps a separate WAL next to the member directory
+		layouts[1].SnapDir = layouts[0].SnapDir
+	}
 	for _, l := range layouts {
 		if l.HasWAL() {
 			return l, true

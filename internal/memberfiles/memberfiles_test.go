@@ -86,3 +86,20 @@ func TestStartAndReachAreSeparate(t *testing.T) {
 		}
 	}
 }
+
+func TestLocateFindsTheDatabaseOfEachWAL(t *testing.T) {
+	dir := newDataDir(t, 1)
+	want := At(dir, "")
+	expect := func(given string) {
+		t.Helper()
+		if got, ok := Locate(given); !ok || got != want {
+			t.Errorf("%s: got %+v, want %+v", given, got, want)
+		}
+	}
+	for _, given := range []string{dir, filepath.Join(dir, "member"), want.WALDir} {
+		expect(given)
+	}
+	check(t, os.Rename(want.WALDir, filepath.Join(dir, "wal")))
+	want.WALDir = filepath.Join(dir, "wal")
+	expect(dir)
+}
