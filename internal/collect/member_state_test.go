@@ -96,7 +96,7 @@ func TestReadState(t *testing.T) {
 			},
 		},
 		Alarms:         []ledger.Alarm{{Member: 77, Type: "NOSPACE"}},
-		Members:        []ledger.MemberSeat{{ID: state.Members[0].ID, Name: "default", PeerURLs: []string{"http://127.0.0.1:1"}}},
+		Members:        []ledger.MemberSeat{{ID: state.Members[0].ID, Name: "m1", PeerURLs: []string{"http://127.0.0.1:1"}}},
 		StorageVersion: "3.7.0",
 		Leases:         40,
 	}
