@@ -25,7 +25,7 @@ func (n *ownNode) backUp(ctx context.Context, code int, dir string, args ...stri
 }
 
 var _ = Describe("backup", Label("cli", "etcd"), func() {
-	It("deletes old backups only after a verified and uploaded one, and keeps what it could not verify", Label("smoke", "command:backup"), func(ctx SpecContext) {
+	It("prunes only after a verified upload, and keeps what it could not verify", Label("smoke", "command:backup"), func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a")
 		a := cluster[0]
 		dir := filepath.Join(a.home, "my backups")

@@ -267,7 +267,8 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("lag of a minority", full, leftBehind(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("node loss of a minority", full, hostFault(withoutNode), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("node loss of a majority", full, hostFault(withoutNode), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
-		Entry("wipe of a minority", Label("smoke", "command:diagnose", "condition:member-lost"), afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
+		Entry("wipe of a minority", Label("smoke", "command:diagnose", "condition:member-lost"),
+			afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("wipe of a majority", full, afterCrash(wipeData), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("wipe of all members", full, afterCrash(wipeData), 3, diagnose.NoDatabase, allSinceBackup),
 		Entry("damage to a minority", full, afterCrash(damageDatabase), 1, diagnose.MemberLost, nothingWithoutRestore),
@@ -284,21 +285,24 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 			nothingWithoutRestore),
 		Entry("failing writes on a majority", full, onFaultyDisk(faultydisk.Fails, diagnose.MembersDown), 2, diagnose.MembersDown,
 			nothingWithoutRestore),
-		Entry("failing reads on a minority", Label("condition:disk-error"), onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 1, diagnose.DiskError,
-			nothingWithoutRestore),
+		Entry("failing reads on a minority", Label("condition:disk-error"), onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 1,
+			diagnose.DiskError, nothingWithoutRestore),
 		Entry("failing reads on a majority", full, onFaultyDisk(faultydisk.Unreadable, diagnose.DiskError), 2, diagnose.DiskError,
 			nothingWithoutRestore),
 		Entry("a hanging disk on a minority", full, onFaultyDisk(faultydisk.Hangs, diagnose.Degraded), 1, diagnose.Degraded,
 			nothingWithoutRestore),
-		Entry("hanging disks on a majority", Label("condition:stalled"), onFaultyDisk(faultydisk.Hangs, diagnose.Stalled), 2, diagnose.Stalled, nothingWithoutRestore),
+		Entry("hanging disks on a majority", Label("condition:stalled"), onFaultyDisk(faultydisk.Hangs, diagnose.Stalled), 2,
+			diagnose.Stalled, nothingWithoutRestore),
 		Entry("a full disk on a minority", Label("condition:disk-full"), hostFault(withFullDisk), 1, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("full disks on a majority", full, hostFault(withFullDisk), 2, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("isolation of a minority", full, onNetwork(touchesVictim), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("isolation of a majority", full, onNetwork(touchesVictim), 2, diagnose.MembersDown, nothingWithoutRestore),
-		Entry("a partition of a minority", Label("condition:partition"), onNetwork(crossesPartition), 1, diagnose.Partition, nothingWithoutRestore),
+		Entry("a partition of a minority", Label("condition:partition"), onNetwork(crossesPartition), 1,
+			diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of a majority", full, onNetwork(crossesPartition), 2, diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of all members", full, hostFault(partitioned), 3, diagnose.Partition, nothingWithoutRestore),
-		Entry("foreign certificates on a minority", Label("condition:certificates"), hostFault(withForeignCertificates), 1, diagnose.Certificates, nothingWithoutRestore),
+		Entry("foreign certificates on a minority", Label("condition:certificates"), hostFault(withForeignCertificates), 1,
+			diagnose.Certificates, nothingWithoutRestore),
 		Entry("foreign certificates on a majority", full, hostFault(withForeignCertificates), 2, diagnose.Certificates, nothingWithoutRestore),
 	)
 
@@ -379,7 +383,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Entry("by recovering from the survivor", full, []string{"a"}, false, nothing),
 	)
 
-	It("changes nothing in a healthy cluster, and agrees with check about a split and a lost quorum", Label("condition:healthy"), func(ctx SpecContext) {
+	It("changes nothing, and agrees with check about a split and a lost quorum", Label("condition:healthy"), func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
 		a, b, c := o.hosts[0], o.hosts[1], o.hosts[2]
 		revision := o.cluster.expectKeys(ctx, "first", "ready")

@@ -13,7 +13,7 @@ import (
 )
 
 var _ = Describe("doctor", Label("cli"), func() {
-	It("reports that a drill can run on the suite's runtime, and leaves nothing behind", Label("smoke", "command:doctor"), func(ctx SpecContext) {
+	It("accepts the suite's runtime, and leaves nothing behind", Label("smoke", "command:doctor"), func(ctx SpecContext) {
 		u := newUser()
 		found := u.runDoctor(ctx, 0)
 		Expect(found.CanRun).To(BeTrue())

@@ -20,7 +20,7 @@ import (
 const correctRestore = "on b snapshot save snapshot.db; stop a b c; token=new; restore snapshot.db a b c; start a b c"
 
 var _ = Describe("observe", Label("cli", "etcd", "process"), func() {
-	It("verifies an external restore while other clients write, and leaves nothing behind", Label("smoke", "command:observe"), func(ctx SpecContext) {
+	It("verifies an external restore while other clients write, and cleans up", Label("smoke", "command:observe"), func(ctx SpecContext) {
 		f := newExternalCluster(ctx)
 		f.writeInBackground(ctx)
 		u := newUser()

@@ -76,7 +76,7 @@ func (p *invocation) closeBackup(ctx context.Context) {
 }
 
 var _ = Describe("open", Label("cli", "etcd"), func() {
-	It("serves a backup with authentication, an alarm and a lease, read-only and only to the user", Label("smoke", "command:open"), func(ctx SpecContext) {
+	It("serves a backup with users, an alarm and a lease, read-only and privately", Label("smoke", "command:open"), func(ctx SpecContext) {
 		cluster := startCluster(ctx, drill.Spec{Members: 1, Auth: true})
 		client := cluster.client(ctx)
 		cluster.put(ctx, map[string]string{"/a": "old"})

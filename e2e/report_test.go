@@ -11,7 +11,7 @@ import (
 )
 
 var _ = Describe("report", Label("cli", "etcd"), func() {
-	It("shows the latest run without an argument, and an earlier one by its name, without an engine", Label("smoke", "command:report"), func(ctx SpecContext) {
+	It("shows the latest run, and an earlier one by its name, without an engine", Label("smoke", "command:report"), func(ctx SpecContext) {
 		u := newUser()
 		u.put("backup.db", must(os.ReadFile(kubernetesBackup)))
 		check := func(args ...string) *invocation {

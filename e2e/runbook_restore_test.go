@@ -58,6 +58,7 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 		Entry("by a kill on old data", Label("full"), stateNew, oldDataStates, "--old-data"),
 		Entry("by a power loss on old data", stateNew, oldDataStates, "--old-data", "--fault", "lose-power"),
 		Entry("by a kill with a separate WAL", Label("full"), stateNew, separateWALStates, "--old-data", "--separate-wal"),
-		Entry("by a power loss with a separate WAL", Label("full"), stateNew, separateWALStates, "--old-data", "--separate-wal", "--fault", "lose-power"),
+		Entry("by a power loss with a separate WAL", Label("full"), stateNew, separateWALStates,
+			"--old-data", "--separate-wal", "--fault", "lose-power"),
 	)
 })

@@ -40,7 +40,7 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 		Expect(must(l.Verify(ctx, l.evidence(plan, must(l.Restore(ctx, plan)))))).To(BeIntact())
 	})
 
-	It("with a corrupt value, no database is recommended, and restoring a corrupt one reports the key", Label("fault:damage-values"), func(ctx SpecContext) {
+	It("with a corrupt value, none is recommended, and restoring one reports the key", Label("fault:damage-values"), func(ctx SpecContext) {
 		l := corruptDatabases(ctx, faults.DamageValues(faults.Quorum))
 
 		By("copying a member's database")
@@ -60,7 +60,7 @@ var _ = Describe("corrupt databases", Label("etcd", "disaster:databases-damaged"
 	})
 
 	const timeout = 5 * time.Minute // fails the spec if a member starts despite its corrupt WAL
-	It("with a corrupt WAL, the member does not start, and a database is restored", Label("fault:damage-log"), SpecTimeout(timeout), func(ctx SpecContext) {
+	It("a corrupt WAL stops the member, and a database is restored", Label("fault:damage-log"), SpecTimeout(timeout), func(ctx SpecContext) {
 		l := corruptDatabases(ctx, faults.DamageLog(faults.Quorum))
 		for _, name := range l.outage.Victims {
 			m := must(l.old.Member(name))

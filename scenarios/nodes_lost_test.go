@@ -12,8 +12,10 @@ import (
 )
 
 // The nodes that host a quorum are lost. Their members are restored on the remaining nodes.
-var _ = Describe("nodes that host a quorum are lost", Label("etcd", "kube", "disaster:machines-lost", "via:snapshot", "size:3"), func() {
-	It("a snapshot saved from the survivor restores every write up to its restore point", Label("fault:lose-node"), Serial, func(ctx SpecContext) {
+var _ = Describe("nodes that host a quorum are lost", Label(
+	"etcd", "kube", "disaster:machines-lost", "fault:lose-node", "via:snapshot", "size:3",
+), func() {
+	It("a snapshot saved from the survivor restores every write up to its restore point", Serial, func(ctx SpecContext) {
 		fault := faults.LoseNode(faults.Quorum)
 		skipUnlessSupported(ctx, fault)
 		d := openDrill(ctx, drill.Spec{

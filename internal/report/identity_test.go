@@ -22,17 +22,17 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 		change func(*report.Report)
 		want   string
 	}{
-		"snapshot":        {func(*report.Report) {}, newID + "old member fenced off; snapshot hash checked"},
-		"database file":   {func(r *report.Report) { r.Plan.HashChecked = false }, newID + "old member fenced off; hash check skipped"},
-		"runbook":         {func(r *report.Report) { r.Runbook = &verify.ExternalRecovery{} }, newID + "old member fenced off"},
-		"single member":   {func(r *report.Report) { r.Fence.SizeOne = true }, newID + "old member can still serve clients; snapshot hash checked"},
-		"no old member":   {func(r *report.Report) { r.Fence = nil }, newID + "fencing not tested; snapshot hash checked"},
-		"failed fencing":  {withClaim("fence", verify.Disproved), newID + "old member not fenced off; snapshot hash checked"},
-		"unclear fencing": {withClaim("fence", "not proved"), newID + "fencing inconclusive; snapshot hash checked"},
-		"unplanned ID":    {withClaim("identity", verify.Disproved), newID + "identity check failed; old member fenced off; snapshot hash checked"},
-		"restart":         {func(r *report.Report) { r.Identity.NewCluster, r.Plan, r.Fence = 1, nil, nil }, "same      1"},
-		"no recovery":     {func(r *report.Report) { r.Identity.NewCluster = 0 }, ""},
-		"backup check":    {func(r *report.Report) { r.Backup = &report.Backup{} }, ""},
+		"snapshot":    {func(*report.Report) {}, newID + "old member fenced off; snapshot hash checked"},
+		"db copy":     {func(r *report.Report) { r.Plan.HashChecked = false }, newID + "old member fenced off; hash check skipped"},
+		"runbook":     {func(r *report.Report) { r.Runbook = &verify.ExternalRecovery{} }, newID + "old member fenced off"},
+		"one member":  {func(r *report.Report) { r.Fence.SizeOne = true }, newID + "old member can still serve clients; snapshot hash checked"},
+		"not tested":  {func(r *report.Report) { r.Fence = nil }, newID + "fencing not tested; snapshot hash checked"},
+		"unfenced":    {withClaim("fence", verify.Disproved), newID + "old member not fenced off; snapshot hash checked"},
+		"no evidence": {withClaim("fence", "not proved"), newID + "fencing inconclusive; snapshot hash checked"},
+		"wrong ID":    {withClaim("identity", verify.Disproved), newID + "identity check failed; old member fenced off; snapshot hash checked"},
+		"restart":     {func(r *report.Report) { r.Identity.NewCluster, r.Plan, r.Fence = 1, nil, nil }, "same      1"},
+		"no recovery": {func(r *report.Report) { r.Identity.NewCluster = 0 }, ""},
+		"check":       {func(r *report.Report) { r.Backup = &report.Backup{} }, ""},
 	} {
 		r := intactDrill()
 		r.Identity.OldCluster = 1
