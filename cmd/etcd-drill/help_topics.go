@@ -44,7 +44,7 @@ func flagTopics(command string) []flagTopic {
 	own := map[string][]flagTopic{
 		"backup":   {{title: "Storage", flags: "keep-last keep-daily upload"}},
 		"diagnose": {{title: "Members", flags: "lost unit"}},
-		"replay":   {{title: "Replay", flags: "list save before-revision include-uncommitted etcd max-unpacked"}},
+		"replay":   {{title: "Replay", flags: "list prefix save before-revision include-uncommitted ignore etcd max-unpacked"}},
 		"check": {
 			{title: "Comparison with a cluster", flags: "against restored"},
 			{title: "Backup", flags: "canary read max-unpacked"},
@@ -87,6 +87,7 @@ func flagTopics(command string) []flagTopic {
 func placeholder(flag string) string {
 	for word, flags := range map[string]string{
 		"COMMAND":  "lose-node-command upload",
+		"DATABASE": "ignore",
 		"DIR":      "out dir data-dir wal-dir manifest-dir",
 		"ETCD":     "etcd",
 		"FILE":     "cacert cert key kubeconfig pod-template metrics output plot encryption-provider-config known config-file save",
@@ -99,7 +100,7 @@ func placeholder(flag string) string {
 		"NAME":     "name context namespace storage-class metrics-name disaster fault runtime for load during interrupt lost unit",
 		"NAME=URL": "member initial-cluster",
 		"PLAN":     "plan",
-		"PREFIX":   "etcd-prefix",
+		"PREFIX":   "etcd-prefix prefix",
 		"SCRIPT":   "runbook verify backup-command",
 		"SERVER":   "kube-apiserver",
 		"SIZE":     "sizes volume-size",
