@@ -21,6 +21,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -192,9 +193,7 @@ func replayed(t testing.TB, o Options, paths ...string) (Result, error) {
 }
 
 func withTools(t testing.TB, o Options, paths []string) Options {
-	if testing.Short() {
-		t.Skip("starts etcd")
-	}
+	etcdtest.SkipIfShort(t)
 	etcd := linked.Etcd()
 	o.Paths = paths
 	o.Etcd = cmp.Or(o.Etcd, Etcd{Etcd: etcd.Program, Etcdutl: etcd.Program, Version: etcd.Version})

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -86,6 +87,10 @@ func TestWorkerDeathKinds(t *testing.T) {
 		"spin":     {recovery.DeathHang, false, ""},
 	} {
 		t.Run(mode, func(t *testing.T) {
+			info, _ := debug.ReadBuildInfo() // a test binary always has it
+			if want.kind == recovery.DeathNoMemory && slices.Contains(info.Settings, debug.BuildSetting{Key: "-race", Value: "true"}) {
+				t.Skip("the race detector exits by itself if it runs out of memory")
+			}
 			worker := testWorker(t, mode)
 			if want.kind == recovery.DeathHang {
 				worker.Within = 300 * time.Millisecond
