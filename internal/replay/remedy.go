@@ -37,7 +37,7 @@ func (r *replay) withRemedies(err error, result *Result, remedies ...Remedy) err
 	for _, remedy := range remedies {
 		remedy.Command = r.command(remedy)
 		result.Remedies = append(result.Remedies, remedy)
-		lead := "To recover"
+		lead := "Recover"
 		if remedy.condition != "" {
 			lead = "If " + remedy.condition + ", recover"
 		}
