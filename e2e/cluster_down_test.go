@@ -285,7 +285,18 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 		k.create(ctx, core+"configmaps", "{metadata: {name: settings}, data: {version: old}}")
 		k.create(ctx, apps+"deployments", "metadata: {name: web}\n"+workload)
 		k.create(ctx, apps+"replicasets", "metadata: {name: web-1, "+fmt.Sprintf(owner, true)+"}\n"+workload)
+		k.create(ctx, core+"serviceaccounts", "metadata: {name: runner}")
+		k.create(ctx, core+"pods", "{metadata: {name: done}, spec: {serviceAccountName: runner, containers: [{name: job, image: job}]}}")
+		must(k.Send(ctx, http.MethodPatch, core+"pods/done/status", "application/merge-patch+json", []byte(`{"status":{"phase":"Succeeded"}}`)))
 		u := processUser()
+		u.put("claim.yaml", []byte(`apiVersion: v1
+kind: PersistentVolumeClaim
+metadata: {name: data, namespace: shop}
+spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}`))
+		first := u.shell("ETCDCTL_ENDPOINTS="+k.endpoints(ctx)[0], "KUBECONFIG="+u.put("kubeconfig", must(k.Kubeconfig())), "namespace=shop")
+		must(first.run(ctx, "kubectl config rename-context etcd-drill live && kubectl apply -f claim.yaml"))
+		must(k.Send(ctx, http.MethodPatch, core+"persistentvolumeclaims/data", "application/merge-patch+json",
+			[]byte(`{"spec":{"volumeName":"bound"}}`)))
 		u.put("backup.db", must(os.ReadFile(k.snapshot(ctx))))
 
 		By("deleting the namespace's keys, because no namespace controller runs")
@@ -294,10 +305,10 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 				must(k.etcd.Delete(ctx, key))
 			}
 		}
-		first := u.shell("ETCDCTL_ENDPOINTS="+k.endpoints(ctx)[0], "KUBECONFIG="+u.put("kubeconfig", must(k.Kubeconfig())), "namespace=shop")
 		open, second := openAsDocumented(ctx, u, first)
 		steps := clusterDownSteps("A Kubernetes namespace", 3)
-		Expect(second.run(ctx, steps[0])).To(ContainSubstring("left out: ReplicaSet web-1"))
+		Expect(first.run(ctx, steps[0])).Error().To(MatchError(ContainSubstring("not connected to the backup")))
+		Expect(second.run(ctx, steps[0])).To(And(ContainSubstring("left out: ReplicaSet web-1"), ContainSubstring("left out: Pod done")))
 		Expect(second.run(ctx, steps[1])).Error().To(MatchError(ContainSubstring("Forbidden")), "the second terminal is read-only")
 		open.closeBackup(ctx)
 		must(first.run(ctx, steps[1]))
@@ -307,6 +318,7 @@ var _ = Describe("docs/cluster-down.md", Label("kubernetes", "etcd"), func() {
 		Expect(get("namespace shop -o jsonpath={.metadata.labels.team}")).To(Equal("sales"))
 		Expect(get("secret key -o jsonpath={.data.binary}{.metadata.ownerReferences}")).To(Equal("AP8KAA=="))
 		Expect(get("deployments,replicasets,relics -o name")).To(Equal("deployment.apps/web\nrelic.shop.example/r1\n"))
+		must(first.run(ctx, "kubectl apply -f claim.yaml"))
 
 		By("running the command again after an object was modified and another deleted")
 		must(k.Send(ctx, http.MethodPatch, core+"configmaps/settings", "application/merge-patch+json", []byte(`{"data":{"version":"new"}}`)))

@@ -42,16 +42,22 @@ func startKubernetes(ctx context.Context, encryption string) kubernetesCluster {
 	GinkgoHelper()
 	k := kubernetesCluster{liveCluster: startCluster(ctx, drill.Spec{Members: 1})}
 	k.etcd = k.client(ctx)
+	k.Client = startAPIServer(ctx, k.endpoints(ctx), encryption)
+	return k
+}
+
+// startAPIServer starts a kube-apiserver on an etcd cluster, and stops it when the spec ends.
+func startAPIServer(ctx context.Context, endpoints []string, encryption string) *apiserver.Client {
+	GinkgoHelper()
 	dir := tempPath("apiserver")
 	server := must(apiserver.Start(ctx, apiserver.Config{
 		Binary: os.Getenv(envAPIServer), RunID: harness.NewRunID(), Dir: dir, Log: dir + ".log", Encryption: encryption, Writable: true,
-		Etcd: apiserver.Etcd{URLs: k.endpoints(ctx), Prefix: apiserver.DefaultPrefix},
+		Etcd: apiserver.Etcd{URLs: endpoints, Prefix: apiserver.DefaultPrefix},
 	}))
 	DeferCleanup(server.Stop)
 	Expect(server.WaitReady(ctx, apiserver.ReadyTimeout)).To(Succeed())
-	k.Client = server.Client
-	Expect(apiserver.ConfigMaps{Client: k.Client}.WaitNamespace(ctx)).To(Succeed())
-	return k
+	Expect(apiserver.ConfigMaps{Client: server.Client}.WaitNamespace(ctx)).To(Succeed())
+	return server.Client
 }
 
 // create creates an object from its YAML manifest.
