@@ -22,7 +22,7 @@ const (
 )
 
 // WouldStart reports whether the cluster's etcd would get through its startup on the files, and the reason if it would not. etcd also
-// starts on some files that have lost writes; see WALProblem. The rules are those of server/etcdserver/bootstrap.go.
+// starts on some files that have lost writes; see WALProblem. The rules follow server/etcdserver/bootstrap.go.
 func (f *Files) WouldStart() (answer Answer, reason string) {
 	if f.WAL == nil || f.IsRunning() { // without a WAL, the settings and the other members decide
 		return Unknown, ""

@@ -166,7 +166,7 @@ type applier struct {
 	witnesses []*base
 	lists     bool
 	hasAuth   bool
-	// earlierRejections counts those of the followers before the current one.
+	// earlierRejections is the number of transactions that earlier followers rejected.
 	earlierRejections uint64
 }
 
@@ -275,7 +275,7 @@ func (a *applier) passWitnesses(ctx context.Context) error {
 	return nil
 }
 
-// observe updates the revision and the rejections. Newer releases check more permissions in a transaction, such as those of the keys that
+// observe updates the revision and the rejections. Newer releases check more permissions in a transaction, for example for the keys that
 // share a lease (checkTxnReqsPermission in server/etcdserver/apply/auth.go).
 func (a *applier) observe(ctx context.Context) (err error) {
 	if a.revision, err = a.follower.revision(ctx); err != nil || !a.hasAuth || a.otherVersion == "" {

@@ -18,7 +18,7 @@ type Change struct {
 	Key      string `json:"key"`
 	// Kind is "created", "updated" or "deleted". It is "terminating" for a Kubernetes object that has a deletion timestamp.
 	Kind string `json:"kind"`
-	// Time is that of the last Kubernetes heartbeat before the change, if there was one.
+	// Time is the time of the last Kubernetes heartbeat before the change, if there was one.
 	Time time.Time `json:"time,omitzero"`
 }
 

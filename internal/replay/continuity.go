@@ -225,7 +225,7 @@ func summarize(e wal.Entry, newest record) loggedRequest {
 	}
 }
 
-// operationsIn returns the operations that a transaction may execute, including those of nested transactions.
+// operationsIn returns the operations that a transaction and its nested transactions may execute.
 func operationsIn(txn *pb.TxnRequest) (ops []*pb.RequestOp) {
 	for _, op := range slices.Concat(txn.GetSuccess(), txn.GetFailure()) {
 		ops = append(append(ops, op), operationsIn(op.GetRequestTxn())...)

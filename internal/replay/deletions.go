@@ -185,8 +185,8 @@ func (h *history) addObject(r record, key stored.Key) {
 	}
 }
 
-// groupOf returns the group to which an object's deletion belongs: that of its definition or its owner if either is being deleted, and
-// otherwise that of its namespace or resource.
+// groupOf returns the group for an object's deletion. If the object's definition or owner is being deleted, the deletion joins their
+// group. Otherwise, it is grouped by namespace or resource.
 func (h *history) groupOf(key stored.Key, lineage stored.Lineage) string {
 	definition := h.current["definition "+key.Resource]
 	switch {

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Reaction is what etcd does with a WAL when it starts. The rules are those of decoder.go and repair.go in server/storage/wal.
+// Reaction describes how etcd handles a WAL at startup. The rules follow decoder.go and repair.go in server/storage/wal.
 type Reaction int
 
 const (

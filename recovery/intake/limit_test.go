@@ -24,6 +24,6 @@ func TestEntryAboveTheLimitIsNotExtracted(t *testing.T) {
 	var written int64
 	_, err := Extract(t.Context(), Offer{Path: path, Dir: t.TempDir(), MaxBytes: limit, Progress: func(bytes int64) { written = bytes }})
 	if !errors.Is(err, recovery.ErrTooLarge) || written > 0 {
-		t.Errorf("got %v after %d bytes, want %v at once", err, written, recovery.ErrTooLarge)
+		t.Errorf("got %v after %d bytes, want %v before any write", err, written, recovery.ErrTooLarge)
 	}
 }
