@@ -48,7 +48,7 @@ var _ = Describe("etcd-drill restore as a runbook", Label("cli", "etcd"), func()
 			for _, leftover := range p.leftovers() {
 				states[leftover.Start.Kind] = true
 				final := cmp.Or(leftover.Again, &leftover.Start) // Again is nil if the second run changed nothing
-				Expect(final.Kind).To(Equal(verify.Complete), "the second run after %s", leftover.After)
+				Expect(final.Kind).To(Equal(verify.Complete), "the second run after %s: %s", leftover.After, final.Text)
 			}
 			Expect(slices.Collect(maps.Keys(states))).To(ConsistOf(wantStates))
 			p.expectNothingLeft(ctx)

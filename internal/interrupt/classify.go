@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -179,7 +180,11 @@ func (m *memberProcess) exitResult() (verify.Ending, error) {
 	output := strings.TrimSpace(m.readLog())
 	lastLine := output[strings.LastIndex(output, "\n")+1:]
 	reason := cmp.Or(strings.Join(exitcause.FatalLines(m.log), "; "), lastLine)
-	if cause := exitcause.Cause(m.code, reason); cause != "" {
+	cause := exitcause.Cause(m.code, reason)
+	if strings.Contains(reason, syscall.EADDRINUSE.Error()) { // etcd has not looked at its data
+		cause = "another process has its port"
+	}
+	if cause != "" {
 		err := fmt.Errorf("%s exited with code %d because of a problem with the test machine: %s", m.Name, m.code, cause)
 		return verify.Ending{}, await.Permanent(err)
 	}

@@ -20,7 +20,7 @@ import (
 const (
 	// runbookTimeout limits each run of the runbook.
 	runbookTimeout = 2 * time.Minute
-	// processTimeout limits the wait for the runbook's processes to start or to exit.
+	// processTimeout limits the wait for the runbook's processes to start.
 	processTimeout = 10 * time.Second
 	// markerVariable is the environment variable that identifies the processes of one run of the runbook. Its value is a path in that run's
 	// temporary directory, so it is unique, and child processes inherit it.
@@ -117,7 +117,7 @@ func (f *Finder) runScript(ctx context.Context, runbook Runbook, dir string, ins
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, processes.kill(context.WithoutCancel(ctx))) }()
+	defer func() { err = errors.Join(err, userscript.KillAll(context.WithoutCancel(ctx), processes.marker)) }()
 
 	timeoutErr := fmt.Errorf("the runbook is still running after %s. It must start etcd in the background and then exit", runbookTimeout)
 	runCtx, cancel := context.WithTimeoutCause(ctx, runbookTimeout, timeoutErr)
@@ -181,18 +181,6 @@ func (s processSet) copyFlags(ctx context.Context, members []Member, dir string)
 			return fmt.Errorf("no etcd process found for %d of %d members", missing, len(members))
 		}
 		return nil
-	})
-}
-
-// kill kills the processes and waits until they have exited.
-func (s processSet) kill(ctx context.Context) error {
-	condition := await.Condition{Name: "the runbook's processes to exit", Timeout: processTimeout}
-	return await.Until(ctx, condition, func(ctx context.Context) error {
-		running, err := process.Started(ctx, s.marker)
-		for _, p := range running {
-			err = errors.Join(err, fmt.Errorf("process %d is still running", p.Pid), p.KillWithContext(ctx))
-		}
-		return err
 	})
 }
 

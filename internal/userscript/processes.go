@@ -40,21 +40,35 @@ func KillEtcds(ctx context.Context, mark string) error {
 	})
 }
 
-// killAll kills every process that has inherited the mark, and returns when they have exited.
-func killAll(ctx context.Context, mark string) error {
+// KillAll kills every process that has inherited the mark, and returns when they have exited.
+func KillAll(ctx context.Context, mark string) error {
 	return killMatching(ctx, mark, "the script's child processes to exit", func(*psprocess.Process) bool { return true })
 }
 
 // killMatching kills the processes that have inherited the mark and satisfy matches, and waits until they have exited. goal describes
 // the wait in the error.
 func killMatching(ctx context.Context, mark, goal string, matches func(*psprocess.Process) bool) error {
+	var killed []*psprocess.Process
 	return await.Until(ctx, await.Condition{Name: goal, Timeout: 10 * time.Second}, func(ctx context.Context) error {
 		running, err := process.Started(ctx, mark)
+		killed = slices.DeleteFunc(killed, func(proc *psprocess.Process) bool { return hasExited(ctx, proc) })
 		for _, proc := range running {
 			if matches(proc) {
-				err = errors.Join(err, fmt.Errorf("process %d is still running", proc.Pid), proc.KillWithContext(ctx))
+				killed = append(killed, proc)
+				err = errors.Join(err, proc.KillWithContext(ctx))
 			}
+		}
+		if len(killed) > 0 {
+			err = errors.Join(err, fmt.Errorf("process %d is still running", killed[0].Pid))
 		}
 		return err
 	})
+}
+
+// hasExited reports whether a process has released its files and ports. A killed process loses its environment at once, but keeps them
+// until its last thread has returned from the disk.
+func hasExited(ctx context.Context, proc *psprocess.Process) bool {
+	status, err := proc.StatusWithContext(ctx)
+	threads, _ := proc.NumThreadsWithContext(ctx) // 0 if the process is gone
+	return err != nil || slices.Contains(status, psprocess.Zombie) && threads <= 1
 }

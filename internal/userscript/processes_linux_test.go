@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/process"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 )
 
@@ -34,4 +35,21 @@ func TestKillEtcdsFindsEtcdWithoutEnvironment(t *testing.T) {
 	if err := KillEtcds(t.Context(), mark); err != nil || <-exited == nil {
 		t.Errorf("got %v, want the process to be killed", err)
 	}
+}
+
+func TestProcessIsFoundWhileItExecutesAProgram(t *testing.T) {
+	mark := "MARK=" + t.TempDir()
+	const script = `exec /bin/sh -c "$0" "$0"`
+	command := exec.CommandContext(t.Context(), "/bin/sh", "-c", script, script)
+	command.Env = []string{mark}
+	if err := command.Start(); err != nil {
+		t.Fatal(err)
+	}
+	defer command.Wait() //nolint:errcheck // it is killed
+	for i := range 20 {
+		if found, err := process.Started(t.Context(), mark); err != nil || len(found) != 1 {
+			t.Errorf("search %d: got %d processes and the error %v", i, len(found), err)
+		}
+	}
+	_ = command.Process.Kill() // Wait reports the result
 }

@@ -76,7 +76,7 @@ func (c Check) Run(ctx context.Context) (CheckResult, error) {
 	if guard != nil {
 		err = errors.Join(err, guard.Kill())
 	}
-	if err := errors.Join(err, killAll(context.WithoutCancel(ctx), mark)); err != nil {
+	if err := errors.Join(err, KillAll(context.WithoutCancel(ctx), mark)); err != nil {
 		return CheckResult{}, err
 	}
 	text := masker(c.Secrets).Replace(string(output.data))
