@@ -21,6 +21,8 @@ type Commands struct {
 	Log string
 	// RestoreFlags make `etcd-drill restore` stop and start etcd.
 	RestoreFlags []string
+	// Discovery names the setting with which etcd discovers its peers, and the file that holds it. It is empty if there is none.
+	Discovery string
 
 	join []string // with initialClusterMarker in place of the value
 }
@@ -31,9 +33,9 @@ const initialClusterMarker = "\x00"
 var plainValue = regexp.MustCompile(`^\w[\w.:/=,@\[\]-]*$`)
 
 // Join returns the commands that make a stopped member without data join a cluster with the given --initial-cluster. It returns nil if
-// the settings are in a form that cannot be edited safely.
+// the settings are in a form that cannot be edited safely, or if etcd uses discovery, which it refuses to combine with that flag.
 func (c Commands) Join(initialCluster string) (commands []string) {
-	if !plainValue.MatchString(initialCluster) {
+	if c.Discovery != "" || !plainValue.MatchString(initialCluster) {
 		return nil
 	}
 	for _, command := range c.join {
@@ -44,6 +46,14 @@ func (c Commands) Join(initialCluster string) (commands []string) {
 
 // Commands returns the commands for the member's static pod or unit.
 func (m Member) Commands() Commands {
+	c := m.serviceCommands()
+	if m.Startup != nil {
+		c.Discovery = m.Startup.discovery
+	}
+	return c
+}
+
+func (m Member) serviceCommands() Commands {
 	switch {
 	case m.Manifest != "":
 		return m.podCommands()
@@ -146,10 +156,13 @@ func (s *Startup) unitEdits() (edits []string) {
 		if file == "" {
 			return nil
 		}
-		edits = append(edits, fmt.Sprintf(`sed -i --follow-symlinks 's|--%s[= ][^ \\]*|--%[1]s=%s|' %s`, flag, value, shell.Path(file)))
+		edits = append(edits, fmt.Sprintf(`sed -i -E --follow-symlinks '/^\s*[#;]/!s|(--%s[= ]["\x27]?)%s|\1%s|g' %s`,
+			flag, flagValue, value, shell.Path(file)))
 	}
 	switch file := s.Unit.lastEnvironmentFile; {
 	case len(variables) == 0:
+	case file != "" && hasMultilineValue(file):
+		return nil
 	case file != "":
 		edits = append(edits, replaceLines(file, `^ETCD_INITIAL_CLUSTER(_STATE)?=`, variables)...)
 	default:
@@ -160,16 +173,39 @@ func (s *Startup) unitEdits() (edits []string) {
 	return append(edits, "systemctl daemon-reload")
 }
 
-// fileWithFlag returns the last of the unit's files that has the flag as an unquoted word, or "".
+// flagValue matches the value that a sed edit replaces. It has the same meaning in Go and in sed.
+const flagValue = `[]A-Za-z0-9_.:/=,@%${}[-]+`
+
+// fileWithFlag returns the last of the unit's files that has the flag. It returns "" if there is none, or if it is not certain where each
+// of the flag's values in that file ends.
 func (u *Unit) fileWithFlag(flag string) string {
-	pattern := regexp.MustCompile(`(?m)^([^#\n]*[ \t])?--` + flag + `[= ][^ \\\n]`)
+	comment := regexp.MustCompile(`(?m)^[ \t]*[#;].*`)
+	mention := regexp.MustCompile(`-` + flag + `([^\w-]|$)`)
+	editable := regexp.MustCompile(`--` + flag + `[= ](` + flagValue + `|"` + flagValue + `"|'` + flagValue + `')["']?(\s|\\\n|$)`)
+	isDoubtful := func(match []string) bool { return strings.HasPrefix(match[1], "-") || strings.HasSuffix(match[1], ",") }
 	for _, path := range slices.Backward(u.files()) {
 		path = filepath.Join(u.host.root, path)
-		if text, err := os.ReadFile(path); err == nil && pattern.Match(text) {
-			return path
+		content, _ := os.ReadFile(path) // a file that cannot be read has no mentions
+		text := comment.ReplaceAllString(string(content), "")
+		mentions := mention.FindAllString(text, -1)
+		if len(mentions) == 0 {
+			continue
 		}
+		if matches := editable.FindAllStringSubmatch(text, -1); len(matches) != len(mentions) || slices.ContainsFunc(matches, isDoubtful) {
+			return ""
+		}
+		return path
 	}
 	return ""
+}
+
+// hasMultilineValue reports whether deleting the lines that set the initial cluster could leave a part of a value in an environment file.
+func hasMultilineValue(path string) bool {
+	text, _ := os.ReadFile(path) // Discover has read it
+	lines := regexp.MustCompile(`(?m)^ETCD_INITIAL_CLUSTER(_STATE)?=.*`).FindAllString(string(text), -1)
+	return slices.ContainsFunc(lines, func(line string) bool {
+		return strings.HasSuffix(strings.TrimSpace(line), `\`) || strings.Count(line, `"`)%2 != 0 || strings.Count(line, "'")%2 != 0
+	})
 }
 
 // configFileEdits returns the edits for a YAML file in block style that has each of the two settings on one line, if at all.

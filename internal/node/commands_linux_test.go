@@ -12,6 +12,9 @@ import (
 func TestJoinEditsTheSettingsThatTakeEffect(t *testing.T) {
 	const members = "a=https://10.0.0.1:2380,b=https://[fd00::2]:2380"
 	unit := func(path string) *Unit { return &Unit{properties: properties{"FragmentPath": {path}}} }
+	commandLine := func(path string) []string {
+		return (&Startup{Kind: FromUnit, Unit: unit(path), joinFlags: []string{flagInitialCluster, flagClusterState}}).unitEdits()
+	}
 	for name, c := range map[string]struct {
 		edits        func(path string) []string
 		before, want string // want is empty if the file must not be edited
@@ -31,12 +34,22 @@ func TestJoinEditsTheSettingsThatTakeEffect(t *testing.T) {
 			want:   "initial-cluster-token: t\nname: a\ninitial-cluster: " + members + "\ninitial-cluster-state: existing\n",
 		},
 		"a folded value": {edits: configFileEdits, before: "name: a\ninitial-cluster: >\n  a=x\n"},
-		"a unit's command line": {
+		"a quoted command": {
+			edits:  commandLine,
+			before: "ExecStart=sh -c \"etcd --initial-cluster='a=x' --initial-cluster-state=new\"\n",
+			want:   "ExecStart=sh -c \"etcd --initial-cluster='" + members + "' --initial-cluster-state=existing\"\n",
+		},
+		"a value with a space": {edits: commandLine, before: "ExecStart=etcd \"--initial-cluster=a=x, b=y\" --initial-cluster-state=new\n"},
+		"a continued variable": {
 			edits: func(path string) []string {
-				return (&Startup{Kind: FromUnit, Unit: unit(path), joinFlags: []string{flagInitialCluster, flagClusterState}}).unitEdits()
+				return (&Startup{Kind: FromUnit, Unit: &Unit{lastEnvironmentFile: path}}).unitEdits()
 			},
+			before: "ETCD_INITIAL_CLUSTER=\"a=x,\nb=y\"\n",
+		},
+		"a unit's command line": {
+			edits:  commandLine,
 			before: "ExecStart=etcd --initial-cluster-state new\\\n  --initial-cluster=a=x --initial-cluster-token t\n",
-			want:   "ExecStart=etcd --initial-cluster-state=existing\\\n  --initial-cluster=" + members + " --initial-cluster-token t\n",
+			want:   "ExecStart=etcd --initial-cluster-state existing\\\n  --initial-cluster=" + members + " --initial-cluster-token t\n",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -88,7 +88,7 @@ func Discover(ctx context.Context, o Options) (Member, error) {
 		return Member{}, err
 	}
 	if etcd := manifestsForPod(found, etcdPod); len(etcd) > 0 {
-		if o.Unit != "" && o.Unit != NoUnit {
+		if o.namesUnit() {
 			return Member{}, fmt.Errorf("%w: --unit is set, but etcd is the static pod in %s. Remove the flag, or add --manifest-dir=%s if "+
 				"you mean a different etcd", ErrContradiction, shell.Path(etcd[0].path), NoManifests)
 		}
@@ -132,7 +132,7 @@ func (o Options) withoutActiveManifest(ctx context.Context, dir string, given sp
 		s, err := m.startup(o.Root)
 		return err != nil || dataDir != "" && !samePath(s.values[flagDataDir], dataDir)
 	})
-	if len(moved) > 0 && (o.Unit == "" || o.Unit == NoUnit) {
+	if len(moved) > 0 && !o.namesUnit() {
 		member, err := o.fromManifests(moved, flags)
 		member.ManifestDir = dir
 		return member, err

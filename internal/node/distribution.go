@@ -16,6 +16,8 @@ type DistributionError struct {
 	Title string
 	// Evidence is the path by which the distribution was recognized.
 	Evidence string
+
+	root string // the directory under which Evidence was found
 }
 
 func (e *DistributionError) Error() string {
@@ -47,7 +49,7 @@ func detectDistribution(root string) error {
 	for _, d := range distributions() {
 		for _, path := range d.paths {
 			if _, err := os.Lstat(filepath.Join(root, path)); err == nil {
-				return &DistributionError{Distribution: d.name, Title: d.title, Evidence: path}
+				return &DistributionError{Distribution: d.name, Title: d.title, Evidence: path, root: root}
 			}
 		}
 	}
@@ -72,8 +74,8 @@ func checkOwnership(paths ...string) error {
 	for _, d := range distributions() {
 		for _, owned := range d.paths {
 			for _, path := range paths {
-				if strings.Contains(path+"/", owned+"/") {
-					return &DistributionError{Distribution: d.name, Title: d.title, Evidence: owned}
+				if root, _, found := strings.Cut(path+"/", owned+"/"); found {
+					return &DistributionError{Distribution: d.name, Title: d.title, Evidence: owned, root: root}
 				}
 			}
 		}

@@ -156,6 +156,10 @@ func (m manifest) startup(root string) (*Startup, error) {
 	if err == nil {
 		err = m.mapToHost(s.values, root)
 	}
+	if errors.Is(err, errNotMounted) {
+		return nil, fmt.Errorf("%w %s: %w, so etcd would not see data on this host. Fix the manifest, so that the directory is at or below "+
+			"the mountPath of a hostPath volume", ErrBadManifest, shell.Path(m.path), err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w %s: %w. Stop etcd yourself, add --manifest-dir=%s, and specify the member with flags or ETCD_* variables",
 			ErrBadManifest, shell.Path(m.path), err, NoManifests)
@@ -214,6 +218,8 @@ func (m manifest) mapToHost(s settings, root string) error {
 		switch {
 		case s[flag] != "" && ok:
 			s[flag] = filepath.Join(root, path)
+		case s[flag] != "" && (flag == flagDataDir || flag == flagWALDir) && !m.container().mounts(s[flag]):
+			return fmt.Errorf("--%s %s %w", flag, shell.Path(s[flag]), errNotMounted)
 		case s[flag] != "" && (flag == flagDataDir || flag == flagWALDir):
 			return fmt.Errorf("--%s %s is not on a hostPath volume", flag, shell.Path(s[flag]))
 		default:
@@ -242,6 +248,14 @@ func (m manifest) hostPath(path string) (string, bool) {
 		}
 	}
 	return "", false
+}
+
+// errNotMounted means that a directory exists only in the container.
+var errNotMounted = errors.New("is outside every mountPath")
+
+// mounts reports whether a path in the container is on any volume.
+func (c container) mounts(path string) bool {
+	return slices.ContainsFunc(c.VolumeMounts, func(v volumeMount) bool { return within(c.absolute(path), filepath.Join("/", v.MountPath)) })
 }
 
 // absolute resolves a path against the container's working directory.

@@ -27,6 +27,8 @@ type Problem struct {
 	Text string
 	// Renew is the argument with which `kubeadm certs renew` fixes the problem, if there is one.
 	Renew string
+	// Fix holds the shell commands that fix the problem, if there are any. They can be run repeatedly.
+	Fix []string
 }
 
 // ProblemKind is the subject of a Problem.
@@ -41,6 +43,10 @@ const (
 	ProblemFlag        ProblemKind = "flag"
 	ProblemCertificate ProblemKind = "certificate"
 	ProblemUnit        ProblemKind = "unit"
+	ProblemForceNew    ProblemKind = "force-new-cluster"
+	ProblemVersion     ProblemKind = "version"
+	// ProblemClient concerns the certificate with which kube-apiserver connects to etcd. etcd itself works without it.
+	ProblemClient ProblemKind = "client"
 )
 
 // problems collects the results of the checks.
@@ -81,6 +87,7 @@ func (m Member) Check(ctx context.Context, want Expected) []Problem {
 		m.checkUnit(ctx, &p, want)
 	}
 	m.checkCertificates(&p, want, time.Now())
+	m.checkAPIServerClient(&p, time.Now())
 	return p
 }
 
@@ -88,7 +95,7 @@ func (m Member) Check(ctx context.Context, want Expected) []Problem {
 func (m Member) CheckMembership(hasPeers bool) []Problem {
 	var p problems
 	if s := m.Startup; s != nil && s.isOn(flagForceNew) {
-		p.add(ProblemFlag, hasPeers && (s.Unit == nil || s.IsComplete()), "%s makes etcd remove all other members from the cluster "+
+		p.add(ProblemForceNew, hasPeers && (s.Unit == nil || s.IsComplete()), "%s makes etcd remove all other members from the cluster "+
 			"whenever it starts. Remove that setting", s.origin(flagForceNew))
 	}
 	return p
@@ -198,6 +205,18 @@ func cannotBind(ctx context.Context, name string) bool {
 	return errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
+// LacksAddress reports whether this host certainly has none of the addresses to which the URLs lead.
+func LacksAddress(ctx context.Context, urls []string) bool {
+	return len(urls) > 0 && !slices.ContainsFunc(urls, func(text string) bool {
+		parsed, err := url.Parse(text)
+		if err != nil {
+			return true
+		}
+		addresses := resolve(ctx, parsed.Hostname())
+		return len(addresses) == 0 || slices.ContainsFunc(addresses, func(address string) bool { return !cannotBind(ctx, address) })
+	})
+}
+
 // checkOtherUnits detects a unit that would start the same member on a different data directory. A second etcd on the same host has its
 // own peer URL.
 func (m Member) checkOtherUnits(p *problems, want Expected) {
@@ -223,6 +242,8 @@ func (m Member) Unchecked() string {
 	case s != nil && s.Unit != nil && s.Unit.wrapper != "":
 		return fmt.Sprintf("%s runs etcd through %s, so its data directory, user, addresses and certificates were not checked",
 			s.Source, s.Unit.wrapper)
+	case s != nil && len(s.suppliedTLS) > 0:
+		return "systemd supplies TLS files when it starts " + s.Source + ", so they were not checked"
 	case s.IsComplete() && s.Kind != FromConfigFile:
 		return ""
 	case s != nil:

@@ -47,6 +47,29 @@ func (m Member) checkCertificates(p *problems, want Expected, now time.Time) {
 	}
 }
 
+// checkAPIServerClient detects that kubeadm's certificate for kube-apiserver has expired, which it does together with etcd's own.
+func (m Member) checkAPIServerClient(p *problems, now time.Time) {
+	const name = "apiserver-etcd-client"
+	if m.Manifest == "" {
+		return
+	}
+	pki := filepath.Join(m.host.root, "etc/kubernetes/pki")
+	if dir := filepath.Dir(m.Startup.values[flagCA]); filepath.Base(dir) == "etcd" {
+		pki = filepath.Dir(dir)
+	}
+	path := filepath.Join(pki, name+".crt")
+	text, _ := os.ReadFile(path) // a node that runs only etcd has none
+	if chain := parseCertificates(text); len(chain) > 0 && now.After(chain[0].NotAfter) {
+		*p = append(*p, Problem{
+			Kind: ProblemClient,
+			Text: fmt.Sprintf("%s expired at %s, so kube-apiserver cannot connect to etcd. Run `kubeadm certs renew %s`, and restart "+
+				"kube-apiserver", shell.Path(path), chain[0].NotAfter.UTC().Format(time.RFC3339), name),
+			Renew: name,
+			Fix:   []string{"kubeadm certs renew " + name},
+		})
+	}
+}
+
 // checkFiles checks the CA, certificate and key with the given flag prefix, and reports whether they are fine. isPresented is false if
 // nothing will ever verify the certificate.
 func (c certificateCheck) checkFiles(prefix string, isPresented bool) (ok bool) {
@@ -141,7 +164,7 @@ func (c certificateCheck) checkPeerIdentity(want Expected) {
 	text, _ := os.ReadFile(path) // checkFiles has read it
 	chain := parseCertificates(text)
 	config, err := Certificates{CA: values[peerPrefix+flagCA]}.Config()
-	if !want.HasPeers || len(chain) == 0 || err != nil {
+	if !want.HasPeers || len(chain) == 0 || err != nil || slices.Contains(c.Startup.suppliedTLS, peerPrefix+flagCA) {
 		return
 	}
 	options := x509.VerifyOptions{Intermediates: x509.NewCertPool(), CurrentTime: c.now}

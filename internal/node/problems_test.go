@@ -40,10 +40,10 @@ func TestUnitIsComparedWithThePlan(t *testing.T) {
 		mentions string
 	}{
 		"nothing wrong":           {},
-		"force-new-cluster":       {settings: "ETCD_FORCE_NEW_CLUSTER=1", want: "flag!", mentions: "ETCD_FORCE_NEW_CLUSTER in "},
-		"the same as a flag":      {settings: "DAEMON_ARGS=-force-new-cluster", want: "flag!", mentions: "/etc/default/etcd"},
+		"force-new-cluster":       {settings: "ETCD_FORCE_NEW_CLUSTER=1", want: "force-new-cluster!", mentions: "ETCD_FORCE_NEW_CLUSTER in "},
+		"the same as a flag":      {settings: "DAEMON_ARGS=-force-new-cluster", want: "force-new-cluster!", mentions: "/etc/default/etcd"},
 		"the same turned off":     {settings: "DAEMON_ARGS=--force-new-cluster=false"},
-		"the same for one member": {settings: "ETCD_FORCE_NEW_CLUSTER=true", alone: true, want: "flag?"},
+		"the same for one member": {settings: "ETCD_FORCE_NEW_CLUSTER=true", alone: true, want: "force-new-cluster?"},
 		"a flag and a variable":   {settings: "DAEMON_ARGS=--name=h1", want: "flag!", mentions: "ETCD_NAME"},
 		"a small quota":           {settings: "ETCD_QUOTA_BACKEND_BYTES=1000", want: "flag?"},
 		"a different name":        {settings: "ETCD_NAME=h2", o: Options{Name: "h1"}, want: "name!", mentions: "ETCD_NAME in "},
@@ -79,7 +79,7 @@ func TestForceNewClusterInAManifestOrItsCopy(t *testing.T) {
 	forced := strings.Replace(etcdManifest, "    - --name=cp2\n", "    - --force-new-cluster\n    - --name=cp2\n", 1)
 	for _, files := range []map[string]string{{etcdPath: forced}, {etcdPath: etcdManifest, etcdPath + ".bak": forced}} {
 		m := discover(t, Options{Root: newRoot(t, files)})
-		if got := summarize(m.Check(t.Context(), Expected{Name: "cp2", HasPeers: true})); m.Name != "cp2" || !strings.HasPrefix(got, "flag!") {
+		if got := summarize(m.Check(t.Context(), Expected{Name: "cp2", HasPeers: true})); m.Name != "cp2" || !strings.HasPrefix(got, "force") {
 			t.Errorf("got %q for member %q", got, m.Name)
 		}
 	}

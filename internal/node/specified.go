@@ -23,7 +23,7 @@ type specified struct {
 // specified reads the configuration file or the ETCD_* variables.
 func (o Options) specified(flags settings) (specified, error) {
 	variables := map[string]word{}
-	for _, flag := range append(knownFlags(), flagInitialCluster) {
+	for _, flag := range slices.Concat(knownFlags(), discoveryFlags(), []string{flagInitialCluster}) {
 		variables[variableOf(flag)] = word{text: o.getenv(variableOf(flag)), origin: "this command's environment"}
 	}
 	if o.ConfigFile != "" {
@@ -44,42 +44,52 @@ func (o Options) getenv(name string) string {
 	return o.Getenv(name)
 }
 
-// values returns the settings. Flags take precedence.
+// values returns the user's settings. Flags take precedence.
 func (s specified) values() settings {
-	values := settings{}
-	if s.startup != nil {
-		maps.Copy(values, s.startup.values)
+	if s.startup == nil {
+		return firstOf(s.flags)
 	}
-	maps.Copy(values, s.flags)
-	return values
+	return firstOf(s.flags, s.startup.values)
 }
 
-// withoutManifest returns the member that the user's settings and the systemd units describe.
-func (o Options) withoutManifest(ctx context.Context, given specified) (Member, error) {
-	units, unitsErr := o.units(ctx)
-	if unitsErr != nil && (o.Unit != "" || ctx.Err() != nil) {
-		return Member{}, unitsErr
-	}
-	for _, unit := range units {
-		// Only the unit knows the directory that relative paths in its configuration file refer to.
-		if file := unit.values[flagConfigFile]; given.startup != nil && file != "" && samePath(file, given.startup.values[flagConfigFile]) {
-			for _, flag := range pathFlags() {
-				given.startup.values[flag] = unit.values[flag]
+// firstOf returns each setting from the first layer in which it is not empty.
+func firstOf(layers ...settings) settings {
+	values := settings{}
+	for _, layer := range layers {
+		for flag, value := range layer {
+			if values[flag] == "" && value != "" {
+				values[flag] = value
 			}
 		}
 	}
-	values := given.values()
-	maps.DeleteFunc(values, func(_, value string) bool { return value == "" })
-	own, err := o.ownUnit(units, values)
+	return values
+}
+
+// The three meanings of Options.Unit.
+func (o Options) searchesUnits() bool { return o.Unit == "" }
+func (o Options) ignoresUnits() bool  { return o.Unit == NoUnit }
+func (o Options) namesUnit() bool     { return !o.searchesUnits() && !o.ignoresUnits() }
+
+// withoutManifest returns the member that the user's settings and the systemd units describe. In order of precedence, its settings come
+// from flags, from the configuration file or the variables, and from the member's unit.
+func (o Options) withoutManifest(ctx context.Context, given specified) (Member, error) {
+	candidates, unitsErr := o.candidateUnits(ctx)
+	if unitsErr != nil && (!o.searchesUnits() || ctx.Err() != nil) {
+		return Member{}, unitsErr
+	}
+	given = given.withPathsOf(candidates)
+	typed := given.values()
+	own, err := o.ownUnit(candidates, typed)
 	if err != nil {
 		return Member{}, err
 	}
-	hasDataDir := values[flagDataDir] != ""
-	if own != nil && len(units) == 1 {
-		o.fillIn(values, own)
+	var inherited settings
+	if own != nil && len(candidates) == 1 {
+		inherited = o.inheritable(own, typed)
 	}
+	values := firstOf(typed, inherited)
 	if len(values) == 0 && own == nil {
-		return Member{}, fmt.Errorf("%w: %s", ErrNoMember, o.whatIsMissing(units, unitsErr))
+		return Member{}, fmt.Errorf("%w: %s", ErrNoMember, o.whatIsMissing(candidates, unitsErr))
 	}
 	if err := checkOwnership(values[flagDataDir]); err != nil {
 		return Member{}, err
@@ -87,21 +97,37 @@ func (o Options) withoutManifest(ctx context.Context, given specified) (Member, 
 	m := values.member()
 	m.Startup = cmp.Or(own, given.startup)
 	m.host = host{root: o.Root}
-	m.typedDataDir = hasDataDir
-	m.otherUnits = slices.DeleteFunc(units, func(unit *Startup) bool { return unit == own })
+	m.typedDataDir = typed[flagDataDir] != ""
+	m.otherUnits = slices.DeleteFunc(candidates, func(unit *Startup) bool { return unit == own })
 	m.unitsErr = unitsErr
-	if o.Unit != "" && o.Unit != NoUnit {
+	if o.namesUnit() { // only a unit that the user has named may be stopped and started
 		m.Unit = own.Unit
 	}
 	return m, nil
 }
 
-// units returns the unit that the user has specified, or else all units that run etcd.
-func (o Options) units(ctx context.Context) ([]*Startup, error) {
-	switch h := (host{root: o.Root}); o.Unit {
-	case NoUnit:
+// withPathsOf returns a copy with the paths of a unit that has the same configuration file. Only the unit knows the directory that relative
+// paths in that file refer to.
+func (s specified) withPathsOf(units []*Startup) specified {
+	for _, unit := range units {
+		if file := unit.values[flagConfigFile]; s.startup != nil && file != "" && samePath(file, s.startup.values[flagConfigFile]) {
+			resolved := *s.startup
+			resolved.values = maps.Clone(resolved.values)
+			for _, flag := range pathFlags() {
+				resolved.values[flag] = unit.values[flag]
+			}
+			s.startup = &resolved
+		}
+	}
+	return s
+}
+
+// candidateUnits returns the unit that the user has specified, or else all units that run etcd.
+func (o Options) candidateUnits(ctx context.Context) ([]*Startup, error) {
+	switch h := (host{root: o.Root}); {
+	case o.ignoresUnits():
 		return nil, nil
-	case "":
+	case o.searchesUnits():
 		return h.etcdUnits(ctx)
 	default:
 		unit, err := h.namedUnit(ctx, o.Unit)
@@ -112,7 +138,7 @@ func (o Options) units(ctx context.Context) ([]*Startup, error) {
 // ownUnit returns the unit that runs the member, or nil.
 func (o Options) ownUnit(units []*Startup, given settings) (*Startup, error) {
 	dataDir := given[flagDataDir]
-	isNamed := o.Unit != "" && o.Unit != NoUnit
+	isNamed := o.namesUnit()
 	switch {
 	case isNamed && dataDir != "" && units[0].IsComplete() && !samePath(dataDir, units[0].values[flagDataDir]):
 		return nil, fmt.Errorf("%w: the data directory is given as %s, but %s uses %s (%s). Omit the data directory, or change that setting",
@@ -130,21 +156,19 @@ func (o Options) ownUnit(units []*Startup, given settings) (*Startup, error) {
 	return nil, nil
 }
 
-// fillIn adds the unit's settings that the user has not specified.
-func (o Options) fillIn(values settings, unit *Startup) {
+// inheritable returns the unit's settings that may supplement those that the user has specified.
+func (o Options) inheritable(unit *Startup, typed settings) settings {
 	// The peer URLs are compared with the plan instead, because etcd ignores this setting once it has data.
 	skip := []string{flagPeerURLs}
-	if values[flagPeerURLs] != "" {
+	if typed[flagPeerURLs] != "" {
 		skip = append(skip, flagName) // the URLs select the member
 	}
-	if values[flagClientURLs]+o.getenv("ETCDCTL_CACERT")+o.getenv("ETCDCTL_CERT") != "" {
+	if typed[flagClientURLs]+o.getenv("ETCDCTL_CACERT")+o.getenv("ETCDCTL_CERT") != "" {
 		skip = append(skip, flagCA, flagCert, flagKey, flagOutgoingCert, flagOutgoingKey) // the user has set up a client
 	}
-	for flag, value := range unit.values {
-		if values[flag] == "" && !slices.Contains(skip, flag) {
-			values[flag] = value
-		}
-	}
+	values := maps.Clone(unit.values)
+	maps.DeleteFunc(values, func(flag, _ string) bool { return slices.Contains(skip, flag) })
+	return values
 }
 
 // whatIsMissing explains why there are no settings, and names any file that may hold them.
@@ -156,7 +180,7 @@ func (o Options) whatIsMissing(units []*Startup, unitsErr error) string {
 		return "no ETCD_* variables are set, and systemd could not be asked (" + unitsErr.Error() + ")"
 	}
 	text := "no systemd unit runs etcd, and no ETCD_* variables are set"
-	if o.Unit == NoUnit {
+	if o.ignoresUnits() {
 		text = "no ETCD_* variables are set"
 	}
 	// These are the files of Kubespray, of the Debian and RHEL packages, and of Patroni's installers.

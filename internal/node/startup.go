@@ -38,6 +38,10 @@ type Startup struct {
 	initialCluster string
 	// joinFlags lists those of --initial-cluster and --initial-cluster-state that are on the command line.
 	joinFlags []string
+	// discovery is the origin of a setting with which etcd discovers its peers, or "".
+	discovery string
+	// suppliedTLS lists the flags whose CA or certificate is unknown until systemd starts the unit. They are not among values.
+	suppliedTLS []string
 }
 
 // word is an argument or a variable's value, and the file that holds it.
@@ -57,6 +61,7 @@ func newStartup(args []word, variables map[string]word, hostPath func(string) (s
 		}
 	}
 	flags := parseFlags(args)
+	s.discovery = findDiscovery(flags, variables)
 	s.initialCluster = cmp.Or(flags[flagInitialCluster].text, variables[variableOf(flagInitialCluster)].text)
 	for _, flag := range slices.Sorted(maps.Keys(flags)) {
 		if flag == flagInitialCluster || flag == flagClusterState {
@@ -87,6 +92,7 @@ func startupFromFile(path string) (*Startup, error) {
 		return nil, err
 	}
 	s := &Startup{Kind: FromConfigFile, Source: shell.Path(path), values: values, origins: map[string]string{}}
+	s.discovery = findDiscoveryInFile(path)
 	s.initialCluster = values[flagInitialCluster]
 	delete(values, flagInitialCluster)
 	for flag := range values {

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -73,13 +74,23 @@ func (h host) show(ctx context.Context, names []string, units ...string) ([]prop
 	return all, nil
 }
 
-// services returns the names of all services. systemd unloads a service that is stopped and disabled, and has no file for the instance of
-// a template, so both lists are needed.
+// services returns the names of the services that may run etcd. systemd unloads a service that is stopped and disabled, and has no file for
+// the instance of a template, so both lists are needed.
 func (h host) services(ctx context.Context) (names []string, err error) {
-	for _, list := range []string{"list-units", "list-unit-files"} {
-		output, err := h.systemctl(ctx, queryTimeout, list, "--type=service", "--all", "--full", "--plain", "--no-legend")
-		if err != nil {
-			return nil, fmt.Errorf("systemctl %s: %w", list, err)
+	options := append([]string{"--type=service", "--all", "--full", "--plain", "--no-legend", "--"}, h.candidatePatterns()...)
+	lists := [...]string{"list-units", "list-unit-files"}
+	var outputs [len(lists)]string
+	var errs [len(lists)]error
+	var group sync.WaitGroup
+	for i, list := range lists {
+		group.Go(func() { outputs[i], errs[i] = h.systemctl(ctx, queryTimeout, append([]string{list}, options...)...) })
+	}
+	group.Wait()
+	for i, output := range outputs {
+		exit, isSilent := errors.AsType[*exec.ExitError](errs[i])
+		matchesNothing := isSilent && exit.ExitCode() == 1 && lists[i] == "list-unit-files" // it then fails without a message
+		if errs[i] != nil && !matchesNothing {
+			return nil, fmt.Errorf("systemctl %s: %w", lists[i], errs[i])
 		}
 		for line := range strings.Lines(output) {
 			fields := strings.Fields(strings.TrimLeft(line, "●* "))

@@ -45,7 +45,7 @@ func unitProperties() []string {
 	return []string{
 		"LoadState", "ActiveState", "UnitFileState", "NeedDaemonReload", "FragmentPath", "DropInPaths", "Type", "Restart", "TimeoutStartUSec",
 		"ExecStart", "ExecStartPre", "Environment", "EnvironmentFiles", "EnvironmentFile", "UnsetEnvironment", "WorkingDirectory",
-		"User", "Group", "SupplementaryGroups", "DynamicUser", "AmbientCapabilities", "StateDirectory",
+		"User", "Group", "SupplementaryGroups", "DynamicUser", "AmbientCapabilities", "StateDirectory", "RuntimeDirectory",
 		"RootDirectory", "RootImage", "BindPaths", "BindReadOnlyPaths", "RequiredBy", "BoundBy", "ConsistsOf",
 	}
 }
@@ -113,7 +113,7 @@ func (h host) readUnit(ctx context.Context, p properties) (s *Startup, runsEtcd 
 		u.Account = h.accountOf(ctx, p)
 	}
 	if err == nil {
-		s, err = newStartup(c.args, c.variables, u.hostPath)
+		s, err = newStartup(c.args, c.variables, u.configPath)
 	}
 	if errors.Is(err, errWrapped) {
 		s = &Startup{values: settings{flagConfigFile: "unknown"}}
@@ -125,6 +125,7 @@ func (h host) readUnit(ctx context.Context, p properties) (s *Startup, runsEtcd 
 	s.Source = u.Name
 	s.Unit = u
 	describesMember := s.values[flagDataDir]+s.values[flagName]+s.values[flagConfigFile] != ""
+	s.dropSupplied()
 	s.resolveUnitPaths()
 	isNamedEtcd := u.Name == "etcd.service" || strings.HasPrefix(u.Name, "etcd@")
 	return s, !c.isProxy() && (isEtcd || isNamedEtcd || describesMember)
@@ -179,7 +180,7 @@ func (u *Unit) hostPath(path string) (string, error) {
 // environment returns the unit's variables. Environment files override the Environment setting, and later files override earlier ones.
 func (u *Unit) environment() (map[string]word, error) {
 	p := u.properties
-	variables := map[string]word{}
+	variables := suppliedVariables()
 	for _, assignment := range splitWords(p.get("Environment")) {
 		name, value, _ := strings.Cut(assignment, "=")
 		variables[name] = word{text: value, origin: u.fileThatSets(name + "=")}
