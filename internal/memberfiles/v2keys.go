@@ -37,6 +37,7 @@ func (f *Files) V2Keys() int64 {
 // v2Node is a key or a directory in the JSON form of the v2 store (server/etcdserver/api/v2store/node.go).
 type v2Node struct {
 	Path     string
+	Value    string
 	Children map[string]v2Node // nil for a key
 }
 
