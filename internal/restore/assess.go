@@ -195,7 +195,7 @@ func (s situation) checkRevision() error {
 
 // notices returns the warnings about the running members and the local data.
 func (s situation) notices() []notice {
-	notices := s.oldClusterNotices()
+	notices := append(s.oldClusterNotices(), s.newerMemberNotices()...)
 	for _, members := range byCluster(s.running.of(otherCluster)) {
 		notices = append(notices, noticef(noticeOtherCluster,
 			"A different cluster (%s) is running on %s. It matches neither the backup nor this plan. This can happen when a node "+
@@ -224,6 +224,20 @@ func (s situation) oldClusterNotices() []notice {
 			"The old cluster has no quorum. These old members are still running and can serve stale data until they stop: %s.", namesOf(remaining))}
 	}
 	return nil
+}
+
+// newerMemberNotices warns about the old members on other hosts that have writes that the backup lacks.
+func (s situation) newerMemberNotices() (notices []notice) {
+	for _, m := range s.running.of(oldCluster) {
+		// The revision of restored data that has never run is only the result of the bump.
+		isBump := slices.Contains(s.local.earlierClusters(), m.Cluster) && m.NeverHadQuorum()
+		if m.Revision > s.source.RestorePoint && !m.IsAt(s.self.PeerURLs) && !isBump {
+			notices = append(notices, noticef(noticeNewerMember,
+				"%s is newer than the backup: it is at revision %d, but the backup is at revision %d. To keep its later writes, run "+
+					"`etcd-drill diagnose` on its host instead.", m.Name(), m.Revision, s.source.RestorePoint))
+		}
+	}
+	return notices
 }
 
 func (s situation) localNotices() (notices []notice) {

@@ -157,6 +157,10 @@ func TestNotices(t *testing.T) {
 		"same data as backup": {arrange: localRevision(100, true)},
 		"newer data":          {localRevision(101, true), []noticeKind{noticeNewerData}},
 		"a different history": {localRevision(101, false), []noticeKind{noticeOtherData}},
+		"a newer member on a different host": {
+			func(s *situation) { s.see("b", oldCluster).Revision = 101 },
+			[]noticeKind{noticeOldMembers, noticeNewerMember},
+		},
 		"newer data in a running member": {
 			func(s *situation) { s.local.locked = true; s.see("a", oldCluster).Revision = 101 },
 			[]noticeKind{noticeNewerData},

@@ -26,6 +26,7 @@ const (
 	noticeOtherCluster noticeKind = "other cluster"
 	noticeUnidentified noticeKind = "unidentified"
 	noticeNewerData    noticeKind = "newer data"
+	noticeNewerMember  noticeKind = "newer member"
 	noticeOtherData    noticeKind = "other data"
 	noticeOtherMember  noticeKind = "other member"
 	noticeNoWAL        noticeKind = "no WAL"

@@ -56,6 +56,7 @@ func (op *operation) checkSettings(ctx context.Context, members Members, self Me
 	for _, problem := range problems {
 		notices = append(notices, noticef(noticeSettings, "%s.", problem.Text))
 	}
+	notices = append(notices, addressNotices(ctx, op.Local, self)...)
 	if op.Local.Unit != nil {
 		dependents, err := op.Local.Unit.Dependents(ctx)
 		if err != nil {
@@ -67,6 +68,15 @@ func (op *operation) checkSettings(ctx context.Context, members Members, self Me
 		}
 	}
 	return notices, refusalFor(problems)
+}
+
+// addressNotices warns if only its name has selected the member, and its peer URLs lead to a different host.
+func addressNotices(ctx context.Context, local node.Member, self Member) []notice {
+	if len(local.AdvertisedPeerURLs()) > 0 || !node.LacksAddress(ctx, self.PeerURLs) {
+		return nil
+	}
+	return []notice{noticef(noticeSettings, "The peer URL of %s is %s, but this host does not have that address. Check --name. If the "+
+		"addresses have changed since the backup, specify every member with --member NAME=PEER-URL.", self.Name, self.peerURLList())}
 }
 
 // checkVersion returns an error wrapping recovery.ErrVersionRefused if that version of etcd would not start on the restored data. An
