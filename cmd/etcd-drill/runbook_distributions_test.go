@@ -144,6 +144,17 @@ func TestKubeadmRunbookStopsAndStartsTheStaticPods(t *testing.T) {
 	}
 }
 
+func TestKubeadmRunbookStopsPodsThatTheKubeletLeavesRunning(t *testing.T) {
+	t.Parallel()
+	h := newTestHost(t)
+	script := kubeadmNode(h)
+	h.fake("crictl", `if [ "$1" = stop ]; then grep -q 'restart kubelet' systemctl.log && : >running; else cat running; fi`)
+	h.mustRun("echo 1f0c9a7e >running")
+	if out, _ := h.run(script); !strings.Contains(out, "etcd did not start") { // there is no kubelet
+		t.Errorf("the script did not get past stopping the pods:\n%s", out)
+	}
+}
+
 func TestKubeadmRunbookRefusesANodeThatDoesNotMatch(t *testing.T) {
 	t.Parallel()
 	for change, want := range map[string]string{
