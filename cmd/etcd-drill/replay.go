@@ -60,13 +60,15 @@ Exit codes:
 	flags.Int64Var(&c.options.Before, "before-revision", 0, "stop before this revision (default: apply all entries)")
 	flags.BoolVar(&c.options.IncludeUncommitted, "include-uncommitted", false,
 		"also apply the last entries of the log, which the cluster may have discarded")
+	flags.BoolVar(&c.options.OptionalBackup, "optional-backup", false,
+		"use the backup only if it leads farther than the members' own files, and skip members that have no usable files")
 	flags.StringArrayVar(&c.options.Ignore, "ignore", nil,
 		"a database to neither start from nor compare the result with, because it is corrupt. Can be repeated")
 	flags.StringVar(&c.etcd, "etcd", "",
 		"the etcd that applies the entries: a version such as 3.6, an etcd binary, or a directory that contains one (default: the embedded etcd)")
 	flags.Var(&c.maxUnpacked, "max-unpacked", maxUnpackedUsage)
 	c.out.add(flags)
-	markAdvanced(flags, "ignore", "max-unpacked")
+	markAdvanced(flags, "optional-backup", "ignore", "max-unpacked")
 	return cmd
 }
 

@@ -88,7 +88,9 @@ func (r *replay) chooseBackup(ctx context.Context) (*base, error) {
 		var p plan
 		if err == nil {
 			p = planFor(b, r.sources, r.Before)
-			err = p.refusal
+			if err = p.refusal; errors.Is(err, ErrForeign) {
+				r.refusedRevision = max(r.refusedRevision, b.source.RestorePoint)
+			}
 		}
 		switch {
 		case ctx.Err() != nil:

@@ -54,6 +54,8 @@ type choice struct {
 	chosen plan
 	// other is the best plan without the backup, if the user should know about it.
 	other *plan
+	// note says why an optional backup was not used.
+	note string
 }
 
 // choose returns the plan that reaches farthest within the WALs' history. A backup, which may be nil, is never replaced, because the user

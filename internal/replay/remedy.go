@@ -29,6 +29,8 @@ type Remedy struct {
 	paths  []string
 	ignore []string
 	before int64
+	// needsBase is set if the command must start from its first argument, even if this command's backup is optional.
+	needsBase bool
 }
 
 // withRemedies returns an error that ends with the commands, and records them in the result.
@@ -66,6 +68,9 @@ func (r *replay) command(remedy Remedy) string {
 	}
 	if r.IncludeUncommitted {
 		words = append(words, "--include-uncommitted")
+	}
+	if r.OptionalBackup && !remedy.needsBase {
+		words = append(words, "--optional-backup")
 	}
 	if remedy.before > 0 {
 		words = append(words, "--before-revision", strconv.FormatInt(remedy.before, 10))
@@ -133,7 +138,8 @@ func (r *replay) sides(ctx context.Context, a attempt) ([]Remedy, error) {
 				return nil, err
 			}
 			remedy = r.remedyFor(tried)
-			remedy.paths = append([]string{w.argument}, r.memberPaths()...)
+			remedy.paths = append([]string{w.argument}, r.usablePaths()...)
+			remedy.needsBase = true
 			remedy.ignore = nil
 			for _, other := range witnessesFor(w, r.databases) {
 				remedy.ignore = append(remedy.ignore, other.name)

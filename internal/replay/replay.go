@@ -69,6 +69,8 @@ type Options struct {
 	Before int64
 	// IncludeUncommitted applies the entries at the end of the log even if the cluster may have discarded them.
 	IncludeUncommitted bool
+	// OptionalBackup makes the backup only one more candidate for the base, and skips members' arguments that have no usable files.
+	OptionalBackup bool
 	// MaxBytes limits the extracted size of an archive.
 	MaxBytes int64
 	Etcd     Etcd
@@ -100,6 +102,10 @@ type replay struct {
 	// seen holds the names of all databases and backups, and skipped the reasons why some cannot be used.
 	seen    []string
 	skipped []error
+	// unusable lists the arguments that OptionalBackup has skipped.
+	unusable []string
+	// refusedRevision is the highest revision of an intact backup that the WALs provably do not continue.
+	refusedRevision int64
 }
 
 // Run replays the WALs. Unless it succeeds, it leaves no file.
@@ -156,7 +162,14 @@ func (r *replay) run(ctx context.Context, result *Result) error {
 	}
 	for {
 		*result = Result{}
-		err := r.carryOut(ctx, r.choose(), result)
+		c := r.choose()
+		var err error
+		if r.OptionalBackup {
+			c, err = r.reconsider(ctx, c)
+		}
+		if err == nil {
+			err = r.carryOut(ctx, c, result)
+		}
 		crashed, ok := errors.AsType[crashError](err)
 		if !ok || !slices.Contains(r.databases, crashed.base) {
 			return err
@@ -182,6 +195,9 @@ func (r *replay) carryOut(ctx context.Context, c choice, result *Result) error {
 		return err
 	}
 	r.describe(a, result)
+	if c.note != "" {
+		result.Warnings = append(result.Warnings, c.note)
+	}
 	if len(a.differing()) > 0 {
 		return r.fail(ctx, a, c.other, result)
 	}
@@ -229,8 +245,7 @@ func (r *replay) readBases(ctx context.Context) (err error) {
 
 // choose calls the function choose, and adds the reasons why databases were ruled out before.
 func (r *replay) choose() choice {
-	others := slices.DeleteFunc(slices.Clone(r.databases), func(b *base) bool { return r.ignores(b.name) })
-	c := choose(r.named, append([]*base{r.empty}, others...), r.sources, r.Before)
+	c := choose(r.named, r.ownBases(), r.sources, r.Before)
 	switch {
 	case r.noBackup != nil && c.chosen.refusal == nil:
 		return choice{chosen: plan{refusal: r.noBackup}, other: &c.chosen}
@@ -240,6 +255,11 @@ func (r *replay) choose() choice {
 		c.chosen.refusal = errors.Join(append(r.skipped, c.chosen.refusal)...)
 	}
 	return c
+}
+
+// ownBases returns the bases that need no backup.
+func (r *replay) ownBases() []*base {
+	return append([]*base{r.empty}, slices.DeleteFunc(slices.Clone(r.databases), func(b *base) bool { return r.ignores(b.name) })...)
 }
 
 // witnesses returns the databases against which a result may be checked.

@@ -50,15 +50,20 @@ func (r *replay) openMembers(ctx context.Context) error {
 			return err
 		}
 		// A directory of backups may contain old copies of data directories, so it is not searched.
-		if _, isMember := memberfiles.Locate(path); i == 0 && len(r.Paths) > 1 && !isMember {
-			r.backup = path
+		if _, isMember := memberfiles.Locate(path); i == 0 && len(r.Paths) > 1 && !isMember && (!r.OptionalBackup || !isWipedDataDir(path)) {
+			if !r.OptionalBackup || !r.isRepeated() {
+				r.backup = path
+			}
 			continue
 		}
 		root := path
 		if !info.IsDir() {
 			offer := intake.Offer{Path: path, Dir: filepath.Join(r.scratch, "archives"), MaxBytes: r.MaxBytes}
 			if root, err = intake.Extract(ctx, offer); err != nil {
-				return err
+				if err := r.skipUnusable(path, err); err != nil {
+					return err
+				}
+				continue
 			}
 		}
 		layouts, err := findMembers(root)
@@ -66,7 +71,9 @@ func (r *replay) openMembers(ctx context.Context) error {
 			return err
 		}
 		if len(layouts) == 0 {
-			return noWALError(path)
+			if err := r.skipUnusable(path, noWALError(path)); err != nil {
+				return err
+			}
 		}
 		for _, layout := range layouts {
 			if err := r.openMember(ctx, layout, path, root); err != nil {
@@ -92,6 +99,11 @@ func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, give
 	files, err := memberfiles.Read(layout, func(path string) (recovery.Source, error) { return offline.Examine(ctx, r.Worker, path) })
 	if err != nil {
 		return err
+	}
+	if log := files.WAL; r.OptionalBackup && log != nil && !log.Running && log.Last().Index == 0 {
+		r.skipped = append(r.skipped, fmt.Errorf("%s was skipped, because it has no readable entry", shell.Path(nameOf(layout.WALDir))))
+		files.Close()
+		files.WAL = nil
 	}
 	var own *source
 	if files.WAL != nil {
