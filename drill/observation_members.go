@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/observe"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -41,7 +42,7 @@ func (o *Observation) surveyEndpoints(ctx context.Context) (fetch.MemberStatus, 
 		return fetch.MemberStatus{}, ErrNotRoot
 	}
 	if errors.Is(err, fetch.ErrOtherCluster) { // the member list of a gRPC proxy makes it look like a separate cluster
-		err = fetch.CheckOne(slices.DeleteFunc(slices.Clone(members), external.IsProxy))
+		err = fetch.CheckOne(slices.DeleteFunc(slices.Clone(members), probe.IsProxy))
 	}
 	if err != nil {
 		return fetch.MemberStatus{}, err

@@ -1,9 +1,14 @@
 package e2e
 
 import (
+	"os"
+	"path/filepath"
+	"strings"
+
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/diagnose"
 )
@@ -45,5 +50,71 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		a.systemctl("start")
 		Eventually(ctx, func() diagnose.Condition { return o.diagnose(ctx, "c", "etcd-drill diagnose").Condition }).
 			Should(Equal(diagnose.Split))
+	})
+
+	It("finishes a replacement that has stopped before the promotion", Label("condition:member-joining"), func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
+		a := o.hosts[0]
+		a.crash(ctx)
+		wipeData(a)
+		var d diagnose.Diagnosis
+		expect := func(want diagnose.Condition) {
+			GinkgoHelper()
+			Eventually(ctx, func() diagnose.Condition {
+				d = o.diagnose(ctx, "a", plainDiagnose)
+				return d.Condition
+			}).Should(Equal(want))
+		}
+		expect(diagnose.MemberLost)
+		script := d.Steps[0].Script
+		Expect(o.paste(ctx, "a", strings.Replace(script, "repeat joined", "exit", 1))).To(BeTrue())
+		expect(diagnose.MemberJoining)
+		Expect(o.paste(ctx, "a", script)).To(BeFalse(), "the replacement must not start over")
+		o.recover(ctx, "a")
+		Expect(a.isLearner(ctx)).To(BeFalse())
+	})
+
+	It("notices that the data directory of a running member has been deleted", func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a"))
+		wipeData(o.hosts[0])
+		d := o.diagnose(ctx, "a", plainDiagnose)
+		Expect(d.Condition).To(Equal(diagnose.BadSettings))
+		Expect(d.Steps[0].Script).To(ContainSubstring("snapshot save"))
+	})
+
+	It("contacts no address in the files that --data-dir specifies", func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b"))
+		o.hosts[0].systemctl("stop")
+		d := o.diagnose(ctx, "a", "etcd-drill diagnose --data-dir "+o.hosts[0].dataDir)
+		Expect(d.Members).To(HaveExactElements(HaveField("State", diagnose.Stopped), HaveField("State", diagnose.Unchecked)))
+		d = o.diagnose(ctx, "a", "etcd-drill diagnose --data-dir "+o.hosts[0].dataDir+" "+o.hosts[1].clientURL)
+		Expect(d.Members).To(HaveExactElements(HaveField("State", diagnose.Stopped), HaveField("State", diagnose.NoQuorum)))
+	})
+
+	It("recovers a Docker volume as the manual says", func(ctx SpecContext) {
+		requireEngine()
+		if os.Geteuid() != 0 {
+			Skip("only root can read a Docker volume")
+		}
+		a := newOwnCluster(ctx, "http", "a")[0]
+		sh := a.shell()
+		volume := "etcd-drill-" + harness.NewRunID()
+		a.dataDir = strings.TrimSpace(must(sh.run(ctx, "docker volume inspect -f '{{.Mountpoint}}' $(docker volume create "+volume+")")))
+		DeferCleanup(func(ctx SpecContext) { must(sh.run(ctx, "docker volume rm "+volume)) })
+		if _, err := os.Stat(a.dataDir); err != nil {
+			Skip("the container engine keeps its volumes on a different host")
+		}
+		a.start()
+		a.write(ctx, "kept")
+		ownCluster{a}.stop(ctx)
+		Expect(os.WriteFile(filepath.Join(a.dataDir, "member/snap/db"), []byte("destroyed"), 0o600)).To(Succeed())
+
+		command := submatches(`(?m)^(etcd-drill diagnose .*docker volume.*)$`, must(os.ReadFile("../docs/diagnose.md")))[0]
+		out := must(sh.run(ctx, strings.ReplaceAll(command, "etcd-data", volume)+"; test $? = 1"))
+		steps := out[strings.Index(out, "\n#"):]
+		must(sh.run(ctx, strings.ReplaceAll(steps, "etcd-drill restore ", "etcd-drill restore --yes ")))
+		a.start()
+		ownCluster{a}.expectKeys(ctx, "kept")
+		a.kill()
 	})
 })

@@ -6,6 +6,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -36,12 +37,6 @@ func afterCrash(change func(h *unitNode)) hostFault {
 	}
 }
 
-func signaled(signal syscall.Signal) hostFault {
-	return func(context.Context, ownCluster) func(*outage, *unitNode) {
-		return func(_ *outage, h *unitNode) { h.signal(signal) }
-	}
-}
-
 // crashLooping kills a member, and then again at several points during its startup.
 func crashLooping(ctx context.Context, _ ownCluster) func(*outage, *unitNode) {
 	return func(_ *outage, h *unitNode) {
@@ -67,25 +62,6 @@ func leftBehind(signal syscall.Signal) hostFault {
 				o.awaitWrites(ctx, 60)
 			}
 		}
-	}
-}
-
-// withDamagedWAL corrupts the same record in each victim's WAL. The record is newer than the backup, and the database contains its write.
-func withDamagedWAL(ctx context.Context, _ ownCluster) func(*outage, *unitNode) {
-	return func(o *outage, h *unitNode) {
-		const key = "/load/"
-		for _, other := range o.hosts {
-			Eventually(ctx, func() (bool, error) {
-				database, err := os.ReadFile(filepath.Join(other.dataDir, "member/snap/db"))
-				return bytes.Contains(database, []byte(key)), err
-			}).Should(BeTrue())
-		}
-		h.crash(ctx)
-		file := must(os.OpenFile(filepath.Join(h.dataDir, "member/wal/0000000000000000-0000000000000000.wal"), os.O_RDWR, 0))
-		start := make([]byte, 1<<20)
-		must(file.Read(start))
-		must(file.WriteAt([]byte("!"), int64(bytes.Index(start, []byte(key)))))
-		Expect(file.Close()).To(Succeed())
 	}
 }
 
@@ -221,15 +197,12 @@ type loss int
 const (
 	nothingWithoutRestore loss = iota
 	nothing
-	whatTheSurvivorLacks // the lost majority may have acknowledged writes that it never received
-	allSinceBackup
 )
 
 func (o *outage) expectLoss(ctx context.Context, allowed loss) {
 	GinkgoHelper()
 	Expect(o.restored).To(Equal(allowed != nothingWithoutRestore), "whether a restore was advised")
-	limit := map[loss]int{whatTheSurvivorLacks: len(o.ledger) / 2, allSinceBackup: len(o.ledger)}[allowed]
-	Expect(o.lostWrites(ctx)).To(BeNumerically("<=", limit))
+	Expect(o.lostWrites(ctx)).To(BeEmpty())
 }
 
 var _ = Describe("diagnose", Label("cli", "etcd"), func() {
@@ -256,29 +229,15 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		},
 		Entry("kill of a minority", Label("condition:degraded"), killed, 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("kill of a majority", Label("condition:members-down"), killed, 2, diagnose.MembersDown, nothingWithoutRestore),
-		Entry("kill of all members", full, killed, 3, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("kill of a majority, one by one", full, leftBehind(syscall.SIGKILL), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("a crash loop of a minority", full, hostFault(crashLooping), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("a crash loop of a majority", full, hostFault(crashLooping), 2, diagnose.MembersDown, nothingWithoutRestore),
-		Entry("stop of a minority", full, signaled(syscall.SIGTERM), 1, diagnose.Degraded, nothingWithoutRestore),
-		Entry("stop of a majority", full, signaled(syscall.SIGTERM), 2, diagnose.MembersDown, nothingWithoutRestore),
-		Entry("pause of a minority", full, signaled(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
-		Entry("pause of a majority", full, signaled(syscall.SIGSTOP), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("lag of a minority", full, leftBehind(syscall.SIGSTOP), 1, diagnose.Degraded, nothingWithoutRestore),
-		Entry("node loss of a minority", full, hostFault(withoutNode), 1, diagnose.MemberLost, nothingWithoutRestore),
-		Entry("node loss of a majority", full, hostFault(withoutNode), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("wipe of a minority", Label("smoke", "command:diagnose", "condition:member-lost"),
 			afterCrash(wipeData), 1, diagnose.MemberLost, nothingWithoutRestore),
-		Entry("wipe of a majority", full, afterCrash(wipeData), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
-		Entry("wipe of all members", full, afterCrash(wipeData), 3, diagnose.NoDatabase, allSinceBackup),
-		Entry("damage to a minority", full, afterCrash(damageDatabase), 1, diagnose.MemberLost, nothingWithoutRestore),
 		Entry("damage to a majority", Label("condition:quorum-lost"), afterCrash(damageDatabase), 2, diagnose.QuorumLost, nothing),
 		Entry("damage to all members", Label("condition:no-database"), afterCrash(damageDatabase), 3, diagnose.NoDatabase, nothing),
-		Entry("a corrupt WAL on a minority", full, hostFault(withDamagedWAL), 1, diagnose.MemberLost, nothingWithoutRestore),
-		Entry("corrupt WALs on a majority", full, hostFault(withDamagedWAL), 2, diagnose.QuorumLost, nothing),
-		Entry("corrupt WALs on all members", full, hostFault(withDamagedWAL), 3, diagnose.QuorumLost, nothing),
 		Entry("a minority as a separate cluster", afterCrash(restartAlone), 1, diagnose.MemberLost, nothingWithoutRestore),
-		Entry("a majority as separate clusters", full, afterCrash(restartAlone), 2, diagnose.QuorumLost, whatTheSurvivorLacks),
 		Entry("power loss of a minority", full, onFaultyDisk(faultydisk.LostPower, ""), 1, diagnose.Degraded, nothingWithoutRestore),
 		Entry("power loss of a majority", full, onFaultyDisk(faultydisk.LostPower, ""), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("failing writes on a minority", full, onFaultyDisk(faultydisk.Fails, diagnose.Degraded), 1, diagnose.Degraded,
@@ -295,11 +254,8 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 			diagnose.Stalled, nothingWithoutRestore),
 		Entry("a full disk on a minority", Label("condition:disk-full"), hostFault(withFullDisk), 1, diagnose.DiskFull, nothingWithoutRestore),
 		Entry("full disks on a majority", full, hostFault(withFullDisk), 2, diagnose.DiskFull, nothingWithoutRestore),
-		Entry("isolation of a minority", full, onNetwork(touchesVictim), 1, diagnose.Degraded, nothingWithoutRestore),
-		Entry("isolation of a majority", full, onNetwork(touchesVictim), 2, diagnose.MembersDown, nothingWithoutRestore),
 		Entry("a partition of a minority", Label("condition:partition"), onNetwork(crossesPartition), 1,
 			diagnose.Partition, nothingWithoutRestore),
-		Entry("a partition of a majority", full, onNetwork(crossesPartition), 2, diagnose.Partition, nothingWithoutRestore),
 		Entry("a partition of all members", full, hostFault(partitioned), 3, diagnose.Partition, nothingWithoutRestore),
 		Entry("foreign certificates on a minority", Label("condition:certificates"), hostFault(withForeignCertificates), 1,
 			diagnose.Certificates, nothingWithoutRestore),
@@ -373,7 +329,8 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		case d.Quorum:
 			must(o.shells["a"].run(ctx, alternative))
 		default:
-			o.paste(ctx, "a", o.diagnose(ctx, "a", alternative).Steps[0].Script)
+			steps := o.diagnose(ctx, "a", alternative).Steps
+			o.paste(ctx, "a", steps[slices.IndexFunc(steps, func(s diagnose.Step) bool { return s.Script != "" })].Script)
 		}
 		o.recover(ctx, "a")
 		o.expectLoss(ctx, allowed)

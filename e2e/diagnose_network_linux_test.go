@@ -155,15 +155,3 @@ func touchesVictim(r route, victims []string) bool {
 func crossesPartition(r route, victims []string) bool {
 	return r.isPeer && slices.Contains(victims, r.from) != slices.Contains(victims, r.to)
 }
-
-// withoutNode removes the victim's host for good. Its addresses do not respond, and the operator cannot log in to it.
-func withoutNode(ctx context.Context, cluster ownCluster) func(*outage, *unitNode) {
-	isolate := onNetwork(touchesVictim)(ctx, cluster)
-	return func(o *outage, h *unitNode) {
-		isolate(o, h)
-		h.crash(ctx)
-		wipeData(h)
-		delete(o.shells, h.name)
-		delete(o.repair, diagnose.Partition)
-	}
-}

@@ -1,274 +1,364 @@
 package e2e
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
+	"math/rand/v2"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
-	"syscall"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
-	clientv3 "go.etcd.io/etcd/client/v3"
 
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/diagnose"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// outage is a cluster of systemd units, a record of its writes, and an operator who does only what diagnose prints.
-type outage struct {
-	cluster ownCluster
-	hosts   []*unitNode
-	// shells holds a shell for each host that still exists, by member name. They share a working directory, so no file needs to be copied.
-	shells map[string]userShell
-	backup string
-	// repair does what the given condition leaves to the operator, such as fixing the network.
-	repair map[diagnose.Condition]func()
+const (
+	plainDiagnose = "etcd-drill diagnose"
+	// networkAdvice is part of the step that tells the operator to fix the network.
+	networkAdvice = "every member can reach"
+	// Advice counts as a loop after maxRounds diagnoses, or if one diagnosis has been the same maxRepeats times.
+	maxRounds  = 60
+	maxRepeats = 8
+)
 
-	mu     sync.Mutex
-	ledger map[string]int64 // the revision of every acknowledged write, by its key, which is also its value
-	host   string           // where the operator is logged in
+// onCall is an operator who knows which hosts exist, and otherwise only what diagnose prints.
+type onCall struct {
+	*outage
+	// random makes the operator careless. It is nil for one who is not.
+	random *rand.Rand
 
-	seen     []diagnose.Condition
-	restored bool
+	round   int
+	visited map[string]int // the last round on each host
+	// checked holds the hosts on which the cluster was healthy since the last change.
+	checked map[string]bool
+	starts  map[string]int // how often the operator has tried to start each member
+	pasted  []move
 }
 
-// startOutage starts the members as units, writes to them and saves a backup.
-func startOutage(ctx context.Context, cluster ownCluster) *outage {
-	GinkgoHelper()
-	o := &outage{cluster: cluster, shells: map[string]userShell{}, ledger: map[string]int64{}, backup: tempPath("backup.db")}
-	o.host = cluster[len(cluster)-1].name
-	o.repair = map[diagnose.Condition]func(){}
-	for _, n := range cluster {
-		o.addHost(n).systemctl("start")
-	}
-	o.hosts[0].write(ctx, "first")
-	Expect(fetch.Save(ctx, o.hosts[0].client(ctx), o.backup)).To(Succeed())
-	for _, h := range o.hosts {
-		h.write(ctx, "ready") // every member has published its client URL
-	}
-	return o
-}
-
-func (o *outage) addHost(n *ownNode) *unitNode {
-	GinkgoHelper()
-	n.flags = append(n.flags, "--unsafe-no-fsync=false")
-	h := newUnit(n)
-	shell := n.shell("BACKUP=" + o.backup)
-	shell.env[0] = strings.Replace(shell.env[0], "PATH=", "PATH="+filepath.Join(n.home, "systemd")+":", 1)
-	shell.dir = filepath.Dir(o.backup)
-	o.shells[n.name] = shell
-	o.hosts = append(o.hosts, h)
-	return h
-}
-
-// underLoad injects a fault while clients are writing.
-func (o *outage) underLoad(ctx context.Context, inject func()) {
-	GinkgoHelper()
-	loadCtx, stop := context.WithCancel(ctx)
-	var wg sync.WaitGroup
-	defer wg.Wait()
-	defer stop()
-	for _, h := range o.hosts {
-		client := must(harness.DialContext(ctx, h.clientURL, h.access))
-		wg.Go(func() {
-			defer client.Close() //nolint:errcheck // every request has completed
-			for i := 0; await.Pause(loadCtx, 5*time.Millisecond) == nil; i++ {
-				key := fmt.Sprintf("/load/%s/%d", h.name, i)
-				if response, err := client.Put(loadCtx, key, key); err == nil {
-					o.mu.Lock()
-					o.ledger[key] = response.Header.Revision
-					o.mu.Unlock()
-				}
-			}
-		})
-	}
-	o.awaitWrites(ctx, 60)
-	inject()
-}
-
-// awaitWrites waits until more than the given number of further writes have been acknowledged.
-func (o *outage) awaitWrites(ctx context.Context, more int) {
-	GinkgoHelper()
-	acknowledged := func() int {
-		o.mu.Lock()
-		defer o.mu.Unlock()
-		return len(o.ledger)
-	}
-	Eventually(ctx, acknowledged).Should(BeNumerically(">", acknowledged()+more))
-}
-
-func (o *outage) currentHost() string {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.host
-}
-
-func (o *outage) isGone(host string) bool {
-	_, exists := o.shells[host]
-	return host != "" && !exists
-}
-
-// diagnose runs a diagnose command on a host, and checks that its exit code matches its result.
-func (o *outage) diagnose(ctx context.Context, host, command string) (d diagnose.Diagnosis) {
-	GinkgoHelper()
-	o.mu.Lock()
-	o.host = host
-	o.mu.Unlock()
-	out := must(o.shells[host].run(ctx, command+" --manifest-dir none -w json; echo $?"))
-	end := strings.LastIndex(out, "}") + 1
-	Expect(json.Unmarshal([]byte(out[:end]), &d)).To(Succeed())
-	code := map[diagnose.Condition]string{diagnose.Healthy: "0", diagnose.Unknown: "2"}[d.Condition]
-	if code == "" {
-		code = "1"
-	}
-	Expect(strings.TrimSpace(out[end:])).To(Equal(code))
-	if !slices.Contains(o.seen, d.Condition) {
-		o.seen = append(o.seen, d.Condition)
-	}
-	return d
-}
+// move is a command and the host to run it on.
+type move struct{ host, command string }
 
 // recover follows the advice until the cluster is healthy. It starts on the given host.
 func (o *outage) recover(ctx context.Context, host string) {
 	GinkgoHelper()
-	const plain = "etcd-drill diagnose"
-	first, command := host, plain
-	for range 30 {
-		d := o.diagnose(ctx, host, command)
-		if d.Condition == diagnose.Healthy {
-			return
-		}
-		cause := d.Condition
-		if cause == diagnose.Partition {
-			Expect(d.Steps).To(ContainElement(HaveField("Text", ContainSubstring(networkAdvice))))
-		}
-		if host != first && blamesNetwork(d) {
-			cause = diagnose.Partition
-		}
-		if repair := o.repair[cause]; repair != nil {
-			repair()
-			delete(o.repair, cause)
-		}
-		command = plain
-		acted := false
-		for _, step := range o.applicable(d.Steps) {
-			switch {
-			case step.On == "" && strings.HasPrefix(step.Script, plain):
-				command = step.Script
-			case step.On == "":
-				o.paste(ctx, host, step.Script)
-				acted = acted || !strings.Contains(step.Script, "tar -czf")
-			case !acted && command == plain:
-				host, command = step.On, step.Script
-			}
-		}
-		if command == plain {
-			o.awaitSettled(ctx)
-		}
-	}
-	Fail(fmt.Sprint("the advice has not led to a healthy cluster: ", o.seen))
+	Expect(o.follow(ctx, host, nil)).To(BeEmpty(), "the operator could not go on")
 }
 
-// networkAdvice is part of the step that tells the operator to fix the network.
-const networkAdvice = "every member can reach"
-
-// blamesNetwork reports whether the member on this host is running, and the advice for that case is to fix the network.
-func blamesNetwork(d diagnose.Diagnosis) bool {
-	return slices.ContainsFunc(d.Members, func(m diagnose.Member) bool { return m.Local && m.State == diagnose.NoQuorum }) &&
-		slices.ContainsFunc(d.Steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, networkAdvice) })
-}
-
-// applicable returns the steps that have commands for the operator, who follows the instructions for hosts that are gone for good.
-func (o *outage) applicable(steps []diagnose.Step) (chosen []diagnose.Step) {
-	const goneForGood = "is gone for good"
-	needsGoneHost := slices.ContainsFunc(steps, func(s diagnose.Step) bool { return o.isGone(s.On) })
-	remaining := slices.DeleteFunc(slices.Clone(o.cluster), func(n *ownNode) bool { return o.isGone(n.name) })
-	listsMembers := len(remaining) < len(o.cluster) &&
-		slices.ContainsFunc(steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, goneForGood+", add `--member") })
-	for _, step := range steps {
-		if listsMembers {
-			step.Script = strings.ReplaceAll(step.Script, "etcd-drill restore ", "etcd-drill restore --member "+remaining.memberList()+" ")
-		}
-		if step.Script != "" && !o.isGone(step.On) && (!step.Alternative || needsGoneHost && strings.Contains(step.Text, goneForGood)) {
-			chosen = append(chosen, step)
-		}
-	}
-	return chosen
-}
-
-// paste runs a script twice. If it restores the member, the other hosts then run the command that restore has printed.
-func (o *outage) paste(ctx context.Context, host, script string) {
+// follow follows the advice until the cluster is healthy on every host. If the operator cannot go on, it returns the last summary.
+func (o *outage) follow(ctx context.Context, host string, random *rand.Rand) (stop string) {
 	GinkgoHelper()
-	script = strings.ReplaceAll(script, "etcd-drill restore ", "etcd-drill restore --yes ") // there is no terminal on which to confirm
-	o.restored = o.restored || strings.Contains(script, "etcd-drill restore ")
-	out := must(o.shells[host].run(ctx, script))
-	must(o.shells[host].run(ctx, script))
-	if next := regexp.MustCompile(`(?m)^etcd-drill restore .*`).FindString(out); next != "" {
-		for _, h := range o.hosts {
-			if h.name != host && !o.isGone(h.name) && strings.Contains(o.cluster.memberList(), h.peerURL) {
-				must(o.shells[h.name].run(ctx, next))
-			}
+	op := &onCall{outage: o, random: random, visited: map[string]int{}, checked: map[string]bool{}, starts: map[string]int{}}
+	next := move{host, plainDiagnose}
+	repeats := map[string]int{}
+	for op.round = 1; op.round <= maxRounds; op.round++ {
+		op.pasteOldScript(ctx)
+		op.visited[next.host] = op.round
+		By(fmt.Sprintf("%s$ %s", next.host, next.command))
+		d := o.diagnose(ctx, next.host, next.command)
+		By(fmt.Sprintf("%s: %s", d.Condition, d.Summary))
+		key := fmt.Sprint(next, d.Summary)
+		if repeats[key]++; repeats[key] > maxRepeats {
+			break
+		}
+		if next = op.respond(ctx, next, d); next.host == "" {
+			return next.command
 		}
 	}
+	Fail(fmt.Sprint("the advice loops: ", o.seen))
+	return ""
 }
 
-// awaitSettled waits until every member that is running responds at its peer URL, and then for the time of an election.
-func (o *outage) awaitSettled(ctx context.Context) {
-	for _, h := range o.hosts {
-		Eventually(ctx, func() bool { return !h.isRunning() || h.listens(ctx) }).Should(BeTrue())
-	}
-	await.Sleep(ctx, time.Second)
-}
-
-// lostWrites returns the number of acknowledged writes that are missing. It checks that all members have the same data.
-func (o *outage) lostWrites(ctx context.Context) (lost int) {
+// respond acts on a diagnosis, and returns the next one to run. A move without a host ends the outage, and its command says why.
+func (op *onCall) respond(ctx context.Context, now move, d diagnose.Diagnosis) move {
 	GinkgoHelper()
-	var first map[string]int64
-	for _, h := range o.hosts {
-		if !h.isRunning() {
+	acted := op.fix(now.host, d)
+	for _, step := range d.Steps {
+		if step.On != "" || strings.HasPrefix(step.Script, plainDiagnose) {
+			break
+		}
+		if step.Alternative || step.Script == "" {
 			continue
 		}
-		revisions := map[string]int64{}
-		for _, kv := range must(h.client(ctx).Get(ctx, "/load/", clientv3.WithPrefix())).Kvs {
-			Expect(kv.Value).To(Equal(kv.Key))
-			revisions[string(kv.Key)] = kv.ModRevision
+		if strings.Contains(step.Text, "Start it") {
+			if op.starts[now.host]++; op.starts[now.host] > 1 && strings.Contains(fmt.Sprint(d.Notes), "last fatal message") {
+				op.starts[now.host] = 0
+				return move{now.host, alternative(d, "If the log blames its data").Script}
+			}
 		}
-		if first == nil {
-			first = revisions
-			h.write(ctx, "last")
+		switch outcome := op.pasteCarelessly(ctx, now.host, step.Script); {
+		case outcome == interrupted:
+			op.awaitSettled(ctx)
+			return now
+		case outcome == failed && strings.Contains(step.Script, "--optional-backup"):
+			return op.lastResort(ctx, now, d)
 		}
-		Expect(revisions).To(Equal(first), "the data of %s", h.name)
+		acted = acted || !strings.Contains(step.Text, "Archive them") && !strings.HasPrefix(step.Text, "Save the writes")
 	}
-	for key, revision := range o.ledger {
-		if first[key] != revision {
-			lost++
-		}
+	if acted {
+		return op.afterChange(ctx, now, d)
 	}
-	return lost
+	if d.Condition == diagnose.Healthy {
+		op.expectHealthy(now.host)
+		op.checked[now.host] = true
+		if host := op.pick(func(name string) bool { return !op.checked[name] }); host != "" {
+			return move{host, plainDiagnose}
+		}
+		return move{}
+	}
+	clear(op.checked)
+	return op.decide(ctx, now, d)
 }
 
-// signal sends a signal to the unit's etcd.
-func (u *unitNode) signal(signal syscall.Signal) {
-	GinkgoHelper()
-	pid := must(strconv.Atoi(strings.TrimSpace(string(must(os.ReadFile(filepath.Join(u.home, "systemd", "pid")))))))
-	Expect(syscall.Kill(pid, signal)).To(Succeed())
+// fix does what the steps leave to the operator, and reports whether there was anything.
+func (op *onCall) fix(host string, d diagnose.Diagnosis) (acted bool) {
+	cause := d.Condition
+	if cause == diagnose.Partition {
+		Expect(alternative(d, networkAdvice).Text).NotTo(BeEmpty())
+	}
+	// The member on this host is running, and did not respond on the previous one.
+	isRunning := slices.ContainsFunc(d.Members, func(m diagnose.Member) bool { return m.Local && m.State == diagnose.NoQuorum })
+	if op.round > 1 && isRunning && alternative(d, networkAdvice).Text != "" || op.round > 8 && alternative(d, "the network").Text != "" {
+		cause = diagnose.Partition
+	}
+	if repair := op.repair[cause]; repair != nil {
+		repair()
+		delete(op.repair, cause)
+		acted = true
+	}
+	for key, fix := range op.fixes {
+		if key[0] == host && alternative(d, key[1]).Text != "" {
+			fix()
+			delete(op.fixes, key)
+			acted = true
+		}
+	}
+	return acted
 }
 
-// crash kills the unit's etcd, and waits until it has exited.
-func (u *unitNode) crash(ctx context.Context) {
-	GinkgoHelper()
-	if u.isRunning() {
-		u.signal(syscall.SIGKILL)
+// alternative returns the first step whose text contains a phrase, or the zero value.
+func alternative(d diagnose.Diagnosis, phrase string) diagnose.Step {
+	if i := slices.IndexFunc(d.Steps, func(s diagnose.Step) bool { return strings.Contains(s.Text, phrase) }); i >= 0 {
+		return d.Steps[i]
 	}
-	Eventually(ctx, u.isRunning).Should(BeFalse())
+	return diagnose.Step{}
+}
+
+// afterChange returns the command that the steps say to run again.
+func (op *onCall) afterChange(ctx context.Context, now move, d diagnose.Diagnosis) move {
+	clear(op.checked)
+	op.awaitSettled(ctx)
+	if again := regexp.MustCompile("Then run `(.*)` again").FindStringSubmatch(alternative(d, "Then run").Text); again != nil {
+		return move{now.host, again[1]}
+	}
+	return now
+}
+
+// pick returns the existing host that the operator has not visited for the longest time, among those that match.
+func (op *onCall) pick(matches func(name string) bool) (best string) {
+	for _, h := range op.hosts {
+		if !op.isGone(h.name) && matches(h.name) && (best == "" || op.visited[h.name] < op.visited[best]) {
+			best = h.name
+		}
+	}
+	return best
+}
+
+// hostOf returns the host of a member, which may be known only by its ID.
+func (op *onCall) hostOf(d diagnose.Diagnosis, member string) string {
+	for _, m := range d.Members {
+		for _, h := range op.hosts {
+			if (m.Name == member || m.ID.String() == member) && slices.Contains(m.PeerURLs, h.peerURL) {
+				return h.name
+			}
+		}
+	}
+	return member
+}
+
+// decide chooses among the steps that lead to a different host or command.
+func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) move {
+	GinkgoHelper()
+	if alternative(d, "To keep the data of").Text != "" {
+		return op.chooseHistory(ctx, now, d)
+	}
+	elsewhere := map[string]string{}
+	var gone []string
+	for _, step := range d.Steps {
+		if host := op.hostOf(d, step.On); op.isGone(host) {
+			gone = append(gone, step.On)
+		} else if step.On != "" && elsewhere[host] == "" {
+			elsewhere[host] = step.Script
+		}
+	}
+	if remove := alternative(d, "is gone for good, remove"); len(gone) > 0 && strings.Contains(remove.Text, "of "+gone[0]+" ") {
+		op.pasteCarelessly(ctx, now.host, remove.Script)
+		return op.afterChange(ctx, now, d)
+	}
+	if declare := cmp.Or(alternative(d, "really lost").Script, alternative(d, "cannot be started either").Script); len(gone) > 0 && declare != "" {
+		return move{now.host, now.command + " --lost " + strings.Join(gone, ",")}
+	}
+	host := op.pick(func(name string) bool { return elsewhere[name] != "" })
+	if stop := slices.IndexFunc(d.Steps, func(s diagnose.Step) bool { return strings.HasSuffix(s.Text, "top it first.") }); stop >= 0 {
+		host = cmp.Or(op.hostOf(d, d.Steps[min(stop+1, len(d.Steps)-1)].On), host)
+	}
+	switch {
+	case host != "" && strings.HasPrefix(elsewhere[host], "etcd-drill restore"):
+		op.run(ctx, host, elsewhere[host])
+		return op.afterChange(ctx, now, d)
+	case host != "":
+		return move{host, elsewhere[host]}
+	case alternative(d, "not shown here").Text != "":
+		return op.searchHosts(ctx, now, d)
+	case alternative(d, "start from the member on this host").Script != "":
+		return move{now.host, alternative(d, "start from the member on this host").Script}
+	case slices.Contains([]diagnose.Condition{diagnose.Partition, diagnose.Stalled, diagnose.MemberJoining, diagnose.Unknown}, d.Condition):
+		// A member may be starting.
+		op.awaitSettled(ctx)
+		return now
+	}
+	return move{command: d.Summary}
+}
+
+// searchHosts goes to a host that the diagnosis does not know about, or else takes the alternative for a cluster without one.
+func (op *onCall) searchHosts(ctx context.Context, now move, d diagnose.Diagnosis) move {
+	GinkgoHelper()
+	command := alternative(d, "not shown here").Script
+	_, lost, _ := strings.Cut(command, "--lost ")
+	host := op.pick(func(name string) bool {
+		isShown := slices.ContainsFunc(d.Members, func(m diagnose.Member) bool { return op.hostOf(d, m.Name) == name })
+		return name != now.host && !isShown && !slices.Contains(strings.Split(lost, ","), name)
+	})
+	alone := alternative(d, "If it has no other member").Script
+	switch {
+	case host != "":
+		return move{host, command}
+	case strings.HasPrefix(alone, plainDiagnose):
+		return move{now.host, alone}
+	case op.paste(ctx, now.host, alone):
+		return op.afterChange(ctx, move{now.host, plainDiagnose}, d)
+	}
+	return op.lastResort(ctx, now, d)
+}
+
+// chooseHistory keeps the data of the member with the highest revision.
+func (op *onCall) chooseHistory(ctx context.Context, now move, d diagnose.Diagnosis) move {
+	GinkgoHelper()
+	best := slices.MaxFunc(d.Members, func(a, b diagnose.Member) int { return cmp.Compare(a.Revision, b.Revision) })
+	var choices []diagnose.Step
+	for _, step := range d.Steps {
+		if strings.HasPrefix(step.Text, "To keep the data of") {
+			choices = append(choices, step)
+		}
+	}
+	step := choices[0]
+	if best.State == diagnose.Separate && best.Revision > 10 || best.State == diagnose.Ahead { // the operator knows of many writes
+		step = alternative(d, "To keep the data of "+best.Name)
+	} else if d.Condition == diagnose.Inconsistent {
+		step = choices[len(choices)-1]
+	}
+	switch {
+	case step.Script == "":
+		return move{command: d.Summary}
+	case strings.HasPrefix(step.Script, plainDiagnose):
+		return move{cmp.Or(op.hostOf(d, step.On), now.host), step.Script}
+	}
+	op.paste(ctx, now.host, step.Script)
+	return op.afterChange(ctx, move{now.host, plainDiagnose}, d)
+}
+
+// lastResort restores the backup itself, if the advice offers that and there is one.
+func (op *onCall) lastResort(ctx context.Context, now move, d diagnose.Diagnosis) move {
+	GinkgoHelper()
+	if script := alternative(d, "restore the backup itself").Script; script != "" && op.paste(ctx, now.host, script) {
+		return op.afterChange(ctx, now, d)
+	}
+	return move{command: d.Summary}
+}
+
+// outcome is how a pasted script has ended.
+type outcome int
+
+const (
+	succeeded outcome = iota
+	failed
+	interrupted
+)
+
+// pasteCarelessly pastes a script. A careless operator may stop after any of its lines, and may then paste it again.
+func (op *onCall) pasteCarelessly(ctx context.Context, host, script string) outcome {
+	GinkgoHelper()
+	op.pasted = append(op.pasted, move{host, script})
+	if op.random != nil && op.round < maxRepeats && op.random.IntN(4) == 0 {
+		lines := strings.Split(script, "\n")
+		first := max(slices.Index(lines, "  esac")+1, 2)
+		at := first + op.random.IntN(len(lines)-first)
+		By("stopping before: " + lines[at])
+		op.run(ctx, host, strings.Join(slices.Insert(lines, at, "exit"), "\n"))
+		op.starts[host] = 0
+		if op.random.IntN(2) == 0 {
+			return interrupted
+		}
+	}
+	switch out, ok := op.runAndRestore(ctx, host, script); {
+	case strings.Contains(out, "no longer applies"):
+		return interrupted
+	case !ok:
+		return failed
+	}
+	return succeeded
+}
+
+func (op *onCall) pasteOldScript(ctx context.Context) {
+	GinkgoHelper()
+	if op.random != nil && len(op.pasted) > 0 && op.random.IntN(6) == 0 {
+		old := op.pasted[op.random.IntN(len(op.pasted))]
+		By("pasting an old script on " + old.host)
+		op.run(ctx, old.host, old.command)
+	}
+}
+
+// paste runs a script, and reports whether it has succeeded.
+func (o *outage) paste(ctx context.Context, host, script string) bool {
+	GinkgoHelper()
+	_, ok := o.runAndRestore(ctx, host, script)
+	return ok
+}
+
+// runAndRestore runs a script and the commands that it prints: replay's remedy, and the restore of the other hosts.
+func (o *outage) runAndRestore(ctx context.Context, host, script string) (out string, ok bool) {
+	GinkgoHelper()
+	out, ok = o.run(ctx, host, script)
+	remedies := regexp.MustCompile("(?s)up to revision (\\d+) with this command:\\s+`?(etcd-drill [^`\n]*)").FindAllStringSubmatch(out, -1)
+	if !ok && len(remedies) > 0 {
+		most := slices.MaxFunc(remedies, func(a, b []string) int { return cmp.Or(cmp.Compare(len(a[1]), len(b[1])), cmp.Compare(a[1], b[1])) })
+		if out, ok = o.run(ctx, host, most[2]); ok && strings.HasPrefix(most[2], "etcd-drill replay") {
+			out, ok = o.run(ctx, host, script)
+		}
+	}
+	if next := regexp.MustCompile(`(?m)^etcd-drill restore .*--plan.*`).FindString(out); next != "" && ok {
+		for _, h := range o.hosts {
+			if h.name != host && !o.isGone(h.name) && (!strings.Contains(next, "--member") || strings.Contains(next, h.peerURL)) {
+				o.run(ctx, h.name, next) // after a refusal, diagnose says how to go on
+			}
+		}
+	}
+	return out, ok
+}
+
+// run runs commands that diagnose has printed, and checks that they break no rule.
+func (o *outage) run(ctx context.Context, host, script string) (out string, ok bool) {
+	GinkgoHelper()
+	script = strings.ReplaceAll(script, "etcd-drill restore ", "etcd-drill restore --yes ") // there is no terminal on which to confirm
+	remaining := slices.DeleteFunc(slices.Clone(o.cluster), func(n *ownNode) bool { return o.isGone(n.name) })
+	if len(remaining) < len(o.cluster) {
+		script = "MEMBERS=" + remaining.memberList() + "\n" + script
+	}
+	check := o.watchRules(ctx, host, script)
+	out, err := o.shells[host].run(ctx, "exec 2>&1\n"+script)
+	o.restored = o.restored || strings.Contains(out, "Restored ")
+	check()
+	return out, err == nil
 }

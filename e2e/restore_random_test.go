@@ -17,24 +17,29 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// envSeeds selects the seeds of the random operator, as one number or as FIRST-LAST.
+// envSeeds selects the seeds of the generated specs, as one number or as FIRST-LAST.
 const envSeeds = "E2E_SEEDS"
 
 // actionsPerSeed is the number of random actions before the operator starts to follow the messages.
 const actionsPerSeed = 16
 
-var _ = Describe("restore with a random operator", Label("cli", "etcd"), func() {
-	from, to, isRange := strings.Cut(cmp.Or(os.Getenv(envSeeds), "1-3"), "-")
-	if !isRange {
-		to = from
-	}
+// seeds returns the seeds that the environment selects, or else the default ones. If they are invalid, it declares a spec that fails.
+func seeds(defaults string) (all []uint64) {
+	from, to, _ := strings.Cut(cmp.Or(os.Getenv(envSeeds), defaults), "-")
 	first, firstErr := strconv.ParseUint(from, 10, 32)
-	last, lastErr := strconv.ParseUint(to, 10, 32)
+	last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
 	if firstErr != nil || lastErr != nil || first > last {
 		It("has valid seeds", func() { Fail(envSeeds + " must be a number or a range, for example 1-100") })
-		return
+		return nil
 	}
 	for seed := first; seed <= last; seed++ {
+		all = append(all, seed)
+	}
+	return all
+}
+
+var _ = Describe("restore with a random operator", Label("cli", "etcd"), func() {
+	for _, seed := range seeds("1-3") {
 		It(fmt.Sprintf("tells the truth, deletes nothing and ends in a verified cluster (seed %d)", seed), func(ctx SpecContext) {
 			o := newOperator(ctx, seed)
 			for range actionsPerSeed {

@@ -154,6 +154,7 @@ func newUnit(n *ownNode, properties ...string) *unitNode {
 	dir := filepath.Join(n.home, "systemd")
 	Expect(os.Mkdir(dir, 0o700)).To(Succeed())
 	Expect(os.WriteFile(filepath.Join(dir, "systemctl"), []byte(fakeSystemctl), 0o700)).To(Succeed())
+	Expect(os.WriteFile(filepath.Join(dir, "journalctl"), []byte("#!/bin/sh\ntail -n 300 \"${0%/*}/log\"\n"), 0o700)).To(Succeed())
 	n.put("systemd/unit", fmt.Appendf(nil, "Id=etcd.service\nLoadState=loaded\nUnitFileState=enabled\nType=notify\n"+
 		"ExecStart={ path=%s ; argv[]=%[1]s ; ignore_errors=no }\nEnvironmentFiles=%s (ignore_errors=no)\n%s",
 		n.etcd, u.envFile(), strings.Join(append(properties, ""), "\n")))

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/restore"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -36,24 +39,30 @@ On a member's host, run it as root and without arguments. It then also examines
 the member's files and certificates, and prints commands for that host.
 Elsewhere, specify client URLs. Separate multiple URLs with commas.
 
+For a volume or a copy of a member's files, specify --data-dir. No address in
+those files is contacted.
+
 Exit codes:
   0  the cluster is healthy
   1  there is a problem
   2  the cluster's state could not be determined`,
 		Example: `  etcd-drill diagnose
   etcd-drill diagnose --lost cp2,cp3      # these hosts are gone for good
+  etcd-drill diagnose --data-dir /mnt/etcd
   etcd-drill diagnose 10.0.0.1:2379 --cacert ca.crt --cert my.crt --key my.key`,
 		RunE: c.execute,
 	}
 	flags := cmd.Flags()
 	flags.StringSliceVar(&c.lost, "lost", nil, "names or IDs of the members whose data or host you know to be gone")
+	flags.StringVar(&c.discovery.DataDir, "data-dir", "", "data directory of a member that is neither a static pod nor a systemd unit")
+	flags.StringVar(&c.discovery.WALDir, "wal-dir", "", "the member's WAL directory, if separate from --data-dir")
 	c.connection.addCredentials(flags)
 	c.out.add(flags)
 	flags.StringVar(&c.discovery.Unit, "unit", "",
 		`systemd unit that runs the member, or "`+node.NoUnit+`" to ignore units (default: the only unit that runs etcd)`)
 	flags.StringVar(&c.discovery.ManifestDir, "manifest-dir", "", node.ManifestDirUsage)
 	flags.StringVar(&c.discovery.ConfigFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
-	markAdvanced(flags, "unit", "manifest-dir", "config-file")
+	markAdvanced(flags, "wal-dir", "unit", "manifest-dir", "config-file")
 	return cmd
 }
 
@@ -61,8 +70,8 @@ func (c *diagnoseCommand) execute(cmd *cobra.Command, args []string) (err error)
 	catchSIGPIPE()
 	ctx, cancel := context.WithTimeout(cmd.Context(), diagnose.Timeout)
 	defer cancel()
-	o := diagnose.Options{Worker: selfWorker()}
-	if o.Local, err = c.discover(ctx, len(args) > 0); err != nil {
+	o := diagnose.Options{Worker: selfWorker(), Repeat: restore.Repeat}
+	if err := c.findMember(ctx, &o, len(args) > 0); err != nil {
 		return err
 	}
 	if err := c.connect(&o, strings.Join(args, ",")); err != nil {
@@ -70,7 +79,7 @@ func (c *diagnoseCommand) execute(cmd *cobra.Command, args []string) (err error)
 	}
 	o.Program = programName()
 	o.Lost = c.lost
-	o.Flags = c.givenFlags("unit", "manifest-dir", "config-file")
+	o.Flags = c.givenFlags("data-dir", "wal-dir", "unit", "manifest-dir", "config-file")
 	o.ClientFlags = c.givenFlags("cacert", "cert", "key")
 	if o.User != "" {
 		o.ClientFlags = append(o.ClientFlags, "--user", o.User)
@@ -89,29 +98,78 @@ func (c *diagnoseCommand) execute(cmd *cobra.Command, args []string) (err error)
 	return errors.Join(printResult(c.out, diagnosis, diagnose.WriteText), errorForResult(result))
 }
 
-// discover finds the member on this host. With URLs, there need not be one.
-func (c *diagnoseCommand) discover(ctx context.Context, hasURLs bool) (node.Member, error) {
-	c.discovery.Getenv = os.Getenv
+// findMember fills in the member on this host. With URLs, there need not be one.
+func (c *diagnoseCommand) findMember(ctx context.Context, o *diagnose.Options, hasURLs bool) error {
+	if c.flagSet.Changed("data-dir") || c.flagSet.Changed("wal-dir") {
+		if err := c.checkDirectories(); err != nil {
+			return usage(err)
+		}
+		d := c.discovery
+		o.FilesOnly = cmp.Or(d.Unit, node.NoUnit) == node.NoUnit && cmp.Or(d.ManifestDir, node.NoManifests) == node.NoManifests &&
+			d.ConfigFile == ""
+	}
+	options := c.discovery
+	options.Getenv = os.Getenv
+	if o.FilesOnly {
+		options = node.Options{DataDir: options.DataDir, WALDir: options.WALDir, Unit: node.NoUnit, ManifestDir: node.NoManifests}
+	}
 	var member node.Member
 	err, finished := diagnose.Begin(ctx, func() (err error) {
-		member, err = node.Discover(ctx, c.discovery)
+		member, err = node.Discover(ctx, options)
 		return err
 	})()
-	const remedy = "Run this command on a member's host, or specify the members' client URLs"
-	switch isAbsent := errors.Is(err, node.ErrNoMember) || errors.As(err, new(*node.DistributionError)); {
-	case !finished:
-		return node.Member{}, fmt.Errorf("etcd's settings could not be read in time. Add --unit %s and --manifest-dir %s, and specify the "+
+	if !finished {
+		return fmt.Errorf("etcd's settings could not be read in time. Add --unit %s and --manifest-dir %s, and specify the "+
 			"members' client URLs", node.NoUnit, node.NoManifests)
+	}
+	distribution, isManaged := errors.AsType[*node.DistributionError](err)
+	if isManaged {
+		o.Distribution = &diagnose.Distribution{
+			Title:     distribution.Title,
+			Procedure: func(snapshot string) string { return spec.OwnProcedure(distribution.Distribution, snapshot) },
+		}
+		if options.DataDir != "" {
+			member, err, o.FilesOnly = node.Member{DataDir: options.DataDir, WALDir: options.WALDir}, nil, true
+		} else if own, found := distribution.Member(); found {
+			member, err = own, nil
+		}
+	}
+	const remedy = "Run this command on a member's host, or specify --data-dir or the members' client URLs"
+	switch isAbsent := errors.Is(err, node.ErrNoMember) || isManaged; {
 	case err == nil:
-		return member, nil
+		o.Local = member
 	case !hasURLs && isAbsent:
-		return node.Member{}, usage(fmt.Errorf("%w. %s", err, remedy))
-	case !hasURLs || errors.Is(err, node.ErrBadUnit) && c.discovery.Unit != "":
-		return node.Member{}, err
+		return usage(fmt.Errorf("%w. %s", err, remedy))
+	case !hasURLs || options.DataDir != "" || errors.Is(err, node.ErrBadUnit) && options.Unit != "":
+		return err
 	case !isAbsent:
 		fmt.Fprintln(wrapped(os.Stderr), "Warning: this host was not examined:", shell.Escape(err.Error()))
 	}
-	return node.Member{}, nil
+	return nil
+}
+
+// checkDirectories keeps a mistyped directory from looking like a member that has lost its data. It makes the paths absolute, because the
+// printed commands repeat them.
+func (c *diagnoseCommand) checkDirectories() (err error) {
+	if c.discovery.DataDir == "" {
+		return errors.New("no data directory specified. Use --data-dir")
+	}
+	for _, dir := range []*string{&c.discovery.DataDir, &c.discovery.WALDir} {
+		if *dir == "" {
+			continue
+		}
+		if info, err := os.Stat(*dir); errors.Is(err, os.ErrNotExist) || err == nil && !info.IsDir() {
+			return fmt.Errorf("%s is not a directory", shell.Path(*dir))
+		}
+		if *dir, err = filepath.Abs(*dir); err != nil {
+			return err
+		}
+	}
+	dir := c.discovery.DataDir
+	if _, err := os.Stat(filepath.Join(dir, "snap")); err == nil {
+		return fmt.Errorf("%s is a member directory. Specify the data directory that contains it under the name member", shell.Path(dir))
+	}
+	return nil
 }
 
 // connect fills in the URLs and the credentials for o.Local.

@@ -43,7 +43,7 @@ type flagTopic struct {
 func flagTopics(command string) []flagTopic {
 	own := map[string][]flagTopic{
 		"backup":   {{title: "Storage", flags: "keep-last keep-daily upload"}},
-		"diagnose": {{title: "Members", flags: "lost unit"}},
+		"diagnose": {{title: "Members", flags: "lost data-dir wal-dir unit"}},
 		"replay":   {{title: "Replay", flags: "list prefix save before-revision include-uncommitted optional-backup ignore etcd max-unpacked"}},
 		"check": {
 			{title: "Comparison with a cluster", flags: "against restored"},

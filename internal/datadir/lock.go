@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -156,4 +157,16 @@ func (s *lockSet) evictWaiter(ctx context.Context, db string) error {
 		}
 		return flock(file)
 	})
+}
+
+// IsVisiblyLocked reports whether the kernel lists a lock on the member's database. Unlike CheckUnlocked, it does not open the file. It
+// misses a lock that is held in a different PID namespace, and works only on Linux.
+func IsVisiblyLocked(layout Layout) bool {
+	var stat unix.Stat_t
+	if unix.Stat(layout.DB(), &stat) != nil {
+		return false
+	}
+	locks, _ := os.ReadFile("/proc/locks") // without it, no lock is visible
+	device := uint64(stat.Dev)             //nolint:unconvert // its type depends on the system
+	return bytes.Contains(locks, fmt.Appendf(nil, " %02x:%02x:%d ", unix.Major(device), unix.Minor(device), stat.Ino))
 }

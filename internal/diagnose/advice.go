@@ -2,9 +2,7 @@ package diagnose
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"slices"
 	"strings"
@@ -26,6 +24,12 @@ func Decide(f Facts) Diagnosis {
 		Alarms:    memberstatus.Alarms(c.alarms),
 		Members:   append([]Member{}, c.members...),
 	}
+	if len(c.occupiedURLs) > 0 && f.Host.Data.HasWAL {
+		d.Occupied = c.occupiedURLs
+	}
+	if len(c.members) == 0 {
+		d.Quorum = slices.ContainsFunc(c.URLs, func(url string) bool { return c.Responses[url].Quorum })
+	}
 	d.Summary, d.Steps = map[Condition]func() (string, []Step){
 		Healthy:           c.healthy,
 		Unknown:           c.unknown,
@@ -33,8 +37,8 @@ func Decide(f Facts) Diagnosis {
 		MembersDown:       c.bringBack,
 		MemberLost:        c.replace,
 		MemberNotStarted:  c.startNew,
-		QuorumLost:        c.recoverFromSurvivor,
-		NoDatabase:        c.recoverFromBackup,
+		QuorumLost:        c.recoverCluster,
+		NoDatabase:        c.recoverCluster,
 		Certificates:      c.fixCertificates,
 		Partition:         c.fixNetwork,
 		Stalled:           c.findStall,
@@ -46,52 +50,14 @@ func Decide(f Facts) Diagnosis {
 		DiskError:         c.fixDisk,
 		BadSettings:       c.fixSettings,
 		UnfinishedRestore: c.finishRestore,
+		MemberJoining:     c.finishJoin,
 	}[d.Condition]()
+	if slices.Contains([]Condition{Degraded, MembersDown, MemberNotStarted, QuorumLost, NoDatabase, Partition, Unknown}, d.Condition) {
+		d.Steps = append(c.stopImpostors(), d.Steps...)
+	}
+	d.Steps = c.vet(d.Steps)
 	d.Notes = append(c.notes(d.Condition), c.usageNotes(d.Steps)...)
 	return d
-}
-
-// usageNotes explains why the arguments or the advice to change hosts may have no effect.
-func (c cluster) usageNotes(steps []Step) (notes []string) {
-	for _, name := range c.Lost {
-		isListed := slices.ContainsFunc(c.members, func(m Member) bool { return m.Name == name || m.ID.String() == name })
-		if !isListed && len(c.members) > 0 {
-			notes = append(notes, fmt.Sprintf("--lost %q is not in the member list.", name))
-		}
-	}
-	if c.Host == nil && slices.ContainsFunc(steps, func(s Step) bool { return s.On != "" }) {
-		notes = append(notes, "No member's static pod or systemd unit was found on this host. If you start etcd in a different way, "+
-			"follow the manual steps in docs/cluster-down.md.")
-	}
-	return notes
-}
-
-// notes returns what was not checked, and the observations that the advice does not cover.
-func (c cluster) notes(condition Condition) (notes []string) {
-	add := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
-	local := c.members.local()
-	if len(c.members) == 1 && c.members[0].ID != 0 {
-		add("The member list has no other member. If the cluster should have more, run `%s diagnose URL` with their client URLs.", c.Program)
-	}
-	if serving := c.members.in(Serving).voters(); condition == Healthy && len(serving) > 1 && len(c.Hashes) < len(serving) {
-		add("Not all members' data could be compared. To compare it, run `%s check` with the members' client URLs.", c.Program)
-	}
-	if local.is(Stopped) && !c.Host.Data.Verified {
-		add("The files in %s were not completely verified.", shell.Path(c.Host.DataDir))
-	}
-	if c.Host != nil && c.Host.Data.Err != nil && condition != DiskError && (condition != Unknown || !c.hasUnreadFiles()) {
-		remedy := ""
-		if errors.Is(c.Host.Data.Err, fs.ErrPermission) {
-			remedy = " Run the command as root."
-		}
-		add("The files in %s could not be examined: %v.%s", shell.Path(c.Host.DataDir), c.Host.Data.Err, remedy)
-	}
-	for _, m := range c.members.in(Separate) {
-		if m.Revision > c.view.revision && c.view.revision > 0 {
-			add("%s is at a higher revision than the cluster, so it may have the data that you want to keep.", m.Name)
-		}
-	}
-	return notes
 }
 
 func (c cluster) healthy() (string, []Step) {
@@ -99,7 +65,11 @@ func (c cluster) healthy() (string, []Step) {
 	if spare := voters - c.members.majority(); spare > 0 {
 		return fmt.Sprintf("The cluster is healthy, and tolerates the loss of %d of its %d voting members.", spare, voters), nil
 	}
-	return fmt.Sprintf("The cluster is healthy, but with %s it is one failure away from losing quorum.", count(voters, "voting member")), nil
+	var steps []Step
+	if c.needsUpdate() {
+		steps = []Step{c.update()}
+	}
+	return fmt.Sprintf("The cluster is healthy, but with %s it is one failure away from losing quorum.", count(voters, "voting member")), steps
 }
 
 func (c cluster) unknown() (string, []Step) {
@@ -114,23 +84,57 @@ func (c cluster) unknown() (string, []Step) {
 				reasons = append(reasons, Step{Text: fmt.Sprintf("%s: %s.", url, reason(err))})
 			}
 		}
-		return "No member list could be read, so the cluster's state is unknown.", append(reasons,
-			Step{Text: "Check the URLs and the credentials, or run `etcd-drill diagnose` without arguments on a member's host."})
+		remedy := Step{Text: "Check the URLs and the credentials, or run `etcd-drill diagnose` without arguments on a member's host."}
+		if c.Host != nil && len(c.URLs) > 0 {
+			remedy.Text = "Check the URLs, the network and the credentials, or start from the member on this host:"
+			remedy.Script = c.diagnose(nil, c.Flags, c.ClientFlags, lostFlag(c.Lost))
+		}
+		return "No member list could be read, so the cluster's state is unknown.", append(reasons, remedy)
+	case c.view.partial && !c.members.local().is(Unchecked):
+		return c.recoverWithoutList()
+	case len(c.members.in(Unchecked)) > 0:
+		return c.describeFiles()
 	case len(unreachable) > 0:
 		return fmt.Sprintf("%s running, but cannot be read from this host.", subject(unreachable, "is", "are")), append([]Step{{
 			Text: "Specify a client URL for each member, and check --cacert, --cert and --key.",
 		}}, c.goTo(unreachable.remote())...)
-	case c.members.local().isLost():
-		return fmt.Sprintf("%s is not part of a cluster, and its settings may not list all members.", c.Host.Name), []Step{
-			{Text: "If the cluster has members that are not shown here, run `etcd-drill diagnose` on their hosts."},
-			{Text: "If it has none:", Script: c.diagnoseHere(nil), Alternative: true},
-		}
+	case c.mayHaveFoundImpostor():
+		local := c.members.local()
+		return fmt.Sprintf("%s is not part of a cluster, and its settings may not list all members.", c.Host.Name), []Step{{
+			Text:        "If the cluster has members that are not shown here, run this on their hosts:",
+			Script:      c.diagnose(nil, c.login(), lostFlag(append(c.knownLost(local), local.Name))),
+			Alternative: true,
+		}, {
+			Text:        "If it has no other member:",
+			Script:      c.diagnose(c.running(), c.Flags, c.ClientFlags),
+			Alternative: true,
+		}}
+	case c.hasOtherFiles:
+		return "The cluster that responds is healthy, but it is not the one that this host's data and settings describe.",
+			[]Step{{Text: "Check the addresses and the data directory. To examine only the files, specify --data-dir and no URLs."}}
 	case len(c.strangers()) > 0:
 		return fmt.Sprintf("The listed members are healthy, but none of them responds at %s.", series(c.strangers())),
 			[]Step{{Text: "Check the URLs. If they are correct, run `etcd-drill diagnose` on those hosts."}}
 	}
 	return "The cluster has quorum, but its alarms cannot be read without a login.",
 		[]Step{{Text: "Add --user with a user that has the root role."}}
+}
+
+// describeFiles advises on a member of which only the files have been examined.
+func (c cluster) describeFiles() (string, []Step) {
+	local := c.members.local()
+	step := Step{Text: "Add the members' client URLs to find out the state of the cluster."}
+	others := c.declareGone(c.members.remote().in(Unchecked))
+	switch {
+	case local.is(Unchecked):
+		return "etcd is running on these files, so they were not examined.", []Step{step}
+	case local.is(Stopped):
+		return local.Name + " has its data, and starting it loses nothing. The other members were not contacted.", append([]Step{step}, others...)
+	case local.Local:
+		return local.Name + " cannot start on its files. Whether it must be replaced or restored depends on the other members, which were " +
+			"not contacted.", append([]Step{step}, others...)
+	}
+	return "The files do not show which member they belong to, and no member was contacted.", []Step{step}
 }
 
 // bringBack advises on members that do not respond, and that may still have their data.
@@ -149,20 +153,23 @@ func (c cluster) bringBack() (string, []Step) {
 		summary = fmt.Sprintf("%s has no quorum, and %s not respond. This host may be cut off from a cluster that still works.",
 			local.Name, subject(missing, "does", "do"))
 	}
-	steps := c.keepWAL()
+	var steps []Step
+	if local.isLost() && !c.members.hasQuorum() { // the cluster may have to be restored
+		steps = c.archive()
+	}
 	switch local.State { //nolint:exhaustive // other states need no restart
 	case Stopped:
-		steps = append(steps, c.control(local.Name+" has its data. Start it; this loses nothing.", c.Host.Commands.Start))
+		steps = append(steps, c.control("start", local.Name+" has its data. Start it; this loses nothing.", c.Host.Commands.Start))
 	case Hung:
-		steps = append(steps, c.control(local.Name+" has locked its data, but does not respond. Unless its log shows that it is still "+
-			"starting, restart it; this loses nothing.", c.Host.Commands.Stop, c.Host.Commands.Start))
+		steps = append(steps, c.control("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is "+
+			"still starting, restart it; this loses nothing.", c.Host.Commands.Stop, c.Host.Commands.Start))
 	}
 	if local.is(Stopped, Hung) {
 		steps = append(steps, Step{
 			Text:        "If it fails again, read its log" + c.logCommand() + ". If the log blames its data:",
 			Script:      c.diagnoseHere(members{local}),
 			Alternative: true,
-		})
+		}, c.again())
 	}
 	unseen := missing.in(Down, Silent)
 	if len(unseen) == 0 {
@@ -177,20 +184,24 @@ func (c cluster) bringBack() (string, []Step) {
 			Alternative: true,
 		}}
 	}
-	return summary, slices.Concat(steps, []Step{{Text: text}}, c.goTo(unseen.remote()), network, []Step{{
-		Text:        "If a host is gone for good, run this here with only the members that are really lost:",
-		Script:      c.diagnoseHere(unseen),
-		Alternative: true,
-	}})
+	if c.hasMoved() && !c.members.hasQuorum() {
+		network = append(network, Step{
+			Text: "Without quorum, the member list cannot be updated. If all members have new addresses, give one host its old address " +
+				"back, or treat the other hosts as gone and restore with the new addresses.",
+			Alternative: true,
+		})
+	}
+	return summary, slices.Concat(steps, []Step{{Text: text}}, c.goTo(unseen.remote()), network, c.declareGone(unseen))
 }
 
 func (c cluster) fixCertificates() (string, []Step) {
 	const noRestore = " A restore will not help."
 	rejected := c.members.in(Rejected)
-	if len(c.problems(node.ProblemCertificate)) == 0 {
+	if len(c.problems(node.ProblemCertificate, node.ProblemClient)) == 0 {
 		var steps []Step
 		if local := rejected.local(); local.Local {
-			steps = []Step{c.control("Correct the certificates of "+local.Name+", and restart it.", c.Host.Commands.Stop, c.Host.Commands.Start)}
+			steps = []Step{c.control("restart", "Correct the certificates of "+local.Name+", and restart it.",
+				c.Host.Commands.Stop, c.Host.Commands.Start)}
 		}
 		return fmt.Sprintf("%s expired or mismatched certificates.", subject(rejected, "has", "have")) + noRestore,
 			append(steps, c.goTo(rejected.remote())...)
@@ -205,10 +216,11 @@ func (c cluster) fixCertificates() (string, []Step) {
 			steps = append(steps, Step{Text: p.Text + "."})
 		}
 	}
-	restart := c.control("Then restart etcd.", c.Host.Commands.Stop, c.Host.Commands.Start)
+	restart := c.control("restart", "Then restart etcd.", c.Host.Commands.Stop, c.Host.Commands.Start)
 	if len(renewals) > 0 {
-		restart = c.control("Renew etcd's expired certificates, and restart it. kubeadm's other certificates usually expire at the same "+
-			"time; see `kubeadm certs check-expiration`.", renewals, c.Host.Commands.Stop, c.Host.Commands.Start)
+		restart = c.control("renew", "Renew the expired certificates, and restart etcd and the API server. kubeadm's other certificates "+
+			"usually expire at the same time; see `kubeadm certs check-expiration`.",
+			renewals, c.Host.Commands.Stop, c.Host.Commands.Start)
 	}
 	return "The member on this host has expired or unusable certificates." + noRestore, append(steps, restart, c.again())
 }
@@ -241,43 +253,20 @@ func (c cluster) findStall() (string, []Step) {
 			" and `dmesg` on their hosts. A restore will not help."}}
 }
 
-func (c cluster) compareMembers() (string, []Step) {
-	steps := c.saveSnapshots(c.members)
-	if local := c.members.local(); local.is(Ahead) && !local.responds() {
-		steps = append(steps, Step{Text: fmt.Sprintf("Do not start %s, and keep %s. The other members may have restarted without their data.",
-			local.Name, shell.Path(c.Host.DataDir))})
-	}
-	return "The members may have different data, and it is not clear whose is correct.", append(steps, Step{
-		Text: "Compare the members' data with `etcd-drill inspect` and `etcd-drill open`. Then run `etcd-drill restore --force` with the " +
-			"correct data.",
-	})
-}
-
-func (c cluster) endSplit() (string, []Step) {
-	return "The members belong to different clusters, as they do during an unfinished restore.", append(c.saveSnapshots(c.members), Step{
-		Text: "To finish a restore, run the `etcd-drill restore --plan` command that the first host printed on every other host. To go " +
-			"back, run `etcd-drill restore --undo` on the hosts that have been restored.",
-	})
-}
-
 func (c cluster) reclaimSpace() (string, []Step) {
-	serving := c.members.in(Serving).voters()
-	return "The cluster rejects writes because a database has reached its quota (NOSPACE). A restore will not help.", []Step{{
-		Text: "Discard the history of old revisions, defragment the members one at a time, and disarm the alarm. No current key is lost.",
-		Script: script(c.clientSetup(serving),
-			[]string{
-				c.etcdctl("compaction --physical --command-timeout 10m ", c.view.revision) + " || true",
-				c.etcdctl("defrag --command-timeout 10m"),
-				c.etcdctl("alarm disarm"),
-			}),
-	}, {Text: "If the alarm returns, the current keys exceed the quota. Delete keys, or raise --quota-backend-bytes on every member."}}
+	return "The cluster rejects writes because a database has reached its quota (NOSPACE). A restore will not help.", []Step{
+		c.request("reclaim", "", "Discard the history of old revisions, defragment the members one at a time, and disarm the alarm. No current "+
+			"key is lost.",
+			c.etcdctl(fmt.Sprint("compaction --physical --command-timeout 10m ", c.view.revision))+" || true",
+			c.etcdctl("defrag --command-timeout 10m"),
+			c.etcdctl("alarm disarm")),
+		{Text: "If the alarm returns, the current keys exceed the quota. Delete keys, or raise --quota-backend-bytes on every member."},
+	}
 }
 
 func (c cluster) disarm() (string, []Step) {
-	return "The cluster rejects writes because of a CORRUPT alarm, but all members now have the same data.", []Step{{
-		Text:   "Disarm the alarm.",
-		Script: script(c.clientSetup(c.members.in(Serving).voters()), []string{c.etcdctl("alarm disarm")}),
-	}}
+	return "The cluster rejects writes because of a CORRUPT alarm, but all members now have the same data.",
+		[]Step{c.request("disarm", "", "Disarm the alarm.", c.etcdctl("alarm disarm"))}
 }
 
 func (c cluster) freeDisk() (string, []Step) {
@@ -297,15 +286,25 @@ func (c cluster) fixDisk() (string, []Step) {
 
 func (c cluster) fixSettings() (string, []Step) {
 	var steps []Step
-	for _, p := range c.problems(node.ProblemFlag, node.ProblemAddress) {
-		steps = append(steps, Step{Text: p.Text + "."})
+	for _, p := range c.wrongSettings() {
+		steps = append(steps, c.control("fix-"+string(p.Kind), p.Text+".", p.Fix))
 	}
-	return "The member on this host cannot start correctly with its current settings.", append(steps, c.again())
-}
-
-func (c cluster) finishRestore() (string, []Step) {
-	return "A restore or an undo on this host has been interrupted, so etcd cannot start.",
-		[]Step{{Text: "Run the same `etcd-drill restore` command again."}}
+	switch {
+	case len(steps) > 0:
+		return "The member on this host cannot start correctly with its current settings.", append(steps, c.again())
+	case len(c.occupiedURLs) == 0:
+		return "The other members cannot reach " + c.Host.Name + " at the address in the member list.", []Step{c.update(), c.again()}
+	}
+	summary := fmt.Sprintf("The etcd that responds at %s does not use the data in %s.", series(c.occupiedURLs), shell.Path(c.Host.DataDir))
+	find := Step{Text: "Find that process with `ss -ltnp`. If it is a different etcd, stop it, or give one of the two other ports. If it is " +
+		"this member, its data directory has been deleted or its setting has changed, and it must not restart on the wrong data."}
+	if c.Host.Data.HasWAL {
+		return summary, []Step{find, c.again()}
+	}
+	stop := c.control("stop", "If the data directory has been deleted, stop the member. The snapshot can serve as a backup.",
+		c.Host.Commands.Stop)
+	stop.Alternative = true
+	return summary, append(c.saveSnapshots(members{c.members.local()}), find, stop, c.again())
 }
 
 // logCommand returns the command that shows the local member's log, in parentheses, or "".

@@ -2,11 +2,13 @@ package diagnose
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -30,6 +32,11 @@ type Options struct {
 	Local       node.Member
 	Credentials probe.Credentials
 	Worker      offline.Worker
+	// FilesOnly is set if Local has only directories. No address in their files is then contacted.
+	FilesOnly    bool
+	Distribution *Distribution
+	// Repeat is restore.Repeat. It may be nil.
+	Repeat func(datadir.Job) (identity.ClusterID, []string)
 	// SkipHashes omits the comparison of the members' data.
 	SkipHashes bool
 }
@@ -37,33 +44,108 @@ type Options struct {
 // Run diagnoses a cluster. When ctx is done, it decides on what it has seen so far. ctx must have a deadline.
 func Run(ctx context.Context, o Options) Diagnosis {
 	facts := Facts{Invocation: o.Invocation, Now: time.Now()}
-	var examined func() *Host
-	peerURLs, clientURLs := []string(nil), o.URLs
+	facts.Archives = findArchives(facts.Now)
+	examined := func() *Host { return nil }
 	if o.Local.DataDir != "" || len(o.Local.ClientURLs) > 0 {
 		var host Host
 		host, examined = examineHost(ctx, o)
-		if len(o.URLs) == 0 || host.knows(o.URLs) {
-			peerURLs, clientURLs = host.addresses()
-			clientURLs = append(clientURLs, o.URLs...)
-		}
+		facts.Host = &host
 	}
 	for {
-		facts.Responses = o.Credentials.Explore(ctx, peerURLs, clientURLs)
-		if examined != nil {
-			facts.Host = examined()
-		}
-		if len(facts.cluster().members) == 1 && facts.cluster().members[0].Local {
-			facts.addCallers(ctx, o)
-		}
+		facts.explore(ctx, o, examined)
 		deadline, _ := ctx.Deadline()
 		if !facts.cluster().mayBeTemporary() || time.Until(deadline) < retryTime || await.Pause(ctx, 500*time.Millisecond) != nil {
 			break
 		}
 	}
 	if !o.SkipHashes {
-		facts.Hashes = readHashes(ctx, o, facts.cluster().members.in(Serving).where(Member.responds).voters())
+		c := facts.cluster()
+		facts.Hashes = readHashes(ctx, o, c)
+		if c.Host != nil {
+			facts.Host.Data.Holds.Forked = c.hasForked(ctx, o)
+		}
 	}
 	return Decide(facts)
+}
+
+// explore contacts the members. examined waits for the complete description of this host.
+func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
+	peerURLs, clientURLs := f.addresses()
+	f.Responses = o.Credentials.Explore(ctx, peerURLs, clientURLs)
+	f.Host = examined()
+	// The WAL may list more members than the database, and a response may show that the user means this host's cluster.
+	peerURLs, clientURLs = f.addresses()
+	f.addResponses(o.Credentials.Explore(ctx, f.unasked(peerURLs), f.unasked(clientURLs)))
+	if len(f.occupied()) > 0 && errors.Is(datadir.CheckUnlocked(f.Host.layout()), datadir.ErrLocked) { // etcd has started meanwhile
+		f.Host.Data = lookAtMember(ctx, o, f.Host.layout())
+	}
+	if list := f.cluster().members; len(list) == 1 && list[0].Local && !o.FilesOnly {
+		f.addCallers(ctx, o)
+	}
+	if !f.cluster().members.hasQuorum() {
+		f.addRevisions(ctx, o)
+	}
+}
+
+// addresses returns the URLs at which to start looking for members.
+func (f Facts) addresses() (peerURLs, clientURLs []string) {
+	if f.meansHost() && !f.Host.FilesOnly {
+		peerURLs, clientURLs = f.Host.addresses()
+	}
+	return peerURLs, append(clientURLs, f.URLs...)
+}
+
+func (f Facts) unasked(urls []string) []string {
+	return slices.DeleteFunc(slices.Clone(urls), f.hasAsked)
+}
+
+func (f Facts) hasAsked(url string) bool {
+	_, asked := f.Responses[url]
+	return asked
+}
+
+func (f *Facts) addResponses(responses map[string]probe.Response) {
+	for url, r := range responses {
+		if !f.hasAsked(url) {
+			f.Responses[url] = r
+		}
+	}
+}
+
+// addRevisions reads the revisions of the members that respond only at their peer URLs, as a member does until it has seen a leader.
+func (f *Facts) addRevisions(ctx context.Context, o Options) {
+	var waiting []probe.Response
+	for _, m := range f.cluster().members {
+		if r := f.responseAt(m.PeerURLs); r.Err == nil && !m.responds() && !m.needsLogin {
+			waiting = append(waiting, r)
+		}
+	}
+	var wg sync.WaitGroup
+	for i := range waiting {
+		wg.Go(func() { waiting[i].Revision = o.Credentials.PeerRevision(ctx, waiting[i].PeerURL) })
+	}
+	wg.Wait()
+	for _, r := range waiting {
+		f.Responses[r.PeerURL] = r
+	}
+}
+
+// hasForked compares some of the cluster's keys with the database of the stopped member on this host. IDs do not prove a common history,
+// because members that restart without their data get the same IDs again.
+func (c cluster) hasForked(ctx context.Context, o Options) bool {
+	serving := c.members.in(Serving).voters().where(Member.responds)
+	holds := c.Host.Data.Holds
+	if len(serving) == 0 || !holds.Database || holds.Revision <= 1 {
+		return false
+	}
+	sighting := serving[0].response.Sighting
+	o.Credentials.ReadData(ctx, &sighting, []string{serving[0].ClientURL})
+	unchanged := slices.DeleteFunc(sighting.Sample, func(put offline.Put) bool { return put.Revision > holds.Revision })
+	if len(unchanged) == 0 {
+		return false
+	}
+	contains, err := offline.Contains(ctx, o.Worker, c.Host.layout().DB(), unchanged)
+	return err == nil && !contains
 }
 
 // addCallers looks for a larger cluster that lists the member on this host, whose own list has no other member.
@@ -73,10 +155,8 @@ func (f *Facts) addCallers(ctx context.Context, o Options) {
 	for _, r := range responses {
 		listsHost = listsHost || len(r.List) > 1 && slices.ContainsFunc(r.List, f.Host.isAt)
 	}
-	for url, r := range responses {
-		if _, known := f.Responses[url]; listsHost && !known {
-			f.Responses[url] = r
-		}
+	if listsHost {
+		f.addResponses(responses)
 	}
 }
 
@@ -84,13 +164,17 @@ func (f *Facts) addCallers(ctx context.Context, o Options) {
 func (c cluster) mayBeTemporary() bool {
 	running := c.members.in(Serving, NoQuorum).voters()
 	isElecting := len(c.members.in(NoQuorum)) > 0 && len(running) >= c.members.majority()
-	return isElecting || len(c.members.in(Silent, Hung, Unreachable)) > 0
+	isStarting := c.members.in(Separate).has(func(m Member) bool { return m.Revision == 0 })
+	return isElecting || isStarting || len(c.members.in(Silent, Hung, Unreachable, Ahead)) > 0
 }
 
 // readHashes returns the hashes of the members that can be compared. A difference must show twice, so that a concurrent compaction
 // cannot cause it.
-func readHashes(ctx context.Context, o Options, list members) (hashes map[identity.MemberID]uint32) {
-	list = list.where(func(m Member) bool { return m.response.Status.DBBytes <= maxHashedBytes })
+func readHashes(ctx context.Context, o Options, c cluster) (hashes map[identity.MemberID]uint32) {
+	list := c.members.in(Serving, NoQuorum).where(Member.responds).voters()
+	if !c.hasAlarm("CORRUPT") { // with that alarm, there are no writes to delay
+		list = list.in(Serving).where(func(m Member) bool { return m.response.Status.DBBytes <= maxHashedBytes })
+	}
 	if len(list) < 2 {
 		return nil
 	}
@@ -109,18 +193,28 @@ func readHashes(ctx context.Context, o Options, list members) (hashes map[identi
 			wg.Go(func() { said[i] = target.Hashes(ctx, []fetch.MemberStatus{m.response.Status}, revision)[0] })
 		}
 		wg.Wait()
-		said = slices.DeleteFunc(said, func(s fetch.Said) bool { return s.Fault != "" })
-		hashes = map[identity.MemberID]uint32{}
-		for _, s := range said {
-			if s.From == said[0].From {
-				hashes[s.Member.Member] = s.HashKV
-			}
-		}
+		hashes = comparableHashes(said)
 		if !differ(hashes) {
 			break
 		}
 	}
 	return hashes
+}
+
+// comparableHashes returns the largest group of hashes that cover the same range of revisions.
+func comparableHashes(said []fetch.Said) (largest map[identity.MemberID]uint32) {
+	for _, candidate := range said {
+		group := map[identity.MemberID]uint32{}
+		for _, s := range said {
+			if s.Fault == "" && s.From == candidate.From {
+				group[s.Member.Member] = s.HashKV
+			}
+		}
+		if len(group) > len(largest) {
+			largest = group
+		}
+	}
+	return largest
 }
 
 func differ(hashes map[identity.MemberID]uint32) bool {

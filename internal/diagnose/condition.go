@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"errors"
 	"io/fs"
 	"maps"
@@ -38,6 +39,7 @@ const (
 	DiskError         Condition = "disk-error"
 	BadSettings       Condition = "settings"
 	UnfinishedRestore Condition = "unfinished-restore"
+	MemberJoining     Condition = "member-joining" // the member on this host has been started as a new member
 )
 
 // ConditionOf returns the condition of a cluster whose members have the given states.
@@ -56,11 +58,13 @@ func ConditionOf(all []Member) Condition {
 		return Inconsistent
 	case has(Rejected):
 		return Certificates
-	case len(remaining) == 0:
+	case !list.has(func(m Member) bool { return !m.isLost() && (m.votes() || !m.is(NotStarted)) }):
 		return NoDatabase
 	case len(remaining) < list.majority() && !list.hasQuorum():
 		return QuorumLost
-	case list.local().is(NotStarted):
+	case has(Unchecked):
+		return Unknown
+	case list.local().is(NotStarted) && (list.hasQuorum() || !has(Down, Silent)):
 		return MemberNotStarted
 	case !list.hasQuorum() && len(voters.in(NoQuorum)) >= list.majority():
 		return Partition
@@ -82,22 +86,27 @@ func ConditionOf(all []Member) Condition {
 
 // condition refines ConditionOf with the facts about this host and about the cluster as a whole.
 func (c cluster) condition() Condition {
-	if condition := c.hostCondition(); condition != "" {
+	if condition := cmp.Or(c.hostCondition(), c.contradiction()); condition != "" {
 		return condition
 	}
 	condition := ConditionOf(c.members)
 	local := c.members.local()
+	isBeyondRestart := condition == NoDatabase || condition == QuorumLost
 	switch {
-	case c.isSplit && !c.members.hasQuorum():
+	case !c.members.hasQuorum() && (c.isSplit || c.isHalfRestored() || len(c.rivals()) > 0):
 		return Split
 	case differ(c.Hashes) && len(c.members.in(Corrupt)) == 0:
 		return Inconsistent
-	case condition == NoDatabase && len(c.members) == 1 && local.ID == 0 && !c.isDeclaredLost(local):
-		return Unknown // kubeadm's first node lists only itself
-	case condition == NoDatabase && c.hasOwnDatabase():
+	case isBeyondRestart && c.view.partial && (condition == QuorumLost || !c.isDeclaredLost(local)):
+		return Unknown // kubeadm's nodes list only those that existed when they joined
+	case condition == NoDatabase && c.hasDatabase():
 		return QuorumLost
-	case local.is(Removed) && len(c.members) == 2 && len(c.URLs) == 0 && !c.isDeclaredLost(local):
-		return Unknown // the other member may have restarted as an empty cluster
+	case c.mayHaveFoundImpostor():
+		return Unknown
+	case c.isJoining():
+		return MemberJoining
+	case condition == MemberLost && c.hasAlarm("CORRUPT") && len(c.Hashes) < len(c.members.voters().in(Serving)):
+		return Inconsistent
 	case c.hasAlarm("NOSPACE") && c.members.hasQuorum() && !local.is(Stopped, Hung) && !local.isLost():
 		return NoSpaceAlarm
 	case condition == Partition && c.isConnected():
@@ -114,6 +123,12 @@ func (c cluster) condition() Condition {
 	return Healthy
 }
 
+// mayHaveFoundImpostor reports whether this host's settings lead only to a cluster of one, which may be a member that has restarted empty.
+func (c cluster) mayHaveFoundImpostor() bool {
+	local := c.members.local()
+	return local.is(Removed) && len(c.view.list) == 1 && len(c.URLs) == 0 && !c.isDeclaredLost(local) && c.Host.Data.JoinsAs == ""
+}
+
 // hostCondition returns the problem on this host that must be fixed before anything else, or "".
 func (c cluster) hostCondition() Condition {
 	h := c.Host
@@ -124,7 +139,7 @@ func (c cluster) hostCondition() Condition {
 	switch {
 	case h.Data.Unfinished:
 		return UnfinishedRestore
-	case len(c.problems(node.ProblemCertificate)) > 0:
+	case len(c.problems(node.ProblemCertificate, node.ProblemClient)) > 0:
 		return Certificates
 	case h.Data.Full != "":
 		return DiskFull
@@ -132,10 +147,25 @@ func (c cluster) hostCondition() Condition {
 		return Unknown
 	case h.Data.Err != nil && !errors.Is(h.Data.Err, fs.ErrPermission) && !isServing:
 		return DiskError
-	case len(c.problems(node.ProblemFlag, node.ProblemAddress)) > 0 && len(c.members) > 1:
+	case len(c.wrongSettings()) > 0:
 		return BadSettings
 	}
 	return ""
+}
+
+// wrongSettings returns the problems that keep the member on this host from starting, or from starting correctly.
+func (c cluster) wrongSettings() []node.Problem {
+	var kinds []node.ProblemKind
+	if len(c.members) > 1 {
+		kinds = append(kinds, node.ProblemForceNew)
+	}
+	if len(c.members) > 1 || !c.members.local().running {
+		kinds = append(kinds, node.ProblemFlag, node.ProblemAddress)
+	}
+	if c.Host != nil && c.Host.Data.Err == nil && !c.Host.Data.Locked {
+		kinds = append(kinds, node.ProblemOwner, node.ProblemVersion, node.ProblemDirectory)
+	}
+	return c.problems(kinds...)
 }
 
 // hasUnreadFiles reports whether the advice depends on this host's files, but reading them has timed out.
@@ -152,7 +182,8 @@ func (c cluster) problems(kinds ...node.ProblemKind) []node.Problem {
 	failedTLS := !c.members.local().is(Serving) &&
 		slices.ContainsFunc(slices.Collect(maps.Values(c.Responses)), func(r probe.Response) bool { return isRejection(r.Err) })
 	return slices.DeleteFunc(slices.Clone(c.Host.Problems), func(p node.Problem) bool {
-		return !slices.Contains(kinds, p.Kind) || !p.Certain && (p.Kind != node.ProblemCertificate || !failedTLS)
+		counts := p.Certain || p.Kind == node.ProblemClient || p.Kind == node.ProblemCertificate && failedTLS
+		return !slices.Contains(kinds, p.Kind) || !counts
 	})
 }
 
@@ -174,6 +205,6 @@ func (c cluster) unlinked(m Member) members {
 func (c cluster) strangers() []string {
 	return slices.DeleteFunc(slices.Clone(c.URLs), func(url string) bool {
 		r := c.Responses[url]
-		return r.Err == nil && viewOf(r).agrees(c.view) || r.Quorum && r.Err != nil
+		return r.Err == nil && viewOf(r).agrees(c.view) || r.Quorum && r.Err != nil || isIntermediary(r.Err)
 	})
 }

@@ -15,7 +15,6 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -36,7 +35,10 @@ func three() []probe.Listed { return []probe.Listed{entry(1), entry(2), entry(3)
 func newFacts() *Facts {
 	f := &Facts{Invocation: Invocation{Program: "etcd-drill"}, Responses: map[string]probe.Response{}}
 	f.Host = &Host{Hostname: "host1", Name: "m1", PeerURLs: entry(1).PeerURLs, ClientURLs: entry(1).ClientURLs, DataDir: "/data"}
-	f.Host.Data = Data{HasDB: true, HasWAL: true, Member: 1, Cluster: 7, Revision: 100, List: three(), Verified: true}
+	f.Host.Data = Data{HasDB: true, HasWAL: true, Member: 1, Cluster: 7, List: three(), Verified: true}
+	f.Host.Data.Holds = Holdings{Revision: 100, Writes: true, Database: true}
+	f.Host.Commands = node.Commands{Stop: []string{"stop-etcd"}, Start: []string{"start-etcd"}}
+	f.Host.HasAllSettings = true
 	for id := 1; id <= 3; id++ {
 		f.fail(id, syscall.ECONNREFUSED)
 	}
@@ -57,7 +59,10 @@ func (f *Facts) run(quorum bool, change func(*probe.Response), ids ...int) {
 		self := entry(id)
 		r := probe.Response{Sighting: probe.Sighting{Cluster: 7, Self: self, List: three(), ClientURL: self.ClientURLs[0], Quorum: quorum}}
 		r.Revision = 100
-		r.Status = fetch.MemberStatus{Endpoint: r.ClientURL, Member: identity.MemberID(id)}
+		r.Status = fetch.MemberStatus{Endpoint: r.ClientURL, Member: identity.MemberID(id), Version: "3.6.8"}
+		if id == 1 {
+			f.Host.Data = Data{Locked: true, HasDB: true, HasWAL: true, Member: 1, Cluster: 7}
+		}
 		if change != nil {
 			change(&r)
 		}
@@ -66,7 +71,11 @@ func (f *Facts) run(quorum bool, change func(*probe.Response), ids ...int) {
 	}
 }
 
-func alone(r *probe.Response) { r.List = []probe.Listed{r.Self} }
+// alone makes a member a cluster of its own that has accepted a few writes.
+func alone(r *probe.Response) {
+	r.List = []probe.Listed{r.Self}
+	r.Revision = 5
+}
 
 func TestDecide(t *testing.T) {
 	wipe := func(f *Facts) { f.Host.Data = Data{} }
@@ -117,7 +126,7 @@ func TestDecide(t *testing.T) {
 			f.Hashes = map[identity.MemberID]uint32{1: 1, 2: 2, 3: 3}
 		}, Inconsistent},
 		"a setting that would remove the other members": {func(f *Facts) {
-			f.Host.Problems = []node.Problem{{Kind: node.ProblemFlag, Certain: true}}
+			f.Host.Problems = []node.Problem{{Kind: node.ProblemForceNew, Certain: true}}
 		}, BadSettings},
 		"files that cannot be read":        {func(f *Facts) { f.run(true, nil, 2, 3); f.Host.Data = Data{Err: syscall.EIO} }, DiskError},
 		"files that were not read in time": {func(f *Facts) { f.run(true, nil, 2, 3); f.Host.Data = Data{Err: errStalled} }, Unknown},
@@ -147,6 +156,7 @@ func cutOff(f *Facts) {
 // withOnlyCorruptWAL leaves m1 with a corrupt WAL, and the other members without usable data.
 func withOnlyCorruptWAL(f *Facts) {
 	f.Host.Data.Damage = "its WAL is damaged"
+	f.Host.Data.Holds.Database = false
 	f.Lost = []string{"m2", "m3"}
 }
 
@@ -159,23 +169,32 @@ func TestAdvice(t *testing.T) {
 		"a host that may be cut off":    {cutOff, MembersDown, "every member can reach", "The cluster has no quorum"},
 		"hosts that refuse connections": {func(f *Facts) { f.run(false, nil, 1) }, MembersDown, "The cluster has no quorum", "can reach"},
 		"an intact database": {
-			func(f *Facts) { withOnlyCorruptWAL(f); f.Host.Data.IntactDB = true }, QuorumLost, "etcd-drill replay /data $(", "BACKUP",
+			func(f *Facts) { withOnlyCorruptWAL(f); f.Host.Data.Holds.Database = true }, QuorumLost, "/data $(find", "BACKUP:?",
 		},
-		"a database that may be intact on another host": {withOnlyCorruptWAL, NoDatabase, "diagnose --lost m1,m2,m3", "replay /data $("},
+		"a database that may be intact on another host": {withOnlyCorruptWAL, NoDatabase, "run diagnose there first", "is intact"},
 		"a removal that may have been done": {
-			func(f *Facts) { f.run(true, nil, 1, 2); f.Lost = []string{"m3"} }, MemberLost, "grep -q '^ *3,'; then", "etcd-drill restore",
+			func(f *Facts) { f.run(true, nil, 1, 2); f.Lost = []string{"m3"} }, MemberLost, "repeat remove 3", "etcd-drill restore",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFacts()
 			c.arrange(f)
 			d := Decide(*f)
-			text := fmt.Sprint(d.Summary, d.Steps)
+			text := textOf(d)
 			if d.Condition != c.want || !strings.Contains(text, c.says) || strings.Contains(text, c.saysNone) {
 				t.Errorf("got %s: %s\nwant %s with %q and without %q", d.Condition, text, c.want, c.says, c.saysNone)
 			}
 		})
 	}
+}
+
+// textOf returns everything that a diagnosis tells the user.
+func textOf(d Diagnosis) string {
+	parts := append([]string{d.Summary}, d.Notes...)
+	for _, step := range d.Steps {
+		parts = append(parts, step.Text, step.Script)
+	}
+	return strings.Join(parts, "\n")
 }
 
 func TestHostKnowsTheURLsThatItsRunningMemberLists(t *testing.T) {
@@ -184,7 +203,7 @@ func TestHostKnowsTheURLsThatItsRunningMemberLists(t *testing.T) {
 		_ = json.NewEncoder(w).Encode(three()) // the test fails without the list
 	}))
 	defer peer.Close()
-	h := Host{Data: lookAtMember(t.Context(), Options{Local: node.Member{PeerURLs: []string{peer.URL}}}, datadir.Layout{})}
+	h := Host{Data: lookAtPeerURLs(t.Context(), Options{Local: node.Member{PeerURLs: []string{peer.URL}}})}
 	if !h.knows(entry(2).ClientURLs) || h.knows(entry(4).ClientURLs) {
 		t.Errorf("got %+v, want it to know m2 but not m4", h)
 	}

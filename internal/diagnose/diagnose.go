@@ -1,7 +1,7 @@
 // Package diagnose finds out what is wrong with a cluster, and which step loses least.
 //
-// Run collects Facts, and changes nothing. Decide turns them into a Diagnosis without any I/O, in three stages: it assigns a State to each
-// member, derives the Condition from those states, and writes the advice for that condition.
+// Run collects Facts, and changes nothing. Decide turns them into a Diagnosis without any I/O, in four stages: it assigns a State to each
+// member, derives the Condition from those states, writes the advice for that condition, and passes the advice through the safety rules.
 package diagnose
 
 import (
@@ -23,6 +23,8 @@ type Diagnosis struct {
 	Members []Member `json:"members"`
 	Notes   []string `json:"notes,omitempty"`
 	Steps   []Step   `json:"steps,omitempty"`
+	// Occupied lists the URLs of this host's member at which a different etcd responds.
+	Occupied []string `json:"occupied,omitempty"`
 }
 
 // BackupURLs returns the client URLs of the members that are best to save a snapshot from. Members with quorum come before those without,
@@ -49,6 +51,10 @@ type Step struct {
 	Script string `json:"script,omitempty"`
 	// Alternative is set if the step applies only under a condition that Text states.
 	Alternative bool `json:"alternative,omitempty"`
+
+	// commands become Script once the rules have accepted the effect.
+	commands []string
+	effect   effect
 }
 
 // Member is an entry of the member list, and what was observed about it.
@@ -68,11 +74,18 @@ type Member struct {
 	// Detail is the observation from which State follows, if that is not obvious.
 	Detail string `json:"detail,omitempty"`
 
-	unstarted bool           // it has never published its client URLs
-	response  probe.Response // from its client URL; the zero value if it has not identified itself there
+	unstarted    bool           // it has never published its client URLs
+	nameless     bool           // Name is its ID
+	unlisted     bool           // only this host's settings or files say that it belongs to the cluster
+	running      bool           // an etcd responds in its place
+	answersPeers bool           // it responds at the peer URL in the member list
+	needsLogin   bool           // it has denied an anonymous request
+	ownSize      int            // the number of members of its own cluster, if it is Separate
+	response     probe.Response // from its client URL; the zero value if it has not identified itself there
 }
 
-// State is what was observed about one member. The values are part of the JSON output.
+// State is what was observed about one member. It says whether the member can take part in the cluster, but not what its files still
+// hold. The values are part of the JSON output.
 type State string
 
 // The states of a member that is running.
@@ -96,6 +109,7 @@ const (
 	Ahead      State = "ahead"       // it has data that the members with quorum lack
 	Lost       State = "lost"        // the user has said that its data is gone
 	Removed    State = "removed"     // the member on this host is not in the member list
+	Unchecked  State = "unchecked"   // it was not contacted, because only files were specified
 )
 
 // isLost reports whether the member cannot contribute to a quorum again without being replaced.
@@ -103,7 +117,7 @@ func (m Member) isLost() bool { return m.is(Separate, NoData, Corrupt, Lost, Rem
 
 func (m Member) is(states ...State) bool { return slices.Contains(states, m.State) }
 
-func (m Member) votes() bool { return !m.Learner && m.State != Removed }
+func (m Member) votes() bool { return !m.Learner && !m.unlisted }
 
 // responds reports whether the member has identified itself at its client URL.
 func (m Member) responds() bool { return m.response.Status.Endpoint != "" }
@@ -135,6 +149,10 @@ func (list members) local() Member {
 }
 
 func (list members) remote() members { return list.where(func(m Member) bool { return !m.Local }) }
+
+func (list members) listed() members { return list.where(func(m Member) bool { return !m.unlisted }) }
+
+func (list members) has(matches func(Member) bool) bool { return slices.ContainsFunc(list, matches) }
 
 func (list members) names() (names []string) {
 	for _, m := range list {

@@ -17,7 +17,9 @@ type Facts struct {
 	Hashes map[identity.MemberID]uint32
 	// Host is nil if there is no member on this host.
 	Host *Host
-	Now  time.Time
+	// Archives holds the names of the recent archives of members' files in the current directory.
+	Archives []string
+	Now      time.Time
 }
 
 // Invocation describes the command line, so that printed commands can repeat it.
@@ -49,9 +51,32 @@ type Host struct {
 	Commands node.Commands
 	// Configured is the member list in --initial-cluster. It has no IDs.
 	Configured []probe.Listed
-	Problems   []node.Problem
-	Data       Data
+	// HasAllSettings is set if the settings are those with which etcd starts. FilesOnly is set if there are none besides the directories.
+	HasAllSettings bool
+	FilesOnly      bool
+	// Distribution is nil unless one manages this etcd.
+	Distribution *Distribution
+	Problems     []node.Problem
+	// Version is that of the installed etcd, and Failure its last fatal message. They are read only if etcd is not running.
+	Version string
+	Failure node.Failure
+	Data    Data
 }
+
+// Distribution is a Kubernetes distribution that has its own procedures for etcd.
+type Distribution struct {
+	Title string
+	// Procedure returns the numbered steps that restore a snapshot, as spec.OwnProcedure does.
+	Procedure func(snapshot string) string
+}
+
+// role is what a member is meant to be once it has joined.
+type role string
+
+const (
+	asVoter   role = "voter"
+	asLearner role = "learner"
+)
 
 // Data describes the files of the member on this host.
 type Data struct {
@@ -66,16 +91,38 @@ type Data struct {
 	// Member and Cluster come from the WAL, and are 0 if they are unknown.
 	Member  identity.MemberID
 	Cluster identity.ClusterID
-	// Revision and List come from the database.
-	Revision int64
-	List     []probe.Listed
+	// List is the latest member list in the files.
+	List []probe.Listed
 	// ListedURLs holds the client URLs in the member list of the running etcd, if it responds at its peer URL.
 	ListedURLs []string
-	// Verified is set if both the database and the WAL have been read completely. Damage describes what is wrong with either.
+	// Verified is set if both the database and the WAL have been read completely.
 	Verified bool
-	Damage   string
-	// IntactDB is set if a database is valid, and either the WAL continues it or the WAL itself has lost entries.
-	IntactDB bool
+	// Damage is why the member must not start on the files.
+	Damage string
+	// Holds is what the files still contain, whether or not the member can start.
+	Holds Holdings
 	// Full is a directory whose file system lacks the space for another WAL file.
 	Full string
+
+	// JoinsAs is set while a printed script replaces the member.
+	JoinsAs role
+	// Restored is the cluster that the last restore has created, and Repeat holds the arguments that repeat that restore or an undo.
+	Restored identity.ClusterID
+	Repeat   []string
+	// Kept lists the directories with data that a replacement or a restore has set aside.
+	Kept []string
+}
+
+// Holdings describes what a stopped member's files contain.
+type Holdings struct {
+	// Revision is that of the database, or 0 if it cannot be read. Index is the last Raft entry that is known to be committed.
+	Revision int64
+	Index    uint64
+	// Writes is set if the files may have a write.
+	Writes bool
+	// Database is set if a database may be intact, and WholeWAL if the WAL reaches back to the cluster's first entry.
+	Database bool
+	WholeWAL bool
+	// Forked is set if the members with quorum have a write from before Revision that the database lacks.
+	Forked bool
 }

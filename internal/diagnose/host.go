@@ -11,16 +11,9 @@ import (
 	"sync"
 	"time"
 
-	"golang.org/x/sys/unix"
-
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
-	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
-	"github.com/etcd-drill/etcd-drill/internal/wal"
-	"github.com/etcd-drill/etcd-drill/recovery"
-	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
 // lookTimeout limits the first look at the member's files, which reads only a few pages.
@@ -54,12 +47,15 @@ func Begin[T any](ctx context.Context, work func() T) (wait func() (T, bool)) {
 func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 	m := o.Local
 	h := Host{
-		Name:       m.Name,
-		PeerURLs:   m.AdvertisedPeerURLs(),
-		ClientURLs: m.ClientURLs,
-		DataDir:    m.DataDir,
-		WALDir:     m.WALDir,
-		Commands:   m.Commands(),
+		Name:           m.Name,
+		PeerURLs:       m.AdvertisedPeerURLs(),
+		ClientURLs:     m.ClientURLs,
+		DataDir:        m.DataDir,
+		WALDir:         m.WALDir,
+		Commands:       m.Commands(),
+		HasAllSettings: m.Startup.IsComplete(),
+		FilesOnly:      o.FilesOnly,
+		Distribution:   o.Distribution,
 	}
 	h.Hostname, _ = os.Hostname() // without it, scripts refuse to run
 	if account := m.Account(); account != nil {
@@ -72,107 +68,59 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 	problems := Begin(ctx, func() []node.Problem {
 		return m.Check(ctx, node.Expected{Name: m.Name, PeerURLs: h.PeerURLs, HasPeers: true})
 	})
-	layout := datadir.Layout{DataDir: m.DataDir, WALDir: m.WALDir}
 	if m.DataDir != "" {
 		lookCtx, cancel := context.WithTimeout(ctx, lookTimeout)
 		defer cancel()
 		var ok bool
-		if h.Data, ok = Begin(lookCtx, func() Data { return lookAtMember(lookCtx, o, layout) })(); !ok {
+		if h.Data, ok = Begin(lookCtx, func() Data { return lookAtMember(lookCtx, o, h.layout()) })(); !ok {
 			h.Data.Err = errStalled
 		}
 	}
-	verified := Begin(ctx, func() Data { return h.Data.verify(ctx, layout, o.Worker) })
+	failure := Begin(ctx, func() (f node.Failure) {
+		if !h.Data.Locked {
+			f = m.LastFailure(ctx)
+		}
+		return f
+	})
+	verified := Begin(ctx, func() Host { return h.verify(ctx, o) })
 	return h, func() *Host {
-		complete := h
-		complete.Problems, _ = problems()
-		if data, ok := verified(); ok {
-			complete.Data = data
+		complete, ok := verified()
+		if !ok {
+			complete = h
 		}
-		return &complete
+		settings, _ := problems()
+		complete.Problems = slices.Concat(settings, complete.Problems)
+		complete.Failure, _ = failure()
+		return complete.withOwnEntry()
 	}
 }
 
-// lookAtMember is lookAtData, but opens no file of a member that responds. If that member's disk has stalled, this process could not exit.
-func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data) {
-	askCtx, cancel := context.WithTimeout(ctx, lookTimeout/4)
-	defer cancel()
-	for _, peerURL := range o.Local.AdvertisedPeerURLs() {
-		if s, err := o.Credentials.IdentifyPeer(askCtx, peerURL); err == nil {
-			d = Data{Locked: true, HasDB: true, HasWAL: true, Member: identity.MemberID(s.Self.ID), Cluster: s.Cluster}
-			for _, entry := range s.List {
-				d.ListedURLs = append(d.ListedURLs, entry.ClientURLs...)
-			}
-		}
+func (h Host) layout() datadir.Layout { return datadir.Layout{DataDir: h.DataDir, WALDir: h.WALDir} }
+
+// verify reads a stopped member's files completely, and compares them with its settings.
+func (h Host) verify(ctx context.Context, o Options) Host {
+	if h.DataDir == "" || h.Data.Err != nil || h.Data.Locked {
+		return h
 	}
-	if !d.Locked {
-		d = lookAtData(ctx, layout, o.Worker)
+	var versions []string
+	h.Data, versions = h.Data.verify(ctx, h.layout(), o.Worker)
+	h.Problems = o.Local.CheckData(ctx, versions...)
+	h.Version, _ = o.Local.Version(ctx) // it then remains unknown
+	if !h.Data.HasDB && !h.Data.HasWAL {
+		h.Problems = append(h.Problems, o.Local.CheckDirectories(false)...)
 	}
-	for _, dir := range []string{layout.DataDir, layout.WALDir} {
-		var fs unix.Statfs_t
-		if unix.Statfs(dir, &fs) == nil && fs.Blocks > 0 && fs.Bavail*uint64(fs.Bsize) < wal.FileBytes {
-			d.Full = dir
-		}
-	}
-	return d
+	return h
 }
 
-// lookAtData reads what the member's files say about it, without verifying them.
-func lookAtData(ctx context.Context, layout datadir.Layout, worker offline.Worker) (d Data) {
-	status, err := datadir.Inspect(layout)
-	if err == nil {
-		err = datadir.CheckUnlocked(layout)
-	}
-	if d.Locked = errors.Is(err, datadir.ErrLocked); err != nil && !d.Locked {
-		return Data{Err: err}
-	}
-	d.HasDB = status.DB != ""
-	d.HasWAL = status.HasWAL
-	d.Unfinished = len(status.Guards) > 0 || status.Pending != nil && status.Pending.Phase == datadir.Exchanging
-	member, cluster := layout.WALOwner()
-	d.Member = identity.MemberID(member)
-	d.Cluster = identity.ClusterID(cluster)
-	if !d.HasDB || d.Locked {
-		return d
-	}
-	// An unreadable database leaves these fields empty, and verify finds out why.
-	databases, _ := offline.Peek(ctx, worker, []string{status.DB})
-	clientURLs, _ := offline.ClientURLs(ctx, worker, status.DB)
-	for _, database := range databases {
-		d.Revision = database.RestorePoint
-		for _, m := range database.Members {
-			d.List = append(d.List,
-				probe.Listed{ID: uint64(m.ID), Name: m.Name, PeerURLs: m.PeerURLs, ClientURLs: clientURLs[m.ID], Learner: m.Learner})
+// withOwnEntry takes the name and the addresses of a member without settings from the member list in its files.
+func (h Host) withOwnEntry() *Host {
+	for _, entry := range h.Data.List {
+		if h.FilesOnly && (entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1) {
+			h.Name = cmp.Or(entry.Name, h.Name)
+			h.PeerURLs = entry.PeerURLs
 		}
 	}
-	return d
-}
-
-// verify reads a stopped member's database and WAL completely.
-func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.Worker) Data {
-	if d.Err != nil || d.Locked || !d.HasDB || !d.HasWAL {
-		return d
-	}
-	examine := func(path string) (recovery.Source, error) { return offline.Examine(ctx, worker, path) }
-	files, err := memberfiles.Read(memberfiles.At(layout.DataDir, layout.WALDir), examine)
-	if err == nil {
-		defer files.Close()
-	}
-	switch {
-	case errors.Is(datadir.CheckUnlocked(layout), datadir.ErrLocked): // etcd has started meanwhile, and may have changed the files
-	case err != nil:
-		d.Err = err
-	case files.WAL == nil, files.WALProblem() == "" && files.WAL.Last().Index == 0: // etcd has started without its data, and has received none
-		d.HasWAL = false
-	default:
-		_, whyNoStart := files.WouldStart()
-		if d.Damage = cmp.Or(files.WALProblem(), whyNoStart); files.WALProblem() == "" && files.Database.IsCorrupt() {
-			d.Damage = "its database is corrupt"
-		}
-		reach := files.Reach()
-		d.IntactDB = reach.HasDatabase && (reach.ToEnd != memberfiles.No || files.WALProblem() != "")
-		d.Verified = d.Damage == "" && files.Database.IsIntact()
-	}
-	return d
+	return &h
 }
 
 // addresses returns the URLs at which the member on this host expects itself and its peers.

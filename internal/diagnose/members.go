@@ -2,10 +2,12 @@ package diagnose
 
 import (
 	"cmp"
+	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 	"syscall"
@@ -25,11 +27,19 @@ type cluster struct {
 	alarms []string
 	// isSplit is set if a separate cluster has several members.
 	isSplit bool
+	// occupiedURLs is the result of Facts.occupied. If this host has a member's files, Responses lacks what responds at those URLs.
+	occupiedURLs []string
+	// hasOtherFiles is set if the user means files that belong to no member of this cluster.
+	hasOtherFiles bool
 }
 
 // cluster assigns a state to each member.
 func (f Facts) cluster() cluster {
-	c := cluster{Facts: f, view: f.reference()}
+	c := cluster{Facts: f, occupiedURLs: f.occupied()}
+	if len(c.occupiedURLs) > 0 && f.Host.Data.HasWAL {
+		c.Responses = withoutServers(f.Responses, c.occupiedURLs)
+	}
+	c.view = c.reference()
 	for _, entry := range c.view.list {
 		c.members = append(c.members, c.observe(entry))
 	}
@@ -42,9 +52,10 @@ func (f Facts) cluster() cluster {
 		}
 	}
 	c.addHost()
+	c.addOutsiders()
 	c.compareData()
 	for i, m := range c.members {
-		if c.isDeclaredLost(m) && m.is(Down, Silent, NotStarted, Stopped, Hung) {
+		if c.isDeclaredLost(m) && !m.running && m.is(Down, Silent, NotStarted, Stopped, Hung, Ahead, Unchecked) {
 			c.members[i].State = Lost
 		}
 	}
@@ -59,14 +70,15 @@ func (c cluster) hasAlarm(kind string) bool {
 }
 
 func (c cluster) isDeclaredLost(m Member) bool {
-	return slices.Contains(c.Lost, m.Name) || slices.Contains(c.Lost, m.ID.String())
+	return slices.Contains(c.Lost, m.Name) || m.ID != 0 && slices.Contains(c.Lost, m.ID.String())
 }
 
 // observe returns what the network reveals about an entry of the member list.
 func (c *cluster) observe(entry probe.Listed) Member {
 	id := identity.MemberID(entry.ID)
 	m := Member{Name: cmp.Or(entry.Name, id.String()), ID: id, PeerURLs: entry.PeerURLs, Learner: entry.Learner}
-	m.unstarted = entry.Name == "" || c.view.running && len(entry.ClientURLs) == 0
+	m.nameless = entry.Name == ""
+	m.unstarted = m.nameless || c.view.running && len(entry.ClientURLs) == 0
 	peer := c.responseAt(entry.PeerURLs)
 	client := c.clientResponse(entry, peer)
 	m.ClientURL = client.ClientURL
@@ -77,13 +89,17 @@ func (c *cluster) observe(entry probe.Listed) Member {
 	if client.Err == nil {
 		seen = client
 		m.response = client
-		m.Revision = client.Revision
 	}
+	m.Revision = seen.Revision
+	m.needsLogin = client.NeedsLogin || errors.Is(client.Err, fetch.ErrLogin)
+	m.running = seen.Err == nil || m.needsLogin
+	m.answersPeers = peer.Err == nil && viewOf(peer).agrees(c.view) || isRejection(peer.Err)
 	switch {
 	case seen.Err == nil && !viewOf(seen).agrees(c.view):
-		m.State = Separate
-		m.Detail = fmt.Sprintf("it runs in cluster %s, which lists %s", seen.Cluster, count(len(seen.List), "member"))
-		c.isSplit = c.isSplit || len(seen.List) > 1
+		c.setSeparate(&m, seen)
+	case hasStartedEmpty(seen) && !m.unstarted && !c.view.quorum:
+		m.State = NoData
+		m.Detail = "it has started without its data"
 	case hasExpired(client.Err), isRejection(client.Err) && c.acceptsCredentials(func(r probe.Response) string { return r.ClientURL }):
 		m.State = Rejected
 		m.Detail = reason(client.Err)
@@ -96,8 +112,10 @@ func (c *cluster) observe(entry probe.Listed) Member {
 	case isRejection(client.Err):
 		m.State = Unreachable
 		m.Detail = reason(client.Err)
-	case seen.Err == nil || errors.Is(client.Err, fetch.ErrLogin):
+	case m.running:
 		m.State = NoQuorum
+	case c.Host != nil && c.Host.FilesOnly && !slices.ContainsFunc(slices.Concat(entry.PeerURLs, entry.ClientURLs), c.hasAsked):
+		m.State = Unchecked
 	case m.unstarted:
 		m.State = NotStarted
 	case errors.Is(peer.Err, syscall.ECONNREFUSED):
@@ -106,6 +124,38 @@ func (c *cluster) observe(entry probe.Listed) Member {
 		m.State = Silent
 	}
 	return m
+}
+
+func (c *cluster) setSeparate(m *Member, seen probe.Response) {
+	m.State = Separate
+	m.Detail = fmt.Sprintf("it runs in cluster %s, which lists %s", seen.Cluster, count(len(seen.List), "member"))
+	m.ownSize = len(seen.List)
+	c.isSplit = c.isSplit || len(seen.List) > 1
+}
+
+// outsider returns a server that this host's settings count as a member, although it runs in a different cluster.
+func (c *cluster) outsider(name string, peerURLs []string, seen probe.Response) Member {
+	m := Member{Name: name, PeerURLs: peerURLs, ClientURL: seen.ClientURL, Revision: seen.Revision, response: seen}
+	m.unlisted = true
+	m.running = true
+	m.needsLogin = seen.NeedsLogin
+	c.setSeparate(&m, seen)
+	return m
+}
+
+// addOutsiders adds the servers in --initial-cluster that have never formed a cluster with the others. That happens if a package starts
+// etcd before it is configured. Between two larger clusters, a shared address is more likely to be an outdated setting.
+func (c *cluster) addOutsiders() {
+	if c.Host == nil || c.view.partial {
+		return
+	}
+	for _, entry := range c.Host.Configured {
+		seen := c.responseOf(entry.PeerURLs, nil)
+		isKnown := c.Host.isAt(entry) || c.view.listsAddress(entry.PeerURLs)
+		if seen.Err == nil && !isKnown && !viewOf(seen).agrees(c.view) && (len(seen.List) == 1 || len(c.view.list) == 1) {
+			c.members = append(c.members, c.outsider(entry.Name, entry.PeerURLs, seen))
+		}
+	}
 }
 
 // responseAt returns the most informative response from the URLs.
@@ -122,21 +172,32 @@ func (f Facts) responseAt(urls []string) probe.Response {
 // clientResponse returns a member's response from a client URL. That may be a URL that the user has specified. An advertised URL may lead
 // to a different member, for example if every member advertises localhost.
 func (c cluster) clientResponse(entry probe.Listed, peer probe.Response) probe.Response {
+	var candidates []probe.Response
 	for _, url := range slices.Concat(c.URLs, entry.ClientURLs, slices.Sorted(maps.Keys(c.Responses))) {
 		r := c.Responses[url]
 		isMember := r.Self.ID == entry.ID && (peer.Err != nil || r.Cluster == peer.Cluster)
 		if r.Status.Endpoint != "" && (isMember || overlap(r.Self.PeerURLs, entry.PeerURLs)) {
-			return r
+			candidates = append(candidates, r)
 		}
+	}
+	if len(candidates) > 0 { // members that were started with the same defaults have the same IDs
+		return slices.MaxFunc(candidates, func(a, b probe.Response) int {
+			return cmp.Or(compareBool(viewOf(a).agrees(c.view), viewOf(b).agrees(c.view)), compareBool(a.Quorum, b.Quorum))
+		})
 	}
 	r := c.responseAt(entry.ClientURLs)
 	isShared := slices.ContainsFunc(c.view.list, func(other probe.Listed) bool {
 		return other.ID != entry.ID && overlap(other.ClientURLs, entry.ClientURLs)
 	})
-	if r.Err == nil || isShared {
+	if r.Err == nil || isShared || isIntermediary(r.Err) {
 		return probe.Response{Err: probe.ErrSilent}
 	}
 	return r
+}
+
+// isIntermediary reports whether a proxy or a load balancer has responded instead of one member.
+func isIntermediary(err error) bool {
+	return errors.Is(err, probe.ErrProxy) || errors.Is(err, fetch.ErrSeveralMembers)
 }
 
 // acceptsCredentials reports whether any member has accepted our certificate and presented one that we trust, at the kind of URL that url
@@ -147,8 +208,12 @@ func (f Facts) acceptsCredentials(url func(probe.Response) string) bool {
 	})
 }
 
+// isRejection reports whether either side has rejected the other's certificate. A connection that is merely closed shows nothing, because
+// a proxy does that if its backend is down.
 func isRejection(err error) bool {
-	return err != nil && !errors.Is(err, probe.ErrSilent) && !errors.Is(err, fetch.ErrLogin)
+	alert, _ := errors.AsType[*net.OpError](err)
+	return errors.Is(err, fetch.ErrUntrusted) || errors.Is(err, fetch.ErrUnwelcome) || hasExpired(err) ||
+		errors.As(err, new(*tls.CertificateVerificationError)) || alert != nil && alert.Op == "remote error" // see crypto/tls
 }
 
 func hasExpired(err error) bool {
@@ -158,82 +223,11 @@ func hasExpired(err error) bool {
 
 // isLinked reports whether a member with quorum is connected to m.
 func (c cluster) isLinked(m Member) bool {
-	return !m.is(Down, NotStarted) &&
-		slices.ContainsFunc(c.members, func(other Member) bool { return other.State == Serving && other.response.Links[m.ID] })
+	return !m.is(Down, NotStarted) && c.members.has(func(other Member) bool { return other.State == Serving && other.response.Links[m.ID] })
 }
 
-// addHost refines the state of the member on this host, or forgets that member if it belongs to an unrelated cluster.
-func (c *cluster) addHost() {
-	h := c.Host
-	if h == nil || len(c.members) == 0 {
-		return
-	}
-	i := slices.IndexFunc(c.members, func(m Member) bool {
-		return overlap(m.PeerURLs, h.PeerURLs) || m.ID == h.Data.Member && m.ID != 0 && c.view.cluster == h.Data.Cluster
-	})
-	if i < 0 && len(c.URLs) == 0 {
-		i = slices.IndexFunc(c.members, func(m Member) bool {
-			return m.Name == h.Name || m.responds() && slices.Contains(h.ClientURLs, m.ClientURL)
-		})
-	}
-	wasMember := h.Data.Cluster == c.view.cluster || slices.Contains(c.Lost, h.Name) ||
-		slices.ContainsFunc(h.Configured, func(entry probe.Listed) bool {
-			return slices.ContainsFunc(c.members, func(m Member) bool { return overlap(m.PeerURLs, entry.PeerURLs) })
-		})
-	switch {
-	case i >= 0:
-		m := &c.members[i]
-		m.Local = true
-		if m.unstarted {
-			m.Name = cmp.Or(h.Name, m.Name)
-		}
-		if h.DataDir != "" && h.Data.Err == nil && m.is(Down, Silent, NotStarted, Unreachable) {
-			m.State, m.Detail = c.stateOfData(*m)
-			m.Revision = h.Data.Revision
-		}
-	case wasMember && h.Name != "" && h.DataDir != "" && len(h.PeerURLs) > 0:
-		c.members = append(c.members, Member{Name: h.Name, PeerURLs: h.PeerURLs, Local: true, State: Removed})
-	default:
-		c.Host = nil
-	}
-}
-
-// stateOfData returns the state of the member on this host, which does not respond.
-func (c *cluster) stateOfData(m Member) (state State, detail string) {
-	d := c.Host.Data
-	isOther := d.Member != 0 && m.ID != 0 && (d.Member != m.ID || d.Cluster != c.view.cluster && c.view.cluster != 0)
-	switch {
-	case d.Locked && m.State == Unreachable && m.Detail != "": // it has rejected us; on its own host, silence is not the network's fault
-		return Unreachable, m.Detail
-	case d.Locked:
-		return Hung, ""
-	case m.unstarted && (isOther || !d.HasWAL):
-		return NotStarted, ""
-	case !d.HasWAL && !d.HasDB:
-		return NoData, "its data directory has no database and no WAL"
-	case !d.HasWAL:
-		return NoData, "it has no WAL"
-	case isOther:
-		c.isSplit = c.isSplit || d.Cluster != c.view.cluster && len(d.List) > 1
-		return NoData, fmt.Sprintf("its data belongs to member %s of cluster %s", d.Member, d.Cluster)
-	case !d.HasDB:
-		return Corrupt, "it has a WAL but no database"
-	case d.Damage != "":
-		return Corrupt, d.Damage
-	case len(d.List) == 1 && len(c.view.list) > 1 && !m.unstarted && !c.hasOnlyGrown():
-		return NoData, "its data belongs to a separate cluster of one member"
-	case c.view.quorum && d.Revision > c.view.revision && c.view.revision > 0:
-		return Ahead, fmt.Sprintf("the members with quorum are at revision %d", c.view.revision)
-	}
-	return Stopped, ""
-}
-
-// hasOnlyGrown reports whether the other members were added but never started, so that a database may not list them yet.
-func (c cluster) hasOnlyGrown() bool {
-	return len(c.members.where(func(m Member) bool { return !m.unstarted })) == 1
-}
-
-// compareData marks the members whose data differs from the majority's. Without hashes, it relies on a CORRUPT alarm.
+// compareData marks the members whose data differs from that of a majority of all voters. A CORRUPT alarm does not show whose data is
+// wrong, because the leader raises it for whichever member differs from its own (PeriodicCheck in etcd's server/etcdserver/corrupt.go).
 func (c *cluster) compareData() {
 	for i := range c.members {
 		m := &c.members[i]
@@ -242,24 +236,16 @@ func (c *cluster) compareData() {
 			hash, found := c.Hashes[other.ID]
 			return found && hash != own
 		})
-		isOutvoted := slices.ContainsFunc(others, func(other Member) bool {
+		isOutvoted := others.has(func(other Member) bool {
 			return len(others.where(func(o Member) bool { return c.Hashes[o.ID] == c.Hashes[other.ID] })) >= c.members.majority()
 		})
-		isAhead := m.response.Status.Settled && !slices.ContainsFunc(others, func(other Member) bool { return other.Revision >= m.Revision })
-		isAccused := slices.ContainsFunc(c.alarms, func(alarm string) bool {
-			return slices.Contains(strings.Fields(alarm), fmt.Sprintf("memberID:%d", uint64(m.ID))) && strings.Contains(alarm, "CORRUPT")
-		})
-		switch {
-		case !m.is(Serving, NoQuorum):
-		case compared && isOutvoted && isAhead:
+		if !m.is(Serving, NoQuorum) || !compared || !isOutvoted {
+			continue
+		}
+		m.State = Corrupt
+		m.Detail = "its data differs from the majority's"
+		if m.response.Status.Settled && !others.has(func(other Member) bool { return other.Revision >= m.Revision }) {
 			m.State = Ahead
-			m.Detail = "its data differs from the majority's"
-		case compared && isOutvoted:
-			m.State = Corrupt
-			m.Detail = "its data differs from the majority's"
-		case isAccused && (!compared || len(c.Hashes) < 2):
-			m.State = Corrupt
-			m.Detail = "etcd has raised a CORRUPT alarm for it"
 		}
 	}
 }

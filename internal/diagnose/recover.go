@@ -10,154 +10,261 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// walArchives expands to the archives that keepWAL creates, or to nothing.
-const walArchives = "$(ls etcd-wal-*.tar.gz 2>/dev/null)"
+// The user takes each member's files from host to host, and restores the cluster on the last one. replay then starts from whichever file
+// reaches farthest, so no host has to compare them.
 
-// recoverFromSurvivor advises on a cluster whose majority has lost its data. Every host chooses the same survivor.
-func (c cluster) recoverFromSurvivor() (string, []Step) {
-	lost := c.members.where(Member.isLost)
+// recoverCluster advises on a cluster that no restart can bring back.
+func (c cluster) recoverCluster() (string, []Step) {
+	if c.view.partial {
+		return c.recoverWithoutList()
+	}
+	lost := c.members.listed().where(Member.isLost)
 	survivors := c.members.where(func(m Member) bool { return !m.isLost() && !m.is(NotStarted) })
-	if len(survivors) == 0 && c.hasOwnDatabase() {
-		return c.recoverFromDatabase()
+	summary := "No member has a usable database, so the cluster must be restored from a backup."
+	switch {
+	case len(survivors) > 0:
+		summary = fmt.Sprintf("Quorum is lost for good without %s, so the cluster must be restored from the data of %s.",
+			series(lost.names()), series(survivors.names()))
+	case c.hasDatabase():
+		summary = "No member can start, but a database is intact, so the cluster must be restored from it."
+	case !c.needsBackup():
+		summary = "No member can start, but the WAL reaches back to the first write, so the cluster must be restored from it."
 	}
-	if len(survivors) == 0 {
-		return c.recoverFromBackup()
-	}
-	chosen := slices.MaxFunc(survivors, func(a, b Member) int { return cmp.Compare(a.response.Revision, b.response.Revision) })
-	summary := fmt.Sprintf("Quorum is lost for good without %s, so the cluster must be restored from the data of %s.",
-		series(lost.names()), series(survivors.names()))
-	if !chosen.Local || c.Host.DataDir == "" {
-		return summary, slices.Concat(c.archiveWAL(), c.goTo(members{chosen}))
-	}
-	steps := c.saveSnapshots(lost.in(Separate))
-	if others := survivors.remote(); len(others) > 0 {
-		steps = append(append(steps, Step{Text: "The other survivors may have newer writes, so fetch their WALs first."}), c.goTo(others)...)
-	}
-	return summary, append(steps, c.restoreOwnData()...)
-}
-
-// recoverFromDatabase advises on a cluster in which no member can start, although the database on this host is intact.
-func (c cluster) recoverFromDatabase() (string, []Step) {
-	summary := fmt.Sprintf("No member can start, but the database of %s is intact, so the cluster must be restored from it.", c.Host.Name)
-	return summary, slices.Concat(c.saveSnapshots(c.members.in(Separate)), c.restoreOwnData(), []Step{{
-		Text:        "If replay stops at a corrupt entry, the later writes are lost. Add the --before-revision flag that it prints.",
-		Alternative: true,
-	}})
-}
-
-// restoreOwnData returns the steps that restore the cluster from this host's database and from all WALs.
-func (c cluster) restoreOwnData() (steps []Step) {
-	text := "Recover every write in the surviving WALs, including those that a snapshot would lack, and restore this member. If diagnose " +
-		"has archived a WAL on another host, copy that archive to the current directory first."
-	if len(c.Host.Commands.Stop) == 0 {
-		steps = append(steps, Step{Text: "Stop etcd on this host."})
-	}
-	replay := unlessExists(c.recovered(), c.Host.Commands.Stop, []string{c.replay(c.ownData())})
-	return append(steps,
-		Step{Text: text, Script: script(c.onThisHost(), replay, []string{c.restore(c.recovered())})},
-		c.restoreOthers(c.recovered()))
-}
-
-// recoverFromBackup advises on a cluster in which no member has a usable database.
-func (c cluster) recoverFromBackup() (string, []Step) {
-	const summary = "No member has a usable database, so the cluster must be restored from a backup."
-	steps := c.saveSnapshots(c.members.in(Separate))
 	if c.Host == nil || c.Host.DataDir == "" {
-		return summary, append(steps, Step{Text: "Run `etcd-drill restore BACKUP` on the host of a member. If any host still has a WAL, " +
-			"run `etcd-drill replay BACKUP DATA-DIR --save FILE` there first, and restore that file instead."})
+		if len(survivors) == 0 {
+			return "No member is known to have its data, so the cluster must be restored.", []Step{{Text: "Run this command on a " +
+				"member's host, or with --data-dir on a copy of a member's files. They may reach farther than any backup."}}
+		}
+		return summary, append(c.goTo(survivors), c.declareGone(survivors.where(func(m Member) bool { return !m.running }))...)
 	}
-	const backup = `"${BACKUP:?}"`
-	sources := backup
-	if c.hasOwnWAL() {
-		sources += " " + c.ownWAL()
+	var steps []Step
+	if unread := c.members.remote().in(Lost).where(func(m Member) bool { return !c.hasArchiveOf(m) }); len(unread) > 0 {
+		steps = append(steps, Step{Text: fmt.Sprintf("A member that cannot start may still have the newest writes. Unless the files of %s are "+
+			"gone, run diagnose there first, and copy the archives that it creates to this directory.", series(unread.names()))})
 	}
-	direct := c.restore(backup)
-	replay := slices.Concat(unlessExists(c.recovered(), c.Host.Commands.Stop, []string{c.replay(sources)}), []string{c.restore(c.recovered())})
-	if !c.hasOwnWAL() {
-		replay = slices.Concat([]string{`test -n "` + walArchives + `" || exec ` + direct}, replay)
+	return summary, append(steps, c.restoreSteps(c.recoveryText())...)
+}
+
+// recoverWithoutList advises on a host that knows only the members in its settings, too few of which have their data.
+func (c cluster) recoverWithoutList() (string, []Step) {
+	summary := "No member list was found on this host, and its settings may not list all members."
+	if c.Host.FilesOnly {
+		summary = fmt.Sprintf("The files in %s have no member list.", shell.Path(c.Host.DataDir))
 	}
-	lastResort := "If no WAL continues the backup, all later writes are lost. In that case, restore the backup itself:"
-	if len(c.members.in(Lost).remote()) > 0 {
-		lastResort = fmt.Sprintf("If no WAL continues the backup, run `%s` on the other hosts, which may have an intact database. If none "+
-			"does, all later writes are lost. In that case, restore the backup itself:", c.diagnose(nil, c.lostFlag(nil)))
+	steps := slices.Concat(c.archive(), c.goTo(c.unaccounted()), c.declareGone(c.unaccounted()))
+	steps = append(steps, Step{
+		Text:        "If the cluster has members that are not shown here, run this on their hosts:",
+		Script:      c.diagnose(nil, c.login(), lostFlag(c.knownLost(Member{}))),
+		Alternative: true,
+	})
+	if c.Host.DataDir == "" || len(c.unaccounted()) > 0 {
+		return summary, steps
 	}
-	return summary, append(steps,
-		Step{
-			Text: "Set BACKUP to your backup or to the directory of your backups. If diagnose has archived a WAL on another host, copy " +
-				"that archive to the current directory. Then recover the writes in any WAL, and restore this member.",
-			Script: script(c.onThisHost(), []string{": " + backup}, replay),
-		},
-		Step{
-			Text:        lastResort,
-			Script:      script(c.onThisHost(), []string{direct}),
-			Alternative: true,
-		},
-		c.restoreOthers("the restored file"))
+	restore := c.restoreSteps("If it has no other member, restore it here. " + c.recoveryText())
+	for i := range restore {
+		restore[i].Alternative = true
+	}
+	return summary, append(steps, restore...)
+}
+
+func (c cluster) recoveryText() string {
+	if c.needsBackup() {
+		return "Set BACKUP to your backup or to the directory of your backups. Then add the writes in any surviving WAL, and restore " +
+			"this member."
+	}
+	return "Recover every write in the surviving files, and restore this member. If you have a backup, set BACKUP to it first. It is " +
+		"used only if it leads farther."
+}
+
+// hasDatabase reports whether a database of this cluster may be intact on this host or in an archive.
+func (c cluster) hasDatabase() bool {
+	return c.hasOwnFiles() && (c.Host.Data.Holds.Database || c.Host.Data.Locked) ||
+		c.members.has(func(m Member) bool { return slices.Contains(c.Archives, archivePrefix+m.ID.String()+databaseSuffix) })
+}
+
+// needsBackup reports whether no file on hand is known to be enough for a recovery.
+func (c cluster) needsBackup() bool {
+	return !c.hasDatabase() && (!c.hasOwnFiles() || !c.Host.Data.Holds.WholeWAL)
+}
+
+func (c cluster) hasArchiveOf(m Member) bool {
+	return slices.ContainsFunc(c.Archives, func(name string) bool { return strings.HasPrefix(name, archivePrefix+m.ID.String()+"-") })
+}
+
+// restoreSteps returns the steps that restore the cluster on this host.
+func (c cluster) restoreSteps(text string) []Step {
+	step := c.restoreFromFiles(text)
+	if len(c.Host.Commands.Stop) == 0 && c.Host.Data.Locked {
+		return []Step{{Text: "Stop etcd on this host.", effect: effect{restores: true}}, c.again()}
+	}
+	steps := []Step{step, {
+		Text:        "If replay stops, it prints the commands that work. Run the one that recovers the most, and then the script above again.",
+		Alternative: true,
+	}}
+	if d := c.Host.Distribution; d != nil {
+		steps[0].Text = strings.Replace(text, "restore this member", "save them in "+c.recovered(), 1)
+		steps = append(steps, Step{Text: fmt.Sprintf("Then restore that file, or one of its own snapshots, with %s:", d.Title)})
+		for paragraph := range strings.SplitSeq(d.Procedure(c.recovered()), "\n\n") {
+			title, commands, _ := strings.Cut(paragraph, "\n")
+			steps = append(steps, Step{Text: title, Script: strings.TrimSpace(commands), Alternative: true})
+		}
+		return steps
+	}
+	if c.needsBackup() {
+		lastResort := step
+		lastResort.Text = "If no WAL continues the backup, all later writes are lost. In that case, restore the backup itself:"
+		lastResort.commands = []string{c.restore(`"${BACKUP:?}"`, c.memberFlag())}
+		lastResort.Alternative = true
+		steps = append(steps, lastResort)
+	}
+	if len(c.members) > 1 {
+		steps = append(steps, Step{Text: "Copy the restored file to the other hosts, and run the command that restore prints on each of them. " +
+			"If a host is gone for good, first set MEMBERS to NAME=PEER-URL for each remaining member, separated by commas."})
+	}
+	return steps
 }
 
 // recovered returns the name of the snapshot that replay saves.
 func (c cluster) recovered() string { return "etcd-recovered-" + c.stamp() + ".db" }
 
-// replay returns the command that saves recovered. It includes the uncommitted entries, because the lost members may have acknowledged
-// them.
-func (c cluster) replay(sources string) string {
-	return fmt.Sprintf("%s replay %s %s --include-uncommitted --save %s", c.Program, sources, walArchives, c.recovered())
+// restoreFromFiles returns the step that replays all files on hand, and restores the result. It includes the uncommitted entries, because
+// the lost members may have acknowledged them.
+func (c cluster) restoreFromFiles(text string, flags ...string) Step {
+	flags = append(flags, c.memberFlag())
+	sources := "set -- ${BACKUP:+\"$BACKUP\"} "
+	var commands []string
+	if c.hasOwnFiles() {
+		commands = []string{strings.TrimSpace(sources + c.ownFiles() + " " + c.archives())}
+	} else { // replay takes a file in the first place for the backup
+		commands = []string{"set -- " + c.archives()}
+		if c.Host.Distribution == nil {
+			commands = append(commands, `test $# -gt 0 || exec `+c.restore(`"${BACKUP:?}"`, flags...))
+		}
+		commands = append(commands, `set -- "${BACKUP:-$1}" "$@"`)
+	}
+	replay := fmt.Sprintf(`%s replay "$@" --optional-backup --include-uncommitted --save %s`, c.Program, c.recovered())
+	commands = slices.Concat(commands, []string{"if test ! -e " + c.recovered() + "; then"},
+		indent(slices.Concat(c.Host.Commands.Stop, []string{replay})), []string{"fi"})
+	if c.Host.Distribution == nil {
+		commands = append(commands, c.restore(c.recovered(), flags...))
+	}
+	return Step{Text: text, commands: commands, effect: effect{action: "restore", target: c.Host.DataDir, isLocal: true, restores: true}}
 }
 
-// restore returns the command that restores this host's member from a file, which is given as a word for the shell.
-func (c cluster) restore(file string) string {
+// archives returns shell words that expand to the archives of the other members.
+func (c cluster) archives() string {
+	var patterns []string
+	for _, m := range c.members.remote().listed() {
+		patterns = append(patterns, archivePrefix+m.ID.String()+"-*.tar.gz")
+	}
+	if c.view.partial {
+		patterns = []string{archivePrefix + "*.tar.gz"}
+	}
+	if len(patterns) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(`$(find . -maxdepth 1 -name '%s')`, strings.Join(patterns, "' -o -name '"))
+}
+
+// memberFlag returns restore's --member as words for the shell. A backup may have an outdated member list, and etcd 3.5 may not have stored
+// all names. A member whose name is unknown can join later.
+func (c cluster) memberFlag() string {
+	if c.view.partial {
+		return `${MEMBERS:+--member "$MEMBERS"}`
+	}
+	var pairs []string
+	for _, m := range c.members.where(func(m Member) bool { return m.Local || !m.unlisted }) {
+		name := m.Name
+		for _, entry := range c.Host.Configured {
+			if m.nameless && !m.is(Lost) && overlap(entry.PeerURLs, m.PeerURLs) {
+				name = entry.Name
+			}
+		}
+		if m.Local {
+			name = cmp.Or(c.Host.Name, name)
+			m.PeerURLs = c.ownPeerURLs()
+		}
+		for _, url := range m.PeerURLs {
+			if name != m.ID.String() {
+				pairs = append(pairs, name+"="+url)
+			}
+		}
+	}
+	list := shell.Quote(commas(pairs))
+	if len(c.members) == 1 {
+		return "--member " + list
+	}
+	if list != commas(pairs) { // quotes have no meaning inside the expansion
+		list = "$(printf %s " + list + ")"
+	}
+	return `--member "${MEMBERS:-` + list + `}"`
+}
+
+// restore returns the command that restores this host's member. Its arguments are words for the shell.
+func (c cluster) restore(file string, words ...string) string {
+	h := c.Host
 	flags := slices.Concat(c.Flags, c.ClientFlags)
 	if !slices.Contains(flags, "--unit") {
-		flags = append(flags, c.Host.Commands.RestoreFlags...)
+		flags = append(flags, h.Commands.RestoreFlags...)
 	}
-	return strings.TrimSpace(c.Program + " restore " + file + " " + shell.Join(flags...))
+	if h.FilesOnly {
+		flags = append(flags, "--manifest-dir", "none", "--unit", "none")
+		if h.WALDir == "" && !h.Data.HasWAL {
+			flags = append(flags, "--wal-dir", c.ownWAL())
+		}
+		words = append(words, "--name", cmp.Or(quoteIfSet(h.Name), `"${NAME:?Set NAME to the name of this member}"`))
+	}
+	return strings.TrimSpace(strings.Join(slices.Concat([]string{c.Program, "restore", file}, words, []string{shell.Join(flags...)}), " "))
 }
 
-func (c cluster) restoreOthers(file string) Step {
-	return Step{Text: fmt.Sprintf("Copy %s to the other hosts, and run the command that restore prints on each of them. If a host is gone "+
-		"for good, add `--member NAME=PEER-URL` to the restore command above for each member that the cluster should have.", file)}
+func quoteIfSet(text string) string {
+	if text == "" {
+		return ""
+	}
+	return shell.Quote(text)
 }
 
-// ownData returns the directories of the member on this host, as arguments of replay.
-func (c cluster) ownData() string {
-	if c.Host.WALDir == "" {
-		return shell.Path(c.Host.DataDir)
+// ownFiles returns the directories of the member on this host, as arguments of replay.
+func (c cluster) ownFiles() string {
+	var dirs []string
+	if c.Host.WALDir == "" || c.Host.Data.HasDB {
+		dirs = append(dirs, shell.Path(c.Host.DataDir))
 	}
-	return shell.Path(c.Host.DataDir) + " " + c.ownWAL()
+	if c.Host.WALDir != "" && c.Host.Data.HasWAL {
+		dirs = append(dirs, shell.Path(c.Host.WALDir))
+	}
+	return strings.Join(dirs, " ")
 }
 
 func (c cluster) ownWAL() string {
-	return shell.Path(cmp.Or(c.Host.WALDir, filepath.Join(c.Host.DataDir, "member", "wal")))
+	return cmp.Or(c.Host.WALDir, filepath.Join(c.Host.DataDir, "member", "wal"))
 }
 
-// hasOwnWAL reports whether this host has a WAL that its member wrote in this cluster.
-func (c cluster) hasOwnWAL() bool {
-	local := c.members.local()
-	return local.Local && c.Host.Data.HasWAL && !local.is(Separate, NoData, NotStarted, Removed)
-}
-
-// hasOwnDatabase reports whether only the WAL of the member on this host is corrupt, and the database is from this cluster.
-func (c cluster) hasOwnDatabase() bool {
-	return c.members.local().is(Corrupt) && c.Host.Data.IntactDB && (len(c.Host.Data.List) > 1 || len(c.members) == 1)
-}
-
-// keepWAL is archiveWAL for a member that cannot be restarted, in a cluster that may have to be restored.
-func (c cluster) keepWAL() []Step {
-	if c.members.hasQuorum() || !c.members.local().isLost() {
+// archive returns the step that packs this host's files for a replay on a different host, if it has any.
+func (c cluster) archive() []Step {
+	if !c.hasOwnFiles() {
 		return nil
 	}
-	return c.archiveWAL()
-}
-
-// archiveWAL returns the step that packs this host's WAL for a replay on a different host, if there is such a WAL.
-func (c cluster) archiveWAL() []Step {
-	if !c.hasOwnWAL() {
-		return nil
+	d := c.Host.Data
+	prefix := archivePrefix + cmp.Or(c.members.local().ID, d.Member).String()
+	commands := []string{"umask 077"}
+	var renames []string
+	pack := func(file, dir, content string) {
+		// tar exits with 1 if a running member has changed a file, and replay verifies the files anyway.
+		commands = append(commands, fmt.Sprintf("tar -czhf %s.part --exclude '*.tmp' -C %s %s || test $? = 1", file, shell.Path(dir), content))
+		renames = append(renames, fmt.Sprintf("mv %s.part %[1]s", file))
 	}
-	file := fmt.Sprintf("etcd-wal-%s.tar.gz", c.Host.Data.Member)
+	hasDatabase := d.Holds.Database || d.Locked
+	if hasDatabase {
+		pack(prefix+databaseSuffix, c.Host.DataDir, "member")
+	}
+	if d.HasWAL && (!hasDatabase || c.Host.WALDir != "") {
+		pack(prefix+walSuffix, c.ownWAL(), ".")
+	}
 	return []Step{{
-		Text: fmt.Sprintf("This host's WAL may have acknowledged writes that no other member has. Archive it, and take %s to the host on "+
-			"which diagnose tells you to run replay.", file),
-		Script: script(c.onThisHost(), []string{"umask 077", fmt.Sprintf("tar -czf %s -C %s .", file, c.ownWAL())}),
+		Text: "This host's files may have acknowledged writes that no other member has. Archive them, and copy all files named " +
+			archivePrefix + "* to the directory in which you run diagnose on the next host.",
+		commands: append(commands, renames...),
+		effect:   effect{isLocal: true},
 	}}
 }

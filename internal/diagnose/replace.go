@@ -1,6 +1,7 @@
 package diagnose
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"slices"
@@ -27,10 +28,23 @@ func (c cluster) replace() (string, []Step) {
 		}
 	}
 	summary := fmt.Sprintf("%s, but the cluster has quorum and needs no restore.", series(reasons))
-	if local := lost.local(); local.Local && c.Host.DataDir != "" {
-		return summary, slices.Concat(c.replaceLocal(local), []Step{c.again()}, c.afterwards(lost.remote()))
+	var steps []Step
+	if lost.in(Corrupt).has(Member.responds) {
+		steps = []Step{{Text: copiesLeader + " If the majority includes such a member, compare the data with `etcd-drill open` first."}}
 	}
-	return summary, append(c.goTo(lost[:1]), c.remove(lost[0]))
+	if local := lost.local(); local.Local && c.Host.DataDir != "" {
+		return summary, slices.Concat(steps, c.join(local), c.afterwards(lost.remote()))
+	}
+	switch next := lost[0]; {
+	case next.unlisted && c.mayHaveOwnWrites(next): // on its own host, it looks like the cluster
+		steps = append(steps, c.choose(next)...)
+	case next.unlisted:
+		steps = append(steps, c.goTo(lost[:1])...)
+	default:
+		return summary, slices.Concat(steps, c.goTo(lost[:1]), []Step{c.remove(next)})
+	}
+	return summary, append(steps, Step{Text: fmt.Sprintf("If %s is not meant to be a member, remove it from --initial-cluster on this host.",
+		lost[0].Name)})
 }
 
 // afterwards returns the steps for the members that must wait until the one on this host has been replaced.
@@ -43,104 +57,194 @@ func (c cluster) afterwards(others members) []Step {
 
 // remove returns the alternative to bringing a member back.
 func (c cluster) remove(m Member) Step {
-	return Step{
-		Text:        fmt.Sprintf("If the host of %s is gone for good, remove the member instead:", m.Name),
-		Script:      script(c.clientSetup(c.members.in(Serving).voters()), []string{retryFunction, c.readMembers(), c.removeIfListed(m)}),
-		Alternative: true,
-	}
+	step := c.request("remove", m.ID.String(), fmt.Sprintf("If the host of %s is gone for good, remove the member instead:", m.Name),
+		slices.Concat([]string{repeatFunction}, c.removeCommands(members{m}))...)
+	step.effect.removes = members{m}
+	step.Alternative = true
+	return step
 }
 
-// retryFunction defines the shell function retry, which repeats a membership change once.
-const retryFunction = `retry() { "$@" || { sleep 6; "$@"; }; }`
+// repeatFunction defines the shell function repeat, which tries a command for about three minutes. etcd rejects a membership change until
+// all voters have been connected for five seconds, and a change may take effect although its request times out. Each command that is
+// repeated therefore looks at the member list first.
+const repeatFunction = `repeat() { n=0; until "$@"; do n=$((n + 1)); test $n -lt 90 || return; sleep 2; done; }`
 
-// readMembers returns the command that stores the member list in $members.
-func (c cluster) readMembers() string { return "members=$(" + c.etcdctl("member list") + ")" }
-
-// removeIfListed returns the command that removes a member. It requires retryFunction and readMembers.
-func (c cluster) removeIfListed(m Member) string {
-	return fmt.Sprintf(`if echo "$members" | grep -q '^ *%s,'; then retry %s; fi`, m.ID, c.etcdctl("member remove ", m.ID))
+// removeCommands returns the commands that remove members. They require repeatFunction.
+func (c cluster) removeCommands(list members) (commands []string) {
+	if len(list) > 0 {
+		commands = []string{fmt.Sprintf(`remove() { list=$(%s) && { ! echo "$list" | grep -q "^ *$1," || %s; }; }`,
+			c.etcdctl("member list"), c.etcdctl(`member remove "$1"`))}
+	}
+	for _, m := range list {
+		commands = append(commands, "repeat remove "+m.ID.String())
+	}
+	return commands
 }
 
-// replaceLocal returns the procedure that removes the member on this host from the cluster, and adds it again without data.
-//
-// It removes the other lost members too, because etcd refuses to add a member while a voting member is not connected (mayAddMember in
-// server/etcdserver/server.go). The same check needs the connections to be five seconds old, which is the reason for the second attempt.
-func (c cluster) replaceLocal(local Member) []Step {
-	setup := slices.Concat(c.onThisHost(), c.clientSetup(c.members.in(Serving).voters()), []string{
-		retryFunction,
-		c.etcdctl("endpoint status >/dev/null"),
-		c.readMembers(),
-		fmt.Sprintf(`if echo "$members" | grep -v '^ *%s,' | grep -F %s | grep -q ', started,'; then`, local.ID, peerField(local)),
-		"  echo The member has already been replaced.; exit",
-		"fi",
-	})
-	var change []string
-	for _, m := range c.members.where(Member.isLost).where(func(m Member) bool { return m.State != Removed }) {
-		change = append(change, c.removeIfListed(m))
-	}
-	add := c.etcdctl("member add ", shell.Join(c.Host.Name, "--peer-urls", commas(local.PeerURLs)))
+// peerField returns this host's peer URLs as they appear in the output of `etcdctl member list`, as a word for the shell.
+func (c cluster) peerField() string {
+	return shell.Quote(", " + commas(slices.Sorted(slices.Values(c.ownPeerURLs()))) + ",")
+}
+
+// joining describes how the member on this host joins the cluster without data.
+type joining struct {
+	// removes lists its old entry and the other lost voters. etcd refuses to add a member while a voter is not connected (mayAddMember in
+	// server/etcdserver/server.go).
+	removes members
+	adds    bool
+	// asLearner is set if it starts as a learner, and role is what it is in the end.
+	asLearner      bool
+	role           role
+	initialCluster string
+}
+
+func (c cluster) planJoin(local Member) joining {
+	j := joining{adds: !local.is(NotStarted) || c.hasMoved(), role: asVoter, asLearner: local.Learner}
 	if local.Learner {
-		add += " --learner"
+		j.role = asLearner
 	}
-	change = append(change, fmt.Sprintf("%s | grep -qF %s || retry %s", c.etcdctl("member list"), peerField(local), add))
-	text := fmt.Sprintf("Replace %s. It receives the data from the other members, and its own data is kept in %s.",
-		local.Name, shell.Path(c.oldData()))
-	if local.responds() {
-		text += " A snapshot of it is saved first, because it may have accepted writes."
+	j.role = cmp.Or(c.Host.Data.JoinsAs, j.role)
+	if j.adds {
+		j.removes = c.members.listed().where(func(m Member) bool { return m.Local || m.votes() && m.isLost() && !m.is(Corrupt) })
+		j.asLearner = j.role == asLearner || c.whyNoLearner() == ""
 	}
-	return c.join(text, local, setup, change)
-}
-
-// peerField returns the member's peer URLs as they appear in the output of `etcdctl member list`, as a word for the shell.
-func peerField(m Member) string {
-	return shell.Quote(", " + commas(slices.Sorted(slices.Values(m.PeerURLs))) + ",")
-}
-
-// oldData returns the directory to which join moves the member's data. That it exists shows that the data has been moved, so that a second
-// run does not move the new data.
-func (c cluster) oldData() string { return filepath.Join(c.Host.DataDir, "member.old-"+c.stamp()) }
-
-// join returns the steps that start the member on this host without data. change is run before that.
-func (c cluster) join(text string, local Member, setup, change []string) []Step {
-	h := c.Host
 	var pairs []string
-	for _, m := range c.members.where(func(m Member) bool { return m.Local || !m.isLost() || local.State == NotStarted }) {
-		if m.Local {
-			m.Name = h.Name
+	for _, url := range c.ownPeerURLs() {
+		pairs = append(pairs, c.Host.Name+"="+url)
+	}
+	for _, m := range c.members.listed().remote() {
+		if j.removes.has(func(removed Member) bool { return removed.ID == m.ID }) {
+			continue
+		}
+		name := c.wordFor(m) // etcd ignores the other members' names, as long as they differ
+		if strings.Contains(name, "=") {
+			name = m.ID.String()
 		}
 		for _, url := range m.PeerURLs {
-			pairs = append(pairs, m.Name+"="+url)
+			pairs = append(pairs, name+"="+url)
 		}
 	}
-	save := c.saveCommands(members{local})
-	edit := h.Commands.Join(commas(pairs))
-	if len(edit) == 0 {
-		steps := append(c.saveSnapshots(members{local}), Step{Text: "Stop etcd on this host."})
-		return append(steps,
-			Step{Text: text, Script: script(setup, unlessExists(c.oldData(), c.moveAside()), change)},
-			Step{Text: fmt.Sprintf("Start etcd with `--initial-cluster-state=existing --initial-cluster=%s`.", shell.Quote(commas(pairs)))})
-	}
-	prepare := unlessExists(c.oldData(), save, h.Commands.Stop, edit, c.moveAside())
-	return []Step{{Text: text, Script: script(setup, prepare, change, h.Commands.Start)}}
+	j.initialCluster = commas(pairs)
+	return j
 }
 
-// moveAside returns the commands that move the member's data to oldData, even if there is none.
-func (c cluster) moveAside() []string {
+// join returns the steps that set the data of the member on this host aside, and start it as a new member. They apply to every state that
+// they pass through, so that they can be resumed.
+func (c cluster) join(local Member) []Step {
 	h := c.Host
+	j := c.planJoin(local)
+	step := Step{effect: effect{action: "join", target: j.initialCluster, isLocal: true, joins: true, removes: j.removes}}
+	step.effect.addsVoter = j.adds && !j.asLearner
+	if c.members.hasQuorum() {
+		step.effect.contacts = c.members.in(Serving).voters()
+	}
+	steps := c.saveSnapshots(members{local})
+	if len(h.Commands.Stop) == 0 && h.Data.Locked {
+		step.Text = "Stop etcd on this host."
+		return append(steps, step, c.again())
+	}
+	step.Text = c.describeJoin(local, j)
+	edit := h.Commands.Join(j.initialCluster)
+	step.commands = slices.Concat([]string{repeatFunction}, c.mark(j.role), h.Commands.Stop, edit, c.moveAside(), c.removeCommands(j.removes))
+	if j.adds {
+		add := []string{"member", "add", "--peer-urls", commas(c.ownPeerURLs())}
+		if j.asLearner {
+			add = append(add, "--learner")
+		}
+		step.commands = append(step.commands, fmt.Sprintf(`add() { list=$(%s) && { echo "$list" | grep -qF %s || %s; }; }`,
+			c.etcdctl("member list"), c.peerField(), c.etcdctl(shell.Join(append(add, "--", h.Name)...))), "repeat add")
+	}
+	if len(edit) > 0 {
+		step.commands = slices.Concat(step.commands, h.Commands.Start, c.finishCommands(j.role))
+		return append(steps, step, c.again())
+	}
+	settings := fmt.Sprintf("Set `--initial-cluster-state=existing --initial-cluster=%s`, and start etcd.", shell.Quote(j.initialCluster))
+	if h.Commands.Discovery != "" {
+		settings = "Remove " + h.Commands.Discovery + ", which etcd does not accept together with a member list. " + settings
+	}
+	start := c.control("start-new", settings, h.Commands.Start)
+	start.Alternative = len(start.commands) > 0 // so that pasting everything does not start etcd with its old settings
+	return append(steps, step, start, c.again())
+}
+
+func (c cluster) describeJoin(local Member, j joining) string {
+	text := fmt.Sprintf("Replace %s.", local.Name)
+	switch {
+	case !j.adds:
+		text = fmt.Sprintf("Start %s as a new member.", local.Name)
+	case !j.asLearner:
+		text += fmt.Sprintf(" It joins as a voting member, because %s.", c.whyNoLearner())
+	case j.role == asVoter:
+		text += " It joins as a learner, and is promoted when it has caught up."
+	}
+	if others := j.removes.remote(); len(others) > 0 {
+		text += fmt.Sprintf(" etcd requires %s to be removed first.", series(others.names()))
+	}
+	return text + fmt.Sprintf(" It receives the data from the other members, and its own data is kept in %sTIME.",
+		shell.Path(filepath.Join(c.Host.DataDir, oldDataPrefix)))
+}
+
+func (c cluster) marker(r role) string {
+	return shell.Path(filepath.Join(c.Host.DataDir, markerPrefix+string(r)))
+}
+
+// mark returns the commands that record the member's role, which nothing else remembers once the member has been removed.
+func (c cluster) mark(r role) []string {
 	create := "install -d -m 700"
-	if uid, gid, found := strings.Cut(h.Owner, ":"); found {
+	if uid, gid, found := strings.Cut(c.Host.Owner, ":"); found {
 		create += " -o " + uid + " -g " + gid
 	}
-	member := filepath.Join(h.DataDir, "member")
-	commands := []string{
-		fmt.Sprintf("test -d %s || %s %[1]s", shell.Path(h.DataDir), create),
-		"mkdir -p " + shell.Path(filepath.Join(member, "wal")),
-	}
+	return []string{fmt.Sprintf("test -d %s || %s %[1]s", shell.Path(c.Host.DataDir), create), "touch " + c.marker(r)}
+}
+
+// moveAside returns the commands that move the member's data to a new directory.
+func (c cluster) moveAside() (commands []string) {
+	h := c.Host
+	member := shell.Path(filepath.Join(h.DataDir, "member"))
 	if h.WALDir != "" { // it may be a mount point
-		commands = append(commands, fmt.Sprintf("test ! -d %s || find %[1]s/ -maxdepth 1 -type f -exec mv -t %s {} +",
-			shell.Path(h.WALDir), shell.Path(filepath.Join(member, "wal"))))
+		wal := shell.Path(filepath.Join(h.DataDir, "member", "wal"))
+		commands = []string{
+			"mkdir -p " + wal,
+			fmt.Sprintf("test ! -d %s || find %[1]s/ -maxdepth 1 -type f -exec mv -t %s {} +", shell.Path(h.WALDir), wal),
+		}
 	}
-	return append(commands, "mv "+shell.Path(member)+" "+shell.Path(c.oldData()))
+	return append(commands, fmt.Sprintf(`test ! -e %s || mv -T %[1]s %s"$(date -u +%%Y%%m%%dT%%H%%M%%SZ)"`,
+		member, shell.Path(filepath.Join(h.DataDir, oldDataPrefix))))
+}
+
+// finishCommands returns the commands that wait until the member on this host has joined, and promote it if necessary. etcd refuses the
+// promotion until the learner has caught up. The commands require repeatFunction.
+func (c cluster) finishCommands(r role) []string {
+	unmark := "rm -f " + c.marker(r)
+	if !c.members.hasQuorum() {
+		return []string{unmark}
+	}
+	joined := fmt.Sprintf(`line=$(%s | grep -F %s | grep ', started,')`, c.etcdctl("member list"), c.peerField())
+	if r == asVoter {
+		joined += fmt.Sprintf(` && { test "${line##* }" = false || %s; }`, c.etcdctl(`member promote ${line%%,*}`))
+	}
+	return []string{"joined() { " + joined + "; }", "repeat joined", unmark}
+}
+
+// isJoining reports whether the member on this host has been started as a new member, but has not taken its place yet.
+func (c cluster) isJoining() bool {
+	local := c.members.local()
+	if !local.is(Serving, NoQuorum, Hung, Unreachable) || !c.members.hasQuorum() {
+		return false
+	}
+	return local.unstarted && !local.is(Serving) || local.Learner && c.Host.Data.JoinsAs == asVoter && !local.is(Hung)
+}
+
+func (c cluster) finishJoin() (string, []Step) {
+	summary := c.Host.Name + " is joining the cluster, and needs no further replacement."
+	steps := []Step{{Text: "Wait until it has copied the data. If its log" + c.logCommand() + " shows no progress, check the network."}}
+	if c.Host.Data.JoinsAs == asVoter {
+		step := c.request("promote", commas(c.ownPeerURLs()), "Wait until it has caught up, and make it a voting member.",
+			append([]string{repeatFunction}, c.finishCommands(asVoter)...)...)
+		step.effect.isLocal = true
+		steps = []Step{step}
+	}
+	return summary, append(steps, c.again())
 }
 
 // startNew advises on members that were added but have never joined.
@@ -150,18 +254,8 @@ func (c cluster) startNew() (string, []Step) {
 	if !c.members.hasQuorum() {
 		summary = fmt.Sprintf("The cluster has no quorum, and %s added but never started.", subject(unstarted, "was", "were"))
 	}
-	// A new member exits if the first peer that it asks has a different member list (ValidateClusterAndAssignIDs in etcd's
-	// server/etcdserver/api/membership/cluster.go).
-	separate := c.members.in(Separate)
-	if local := separate.local(); local.Local {
-		stop := c.control(fmt.Sprintf("Stop %s, which would keep a new member from joining.", local.Name), c.Host.Commands.Stop)
-		return summary, slices.Concat(c.saveSnapshots(members{local}), []Step{stop}, c.goTo(unstarted))
-	} else if len(separate) > 0 {
-		return summary, c.goTo(separate)
-	}
 	if local := unstarted.local(); local.Local && c.Host.DataDir != "" {
-		text := fmt.Sprintf("Start %s as a new member. It receives the data from the other members.", local.Name)
-		return summary, append(c.join(text, local, c.onThisHost(), nil), c.again())
+		return summary, c.join(local)
 	}
 	if c.members.hasQuorum() {
 		return summary, append(c.goTo(unstarted), c.remove(unstarted[0]))
@@ -171,4 +265,21 @@ func (c cluster) startNew() (string, []Step) {
 		Script:      c.diagnoseHere(unstarted),
 		Alternative: true,
 	})
+}
+
+// needsUpdate reports whether the member on this host works at a new peer URL, and the member list can be corrected.
+func (c cluster) needsUpdate() bool {
+	local := c.members.local()
+	return c.hasMoved() && local.is(Serving, NoQuorum) && c.members.hasQuorum() && c.responseAt(c.Host.PeerURLs).Err == nil &&
+		(!local.answersPeers || len(c.view.list) == 1)
+}
+
+// update returns the step that corrects the member list. It cannot cost quorum, because no peer reaches the member at the old URL.
+func (c cluster) update() Step {
+	local := c.members.local()
+	urls := commas(c.Host.PeerURLs)
+	return c.request("update", local.ID.String()+urls,
+		fmt.Sprintf("The member list has %s as the peer URL of %s, but its settings have %s. Update the member list, so that other members "+
+			"can reach it.", commas(local.PeerURLs), local.Name, urls),
+		c.etcdctl(shell.Join("member", "update", local.ID.String(), "--peer-urls", urls)))
 }

@@ -20,23 +20,17 @@ func indent(lines []string) (indented []string) {
 	return indented
 }
 
-// unlessExists returns commands that run only if a file does not exist.
-func unlessExists(path string, parts ...[]string) []string {
-	return slices.Concat([]string{"if test ! -e " + shell.Path(path) + "; then"}, indent(slices.Concat(parts...)), []string{"fi"})
-}
-
-// onThisHost returns a command that ends a script on any other host.
-func (c cluster) onThisHost() []string {
-	name := shell.Quote(c.Host.Hostname)
-	return []string{fmt.Sprintf(`test "$(uname -n)" = %s || { echo Run this on %[1]s.; exit 1; }`, name)}
-}
-
-// control returns a step that runs commands on this host. If some of them are not known, the step has only its text.
-func (c cluster) control(text string, parts ...[]string) Step {
+// control returns a step that runs commands for the member on this host. If some of them are not known, the step has only its text.
+func (c cluster) control(action, text string, parts ...[]string) Step {
 	if slices.ContainsFunc(parts, func(commands []string) bool { return len(commands) == 0 }) {
 		return Step{Text: text}
 	}
-	return Step{Text: text, Script: script(c.onThisHost(), slices.Concat(parts...))}
+	return Step{Text: text, commands: slices.Concat(parts...), effect: effect{action: action, target: c.Host.DataDir, isLocal: true}}
+}
+
+// request returns a step that sends requests to the voters that have quorum.
+func (c cluster) request(action, target, text string, commands ...string) Step {
+	return Step{Text: text, commands: commands, effect: effect{action: action, target: target, contacts: c.members.in(Serving).voters()}}
 }
 
 // clientSetup returns the commands that point etcdctl at members. They set variables, because etcdctl rejects a flag whose variable is set.
@@ -48,58 +42,95 @@ func (c cluster) clientSetup(list members) []string {
 		}
 	}
 	if c.User != "" {
-		commands = append(commands, "export ETCDCTL_USER="+shell.Quote(c.User)+`:"${ETCD_DRILL_PASSWORD:?}"`)
+		commands = append(commands, "export ETCDCTL_USER="+shell.Quote(c.User)+`:"$ETCD_DRILL_PASSWORD"`)
 	}
 	return commands
 }
 
-func (c cluster) etcdctl(words ...any) string { return c.Program + " etcdctl " + fmt.Sprint(words...) }
+func (c cluster) etcdctl(arguments string) string { return c.Program + " etcdctl " + arguments }
 
 // stamp distinguishes the files of this diagnosis from those of an earlier one.
 func (c cluster) stamp() string { return c.Now.UTC().Format("20060102T150405Z") }
 
-// saveSnapshots returns the step that saves a snapshot of each of the members that responds.
+// saveSnapshots returns the step that saves a snapshot of each of the members that responds and has a write.
 func (c cluster) saveSnapshots(list members) []Step {
-	if list = list.where(Member.responds); len(list) == 0 {
+	list = list.where(func(m Member) bool { return m.responds() && m.Revision > 1 })
+	if len(list) == 0 {
 		return nil
 	}
-	return []Step{{
-		Text:   fmt.Sprintf("Save a snapshot of %s, which may have writes that no other member has.", series(list.names())),
-		Script: script(c.clientSetup(list), c.saveCommands(list)),
-	}}
-}
-
-// saveCommands returns the commands for saveSnapshots. They require clientSetup.
-func (c cluster) saveCommands(list members) (commands []string) {
-	for _, m := range list.where(Member.responds) {
+	step := Step{effect: effect{contacts: list}}
+	var files []string
+	for _, m := range list {
 		file := shell.Path(fmt.Sprintf("etcd-%s-%s.db", strings.ReplaceAll(m.Name, "/", "_"), c.stamp()))
-		commands = append(commands,
-			fmt.Sprintf("test -e %s || ETCDCTL_ENDPOINTS=%s %s", file, shell.Quote(m.ClientURL), c.etcdctl("snapshot save ", file)))
+		files = append(files, file)
+		step.commands = append(step.commands,
+			fmt.Sprintf("test -e %s || ETCDCTL_ENDPOINTS=%s %s", file, shell.Quote(m.ClientURL), c.etcdctl("snapshot save "+file)))
 	}
-	return commands
+	step.Text = fmt.Sprintf("Save the writes of %s, which no other member may have, in %s. `etcd-drill open` can read them later.",
+		series(list.names()), series(files))
+	return []Step{step}
 }
 
-// lostFlag returns the --lost flag for the members that are known to be lost, and for more.
-func (c cluster) lostFlag(more members) []string {
-	var names []string
-	for _, m := range slices.Concat(c.members.where(Member.isLost), more) {
-		name := m.Name
-		if m.unstarted || strings.Contains(name, ",") || len(c.members.where(func(other Member) bool { return other.Name == name })) > 1 {
-			name = m.ID.String()
-		}
-		if !slices.Contains(names, name) {
-			names = append(names, name)
+// wordFor returns the word with which --lost refers to a member.
+func (c cluster) wordFor(m Member) string {
+	isAmbiguous := strings.Contains(m.Name, ",") || len(c.members.where(func(other Member) bool { return other.Name == m.Name })) > 1
+	if m.ID != 0 && (m.unstarted || isAmbiguous) {
+		return m.ID.String()
+	}
+	return m.Name
+}
+
+// knownLost returns the values of --lost that tell a different host what is known here. A host can see a running member for itself, and
+// must not take that member's name for the user's choice. The values omit the given member, whose host will examine its files.
+func (c cluster) knownLost(except Member) []string {
+	words := slices.Clone(c.Lost)
+	for _, m := range c.members {
+		if m.isLost() && !m.unlisted && (m.Local || !m.running) && !c.isDeclaredLost(m) {
+			words = append(words, c.wordFor(m))
 		}
 	}
-	if len(names) == 0 {
+	return slices.DeleteFunc(words, func(word string) bool { return word == except.Name || word == except.ID.String() })
+}
+
+func lostFlag(words []string) []string {
+	if len(words) == 0 {
 		return nil
 	}
-	return []string{"--lost", commas(names)}
+	return []string{"--lost", commas(slices.Compact(slices.Sorted(slices.Values(words))))}
+}
+
+// hereURLs returns the URLs with which this command finds the same cluster again. If only the connections to this host's member have led
+// to the cluster, nothing will once that member has stopped.
+func (c cluster) hereURLs() []string {
+	if len(c.URLs) > 0 || c.Host == nil {
+		return c.URLs
+	}
+	known, _ := c.Host.addresses()
+	if running := c.members.remote().in(Serving, NoQuorum); !running.has(func(m Member) bool { return overlap(m.PeerURLs, known) }) {
+		return running.where(Member.responds).clientURLs()
+	}
+	return nil
 }
 
 // diagnoseHere returns this command, with more members declared lost.
 func (c cluster) diagnoseHere(lost members) string {
-	return c.diagnose(c.URLs, c.Flags, c.ClientFlags, c.lostFlag(lost))
+	words := slices.Clone(c.Lost)
+	for _, m := range lost {
+		words = append(words, c.wordFor(m))
+	}
+	return c.diagnose(c.hereURLs(), c.Flags, c.ClientFlags, lostFlag(words))
+}
+
+// declareGone returns the alternative for members whose hosts the user cannot log in to.
+func (c cluster) declareGone(list members) []Step {
+	if len(list) == 0 {
+		return nil
+	}
+	return []Step{{
+		Text:        "If a host is gone for good, run this here with only the members that are really lost:",
+		Script:      c.diagnoseHere(list),
+		Alternative: true,
+	}}
 }
 
 func (c cluster) diagnose(urls []string, flags ...[]string) string {
@@ -110,23 +141,34 @@ func (c cluster) diagnose(urls []string, flags ...[]string) string {
 	return c.Program + " " + shell.Join(append(words, slices.Concat(flags...)...)...)
 }
 
+func (c cluster) login() []string {
+	if c.User == "" {
+		return nil
+	}
+	return []string{"--user", c.User}
+}
+
 // running returns the client URLs that lead to this cluster. A host that has lost its data may not know them.
 func (c cluster) running() []string {
 	return c.members.in(Serving, NoQuorum).where(Member.responds).clientURLs()
 }
 
-// goTo returns the steps that run this command on the members' hosts.
+// goTo returns the steps that continue on the members' hosts.
 func (c cluster) goTo(list members) (steps []Step) {
-	var login []string
-	if c.User != "" {
-		login = []string{"--user", c.User}
-	}
 	for _, m := range list {
-		steps = append(steps, Step{
+		step := Step{
 			On:     m.Name,
 			Text:   fmt.Sprintf("Run this on the host of %s (%s):", m.Name, commas(m.PeerURLs)),
-			Script: c.diagnose(c.running(), login, c.lostFlag(nil)),
-		})
+			Script: c.diagnose(c.running(), c.login(), lostFlag(c.knownLost(m))),
+		}
+		switch {
+		case c.awaitsPlan(m):
+			step.Text = fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs))
+			step.Script = c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...)
+		case c.Host != nil && c.Host.FilesOnly:
+			step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
+		}
+		steps = append(steps, step)
 	}
 	return steps
 }
@@ -134,6 +176,6 @@ func (c cluster) goTo(list members) (steps []Step) {
 // again returns the step that checks the result of the previous ones. Its command is part of the text, because a member needs time to
 // start.
 func (c cluster) again() Step {
-	command := c.diagnose(c.URLs, c.Flags, c.ClientFlags)
+	command := c.diagnose(c.hereURLs(), c.Flags, c.ClientFlags, lostFlag(c.knownLost(c.members.local())))
 	return Step{Text: fmt.Sprintf("Then run `%s` again. A member can take a few minutes to start.", command)}
 }

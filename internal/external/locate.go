@@ -12,6 +12,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
@@ -134,7 +135,7 @@ func (s *search) sample(ctx context.Context, response fetch.MemberStatus) (serve
 	switch {
 	case response.Fault != "":
 		return nil, fetch.ErrUnreachable
-	case IsProxy(response):
+	case probe.IsProxy(response):
 		return nil, fetch.ErrSeveralMembers
 	}
 	previous := response
@@ -167,9 +168,6 @@ func (s *search) sample(ctx context.Context, response fetch.MemberStatus) (serve
 	return servers, err
 }
 
-// IsProxy reports whether the status came from a gRPC proxy, whose member list has entries without IDs.
-func IsProxy(status fetch.MemberStatus) bool { return fetch.Listed(status.List, 0) != nil }
-
 // voters returns the number of voting members in the cluster's member list.
 func (s *search) voters() (n int) {
 	for _, m := range s.marked.Reference.List {
@@ -182,7 +180,7 @@ func (s *search) voters() (n int) {
 
 // isSeparate reports whether a server has responded as part of a different cluster.
 func (s *search) isSeparate(server fetch.MemberStatus) bool {
-	return !IsProxy(server) && fetch.CheckOne([]fetch.MemberStatus{s.marked.Reference, server}) != nil
+	return !probe.IsProxy(server) && fetch.CheckOne([]fetch.MemberStatus{s.marked.Reference, server}) != nil
 }
 
 // find returns the status of a member at an address of its own, or the reason why it has none.

@@ -87,6 +87,9 @@ func (e *exploration) askClient(ctx context.Context, clientURL string) (r Respon
 		statuses, err = member.Survey(ctx)
 	}
 	switch {
+	case err == nil && IsProxy(statuses[0]):
+		r.Err = ErrProxy
+		r.ClientURL = clientURL
 	case err == nil:
 		r.Status = statuses[0]
 		r.Sighting = FromStatus(r.Status)
@@ -101,13 +104,23 @@ func (e *exploration) askClient(ctx context.Context, clientURL string) (r Respon
 		return Response{Err: err}
 	}
 	var wg sync.WaitGroup
-	wg.Go(func() { e.ReadQuorum(ctx, &r.Sighting) })
-	if err == nil {
+	var isShared bool
+	wg.Go(func() { isShared = e.ReadQuorum(ctx, &r.Sighting) })
+	if r.Err == nil {
 		r.Links, _ = member.Links(ctx, r.Status) // etcd may serve its metrics elsewhere
 	}
 	wg.Wait()
+	if isShared {
+		return Response{Err: fetch.ErrSeveralMembers, Sighting: Sighting{ClientURL: clientURL, Quorum: true}}
+	}
 	return r
 }
+
+// ErrProxy means that a gRPC proxy responds at a client URL.
+var ErrProxy = errors.New("a gRPC proxy responds at this address, and does not reveal the members; specify their own client URLs")
+
+// IsProxy reports whether the status came from a gRPC proxy, whose member list has entries without IDs.
+func IsProxy(status fetch.MemberStatus) bool { return fetch.Listed(status.List, 0) != nil }
 
 // IsLoopback reports whether the URL's host is localhost, a loopback address or the unspecified address. An invalid URL counts too.
 func IsLoopback(endpoint string) bool {

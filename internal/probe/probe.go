@@ -79,6 +79,8 @@ type Sighting struct {
 	ClientURL string // empty if it does not serve clients, or not at a URL that works from here
 	Quorum    bool   // it has served a linearizable read
 	Revision  int64  // 0 if unknown
+	// NeedsLogin is set if it has denied a read without a login.
+	NeedsLogin bool
 	// Sample holds the latest write to each of its first sampleKeys keys. It is empty if they could not be read.
 	Sample []offline.Put
 }
@@ -119,9 +121,9 @@ func (c Credentials) IdentifyPeer(ctx context.Context, peerURL string) (Sighting
 	return s, nil
 }
 
-// peerRevision returns the revision of the member at a peer URL, or 0 if it does not respond. The member hashes its data for this request,
+// PeerRevision returns the revision of the member at a peer URL, or 0 if it does not respond. The member hashes its data for this request,
 // so use it only if the client API is unavailable.
-func (c Credentials) peerRevision(ctx context.Context, peerURL string) int64 {
+func (c Credentials) PeerRevision(ctx context.Context, peerURL string) int64 {
 	var response struct {
 		Header struct {
 			Revision int64 `json:"revision"`
@@ -220,28 +222,32 @@ func (c Credentials) readDataAt(ctx context.Context, s *Sighting, clientURL stri
 			s.Sample = append(s.Sample, offline.Put{Revision: kv.ModRevision, Key: kv.Key, Digest: sha256.Sum256(kv.Value)})
 		}
 	}
-	s.readQuorum(ctx, client)
+	_ = s.readQuorum(ctx, client) // any error means that there is no proof
 	return nil
 }
 
-// ReadQuorum is like ReadData for s.ClientURL, but reads no keys.
-func (c Credentials) ReadQuorum(ctx context.Context, s *Sighting) {
-	if client, err := c.dial(ctx, *s, s.ClientURL); err == nil {
-		s.readQuorum(ctx, client)
-		_ = client.Close() // the client only reads
+// ReadQuorum is like ReadData for s.ClientURL, but reads no keys. It reports whether a different member has served the read instead.
+func (c Credentials) ReadQuorum(ctx context.Context, s *Sighting) (isShared bool) {
+	client, err := c.dial(ctx, *s, s.ClientURL)
+	if err != nil {
+		return false
 	}
+	defer client.Close() //nolint:errcheck // the client only reads
+	return errors.Is(s.readQuorum(ctx, client), harness.ErrOtherMember)
 }
 
-// readQuorum finds out whether the member has quorum.
+// readQuorum finds out whether the member has quorum, and returns the error of its read.
 //
 // A member reports its former leader until the election timeout, so only a linearizable read proves quorum. etcd checks permissions after
 // it has confirmed the read index with a quorum (Range in server/etcdserver/v3_server.go), so a denial proves it too.
-func (s *Sighting) readQuorum(ctx context.Context, client *clientv3.Client) {
+func (s *Sighting) readQuorum(ctx context.Context, client *clientv3.Client) error {
 	current, err := get(clientv3.WithRequireLeader(ctx), client)
-	s.Quorum = err == nil || isDenied(err)
+	s.NeedsLogin = isDenied(err)
+	s.Quorum = err == nil || s.NeedsLogin
 	if err == nil {
 		s.Revision = current.Header.Revision
 	}
+	return err
 }
 
 // dial returns a client that accepts responses only from the given member.

@@ -123,7 +123,7 @@ func (s *Surveyor) Run(ctx context.Context, skip identity.ClusterID) (Survey, er
 			}
 			s.ReadData(ctx, m, s.clientURLs(*m))
 			if m.Revision == 0 && m.PeerURL != "" {
-				m.Revision = s.peerRevision(ctx, m.PeerURL)
+				m.Revision = s.PeerRevision(ctx, m.PeerURL)
 			}
 		})
 	}

@@ -16,6 +16,8 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/proto"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // oracle damages a copy of a recording, and derives from that damage what a replay must achieve. It decodes only undamaged files, and
@@ -126,20 +128,9 @@ func (o *oracle) damage(t *testing.T, random *rand.Rand, path string) {
 		at += i + random.IntN(10)
 	}
 	earlier := filepath.Join(o.dir, "earlier", strings.TrimPrefix(path, o.root))
-	kinds := []string{"missing", "empty", "truncated", "zeroed to the end", "a zeroed sector", "altered", "rolled back"}
+	kinds := append(etcdtest.Damages(), "rolled back")
 	kind := kinds[random.IntN(len(kinds))]
-	switch kind {
-	case "missing", "empty":
-		content = nil
-	case "truncated":
-		content = content[:at]
-	case "zeroed to the end":
-		clear(content[at:])
-	case "a zeroed sector":
-		clear(content[at&^511 : min(at&^511+512, len(content))])
-	case "altered":
-		content[at] ^= 1 << random.IntN(8)
-	case "rolled back":
+	if content = kind.Apply(random, content, at); kind == "rolled back" {
 		if content = contentOf(t, earlier); content == nil {
 			return
 		}
@@ -149,7 +140,7 @@ func (o *oracle) damage(t *testing.T, random *rand.Rand, path string) {
 	o.damaged = append(o.damaged, path)
 	o.altered[path] = kind != "rolled back" && strings.HasSuffix(path, "/db")
 	check(t, writeSparse(path, content))
-	if kind == "missing" && !strings.HasSuffix(path, "backup.db") { // a missing argument is a usage error
+	if kind == etcdtest.Missing && !strings.HasSuffix(path, "backup.db") { // a missing argument is a usage error
 		check(t, os.Remove(path))
 	}
 }

@@ -1,0 +1,146 @@
+package diagnose
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/probe"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// This file advises on members whose histories differ.
+
+// choose returns the steps with which the user decides between the cluster's history and that of a member.
+func (c cluster) choose(m Member) []Step {
+	others := c.members.listed().where(func(other Member) bool { return other.Name != m.Name && !other.is(Separate) })
+	describe := func(revision int64) string {
+		if revision == 0 {
+			return "an unknown revision"
+		}
+		return fmt.Sprint("revision ", revision)
+	}
+	steps := append(c.saveSnapshots(members{m}), Step{Text: fmt.Sprintf("%s is at %s, and may have writes that the cluster, which is at %s, "+
+		"lacks. Only one of the two histories can continue.", m.Name, describe(m.Revision), describe(c.view.revision))})
+	keepCluster := Step{
+		Text:        fmt.Sprintf("To keep the data of %s, and set that of %s aside:", series(others.names()), m.Name),
+		Script:      c.diagnoseHere(members{m}),
+		Alternative: m.unlisted || !c.view.quorum || m.Revision >= c.view.revision || m.is(Ahead),
+	}
+	keepMember := Step{Text: fmt.Sprintf("To keep the data of %s instead, restore it with `etcd-drill restore --force`.", m.Name)}
+	if m.responds() && m.response.Quorum && len(others) > 0 && (len(c.view.list) == 1 || m.Revision >= c.view.revision) {
+		keepMember.Text = fmt.Sprintf("To keep the data of %s instead, run this on the host of each other member:", m.Name)
+		keepMember.Script = c.diagnose([]string{m.ClientURL}, c.login(), lostFlag(others.names()))
+		if !others.local().Local {
+			keepMember.On = others[0].Name
+		}
+	}
+	keepMember.Alternative = true
+	if !m.Local && c.view.quorum {
+		keepCluster.On = m.Name
+		keepCluster.Text = fmt.Sprintf("To keep the data of %s, run this on the host of %s:", series(others.names()), m.Name)
+		keepCluster.Script = c.diagnose(c.running(), c.login(), lostFlag([]string{c.wordFor(m)}))
+	}
+	return append(steps, keepCluster, keepMember)
+}
+
+// rivals returns the members that run as clusters of their own and may be what the user wants to keep, as after a restore to one member.
+func (c cluster) rivals() members {
+	return c.members.in(Separate).where(func(m Member) bool {
+		return m.ownSize == 1 && !c.isDeclaredLost(m) && m.Revision != 1 && (m.Revision == 0 || m.Revision >= c.view.revision)
+	})
+}
+
+// stopImpostors returns the steps for the members that have restarted without their data. One that runs alone acknowledges writes that
+// will be lost, and keeps a new member from joining (ValidateClusterAndAssignIDs in etcd's membership package). One that waits for the
+// others would vote for a member that lacks writes.
+func (c cluster) stopImpostors() []Step {
+	rivals := c.rivals().names()
+	impostors := c.members.listed().where(func(m Member) bool {
+		return m.running && (m.is(NoData) || m.is(Separate) && m.ownSize == 1 && !slices.Contains(rivals, m.Name))
+	})
+	var steps []Step
+	for _, m := range impostors {
+		text := m.Name + " acknowledges writes as a separate cluster, and the recovered cluster will not have them. Stop it first."
+		if m.is(NoData) {
+			text = m.Name + " could help to elect a leader that lacks writes. Unless this is a new cluster, stop it first."
+		}
+		if !m.Local {
+			steps = append(append(steps, Step{Text: text}), c.goTo(members{m})...)
+			continue
+		}
+		steps = slices.Concat(c.saveSnapshots(members{m}), []Step{c.control("stop", text, c.Host.Commands.Stop)}, steps)
+	}
+	return steps
+}
+
+func (c cluster) compareMembers() (string, []Step) {
+	const summary = "The members may have different data, and it is not clear whose is correct."
+	steps := c.saveSnapshots(c.members)
+	local := c.members.local()
+	if !local.is(Ahead) || local.running {
+		return summary, append(steps, Step{Text: "Compare the members' data with `etcd-drill inspect` and `etcd-drill open`. Then run " +
+			"`etcd-drill restore --force` with the correct data. " + copiesLeader})
+	}
+	keepOwn := c.restoreFromFiles("To keep the data of "+local.Name+", restore the cluster from it:", "--force")
+	keepOwn.effect.restores = false // the other members are known to have a different history
+	keepOwn.Alternative = true
+	return summary, append(steps,
+		Step{Text: fmt.Sprintf("Do not start %s, and keep %s. The other members may have restarted without their data.",
+			local.Name, shell.Path(c.Host.DataDir))},
+		keepOwn,
+		Step{
+			Text:        fmt.Sprintf("To keep the data of the other members, and set that of %s aside:", local.Name),
+			Script:      c.diagnoseHere(members{local}),
+			Alternative: true,
+		})
+}
+
+const copiesLeader = "A member that was replaced recently has only copied its leader, so it does not confirm the leader's data."
+
+// isHalfRestored reports whether a restored cluster waits for members that have not been restored.
+func (c cluster) isHalfRestored() bool {
+	if c.members.local().is(Stopped, Hung) && !c.isSplit {
+		return false
+	}
+	return len(c.members.where(c.awaitsPlan)) > 0 || len(c.restoredElsewhere()) > 0 && !c.members.local().is(NoQuorum)
+}
+
+// awaitsPlan reports whether this host has restored the cluster, and a different member has never run in it.
+func (c cluster) awaitsPlan(m Member) bool {
+	isRestoredHere := c.Host != nil && c.Host.Data.Restored != 0 && c.Host.Data.Restored == c.view.cluster && c.view.running
+	return isRestoredHere && !m.Local && m.unstarted && !m.nameless && (!m.running || m.isLost())
+}
+
+// restoredElsewhere returns the members on other hosts that have been restored, and wait for their first quorum.
+func (c cluster) restoredElsewhere() members {
+	responses := slices.Collect(maps.Values(c.Responses))
+	return c.members.remote().where(func(m Member) bool {
+		return slices.ContainsFunc(responses, func(r probe.Response) bool { return isWaiting(r) && r.Revision > 1 && r.IsAt(m.PeerURLs) })
+	})
+}
+
+func (c cluster) endSplit() (string, []Step) {
+	const undo = "To go back, run `etcd-drill restore --undo` on the hosts that have been restored."
+	if waiting := c.members.where(c.awaitsPlan); len(waiting) > 0 {
+		return fmt.Sprintf("The cluster has been restored on this host, but %s not joined it.", subject(waiting, "has", "have")),
+			append(c.goTo(waiting), Step{Text: undo + " If too many hosts are gone for good, do that, and restore again without them."})
+	}
+	if rivals := c.rivals(); len(rivals) > 0 && !c.isSplit && !c.isHalfRestored() {
+		return fmt.Sprintf("%s as a cluster of its own, and the other members have no quorum.", subject(rivals[:1], "runs", "run")),
+			c.choose(rivals[0])
+	}
+	steps := append(c.saveSnapshots(c.members.in(Separate)), Step{Text: "To finish a restore, run the `etcd-drill restore --plan` command " +
+		"that the first host printed on every other host. On a restored host, diagnose prints that command again. " + undo})
+	return "The members belong to different clusters, as they do during an unfinished restore.", append(steps, c.goTo(c.restoredElsewhere())...)
+}
+
+func (c cluster) finishRestore() (string, []Step) {
+	const summary = "A restore or an undo on this host has been interrupted, so etcd cannot start."
+	step := Step{Text: "Run the same `etcd-drill restore` command again."}
+	if repeat := c.Host.Data.Repeat; len(repeat) > 0 { // restore checks its own preconditions
+		step.commands = []string{c.restore(shell.Join(repeat...))}
+		step.effect.isLocal = true
+	}
+	return summary, []Step{step}
+}

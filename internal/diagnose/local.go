@@ -1,0 +1,189 @@
+package diagnose
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"syscall"
+
+	"github.com/etcd-drill/etcd-drill/internal/probe"
+)
+
+// occupied returns the addresses of the member on this host at which an etcd responds that does not use the member's files.
+func (f Facts) occupied() (urls []string) {
+	h := f.Host
+	if !f.meansHost() || !h.HasAllSettings || h.DataDir == "" || h.Data.Err != nil || h.Data.Locked {
+		return nil
+	}
+	isAtPeerURL := f.responseAt(h.PeerURLs).Err == nil
+	for _, url := range slices.Concat(h.PeerURLs, h.ClientURLs) {
+		// A client URL alone may be shared with the other members.
+		if r, asked := f.Responses[url]; asked && r.Err == nil && (isAtPeerURL || !viewOf(r).agrees(h.stored())) {
+			urls = append(urls, url)
+		}
+	}
+	return urls
+}
+
+// withoutServers returns the responses as they would be if the servers at some URLs were not running.
+func withoutServers(responses map[string]probe.Response, urls []string) map[string]probe.Response {
+	remaining := maps.Clone(responses)
+	for url, r := range responses {
+		if r.Err == nil && (slices.Contains(urls, url) || overlap(r.Self.PeerURLs, urls) || overlap(r.Self.ClientURLs, urls)) {
+			remaining[url] = probe.Response{Err: fmt.Errorf("%w: %w", probe.ErrSilent, syscall.ECONNREFUSED)}
+		}
+	}
+	return remaining
+}
+
+// addHost refines the state of the member on this host, or forgets that member if it belongs to an unrelated cluster.
+func (c *cluster) addHost() {
+	h := c.Host
+	if h == nil || len(c.members) == 0 {
+		return
+	}
+	wasMember := h.Data.Cluster == c.view.cluster || slices.Contains(c.Lost, h.Name) ||
+		slices.ContainsFunc(h.Configured, func(entry probe.Listed) bool {
+			return c.view.listsAddress(entry.PeerURLs) || c.members.has(func(m Member) bool { return c.respondsAt(m, entry.PeerURLs) })
+		})
+	own := c.ownResponse()
+	switch i := c.findHost(); {
+	case i >= 0:
+		m := &c.members[i]
+		m.Local = true
+		if m.unstarted && h.Name != "" {
+			m.Name = h.Name
+			m.nameless = false
+		}
+		if h.DataDir != "" && h.Data.Err == nil && m.is(Down, Silent, NotStarted, Unreachable, Unchecked) {
+			m.State, m.Detail = c.stateOfData(*m)
+			m.Revision = h.Data.Holds.Revision
+		}
+		if m.is(Hung) && own.Err == nil && viewOf(own).agrees(c.view) { // it has moved, and does not serve clients before it has a leader
+			m.State = NoQuorum
+			m.running = true
+		}
+	case !wasMember || h.Name == "" || h.DataDir == "" || len(h.PeerURLs) == 0:
+		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
+		c.Host = nil
+	case own.Err == nil && !viewOf(own).agrees(c.view):
+		c.members = append(c.members, c.outsider(h.Name, h.PeerURLs, own))
+		c.members[len(c.members)-1].Local = true
+	default:
+		removed := Member{Name: h.Name, PeerURLs: h.PeerURLs, Local: true, State: Removed, Revision: h.Data.Holds.Revision, unlisted: true}
+		c.members = append(c.members, removed)
+	}
+}
+
+// respondsAt reports whether a member of a cluster of one responds at one of the peer URLs, which its member list may lack.
+func (c cluster) respondsAt(m Member, peerURLs []string) bool {
+	r := c.responseAt(peerURLs)
+	return r.Err == nil && len(r.List) == 1 && m.is(Serving) && viewOf(r).agrees(c.view)
+}
+
+// findHost returns the index of the member on this host, or -1.
+func (c cluster) findHost() int {
+	h := c.Host
+	own := c.ownView()
+	isOwnCluster := own.agrees(c.view)
+	// Only one of the members that were started with the same defaults can be in the list.
+	isElsewhere := func(m Member) bool { return !isOwnCluster && m.is(Serving) }
+	for _, matches := range []func(Member) bool{
+		func(m Member) bool { return overlap(m.PeerURLs, h.PeerURLs) },
+		func(m Member) bool {
+			return m.ID != 0 && isOwnCluster && own.cluster == c.view.cluster && (m.ID == h.Data.Member || m.ID == own.status().Member)
+		},
+		func(m Member) bool {
+			return len(c.URLs) == 0 && m.responds() && slices.Contains(h.ClientURLs, m.ClientURL) && own.running
+		},
+		func(m Member) bool { return c.meansHost() && m.Name == h.Name && !m.running },
+		func(Member) bool { return c.view.partial && len(h.Configured) == 0 },
+	} {
+		if i := slices.IndexFunc(c.members, func(m Member) bool { return matches(m) && !isElsewhere(m) }); i >= 0 {
+			return i
+		}
+	}
+	return -1
+}
+
+// stateOfData returns the state of the member on this host, which does not respond.
+func (c *cluster) stateOfData(m Member) (state State, detail string) {
+	d := c.Host.Data
+	isOther := d.Member != 0 && m.ID != 0 && (d.Member != m.ID || d.Cluster != c.view.cluster && c.view.cluster != 0)
+	switch {
+	case d.Locked && m.State == Unreachable && m.Detail != "": // it has rejected us; on its own host, silence is not the network's fault
+		return Unreachable, m.Detail
+	case d.Locked && m.State == Unchecked:
+		return Unchecked, "etcd is running on these files"
+	case d.Locked:
+		return Hung, ""
+	case c.isAhead():
+		return Ahead, fmt.Sprintf("the members with quorum, which are at revision %d, lack some of its data", c.view.revision)
+	case m.unstarted && (isOther || !d.HasWAL):
+		return NotStarted, ""
+	case !d.HasWAL && !d.Holds.Database:
+		return NoData, "its data directory has no usable database and no WAL"
+	case !d.HasWAL:
+		return NoData, "it has no WAL"
+	case isOther:
+		c.isSplit = c.isSplit || d.Cluster != c.view.cluster && len(d.List) > 1
+		return NoData, fmt.Sprintf("its data belongs to member %s of cluster %s", d.Member, cmp.Or(d.Cluster, c.view.cluster))
+	case c.hasSeparateFiles():
+		return NoData, "its data belongs to a separate cluster of one member"
+	case !d.HasDB:
+		return Corrupt, "it has a WAL but no database"
+	case d.Damage != "":
+		return Corrupt, d.Damage
+	}
+	return Stopped, ""
+}
+
+// hasSeparateFiles reports whether the files on this host are from a different cluster, even if that has the same IDs.
+func (c cluster) hasSeparateFiles() bool {
+	d := c.Host.Data
+	if d.Cluster != c.view.cluster && d.Cluster != 0 && c.view.cluster != 0 {
+		return true
+	}
+	// A member that has only begun to copy the log knows only the first member, and the first member may not have stored a new one yet.
+	isAlone := len(d.List) == 1 && (d.Member == 0 || d.List[0].ID == uint64(d.Member))
+	hasOnlyGrown := len(c.members.listed().where(func(m Member) bool { return !m.unstarted })) == 1 && len(c.view.list) > 1
+	return (isAlone && !hasOnlyGrown || d.Member == 0) && !c.Host.stored().agrees(c.view)
+}
+
+// isAhead reports whether the files on this host have the IDs of the cluster with quorum, but entries that it lacks.
+func (c cluster) isAhead() bool {
+	holds := c.Host.Data.Holds
+	return c.view.quorum && c.view.revision > 0 && holds.Writes && !c.hasSeparateFiles() &&
+		(holds.Revision > c.view.revision || holds.Index > c.view.applied && c.view.applied > 0 || holds.Forked)
+}
+
+// hasOwnFiles reports whether this host has files with writes of this cluster, whether or not its member can start on them.
+func (c cluster) hasOwnFiles() bool {
+	local := c.members.local()
+	switch {
+	case !local.Local || c.Host.DataDir == "" || c.Host.Data.Err != nil:
+		return false
+	case c.Host.Data.Locked:
+		return !local.is(Separate, NoData)
+	}
+	return (c.Host.Data.HasWAL || c.Host.Data.Holds.Database) && !c.hasSeparateFiles()
+}
+
+// hasMoved reports whether the settings of the member on this host specify other peer URLs than the member list does. Once a member has
+// data, it needs no advertised peer URL, so a loopback address may be only etcd's default.
+func (c cluster) hasMoved() bool {
+	local := c.members.local()
+	if !local.Local || !c.Host.HasAllSettings || len(c.Host.PeerURLs) == 0 || overlap(local.PeerURLs, c.Host.PeerURLs) {
+		return false
+	}
+	return !slices.ContainsFunc(c.Host.PeerURLs, probe.IsLoopback) || slices.ContainsFunc(local.PeerURLs, probe.IsLoopback)
+}
+
+// ownPeerURLs returns the peer URLs that the member on this host should have in a member list.
+func (c cluster) ownPeerURLs() []string {
+	if c.hasMoved() {
+		return c.Host.PeerURLs
+	}
+	return c.members.local().PeerURLs
+}

@@ -1,0 +1,96 @@
+package diagnose
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// usageNotes explains why the arguments or the advice to change hosts may have no effect.
+func (c cluster) usageNotes(steps []Step) (notes []string) {
+	for _, name := range c.Lost {
+		isListed := slices.ContainsFunc(c.members, func(m Member) bool { return m.Name == name || m.ID.String() == name })
+		if !isListed && len(c.members) > 0 && !c.view.partial {
+			notes = append(notes, fmt.Sprintf("--lost %q is not in the member list.", name))
+		}
+	}
+	if c.hasOtherFiles {
+		notes = append(notes, "The data directory on this host does not belong to any of these members.")
+	} else if c.Host == nil && slices.ContainsFunc(steps, func(s Step) bool { return s.On != "" }) {
+		notes = append(notes, "No member's static pod or systemd unit was found on this host. If you start etcd in a different way, "+
+			"add --data-dir on the member's host.")
+	}
+	return notes
+}
+
+// notes returns what was not checked, and the observations that the advice does not cover.
+func (c cluster) notes(condition Condition) (notes []string) {
+	add := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
+	local := c.members.local()
+	if c.Host != nil {
+		notes = c.hostNotes()
+	}
+	if condition == Healthy && c.view.revision == 1 {
+		add("The cluster has never accepted a write. If it should have data, it has started on an empty data directory.")
+	}
+	if len(c.members) == 1 && c.members[0].ID != 0 {
+		add("The member list has no other member. If the cluster should have more, run `%s diagnose URL` with their client URLs.", c.Program)
+	}
+	if serving := c.members.in(Serving).voters(); condition == Healthy && len(serving) > 1 && len(c.Hashes) < len(serving) {
+		add("Not all members' data could be compared. To compare it, run `%s check` with the members' client URLs.", c.Program)
+	}
+	if local.is(Stopped) && !c.Host.Data.Verified {
+		add("The files in %s were not completely verified.", shell.Path(c.Host.DataDir))
+	}
+	if c.Host != nil && c.Host.Data.Err != nil && condition != DiskError && (condition != Unknown || !c.hasUnreadFiles()) {
+		remedy := ""
+		if errors.Is(c.Host.Data.Err, fs.ErrPermission) {
+			remedy = " Run the command as root."
+		}
+		add("The files in %s could not be examined: %v.%s", shell.Path(c.Host.DataDir), c.Host.Data.Err, remedy)
+	}
+	for _, m := range c.members.remote().in(Serving) {
+		if m.Learner && condition == Healthy {
+			add("%s is a learner. If it is being replaced, run diagnose on its host to finish that.", m.Name)
+		}
+	}
+	for _, m := range c.members.in(Separate) {
+		if m.Revision > c.view.revision && c.view.revision > 0 {
+			add("%s is at a higher revision than the cluster, so it may have the data that you want to keep.", m.Name)
+		}
+	}
+	return notes
+}
+
+// hostNotes returns the evidence on this host.
+func (c cluster) hostNotes() (notes []string) {
+	h := c.Host
+	local := c.members.local()
+	if failure := h.Failure; failure.Message != "" && !local.is(Serving) {
+		when := ""
+		if !failure.Time.IsZero() {
+			when = " at " + failure.Time.UTC().Format(time.RFC3339)
+		}
+		notes = append(notes, fmt.Sprintf("etcd's last fatal message%s was: %s", when, failure.Message))
+	}
+	if c.hasMoved() && !c.needsUpdate() {
+		notes = append(notes, fmt.Sprintf("The member list has %s as the peer URL of %s, but its settings have %s.",
+			commas(local.PeerURLs), local.Name, commas(h.PeerURLs)))
+	}
+	for _, entry := range h.Configured {
+		if len(c.members) == 1 && !h.isAt(entry) && !c.view.listsAddress(entry.PeerURLs) {
+			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If that member still exists, run diagnose on its host.", entry.Name))
+		}
+	}
+	if c.view.partial && !h.FilesOnly {
+		notes = append(notes, "The members above are those in this host's settings, because no member list was found.")
+	}
+	for _, dir := range h.Data.Kept {
+		notes = append(notes, fmt.Sprintf("Earlier data of this member, which may have writes that the cluster lacks, is in %s.", shell.Path(dir)))
+	}
+	return notes
+}
