@@ -356,6 +356,7 @@ func (o *outage) run(ctx context.Context, host, script string) (out string, ok b
 	if len(remaining) < len(o.cluster) {
 		script = "MEMBERS=" + remaining.memberList() + "\n" + script
 	}
+	o.logIn(host)
 	check := o.watchRules(ctx, host, script)
 	out, err := o.shells[host].run(ctx, "exec 2>&1\n"+script)
 	o.restored = o.restored || strings.Contains(out, "Restored ")

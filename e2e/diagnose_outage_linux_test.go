@@ -129,6 +129,12 @@ func (o *outage) awaitWrites(ctx context.Context, more int) {
 	Eventually(ctx, acknowledged).Should(BeNumerically(">", acknowledged()+more))
 }
 
+func (o *outage) logIn(host string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.host = host
+}
+
 func (o *outage) currentHost() string {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -143,9 +149,7 @@ func (o *outage) isGone(host string) bool {
 // diagnose runs a diagnose command on a host, and checks that its exit code matches its result.
 func (o *outage) diagnose(ctx context.Context, host, command string) (d diagnose.Diagnosis) {
 	GinkgoHelper()
-	o.mu.Lock()
-	o.host = host
-	o.mu.Unlock()
+	o.logIn(host)
 	out := must(o.shells[host].run(ctx, command+" --manifest-dir none -w json; echo $?"))
 	end := strings.LastIndex(out, "}") + 1
 	Expect(json.Unmarshal([]byte(out[:end]), &d)).To(Succeed())

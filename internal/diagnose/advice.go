@@ -24,7 +24,7 @@ func Decide(f Facts) Diagnosis {
 		Alarms:    memberstatus.Alarms(c.alarms),
 		Members:   append([]Member{}, c.members...),
 	}
-	if len(c.occupiedURLs) > 0 && f.Host.Data.HasWAL {
+	if c.hasStray {
 		d.Occupied = c.occupiedURLs
 	}
 	if len(c.members) == 0 {
@@ -298,7 +298,7 @@ func (c cluster) fixSettings() (string, []Step) {
 	summary := fmt.Sprintf("The etcd that responds at %s does not use the data in %s.", series(c.occupiedURLs), shell.Path(c.Host.DataDir))
 	find := Step{Text: "Find that process with `ss -ltnp`. If it is a different etcd, stop it, or give one of the two other ports. If it is " +
 		"this member, its data directory has been deleted or its setting has changed, and it must not restart on the wrong data."}
-	if c.Host.Data.HasWAL {
+	if c.hasStray {
 		return summary, []Step{find, c.again()}
 	}
 	stop := c.control("stop", "If the data directory has been deleted, stop the member. The snapshot can serve as a backup.",

@@ -93,6 +93,8 @@ func (c cluster) condition() Condition {
 	local := c.members.local()
 	isBeyondRestart := condition == NoDatabase || condition == QuorumLost
 	switch {
+	case c.view.partial && local.is(Hung): // its files will show which cluster it belongs to
+		return MembersDown
 	case !c.members.hasQuorum() && (c.isSplit || c.isHalfRestored() || len(c.rivals()) > 0):
 		return Split
 	case differ(c.Hashes) && len(c.members.in(Corrupt)) == 0:

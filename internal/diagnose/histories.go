@@ -57,7 +57,7 @@ func (c cluster) rivals() members {
 func (c cluster) stopImpostors() []Step {
 	rivals := c.rivals().names()
 	impostors := c.members.listed().where(func(m Member) bool {
-		return m.running && (m.is(NoData) || m.is(Separate) && m.ownSize == 1 && !slices.Contains(rivals, m.Name))
+		return m.running && (m.is(NoData) || m.is(Separate) && m.ownSize == 1 && !c.view.partial && !slices.Contains(rivals, m.Name))
 	})
 	var steps []Step
 	for _, m := range impostors {
@@ -124,7 +124,9 @@ func (c cluster) endSplit() (string, []Step) {
 	const undo = "To go back, run `etcd-drill restore --undo` on the hosts that have been restored."
 	if waiting := c.members.where(c.awaitsPlan); len(waiting) > 0 {
 		return fmt.Sprintf("The cluster has been restored on this host, but %s not joined it.", subject(waiting, "has", "have")),
-			append(c.goTo(waiting), Step{Text: undo + " If too many hosts are gone for good, do that, and restore again without them."})
+			append(c.goTo(waiting),
+				Step{Text: "If that has been done, the network may have failed. " + c.checkNetwork(), Alternative: true},
+				Step{Text: undo + " If too many hosts are gone for good, do that, and restore again without them.", Alternative: true})
 	}
 	if rivals := c.rivals(); len(rivals) > 0 && !c.isSplit && !c.isHalfRestored() {
 		return fmt.Sprintf("%s as a cluster of its own, and the other members have no quorum.", subject(rivals[:1], "runs", "run")),

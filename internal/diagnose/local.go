@@ -167,7 +167,7 @@ func (c cluster) hasOwnFiles() bool {
 	case c.Host.Data.Locked:
 		return !local.is(Separate, NoData)
 	}
-	return (c.Host.Data.HasWAL || c.Host.Data.Holds.Database) && !c.hasSeparateFiles()
+	return (c.Host.Data.HasWAL || c.Host.Data.Holds.Database) && !c.hasSeparateFiles() && (!c.view.partial || !c.Host.isUnused())
 }
 
 // hasMoved reports whether the settings of the member on this host specify other peer URLs than the member list does. Once a member has

@@ -27,8 +27,10 @@ type cluster struct {
 	alarms []string
 	// isSplit is set if a separate cluster has several members.
 	isSplit bool
-	// occupiedURLs is the result of Facts.occupied. If this host has a member's files, Responses lacks what responds at those URLs.
+	// occupiedURLs is the result of Facts.occupied. hasStray is set if the etcd there cannot be this host's member whose files have been
+	// deleted. Responses then lacks that etcd.
 	occupiedURLs []string
+	hasStray     bool
 	// hasOtherFiles is set if the user means files that belong to no member of this cluster.
 	hasOtherFiles bool
 }
@@ -36,7 +38,12 @@ type cluster struct {
 // cluster assigns a state to each member.
 func (f Facts) cluster() cluster {
 	c := cluster{Facts: f, occupiedURLs: f.occupied()}
-	if len(c.occupiedURLs) > 0 && f.Host.Data.HasWAL {
+	if len(c.occupiedURLs) > 0 {
+		own := viewOf(f.responseOf(f.Host.PeerURLs, f.Host.ClientURLs))
+		name := fetch.Listed(own.status().List, own.status().Member).GetName()
+		c.hasStray = f.Host.Data.HasWAL || name != "" && name != f.Host.Name
+	}
+	if c.hasStray {
 		c.Responses = withoutServers(f.Responses, c.occupiedURLs)
 	}
 	c.view = c.reference()
@@ -223,7 +230,7 @@ func hasExpired(err error) bool {
 
 // isLinked reports whether a member with quorum is connected to m.
 func (c cluster) isLinked(m Member) bool {
-	return !m.is(Down, NotStarted) && c.members.has(func(other Member) bool { return other.State == Serving && other.response.Links[m.ID] })
+	return !m.is(Down, NotStarted) && c.members.voters().in(Serving).has(func(other Member) bool { return other.response.Links[m.ID] })
 }
 
 // compareData marks the members whose data differs from that of a majority of all voters. A CORRUPT alarm does not show whose data is

@@ -63,8 +63,9 @@ func (c cluster) saveSnapshots(list members) []Step {
 	for _, m := range list {
 		file := shell.Path(fmt.Sprintf("etcd-%s-%s.db", strings.ReplaceAll(m.Name, "/", "_"), c.stamp()))
 		files = append(files, file)
-		step.commands = append(step.commands,
-			fmt.Sprintf("test -e %s || ETCDCTL_ENDPOINTS=%s %s", file, shell.Quote(m.ClientURL), c.etcdctl("snapshot save "+file)))
+		// Unlike the first request, the second has no timeout.
+		step.commands = append(step.commands, fmt.Sprintf("test -e %s || { ETCDCTL_ENDPOINTS=%s; %s; %s; }",
+			file, shell.Quote(m.ClientURL), c.etcdctl("endpoint status >/dev/null"), c.etcdctl("snapshot save "+file)))
 	}
 	step.Text = fmt.Sprintf("Save the writes of %s, which no other member may have, in %s. `etcd-drill open` can read them later.",
 		series(list.names()), series(files))
@@ -106,10 +107,10 @@ func (c cluster) hereURLs() []string {
 		return c.URLs
 	}
 	known, _ := c.Host.addresses()
-	if running := c.members.remote().in(Serving, NoQuorum); !running.has(func(m Member) bool { return overlap(m.PeerURLs, known) }) {
-		return running.where(Member.responds).clientURLs()
+	if c.members.remote().has(func(m Member) bool { return overlap(m.PeerURLs, known) }) || len(c.members.remote()) == 0 {
+		return nil
 	}
-	return nil
+	return c.running()
 }
 
 // diagnoseHere returns this command, with more members declared lost.
@@ -148,9 +149,10 @@ func (c cluster) login() []string {
 	return []string{"--user", c.User}
 }
 
-// running returns the client URLs that lead to this cluster. A host that has lost its data may not know them.
+// running returns the client URLs that lead to this cluster. A host that has lost its data may not know them. A learner does not
+// serve the member list.
 func (c cluster) running() []string {
-	return c.members.in(Serving, NoQuorum).where(Member.responds).clientURLs()
+	return c.members.in(Serving, NoQuorum).voters().where(Member.responds).clientURLs()
 }
 
 // goTo returns the steps that continue on the members' hosts.

@@ -45,6 +45,11 @@ func (h Host) stored() view {
 	return view{cluster: h.Data.Cluster, list: h.Data.List, self: uint64(h.Data.Member), revision: h.Data.Holds.Revision}
 }
 
+// isUnused reports whether the files are those of a cluster of one that has no writes, although the settings list more members.
+func (h Host) isUnused() bool {
+	return len(h.Data.List) == 1 && !h.Data.Holds.Writes && len(h.Configured) > 1
+}
+
 // agrees reports whether two views describe the same cluster. The cluster ID is not enough: a member that restarts without its data and
 // with only itself in --initial-cluster, as kubeadm's first node does, gets its old IDs again.
 func (v view) agrees(other view) bool {
@@ -99,7 +104,7 @@ func (f Facts) views() (views []view) {
 			views[len(views)-1].given = slices.Contains(f.URLs, url)
 		}
 	}
-	if !f.meansHost() || len(f.Host.Data.List) == 0 {
+	if !f.meansHost() || len(f.Host.Data.List) == 0 || f.Host.isUnused() && (f.Host.Data.Damage != "" || !f.Host.Data.HasDB) {
 		return views
 	}
 	stored := f.Host.stored()
@@ -162,7 +167,10 @@ func (f Facts) meansHost() bool {
 	if !slices.ContainsFunc(f.URLs, probe.IsLoopback) { // every host has the same loopback addresses
 		peerURLs = slices.DeleteFunc(peerURLs, probe.IsLoopback)
 	}
-	return slices.ContainsFunc(f.URLs, func(url string) bool { return viewOf(f.Responses[url]).listsAddress(peerURLs) })
+	return slices.ContainsFunc(f.URLs, func(url string) bool {
+		v := viewOf(f.Responses[url])
+		return v.listsAddress(peerURLs) || len(v.list) == 0 && v.cluster != 0 && v.cluster == h.Data.Cluster
+	})
 }
 
 // isMeant reports whether a response can come from the cluster that the user means. An address in an outdated list may belong to an
@@ -173,7 +181,7 @@ func (f Facts) isMeant(r probe.Response) bool {
 		return true
 	}
 	own := f.ownView()
-	isDispensable := len(own.list) == 1 && (own.revision == 1 || slices.Contains(f.Lost, h.Name))
+	isDispensable := len(own.list) == 1 && (own.revision == 1 || h.isUnused() || slices.Contains(f.Lost, h.Name))
 	return slices.Contains(h.ClientURLs, r.ClientURL) || !h.Data.HasWAL || isDispensable || slices.ContainsFunc(r.List, h.isAt)
 }
 

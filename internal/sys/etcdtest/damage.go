@@ -16,7 +16,9 @@ const (
 )
 
 // Damages returns all kinds of damage.
-func Damages() []Damage { return []Damage{Missing, Empty, Truncated, ZeroedToEnd, ZeroedSector, Altered} }
+func Damages() []Damage {
+	return []Damage{Missing, Empty, Truncated, ZeroedToEnd, ZeroedSector, Altered}
+}
 
 // Apply damages a file's content in place at an offset, and returns what remains. The caller must remove a Missing file.
 func (d Damage) Apply(random *rand.Rand, content []byte, at int) []byte {
