@@ -232,6 +232,7 @@ func (g *generated) restartEmpty(ctx context.Context, h *unitNode) {
 func (g *generated) moveHost(ctx context.Context, h *unitNode) {
 	GinkgoHelper()
 	wasRunning := h.isRunning()
+	g.hasMoved = true
 	h.systemctl("stop")
 	h.peerURL = "http://" + must(loopback.FreeAddress(ctx))
 	h.set("ETCD_LISTEN_PEER_URLS=" + h.peerURL)

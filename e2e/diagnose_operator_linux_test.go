@@ -36,6 +36,8 @@ type onCall struct {
 	checked map[string]bool
 	starts  map[string]int // how often the operator has tried to start each member
 	pasted  []move
+	// sentBy is the host on which the previous diagnosis said to stop a member.
+	sentBy string
 }
 
 // move is a command and the host to run it on.
@@ -63,8 +65,11 @@ func (o *outage) follow(ctx context.Context, host string, random *rand.Rand) (st
 		if repeats[key]++; repeats[key] > maxRepeats {
 			break
 		}
-		if next = op.respond(ctx, next, d); next.host == "" {
-			return next.command
+		// On an overloaded host, diagnose may run out of time, so the operator gives up only after the same result twice.
+		if chosen := op.respond(ctx, next, d); chosen.host != "" {
+			next = chosen
+		} else if chosen.command == "" || repeats[key] > 1 {
+			return chosen.command
 		}
 	}
 	Fail(fmt.Sprint("the advice loops: ", o.seen))
@@ -74,6 +79,8 @@ func (o *outage) follow(ctx context.Context, host string, random *rand.Rand) (st
 // respond acts on a diagnosis, and returns the next one to run. A move without a host ends the outage, and its command says why.
 func (op *onCall) respond(ctx context.Context, now move, d diagnose.Diagnosis) move {
 	GinkgoHelper()
+	sentBy := op.sentBy
+	op.sentBy = ""
 	acted := op.fix(now.host, d)
 	for _, step := range d.Steps {
 		if step.On != "" || strings.HasPrefix(step.Script, plainDiagnose) {
@@ -99,6 +106,11 @@ func (op *onCall) respond(ctx context.Context, now move, d diagnose.Diagnosis) m
 	}
 	if acted {
 		return op.afterChange(ctx, now, d)
+	}
+	if stop := alternative(d, "has told you to stop"); stop.Script != "" && sentBy != "" {
+		op.paste(ctx, now.host, stop.Script)
+		clear(op.checked)
+		return move{sentBy, alternative(d, "go back to that host").Script}
 	}
 	if d.Condition == diagnose.Healthy {
 		op.expectHealthy(now.host)
@@ -185,12 +197,15 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 		return op.chooseHistory(ctx, now, d)
 	}
 	elsewhere := map[string]string{}
+	afterRefusal := map[string]string{}
 	var gone []string
 	for _, step := range d.Steps {
 		if host := op.hostOf(d, step.On); op.isGone(host) {
 			gone = append(gone, step.On)
 		} else if step.On != "" && elsewhere[host] == "" {
 			elsewhere[host] = step.Script
+		} else if strings.HasPrefix(step.Text, "If restore refuses") {
+			afterRefusal[host] = step.Script
 		}
 	}
 	if remove := alternative(d, "is gone for good, remove"); len(gone) > 0 && strings.Contains(remove.Text, "of "+gone[0]+" ") {
@@ -203,10 +218,14 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 	host := op.pick(func(name string) bool { return elsewhere[name] != "" })
 	if stop := slices.IndexFunc(d.Steps, func(s diagnose.Step) bool { return strings.HasSuffix(s.Text, "top it first.") }); stop >= 0 {
 		host = cmp.Or(op.hostOf(d, d.Steps[min(stop+1, len(d.Steps)-1)].On), host)
+		op.sentBy = now.host
 	}
 	switch {
 	case host != "" && strings.HasPrefix(elsewhere[host], "etcd-drill restore"):
-		op.run(ctx, host, elsewhere[host])
+		op.visited[host] = op.round
+		if _, ok := op.run(ctx, host, elsewhere[host]); !ok {
+			return move{host, afterRefusal[host]}
+		}
 		return op.afterChange(ctx, now, d)
 	case host != "":
 		return move{host, elsewhere[host]}
@@ -254,9 +273,10 @@ func (op *onCall) chooseHistory(ctx context.Context, now move, d diagnose.Diagno
 		}
 	}
 	step := choices[0]
-	if best.State == diagnose.Separate && best.Revision > 10 || best.State == diagnose.Ahead { // the operator knows of many writes
-		step = alternative(d, "To keep the data of "+best.Name)
-	} else if d.Condition == diagnose.Inconsistent {
+	// The operator knows that there were many writes. If no member shows them, they are in the files on this host.
+	const many = 10
+	if other := choices[len(choices)-1].Text; best.Revision > many && strings.Contains(other, " "+best.Name+" instead") ||
+		best.Revision <= many && strings.Contains(other, "restore the cluster from it") {
 		step = choices[len(choices)-1]
 	}
 	switch {
@@ -331,6 +351,10 @@ func (o *outage) paste(ctx context.Context, host, script string) bool {
 func (o *outage) runAndRestore(ctx context.Context, host, script string) (out string, ok bool) {
 	GinkgoHelper()
 	out, ok = o.run(ctx, host, script)
+	if !ok && strings.Contains(out, "--member NAME=PEER-URL") {
+		script = "MEMBERS=" + o.cluster.memberList() + "\n" + script
+		out, ok = o.run(ctx, host, script)
+	}
 	remedies := regexp.MustCompile("(?s)up to revision (\\d+) with this command:\\s+`?(etcd-drill [^`\n]*)").FindAllStringSubmatch(out, -1)
 	if !ok && len(remedies) > 0 {
 		most := slices.MaxFunc(remedies, func(a, b []string) int { return cmp.Or(cmp.Compare(len(a[1]), len(b[1])), cmp.Compare(a[1], b[1])) })
@@ -353,8 +377,8 @@ func (o *outage) run(ctx context.Context, host, script string) (out string, ok b
 	GinkgoHelper()
 	script = strings.ReplaceAll(script, "etcd-drill restore ", "etcd-drill restore --yes ") // there is no terminal on which to confirm
 	remaining := slices.DeleteFunc(slices.Clone(o.cluster), func(n *ownNode) bool { return o.isGone(n.name) })
-	if len(remaining) < len(o.cluster) {
-		script = "MEMBERS=" + remaining.memberList() + "\n" + script
+	if len(remaining) < len(o.cluster) || o.hasMoved {
+		script = "MEMBERS=" + remaining.memberList() + "\n" + regexp.MustCompile(`^MEMBERS=.*`).ReplaceAllString(script, "")
 	}
 	o.logIn(host)
 	check := o.watchRules(ctx, host, script)

@@ -43,6 +43,7 @@ type outage struct {
 
 	seen     []diagnose.Condition
 	restored bool
+	hasMoved bool // a host has a new address
 	// transcript holds every diagnosis, as JSON.
 	transcript strings.Builder
 }

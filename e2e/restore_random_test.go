@@ -17,7 +17,7 @@ import (
 	. "github.com/onsi/gomega"
 )
 
-// envSeeds selects the seeds of the generated specs, as one number or as FIRST-LAST.
+// envSeeds selects the seeds of the generated specs, as numbers or FIRST-LAST ranges that are separated by commas.
 const envSeeds = "E2E_SEEDS"
 
 // actionsPerSeed is the number of random actions before the operator starts to follow the messages.
@@ -25,15 +25,17 @@ const actionsPerSeed = 16
 
 // seeds returns the seeds that the environment selects, or else the default ones. If they are invalid, it declares a spec that fails.
 func seeds(defaults string) (all []uint64) {
-	from, to, _ := strings.Cut(cmp.Or(os.Getenv(envSeeds), defaults), "-")
-	first, firstErr := strconv.ParseUint(from, 10, 32)
-	last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
-	if firstErr != nil || lastErr != nil || first > last {
-		It("has valid seeds", func() { Fail(envSeeds + " must be a number or a range, for example 1-100") })
-		return nil
-	}
-	for seed := first; seed <= last; seed++ {
-		all = append(all, seed)
+	for span := range strings.SplitSeq(cmp.Or(os.Getenv(envSeeds), defaults), ",") {
+		from, to, _ := strings.Cut(span, "-")
+		first, firstErr := strconv.ParseUint(from, 10, 32)
+		last, lastErr := strconv.ParseUint(cmp.Or(to, from), 10, 32)
+		if firstErr != nil || lastErr != nil || first > last {
+			It("has valid seeds", func() { Fail(envSeeds + " must list numbers or ranges, for example 7,20-100") })
+			return nil
+		}
+		for seed := first; seed <= last; seed++ {
+			all = append(all, seed)
+		}
 	}
 	return all
 }

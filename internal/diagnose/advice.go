@@ -65,9 +65,9 @@ func (c cluster) healthy() (string, []Step) {
 	if spare := voters - c.members.majority(); spare > 0 {
 		return fmt.Sprintf("The cluster is healthy, and tolerates the loss of %d of its %d voting members.", spare, voters), nil
 	}
-	var steps []Step
+	steps := c.stopDeclared()
 	if c.needsUpdate() {
-		steps = []Step{c.update()}
+		steps = append(steps, c.update())
 	}
 	return fmt.Sprintf("The cluster is healthy, but with %s it is one failure away from losing quorum.", count(voters, "voting member")), steps
 }

@@ -36,6 +36,9 @@ func (c cluster) choose(m Member) []Step {
 		}
 	}
 	keepMember.Alternative = true
+	if m.Local && !m.running && c.hasOwnFiles() && c.members.hasQuorum() {
+		keepMember = c.keepOwnFiles()
+	}
 	if !m.Local && c.view.quorum {
 		keepCluster.On = m.Name
 		keepCluster.Text = fmt.Sprintf("To keep the data of %s, run this on the host of %s:", series(others.names()), m.Name)
@@ -65,11 +68,30 @@ func (c cluster) stopImpostors() []Step {
 		if m.is(NoData) {
 			text = m.Name + " could help to elect a leader that lacks writes. Unless this is a new cluster, stop it first."
 		}
-		if !m.Local {
-			steps = append(append(steps, Step{Text: text}), c.goTo(members{m})...)
+		if m.Local {
+			steps = slices.Concat(c.saveSnapshots(members{m}), []Step{c.control("stop", text, c.Host.Commands.Stop)}, steps)
 			continue
 		}
-		steps = slices.Concat(c.saveSnapshots(members{m}), []Step{c.control("stop", text, c.Host.Commands.Stop)}, steps)
+		there := c.goTo(members{m})[0]
+		if len(c.running()) == 0 && m.is(Separate) { // nothing may lead from there to this cluster; see stopDeclared
+			there.Script = c.diagnose(nil, c.login(), lostFlag(append(c.knownLost(m), m.Name)))
+		}
+		steps = append(steps, Step{Text: text}, there)
+	}
+	return steps
+}
+
+// stopDeclared returns the alternative for a healthy cluster of one that a different host has recognized as an impostor.
+func (c cluster) stopDeclared() []Step {
+	local := c.members.local()
+	if len(c.members) > 1 || !local.Local || !c.isDeclaredLost(local) {
+		return nil
+	}
+	steps := append(c.saveSnapshots(c.members),
+		c.control("stop", "If diagnose on a different host has told you to stop this member:", c.Host.Commands.Stop),
+		Step{Text: "Then go back to that host, and run:", Script: c.diagnose(nil, c.login(), lostFlag(c.Lost))})
+	for i := range steps {
+		steps[i].Alternative = true
 	}
 	return steps
 }
@@ -82,18 +104,24 @@ func (c cluster) compareMembers() (string, []Step) {
 		return summary, append(steps, Step{Text: "Compare the members' data with `etcd-drill inspect` and `etcd-drill open`. Then run " +
 			"`etcd-drill restore --force` with the correct data. " + copiesLeader})
 	}
-	keepOwn := c.restoreFromFiles("To keep the data of "+local.Name+", restore the cluster from it:", "--force")
-	keepOwn.effect.restores = false // the other members are known to have a different history
-	keepOwn.Alternative = true
 	return summary, append(steps,
 		Step{Text: fmt.Sprintf("Do not start %s, and keep %s. The other members may have restarted without their data.",
 			local.Name, shell.Path(c.Host.DataDir))},
-		keepOwn,
 		Step{
 			Text:        fmt.Sprintf("To keep the data of the other members, and set that of %s aside:", local.Name),
 			Script:      c.diagnoseHere(members{local}),
 			Alternative: true,
-		})
+		},
+		c.keepOwnFiles())
+}
+
+// keepOwnFiles returns the alternative that replaces a working cluster with the files on this host.
+func (c cluster) keepOwnFiles() Step {
+	step := c.restoreFromFiles("To keep the data of "+c.members.local().Name+" instead, restore the cluster from it:", "--force")
+	step.effect.action = "overrule"
+	step.effect.restores = false // the other members are known to have a different history
+	step.Alternative = true
+	return step
 }
 
 const copiesLeader = "A member that was replaced recently has only copied its leader, so it does not confirm the leader's data."
@@ -126,7 +154,8 @@ func (c cluster) endSplit() (string, []Step) {
 		return fmt.Sprintf("The cluster has been restored on this host, but %s not joined it.", subject(waiting, "has", "have")),
 			append(c.goTo(waiting),
 				Step{Text: "If that has been done, the network may have failed. " + c.checkNetwork(), Alternative: true},
-				Step{Text: undo + " If too many hosts are gone for good, do that, and restore again without them.", Alternative: true})
+				Step{Text: undo + " If hosts are gone for good or have new addresses, do that, and restore again with --member.",
+					Alternative: true})
 	}
 	if rivals := c.rivals(); len(rivals) > 0 && !c.isSplit && !c.isHalfRestored() {
 		return fmt.Sprintf("%s as a cluster of its own, and the other members have no quorum.", subject(rivals[:1], "runs", "run")),

@@ -87,6 +87,9 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 		complete, ok := verified()
 		if !ok {
 			complete = h
+			if d := h.Data; d.Holds.Writes && !d.Locked && len(d.List) == 0 { // only the WAL can show which cluster the files are from
+				complete.Data.Err = errStalled
+			}
 		}
 		settings, _ := problems()
 		complete.Problems = slices.Concat(settings, complete.Problems)

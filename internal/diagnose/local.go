@@ -151,14 +151,14 @@ func (c cluster) hasSeparateFiles() bool {
 	return (isAlone && !hasOnlyGrown || d.Member == 0) && !c.Host.stored().agrees(c.view)
 }
 
-// isAhead reports whether the files on this host have the IDs of the cluster with quorum, but entries that it lacks.
+// isAhead reports whether the files on this host have got farther than the cluster with quorum, or have its IDs but a different history.
 func (c cluster) isAhead() bool {
 	holds := c.Host.Data.Holds
-	return c.view.quorum && c.view.revision > 0 && holds.Writes && !c.hasSeparateFiles() &&
-		(holds.Revision > c.view.revision || holds.Index > c.view.applied && c.view.applied > 0 || holds.Forked)
+	hasOtherEntries := !c.hasSeparateFiles() && (holds.Index > c.view.applied && c.view.applied > 0 || holds.Forked)
+	return c.view.quorum && c.view.revision > 0 && holds.Writes && (holds.Revision > c.view.revision || c.view.revision == 1 || hasOtherEntries)
 }
 
-// hasOwnFiles reports whether this host has files with writes of this cluster, whether or not its member can start on them.
+// hasOwnFiles reports whether this host has files to recover the cluster from, whether or not its member can start on them.
 func (c cluster) hasOwnFiles() bool {
 	local := c.members.local()
 	switch {
@@ -166,6 +166,8 @@ func (c cluster) hasOwnFiles() bool {
 		return false
 	case c.Host.Data.Locked:
 		return !local.is(Separate, NoData)
+	case c.members.hasQuorum(): // the files matter only if the user prefers them to the cluster
+		return c.Host.Data.Holds.Writes
 	}
 	return (c.Host.Data.HasWAL || c.Host.Data.Holds.Database) && !c.hasSeparateFiles() && (!c.view.partial || !c.Host.isUnused())
 }

@@ -198,6 +198,9 @@ func TestRecovery(t *testing.T) {
 			f.Host.Data = Data{Locked: true, Member: 1, Cluster: 8, Restored: 8, Repeat: []string{"b.db", "--plan", "P"}}
 			f.Lost = []string{"m2", "m3"}
 		}, Split, "restore b.db --plan P", "replay"},
+		"a new cluster that waits for this member": {func(f *Facts) {
+			f.run(true, func(r *probe.Response) { r.Cluster = 8; r.Revision = 1; r.List[0].ClientURLs = nil }, 2, 3)
+		}, Inconsistent, "Do not start m1|} /data|--force", "member.old"},
 		"a member that waits without its data": {func(f *Facts) { f.waiting(2, 7, 1) }, MembersDown, "stop it first", "--plan"},
 		"k3s": {func(f *Facts) {
 			f.Host.Data.List = three()[:1]

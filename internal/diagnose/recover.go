@@ -60,7 +60,7 @@ func (c cluster) recoverWithoutList() (string, []Step) {
 	if c.Host.DataDir == "" || len(c.unaccounted()) > 0 {
 		return summary, steps
 	}
-	restore := c.restoreSteps("If it has no other member, restore it here. " + c.recoveryText())
+	restore := c.restoreSteps("If it has no other member, or none with data, restore it here. " + c.recoveryText())
 	for i := range restore {
 		restore[i].Alternative = true
 	}
@@ -117,9 +117,9 @@ func (c cluster) restoreSteps(text string) []Step {
 		lastResort.Alternative = true
 		steps = append(steps, lastResort)
 	}
-	if len(c.members) > 1 {
-		steps = append(steps, Step{Text: "Copy the restored file to the other hosts, and run the command that restore prints on each of them. " +
-			"If a host is gone for good, first set MEMBERS to NAME=PEER-URL for each remaining member, separated by commas."})
+	if len(c.members) > 1 || c.view.partial {
+		steps = append(steps, Step{Text: "Copy the restored file to any other hosts, and run the command that restore prints on each of them. " +
+			"If a host is gone for good or has a new address, first set MEMBERS to NAME=PEER-URL for each member, separated by commas."})
 	}
 	return steps
 }

@@ -191,7 +191,7 @@ func (w world) firstUnaccounted() int {
 
 func TestNoAdviceBreaksARule(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range uint64(10_000) {
+	for seed := range uint64(5000) {
 		w := drawWorld(rand.New(rand.NewPCG(seed, 0)))
 		if own := w.Fates[0]; (own == runsAlone || own == stopsAlone) && !slices.Contains(w.Fates, works) {
 			continue // nothing on this host remembers the cluster

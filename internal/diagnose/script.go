@@ -165,8 +165,13 @@ func (c cluster) goTo(list members) (steps []Step) {
 		}
 		switch {
 		case c.awaitsPlan(m):
-			step.Text = fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs))
-			step.Script = c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...)
+			steps = append(steps, Step{
+				On:     m.Name,
+				Text:   fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs)),
+				Script: c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...),
+			})
+			step.Text = "If restore refuses, run this there:"
+			step.Alternative = true
 		case c.Host != nil && c.Host.FilesOnly:
 			step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
 		}
