@@ -212,7 +212,7 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 		op.pasteCarelessly(ctx, now.host, remove.Script)
 		return op.afterChange(ctx, now, d)
 	}
-	if declare := cmp.Or(alternative(d, "really lost").Script, alternative(d, "cannot be started either").Script); len(gone) > 0 && declare != "" {
+	if len(gone) > 0 && alternative(d, "really lost").Script+alternative(d, "cannot be started either").Script != "" {
 		return move{now.host, now.command + " --lost " + strings.Join(gone, ",")}
 	}
 	host := op.pick(func(name string) bool { return elsewhere[name] != "" })

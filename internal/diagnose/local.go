@@ -131,6 +131,8 @@ func (c *cluster) stateOfData(m Member) (state State, detail string) {
 		return NoData, fmt.Sprintf("its data belongs to member %s of cluster %s", d.Member, cmp.Or(d.Cluster, c.view.cluster))
 	case c.hasSeparateFiles():
 		return NoData, "its data belongs to a separate cluster of one member"
+	case c.Host.hasStartedEmpty() && !m.unstarted:
+		return NoData, "it has started without its data"
 	case !d.HasDB:
 		return Corrupt, "it has a WAL but no database"
 	case d.Damage != "":
@@ -162,7 +164,7 @@ func (c cluster) isAhead() bool {
 func (c cluster) hasOwnFiles() bool {
 	local := c.members.local()
 	switch {
-	case !local.Local || c.Host.DataDir == "" || c.Host.Data.Err != nil:
+	case !local.Local || c.Host.DataDir == "" || c.Host.Data.Err != nil || c.Host.hasStartedEmpty():
 		return false
 	case c.Host.Data.Locked:
 		return !local.is(Separate, NoData)

@@ -202,6 +202,11 @@ func TestRecovery(t *testing.T) {
 			f.run(true, func(r *probe.Response) { r.Cluster = 8; r.Revision = 1; r.List[0].ClientURLs = nil }, 2, 3)
 		}, Inconsistent, "Do not start m1|} /data|--force", "member.old"},
 		"a member that waits without its data": {func(f *Facts) { f.waiting(2, 7, 1) }, MembersDown, "stop it first", "--plan"},
+		"that member after it has been stopped": {func(f *Facts) {
+			f.Host.Configured = configured(1, 2, 3)
+			f.Host.Data.List = configured(1, 2, 3)
+			f.Host.Data.Holds = Holdings{Revision: 1, Database: true, WholeWAL: true}
+		}, MembersDown, "host of m2", "start-etcd|tar "},
 		"k3s": {func(f *Facts) {
 			f.Host.Data.List = three()[:1]
 			f.Host.Data.Damage = "its database is corrupt"

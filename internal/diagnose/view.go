@@ -93,6 +93,11 @@ func (v view) listsAddress(peerURLs []string) bool {
 // hasStartedEmpty reports whether a member has started without data, and waits for the other members in its --initial-cluster.
 func hasStartedEmpty(r probe.Response) bool { return isWaiting(r) && r.Revision == 1 }
 
+// hasStartedEmpty reports whether the files are those of such a member.
+func (h Host) hasStartedEmpty() bool {
+	return !h.Data.Holds.Writes && len(h.Data.List) > 1 && probe.Sighting{List: h.Data.List}.NeverHadQuorum()
+}
+
 // isWaiting reports whether a member waits for the first quorum of a cluster that has been created or restored.
 func isWaiting(r probe.Response) bool { return r.Err == nil && r.NeverHadQuorum() && len(r.List) > 1 }
 
@@ -104,7 +109,10 @@ func (f Facts) views() (views []view) {
 			views[len(views)-1].given = slices.Contains(f.URLs, url)
 		}
 	}
-	if !f.meansHost() || len(f.Host.Data.List) == 0 || f.Host.isUnused() && (f.Host.Data.Damage != "" || !f.Host.Data.HasDB) {
+	if !f.meansHost() || len(f.Host.Data.List) == 0 || f.Host.hasStartedEmpty() {
+		return views
+	}
+	if d := f.Host.Data; f.Host.isUnused() && (d.Damage != "" || !d.HasDB) {
 		return views
 	}
 	stored := f.Host.stored()
