@@ -9,12 +9,13 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/wrap"
 )
 
-// Aligned formats the rows as lines with aligned columns.
+// Aligned formats the rows as lines with aligned columns. It escapes line breaks and tabs, so that a cell cannot start a row or a column.
 func Aligned(rows [][]string) []string {
 	var text strings.Builder
 	table := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
+	separators := strings.NewReplacer("\n", `\n`, "\t", `\t`, "\v", `\v`, "\f", `\f`)
 	for _, row := range rows {
-		fmt.Fprintln(table, strings.Join(row, "\t")) //nolint:errcheck // writes to a strings.Builder cannot fail
+		fmt.Fprintln(table, strings.Join(mapSlice(row, separators.Replace), "\t")) //nolint:errcheck // writes to a strings.Builder cannot fail
 	}
 	table.Flush() //nolint:errcheck // writes to a strings.Builder cannot fail
 	return strings.FieldsFunc(text.String(), func(r rune) bool { return r == '\n' })
