@@ -43,6 +43,9 @@ func forRecovery(required verify.Required, r Recovery) verify.Required {
 // forRunningCluster returns the required checks with the voting members of the user's running cluster as subjects. A backup of a degraded
 // cluster can still pass, but a member that responded when the snapshot was saved must also return its hash.
 func forRunningCluster(required verify.Required, origin *external.Cluster, hashes []verify.MemberHash) verify.Required {
+	if !origin.HasVoter() {
+		required = required.Waive(verify.MemberUnavailable, verify.CheckRunningCluster)
+	}
 	var names []string
 	for _, m := range origin.Members {
 		name := cmp.Or(m.Name, m.Endpoint)

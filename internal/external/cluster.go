@@ -25,31 +25,40 @@ type Cluster struct {
 	Members []fetch.MemberStatus // the specified members, and the others in the member list
 	From    fetch.MemberStatus   // the member to read
 	hashes  map[identity.MemberID]uint32
-	// lacksQuorum is set if Choose found no member that serves a linearizable read.
+	// lacksQuorum is set if Choose found voting members, but none that serves a linearizable read.
 	lacksQuorum bool
 }
 
 // Choose surveys the members of a running cluster and chooses the member to read from. If the error is a *fetch.SeparateError, the cluster
 // is returned as well.
 func Choose(ctx context.Context, target fetch.Living) (*Cluster, error) {
-	members, err := survey(ctx, target)
+	members, err := surveyAnyEndpoints(ctx, target)
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		return &Cluster{Living: target, Members: members, From: members[0]}, err
 	}
 	if err != nil {
 		return nil, err
 	}
-	specified := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool {
-		return !slices.Contains(target.Endpoints, m.Endpoint)
+	candidates := slices.DeleteFunc(slices.Clone(members), func(m fetch.MemberStatus) bool {
+		return m.Fault != "" || !slices.Contains(target.Endpoints, m.Endpoint)
 	})
-	from, err := fetch.Choose(specified)
+	if len(candidates) == 0 { // the endpoints are load balancers, and the members respond at their own URLs
+		candidates = members
+	}
+	from, err := fetch.Choose(candidates)
 	if err != nil {
 		return nil, err
 	}
 	c := &Cluster{Living: target, Members: members, From: from, hashes: map[identity.MemberID]uint32{}}
-	c.lacksQuorum = !c.provesQuorum(ctx)
+	c.lacksQuorum = c.HasVoter() && !c.provesQuorum(ctx)
 	return c, nil
 }
+
+// HasVoter reports whether a voting member has responded. Learners serve neither linearizable reads nor hashes, so without a voting member
+// it is unknown whether the cluster has quorum.
+func (c *Cluster) HasVoter() bool { return slices.ContainsFunc(c.Members, isRespondingVoter) }
+
+func isRespondingVoter(m fetch.MemberStatus) bool { return m.Fault == "" && !m.Learner }
 
 // provesQuorum reports whether any member serves a linearizable read.
 func (c *Cluster) provesQuorum(ctx context.Context) bool {
@@ -156,7 +165,7 @@ func (c *Cluster) whyUnwritable() string {
 	return ""
 }
 
-// Warnings returns a warning for each member that does not respond.
+// Warnings returns a warning for each member that cannot be compared.
 func (c *Cluster) Warnings() (warnings []string) {
 	if c == nil {
 		return nil
@@ -166,6 +175,10 @@ func (c *Cluster) Warnings() (warnings []string) {
 			name := cmp.Or(m.Name, m.Endpoint)
 			warnings = append(warnings, fmt.Sprintf("member %s of the running cluster was not compared: %s", name, m.Fault))
 		}
+	}
+	if !c.HasVoter() {
+		warnings = append(warnings, c.From.Endpoint+" is a learner, which may be behind and cannot be compared with the voting members. "+
+			"Specify the client URL of a voting member")
 	}
 	return warnings
 }

@@ -60,6 +60,12 @@ func survey(ctx context.Context, target fetch.Living) (members []fetch.MemberSta
 	if err != nil {
 		return dedupeByMember(members), err
 	}
+	members = withListed(ctx, target, members)
+	return members, fetch.CheckOne(members)
+}
+
+// withListed adds a status for every other member in the member list, and sorts the statuses by name.
+func withListed(ctx context.Context, target fetch.Living, members []fetch.MemberStatus) []fetch.MemberStatus {
 	list := firstWithMemberList(members).List
 	members = dedupeByMember(discover(ctx, target, members))
 	for _, m := range list {
@@ -80,7 +86,7 @@ func survey(ctx context.Context, target fetch.Living) (members []fetch.MemberSta
 		}
 	}
 	slices.SortStableFunc(members, func(a, b fetch.MemberStatus) int { return cmp.Compare(a.Name, b.Name) })
-	return members, fetch.CheckOne(members)
+	return members
 }
 
 // firstWithMemberList returns the first status that includes a member list, or the zero value.
