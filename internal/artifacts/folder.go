@@ -22,21 +22,25 @@ type Folder string
 // ErrNotEmpty means that the directory for a new run is not empty.
 var ErrNotEmpty = errors.New("the directory is not empty")
 
-// Make creates a run directory and its event log. If notify is not nil, it is called with every event.
+// Make creates a run directory and its event log. The directory must be empty, unless StartJob created it. If notify is not nil, it is
+// called with every event.
 func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	folder := Folder(path)
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return folder, nil, err
 	}
-	if len(entries) > 0 {
+	flags := os.O_EXCL
+	if exists(folder.jobMarker()) {
+		flags = os.O_TRUNC
+	} else if len(entries) > 0 {
 		return folder, nil, fmt.Errorf("%w: %s contains %q. Specify a new or empty directory with --out",
 			ErrNotEmpty, folder, entries[0].Name())
 	}
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return folder, nil, err
 	}
-	log, err := os.OpenFile(folder.Events(), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600)
+	log, err := os.OpenFile(folder.Events(), flags|os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return folder, nil, err
 	}

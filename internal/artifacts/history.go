@@ -25,6 +25,9 @@ func History(dir string) (report.History, error) {
 			return err
 		}
 		f := Folder(path)
+		if isLocked(f.jobMarker()) { // the job has no result yet
+			return fs.SkipDir
+		}
 		var summary report.RunSummary
 		var comparison report.Comparison
 		if r, err := f.readReport(); err == nil {

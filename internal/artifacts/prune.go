@@ -104,17 +104,22 @@ func (f Folder) belongsTo(runID string) bool {
 
 // finishedBefore reports whether the run has exited and logged its last event before the given time.
 func (f Folder) finishedBefore(at time.Time) bool {
-	log, err := os.Open(f.Events())
+	// An observation has no work directory, so only the lock on its event log shows that it is still running.
+	if isLocked(f.Events()) || isLocked(f.jobMarker()) {
+		return false
+	}
+	info, err := os.Stat(f.Events())
+	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()
+}
+
+// isLocked reports whether a process holds an exclusive lock on the file.
+func isLocked(path string) bool {
+	file, err := os.Open(path)
 	if err != nil {
 		return false
 	}
-	defer log.Close() //nolint:errcheck // the file is only read
-	// An observation has no work directory, so only the lock on its event log shows that it is still running.
-	if errors.Is(unix.Flock(int(log.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK) {
-		return false
-	}
-	info, err := log.Stat()
-	return err == nil && info.ModTime().Before(at) && !harness.Trace{WorkDir: f.Work()}.IsAlive()
+	defer file.Close() //nolint:errcheck // the file is only read
+	return errors.Is(unix.Flock(int(file.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
 }
 
 // isOldComparison reports whether the directory holds the evidence of the comparison with the given ID, and the comparison finished before

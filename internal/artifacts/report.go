@@ -62,9 +62,23 @@ func (f Folder) readReport() (report.Report, error) {
 
 // WriteReport writes the report as JSON, HTML and JUnit XML. The last two are generated from the stored JSON, so that they match a later
 // Render: times in memory carry a monotonic clock reading and would differ slightly.
+//
+// In the directory of a backup job that has not finished, the report says so.
 func (f Folder) WriteReport(r report.Report) error {
+	if exists(f.jobMarker()) {
+		unfinished, err := f.readReport()
+		if err != nil {
+			return err
+		}
+		r.Job = unfinished.Job
+	}
+	return f.writeReport(r)
+}
+
+func (f Folder) writeReport(r report.Report) error {
 	var stored report.Report
-	if err := errors.Join(WriteJSON(f.report(), r), ReadJSON(f.report(), &stored)); err != nil {
+	writeJSON := func(w io.Writer) error { return report.WriteJSON(w, r) }
+	if err := errors.Join(writeAtomically(f.report(), writeJSON), ReadJSON(f.report(), &stored)); err != nil {
 		return err
 	}
 	writeJUnit := func(w io.Writer) error { return report.WriteJUnit(w, stored) }

@@ -29,6 +29,8 @@ type RunSummary struct {
 	SHA256   string        `json:"backupSHA256,omitempty"` // of the backup's database
 	// UsageError is set if the test did not start because of a mistake in the command line. Such a run does not count toward the pass rate.
 	UsageError bool `json:"usageError,omitempty"`
+	// JobFailed is set if a backup job failed in a step other than the verification.
+	JobFailed bool `json:"jobFailed,omitempty"`
 	// Reports holds the paths of the run's HTML reports that still exist. A comparison has one for each recovery method.
 	Reports []string `json:"reports,omitempty"`
 
@@ -58,6 +60,7 @@ func (r Report) Past() RunSummary {
 		SHA256: r.databaseDigest(),
 
 		UsageError: r.UsageError,
+		JobFailed:  r.isFailedJob(),
 	}
 	if r.RTO.Complete {
 		entry.Recovery = r.RTO.Total
@@ -92,7 +95,12 @@ func (r Report) whyNotPassed() string {
 		return ""
 	}
 	var reasons []string
-	if r.resultWithoutTargets() != Passed {
+	if r.Job.result() != Passed {
+		reasons = append(reasons, r.Job.problem())
+	}
+	isExplained := r.Job.result() != Passed && r.Failure == r.Job.Failure && r.Verdict.Outcome == ""
+	r.Job = nil
+	if r.resultWithoutTargets() != Passed && !isExplained {
 		switch {
 		case r.inconsistencyNotice() != "": // the backup itself may be intact
 			reasons = append(reasons, r.inconsistencyNotice())
@@ -172,6 +180,9 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 func (entry RunSummary) Label() string {
 	if entry.UsageError {
 		return "USAGE ERROR"
+	}
+	if entry.JobFailed {
+		return failedJobLabel
 	}
 	return entry.Result.label()
 }

@@ -1,0 +1,52 @@
+package report
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestFailedJobIsFailedEverywhere(t *testing.T) {
+	const reason = "the upload timed out"
+	r := backupSample()
+	r.Job = &Job{File: "b.db", Failure: reason}
+	if r.Result() != NoVerdict || r.outcome() != verify.Intact {
+		t.Errorf("got result %s and outcome %s", r.Result(), r.outcome())
+	}
+	history := NewHistory("", 0, []RunSummary{r.Past()})
+	var text, page, table, historyPage, annotations, junit strings.Builder
+	err := errors.Join(WriteText(&text, r, Style{}), WriteHTML(&page, Page{Report: r}), WriteHistory(&table, history),
+		WriteHistoryHTML(&historyPage, history), WriteAnnotations(&annotations, Summary{Drills: []Report{r}}), WriteJUnit(&junit, r))
+	if err != nil || !strings.Contains(junit.String(), `<error message="`+reason) {
+		t.Errorf("got error %v and %s", err, junit.String())
+	}
+	for _, got := range []string{text.String(), page.String(), table.String(), historyPage.String(), annotations.String()} {
+		if !strings.Contains(got, failedJobLabel) || !strings.Contains(got, reason) {
+			t.Errorf("want the failure in:\n%s", got)
+		}
+	}
+}
+
+func TestJobShowsTheReportOnlyIfTheVerificationDidNotPass(t *testing.T) {
+	for outcome, wantReport := range map[verify.Outcome]bool{verify.Intact: false, verify.Inconclusive: true, verify.Damaged: true} {
+		r := backupSample()
+		r.Verdict.Outcome = outcome
+		r.Job = &Job{Warnings: []string{"member b is down"}}
+		var text strings.Builder
+		err := WriteJob(&text, r, Style{})
+		if got := text.String(); err != nil || strings.Contains(got, questionHowLong) != wantReport || strings.Count(got, "b is down") != 1 {
+			t.Errorf("%s: got error %v and:\n%s", outcome, err, got)
+		}
+	}
+}
+
+func TestMemberNameStaysOnItsLine(t *testing.T) {
+	r := backupSample()
+	r.Backup.Taken = &SnapshotOrigin{Members: []verify.MemberStatus{{Name: "a\nMARKER"}, {Name: "b\fMARKER"}}}
+	var text strings.Builder
+	if err := WriteText(&text, r, Style{}); err != nil || strings.Contains(text.String(), "\nMARKER") {
+		t.Errorf("got error %v and:\n%s", err, text.String())
+	}
+}
