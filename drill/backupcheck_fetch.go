@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/external"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
@@ -28,7 +29,7 @@ func (c *backupCheck) fetch(ctx context.Context) (err error) {
 		}
 	}
 	if backup.Living != nil {
-		err = c.saveSnapshot(ctx, backup)
+		err = c.obtainSnapshot(ctx, backup)
 	} else {
 		err = c.extract(ctx, backup)
 	}
@@ -72,24 +73,16 @@ func (c *backupCheck) extract(ctx context.Context, backup UserBackup) error {
 	return d.events.EmitAt(c.received.Chosen, EventSaving, "backup %s", filepath.Join(backup.Name(), c.received.Inside))
 }
 
-// saveSnapshot saves a snapshot from the best member of the user's running cluster. It does not modify that cluster.
-func (c *backupCheck) saveSnapshot(ctx context.Context, backup UserBackup) (err error) {
-	d := c.drill
-	if err := d.events.Emit(EventSaving, "%s", backup.Name()); err != nil {
+// obtainSnapshot provides a snapshot of the user's running cluster. It does not modify that cluster.
+func (c *backupCheck) obtainSnapshot(ctx context.Context, backup UserBackup) error {
+	if err := c.drill.events.Emit(EventSaving, "%s", backup.Name()); err != nil {
 		return err
 	}
-	if c.origin, err = external.Choose(ctx, *backup.Living); err != nil {
-		return err
-	}
-	if err := os.MkdirAll(c.fetchDir(), 0o700); err != nil {
-		return fmt.Errorf("create snapshot directory: %w", err)
-	}
-	progress := c.showBytes("saved")
-	defer d.opts.Progress(nil)
-	// Save fails if the server stops sending. There is no overall timeout, because the user may have limited the transfer rate.
 	file := cmp.Or(backup.SaveTo, filepath.Join(c.fetchDir(), "backup.db"))
-	if err := c.origin.Save(ctx, c.origin.From, file, fetch.WithProgress(progress)); err != nil {
-		return err
+	if c.origin = spec.SavedFrom(&backup); c.origin == nil {
+		if err := c.saveSnapshot(ctx, *backup.Living, file); err != nil {
+			return err
+		}
 	}
 	c.received = intake.Received{
 		Path:     file,
@@ -99,6 +92,20 @@ func (c *backupCheck) saveSnapshot(ctx context.Context, backup UserBackup) (err 
 		Modified: time.Now(),
 	}
 	return nil
+}
+
+// saveSnapshot saves a snapshot from the best member of a running cluster.
+func (c *backupCheck) saveSnapshot(ctx context.Context, cluster fetch.Living, file string) (err error) {
+	if c.origin, err = external.Choose(ctx, cluster); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(c.fetchDir(), 0o700); err != nil {
+		return fmt.Errorf("create snapshot directory: %w", err)
+	}
+	progress := c.showBytes("saved")
+	defer c.drill.opts.Progress(nil)
+	// Save fails if the server stops sending. There is no overall timeout, because the user may have limited the transfer rate.
+	return c.origin.SaveSnapshot(ctx, file, fetch.WithProgress(progress))
 }
 
 // fetchDir returns the directory for the extracted or saved backup. A backup may contain secrets, so it goes into the work directory, which

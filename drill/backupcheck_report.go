@@ -108,6 +108,9 @@ func (c *backupCheck) exposureWarnings() []string {
 	if c.drill.site == nil || c.drill.security != nil {
 		return nil
 	}
-	return []string{"The test cluster used plain HTTP, so other local users could read the restored data. Use --tls (Spec.TLS in Go) to " +
-		"require client certificates."}
+	const exposure = "The test cluster used plain HTTP, so other local users could read the restored data."
+	if spec.SavedFrom(c.drill.spec.UserBackup) != nil { // the backup command has no --tls
+		return []string{exposure + " It uses TLS unless you specify --verify."}
+	}
+	return []string{exposure + " Use --tls (Spec.TLS in Go) to require client certificates."}
 }

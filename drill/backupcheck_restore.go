@@ -72,7 +72,7 @@ func (c *backupCheck) chooseEtcd(ctx context.Context) (string, error) {
 	if recorded := c.source.RecordedRelease(); err == nil && recorded != release {
 		warning = otherReleaseWarning(etcd, recorded)
 	}
-	if warning != "" {
+	if warning != "" && spec.SavedFrom(s.UserBackup) == nil { // a backup job knows the member's version, and has its own note
 		c.source.Warnings = append(c.source.Warnings, warning)
 	}
 	return etcd, err

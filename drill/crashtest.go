@@ -81,9 +81,8 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.During = AnyMoment
 	d.spec.Runbook = ""
 	d.spec.UserBackup = nil
-	// A snapshot that is being saved must not be rejected for a bug in etcd's reads or watches, or that cluster would have no backups.
 	backup := parent.spec.UserBackup
-	d.policy = policy{noReaders: backup != nil && backup.SaveTo != ""}
+	d.policy = policy{noReaders: backup != nil && backup.WritesOnly, compressEvidence: parent.policy.compressEvidence}
 	d.required = spec.Required(spec.CrashTest, d.spec, false)
 	d.opts.Notify = nil // the parent's events describe the progress
 	d.opts.Folder = string(parent.folder.CrashTest())

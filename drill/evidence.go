@@ -138,6 +138,7 @@ func (d *Drill) reader() collect.Reader {
 		DigestKey: d.digestKey,
 		FirstKey:  readiness.CanaryKey(d.run.ID()),
 		Large:     d.policy.largeBackup,
+		Compress:  d.policy.compressEvidence,
 	}
 }
 

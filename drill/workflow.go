@@ -55,6 +55,8 @@ type policy struct {
 	discardData bool
 	// largeBackup is set once the user's backup is known to be large. See collect.Reader.Large.
 	largeBackup bool
+	// compressEvidence is set for the runs of a backup job, which accumulate.
+	compressEvidence bool
 	// noReaders is set if the workload only writes.
 	noReaders bool
 }
@@ -65,6 +67,7 @@ func policyFor(s Spec) policy {
 		copyBackup:       s.Runbook != "" && s.BackupCommand == "",
 		untimed:          s.Interrupt != "",
 		discardData:      s.Interrupt != "",
+		compressEvidence: s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,
 	}
 }
 

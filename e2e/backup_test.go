@@ -4,12 +4,18 @@ import (
 	"context"
 	"encoding/json"
 	"os"
+	"os/exec"
 	"path/filepath"
+	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gexec"
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // backUp runs `etcd-drill backup` for the node's member, and returns the verified file, if there is one.
@@ -22,6 +28,19 @@ func (n *ownNode) backUp(ctx context.Context, code int, dir string, args ...stri
 		Expect(json.Unmarshal(p.Out.Contents(), &summary)).To(Succeed())
 	}
 	return summary.BackupFile
+}
+
+// results returns the results in the history of the user's runs, oldest first.
+func (u user) results(ctx context.Context) (labels []string) {
+	GinkgoHelper()
+	p := u.call("report", ".drill", "-w", "json")
+	p.expectExit(ctx, 0)
+	var history report.History
+	Expect(json.Unmarshal(p.Out.Contents(), &history)).To(Succeed())
+	for _, run := range history.Runs {
+		labels = append(labels, run.Label())
+	}
+	return labels
 }
 
 var _ = Describe("backup", Label("cli", "etcd"), func() {
@@ -43,6 +62,7 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(digest(filepath.Join(a.home, "uploaded"))).To(Equal(digest(last)))
 		Expect(os.ReadFile(filepath.Join(a.home, "m.prom"))).To(ContainSubstring(`etcd_drill_passed{command="backup",name="m"} 1`))
 		Expect(string(a.restored(ctx, dir, "--dry-run", "--force").Out.Contents())).To(ContainSubstring(filepath.Base(last)))
+		Expect(a.results(ctx)).To(Equal([]string{"JOB FAILED", "NO VERDICT", "PASSED"}))
 	})
 
 	It("never saves a member that has restarted as an empty cluster", func(ctx SpecContext) {
@@ -56,7 +76,8 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		cluster[:1].expectKeys(ctx)
 		p := a.call("backup", dir, a.clientURL+","+cluster[2].clientURL)
 		p.expectExit(ctx, 1)
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring("2 keys on 1 of 1"), ContainSubstring("Saved ")))
+		Expect(a.results(ctx)).To(Equal([]string{"FAILED"}))
+		Expect(string(p.Out.Contents())).To(And(ContainSubstring("Verified 2 keys"), ContainSubstring("Saved ")))
 	})
 
 	It("stores a good snapshot although etcd has a bug in its watches", func(ctx SpecContext) {
@@ -65,7 +86,8 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		u.env = append(u.env, "DEFECT=watch-wrong-previous")
 		p := u.run("backup", tempPath("backups"), cluster[0].clientURL, "--etcd", etcdWithDefects(ctx))
 		p.expectExit(ctx, 0)
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring("Saved "), MatchRegexp("Waived:.*client")))
+		Expect(string(p.Out.Contents())).To(ContainSubstring("Saved "))
+		Expect(p.report().Verdict.Checks).To(ContainElement(And(HaveField("Check", verify.CheckClients), HaveField("State", verify.Waived))))
 	})
 
 	It("keeps the snapshot of a job that was killed", func(ctx SpecContext) {
@@ -82,5 +104,71 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		killed.Kill()
 		second.expectExit(ctx, 0)
 		Expect(filepath.Glob(filepath.Join(dir, "*.db"))).To(And(HaveLen(2), ContainElement(HaveSuffix("-unverified.db"))))
+		Expect(a.results(ctx)).To(Equal([]string{"JOB FAILED", "PASSED"}))
+	})
+
+	It("does not show a job as passed if it was killed during the upload", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		killed := a.call("backup", "backups", a.clientURL, "--upload", "kill -KILL $PPID")
+		Eventually(ctx, killed.Exited).Should(BeClosed())
+		Expect(filepath.Glob(filepath.Join(a.home, "backups", "*.db"))).To(ConsistOf(Not(HaveSuffix("-unverified.db"))))
+		Expect(a.results(ctx)).To(Equal([]string{"JOB FAILED"}))
+		a.call("report").expectExit(ctx, 2)
+	})
+
+	It("prints one line for each step, keeps little evidence, and ignores leased keys", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		client := a.client(ctx)
+		lease := must(client.Grant(ctx, 3600)).ID
+		must(client.Put(ctx, "lock", "", clientv3.WithLease(lease)))
+		first := a.backUp(ctx, 0, "backups", "--keep-last", "1")
+		must(client.Revoke(ctx, lease))
+		p := a.call("backup", "backups", a.clientURL, "--keep-last", "1", "--upload", "true")
+		p.expectExit(ctx, 0)
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`^Saved .*\nVerified 2 keys .*\nUploaded .*\nDeleted %s\n$`, filepath.Base(first)))
+		Expect(filepath.Glob(filepath.Join(a.home, ".drill/*/*/keyspace.jsonl"))).To(BeEmpty(), "the evidence should be compressed")
+		a.call("report").expectExit(ctx, 0)
+	})
+
+	It("saves a healthy cluster through a proxy, a load balancer and a learner", Label("full"), func(ctx SpecContext) {
+		cluster := newOwnCluster(ctx, "http", "a", "b", "c", "learner")
+		voters, learner := cluster[:3], cluster[3]
+		var urls []string
+		for _, n := range voters {
+			n.flags = []string{"--initial-cluster=" + voters.memberList()}
+			urls = append(urls, n.clientURL)
+		}
+		voters.start()
+		voters[0].write(ctx, "key")
+		voters.expectKeys(ctx, "key")
+		expectHealthyBackup := func(n *ownNode) {
+			GinkgoHelper()
+			p := n.run("backup", "backups", n.clientURL)
+			p.expectExit(ctx, 0)
+			Expect(p.report().Backup).To(And(HaveField("Keys", int64(1)), HaveField("Taken.Halted", BeEmpty())))
+		}
+		for _, command := range [][]string{{"grpc-proxy", "start", "--data-dir", tempPath("proxy")}, {"gateway", "start"}} {
+			address := must(loopback.FreeAddress(ctx))
+			front := &ownNode{user: processUser(), clientURL: "http://" + address}
+			args := append(command, "--endpoints", strings.Join(urls, ","), "--listen-addr", address)
+			front.running = must(gexec.Start(exec.Command(learner.etcd, args...), GinkgoWriter, GinkgoWriter))
+			DeferCleanup(front.kill)
+			ownCluster{front}.expectKeys(ctx, "key")
+			expectHealthyBackup(front)
+		}
+		client := voters[0].client(ctx)
+		Eventually(ctx, func() error { // etcd adds no member until the others have been connected for a few seconds
+			_, err := client.MemberAddAsLearner(ctx, []string{learner.peerURL})
+			return err
+		}).Should(Succeed())
+		learner.flags = append(learner.flags, "--initial-cluster-state=existing")
+		learner.start()
+		Eventually(ctx, func() (*clientv3.GetResponse, error) {
+			return learner.client(ctx).Get(ctx, "key", clientv3.WithSerializable())
+		}).
+			Should(HaveField("Count", int64(1)))
+		expectHealthyBackup(learner)
 	})
 })

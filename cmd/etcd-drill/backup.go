@@ -5,9 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
-	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,20 +18,19 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/backupdir"
+	"github.com/etcd-drill/etcd-drill/internal/backupjob"
+	"github.com/etcd-drill/etcd-drill/internal/diagnose"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
-	"github.com/etcd-drill/etcd-drill/internal/userscript"
 )
 
 type backupCommand struct {
-	checkCommand
-	policy backupdir.Policy
-	upload string
-
-	dir     *backupdir.Dir
-	origin  backupOrigin
-	started time.Time
+	drillFlags
+	connection
+	discovery node.Options
+	policy    backupdir.Policy
+	upload    string
 }
 
 func newBackup() *cobra.Command {
@@ -45,7 +45,9 @@ could not be verified is kept as etcd-TIME-unverified.db.
 On a member's host, the URL and the certificates are detected. Elsewhere,
 specify client URLs. Separate multiple URLs with commas.
 
-Nothing is deleted unless you specify --keep-last or --keep-daily.`,
+Nothing is deleted unless you specify --keep-last or --keep-daily, which also
+limit the unverified snapshots and the run history. The command always leaves
+128 MiB plus the database's size free for a running member.`,
 		Example: `  etcd-drill backup /var/backups/etcd
   etcd-drill backup /var/backups/etcd --keep-last 24 --keep-daily 7
   etcd-drill backup backups --upload 'rclone copy "$BACKUP" remote:bucket/etcd'
@@ -59,69 +61,97 @@ Nothing is deleted unless you specify --keep-last or --keep-daily.`,
 		},
 		RunE: c.execute,
 	}
-	flags := cmd.Flags()
-	flags.IntVar(&c.policy.Last, "keep-last", 0, "keep this many of the most recent backups, and delete the others")
-	flags.IntVar(&c.policy.Daily, "keep-daily", 0, "keep the last backup of each of this many days, and delete the others")
-	flags.StringVar(&c.upload, "upload", "", "shell command to run on the verified backup, whose path is in $BACKUP")
-	c.addCheckFlags(flags)
+	c.addFlags(cmd.Flags())
 	return cmd
 }
 
-// addCheckFlags adds the flags of check that apply to a fresh snapshot, with defaults that suit a production host.
-func (c *backupCommand) addCheckFlags(flags *pflag.FlagSet) {
-	all := pflag.NewFlagSet("", pflag.ContinueOnError)
-	c.addFlags(all)
-	c.flagSet = flags
-	for name, value := range map[string]string{"members": "1", "runtime": cmp.Or(os.Getenv(envRuntime), string(host.Process))} {
-		_ = all.Lookup(name).Value.Set(value) // both are valid
-		all.Lookup(name).DefValue = value
-	}
-	all.Lookup("members").Usage = "number of members in the test cluster"
-	all.Lookup("etcd").Usage = "the etcd build to verify the snapshot with: " + etcdForms + envHint(envEtcd)
-	all.Lookup("timeout").Usage = "time limit for each step: waiting for another job, the backup, and the upload"
-	for _, name := range []string{
-		"cacert", "cert", "key", "user", "rate", "manifest-dir", "config-file", "members", "runtime", "etcd", "rto", "verify",
-		"verify-timeout", "out", "metrics", "write-out", "quiet", "timeout",
-	} {
-		flags.AddFlag(all.Lookup(name))
-	}
-	markAdvanced(flags, "members", "runtime", "verify", "verify-timeout", "out")
+func (c *backupCommand) addFlags(flags *pflag.FlagSet) {
+	flags.IntVar(&c.policy.Last, "keep-last", 0, "keep this many of the most recent backups, and delete the others")
+	flags.IntVar(&c.policy.Daily, "keep-daily", 0, "keep the last backup of each of this many days, and delete the others")
+	flags.StringVar(&c.upload, "upload", "", "shell command to run on the verified backup, whose path is in $BACKUP")
+	c.connection.add(flags)
+	flags.StringVar(&c.discovery.ManifestDir, "manifest-dir", "", node.ManifestDirUsage)
+	flags.StringVar(&c.discovery.ConfigFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
+	flags.IntVar(&c.spec.Members, "members", 1, "number of members in the test cluster")
+	flags.StringVar(&c.runtime, "runtime", cmp.Or(os.Getenv(envRuntime), string(host.Process)), runtimeUsage+envHint(envRuntime))
+	c.kube.VolumeSize = defaultVolumeSize
+	flags.StringVar(&c.etcd, "etcd", os.Getenv(envEtcd),
+		"the etcd build to verify the snapshot with, instead of the member's own: "+etcdForms+envHint(envEtcd))
+	durationVar(flags, &c.rto, "rto", 0, rtoUsage)
+	c.verifyFlags.add(flags)
+	c.addOutputFlags(flags)
+	durationVar(flags, &c.timeout, "timeout", defaultTimeout, "time limit for each step: waiting for another job, the backup, and the upload")
+	markAdvanced(flags, "manifest-dir", "config-file", "members", "runtime", "verify", "out", "timeout")
 }
 
 func (c *backupCommand) execute(cmd *cobra.Command, args []string) (err error) {
 	catchSIGPIPE()
+	start := time.Now()
 	ctx := cmd.Context()
-	flags := cmd.Flags()
+	cfg, err := c.configure(ctx, cmd.Flags(), args)
+	if err != nil {
+		return err
+	}
+	batch := &drillBatch{flags: &c.drillFlags, specs: []drill.Spec{cfg.Spec}}
+	if err := batch.prepare(ctx); err != nil {
+		return batch.reportNotStarted(ctx, err)
+	}
+	defer func() { err = errors.Join(err, batch.close()) }()
+	batch.console.terse = true
+	cfg.Options = batch.optionsAt(position{number: 1, total: 1})
+	c.verifyFlags.apply(&cfg.Options)
+	cfg.Step = func(text string) {
+		if batch.console.pause(); text != "" {
+			batch.console.progress(text)
+		}
+	}
+	result, err := backupjob.Run(ctx, cfg)
+	batch.console.pause()
+	summary := report.NewSummary([]report.Report{result}, time.Since(start), batch.findLeftovers(ctx, []report.Report{result}))
+	summary.BackupFile = result.Job.File
+	batch.publish(ctx, summary)
+	outcome := errorForResult(summary.Result())
+	if err != nil {
+		outcome = jobError{error: err, result: summary.Result()}
+	}
+	return errors.Join(outcome, c.print(result), printResult(c.output, summary, report.WriteSummary))
+}
+
+// jobError is the failure of a backup job whose result has been published. It determines the exit code, but still has to be printed.
+type jobError struct {
+	error
+	result report.Result
+}
+
+func (e jobError) Unwrap() []error { return []error{e.error, resultError{result: e.result}} }
+
+// configure validates the command line and finds the cluster. The caller must set Options and Step.
+func (c *backupCommand) configure(ctx context.Context, flags *pflag.FlagSet, args []string) (cfg backupjob.Config, err error) {
 	if err := c.validateBackup(flags); err != nil {
-		return err
+		return cfg, err
 	}
-	o, err := c.locate(ctx, args[1:])
+	cfg = backupjob.Config{
+		Dir:     args[0],
+		Policy:  c.policy,
+		Spec:    c.spec,
+		Upload:  c.upload,
+		Guard:   []string{linked.Etcd().Program, guardCommand},
+		Timeout: c.timeout,
+		Waiting: func() { fmt.Fprintf(c.textOutput(), "Waiting for another backup job in %s.\n", shell.Path(args[0])) },
+	}
+	if c.out == "" {
+		cfg.History = drillsDir
+	}
+	if cfg.Diagnosis, err = c.locate(ctx, args[1:]); err != nil {
+		return cfg, err
+	}
+	cluster, err := c.runningCluster(strings.Join(cfg.Diagnosis.URLs, ","))
 	if err != nil {
-		return err
+		return cfg, err
 	}
-	waitCtx, cancel := context.WithTimeoutCause(ctx, c.timeout, timeoutError(c.timeout))
-	defer cancel()
-	c.dir, err = backupdir.Open(waitCtx, args[0], func() { c.sayf("Waiting for another backup job in %s.", shell.Path(args[0])) })
-	if err != nil {
-		return fmt.Errorf("cannot use the backup directory: %w", err)
-	}
-	defer func() { err = errors.Join(err, c.dir.Close()) }()
-	if err := c.salvage("from an interrupted job "); err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, c.salvage("")) }()
-	if c.origin, err = c.chooseOrigin(ctx, o); err != nil {
-		return err
-	}
-	spec := c.spec
-	spec.UserBackup = &drill.UserBackup{Living: c.origin.target, SaveTo: c.dir.Partial()}
-	if err := spec.Check(); err != nil {
-		return err
-	}
-	c.configureTLS(&spec, false)
-	c.started = time.Now()
-	c.conclude = c.store
-	return errors.Join(c.run(ctx, spec), c.origin.problem)
+	cfg.Spec.UserBackup = &drill.UserBackup{Living: cluster}
+	cfg.Spec.TLS = c.script == "" // as for check, a script may depend on plain HTTP
+	return cfg, cfg.Spec.Check()
 }
 
 func (c *backupCommand) validateBackup(flags *pflag.FlagSet) error {
@@ -136,94 +166,42 @@ func (c *backupCommand) validateBackup(flags *pflag.FlagSet) error {
 	return c.validate(flags)
 }
 
-// store gives a verified snapshot its final name, uploads it and applies the retention policy.
-func (c *backupCommand) store(ctx context.Context, summary *report.Summary) (err error) {
-	result := summary.Drills[0]
-	if !result.IsBackupVerified() {
-		return nil // execute keeps the snapshot
-	}
-	backup := backupdir.Backup{
-		Source:   c.origin.source(result.Backup.Taken.Cluster),
-		Time:     c.started,
-		Revision: result.Backup.RestorePoint,
-		Members:  len(result.Backup.Taken.Members),
-		Keys:     result.Backup.LastingKeys(),
-	}
-	if summary.BackupFile, err = c.dir.Commit(backup); err != nil {
-		return fmt.Errorf("store the backup: %w", err)
-	}
-	c.sayf("Saved %s", shell.Path(summary.BackupFile))
-	if err := c.runUpload(ctx, summary.BackupFile); err != nil {
-		return err
-	}
-	if isHealthy := result.Backup.Taken.Halted == "" && c.origin.problem == nil; !isHealthy {
-		c.sayf("Nothing was deleted, because the cluster is not healthy.")
-		return nil
-	}
-	pruning, err := c.dir.Prune(backup.Source, c.policy)
-	for _, path := range pruning.Deleted {
-		c.sayf("Deleted %s", shell.Path(path))
-	}
-	for _, note := range pruning.Notes {
-		c.sayf("%s", note)
-	}
-	if err != nil {
-		return fmt.Errorf("delete old backups: %w", err)
-	}
-	return nil
-}
-
-// runUpload runs the command of --upload, if there is one.
-func (c *backupCommand) runUpload(ctx context.Context, file string) error {
-	if c.upload == "" {
-		return nil
-	}
-	ctx, cancel := context.WithTimeoutCause(ctx, c.timeout, timeoutError(c.timeout))
-	defer cancel()
-	file, err := filepath.Abs(file)
-	if err != nil {
-		return err
-	}
-	state, err := userscript.Command{
-		Args:   []string{"/bin/sh", "-c", "export BACKUP=$1; shift\n" + c.upload, "--upload", file},
-		Stdout: os.Stderr,
-		Stderr: os.Stderr,
-		Guard:  []string{linked.Etcd().Program, guardCommand},
-	}.Run(ctx)
-	if err = cmp.Or(err, context.Cause(ctx)); err == nil && !state.Success() {
-		err = errors.New(state.String())
-	}
-	if err != nil {
-		return fmt.Errorf("the --upload command failed: %w. The backup was kept, and nothing was deleted", err)
-	}
-	c.sayf("The --upload command succeeded.")
-	return nil
-}
-
-// salvage keeps a snapshot that has not been verified. origin describes it in the message.
-func (c *backupCommand) salvage(origin string) error {
-	path, err := c.dir.Salvage()
-	if err != nil {
-		return fmt.Errorf("keep the unverified snapshot: %w", err)
-	}
-	if path != "" {
-		c.sayf("The snapshot %swas not verified. It was kept as %s", origin, shell.Path(path))
-	}
-	return nil
-}
-
-// sayf prints a line of the result. With JSON output, it goes to standard error.
-func (c *backupCommand) sayf(format string, args ...any) {
-	out := os.Stdout
+// textOutput returns the destination of the result's text form. With JSON output, that is standard error.
+func (c *backupCommand) textOutput() io.Writer {
 	if c.json() {
-		out = os.Stderr
+		return wrapped(os.Stderr)
 	}
-	fmt.Fprintln(wrapped(out), shell.Escape(fmt.Sprintf(format, args...)))
+	return wrapped(os.Stdout)
+}
+
+func (c *backupCommand) print(result report.Report) error {
+	return report.WriteJob(c.textOutput(), result, report.Style{Color: !c.json() && useColor(os.Stdout)})
+}
+
+// locate returns the cluster at the given URLs or, if there are none, that of the member on this host.
+func (c *backupCommand) locate(ctx context.Context, urls []string) (o diagnose.Options, err error) {
+	o = diagnose.Options{Worker: selfWorker(), SkipHashes: true}
+	if len(urls) == 1 {
+		if _, err := c.runningCluster(urls[0]); err != nil { // it rejects unusable certificates, which connect only warns about
+			return o, err
+		}
+		err = c.connect(&o, urls[0])
+		return o, err
+	}
+	if o.Local, err = c.localMember(ctx); err != nil {
+		return o, err
+	}
+	if err := c.useCertificates(o.Local.Client, c.flagSet); err != nil {
+		return o, err
+	}
+	err = c.connect(&o, o.Local.ClientURLs[slices.IndexFunc(o.Local.ClientURLs, isURL)])
+	return o, err
 }
 
 // localMember returns the member on this host, which must have a client URL.
 func (c *backupCommand) localMember(ctx context.Context) (node.Member, error) {
-	member, err := node.Discover(ctx, node.Options{ManifestDir: c.manifestDir, ConfigFile: c.configFile, Getenv: os.Getenv})
+	c.discovery.Getenv = os.Getenv
+	member, err := node.Discover(ctx, c.discovery)
 	if err == nil && !slices.ContainsFunc(member.ClientURLs, isURL) {
 		err = fmt.Errorf("%w: its client URL is unknown", node.ErrNoMember)
 	}

@@ -90,7 +90,7 @@ func (l localFlags) discoverLocal(ctx context.Context) (node.Member, error) {
 
 // useCertificates uses the member's certificates unless flags specify others. They take precedence over the ETCDCTL_* variables, which may
 // be set for a different cluster.
-func (c *checkCommand) useCertificates(found node.Certificates, flags *pflag.FlagSet) error {
+func (c *connection) useCertificates(found node.Certificates, flags *pflag.FlagSet) error {
 	found = withoutOverridden(found, flags)
 	if _, err := found.Config(); errors.Is(err, fs.ErrPermission) {
 		return fmt.Errorf("%w. Run as root, or specify --cacert, --cert and --key", err)

@@ -21,6 +21,7 @@ type console struct {
 	out      *os.File
 	terminal bool
 	quiet    bool
+	terse    bool // in a log, show only the keepalive lines
 	stop     chan struct{}
 
 	mu        sync.Mutex
@@ -127,7 +128,9 @@ func (c *console) setDetails(details func() string) {
 func (c *console) startPhase(text string) {
 	c.text = text
 	c.since = time.Now()
-	c.show()
+	if c.terminal || !c.terse {
+		c.show()
+	}
 }
 
 // show writes the progress line. The caller must hold c.mu.

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -18,7 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// drillFlags holds the flags shared by the check, rehearse and gameday commands.
+// drillFlags holds the flags shared by the backup, check, rehearse and gameday commands.
 type drillFlags struct {
 	hostFlags
 	verifyFlags
@@ -39,25 +38,33 @@ type drillFlags struct {
 	table   bool             // print one table row per drill instead of full results
 	skipped []report.Skipped // disasters that were not rehearsed
 	count   int              // value of --count; 0 for commands without that flag
-	// conclude, if set, is called after the drills have run, and before their results are published.
-	conclude func(context.Context, *report.Summary) error
 }
 
 // outUsage describes --out in every command that has it.
 const outUsage = "new or empty directory for the report and evidence (default: .drill/RUN)"
 
-// add registers the flags of check and rehearse. keep is the default for --keep.
-func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
-	d.hostFlags.add(flags)
-	durationVar(flags, &d.rto, "rto", 0, "fail if the restored cluster does not accept a write within this time, for example 60s")
-	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this duration, for example 5s")
-	flags.StringVar(&d.spec.Runbook, "runbook", "",
-		"recover the cluster with this script instead of the built-in procedure (see docs/runbook.md)")
-	d.verifyFlags.add(flags)
+const (
+	rtoUsage       = "fail if the restored cluster does not accept a write within this time, for example 60s"
+	defaultTimeout = 15 * time.Minute
+)
+
+// addOutputFlags registers the flags that select where results go.
+func (d *drillFlags) addOutputFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&d.out, "out", "", outUsage)
 	flags.StringVar(&d.metrics, "metrics", "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
 	d.output.add(flags)
 	flags.BoolVar(&d.quiet, "quiet", false, "print only the result and errors")
+}
+
+// add registers the flags of check and rehearse. keep is the default for --keep.
+func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
+	d.hostFlags.add(flags)
+	durationVar(flags, &d.rto, "rto", 0, rtoUsage)
+	durationVar(flags, &d.rpo, "rpo", 0, "fail if the lost writes span more than this duration, for example 5s")
+	flags.StringVar(&d.spec.Runbook, "runbook", "",
+		"recover the cluster with this script instead of the built-in procedure (see docs/runbook.md)")
+	d.verifyFlags.add(flags)
+	d.addOutputFlags(flags)
 	flags.Uint64Var(&d.spec.BumpRevision, "bump-revision", 0,
 		"number of revisions to add during the restore. Older revisions are marked as compacted, which cancels watches on them")
 	flags.BoolVar(&d.spec.TLS, "tls", false, "encrypt client and peer traffic with certificates generated for the run")
@@ -65,7 +72,7 @@ func (d *drillFlags) add(flags *pflag.FlagSet, keep drill.Keep) {
 	flags.Uint64Var(&d.spec.Seed, "seed", 0, "random seed for reproducing an earlier run (default: random, shown in the report)")
 	flags.StringVar((*string)(&d.keep), "keep", string(keep),
 		`keep the members' data directories for these runs: "failed", "all" or "none"`)
-	durationVar(flags, &d.timeout, "timeout", 15*time.Minute, "time limit for each test")
+	durationVar(flags, &d.timeout, "timeout", defaultTimeout, "time limit for each test")
 	markAdvanced(flags, "bump-revision", "tls", "separate-wal", "seed", "keep", "timeout")
 }
 

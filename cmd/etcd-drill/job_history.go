@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/backupjob"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -39,10 +40,15 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		Phases:        []report.Phase{{Name: report.PhasePrepare, StartedAt: execution.StartedAt}},
 		Failure:       redactURLs(reason.Error()),
 	}
+	id := harness.NewRunID()
+	if j.line.command() == "backup" && len(j.line.args) > 0 {
+		unstarted.RunID = id
+		unstarted.Job = &report.Job{Failure: unstarted.Failure}
+		unstarted.Job.Directory, _ = filepath.Abs(j.line.args[0]) // without it, the run is merely never removed
+	}
 	if j.summary == nil {
 		publishToGitHub(report.NewSummary([]report.Report{unstarted}, 0, report.Leftovers{}))
 	}
-	id := harness.NewRunID()
 	// A missing file is a usage error too, but it can mean that the backup job failed, so it does not count as a typing mistake.
 	mistyped := code == exitUsage && !j.isMissingPathError(reason)
 	unstarted.UsageError = mistyped || code == exitUsage && j.metrics == nil // an unattended test that finds no backup lowers the pass rate
@@ -55,7 +61,11 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		return nil // --out holds an earlier result, which must not be replaced
 	}
 	if err == nil && !j.line.has("out") {
-		_, err = artifacts.WriteHistory(drillsDir, "")
+		if unstarted.Job != nil && !mistyped && (j.line.has("keep-last") || j.line.has("keep-daily")) {
+			err = backupjob.TrimHistory(drillsDir, unstarted.Job.Directory)
+		}
+		_, writeErr := artifacts.WriteHistory(drillsDir, "")
+		err = errors.Join(err, writeErr)
 	}
 	if err != nil {
 		return fmt.Errorf("record the failure in the history: %w", err)

@@ -1,9 +1,9 @@
 // Package backupdir manages the directory into which the backup command saves snapshots. The process may be killed at any time without
 // losing a backup.
 //
-// A snapshot is saved to Dir.Partial, and gets its final name only after it has been verified. Each verified backup has a record in a
-// hidden subdirectory. A file is deleted only if its record still describes it, so nothing that a user or another tool has written is
-// touched.
+// A snapshot is saved to Dir.Partial, and gets its final name only after it has been verified. Each file has a record in a hidden
+// subdirectory. A file is deleted only if its record still describes it, so nothing that a user or another tool has written is touched.
+// Release 0.6.0 wrote no records for unverified snapshots, so those are never deleted either.
 package backupdir
 
 import (
@@ -64,54 +64,35 @@ func Open(ctx context.Context, path string, waiting func()) (*Dir, error) {
 // Close releases the lock.
 func (d *Dir) Close() error { return d.lock.Close() }
 
-// Partial returns the path to which a snapshot is saved. Call Salvage first, because a killed job may have left a file there.
+// Partial returns the path to which a snapshot is saved. Call Salvage first, because a killed job may have left a file there, and then
+// Expect.
 func (d *Dir) Partial() string { return filepath.Join(d.path, stateDir, "snapshot.part") }
-
-// Salvage keeps a complete snapshot at Partial as an unverified backup, and returns its path. It removes an incomplete one, and then
-// returns "".
-func (d *Dir) Salvage() (string, error) {
-	info, err := os.Stat(d.Partial())
-	if errors.Is(err, fs.ErrNotExist) {
-		return "", nil
-	}
-	if err != nil {
-		return "", err
-	}
-	isComplete, err := hasValidChecksum(d.Partial(), info.Size())
-	if err != nil {
-		return "", err
-	}
-	if !isComplete {
-		return "", d.remove(d.Partial())
-	}
-	path, err := d.freeName(info.ModTime(), "unverified")
-	if err != nil {
-		return "", err
-	}
-	return path, d.rename(d.Partial(), path)
-}
 
 // Commit gives the verified snapshot at Partial its final name, and returns its path.
 func (d *Dir) Commit(b Backup) (string, error) {
-	records, err := d.records()
+	records, err := d.records(verified)
 	if err != nil {
 		return "", err
 	}
-	r := record{Backup: b, Sequence: 1}
-	if earlier := records.of(b.Source); len(earlier) > 0 {
-		r.Sequence = earlier[0].Sequence + 1
-	}
+	return d.store(record{Backup: b, Sequence: records.of(b.Source).lastSequence() + 1, kind: verified}, b.Source.Cluster.String())
+}
+
+// store moves the snapshot at Partial to a new name with the given suffix, and writes its record.
+func (d *Dir) store(r record, suffix string) (_ string, err error) {
 	if r.Checksum, err = readChecksum(d.Partial()); err != nil {
 		return "", err
 	}
-	if r.path, err = d.freeName(b.Time, b.Source.Cluster.String()); err != nil {
+	if r.path, err = d.freeName(r.Time, suffix); err != nil {
 		return "", err
 	}
 	// The record comes first, because a record without its file is harmless.
-	if err := d.write(r); err != nil {
+	if err := d.write(d.recordPath(r), r); err != nil {
 		return "", err
 	}
-	return r.path, d.rename(d.Partial(), r.path)
+	if err := d.rename(d.Partial(), r.path); err != nil {
+		return "", err
+	}
+	return r.path, nil
 }
 
 // freeName returns a path that has the time and a suffix in its name, and that does not exist. The time is increased if necessary.

@@ -47,6 +47,7 @@ type job struct {
 	backup   Backup
 	content  []byte
 	verified bool
+	failed   bool
 	policy   Policy
 	failAt   int
 	isKilled bool
@@ -64,10 +65,13 @@ func (j job) run(t *testing.T, dir string) (saved, committed bool, pruning Pruni
 		}
 		return nil
 	}
-	if _, err := d.Salvage(); err != nil {
+	if _, err := d.Salvage(false); err != nil {
 		return false, false, pruning
 	}
-	defer d.Salvage() //nolint:errcheck // the directory's content is checked instead
+	if err := d.Expect(j.backup.Source); err != nil {
+		return false, false, pruning
+	}
+	defer d.Salvage(j.failed) //nolint:errcheck // the directory's content is checked instead
 	check(t, os.WriteFile(d.Partial(), j.content, 0o600))
 	if !j.verified {
 		return true, false, pruning

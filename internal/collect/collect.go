@@ -39,6 +39,8 @@ type Reader struct {
 	// Large is set for a large backup. Histories, keyspaces and leases are then stored compressed, and Reader.Source also divides the
 	// backup's keyspace into pages for range requests.
 	Large bool
+	// Compress stores those files compressed even if Large is not set.
+	Compress bool
 	// SourceRead, if not nil, is closed when Reader.Source has succeeded with Large set. Reader.Members waits for it, and then reads
 	// each member's keyspace in the same pages.
 	SourceRead <-chan struct{}
@@ -46,7 +48,7 @@ type Reader struct {
 
 // encoded returns the path to which a history, keyspace or lease file is written.
 func (r Reader) encoded(path string) string {
-	if r.Large {
+	if r.Large || r.Compress {
 		return artifacts.Compressed(path)
 	}
 	return path

@@ -85,7 +85,7 @@ func requiredForBackup(r verify.Required, s Spec) verify.Required {
 	if backup.Living != nil {
 		r = r.With(verify.CheckRunningCluster)
 	}
-	if backup.SaveTo != "" { // its crash test has no readers or watchers
+	if backup.WritesOnly {
 		r = r.With(verify.CheckClients).Waive(verify.BackupOnly, verify.CheckClients)
 	}
 	if backup.Against != nil {

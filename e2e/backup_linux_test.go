@@ -1,0 +1,91 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	"golang.org/x/sys/unix"
+
+	"github.com/etcd-drill/etcd-drill/internal/node"
+	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
+)
+
+var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
+	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", func(ctx SpecContext) {
+		a := newOwnCluster(ctx, "http", "a")[0]
+		mountOrSkip("tmpfs", a.home, "tmpfs", "size=700m,mode=700")
+		a.start()
+		DeferCleanup(a.kill) // before the file system is unmounted
+		client := a.client(ctx)
+		for i := range 256 {
+			must(client.Put(ctx, fmt.Sprint("large", i), strings.Repeat("x", 60<<10)))
+		}
+		must(client.Defragment(ctx, a.clientURL)) // commits the writes, so that the size is final
+		size := must(client.Status(ctx, a.clientURL)).DbSize
+		free := func() int64 {
+			_, bytes := diskspace.Free(a.home)
+			return int64(bytes)
+		}
+		leaveFree := func(name string, bytes int64) {
+			file := must(os.Create(filepath.Join(a.home, name)))
+			Expect(unix.Fallocate(int(file.Fd()), 0, 0, free()-bytes)).To(Succeed())
+			Expect(file.Close()).To(Succeed())
+		}
+		files := func(pattern string) []string { return must(filepath.Glob(filepath.Join(a.home, "backups", pattern))) }
+		job := func(code int, upload string) string {
+			GinkgoHelper()
+			p := a.call("backup", "backups", a.clientURL, "--keep-last", "1", "--upload", upload)
+			p.expectExit(ctx, code)
+			must(client.Put(ctx, "small", "value"))
+			Expect(free()).To(BeNumerically(">=", diskspace.Reserve+size))
+			Expect(len(files("*-unverified.db"))).To(BeNumerically("<=", 1))
+			return p.message()
+		}
+		leaveFree("ballast", 288<<20+5*size+size*29/10) // what the manual says that a job needs, and less than three backups
+
+		By("keeping the backups that were not uploaded, until there is room only to save")
+		for range 19 {
+			job(2, "false")
+		}
+		Expect(files("*.db")).To(HaveLen(4))
+		Expect(job(2, "false")).To(ContainSubstring("to verify the snapshot"))
+
+		By("writing nothing while there is no room to save")
+		before := files("*.db")
+		leaveFree("other", diskspace.Reserve+size*3/2)
+		for range 9 {
+			Expect(job(2, "false")).To(And(ContainSubstring("to save a snapshot"), ContainSubstring(filepath.Base(before[0]))))
+		}
+		Expect(files("*.db")).To(Equal(before))
+
+		By("catching up once the upload works")
+		Expect(os.Remove(filepath.Join(a.home, "other"))).To(Succeed())
+		job(0, "true")
+		Expect(files("*.db")).To(HaveLen(2))
+		Expect(a.results(ctx)).To(And(HaveLen(30), HaveEach(BeElementOf("JOB FAILED", "PASSED"))))
+		Expect(filepath.Glob(filepath.Join(a.home, ".drill/*/report.html"))).To(HaveLen(4), "runs with evidence")
+	})
+
+	It("verifies with the unit's etcd only if nobody but root can change it", func(ctx SpecContext) {
+		if os.Geteuid() != 0 {
+			Skip("only root can create files that belong to root")
+		}
+		a := newUnit(newOwnCluster(ctx, "http", "a")[0])
+		a.env = append(a.env, envEtcd+"=")
+		a.systemctl("start")
+		a.write(ctx, "key")
+		p := a.run("backup", "backups", "--manifest-dir", a.manifests)
+		p.expectExit(ctx, 0)
+		Expect(p.report()).To(And(HaveField("Runtime.EtcdOrigin", "from etcd.service"), HaveField("Job.Notes", BeEmpty())))
+
+		Expect(os.Chmod(filepath.Dir(a.etcd), 0o775)).To(Succeed())
+		p = a.run("backup", "backups", "--manifest-dir", a.manifests)
+		p.expectExit(ctx, 0)
+		Expect(p.report().Runtime.EtcdOrigin).To(Equal(linked().Origin()))
+		Expect(string(p.Out.Contents())).To(And(ContainSubstring(node.ErrUntrusted.Error()), Not(ContainSubstring("Warning"))))
+	})
+})

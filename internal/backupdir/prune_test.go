@@ -1,0 +1,124 @@
+package backupdir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+)
+
+// keptOf returns the numbers below n whose snapshots are in the directory.
+func keptOf(t *testing.T, dir string, n int) string {
+	t.Helper()
+	files := contents(t, dir)
+	var kept []string
+	for i := range n {
+		if files[string(snapshot(i))] != "" {
+			kept = append(kept, fmt.Sprint(i))
+		}
+	}
+	return strings.Join(kept, " ")
+}
+
+func openDir(t *testing.T, dir string) *Dir {
+	t.Helper()
+	d, err := Open(t.Context(), dir, func() {})
+	check(t, err)
+	return d
+}
+
+func TestBackupsBeforeDrops(t *testing.T) {
+	for name, c := range map[string]struct {
+		keys     []int64
+		leased   []int64 // the keys that have a lease, among those above
+		released int     // the number of backups that release 0.6.0 has written
+		want     string
+	}{
+		"a lock comes and goes":         {keys: []int64{9, 8, 9, 8, 9}, leased: []int64{1, 0, 1, 0, 1}, want: "4"},
+		"leased keys hide no drop":      {keys: []int64{100, 100, 100}, leased: []int64{0, 50, 50}, want: "0 2"},
+		"small drops after a large one": {keys: []int64{1000, 500, 9, 1, 9, 1, 9, 1, 9, 1, 1}, want: "0 1 2 8 10"},
+		"ever larger drops":             {keys: []int64{10, 1, 20, 1, 30, 1, 40, 1, 50, 1}, want: "4 6 8 9"},
+		"drops that 0.6.0 has kept":     {keys: []int64{2, 1, 2, 1, 2, 1, 2, 1, 2, 1, 9, 1}, released: 10, want: "0 2 4 6 8 10 11"},
+		"leased keys after an upgrade":  {keys: []int64{9, 9, 9}, leased: []int64{4, 4, 4}, released: 1, want: "2"},
+		"a drop during the upgrade":     {keys: []int64{2, 1, 9, 1, 9, 1, 9, 1, 9, 1}, released: 1, want: "0 2 4 6 8 9"},
+	} {
+		dir := t.TempDir()
+		for i, keys := range c.keys {
+			backup := Backup{Time: time.Unix(int64(i), 0), Keys: keys}
+			if i < len(c.leased) {
+				keys -= c.leased[i]
+			}
+			if i >= c.released {
+				backup.Unleased = &keys
+			}
+			job{backup: backup, content: snapshot(i), verified: true, policy: Policy{Last: 1}}.run(t, dir)
+		}
+		if got := keptOf(t, dir, len(c.keys)); got != c.want {
+			t.Errorf("%s: kept %s, want %s", name, got, c.want)
+		}
+	}
+}
+
+func TestUnverifiedSnapshots(t *testing.T) {
+	// Each letter is a job: Verified, Failed, No verdict, no verdict for an Other cluster, or killed in Release 0.6.0.
+	for jobs, want := range map[string]string{
+		"NNNN":       "3",
+		"NFFFN":      "1 4",
+		"FFVFFVFFFV": "0 2 5 6 8 9",
+		"RNONON":     "0 2 4 5",
+	} {
+		dir := t.TempDir()
+		for i, letter := range jobs {
+			j := job{content: snapshot(i), verified: letter == 'V', failed: letter == 'F'}
+			if letter == 'O' {
+				j.backup.Source.Cluster = 2
+			}
+			if letter == 'R' {
+				d := openDir(t, dir)
+				check(t, errors.Join(os.WriteFile(d.Partial(), j.content, 0o600), d.Close()))
+				continue
+			}
+			j.run(t, dir)
+		}
+		d := openDir(t, dir)
+		if deleted, err := d.PruneUnverified(Source{}, Policy{}); err != nil || len(deleted) > 0 {
+			t.Errorf("%s: deleted %q without a policy (%v)", jobs, deleted, err)
+		}
+		_, err := d.PruneUnverified(Source{}, Policy{Daily: 1})
+		check(t, errors.Join(err, d.Close()))
+		if got := keptOf(t, dir, len(jobs)); got != want {
+			t.Errorf("%s: kept %s, want %s", jobs, got, want)
+		}
+	}
+}
+
+func TestOverduePruningNeedsAnUpload(t *testing.T) {
+	dir := t.TempDir()
+	for i := range 3 {
+		job{backup: Backup{Time: time.Unix(int64(i), 0)}, content: snapshot(i), verified: true}.run(t, dir)
+	}
+	d := openDir(t, dir)
+	defer func() { check(t, d.Close()) }()
+	var uploads []string
+	failing := func(path string) error {
+		uploads = append(uploads, path)
+		return os.ErrDeadlineExceeded
+	}
+	if _, err := d.PruneOverdue(Source{}, Policy{Last: 3}, failing); err != nil || len(uploads) > 0 {
+		t.Fatalf("uploaded %q although nothing has expired (%v)", uploads, err)
+	}
+	if _, err := d.PruneOverdue(Source{}, Policy{Last: 1}, failing); err == nil || keptOf(t, dir, 3) != "0 1 2" {
+		t.Fatalf("kept %s after a failed upload (%v)", keptOf(t, dir, 3), err)
+	}
+	spare, err := d.Spare(Source{})
+	if err != nil || len(spare.Older.Paths) != 2 || slices.Contains(spare.Older.Paths, uploads[0]) {
+		t.Errorf("got spare files %+v (%v), want all except %s", spare, err, uploads[0])
+	}
+	check(t, d.MarkUploaded(uploads[0]))
+	if _, err := d.PruneOverdue(Source{}, Policy{Last: 1}, failing); err != nil || keptOf(t, dir, 3) != "2" {
+		t.Errorf("kept %s after an upload (%v)", keptOf(t, dir, 3), err)
+	}
+}
