@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -68,9 +69,18 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		Expect(files("*.db")).To(HaveLen(2))
 		Expect(a.results(ctx)).To(And(HaveLen(30), HaveEach(BeElementOf("JOB FAILED", "PASSED"))))
 		Expect(filepath.Glob(filepath.Join(a.home, ".drill/*/report.html"))).To(HaveLen(4), "runs with evidence")
+
+		By("aborting a verification during which the space runs out")
+		script := a.put("fill.sh", fmt.Appendf(nil, "#!/bin/sh\nhead -c %d /dev/zero >%s/other\nexec sleep 600\n", free()-200<<20, a.home))
+		Expect(os.Chmod(script, 0o700)).To(Succeed())
+		p := a.call("backup", "backups", a.clientURL, "--verify", script)
+		p.expectExit(ctx, 2)
+		Expect(p.message()).To(ContainSubstring("verify the snapshot: " + diskspace.ErrLow.Error()))
+		Expect(files("*-unverified.db")).To(HaveLen(2))
+		must(client.Put(ctx, "small", "value"))
 	})
 
-	It("verifies with the unit's etcd only if nobody but root can change it", func(ctx SpecContext) {
+	It("verifies with the unit's etcd only if it works and nobody but root can change it", func(ctx SpecContext) {
 		if os.Geteuid() != 0 {
 			Skip("only root can create files that belong to root")
 		}
@@ -82,10 +92,20 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		p.expectExit(ctx, 0)
 		Expect(p.report()).To(And(HaveField("Runtime.EtcdOrigin", "from etcd.service"), HaveField("Job.Notes", BeEmpty())))
 
+		expectEmbedded := func(reason string) {
+			GinkgoHelper()
+			p := a.run("backup", "backups", "--manifest-dir", a.manifests)
+			p.expectExit(ctx, 0)
+			Expect(p.report().Runtime.EtcdOrigin).To(Equal(linked().Origin()))
+			Expect(string(p.Out.Contents())).To(And(ContainSubstring(reason), Not(ContainSubstring("Warning"))))
+			a.call("report", p.out).expectExit(ctx, 0)
+		}
+		etcdutl := filepath.Join(filepath.Dir(a.etcd), "etcdutl")
+		cannotRestore := fmt.Appendf(nil, "#!/bin/sh\ntest \"$1\" = version && exec %s etcdutl version\n", suite.program)
+		Expect(errors.Join(os.Remove(etcdutl), os.WriteFile(etcdutl, cannotRestore, 0o700))).To(Succeed())
+		expectEmbedded("gave no verdict")
+
 		Expect(os.Chmod(filepath.Dir(a.etcd), 0o775)).To(Succeed())
-		p = a.run("backup", "backups", "--manifest-dir", a.manifests)
-		p.expectExit(ctx, 0)
-		Expect(p.report().Runtime.EtcdOrigin).To(Equal(linked().Origin()))
-		Expect(string(p.Out.Contents())).To(And(ContainSubstring(node.ErrUntrusted.Error()), Not(ContainSubstring("Warning"))))
+		expectEmbedded(node.ErrUntrusted.Error())
 	})
 })

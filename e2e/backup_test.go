@@ -56,6 +56,7 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 
 		Expect(a.backUp(ctx, 2, dir, "--keep-last", "1", "--verify", "sleep 60", "--verify-timeout", "1ms")).To(BeEmpty())
 		Expect(files()).To(ConsistOf(first, HaveSuffix("-unverified.db")))
+		Expect(filepath.Glob(filepath.Join(a.home, ".drill/*/work"))).To(BeEmpty(), "the restored data should be removed")
 
 		last := a.backUp(ctx, 0, dir, "--keep-last", "1", "--upload", `cp "$BACKUP" uploaded`, "--metrics", "m.prom")
 		Expect(files()).To(ConsistOf(last, HaveSuffix("-unverified.db")))

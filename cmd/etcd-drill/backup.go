@@ -35,6 +35,8 @@ type backupCommand struct {
 
 func newBackup() *cobra.Command {
 	var c backupCommand
+	c.keep = drill.KeepNone
+	c.kube.VolumeSize = defaultVolumeSize
 	cmd := &cobra.Command{
 		Use:   "backup DIR [URLS]",
 		Short: "save a snapshot of a running cluster and verify it",
@@ -74,7 +76,6 @@ func (c *backupCommand) addFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&c.discovery.ConfigFile, "config-file", "", node.ConfigFileUsage+envHint("ETCD_CONFIG_FILE"))
 	flags.IntVar(&c.spec.Members, "members", 1, "number of members in the test cluster")
 	flags.StringVar(&c.runtime, "runtime", cmp.Or(os.Getenv(envRuntime), string(host.Process)), runtimeUsage+envHint(envRuntime))
-	c.kube.VolumeSize = defaultVolumeSize
 	flags.StringVar(&c.etcd, "etcd", os.Getenv(envEtcd),
 		"the etcd build to verify the snapshot with, instead of the member's own: "+etcdForms+envHint(envEtcd))
 	durationVar(flags, &c.rto, "rto", 0, rtoUsage)

@@ -17,7 +17,7 @@ import (
 func (f Folder) jobMarker() string { return filepath.Join(string(f), "unfinished") }
 
 // Job is the run directory of a backup job that is in progress. It has the report of a failed job until Finish replaces that report, so a
-// job that is killed needs no further record. One drill may use the directory in the meantime.
+// job that is killed needs no further record. A drill may use the directory in the meantime.
 type Job struct {
 	folder Folder
 	marker *os.File
@@ -41,7 +41,7 @@ func (j *Job) Finish(r report.Report) error {
 	return errors.Join(j.folder.writeReport(r), os.Remove(j.marker.Name()), j.marker.Close())
 }
 
-// DiscardEvidence frees the space of a verification that was aborted.
+// DiscardEvidence removes what an aborted drill has written, so that a different drill can use the directory.
 func (j *Job) DiscardEvidence() error {
 	_, err := j.folder.removeEvidence(func(path string) error {
 		if path == j.folder.jobMarker() || path == j.folder.Events() {

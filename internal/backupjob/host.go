@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
@@ -60,17 +62,7 @@ func (h *host) verify(ctx context.Context, from origin, file string) (v verifica
 	s := h.Spec
 	s.UserBackup = spec.AlreadySaved(from.cluster, file)
 	s.UserBackup.WritesOnly = true // otherwise, a cluster whose etcd has a bug in its reads or watches would have no backups
-	own, whyNotOwn := h.ownEtcd(ctx)
-	defer own.Close()
-	s.Etcd = cmp.Or(s.Etcd, own.Dir)
-	v.report, err = drill.Rehearse(ctx, s, h.Options)
-	if own.Dir != "" && v.report.Runtime.EtcdVersion != "" { // the directory of a static pod means nothing to the user
-		v.report.Runtime.EtcdOrigin = own.Origin
-		v.report.Runtime.RestoreOrigin = own.Origin
-	}
-	if s.Etcd == "" {
-		v.notes = otherEtcdNotes(from.cluster.From.Version, v.report.Runtime.EtcdVersion, whyNotOwn)
-	}
+	v, err = h.check(ctx, s, from.cluster.From.Version)
 	switch cause := context.Cause(ctx); {
 	case v.report.IsBackupVerified() && err == nil:
 		v.leasedKeys, err = artifacts.Folder(h.Options.Folder).LeasedKeys()
@@ -81,6 +73,39 @@ func (h *host) verify(ctx context.Context, from origin, file string) (v verifica
 	}
 	return v, err
 }
+
+// check runs the drill with the member's own etcd if possible, and otherwise with the one that the drill chooses.
+func (h *host) check(ctx context.Context, s drill.Spec, memberVersion string) (v verification, err error) {
+	own, whyNotOwn := h.ownEtcd(ctx)
+	defer own.Close()
+	if own.Dir != "" {
+		withOwn := s
+		withOwn.Etcd = own.Dir
+		v.report, err = drill.Rehearse(ctx, withOwn, h.Options)
+		if runtime := &v.report.Runtime; runtime.EtcdVersion != "" { // the directory of a static pod means nothing to the user
+			v.report.Title = strings.Replace(v.report.Title, own.Dir, runtime.EtcdVersion, 1)
+			runtime.EtcdOrigin = own.Origin
+			runtime.RestoreOrigin = own.Origin
+		}
+		if err == nil || ctx.Err() != nil || v.report.Verdict.Outcome == verify.Damaged {
+			return v, err
+		}
+		// An old etcd cannot run every check. For example, 3.4 returns no hash for the revision at which it was compacted, so an idle cluster
+		// with automatic compaction would never have a verified backup.
+		whyNotOwn = fmt.Errorf("it gave no verdict: %w", err)
+		if err := h.record.DiscardEvidence(); err != nil {
+			return v, err
+		}
+	}
+	v.report, err = drill.Rehearse(ctx, s, h.Options)
+	if s.Etcd == "" {
+		v.notes = otherEtcdNotes(memberVersion, v.report.Runtime.EtcdVersion, whyNotOwn)
+	}
+	return v, err
+}
+
+// oldestOwnEtcd is the oldest release on which the verification is known to work.
+const oldestOwnEtcd = "3.4"
 
 // ownEtcd returns the binaries of the member on this host if the verification can use them. The error explains why it cannot, and is nil
 // if they were not wanted.
@@ -93,11 +118,17 @@ func (h *host) ownEtcd(ctx context.Context) (node.Binaries, error) {
 	if err != nil {
 		return node.Binaries{}, err
 	}
-	if _, err := h.Options.Runtime.Prepare(ctx, own.Dir); err != nil { // for a directory, this only compares the versions
-		own.Close()
-		return node.Binaries{}, errors.New("it does not run, or has no restore tool of the same version")
+	prepared, err := h.Options.Runtime.Prepare(ctx, own.Dir) // for a directory, this only compares the versions
+	switch {
+	case err != nil:
+		err = errors.New("it does not run, or has no restore tool of the same version")
+	case semver.Compare(semver.MajorMinor("v"+prepared.Version), "v"+oldestOwnEtcd) < 0:
+		err = errors.New("the verification needs etcd " + oldestOwnEtcd + " or later")
+	default:
+		return own, nil
 	}
-	return own, nil
+	own.Close()
+	return node.Binaries{}, err
 }
 
 // otherEtcdNotes returns a note if the snapshot was not verified with the etcd that a restore would use.
