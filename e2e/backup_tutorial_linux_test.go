@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -54,5 +55,19 @@ var _ = Describe("docs/backup.md", Label("cli", "etcd"), func() {
 		Expect(filepath.Glob(filepath.Join(a.home, "offsite/bucket/etcd/*.db"))).To(HaveLen(1))
 		Expect(os.ReadFile(filepath.Join(a.home, "var/lib/prometheus/node-exporter/etcd_backup.prom"))).
 			To(MatchRegexp(`etcd_drill_passed\{command="backup".*\} 1`))
+	})
+
+	It("does not overwrite a setting from an earlier step, and shows a pipeline that fails if any part does", func(ctx SpecContext) {
+		page := string(must(os.ReadFile("../docs/backup.md")))
+		earlierSteps, _, _ := strings.Cut(page, "\nBACKUP_FLAGS=")
+		Expect(earlierSteps).NotTo(ContainSubstring("BACKUP_FLAGS"))
+		pipeline := regexp.MustCompile("`([^`\n]*encrypt [^`\n]*\\| upload[^`\n]*)`").FindStringSubmatch(page)
+		Expect(pipeline).To(HaveLen(2))
+		run := func(encrypt string) error {
+			command := strings.NewReplacer("encrypt", encrypt, "upload", "cat").Replace(pipeline[1])
+			return exec.CommandContext(ctx, "/bin/sh", "-c", "export BACKUP=/dev/null\n"+command).Run()
+		}
+		Expect(run("cat")).To(Succeed())
+		Expect(run("false")).NotTo(Succeed())
 	})
 })

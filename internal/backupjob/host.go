@@ -77,8 +77,8 @@ func (h *host) verify(ctx context.Context, from origin, file string) (v verifica
 // check runs the drill with the member's own etcd if possible, and otherwise with the one that the drill chooses.
 func (h *host) check(ctx context.Context, s drill.Spec, memberVersion string) (v verification, err error) {
 	own, whyNotOwn := h.ownEtcd(ctx)
-	defer own.Close()
 	if own.Dir != "" {
+		defer own.Close()
 		withOwn := s
 		withOwn.Etcd = own.Dir
 		v.report, err = drill.Rehearse(ctx, withOwn, h.Options)

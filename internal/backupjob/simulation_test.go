@@ -196,7 +196,7 @@ func (w *world) save(_ context.Context, _ origin, file string) error {
 	content := make([]byte, len(w.snapshots)+1)
 	sum := sha256.Sum256(content)
 	w.snapshots = append(w.snapshots, saved{cluster: w.cluster, size: w.size, keys: w.keys})
-	err := errors.Join(os.WriteFile(file, append(content, sum[:]...), 0o600), os.Chtimes(file, w.clock, w.clock))
+	err := errors.Join(os.WriteFile(file, slices.Concat(content, sum[:]), 0o600), os.Chtimes(file, w.clock, w.clock))
 	w.reach("saved")
 	return err
 }
