@@ -44,13 +44,13 @@ type origin struct {
 // choose surveys the cluster. It prefers the members at the job's URLs, and never chooses a separate cluster.
 func (h *host) choose(ctx context.Context, dir *backupdir.Dir) (o origin, err error) {
 	h.Step("choosing a member")
-	cluster, err := external.Choose(ctx, *h.Spec.UserBackup.Living)
+	cluster, err := external.ChooseAny(ctx, *h.Spec.UserBackup.Living)
 	if err != nil || h.isInDoubt(cluster) {
 		var target fetch.Living
 		if target, err = h.diagnose(ctx, &o); err != nil {
 			return o, err
 		}
-		cluster, err = external.Choose(ctx, target) // also because the diagnosis waits for an election to finish
+		cluster, err = external.ChooseAny(ctx, target) // also because the diagnosis waits for an election to finish
 	}
 	if separate := new(fetch.SeparateError); errors.As(err, &separate) {
 		o.isSplit = true

@@ -32,7 +32,12 @@ type Cluster struct {
 // Choose surveys the members of a running cluster and chooses the member to read from. If the error is a *fetch.SeparateError, the cluster
 // is returned as well.
 func Choose(ctx context.Context, target fetch.Living) (*Cluster, error) {
-	members, err := surveyAnyEndpoints(ctx, target)
+	members, err := survey(ctx, target)
+	return chooseAmong(ctx, target, members, err)
+}
+
+// chooseAmong completes Choose with the results of a survey.
+func chooseAmong(ctx context.Context, target fetch.Living, members []fetch.MemberStatus, err error) (*Cluster, error) {
 	if errors.Is(err, fetch.ErrOtherCluster) {
 		return &Cluster{Living: target, Members: members, From: members[0]}, err
 	}

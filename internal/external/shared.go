@@ -4,18 +4,20 @@ import (
 	"context"
 	"errors"
 	"slices"
-	"sync"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/probe"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 )
 
-// sampledConnections is the number of connections with which an endpoint is tested for a load balancer. One that picks among three members
-// at random goes unnoticed once in 6,561 tests.
-const sampledConnections = 8
+// ChooseAny is like Choose, but also accepts load balancers and proxies, because any member's snapshot is better than none.
+func ChooseAny(ctx context.Context, target fetch.Living) (*Cluster, error) {
+	members, err := surveyAnyEndpoints(ctx, target)
+	return chooseAmong(ctx, target, members, err)
+}
 
 // IsShared reports whether the cluster is read through a load balancer or a proxy, so that it is unknown which member responds.
 func (c *Cluster) IsShared() bool { return isShared(c.From) }
@@ -42,7 +44,7 @@ func surveyAnyEndpoints(ctx context.Context, target fetch.Living) ([]fetch.Membe
 	}
 	for i, m := range members {
 		switch {
-		case isProxy(m):
+		case probe.IsProxy(m):
 			members[i].List = nil
 		case !isBalancer(ctx, target, m):
 			continue
@@ -67,12 +69,6 @@ func surveyAnyEndpoints(ctx context.Context, target fetch.Living) ([]fetch.Membe
 	return members, err
 }
 
-// isProxy reports whether the status came through etcd's gRPC proxy, which replaces the member list with entries for the proxies. They
-// have no IDs (MemberList in server/proxy/grpcproxy/cluster.go).
-func isProxy(status fetch.MemberStatus) bool {
-	return len(status.List) > 0 && !slices.ContainsFunc(status.List, func(m *pb.Member) bool { return m.ID != 0 })
-}
-
 // isBalancer reports whether other members of the cluster respond on further connections to the status's endpoint.
 func isBalancer(ctx context.Context, target fetch.Living, status fetch.MemberStatus) bool {
 	isOwnURL := advertises(status.List, status) && !slices.ContainsFunc(status.List, func(m *pb.Member) bool {
@@ -81,15 +77,6 @@ func isBalancer(ctx context.Context, target fetch.Living, status fetch.MemberSta
 	if len(status.List) < 2 || isOwnURL {
 		return false
 	}
-	isOther := make([]bool, sampledConnections)
-	var wg sync.WaitGroup
-	for i := range isOther {
-		wg.Go(func() {
-			header, err := watchHeader(ctx, target, status.Endpoint) // needs no login, which would be slow
-			isOther[i] = err == nil && identity.ClusterID(header.GetClusterId()) == status.Cluster &&
-				identity.MemberID(header.GetMemberId()) != status.Member
-		})
-	}
-	wg.Wait()
-	return slices.Contains(isOther, true)
+	servers, _ := (&search{given: target}).sample(ctx, status) // the servers that responded before an error count too
+	return slices.ContainsFunc(servers, func(s fetch.MemberStatus) bool { return s.Cluster == status.Cluster && s.Member != status.Member })
 }

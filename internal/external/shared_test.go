@@ -60,7 +60,7 @@ func TestChooseAtASharedEndpoint(t *testing.T) {
 			pb.RegisterKVServer(server, b)
 			pb.RegisterWatchServer(server, b)
 		})
-		got, err := Choose(t.Context(), fetch.Living{Endpoints: []string{url}})
+		got, err := ChooseAny(t.Context(), fetch.Living{Endpoints: []string{url}})
 		if err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
