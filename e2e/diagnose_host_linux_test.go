@@ -82,6 +82,16 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(d.Steps[0].Script).To(ContainSubstring("snapshot save"))
 	})
 
+	It("keeps backup from saving a different etcd that has the member's ports", func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a"))
+		a := o.hosts[0]
+		a.systemctl("stop")
+		a.startStray(ctx)
+		Expect(o.diagnose(ctx, "a", plainDiagnose).Occupied).To(ContainElement(a.clientURL))
+		a.call("backup", "backups", "--manifest-dir", "none").expectExit(ctx, 2)
+		Expect(filepath.Glob(filepath.Join(a.home, "backups", "*.db*"))).To(BeEmpty())
+	})
+
 	It("contacts no address in the files that --data-dir specifies", func(ctx SpecContext) {
 		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b"))
 		o.hosts[0].systemctl("stop")
@@ -109,7 +119,7 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		ownCluster{a}.stop(ctx)
 		Expect(os.WriteFile(filepath.Join(a.dataDir, "member/snap/db"), []byte("destroyed"), 0o600)).To(Succeed())
 
-		command := submatches(`(?m)^(etcd-drill diagnose .*docker volume.*)$`, must(os.ReadFile("../docs/diagnose.md")))[0]
+		command := submatches(`(?m)^(dir=.*docker volume.*\n.*)$`, must(os.ReadFile("../docs/diagnose.md")))[0]
 		out := must(sh.run(ctx, strings.ReplaceAll(command, "etcd-data", volume)+"; test $? = 1"))
 		steps := out[strings.Index(out, "\n#"):]
 		must(sh.run(ctx, strings.ReplaceAll(steps, "etcd-drill restore ", "etcd-drill restore --yes ")))

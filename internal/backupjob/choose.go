@@ -22,6 +22,9 @@ import (
 // errRestartedEmpty is returned if the only member that can be read is not part of the cluster that is being backed up.
 var errRestartedEmpty = errors.New("no backup was taken, because the member runs as a separate cluster")
 
+// errOccupied is returned if the only etcd that can be read is not the member on this host.
+var errOccupied = errors.New("no backup was taken, because a different etcd responds at the member's address")
+
 // workloadBytes covers the crash test's writes and evidence, and the 16 MiB by which bbolt extends a database.
 const workloadBytes = 32 << 20
 
@@ -120,6 +123,8 @@ func (h *host) diagnose(ctx context.Context, o *origin) (fetch.Living, error) {
 	switch {
 	case len(urls) > 0:
 		target.Endpoints = urls
+	case len(d.Occupied) > 0:
+		return target, errOccupied
 	case o.isSplit:
 		o.isSplit = false // the exit code is that of a snapshot that could not be saved
 		return target, errRestartedEmpty
