@@ -223,7 +223,7 @@ func (op *onCall) decide(ctx context.Context, now move, d diagnose.Diagnosis) mo
 	switch {
 	case host != "" && strings.HasPrefix(elsewhere[host], "etcd-drill restore"):
 		op.visited[host] = op.round
-		if _, ok := op.run(ctx, host, elsewhere[host]); !ok {
+		if out, ok := op.run(ctx, host, elsewhere[host]); !ok || strings.Contains(out, "has already been completed") {
 			return move{host, afterRefusal[host]}
 		}
 		return op.afterChange(ctx, now, d)

@@ -80,7 +80,9 @@ func (f *Facts) explore(ctx context.Context, o Options, examined func() *Host) {
 		f.Host.Data = lookAtMember(ctx, o, f.Host.layout())
 	}
 	if list := f.cluster().members; len(list) == 1 && list[0].Local && !o.FilesOnly {
-		f.addCallers(ctx, o)
+		f.addGuesses(ctx, o, o.Local.Callers())
+	} else if len(list) == 0 && f.Host != nil {
+		f.addGuesses(ctx, o, f.Host.peerURLsAt(f.URLs))
 	}
 	if !f.cluster().members.hasQuorum() {
 		f.addRevisions(ctx, o)
@@ -148,9 +150,9 @@ func (c cluster) hasForked(ctx context.Context, o Options) bool {
 	return err == nil && !contains
 }
 
-// addCallers looks for a larger cluster that lists the member on this host, whose own list has no other member.
-func (f *Facts) addCallers(ctx context.Context, o Options) {
-	responses := o.Credentials.Explore(ctx, o.Local.Callers(), nil)
+// addGuesses adds the responses from guessed peer URLs, if they come from a larger cluster that lists the member on this host.
+func (f *Facts) addGuesses(ctx context.Context, o Options, peerURLs []string) {
+	responses := o.Credentials.Explore(ctx, peerURLs, nil)
 	listsHost := false
 	for _, r := range responses {
 		listsHost = listsHost || len(r.List) > 1 && slices.ContainsFunc(r.List, f.Host.isAt)

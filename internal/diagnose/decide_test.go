@@ -209,6 +209,28 @@ func TestHostKnowsTheURLsThatItsRunningMemberLists(t *testing.T) {
 	}
 }
 
+func TestRunFindsAMemberThatRespondsOnlyToPeers(t *testing.T) {
+	var list []probe.Listed
+	peer := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("X-Etcd-Cluster-ID", "7")
+		if r.URL.Path == "/members" {
+			_ = json.NewEncoder(w).Encode(list) // the test fails without the list
+		} else {
+			_, _ = fmt.Fprint(w, `{"header": {"revision": 1000000000}}`)
+		}
+	}))
+	defer peer.Close()
+	own := strings.Replace(peer.URL, "127.0.0.1", "[::1]", 1)
+	list = []probe.Listed{{ID: 1, Name: "m1", PeerURLs: []string{own}}, {ID: 2, Name: "m2", PeerURLs: []string{peer.URL}}}
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	o := Options{Local: node.Member{Name: "m1", DataDir: t.TempDir(), PeerURLs: []string{own}}}
+	o.URLs = []string{"http://127.0.0.1:1"}
+	if d := Run(ctx, o); d.Condition != Split {
+		t.Errorf("got %s: %s\nwant the advice to finish the restore", d.Condition, textOf(d))
+	}
+}
+
 // TestRestoreIsTheLastResort tries every combination of states in a cluster of three.
 func TestRestoreIsTheLastResort(t *testing.T) {
 	states := []State{

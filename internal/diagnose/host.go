@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
+	"net/url"
 	"os"
 	"slices"
 	"sync"
@@ -145,6 +147,21 @@ func (h Host) addresses() (peerURLs, clientURLs []string) {
 func (h Host) knows(clientURLs []string) bool {
 	_, known := h.addresses()
 	return overlap(known, clientURLs) || overlap(h.Data.ListedURLs, clientURLs)
+}
+
+// peerURLsAt guesses the peer URLs of the members that have some client URLs, from those of the member on this host. A member that waits
+// for its first leader responds only there.
+func (h Host) peerURLsAt(clientURLs []string) (peerURLs []string) {
+	for _, peerURL := range h.PeerURLs {
+		for _, clientURL := range clientURLs {
+			own, ownErr := url.Parse(peerURL)
+			other, otherErr := url.Parse(clientURL)
+			if ownErr == nil && otherErr == nil {
+				peerURLs = append(peerURLs, own.Scheme+"://"+net.JoinHostPort(other.Hostname(), own.Port()))
+			}
+		}
+	}
+	return peerURLs
 }
 
 // isAt reports whether an entry of a member list has this host's peer URL.

@@ -170,7 +170,7 @@ func (c cluster) goTo(list members) (steps []Step) {
 				Text:   fmt.Sprintf("Copy the restored file to the host of %s (%s), and run this there:", m.Name, commas(m.PeerURLs)),
 				Script: c.Program + " restore " + shell.Join(slices.Concat(c.Host.Data.Repeat, c.Host.Commands.RestoreFlags)...),
 			})
-			step.Text = "If restore refuses, run this there:"
+			step.Text = "If restore refuses, or has already been run there:"
 			step.Alternative = true
 		case c.Host != nil && c.Host.FilesOnly:
 			step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
