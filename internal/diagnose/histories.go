@@ -163,7 +163,8 @@ func (c cluster) endSplit() (string, []Step) {
 	}
 	steps := append(c.saveSnapshots(c.members.in(Separate)), Step{Text: "To finish a restore, run the `etcd-drill restore --plan` command " +
 		"that the first host printed on every other host. On a restored host, diagnose prints that command again. " + undo})
-	return "The members belong to different clusters, as they do during an unfinished restore.", append(steps, c.goTo(c.restoredElsewhere())...)
+	steps = append(steps, c.goTo(c.restoredElsewhere())...)
+	return "The members belong to different clusters, as they do during an unfinished restore.", steps
 }
 
 func (c cluster) finishRestore() (string, []Step) {

@@ -157,7 +157,8 @@ func (c cluster) hasSeparateFiles() bool {
 func (c cluster) isAhead() bool {
 	holds := c.Host.Data.Holds
 	hasOtherEntries := !c.hasSeparateFiles() && (holds.Index > c.view.applied && c.view.applied > 0 || holds.Forked)
-	return c.view.quorum && c.view.revision > 0 && holds.Writes && (holds.Revision > c.view.revision || c.view.revision == 1 || hasOtherEntries)
+	isFarther := holds.Revision > c.view.revision || c.view.revision == 1
+	return c.view.quorum && c.view.revision > 0 && holds.Writes && (isFarther || hasOtherEntries)
 }
 
 // hasOwnFiles reports whether this host has files to recover the cluster from, whether or not its member can start on them.

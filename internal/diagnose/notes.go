@@ -83,14 +83,14 @@ func (c cluster) hostNotes() (notes []string) {
 	}
 	for _, entry := range h.Configured {
 		if len(c.members) == 1 && !h.isAt(entry) && !c.view.listsAddress(entry.PeerURLs) {
-			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If that member still exists, run diagnose on its host.", entry.Name))
+			notes = append(notes, fmt.Sprintf("This host's settings also list %s. If it still exists, run diagnose on its host.", entry.Name))
 		}
 	}
 	if c.view.partial && !h.FilesOnly {
 		notes = append(notes, "The members above are those in this host's settings, because no member list was found.")
 	}
 	for _, dir := range h.Data.Kept {
-		notes = append(notes, fmt.Sprintf("Earlier data of this member, which may have writes that the cluster lacks, is in %s.", shell.Path(dir)))
+		notes = append(notes, fmt.Sprintf("Earlier data, which may have writes that the cluster lacks, is kept in %s.", shell.Path(dir)))
 	}
 	return notes
 }

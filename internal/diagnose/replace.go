@@ -64,10 +64,10 @@ func (c cluster) remove(m Member) Step {
 	return step
 }
 
-// repeatFunction defines the shell function repeat, which tries a command for about three minutes. etcd rejects a membership change until
-// all voters have been connected for five seconds, and a change may take effect although its request times out. Each command that is
+// repeatFunction defines the shell function repeat, which tries a command for about a minute. etcd rejects a membership change until all
+// voters have been connected for five seconds, and a change may take effect although its request times out. Each command that is
 // repeated therefore looks at the member list first.
-const repeatFunction = `repeat() { n=0; until "$@"; do n=$((n + 1)); test $n -lt 90 || return; sleep 2; done; }`
+const repeatFunction = `repeat() { for _ in $(seq 30); do "$@" && return; sleep 2; done; echo Timed out. Run diagnose again.; exit 1; }`
 
 // removeCommands returns the commands that remove members. They require repeatFunction.
 func (c cluster) removeCommands(list members) (commands []string) {

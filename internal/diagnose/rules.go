@@ -167,8 +167,9 @@ func (c cluster) requireAllMembers(e effect) []Step {
 	if !e.restores || len(unaccounted) == 0 {
 		return nil
 	}
-	return slices.Concat(c.archive(), []Step{{Text: fmt.Sprintf("%s may have writes that are not on this host.", series(unaccounted.names()))}},
-		c.goTo(unaccounted), c.declareGone(unaccounted.where(func(m Member) bool { return !m.running })))
+	why := Step{Text: series(unaccounted.names()) + " may have writes that are not on this host."}
+	return slices.Concat(c.archive(), []Step{why}, c.goTo(unaccounted),
+		c.declareGone(unaccounted.where(func(m Member) bool { return !m.running })))
 }
 
 // unaccounted returns the members that may have data that is not on this host.

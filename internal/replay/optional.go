@@ -60,7 +60,7 @@ func (r *replay) reconsider(ctx context.Context, required choice) (choice, error
 	case own.refusal != nil && r.named != nil && len(r.sources) == 0 && r.isNewest(r.named):
 		return backupAlone(required.chosen), nil
 	case own.refusal != nil:
-		return required, nil
+		return required, nil //nolint:nilerr // the backup is then required, and its use reports the problem
 	case !hasBackup:
 		return choice{chosen: own}, nil
 	}
