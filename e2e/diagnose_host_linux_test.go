@@ -101,6 +101,29 @@ var _ = Describe("diagnose", Label("cli", "etcd"), func() {
 		Expect(d.Members).To(HaveExactElements(HaveField("State", diagnose.Stopped), HaveField("State", diagnose.NoQuorum)))
 	})
 
+	It("replaces a wiped member of which only the directory is known", func(ctx SpecContext) {
+		o := startOutage(ctx, newOwnCluster(ctx, "http", "a", "b", "c"))
+		a := o.hosts[0]
+		a.crash(ctx)
+		Expect(os.RemoveAll(filepath.Join(a.dataDir, "member"))).To(Succeed())
+		command := "etcd-drill diagnose --data-dir " + a.dataDir + " " + o.hosts[1].clientURL
+		var d diagnose.Diagnosis
+		Eventually(ctx, func() bool {
+			d = o.diagnose(ctx, "a", alternative(o.diagnose(ctx, "a", command), "it belongs to a").Script)
+			return d.Condition == diagnose.MemberLost
+		}).Should(BeTrue())
+		Expect(o.paste(ctx, "a", d.Steps[0].Script)).To(BeTrue())
+		a.set("ETCD_INITIAL_CLUSTER_STATE=existing")
+		Eventually(ctx, func() diagnose.Condition {
+			a.systemctl("start") // it exits if a peer has not applied the change yet
+			d = o.diagnose(ctx, "a", command)
+			return d.Condition
+		}).Should(Equal(diagnose.MemberJoining))
+		Expect(o.paste(ctx, "a", d.Steps[0].Script)).To(BeTrue())
+		o.recover(ctx, "a")
+		Expect(a.isLearner(ctx)).To(BeFalse())
+	})
+
 	It("recovers a Docker volume as the manual says", func(ctx SpecContext) {
 		requireEngine()
 		if os.Geteuid() != 0 {

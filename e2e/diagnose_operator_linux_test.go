@@ -162,8 +162,8 @@ func alternative(d diagnose.Diagnosis, phrase string) diagnose.Step {
 func (op *onCall) afterChange(ctx context.Context, now move, d diagnose.Diagnosis) move {
 	clear(op.checked)
 	op.awaitSettled(ctx)
-	if again := regexp.MustCompile("Then run `(.*)` again").FindStringSubmatch(alternative(d, "Then run").Text); again != nil {
-		return move{now.host, again[1]}
+	if again := alternative(d, "Then run diagnose again").Script; again != "" {
+		return move{now.host, again}
 	}
 	return now
 }

@@ -158,7 +158,9 @@ func (c *diagnoseCommand) checkDirectories() (err error) {
 		if *dir == "" {
 			continue
 		}
-		if info, err := os.Stat(*dir); errors.Is(err, os.ErrNotExist) || err == nil && !info.IsDir() {
+		if info, err := os.Stat(*dir); errors.Is(err, os.ErrNotExist) {
+			return fmt.Errorf("%s does not exist", shell.Path(*dir))
+		} else if err == nil && !info.IsDir() {
 			return fmt.Errorf("%s is not a directory", shell.Path(*dir))
 		}
 		if *dir, err = filepath.Abs(*dir); err != nil {
@@ -167,7 +169,8 @@ func (c *diagnoseCommand) checkDirectories() (err error) {
 	}
 	dir := c.discovery.DataDir
 	if _, err := os.Stat(filepath.Join(dir, "snap")); err == nil {
-		return fmt.Errorf("%s is a member directory. Specify the data directory that contains it under the name member", shell.Path(dir))
+		return fmt.Errorf("%s is a member directory. Specify the data directory that contains it, such as %s",
+			shell.Path(dir), shell.Path(filepath.Dir(dir)))
 	}
 	return nil
 }

@@ -55,7 +55,7 @@ func Decide(f Facts) Diagnosis {
 	if slices.Contains([]Condition{Degraded, MembersDown, MemberNotStarted, QuorumLost, NoDatabase, Partition, Unknown}, d.Condition) {
 		d.Steps = append(c.stopImpostors(), d.Steps...)
 	}
-	d.Steps = c.vet(d.Steps)
+	d.Steps = c.vet(append(c.askForName(), d.Steps...))
 	d.Notes = append(c.notes(d.Condition), c.usageNotes(d.Steps)...)
 	return d
 }
@@ -290,6 +290,8 @@ func (c cluster) fixSettings() (string, []Step) {
 		steps = append(steps, c.control("fix-"+string(p.Kind), p.Text+".", p.Fix))
 	}
 	switch {
+	case len(steps) > 0 && c.Host.FilesOnly:
+		return fmt.Sprintf("%s does not look like a member's data directory.", shell.Path(c.Host.DataDir)), steps
 	case len(steps) > 0:
 		return "The member on this host cannot start correctly with its current settings.", append(steps, c.again())
 	case len(c.occupiedURLs) == 0:

@@ -104,8 +104,9 @@ type Data struct {
 	// Full is a directory whose file system lacks the space for another WAL file.
 	Full string
 
-	// JoinsAs is set while a printed script replaces the member.
+	// JoinsAs is set while a printed script replaces the member. JoinsAt then has the member's name and peer URLs.
 	JoinsAs role
+	JoinsAt probe.Listed
 	// Restored is the cluster that the last restore has created, and Repeat holds the arguments that repeat that restore or an undo.
 	Restored identity.ClusterID
 	Repeat   []string

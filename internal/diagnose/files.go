@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -26,7 +27,8 @@ import (
 const (
 	// oldDataPrefix starts the name of a replaced member's data, in the data directory.
 	oldDataPrefix = "member.old-"
-	// markerPrefix is followed by a role. The file is in the data directory while the member is being replaced.
+	// markerPrefix is followed by a role. The file is in the data directory while the member is being replaced, and holds its peer URLs
+	// and its name.
 	markerPrefix = "etcd-drill-joins-as-"
 	// archivePrefix is followed by a member's ID and one of the suffixes. The file is in the current directory.
 	archivePrefix  = "etcd-files-"
@@ -84,8 +86,10 @@ func lookAtPeerURLs(ctx context.Context, o Options) (d Data) {
 // addProgress adds what replacements and restores have recorded in the data directory.
 func (d *Data) addProgress(o Options, layout datadir.Layout) {
 	for _, r := range []role{asLearner, asVoter} {
-		if _, err := os.Stat(filepath.Join(layout.DataDir, markerPrefix+string(r))); err == nil {
+		if text, err := os.ReadFile(filepath.Join(layout.DataDir, markerPrefix+string(r))); err == nil {
+			peerURLs, name, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
 			d.JoinsAs = r
+			d.JoinsAt = probe.Listed{Name: name, PeerURLs: strings.FieldsFunc(peerURLs, func(c rune) bool { return c == ',' })}
 		}
 	}
 	d.Kept = glob.In(layout.DataDir, oldDataPrefix+"*")

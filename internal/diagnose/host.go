@@ -117,10 +117,14 @@ func (h Host) verify(ctx context.Context, o Options) Host {
 	return h
 }
 
-// withOwnEntry takes the name and the addresses of a member without settings from the member list in its files.
+// withOwnEntry takes the name and the addresses of a member without settings from its files.
 func (h Host) withOwnEntry() *Host {
+	if h.FilesOnly {
+		h.Name = h.Data.JoinsAt.Name
+		h.PeerURLs = h.Data.JoinsAt.PeerURLs
+	}
 	for _, entry := range h.Data.List {
-		if h.FilesOnly && (entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1) {
+		if h.FilesOnly && (entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1 && h.Data.JoinsAs == "") {
 			h.Name = cmp.Or(entry.Name, h.Name)
 			h.PeerURLs = entry.PeerURLs
 		}

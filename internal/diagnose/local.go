@@ -39,11 +39,12 @@ func withoutServers(responses map[string]probe.Response, urls []string) map[stri
 
 // addHost refines the state of the member on this host, or forgets that member if it belongs to an unrelated cluster.
 func (c *cluster) addHost() {
-	h := c.Host
-	if h == nil || len(c.members) == 0 {
+	if c.Host == nil || len(c.members) == 0 {
 		return
 	}
-	wasMember := h.Data.Cluster == c.view.cluster || slices.Contains(c.Lost, h.Name) ||
+	c.nameEmptyDirectory()
+	h := c.Host
+	wasMember := h.Data.Cluster == c.view.cluster || slices.Contains(c.Lost, h.Name) || h.Data.JoinsAs != "" ||
 		slices.ContainsFunc(h.Configured, func(entry probe.Listed) bool {
 			return c.view.listsAddress(entry.PeerURLs) || c.members.has(func(m Member) bool { return c.respondsAt(m, entry.PeerURLs) })
 		})
@@ -60,12 +61,13 @@ func (c *cluster) addHost() {
 			m.State, m.Detail = c.stateOfData(*m)
 			m.Revision = h.Data.Holds.Revision
 		}
-		if m.is(Hung) && own.Err == nil && viewOf(own).agrees(c.view) { // it has moved, and does not serve clients before it has a leader
+		if m.is(Hung) && c.hasMoved() && own.Err == nil && viewOf(own).agrees(c.view) { // it serves clients once it has a leader
 			m.State = NoQuorum
 			m.running = true
 		}
 	case !wasMember || h.Name == "" || h.DataDir == "" || len(h.PeerURLs) == 0:
 		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
+		c.hasUnnamedFiles = h.isUnnamed()
 		c.Host = nil
 	case own.Err == nil && !viewOf(own).agrees(c.view):
 		c.members = append(c.members, c.outsider(h.Name, h.PeerURLs, own))
@@ -74,6 +76,34 @@ func (c *cluster) addHost() {
 		removed := Member{Name: h.Name, PeerURLs: h.PeerURLs, Local: true, State: Removed, Revision: h.Data.Holds.Revision, unlisted: true}
 		c.members = append(c.members, removed)
 	}
+}
+
+// isUnnamed reports whether only a directory was specified, and nothing in it shows which member it belongs to.
+func (h Host) isUnnamed() bool {
+	return h.FilesOnly && len(h.PeerURLs) == 0 && h.Data.Member == 0 && !h.Data.Locked
+}
+
+// nameEmptyDirectory assigns such a directory to the member that the user has declared lost, if there is only one.
+func (c *cluster) nameEmptyDirectory() {
+	declared := c.members.where(func(m Member) bool { return c.isDeclaredLost(m) && !m.running && !m.nameless })
+	if c.Host.isUnnamed() && len(declared) == 1 && !c.view.partial {
+		named := *c.Host
+		named.Name = declared[0].Name
+		named.PeerURLs = declared[0].PeerURLs
+		c.Host = &named
+	}
+}
+
+// askForName returns the steps with which the user says whose directory was specified.
+func (c cluster) askForName() (steps []Step) {
+	for _, m := range c.members.where(func(m Member) bool { return c.hasUnnamedFiles && !m.running && !m.nameless }) {
+		steps = append(steps, Step{
+			Text:        fmt.Sprintf("Nothing in --data-dir shows whose directory it is. If the path is right, and it belongs to %s:", m.Name),
+			Script:      c.diagnose(c.URLs, c.Flags, c.ClientFlags, lostFlag([]string{c.wordFor(m)})),
+			Alternative: true,
+		})
+	}
+	return steps
 }
 
 // respondsAt reports whether a member of a cluster of one responds at one of the peer URLs, which its member list may lack.

@@ -33,6 +33,8 @@ type cluster struct {
 	hasStray     bool
 	// hasOtherFiles is set if the user means files that belong to no member of this cluster.
 	hasOtherFiles bool
+	// hasUnnamedFiles is set in addition if that is only because the files do not identify their member.
+	hasUnnamedFiles bool
 }
 
 // cluster assigns a state to each member.

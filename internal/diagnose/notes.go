@@ -18,9 +18,9 @@ func (c cluster) usageNotes(steps []Step) (notes []string) {
 			notes = append(notes, fmt.Sprintf("--lost %q is not in the member list.", name))
 		}
 	}
-	if c.hasOtherFiles {
+	if c.hasOtherFiles && !c.hasUnnamedFiles {
 		notes = append(notes, "The data directory on this host does not belong to any of these members.")
-	} else if c.Host == nil && slices.ContainsFunc(steps, func(s Step) bool { return s.On != "" }) {
+	} else if c.Host == nil && !c.hasOtherFiles && slices.ContainsFunc(steps, func(s Step) bool { return s.On != "" }) {
 		notes = append(notes, "No member's static pod or systemd unit was found on this host. If you start etcd in a different way, "+
 			"add --data-dir on the member's host.")
 	}

@@ -49,14 +49,18 @@ func (c cluster) recoverCluster() (string, []Step) {
 func (c cluster) recoverWithoutList() (string, []Step) {
 	summary := "No member list was found on this host, and its settings may not list all members."
 	if c.Host.FilesOnly {
-		summary = fmt.Sprintf("The files in %s have no member list.", shell.Path(c.Host.DataDir))
+		summary = fmt.Sprintf("No member list was found in %s. Check that this is the data directory.", shell.Path(c.Host.DataDir))
 	}
 	steps := slices.Concat(c.archive(), c.goTo(c.unaccounted()), c.declareGone(c.unaccounted()))
-	steps = append(steps, Step{
+	elsewhere := Step{
 		Text:        "If the cluster has members that are not shown here, run this on their hosts:",
 		Script:      c.diagnose(nil, c.login(), lostFlag(c.knownLost(Member{}))),
 		Alternative: true,
-	})
+	}
+	if c.Host.FilesOnly {
+		elsewhere = Step{Text: "If the cluster has other members, add their client URLs, or run this command on their files."}
+	}
+	steps = append(steps, elsewhere)
 	if c.Host.DataDir == "" || len(c.unaccounted()) > 0 {
 		return summary, steps
 	}
@@ -98,7 +102,7 @@ func (c cluster) restoreSteps(text string) []Step {
 		return []Step{{Text: "Stop etcd on this host.", effect: effect{restores: true}}, c.again()}
 	}
 	steps := []Step{step, {
-		Text:        "If replay stops, it prints the commands that work. Run the one that recovers the most, and then the script above again.",
+		Text:        "If replay stops and prints commands, run the one that recovers the most, and then the script above again.",
 		Alternative: true,
 	}}
 	if d := c.Host.Distribution; d != nil {

@@ -188,13 +188,16 @@ func (c cluster) marker(r role) string {
 	return shell.Path(filepath.Join(c.Host.DataDir, markerPrefix+string(r)))
 }
 
-// mark returns the commands that record the member's role, which nothing else remembers once the member has been removed.
+// mark returns the commands that record the member's role and address, which nothing else may remember once it has been removed.
 func (c cluster) mark(r role) []string {
 	create := "install -d -m 700"
 	if uid, gid, found := strings.Cut(c.Host.Owner, ":"); found {
 		create += " -o " + uid + " -g " + gid
 	}
-	return []string{fmt.Sprintf("test -d %s || %s %[1]s", shell.Path(c.Host.DataDir), create), "touch " + c.marker(r)}
+	return []string{
+		fmt.Sprintf("test -d %s || %s %[1]s", shell.Path(c.Host.DataDir), create),
+		"echo " + shell.Join(commas(c.ownPeerURLs()), c.Host.Name) + " >" + c.marker(r),
+	}
 }
 
 // moveAside returns the commands that move the member's data to a new directory.

@@ -172,7 +172,7 @@ func (c cluster) goTo(list members) (steps []Step) {
 			})
 			step.Text = "If restore refuses, or has already been run there:"
 			step.Alternative = true
-		case c.Host != nil && c.Host.FilesOnly:
+		case slices.Contains(c.Flags, "--data-dir"):
 			step.Text = fmt.Sprintf("Run this where the data of %s is, and add --data-dir:", m.Name)
 		}
 		steps = append(steps, step)
@@ -180,9 +180,11 @@ func (c cluster) goTo(list members) (steps []Step) {
 	return steps
 }
 
-// again returns the step that checks the result of the previous ones. Its command is part of the text, because a member needs time to
-// start.
+// again returns the step that checks the result of the previous ones. Its command is commented out, because a member needs time to start.
 func (c cluster) again() Step {
-	command := c.diagnose(c.hereURLs(), c.Flags, c.ClientFlags, lostFlag(c.knownLost(c.members.local())))
-	return Step{Text: fmt.Sprintf("Then run `%s` again. A member can take a few minutes to start.", command)}
+	return Step{
+		Text:        "Then run diagnose again. A member can take a few minutes to start.",
+		Script:      c.diagnose(c.hereURLs(), c.Flags, c.ClientFlags, lostFlag(c.knownLost(c.members.local()))),
+		Alternative: true,
+	}
 }
