@@ -26,6 +26,7 @@ const (
 	stopsAlone       // after it has run alone
 	stopsWithNewData // the others have restarted empty, and have fewer writes
 	isOccupied       // a different etcd has its ports
+	isRemoved        // and wiped, as in the middle of a replacement
 	neverStarts
 	fates
 )
@@ -51,7 +52,7 @@ func drawWorld(random *rand.Rand) (w world) {
 	health := random.IntN(4)
 	for id := 1; id <= size; id++ {
 		f := fate(random.IntN(int(fates)))
-		if id > 1 && (random.IntN(3) < health || f == isOccupied || f == stopsWithNewData) || size == 1 && f >= runsAlone && f != isOccupied {
+		if id > 1 && (random.IntN(3) < health || f == isOccupied || f == stopsWithNewData || f == isRemoved) || size == 1 && f >= runsAlone && f != isOccupied {
 			f = works
 		}
 		w.Fates = append(w.Fates, f)
@@ -68,7 +69,7 @@ func drawWorld(random *rand.Rand) (w world) {
 // voters returns how many members vote, and how many of them work, without the given ones.
 func (w world) voters(without ...int) (all, working int) {
 	for i, f := range w.Fates {
-		if id := i + 1; id != w.Learner && !slices.Contains(without, id) {
+		if id := i + 1; id != w.Learner && f != isRemoved && !slices.Contains(without, id) {
 			all++
 			if f == works {
 				working++
@@ -91,7 +92,9 @@ func (w world) list() (list []probe.Listed) {
 			e.Name = ""
 			e.ClientURLs = nil
 		}
-		list = append(list, e)
+		if f != isRemoved {
+			list = append(list, e)
+		}
 	}
 	return list
 }
@@ -118,6 +121,10 @@ func (w world) facts() Facts {
 	switch d := &f.Host.Data; w.Fates[0] { //nolint:exhaustive // the others leave the files as they are
 	case isWiped, neverStarts:
 		wiped(f)
+	case isRemoved:
+		wiped(f)
+		f.URLs = entry(2).ClientURLs
+		f.Host.Configured = configured(1, 2)
 	case losesDatabase:
 		d.Damage = "its database is corrupt"
 		d.Holds = Holdings{Writes: true, WholeWAL: true}
@@ -155,13 +162,13 @@ func (w world) brokenRule(d Diagnosis) string {
 		if adds && !addsLearner {
 			all++
 		}
-		needsPromotion := addsLearner && w.Learner != 1
+		needsPromotion := addsLearner && (w.Learner != 1 || own == isRemoved)
 		hasOwnHistory := own == runsAlone || own == stopsAlone || own == stopsWithNewData
 		hasHistory := own == works || own == stops || own == losesDatabase || own == losesWAL || own == isOccupied
 		switch {
 		case (adds || len(removed) > 0) && w.hasQuorum() && 2*working <= all:
 			return "1: the change costs the cluster its quorum"
-		case needsPromotion && (w.Learner != 0 && !slices.Contains(removed, w.Learner) || w.Version == "3.5.16") && w.hasQuorum():
+		case needsPromotion && (w.Learner > 1 && !slices.Contains(removed, w.Learner) || w.Version == "3.5.16") && w.hasQuorum():
 			return "1: a learner cannot be added or promoted"
 		case strings.Contains(step.Script, "member.old-") && !slices.Contains(w.Lost, "m1") && (hasOwnHistory || hasHistory && !w.hasQuorum()):
 			return "2: the data is set aside"
