@@ -145,6 +145,9 @@ func (b backup) notices(clearsAlarms bool) []notice {
 			notices = append(notices, noticef(noticeBackup, "%s.", warning))
 		}
 	}
+	for _, advice := range spec.ClientAdvice(b.source) {
+		notices = append(notices, noticef(noticeClients, "%s", advice))
+	}
 	if len(b.source.Alarms) > 0 {
 		remedy := "The restored cluster rejects writes until you run `etcdctl alarm disarm`."
 		if clearsAlarms {

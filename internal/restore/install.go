@@ -8,6 +8,7 @@ import (
 	"github.com/dustin/go-humanize"
 
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -218,5 +219,6 @@ func (op *operation) start(ctx context.Context, j job, backupFile string) error 
 	op.showStart()
 	op.linef("The cluster will be available once a quorum of its members (%d of %d) has been restored and started. Then verify it with "+
 		"`etcd-drill check %s --restored CLIENT-URL` and restart its clients.", j.members.quorum(), len(j.members), shell.Path(backupFile))
+	op.linef("%s", report.StartLastLeaderFirst)
 	return nil
 }

@@ -19,6 +19,7 @@ type noticeKind string
 const (
 	noticeBackup       noticeKind = "backup"
 	noticeAlarm        noticeKind = "alarm"
+	noticeClients      noticeKind = "clients"
 	noticeLearner      noticeKind = "learner"
 	noticeUnstarted    noticeKind = "unstarted"
 	noticeForced       noticeKind = "forced"

@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/datadir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/probe"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -63,6 +64,7 @@ func (op *operation) startRestored(ctx context.Context, j job, backupFile string
 		op.showStartLimit()
 	} else if err == nil {
 		op.linef("When all nodes are done, restart the cluster's clients, so that they discard their caches.")
+		op.linef("%s", report.StartLastLeaderFirst)
 	}
 	return errors.Join(err, op.dir.Finish())
 }

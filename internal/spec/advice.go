@@ -2,11 +2,42 @@ package spec
 
 import (
 	"fmt"
+	"strconv"
+	"strings"
+	"time"
 
 	"github.com/dustin/go-humanize/english"
 
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
+
+// maxExampleBytes is the length at which ClientAdvice truncates a key.
+const maxExampleBytes = 100
+
+// ClientAdvice returns the warnings about the clients that restoring the backup puts at risk, with or without a revision bump.
+func ClientAdvice(source recovery.Source) (advice []string) {
+	if source.LeasedKeys > 0 {
+		var examples []string
+		for _, key := range source.LeasedExamples {
+			if len(key) > maxExampleBytes {
+				key = key[:maxExampleBytes] + "..."
+			}
+			examples = append(examples, strconv.Quote(string(key)))
+		}
+		list := strings.Join(examples, ", ")
+		if more := source.LeasedKeys - int64(len(examples)); more > 0 {
+			list += fmt.Sprintf(" and %d more", more)
+		}
+		advice = append(advice, fmt.Sprintf("The restore brings back %s: %s. The longest TTL is %s, counted from the restore. %s %s",
+			english.Plural(int(source.LeasedKeys), "leased key", ""), list,
+			report.CompactDuration(time.Duration(source.LongestTTL)*time.Second), report.StopLockHolders, report.StartLastLeaderFirst))
+	}
+	if source.AuthEnabled {
+		advice = append(advice, report.RestartPasswordClients)
+	}
+	return advice
+}
 
 // KubernetesAdvice returns advice for restoring a Kubernetes backup with too small a revision bump, or nil if the bump is large enough. If
 // isRestored is set, the restore has already happened and the advice is to restart clients. revisionsAhead is the number of revisions by
@@ -56,7 +87,7 @@ func NotRestored(source recovery.Source, contents recovery.Contents, members int
 			english.Plural(leases, "lease", ""), english.PluralWord(leases, "the", "each"))
 	}
 	if source.AuthEnabled {
-		add("login tokens (clients must log in again)")
+		add("login tokens (clients that logged in with a password may hang until they are restarted)")
 	}
 	return items
 }

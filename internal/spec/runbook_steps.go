@@ -93,6 +93,9 @@ func (p procedure) notes() []string {
 			"directory as "+p.source.Path+".")
 	}
 	notes = append(notes, p.bumpNotes()...)
+	for _, advice := range ClientAdvice(p.source) {
+		notes = append(notes, "Warning: "+advice)
+	}
 	for _, extra := range ManualSteps(p.source) {
 		if extra.Run == "" {
 			notes = append(notes, extra.String())

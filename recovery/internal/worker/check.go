@@ -135,8 +135,12 @@ func describe(tx *bolt.Tx, source *recovery.Source, copyPath string) error {
 		finishedCompaction: finished,
 		markers:            distributionMarkers(state.Members),
 		now:                time.Now(),
+		leased:             leasedKeys{},
 	}
 	if err := forEachRecord(tx, scanner.add); err != nil {
+		return err
+	}
+	if err := scanner.leased.describe(tx, source); err != nil {
 		return err
 	}
 	source.RestorePoint = max(source.LastRecord, source.Compacted, 1)
@@ -180,6 +184,7 @@ type recordScanner struct {
 	liveKeys   int64 // number of live keys
 	gap        int64 // first missing revision between the compaction point and the last record; 0 if there is none
 	heartbeats heartbeats
+	leased     leasedKeys
 }
 
 // add processes the next record. Records must be passed in revision order.
@@ -206,6 +211,7 @@ func (s *recordScanner) add(r rawRecord) error {
 	s.ServerToken = s.ServerToken || bytes.HasPrefix(r.kv.Key, []byte("/bootstrap/"))
 	s.Distribution = cmp.Or(s.markers[string(r.kv.Key)], s.Distribution)
 	s.heartbeats.add(r.kv.Key, r.kv.Value, s.now)
+	s.leased.add(r)
 	return nil
 }
 
