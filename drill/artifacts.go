@@ -87,6 +87,7 @@ const (
 	EventAskingKubernetes   = artifacts.EventAskingKubernetes
 	EventKubernetesAnswered = artifacts.EventKubernetesAnswered
 	EventOwnCheck           = artifacts.EventOwnCheck
+	EventAppStep            = artifacts.EventAppStep
 	EventUsing              = artifacts.EventUsing
 	EventUsed               = artifacts.EventUsed
 	EventJudged             = artifacts.EventJudged

@@ -60,6 +60,8 @@ func decisiveFields() map[string]verify.Check {
 		"MemberHash.HashKV":       verify.CheckRunningCluster,
 		"Supplements.Kubernetes":  verify.CheckKubernetes,
 		"Supplements.UserCheck":   verify.CheckUser,
+		"Supplements.Application": verify.CheckApplication,
+		"Evidence.LastRevision":   verify.CheckRevision,
 		"Supplements.V2Keys":      verify.CheckV2Keys,
 		"Supplements.SameCluster": verify.CheckSameCluster,
 		"KubernetesCheck.Objects": verify.CheckKubernetes,
@@ -108,7 +110,7 @@ func otherFields() map[string]string {
 		"Violation":     "Kind Member Revision Text",
 		"Use":           "Undone Breaches",
 		"MemberVersion": "Member Requested Unread",
-		"Canary":        "Key Revision",
+		"Canary":        "Key Revision Dry",
 		"Demands":       "QuorumLoss UnknownEntries LostWrites Unflushed NoLoss KeptThrough",
 		"ExternalRecovery": "Program ExitCode People Members Size Missing Elsewhere Apart Leaderless Alarms Unreached Refused Ahead " +
 			"StillListed StillOld Unlinked WentOn CompactedTo ReadOnly Left Deleted Old Warnings Better Alone " +

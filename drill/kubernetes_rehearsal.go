@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/k8s/apiserver"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -113,11 +112,5 @@ func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harne
 	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
 		return err
 	}
-	if rec.Plan, err = d.Plan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
-		return err
-	}
-	if rec.Restored, err = d.Follow(ctx, rec.Plan, rec.Down.Cluster); err != nil {
-		return fmt.Errorf("recover: %w", err)
-	}
-	return nil
+	return k.restoreStopped(ctx, d.spec.BumpRevision)
 }

@@ -40,6 +40,9 @@ type Options struct {
 	Verify func(context.Context, Recovered) error
 	// VerifyWithin is the timeout for Verify. The default is 5 minutes.
 	VerifyWithin time.Duration
+	// App runs one step of the application, and is required if Spec.App is set. The steps are "start", "change", "check", "outage" and
+	// "stop", as for rehearse --app. It must return when its context is done.
+	App func(ctx context.Context, step string, cluster Recovered) error
 	// Notify, if set, is called with every event, in order.
 	Notify func(Event)
 	// Progress, if set, is called with a function that briefly describes the progress of the current phase, and with nil when the phase ends.
@@ -84,6 +87,9 @@ func (o Options) checkRequired(s Spec) error {
 	}
 	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource()) {
 		missing = append(missing, "Worker (a command that calls recovery/offline.Serve)")
+	}
+	if o.App == nil && s.App != nil {
+		missing = append(missing, "App (a function that runs the steps of Spec.App)")
 	}
 	if missing == nil {
 		return nil

@@ -183,6 +183,19 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 	return nil
 }
 
+// restoreStopped restores the stopped cluster from the recovery's backup, for the workflows whose clients keep running meanwhile.
+func (s *runState) restoreStopped(ctx context.Context, bump uint64) (err error) {
+	rec := &s.recovery
+	if rec.Plan, err = s.drill.planWithBump(rec.Source, rec.Down, identity.FreshToken(), bump); err != nil {
+		return err
+	}
+	rec.Plan.Warnings = append(rec.Plan.Warnings, rec.replayWarnings...)
+	if rec.Restored, err = s.drill.Follow(ctx, rec.Plan, rec.Down.Cluster); err != nil {
+		return fmt.Errorf("recover: %w", err)
+	}
+	return nil
+}
+
 // forceNewCluster restarts the best survivor with --force-new-cluster and adds the other members to it.
 func (r *rehearsal) forceNewCluster(ctx context.Context) error {
 	d := r.drill

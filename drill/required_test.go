@@ -55,6 +55,9 @@ func TestPassedRequiresEvidence(t *testing.T) {
 			})
 			t.Run("without a file", func(t *testing.T) { removeEachFile(t, dir) })
 			for collector := range collectors {
+				if name == "application restore" && slices.Contains([]string{"keys before the fault", "application"}, collector) {
+					continue // the same as after a restart, which is faster
+				}
 				if name == "rehearsal" || !slices.Contains([]string{"base", "probes", "compaction"}, collector) {
 					t.Run("failing "+collector, func(t *testing.T) { failCollector(t, run, collector) })
 				}

@@ -18,6 +18,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -52,8 +53,10 @@ func workflows() map[string]runFunc {
 		"backup check --restored": checkBackup(func(cluster *fetch.Living, file string) drill.UserBackup {
 			return drill.UserBackup{File: file, Restored: cluster}
 		}),
-		"observation": observeRestart,
-		"phases":      callPhases,
+		"application restore": rehearseApplication(recovery.RouteRestore),
+		"application restart": rehearseApplication(recovery.RouteRestart),
+		"observation":         observeRestart,
+		"phases":              callPhases,
 	}
 }
 
@@ -109,6 +112,28 @@ func rehearseKubernetes(ctx context.Context, _ *testing.T, opts drill.Options) (
 	s.Kubernetes = &drill.Kubernetes{}
 	s.BumpRevision = 1000
 	return drill.RehearseWithoutAPIServer(ctx, s, opts)
+}
+
+func rehearseApplication(route recovery.Route) runFunc {
+	return func(ctx context.Context, _ *testing.T, opts drill.Options) (drill.Report, error) {
+		s := smallSpec()
+		s.Route = route
+		s.EtcdFlags = "heartbeat-interval=20 election-timeout=200"
+		s.App = &drill.App{Name: "test", Timeout: time.Minute}
+		opts.Verify = nil // the other workflows cover it
+		opts.App = func(ctx context.Context, step string, cluster drill.Recovered) error {
+			if step != "start" && step != "change" {
+				return ctx.Err()
+			}
+			client, err := harness.Dial(cluster.Endpoints[0], harness.Access{Direct: true})
+			if err != nil {
+				return err
+			}
+			_, err = client.Put(ctx, step, "value")
+			return errors.Join(err, client.Close())
+		}
+		return drill.Rehearse(ctx, s, opts)
+	}
 }
 
 func must[T any](value T, err error) func(*testing.T) T {

@@ -81,18 +81,24 @@ func (d *Drill) callUserCheck(ctx context.Context, cluster *harness.Cluster) *re
 
 // connectionSettings returns the settings for reaching the cluster, and writes the certificate files that they refer to.
 func (d *Drill) connectionSettings(ctx context.Context, cluster *harness.Cluster) (Recovered, error) {
-	access, err := d.externalAccess()
-	if err != nil {
-		return Recovered{}, err
-	}
-	recovered := Recovered{TLS: access.TLS, Login: access.Login}
+	var endpoints []string
 	for _, m := range cluster.Members() {
 		endpoint, err := m.Endpoint(ctx)
 		if err != nil {
 			return Recovered{}, err
 		}
-		recovered.Endpoints = append(recovered.Endpoints, endpoint.Client)
+		endpoints = append(endpoints, endpoint.Client)
 	}
+	return d.settingsFor(endpoints)
+}
+
+// settingsFor is like connectionSettings, for the given client URLs.
+func (d *Drill) settingsFor(endpoints []string) (Recovered, error) {
+	access, err := d.externalAccess()
+	if err != nil {
+		return Recovered{}, err
+	}
+	recovered := Recovered{Endpoints: endpoints, TLS: access.TLS, Login: access.Login}
 	credentials := d.credentials()
 	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
 	recovered.Environment, err = credentials.Write(d.places(), nil)

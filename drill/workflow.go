@@ -35,6 +35,8 @@ func newWorkflow(d *Drill) workflow {
 		return &backupCheck{runState: state}
 	case spec.KubernetesRehearsal:
 		return &kubernetesRehearsal{runState: state}
+	case spec.Application:
+		return &applicationRehearsal{runState: state}
 	case spec.InterruptionTest:
 		return &interruption{runState: state}
 	case spec.RunbookTest:
@@ -59,6 +61,8 @@ type policy struct {
 	compressEvidence bool
 	// noReaders is set if the workload only writes.
 	noReaders bool
+	// dryCanary is set if the first write after a recovery must change no key.
+	dryCanary bool
 }
 
 func policyFor(s Spec) policy {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -49,36 +50,50 @@ func (v *verifyFlags) scriptCommand() ([]string, error) {
 	return spec.ResolveCommand("--verify", v.script)
 }
 
-// run runs the script. The embedded etcdctl is appended to its $PATH, so an installed one takes precedence.
+// run runs the script.
 func (v *verifyFlags) run(ctx context.Context, opts *drill.Options, cluster drill.Recovered) (userscript.CheckResult, error) {
-	var none userscript.CheckResult
 	command, err := v.scriptCommand()
 	if err != nil {
-		return none, err
+		return userscript.CheckResult{}, err
 	}
+	script, tools, err := newScript(command, opts, cluster)
+	if err != nil {
+		return userscript.CheckResult{}, err
+	}
+	defer os.RemoveAll(tools) //nolint:errcheck // it contains only links
+	return script.Run(ctx)
+}
+
+// newScript prepares a user's script that connects to the cluster. The embedded etcdctl is appended to its $PATH, so an installed one takes
+// precedence. The caller must remove the directory tools.
+func newScript(command []string, opts *drill.Options, cluster drill.Recovered) (script userscript.Check, tools string, err error) {
 	parent, err := filepath.Abs(artifacts.Folder(opts.Folder).Work()) // etcd-drill clean removes this directory after a killed run
 	if err != nil {
-		return none, err
+		return script, "", err
 	}
 	if strings.ContainsRune(parent, os.PathListSeparator) { // a directory with a colon in its path cannot be added to $PATH
 		parent = os.TempDir()
 	}
-	tools, err := os.MkdirTemp(parent, "etcd-drill-")
-	if err != nil {
-		return none, err
+	if tools, err = os.MkdirTemp(parent, "etcd-drill-"); err != nil {
+		return script, "", err
 	}
-	defer os.RemoveAll(tools) //nolint:errcheck // it contains only links
 	if err := linked.Etcd().Install(tools); err != nil {
-		return none, err
+		return script, "", errors.Join(err, os.RemoveAll(tools))
 	}
 	path := "PATH=" + os.Getenv("PATH") + string(os.PathListSeparator) + tools
+	secrets := []string{cluster.Login.Password}
+	for _, variable := range cluster.Environment {
+		if password, found := strings.CutPrefix(variable, "DRILL_PASSWORD="); found {
+			secrets = append(secrets, password)
+		}
+	}
 	return userscript.Check{
 		RunID:   opts.RunID,
 		Command: command,
 		Env:     slices.Concat(withoutClusterVariables(os.Environ()), []string{path}, cluster.Environment),
 		Guard:   []string{linked.Etcd().Program, guardCommand},
-		Secrets: []string{cluster.Login.Password},
-	}.Run(ctx)
+		Secrets: secrets,
+	}, tools, nil
 }
 
 // withoutClusterVariables removes the variables that would make etcdctl connect to a different cluster, or load its certificates.

@@ -57,6 +57,7 @@ const (
 	EventAskingKubernetes   EventName = "asking-kubernetes"   // a kube-apiserver is starting
 	EventKubernetesAnswered EventName = "kubernetes-answered" // the kube-apiserver check finished
 	EventOwnCheck           EventName = "own-check"           // the user's custom check started
+	EventAppStep            EventName = "app-step"            // a step of the user's application started; the text is its name
 	EventUsing              EventName = "using"               // the crash test started
 	EventUsed               EventName = "used"                // the crash test finished
 	EventJudged             EventName = "judged"              // the verdict was written

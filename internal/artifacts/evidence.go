@@ -34,7 +34,7 @@ func (f Folder) attachFiles(ev *verify.Evidence) error {
 
 // addStreams adds the run's ledger, history, keyspace and lease files to the evidence.
 func (f Folder) addStreams(ev *verify.Evidence) {
-	if ev.Witness != verify.BySource { // a backup check has no ledger
+	if ev.Witness.HasLedger() {
 		ev.Ledger = ledger.ReadEntries(Opener(f.Ledger()))
 	}
 	if ev.Base != nil {

@@ -93,6 +93,7 @@ type CanaryWriter struct {
 	kv    clientv3.KV
 	key   string
 	value string
+	dry   bool // see Dry
 	sent  bool // an attempt has been sent, and may have been applied even if it timed out
 }
 
@@ -102,12 +103,18 @@ func NewCanaryWriter(probe *harness.Probe, runID string) *CanaryWriter {
 	return &CanaryWriter{kv: probe.Client(), key: CanaryKey(runID), value: value}
 }
 
+// Dry makes the write a transaction that is committed and applied like any other, but that changes no key and adds no revision.
+func (w *CanaryWriter) Dry() { w.dry = true }
+
 // Write retries the write for up to a minute until the cluster acknowledges it. It may be called again after an error.
 func (w *CanaryWriter) Write(ctx context.Context) (verify.Canary, error) {
 	revision, err := await.Get(ctx, timedRequest("the first acknowledged write", canaryLimit), func(ctx context.Context) (int64, error) {
 		put := putValue
 		if w.sent {
 			put = putValueUnlessPresent
+		}
+		if w.dry {
+			put = putNothing
 		}
 		w.sent = true
 		revision, err := put(ctx, w.kv, w.key, w.value)
@@ -116,12 +123,22 @@ func (w *CanaryWriter) Write(ctx context.Context) (verify.Canary, error) {
 		}
 		return revision, err
 	})
-	return verify.Canary{Key: ledger.Key(w.key), Acknowledged: err == nil, Revision: revision}, err
+	return verify.Canary{Key: ledger.Key(w.key), Acknowledged: err == nil, Revision: revision, Dry: w.dry}, err
 }
 
 // putValue writes a key and returns the revision of the write.
 func putValue(ctx context.Context, kv clientv3.KV, key, value string) (int64, error) {
 	response, err := kv.Put(ctx, key, value)
+	if err != nil {
+		return 0, err
+	}
+	return response.Header.Revision, nil
+}
+
+// putNothing sends a put whose condition never holds, and returns the current revision. etcd sends a transaction with a put in either
+// branch through Raft, and rejects it under a NOSPACE alarm (server/etcdserver/txn, IsTxnReadonly; server/storage/quota.go, costTxn).
+func putNothing(ctx context.Context, kv clientv3.KV, key, value string) (int64, error) {
+	response, err := kv.Txn(ctx).If(clientv3.Compare(clientv3.Version(key), "<", 0)).Then(clientv3.OpPut(key, value)).Commit()
 	if err != nil {
 		return 0, err
 	}
@@ -150,7 +167,13 @@ func WaitReplicated(ctx context.Context, cluster *harness.Cluster, canary verify
 	errs := make([]error, len(members))
 	var wg sync.WaitGroup
 	for i, m := range members {
-		wg.Go(func() { errs[i] = m.AwaitKey(ctx, string(canary.Key), canary.Revision, timeout) })
+		wg.Go(func() {
+			if canary.Dry { // it left no key, but a member serves a linearizable read only after it has applied the write
+				errs[i] = m.AwaitReady(ctx, cluster.ID(), timeout)
+				return
+			}
+			errs[i] = m.AwaitKey(ctx, string(canary.Key), canary.Revision, timeout)
+		})
 	}
 	wg.Wait()
 	var seenBy []string

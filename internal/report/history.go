@@ -104,6 +104,8 @@ func (r Report) whyNotPassed() string {
 		switch {
 		case r.inconsistencyNotice() != "": // the backup itself may be intact
 			reasons = append(reasons, r.inconsistencyNotice())
+		case r.outcome() == verify.Intact && r.Application.result() != Passed:
+			reasons = append(reasons, r.Application.answer().Text)
 		case r.outcome() == verify.Intact && r.OwnCheck.result() != Passed:
 			reasons = append(reasons, r.OwnCheck.answer().Text)
 		case r.outcome() == verify.Intact && r.APIServer.result() != Passed:

@@ -11,7 +11,7 @@ import (
 
 // Supplements returns the evidence in the report's sections about the kube-apiserver, the user's check and the user's backup.
 func Supplements(r Report) verify.Supplements {
-	s := verify.Supplements{Kubernetes: r.APIServer.evidence(), UserCheck: r.OwnCheck.evidence()}
+	s := verify.Supplements{Kubernetes: r.APIServer.evidence(), UserCheck: r.OwnCheck.evidence(), Application: r.Application.evidence()}
 	if r.Backup != nil {
 		s.V2Keys = new(r.Backup.V2Keys)
 		if r.Backup.Against != nil {

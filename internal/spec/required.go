@@ -17,6 +17,8 @@ const (
 	Observation
 	// CrashTest is the test that follows a recovery. It has its own evidence.
 	CrashTest
+	// Application is a run in which the user's application replaces the workload.
+	Application
 )
 
 // WorkflowOf returns the workflow that the spec selects.
@@ -24,6 +26,8 @@ func WorkflowOf(s Spec) Workflow {
 	switch {
 	case s.UserBackup != nil:
 		return BackupCheck
+	case s.App != nil:
+		return Application
 	case s.Kubernetes != nil:
 		return KubernetesRehearsal
 	case s.Interrupt != "":
@@ -55,6 +59,8 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 	case KubernetesRehearsal:
 		r = r.With(verify.CheckBackup, verify.CheckFence, verify.CheckVersion, verify.CheckCrashTest, verify.CheckKubernetes).
 			Waive(verify.NoLedger, verify.CheckOutage, verify.CheckPrefix, verify.CheckFence, verify.CheckState, verify.CheckMemberList)
+	case Application:
+		r = requiredForApplication(r, s)
 	case InterruptionTest:
 		r = verify.Required{}.With(verify.CheckInterruptions)
 	case Observation:

@@ -13,6 +13,7 @@ const (
 	claimRunningCluster = "living"
 	claimMembers        = "members"
 	claimBump           = "bump"
+	claimRevision       = "revision"
 	claimIdentity       = "identity"
 	claimFence          = "fence"
 	claimState          = "state"
@@ -32,6 +33,8 @@ func firstFormat(claim string) int {
 		return 2
 	case claimVersion:
 		return 3
+	case claimRevision:
+		return 5
 	}
 	return 1
 }

@@ -117,7 +117,7 @@ func takeLostChanges(lost *ledger.Cursor[keyChange], key ledger.Key) (deleted bo
 func (j *judge) checkKeyHistory(history *ledger.Cursor[ledger.Record], key ledger.Key, before compactedKey) *ledger.Record {
 	var last *ledger.Record // the key's previous state, from the history or the ledger
 	var lastInHistory *ledger.Record
-	startUnknown := j.ref.compacted > 0 && (j.isBackupCheck() || before.uncertain)
+	startUnknown := j.ref.compacted > 0 && (!j.hasLedger() || before.uncertain)
 	if !startUnknown && before.exists {
 		last = &ledger.Record{Create: before.create, Version: before.version}
 	}

@@ -88,7 +88,7 @@ func (j *judge) checkRevision(g revisionGroup, writes []write, existedBy int64) 
 		j.reportPhantoms(g.Rev, records, fmt.Sprintf("but the restore point is revision %d", j.ref.revision))
 		return
 	}
-	if j.isBackupCheck() {
+	if !j.hasLedger() {
 		j.compared.Revisions++
 		j.checkSubRevisions(unmatchedRevision{Rev: g.Rev, Records: g.Records, Gap: hasGap(g.Records)})
 		return

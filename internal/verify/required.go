@@ -20,6 +20,7 @@ const (
 	CheckRunningCluster  Check = claimRunningCluster
 	CheckMembers         Check = claimMembers
 	CheckBump            Check = claimBump
+	CheckRevision        Check = claimRevision
 	CheckIdentity        Check = claimIdentity
 	CheckFence           Check = claimFence
 	CheckState           Check = claimState
@@ -38,6 +39,7 @@ const (
 // The checks that Supplements provide the evidence for. Their results affect only Overall.
 const (
 	CheckKubernetes  Check = "kubernetes"
+	CheckApplication Check = "application"
 	CheckUser        Check = "own-check"
 	CheckV2Keys      Check = "v2-keys"
 	CheckSameCluster Check = "same-cluster"
@@ -52,6 +54,7 @@ func CheckName(check Check) string {
 		CheckRunningCluster:  "hashes of the running cluster",
 		CheckMembers:         "members' data",
 		CheckBump:            "revision bump",
+		CheckRevision:        "no lower revision",
 		CheckIdentity:        "cluster ID",
 		CheckFence:           "fencing",
 		CheckState:           "leases and users",
@@ -83,6 +86,8 @@ type Waiver string
 const (
 	BackupOnly        Waiver = "backup-only"
 	NoLedger          Waiver = "kubernetes-workload"
+	OwnWorkload       Waiver = "application-workload"
+	PendingRequests   Waiver = "pending-requests"
 	Observed          Waiver = "observed"
 	ReadOnly          Waiver = "read-only"
 	ExternalMembers   Waiver = "external-members"
@@ -106,6 +111,8 @@ func (w Waiver) Text() string {
 	return map[Waiver]string{
 		BackupOnly:        "only a backup was tested, without a workload or an outage",
 		NoLedger:          "a kube-apiserver replaced the workload",
+		OwnWorkload:       "your application replaced the workload",
+		PendingRequests:   "the application's earlier requests may still be applied",
 		Observed:          "etcd-drill only observed the cluster",
 		ReadOnly:          "etcd-drill only read the cluster",
 		ExternalMembers:   "etcd-drill did not start the members",
@@ -205,7 +212,7 @@ const (
 
 func (c Check) stage() int {
 	switch c {
-	case CheckKubernetes, CheckUser, CheckV2Keys, CheckSameCluster:
+	case CheckKubernetes, CheckApplication, CheckUser, CheckV2Keys, CheckSameCluster:
 		return supplementStage
 	case CheckCrashTest:
 		return crashTestStage

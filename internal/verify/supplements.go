@@ -7,6 +7,8 @@ import "slices"
 type Supplements struct {
 	Kubernetes *KubernetesCheck `json:"kubernetes,omitempty"`
 	UserCheck  *UserCheck       `json:"ownCheck,omitempty"`
+	// Application is the result of the application's check after the recovery.
+	Application *UserCheck `json:"application,omitempty"`
 	// V2Keys is the number of v2 API keys in the user's backup. A restore drops them.
 	V2Keys *int64 `json:"v2Keys,omitempty"`
 	// SameCluster reports whether the backup is an earlier state of the running cluster that it was compared with.
@@ -58,10 +60,10 @@ func (s Supplements) observe(check Check, subject string) observation {
 	switch {
 	case check == CheckKubernetes && s.Kubernetes != nil:
 		return s.Kubernetes.observe(subject)
-	case check == CheckUser && s.UserCheck != nil && s.UserCheck.Passed:
-		return observation{count: 1, failed: s.UserCheck.Failed}
 	case check == CheckUser && s.UserCheck != nil:
-		return observation{failed: s.UserCheck.Failed, cause: s.UserCheck.Undecided}
+		return s.UserCheck.observe()
+	case check == CheckApplication && s.Application != nil:
+		return s.Application.observe()
 	case check == CheckV2Keys && s.V2Keys != nil:
 		return observation{count: 1, failed: *s.V2Keys > 0}
 	case check == CheckSameCluster && s.SameCluster != nil && *s.SameCluster:
@@ -70,6 +72,13 @@ func (s Supplements) observe(check Check, subject string) observation {
 		return observation{cause: "the backup is not from the running cluster"}
 	}
 	return observation{}
+}
+
+func (c UserCheck) observe() observation {
+	if c.Passed {
+		return observation{count: 1, failed: c.Failed}
+	}
+	return observation{failed: c.Failed, cause: c.Undecided}
 }
 
 // observe returns what the check shows about an API group or, for the subject "", about all objects.
@@ -106,6 +115,7 @@ func (s Supplements) Outcome() Outcome {
 	for check, present := range map[Check]bool{
 		CheckKubernetes:  s.Kubernetes != nil,
 		CheckUser:        s.UserCheck != nil,
+		CheckApplication: s.Application != nil,
 		CheckV2Keys:      s.V2Keys != nil,
 		CheckSameCluster: s.SameCluster != nil,
 	} {

@@ -11,6 +11,9 @@ const (
 	// BySource is for a check of an existing backup. Judge verifies that the backup is consistent and that the members hold its data. It
 	// cannot count lost writes, because there is no ledger. There is also no outage and no fencing check.
 	BySource Witness = "source"
+	// ByApplication is for a run in which the user's application wrote the keys. Judge compares the members with the backup or, after a
+	// restart, with each other. There is no ledger, but the outage and the fencing are checked as usual.
+	ByApplication Witness = "application"
 )
 
 // RejectBackup returns the verdict for a backup that was rejected for the given reason. Judge uses it for an IncidentBadBackup.
@@ -29,6 +32,11 @@ func RejectBackup(reason string) Verdict {
 
 // isBackupCheck reports whether the run checks an existing backup, and therefore has no ledger.
 func (j *judge) isBackupCheck() bool { return j.ev.Witness == BySource }
+
+// HasLedger reports whether a run with this witness recorded its writes.
+func (w Witness) HasLedger() bool { return w != BySource && w != ByApplication }
+
+func (j *judge) hasLedger() bool { return j.ev.Witness.HasLedger() }
 
 // backupClaims returns the claims of a run without a ledger that precede the claim about the members.
 func (j *judge) backupClaims() []Claim {

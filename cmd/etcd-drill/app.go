@@ -1,0 +1,183 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/application"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// appFlags specify the user's application, which replaces the workload.
+type appFlags struct {
+	script  string
+	command []string // the resolved script
+	timeout time.Duration
+	settle  time.Duration
+	noBump  bool
+}
+
+func (a *appFlags) add(flags *pflag.FlagSet) {
+	flags.StringVar(&a.script, "app", "", "test whether your application survives the recovery. The script is called with "+
+		"start, change, check, outage and stop, and receives etcdctl's environment variables (see docs/application.md)")
+	durationVar(flags, &a.timeout, "app-timeout", time.Minute, "time limit for each call of the --app script, and for its check to pass")
+	durationVar(flags, &a.settle, "app-settle", 30*time.Second, "how long the --app script's check must keep passing after the recovery")
+	flags.BoolVar(&a.noBump, "no-bump", false, "with --app, restore without a revision bump")
+	markAdvanced(flags, "app-timeout", "app-settle", "no-bump")
+}
+
+// runWithApp implements --app. By default, all members are lost, and an earlier snapshot is restored as the restore command would.
+func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) (err error) {
+	if err := r.checkAppFlags(flags); err != nil {
+		return usage(err)
+	}
+	if r.app.command, err = spec.ResolveCommand("--app", r.app.script); err != nil {
+		return usage(err)
+	}
+	r.spec.App = &drill.App{Name: spec.CommandName(r.app.script), Timeout: r.app.timeout, Settle: r.app.settle}
+	r.spec.Keys = 1 // no workload runs, so it needs no room
+	if !flags.Changed("lose") {
+		r.spec.Lose = faults.All
+	}
+	if r.recovery == "" && !r.spec.FaultTraits().Bearable {
+		r.recovery = "snapshot-before"
+	}
+	if err := setRecovery(&r.spec, r.recovery, true); err != nil {
+		return err
+	}
+	if r.spec.RouteOrDefault().NeedsSource() && r.spec.BumpRevision == 0 && !r.app.noBump {
+		r.spec.BumpRevision = recovery.UsualBump
+	}
+	if err := r.spec.Check(); err != nil {
+		return err
+	}
+	if reason := r.spec.Impossible(); reason != "" {
+		return usage(fmt.Errorf("%s. Use --lose all or --recovery restart", reason))
+	}
+	specs := []drill.Spec{r.spec}
+	if err := r.checkMeasurable(specs); err != nil {
+		return err
+	}
+	return r.run(ctx, repeatSpecs(specs, r.count)...)
+}
+
+// checkAppFlags rejects the flags that --app cannot honor.
+func (r *rehearseCommand) checkAppFlags(flags *pflag.FlagSet) error {
+	if !flags.Changed("app") {
+		return fmt.Errorf("--%s requires --app", firstGiven(flags, appFlagNames()...))
+	}
+	if name := firstGiven(flags, "load", "keys", "value-size", "workers", "rpo", "max-lost"); name != "" {
+		return fmt.Errorf("--app cannot be used with --%s, because your application replaces the workload and its writes are not recorded", name)
+	}
+	others := append(durationFlagNames(), "interrupt", "old-data", "disaster", "runbook", "backup-command", "dry-run", "during", "history",
+		"restore-members", "kubernetes", "kube-apiserver")
+	if name := firstGiven(flags, others...); name != "" {
+		return fmt.Errorf("--app cannot be used with --%s", name)
+	}
+	switch {
+	case r.app.noBump && flags.Changed("bump-revision"):
+		return errors.New("--no-bump cannot be used with --bump-revision")
+	case r.app.timeout <= 0:
+		return fmt.Errorf("invalid --app-timeout %s: must be greater than 0", r.app.timeout)
+	case r.app.settle < 0:
+		return fmt.Errorf("invalid --app-settle %s: must not be negative", r.app.settle)
+	case r.count < 1:
+		return fmt.Errorf("invalid --count %d: must be at least 1", r.count)
+	case r.recovery != "" && r.recovery != "snapshot-before" && r.recovery != "replay" && r.recovery != "restart":
+		return errors.New("--app supports only --recovery snapshot-before, replay and restart")
+	}
+	return application.CheckRuntime(r.runtime)
+}
+
+func appFlagNames() []string { return []string{"app", "app-timeout", "app-settle", "no-bump"} }
+
+// appRun calls the --app script during one drill.
+type appRun struct {
+	flags  *appFlags
+	opts   *drill.Options
+	script *userscript.App // nil before the first step
+	tools  string          // the directory that is added to $PATH
+	// failed holds the last output of a step that failed and has not passed since. It is printed but not stored, because it may be secret.
+	failed []string
+}
+
+// apply configures the drill to run the script, if there is one. The run ID and the run directory must be set in opts.
+func (a *appFlags) apply(opts *drill.Options) *appRun {
+	run := &appRun{flags: a, opts: opts}
+	if a.command != nil {
+		opts.App = run.step
+	}
+	return run
+}
+
+// step implements drill.Options.App.
+func (r *appRun) step(ctx context.Context, name string, cluster drill.Recovered) (err error) {
+	if name == application.Stop {
+		defer func() { err = errors.Join(err, r.close(ctx)) }()
+	}
+	if err := r.prepare(cluster); err != nil {
+		return fmt.Errorf("it %w: %w", application.ErrNotRun, err)
+	}
+	result, err := r.script.Call(ctx, name, name != application.Check)
+	if err != nil {
+		return fmt.Errorf("it %w: %w", application.ErrNotRun, err)
+	}
+	switch {
+	case name == application.Stop && (result.State.Success() || r.failed != nil):
+	case result.State.Success():
+		r.failed = nil
+	case len(result.Output) > 0:
+		r.failed = append([]string{fmt.Sprintf("Last output of %s %s:", spec.CommandName(r.flags.script), name)}, result.Output...)
+	}
+	switch {
+	case result.State.Success():
+		return nil
+	case result.Limit != "" && ctx.Err() == nil:
+		return fmt.Errorf("it %w, because it hit a resource limit on this machine: %s", application.ErrNotRun, result.Limit)
+	case result.State.Exited():
+		return fmt.Errorf("it exited with code %d", result.State.ExitCode())
+	}
+	return fmt.Errorf("it was terminated (%s)", result.State)
+}
+
+// prepare creates the script's directory and environment, unless they exist.
+func (r *appRun) prepare(cluster drill.Recovered) error {
+	if r.script != nil {
+		return nil
+	}
+	work, err := filepath.Abs(artifacts.Folder(r.opts.Folder).Work())
+	if err != nil {
+		return err
+	}
+	dir := filepath.Join(work, "app")
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	check, tools, err := newScript(r.flags.command, r.opts, cluster)
+	if err != nil {
+		return err
+	}
+	check.Env = append(check.Env, "DRILL_APP_DIR="+dir)
+	r.script = &userscript.App{Check: check, TempDir: work}
+	r.tools = tools
+	return nil
+}
+
+// close kills the application's remaining processes.
+func (r *appRun) close(ctx context.Context) error {
+	if r.script == nil {
+		return nil
+	}
+	return errors.Join(r.script.Close(ctx), os.RemoveAll(r.tools))
+}

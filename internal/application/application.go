@@ -1,0 +1,53 @@
+// Package application has the parts of a drill in which the user's application, instead of the workload, uses the cluster: the relay
+// through which it connects, the comparison of its leased keys, and the repetition of its check.
+package application
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// Cluster is a test cluster that an application uses. It can fail and recover any number of times. It is not safe for concurrent use.
+type Cluster interface {
+	// Access returns the client URLs, which never change, and a client's TLS configuration, which is nil without TLS.
+	Access() (endpoints []string, config *tls.Config, err error)
+	// Backup saves a snapshot. During an outage, it saves it from the survivor with the highest revision.
+	Backup(ctx context.Context) (recovery.Source, error)
+	// CopyDB stops the survivors of the outage and copies one member's database file.
+	CopyDB(ctx context.Context) (recovery.Source, error)
+	// Inject starts an outage.
+	Inject(ctx context.Context, fault faults.Fault) error
+	// Heal ends the outage without a restore.
+	Heal(ctx context.Context) (Recovery, error)
+	// Restore ends the outage by restoring every member from the backup.
+	Restore(ctx context.Context, backup recovery.Source, bump bool) (Recovery, error)
+}
+
+// Recovery describes a cluster that was verified after an outage, before the application could reach it.
+type Recovery struct {
+	Verdict verify.Verdict
+	Leased  report.LeasedKeys
+}
+
+// The steps with which an application's script is called, in order. Check is repeated, and also precedes Outage.
+const (
+	Start  = "start"
+	Change = "change"
+	Outage = "outage"
+	Check  = "check"
+	Stop   = "stop"
+)
+
+// CheckRuntime returns an error if an application cannot be tested on the named runtime.
+func CheckRuntime(name string) error {
+	if name == "kube" {
+		return errors.New("an application cannot be tested with members on Kubernetes. Set ETCD_DRILL_RUNTIME to process or docker")
+	}
+	return nil
+}

@@ -1,0 +1,83 @@
+package application
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"net/url"
+	"sync/atomic"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
+)
+
+// Relay gives each member a client URL on loopback that outlives restarts and restores, and can keep the application's requests from the
+// cluster while it is verified.
+type Relay struct {
+	urls    map[string]string
+	proxies []*tcpproxy.Proxy
+	cluster atomic.Pointer[harness.Cluster]
+}
+
+// StartRelay listens for each of the named members. It holds all requests until the first call to Admit.
+func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error) {
+	scheme := "http://"
+	if useTLS {
+		scheme = "https://"
+	}
+	r := &Relay{urls: map[string]string{}}
+	for _, name := range names {
+		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // every member's certificate is valid for this address
+		if err != nil {
+			return nil, errors.Join(fmt.Errorf("listen for the clients of %s: %w", name, err), r.Close())
+		}
+		r.urls[name] = scheme + listener.Addr().String()
+		r.proxies = append(r.proxies, tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, name) }))
+	}
+	return r, nil
+}
+
+// address returns the current address of a member's client port.
+func (r *Relay) address(ctx context.Context, name string) (string, error) {
+	m, err := r.cluster.Load().Member(name)
+	if err != nil {
+		return "", err
+	}
+	endpoint, err := m.Endpoint(ctx)
+	if err != nil {
+		return "", err
+	}
+	parsed, err := url.Parse(endpoint.Client)
+	if err != nil {
+		return "", err
+	}
+	return parsed.Host, nil
+}
+
+// URLs returns the client URLs by member name. The members must advertise them, or clients that discover members would bypass the relay.
+func (r *Relay) URLs() map[string]string { return r.urls }
+
+// Hold delays all requests until Admit. It accepts connections, as a starting etcd does, because each refused connection would lengthen the
+// client's backoff.
+func (r *Relay) Hold() {
+	for _, proxy := range r.proxies {
+		proxy.Hold()
+	}
+}
+
+// Admit forwards the delayed and all later requests. New connections go to the given cluster.
+func (r *Relay) Admit(cluster *harness.Cluster) {
+	r.cluster.Store(cluster)
+	for _, proxy := range r.proxies {
+		proxy.Release()
+	}
+}
+
+// Close closes the listeners and all connections.
+func (r *Relay) Close() (err error) {
+	for _, proxy := range r.proxies {
+		err = errors.Join(err, proxy.Close())
+	}
+	return err
+}

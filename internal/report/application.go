@@ -1,0 +1,100 @@
+package report
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Application says whether the user's application recovered. It does not include the script's output, which may contain secrets.
+type Application struct {
+	Recovered bool   `json:"recovered"`
+	Failure   string `json:"failure,omitempty"`   // why it did not recover
+	Undecided string `json:"undecided,omitempty"` // why that is unknown
+	// After is the time from when the application could reach the recovered cluster until its check first passed. It is 0 if it never did.
+	After time.Duration `json:"afterNanoseconds,omitempty"`
+	// Settle is how long the check then kept passing.
+	Settle time.Duration `json:"settleNanoseconds,omitempty"`
+	Leased LeasedKeys    `json:"leasedKeys,omitzero"`
+	// Warnings do not affect the result.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// LeasedKeys lists the leased keys that differ between the cluster just before the fault and the recovered cluster.
+type LeasedKeys struct {
+	CameBack KeyList `json:"cameBack,omitzero"`
+	Vanished KeyList `json:"vanished,omitzero"`
+	Changed  KeyList `json:"changed,omitzero"`
+}
+
+// KeyList counts keys, and lists the first maxListedKeys.
+type KeyList struct {
+	Count int64        `json:"count"`
+	Keys  []ledger.Key `json:"keys"`
+}
+
+// The number of keys that a KeyList stores, and that it shows as text.
+const (
+	maxListedKeys = 100
+	maxShownKeys  = 5
+)
+
+// Add adds a key.
+func (l *KeyList) Add(key ledger.Key) {
+	l.Count++
+	if len(l.Keys) < maxListedKeys {
+		l.Keys = append(l.Keys, key)
+	}
+}
+
+// Lines returns one line for each kind of difference that occurred.
+func (k LeasedKeys) Lines() (lines []string) {
+	add := func(verb string, list KeyList) {
+		if list.Count == 0 {
+			return
+		}
+		shown := mapSlice(list.Keys[:min(len(list.Keys), maxShownKeys)], func(key ledger.Key) string { return strconv.Quote(string(key)) })
+		line := fmt.Sprintf("%s %s: %s", pluralize(list.Count, "leased key"), verb, strings.Join(shown, ", "))
+		if more := list.Count - int64(len(shown)); more > 0 {
+			line += fmt.Sprintf(" and %d more", more)
+		}
+		lines = append(lines, line)
+	}
+	add("came back", k.CameBack)
+	add("vanished", k.Vanished)
+	add("changed", k.Changed)
+	return lines
+}
+
+// result returns the result of the application's check. It returns Passed if a is nil, which means that there was no application.
+func (a *Application) result() Result {
+	return resultOf(verify.Supplements{Application: a.evidence()}.Outcome())
+}
+
+// evidence returns what the verdict depends on, or nil if a is nil.
+func (a *Application) evidence() *verify.UserCheck {
+	if a == nil {
+		return nil
+	}
+	return &verify.UserCheck{Passed: a.Recovered, Failed: a.Failure != "", Undecided: a.Undecided}
+}
+
+func (a *Application) answer() answer {
+	out := answer{Question: "App recovered?", Class: a.result(), More: a.Leased.Lines()}
+	switch out.Class {
+	case Passed:
+		out.Short = "YES"
+		out.Text = fmt.Sprintf("%s after etcd, and the check kept passing for %s", formatDuration(a.After), CompactDuration(a.Settle))
+	case Failed:
+		out.Short = "NO"
+		out.Text = "etcd's data is intact, but " + a.Failure
+	default:
+		out.Short = "UNKNOWN"
+		out.Text = a.Undecided
+	}
+	return out
+}

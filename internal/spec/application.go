@@ -1,0 +1,74 @@
+package spec
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// App describes the user's application, which replaces the workload.
+type App struct {
+	// Name identifies the application in the title.
+	Name string `json:"name"`
+	// Timeout limits each step, and the wait for the check to pass.
+	Timeout time.Duration `json:"timeoutNanoseconds"`
+	// Settle is how long the check must keep passing after the recovery.
+	Settle time.Duration `json:"settleNanoseconds"`
+}
+
+// checkApp rejects options that are incompatible with an application.
+func (s Spec) checkApp() error {
+	if s.App == nil {
+		return nil
+	}
+	restoresEarlierSnapshot := s.Source == recovery.SavedSnapshot && s.Backup == Before &&
+		(s.RouteOrDefault() == recovery.RouteRestore || s.Route == recovery.RouteReplay)
+	switch {
+	case s.App.Timeout <= 0:
+		return fmt.Errorf("invalid App.Timeout %s: must be greater than 0", s.App.Timeout)
+	case s.App.Settle < 0:
+		return fmt.Errorf("invalid App.Settle %s: must not be negative", s.App.Settle)
+	case s.FieldWithoutApplication() != "":
+		return fmt.Errorf("an application cannot be combined with Spec.%s", s.FieldWithoutApplication())
+	case !restoresEarlierSnapshot && s.Route != recovery.RouteRestart:
+		return errors.New("an application can be tested only with an earlier snapshot, a replay or a restart")
+	}
+	return nil
+}
+
+// FieldWithoutApplication returns the name of a field that is set although a drill with an application cannot honor it, or "".
+func (s Spec) FieldWithoutApplication() string {
+	switch {
+	case s.UserBackup != nil || s.Own != nil:
+		return "UserBackup"
+	case s.Kubernetes != nil:
+		return "Kubernetes"
+	case s.Runbook != "":
+		return "Runbook"
+	case s.Interrupt != "":
+		return "Interrupt"
+	case s.History != "":
+		return "History"
+	case s.During != AnyMoment:
+		return "During"
+	case s.Workload != Writes:
+		return "Workload"
+	case s.RestoreMembers != 0 && s.RestoreMembers != s.Members:
+		return "RestoreMembers"
+	}
+	return ""
+}
+
+// requiredForApplication adapts the checks that all workflows share to a run with an application. The run adds those of the recovery
+// method, because a Go test chooses it later.
+func requiredForApplication(r verify.Required, s Spec) verify.Required {
+	r = r.With(verify.CheckBackup, verify.CheckFence, verify.CheckVersion, verify.CheckCrashTest).
+		Waive(verify.OwnWorkload, verify.CheckPrefix, verify.CheckCrashTest)
+	if s.App != nil {
+		r = r.With(verify.CheckApplication)
+	}
+	return r
+}

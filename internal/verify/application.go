@@ -1,0 +1,71 @@
+package verify
+
+import "fmt"
+
+// hasApplication reports whether the user's application used the cluster instead of the workload.
+func (j *judge) hasApplication() bool { return j.ev.Witness == ByApplication }
+
+// adjustForApplication adapts a member that is the reference. Only its keys and its HashKV were read, because a history can be read only up
+// to a later write, which would advance the revision that the application sees.
+func (r *reference) adjustForApplication() {
+	r.compacted = r.revision
+	r.history = orEmpty(r.history)
+}
+
+// checkRevisionKept checks that a recovery that must keep the application's writes does not end below a revision that the cluster had
+// committed before the fault.
+func (j *judge) checkRevisionKept() {
+	if !j.hasApplication() || j.ref == nil || j.ref.unknown() {
+		return
+	}
+	if j.ev.LastRevision == 0 {
+		j.findings.skip(claimRevision, Finding{Kind: NoEvidence}, "the revision before the fault was not recorded")
+		return
+	}
+	if kept := j.revisionToKeep(); kept > 0 {
+		j.findings.pass(CheckRevision, "", 1)
+		if j.ref.revision < kept {
+			j.findings.fail(claimRevision, Finding{Kind: Lost, Revision: kept},
+				"the cluster had committed revision %d before the fault, but %s ends at revision %d", kept, j.ref.name(), j.ref.revision)
+		}
+	}
+}
+
+// revisionToKeep returns the lowest revision at which the recovered data may end, or 0 if the recovery method may lose any writes.
+func (j *judge) revisionToKeep() int64 {
+	if j.ev.Demands.NoLoss {
+		return j.ev.LastRevision
+	}
+	return j.ev.Demands.KeptThrough
+}
+
+// applicationClaims returns the claims of a run with an application that precede the claim about the members.
+func (j *judge) applicationClaims() []Claim {
+	claims := []Claim{j.outageClaim(), skippedClaim(claimPrefix, "the application's writes were not recorded")}
+	if j.ev.Source != nil {
+		claims = append(claims, j.backupClaim())
+	}
+	if kept := j.revisionToKeep(); kept > 0 && j.ref != nil {
+		claims = append(claims, j.findings.claim(claimRevision,
+			fmt.Sprintf("the recovered data ends at revision %d, and had to reach revision %d", j.ref.revision, kept)))
+	}
+	return claims
+}
+
+// applicationLoss explains why the lost writes of an application cannot be counted, and says what is known instead.
+func (j *judge) applicationLoss() string {
+	const reason = "the application's writes were not recorded"
+	if j.loss.Revisions == 0 {
+		return reason
+	}
+	return fmt.Sprintf("at least %s; %s", plural(j.loss.Revisions, "revision"), reason)
+}
+
+// comparedItems returns the number of items that the comparison of the keyspaces counts for. An application may have no keys yet, and
+// confirming that is a result. Any other empty keyspace means that nothing was compared.
+func (j *judge) comparedItems() int64 {
+	if j.hasApplication() && j.ref != nil && j.ref.complete {
+		return max(j.compared.Keys, 1)
+	}
+	return j.compared.Keys
+}
