@@ -11,12 +11,12 @@ import (
 	"github.com/onsi/gomega/gexec"
 )
 
-var _ = Describe("the test in docs/go.md", Label("etcd"), func() {
-	It("passes unchanged in a separate module", func(ctx SpecContext) {
+var _ = Describe("the Go test on a page", Label("etcd"), func() {
+	DescribeTable("passes unchanged in a separate module", func(ctx SpecContext, page, output string) {
 		root := must(filepath.Abs(".."))
 		dir := tempPath("go-page")
 		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
-		code := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(must(os.ReadFile("../docs/go.md")))
+		code := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(must(os.ReadFile("../" + page)))
 		Expect(code).NotTo(BeNil())
 		gomod := regexp.MustCompile(`(?m)^module .*$`).ReplaceAllString(string(must(os.ReadFile("../go.mod"))), "module example.com/recovery")
 		gomod += "\nrequire github.com/etcd-drill/etcd-drill v0.0.0\nreplace github.com/etcd-drill/etcd-drill => " + root + "\n"
@@ -29,6 +29,9 @@ var _ = Describe("the test in docs/go.md", Label("etcd"), func() {
 		command.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
 		session := must(gexec.Start(command, GinkgoWriter, GinkgoWriter))
 		Eventually(ctx, session).Should(gexec.Exit(0))
-		Expect(string(session.Out.Contents())).To(ContainSubstring("Ran 1 of 1 Specs"))
-	})
+		Expect(string(session.Out.Contents())).To(ContainSubstring(output))
+	},
+		Entry(nil, "docs/go.md", "Ran 1 of 1 Specs"),
+		Entry(nil, Label("full"), "docs/application.md", "--- PASS: TestRestore"),
+	)
 })

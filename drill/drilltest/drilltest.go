@@ -2,7 +2,7 @@
 //
 //	func TestRecovery(t *testing.T) { drilltest.Run(t, drill.DefaultSpec()) }
 //
-// In a Ginkgo spec, pass GinkgoTB() as t. To run the phases of a drill one by one, use Open.
+// In a Ginkgo spec, pass GinkgoTB() as t. To run the phases of a drill one by one, use Open. To test your own application, use Start.
 //
 // Import it only from tests. It re-executes the test binary to run members and to read backups. Those processes run neither the tests nor
 // TestMain.
@@ -70,7 +70,13 @@ func Run(t testing.TB, spec drill.Spec) drill.Report {
 // or cleaned up. The environment variables and the run directory are the same as for Run.
 func Open(t testing.TB, spec drill.Spec) *drill.Drill {
 	t.Helper()
+	return open(t, spec, drill.KeepFailed)
+}
+
+func open(t testing.TB, spec drill.Spec, keep drill.Keep) *drill.Drill {
+	t.Helper()
 	spec, opts := setUp(t, spec)
+	opts.Keep = keep
 	ctx := t.Context()
 	d, err := drill.Open(ctx, spec, opts)
 	t.Cleanup(func() {

@@ -1,0 +1,134 @@
+package drilltest
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/application"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// Cluster is an etcd cluster for your own application. It can fail and recover any number of times. No workload runs, and the cluster has
+// only the keys that the application writes.
+//
+// A method that fails ends the test, so call the methods from the test's goroutine.
+type Cluster struct {
+	t       testing.TB
+	cluster application.Cluster
+	root    harness.Login
+}
+
+// Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
+// on Kubernetes.
+//
+// The spec describes the cluster. Its workload and its recovery method are ignored. To inject a disk fault or network latency, also set
+// Spec.Fault to that fault, because the members must be started for it.
+func Start(t testing.TB, spec drill.Spec) *Cluster {
+	t.Helper()
+	if field := spec.FieldWithoutApplication(); field != "" {
+		t.Fatalf("drilltest.Start does not support Spec.%s. Leave it unset, or use drilltest.Run", field)
+	}
+	if err := application.CheckRuntime(os.Getenv("ETCD_DRILL_RUNTIME")); err != nil {
+		t.Fatal(err)
+	}
+	spec.App = nil
+	spec.Keys = 1
+	spec.Route = recovery.RouteRestore
+	spec.Source = recovery.SavedSnapshot
+	spec.Backup = drill.Before
+	if spec.FaultTraits().Bearable {
+		spec.Route = recovery.RouteRestart
+	}
+	d := open(t, spec, drill.KeepNone)
+	cluster, err := d.StartForApplication(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return &Cluster{t: t, cluster: cluster, root: d.Root()}
+}
+
+// Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a
+// password.
+func (c *Cluster) Config() clientv3.Config {
+	c.t.Helper()
+	endpoints, tlsConfig, err := c.cluster.Access()
+	c.must("Config", err)
+	return clientv3.Config{Endpoints: endpoints, TLS: tlsConfig, Username: c.root.User, Password: c.root.Password}
+}
+
+// Backup saves a snapshot that has every write that was acknowledged so far. During an outage, it saves the most recent survivor's data.
+func (c *Cluster) Backup() recovery.Source {
+	c.t.Helper()
+	backup, err := c.cluster.Backup(c.t.Context())
+	c.must("Backup", err)
+	return backup
+}
+
+// CopyDB stops the survivors of an outage, and copies one member's database file. The file of a killed member lacks its latest writes.
+func (c *Cluster) CopyDB() recovery.Source {
+	c.t.Helper()
+	backup, err := c.cluster.CopyDB(c.t.Context())
+	c.must("CopyDB", err)
+	return backup
+}
+
+// Inject injects a fault, and returns when its effect on quorum has been observed. The outage lasts until Heal or Restore.
+func (c *Cluster) Inject(fault faults.Fault) {
+	c.t.Helper()
+	c.must("Inject", c.cluster.Inject(c.t.Context(), fault))
+}
+
+// Heal ends the outage without a restore. It fails the test unless the cluster has the same ID, its members agree, and its revision is no
+// lower than before the fault. The application's requests wait until then.
+func (c *Cluster) Heal() {
+	c.t.Helper()
+	result, err := c.cluster.Heal(c.t.Context())
+	c.requireIntact("Heal", result, err)
+}
+
+// Restore ends an outage that cost quorum by restoring every member from the backup. It fails the test unless the members have exactly the
+// backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait until then. The leased keys that
+// came back, vanished or changed are logged.
+//
+// Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
+func (c *Cluster) Restore(backup recovery.Source) {
+	c.t.Helper()
+	result, err := c.cluster.Restore(c.t.Context(), backup, true)
+	c.requireIntact("Restore", result, err)
+}
+
+// RestoreWithoutBump is like Restore, but the revision goes back to the backup's, as it does with etcdutl's defaults.
+func (c *Cluster) RestoreWithoutBump(backup recovery.Source) {
+	c.t.Helper()
+	result, err := c.cluster.Restore(c.t.Context(), backup, false)
+	c.requireIntact("RestoreWithoutBump", result, err)
+}
+
+func (c *Cluster) must(method string, err error) {
+	c.t.Helper()
+	if err != nil {
+		c.t.Fatalf("%s: %v", method, err)
+	}
+}
+
+func (c *Cluster) requireIntact(method string, result application.Recovery, err error) {
+	c.t.Helper()
+	c.must(method, err)
+	if verdict := result.Verdict; verdict.Outcome != drill.Intact {
+		const maxShown = 10
+		var findings []string
+		for _, finding := range verdict.Findings[:min(len(verdict.Findings), maxShown)] {
+			findings = append(findings, string(finding.Kind)+": "+finding.Text)
+		}
+		c.t.Fatalf("%s: the verdict on etcd's data is %q:\n%s", method, verdict.Outcome, strings.Join(findings, "\n"))
+	}
+	for _, line := range result.Leased.Lines() {
+		c.t.Log(line)
+	}
+}
