@@ -1,0 +1,141 @@
+package e2e
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+func exampleApp(name string) string { return must(filepath.Abs("../docs/examples/app/" + name)) }
+
+// rehearseApp tests an application on one member. The script consists of the given branches of a case statement, and logs its steps to the
+// file "steps".
+func (u user) rehearseApp(branches string, args ...string) *invocation {
+	GinkgoHelper()
+	script := u.put("app.sh", []byte("#!/bin/sh\nset -e\necho $1 >>steps\ncase $1 in\n"+branches+"\nesac\n"))
+	Expect(os.Chmod(script, 0o700)).To(Succeed())
+	return u.run("rehearse", append([]string{"--app", script, "--members", "1"}, args...)...)
+}
+
+func (u user) appSteps() string {
+	GinkgoHelper()
+	return strings.Join(strings.Fields(string(must(os.ReadFile(filepath.Join(u.home, "steps"))))), " ")
+}
+
+var _ = Describe("rehearse --app", Label("cli", "etcd"), func() {
+	DescribeTable("passes with the script in docs/application.md", func(ctx SpecContext, args ...string) {
+		Expect(string(must(os.ReadFile("../docs/application.md")))).To(ContainSubstring(string(must(os.ReadFile(exampleApp("cache.sh"))))))
+		u := newUser()
+		p := u.run("rehearse", append([]string{"--app", exampleApp("cache.sh"), "--app-settle", "1s"}, args...)...)
+		p.expectExit(ctx, 0)
+		p.expectNothingLeft(ctx)
+		expectNoCopies(p.out)
+		result := p.report()
+		Expect(result.Application.Recovered).To(BeTrue())
+		Expect(result.Verdict.Compared.Members).To(Equal(3))
+		Expect(result.Verdict.Loss.Unknown).NotTo(BeEmpty())
+		Expect(string(p.Out.Contents())).To(MatchRegexp(`How much is lost\? +UNKNOWN`))
+		if len(args) == 0 {
+			Expect(result.Spec.BumpRevision).To(BeEquivalentTo(recovery.UsualBump))
+			Expect(result.Outage.Survivors).To(BeEmpty())
+			Expect(result.Fence).NotTo(BeNil())
+		}
+		u.call("report", p.out).expectExit(ctx, 0)
+	},
+		Entry("by default"),
+		Entry("after a replay", Label("full"), "--recovery", "replay"),
+		Entry("after a restart", Label("full"), "--recovery", "restart"),
+		Entry("with authentication and a survivor", Label("full"), "--auth", "--lose", "quorum"),
+	)
+
+	It("fails with that script without the bump", Label("full"), func(ctx SpecContext) {
+		p := newUser().run("rehearse", "--app", exampleApp("cache.sh"), "--no-bump", "--app-timeout", "30s")
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
+		Expect(string(p.Err.Contents())).To(ContainSubstring("etcd has old, the cache has new"))
+	})
+
+	It("fails if the damage comes late, lists the leased keys, and stores no output", func(ctx SpecContext) {
+		u := processUser()
+		p := u.rehearseApp(`
+start) etcdctl put /leader secret-value --lease "$(etcdctl lease grant 3600 | cut -d' ' -f2)" ;;
+change) etcdctl del /leader ;;
+check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;`, "--app-settle", "10m", "--keep", "none")
+		p.expectExit(ctx, 1)
+		result := p.report()
+		Expect(result.Verdict.Outcome).To(Equal(verify.Intact))
+		Expect(result.Application.Failure).To(ContainSubstring("passed at first"))
+		Expect(result.Application.Leased).To(Equal(report.LeasedKeys{CameBack: report.KeyList{Count: 1, Keys: []ledger.Key{"/leader"}}}))
+		Expect(u.appSteps()).To(Equal("start change check outage check check stop"))
+		Expect(string(p.Err.Contents())).To(ContainSubstring("secret-value"))
+
+		again := u.call("report", p.out)
+		again.expectExit(ctx, 1)
+		again.out = p.out
+		again.expectNoLeak("secret-value")
+	})
+
+	It("reports a sabotaged restore as corrupt data", func(ctx SpecContext) {
+		dir := tempPath("etcd")
+		Expect(linked().Install(filepath.Join(dir, "real"))).To(Succeed())
+		etcdtest.SabotageRestore(GinkgoTB(), dir, "good-value", "evil-value")
+		u := processUser()
+		p := u.rehearseApp("start|change) etcdctl put /$1 good-value ;;", "--etcd", dir)
+		p.expectExit(ctx, 1)
+		result := p.report()
+		Expect(result.Verdict.Outcome).To(Equal(verify.Damaged))
+		Expect(result.Verdict.Findings).To(ContainElement(And(HaveField("Kind", verify.Changed), HaveField("Key", ledger.Key("/start")))))
+		Expect(result.Application.Undecided).NotTo(BeEmpty())
+		Expect(u.appSteps()).To(Equal("start change check outage stop"))
+	})
+
+	DescribeTable("has no verdict and leaves no process", func(ctx SpecContext, branches, reason string, args ...string) {
+		p := processUser().rehearseApp(branches, args...)
+		p.expectExit(ctx, 2)
+		Expect(p.report().Failure).To(ContainSubstring(reason))
+		Expect(p.report().Outage).To(BeNil())
+		p.expectNothingLeft(ctx)
+	},
+		Entry("if change writes nothing", "start) sleep 3600 & perl -MPOSIX -e 'setsid; sleep 3600' & ;;", "wrote nothing"),
+		Entry("if the script hangs", "start|stop) sleep 3600 & sleep 3600 ;;", "start step failed: it timed out", "--app-timeout", "1s"),
+		Entry("if check fails before the fault", Label("full"), "check) exit 1 ;;", "before the fault", "--app-timeout", "20s"),
+	)
+
+	Context("with Patroni", Label("full"), func() {
+		rehearse := func(args ...string) *invocation {
+			if _, err := exec.LookPath("patroni"); err != nil || runtime.GOOS != "linux" {
+				Skip("needs Patroni and PostgreSQL; run .ci/install patroni")
+			}
+			u := newUser()
+			u.env = append(u.env, "PG_ADDRESS="+loopback.Any().String())
+			return u.run("rehearse", append([]string{"--app", exampleApp("patroni.sh"), "--app-timeout", "2m"}, args...)...)
+		}
+
+		It("loses committed rows after the restore of an earlier snapshot", func(ctx SpecContext) {
+			p := rehearse()
+			p.expectExit(ctx, 1)
+			Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
+			Expect(p.report().Application.Leased.Changed.Keys).To(ContainElement(ledger.Key("/service/pg/leader")))
+			Expect(string(p.Err.Contents())).To(ContainSubstring("the primary p0 has 0 of 20 committed rows"))
+			p.expectNothingLeft(ctx)
+		})
+
+		It("keeps them after a replay", func(ctx SpecContext) {
+			p := rehearse("--recovery", "replay")
+			p.expectExit(ctx, 0)
+			p.expectNothingLeft(ctx)
+		})
+	})
+})
