@@ -175,7 +175,7 @@ func TestRecovery(t *testing.T) {
 		f.Lost = []string{"m2", "m3"}
 	}
 	expectDiagnoses(t, map[string]outage{
-		"a learner that has survived": {withLearner, QuorumLost, "from the data of m1", "BACKUP:?"},
+		"a learner that has survived": {withLearner, QuorumLost, "from the data of m1|clients that hold locks", "BACKUP:?|password"},
 		"a learner on a different host": {func(f *Facts) {
 			f.Host.Data.List[2].Learner = true
 			f.Host.Data.Damage = "its WAL is corrupt"

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -101,12 +102,18 @@ func (c cluster) restoreSteps(text string) []Step {
 	if len(c.Host.Commands.Stop) == 0 && c.Host.Data.Locked {
 		return []Step{{Text: "Stop etcd on this host.", effect: effect{restores: true}}, c.again()}
 	}
-	steps := []Step{step, {
+	clients := []string{report.StopLockHolders, report.StartLastLeaderFirst}
+	if c.User != "" || c.members.has(func(m Member) bool { return m.needsLogin }) {
+		clients = append(clients, report.RestartPasswordClients)
+	}
+	if c.Host.Distribution != nil {
+		step.Text = strings.Replace(text, "restore this member", "save them in "+c.recovered(), 1)
+	}
+	steps := []Step{{Text: strings.Join(clients, " "), effect: effect{restores: true}}, step, {
 		Text:        "If replay stops and prints commands, run the one that recovers the most, and then the script above again.",
 		Alternative: true,
 	}}
 	if d := c.Host.Distribution; d != nil {
-		steps[0].Text = strings.Replace(text, "restore this member", "save them in "+c.recovered(), 1)
 		steps = append(steps, Step{Text: fmt.Sprintf("Then restore that file, or one of its own snapshots, with %s:", d.Title)})
 		for paragraph := range strings.SplitSeq(d.Procedure(c.recovered()), "\n\n") {
 			title, commands, _ := strings.Cut(paragraph, "\n")
