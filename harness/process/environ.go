@@ -17,11 +17,10 @@ import (
 //
 // While a process executes a new program, Linux shows its environment as empty or cut short. That is exactly the state in which a script
 // leaves a command that it has started in the background, so environOf reads it again until it is complete.
-//
-//nolint:contextcheck // a canceled read would hide a process that must be killed
-func environOf(proc *process.Process) (variables []string) {
+func environOf(ctx context.Context, proc *process.Process) (variables []string) {
 	condition := await.Condition{Name: "the environment", Interval: time.Millisecond, Timeout: 5 * time.Second}
-	_ = await.Until(context.Background(), condition, func(context.Context) error { // after a timeout, the last reading must do
+	ctx = context.WithoutCancel(ctx)                              // a canceled read would hide a process that must be killed
+	_ = await.Until(ctx, condition, func(context.Context) error { // after a timeout, the last reading must do
 		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/environ", proc.Pid))
 		variables = strings.FieldsFunc(string(text), func(r rune) bool { return r == 0 })
 		if err == nil && !isWholeEnvironment(proc.Pid, len(text)) {

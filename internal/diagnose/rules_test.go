@@ -52,7 +52,8 @@ func drawWorld(random *rand.Rand) (w world) {
 	health := random.IntN(4)
 	for id := 1; id <= size; id++ {
 		f := fate(random.IntN(int(fates)))
-		if id > 1 && (random.IntN(3) < health || f == isOccupied || f == stopsWithNewData || f == isRemoved) || size == 1 && f >= runsAlone && f != isOccupied {
+		isOnlyLocal := f == isOccupied || f == stopsWithNewData || f == isRemoved
+		if id > 1 && (random.IntN(3) < health || isOnlyLocal) || size == 1 && f >= runsAlone && f != isOccupied {
 			f = works
 		}
 		w.Fates = append(w.Fates, f)
