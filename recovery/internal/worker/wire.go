@@ -8,6 +8,7 @@ import (
 	"io"
 	"syscall"
 
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -63,6 +64,8 @@ type Extraction struct {
 type Response struct {
 	// Source is the result of a CheckTask.
 	Source *recovery.Source
+	// LeasedExamples is the field of Source that its encoding omits.
+	LeasedExamples []ledger.Key
 	// Contents is the result of an ExtractTask.
 	Contents *recovery.Contents
 	// Peeked contains a partial manifest for each of PeekTask.Paths, in the same order.

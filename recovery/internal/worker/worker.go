@@ -34,7 +34,11 @@ func handle(req Request) (Response, error) {
 	switch {
 	case req.Check != nil:
 		source, err := check(*req.Check)
-		return Response{Source: source}, err
+		resp := Response{Source: source}
+		if source != nil {
+			resp.LeasedExamples = source.LeasedExamples
+		}
+		return resp, err
 	case req.Extract != nil:
 		contents, err := extract(*req.Extract)
 		return Response{Contents: contents}, err
