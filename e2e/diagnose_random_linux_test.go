@@ -111,7 +111,7 @@ type generated struct {
 	outagePlan
 	random  *rand.Rand
 	network *network
-	// revision is that of the last acknowledged write, and backupRevision that of the last one in the backup.
+	// revision is the last acknowledged revision, and backupRevision is the backup's.
 	revision       int64
 	backupRevision int64
 	files          map[*unitNode]*remains

@@ -153,8 +153,8 @@ func (h Host) knows(clientURLs []string) bool {
 	return overlap(known, clientURLs) || overlap(h.Data.ListedURLs, clientURLs)
 }
 
-// peerURLsAt guesses the peer URLs of the members that have some client URLs, from those of the member on this host. A member that waits
-// for its first leader responds only there.
+// peerURLsAt guesses peer URLs by combining each client URL's host with this member's peer port. A member that waits for its first leader
+// responds only at its peer URL.
 func (h Host) peerURLsAt(clientURLs []string) (peerURLs []string) {
 	for _, peerURL := range h.PeerURLs {
 		for _, clientURL := range clientURLs {

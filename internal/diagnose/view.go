@@ -45,7 +45,7 @@ func (h Host) stored() view {
 	return view{cluster: h.Data.Cluster, list: h.Data.List, self: uint64(h.Data.Member), revision: h.Data.Holds.Revision}
 }
 
-// isUnused reports whether the files are those of a cluster of one that has no writes, although the settings list more members.
+// isUnused reports whether the files belong to a single-member cluster without writes, although the settings list more members.
 func (h Host) isUnused() bool {
 	return len(h.Data.List) == 1 && !h.Data.Holds.Writes && len(h.Configured) > 1
 }
@@ -93,7 +93,7 @@ func (v view) listsAddress(peerURLs []string) bool {
 // hasStartedEmpty reports whether a member has started without data, and waits for the other members in its --initial-cluster.
 func hasStartedEmpty(r probe.Response) bool { return isWaiting(r) && r.Revision == 1 }
 
-// hasStartedEmpty reports whether the files are those of such a member.
+// hasStartedEmpty reports whether the files belong to a member that started without data and never had quorum.
 func (h Host) hasStartedEmpty() bool {
 	return !h.Data.Holds.Writes && len(h.Data.List) > 1 && probe.Sighting{List: h.Data.List}.NeverHadQuorum()
 }

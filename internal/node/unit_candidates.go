@@ -48,7 +48,8 @@ func (h host) candidatePatterns() []string {
 	return slices.Compact(patterns)
 }
 
-// unitPattern returns a pattern for the services to which a file applies. Its name may be that of a template, a prefix or the unit type.
+// unitPattern returns a pattern for the services to which a file applies. The file may be named after a template, a prefix or
+// the unit type.
 func unitPattern(name string) string {
 	stem := strings.TrimSuffix(name, ".service")
 	switch {

@@ -3,12 +3,10 @@ package userscript
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"slices"
-	"syscall"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
@@ -62,15 +60,12 @@ func (a *App) Call(ctx context.Context, argument string, background bool) (Check
 
 // wait guards the process group of a started script, and waits for the script to exit.
 func (a *App) wait(ctx context.Context, cmd *exec.Cmd, background bool) (*os.ProcessState, error) {
-	guard, err := subprocess.StartGuard(cmd.Process.Pid, a.Guard...)
-	process := subprocess.Track(cmd)
-	if err != nil {
-		_ = subprocess.SignalGroup(process.PID, syscall.SIGKILL) // fails only if the group is already gone
-		<-process.Exited
-		if errors.Is(err, syscall.EPERM) { // macOS does not let a process join a group whose members have all exited
-			return process.State, nil
-		}
-		return nil, fmt.Errorf("start guard process: %w", err)
+	process, guard, err := guardGroup(cmd, a.Guard)
+	switch {
+	case err != nil:
+		return nil, err
+	case guard == nil:
+		return process.State, nil
 	}
 	select {
 	case <-process.Exited:
