@@ -3,6 +3,7 @@ package offline
 import (
 	"errors"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -111,6 +112,24 @@ func TestCheckClassifiesCorruption(t *testing.T) {
 				recoverytest.AssertEmpty(t, worker.Scratch)
 			})
 		}
+	}
+}
+
+func TestCheckInPlaceReturnsSameManifest(t *testing.T) {
+	ctx := recoverytest.Context(t)
+	want, err := Check(ctx, testWorker(t, "serve"), recovery.SavedSnapshot, recoverytest.KubernetesSnapshot)
+	recoverytest.Check(t, err)
+	got, err := Check(ctx, testWorker(t, "serve"), recovery.SavedSnapshot, recoverytest.KubernetesSnapshot, InPlace())
+	if err != nil || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v, %v; want %+v", got, err, want)
+	}
+}
+
+func TestCheckInPlaceReportsChecksumInsteadOfCrash(t *testing.T) {
+	path := corruptCopy(t, recoverytest.KubernetesSnapshot, spoil.Of(spoil.TrailerBit))
+	_, err := Check(recoverytest.Context(t), testWorker(t, "scan crashes"), recovery.SavedSnapshot, path, InPlace())
+	if !errors.Is(err, recovery.ErrBadHash) {
+		t.Errorf("got %v, want ErrBadHash", err)
 	}
 }
 

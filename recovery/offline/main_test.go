@@ -1,8 +1,10 @@
 package offline
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"os"
 	"strings"
@@ -25,6 +27,13 @@ func TestMain(m *testing.M) {
 			fmt.Fprintln(os.Stderr, err)
 			os.Exit(1)
 		}
+	case "scan crashes": // the real worker, except that a scan which runs ahead of the checksum crashes
+		var request bytes.Buffer
+		var req worker.Request
+		if err := worker.Decode(io.TeeReader(os.Stdin, &request), &req); err != nil || req.Check.Concurrent {
+			panic("the scan crashed")
+		}
+		_ = Serve(io.MultiReader(&request, os.Stdin), os.Stdout, os.Stderr)
 	case "killed":
 		fmt.Fprintln(os.Stderr, "about to be killed")
 		_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)

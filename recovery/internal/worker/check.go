@@ -22,14 +22,47 @@ import (
 
 // check implements offline.Check in the worker process.
 func check(task CheckTask) (*recovery.Source, error) {
+	if task.Concurrent {
+		return checkConcurrently(task)
+	}
 	source, err := verifyFile(task)
 	if err != nil {
 		return nil, err
 	}
+	if err := scanSource(task, source); err != nil {
+		return nil, err
+	}
+	return source, nil
+}
+
+// checkConcurrently hashes a backup while it scans the database, because each step takes about as long as the other. If the file is
+// unreadable or its checksum is wrong, it returns that error without waiting for the scan, which may never finish on such a file.
+func checkConcurrently(task CheckTask) (*recovery.Source, error) {
+	source, hashed := task.Source, task.Source
+	scanned := make(chan error, 1)
+	go func() {
+		err := verifyExtent(&source)
+		if err == nil {
+			err = scanSource(task, &source)
+		}
+		scanned <- err
+	}()
+	if err := readSource(&hashed, io.Discard); err != nil {
+		return nil, err
+	}
+	if err := <-scanned; err != nil {
+		return nil, err
+	}
+	source.SHA256 = hashed.SHA256
+	return &source, nil
+}
+
+// scanSource verifies a backup's pages and records, and fills in the manifest. The file's size and meta pages must have been verified.
+func scanSource(task CheckTask, source *recovery.Source) error {
 	if !source.Hashed() {
 		source.Warnings = append(source.Warnings, recovery.NoChecksum)
 	}
-	err = scanDatabase(cmp.Or(task.Copy, source.Path), func(tx *bolt.Tx) error {
+	err := scanDatabase(cmp.Or(task.Copy, source.Path), func(tx *bolt.Tx) error {
 		if err := checkPages(tx); err != nil {
 			return err
 		}
@@ -47,12 +80,12 @@ func check(task CheckTask) (*recovery.Source, error) {
 		return writeDigests(tx, task.Digests)
 	})
 	if err != nil {
-		return nil, asSourceError(source.Path, err)
+		return asSourceError(source.Path, err)
 	}
 	if !task.DatabaseOnly {
 		readMemberFiles(source)
 	}
-	return source, nil
+	return nil
 }
 
 // checkPages runs bbolt's consistency check and returns the first error.

@@ -20,12 +20,20 @@ func verifyFile(task CheckTask) (*recovery.Source, error) {
 	if err := readSource(&source, io.Discard); err != nil {
 		return nil, err
 	}
+	return &source, verifyExtent(&source)
+}
+
+// verifyExtent fills in a backup's size, and verifies the size and the meta pages.
+func verifyExtent(source *recovery.Source) error {
 	in, err := blob.OpenSource(source.Path)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	defer in.Close() //nolint:errcheck // read-only file
-	return &source, blob.CheckExtent(in, &source)
+	if source.SizeBytes, err = in.Seek(0, io.SeekEnd); err != nil {
+		return err
+	}
+	return blob.CheckExtent(in, source)
 }
 
 // copySource copies a backup to path. It fails if the file's checksum, size or meta pages are invalid.

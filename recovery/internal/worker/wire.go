@@ -33,6 +33,9 @@ type CheckTask struct {
 	Canary string
 	// DatabaseOnly skips the other files of the data directory that contains the database.
 	DatabaseOnly bool
+	// Concurrent scans the database before its checksum has been verified, so a crash does not show which of the two is wrong. Copy and
+	// Digests must be empty.
+	Concurrent bool
 }
 
 // RevisionBytes is the length of a revision in the keys of etcd's "key" bucket: two big-endian numbers and a separator
