@@ -123,9 +123,22 @@ func TestRareSituationsAreDrawnEarly(t *testing.T) {
 		"a killed idle survivor": func(s drill.Spec) bool {
 			return s.Route == recovery.RouteForce && s.Survivors == drill.Killed && s.Workload == drill.Idle
 		},
+		"a learner in the survivor's WAL": func(s drill.Spec) bool {
+			return s.Route == recovery.RouteForce && s.HasEpisode(spec.EpisodeLearner) && s.EtcdFlag("snapshot-count") == ""
+		},
+		"a learner in the survivor's Raft snapshot": func(s drill.Spec) bool {
+			return s.Route == recovery.RouteForce && s.HasEpisode(spec.EpisodeLearner) && s.EtcdFlag("snapshot-count") != ""
+		},
+		"users in the Raft snapshot of a restored member": func(s drill.Spec) bool {
+			return s.Route == recovery.RouteSeed && s.Auth && s.Members > 1 && s.RestoreMembers != 1
+		},
+		"users in the Raft snapshot of a running cluster": func(s drill.Spec) bool {
+			joins := s.HasEpisode(spec.EpisodePromote) || s.HasEpisode(spec.EpisodeReplace)
+			return joins && s.Auth && s.EtcdFlag("snapshot-count") != "" && s.EtcdFlag("snapshot-catchup-entries") != ""
+		},
 	}
-	for seed := range 5 {
-		_, drawn := drawRehearsals(t, capableMachine, 10, "--seed "+strconv.Itoa(seed))
+	for seed := range 20 {
+		_, drawn := drawRehearsals(t, capableMachine, 12, "--seed "+strconv.Itoa(seed))
 		for name, occurs := range situations {
 			if !slices.ContainsFunc(drawn, func(r explore.Rehearsal) bool { return occurs(r.Spec) }) {
 				t.Errorf("seed %d: the first %d rehearsals do not include %s", seed, len(drawn), name)

@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -105,7 +106,7 @@ func (e *Explorer) findFallback() error {
 	rejections := map[string]int{}
 	found := false
 	for range maxAttempts {
-		r, err := e.draw(nil)
+		r, err := e.draw(e.dimensions)
 		switch {
 		case err != nil:
 			if rejections[err.Error()]++; commonest == nil || rejections[err.Error()] > rejections[commonest.Error()] {
@@ -164,32 +165,44 @@ func (e *Explorer) nextTheme() theme {
 	return nil
 }
 
-// suits reports whether a theme's fault can occur: it is supported, and the user has not chosen a different one.
+// suits reports whether a theme's fault, recovery method and history can occur: they are supported, and the user has not chosen others.
 func (e *Explorer) suits(t theme) bool {
-	i := slices.IndexFunc(e.dimensions, func(d Dimension) bool { return d.Name == "fault" })
-	if i < 0 {
-		return e.fallback.Spec.Fault == t["fault"]
+	for _, name := range []string{"fault", "recovery", "history"} {
+		alternatives, isSet := t[name]
+		if isSet && !slices.ContainsFunc(strings.Split(alternatives, "|"), func(value string) bool { return e.canHave(name, value) }) {
+			return false
+		}
 	}
-	return slices.Contains(e.dimensions[i].Values, t["fault"])
+	return true
+}
+
+// canHave reports whether a flag's value is drawn, or is the one that the user has chosen.
+func (e *Explorer) canHave(name, value string) bool {
+	if i := slices.IndexFunc(e.dimensions, func(d Dimension) bool { return d.Name == name }); i >= 0 {
+		return slices.Contains(e.dimensions[i].Values, value)
+	}
+	s, err := e.cfg.Parse(slices.Concat(e.fallback.Args, []string{"--" + name, value}))
+	return err == nil && s == e.fallback.Spec
 }
 
 // search returns up to limit valid rehearsals with the theme.
 func (e *Explorer) search(t theme, limit int) (found []Rehearsal) {
+	dimensions := slices.Clone(e.dimensions)
+	for i, d := range dimensions {
+		dimensions[i].Values = t.choices(d)
+	}
 	for attempt := 0; attempt < maxAttempts && len(found) < limit; attempt++ {
-		if r, err := e.draw(t); err == nil && flaws(r.Spec) <= flaws(e.fallback.Spec) {
+		if r, err := e.draw(dimensions); err == nil && flaws(r.Spec) <= flaws(e.fallback.Spec) {
 			found = append(found, r)
 		}
 	}
 	return found
 }
 
-// draw returns a random rehearsal with those values of the theme that are available.
-func (e *Explorer) draw(t theme) (r Rehearsal, err error) {
-	for _, d := range e.dimensions {
-		value, isSet := t[d.Name]
-		if !isSet || !slices.Contains(d.Values, value) {
-			value = d.Values[e.random.IntN(len(d.Values))]
-		}
+// draw returns a random rehearsal with one value of each dimension.
+func (e *Explorer) draw(dimensions []Dimension) (r Rehearsal, err error) {
+	for _, d := range dimensions {
+		value := d.Values[e.random.IntN(len(d.Values))]
 		r.values = append(r.values, value)
 		r.Args = append(r.Args, d.args(value)...)
 	}

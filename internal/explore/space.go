@@ -88,32 +88,52 @@ func IsDrawn(flag string) bool {
 	return flag == "etcd-flag" || slices.ContainsFunc(dimensions(), func(d Dimension) bool { return !d.Etcd && d.Name == flag })
 }
 
-// theme fixes several settings, by name. The other settings are drawn.
+// theme restricts several settings, by name, to one value or to alternatives that are separated by "|". The other settings are drawn.
 type theme map[string]string
+
+// choices returns the values of a dimension that the theme allows, with their weights. If it lists none of them, it allows all.
+func (t theme) choices(d Dimension) []string {
+	alternatives, isSet := t[d.Name]
+	listed := strings.Split(alternatives, "|")
+	allowed := slices.DeleteFunc(slices.Clone(d.Values), func(value string) bool { return !slices.Contains(listed, value) })
+	if !isSet || len(allowed) == 0 {
+		return d.Values
+	}
+	return allowed
+}
 
 // themes returns the situations in which etcd has had bugs that need three or more settings to coincide. Covering pairs of values would
 // reach them only by chance.
+//
+// A theme restricts only the settings without which its situation would not occur, because any other restriction hides bugs. If a setting
+// decides whether a member learns of a change from the WAL or from a Raft snapshot, each of its values has a theme.
 func themes() []theme {
-	const force = "force-new-cluster"
+	const (
+		force = "force-new-cluster"
+		// tolerant are the sizes of clusters that keep quorum without one member.
+		tolerant = "3|4|5"
+	)
 	return []theme{
-		// A leader stalls, is replaced and resumes.
-		{"fault": "hang-disk", "lose": "leader", "recovery": "restart", "members": "3", "during": "", "load": "", "workers": "1", "history": ""},
-		{"fault": "pause", "lose": "leader", "recovery": "restart", "members": "3", "during": ""},
-		// The disk fails during maintenance, or loses what was not synced.
-		{"fault": "full-disk", "lose": "all", "recovery": "restart", "members": "3", "during": "defragmentation", "workers": "1", "history": ""},
+		// A leader stalls, is replaced and resumes. With more than one writer, a write would block the stalled leader's apply loop.
+		{"fault": "hang-disk", "lose": "leader", "recovery": "restart", "members": tolerant, "during": "", "load": "", "workers": "1"},
+		{"fault": "pause", "lose": "leader", "recovery": "restart", "members": tolerant, "during": ""},
+		// The disk fails during maintenance, before a write can fail, or loses what was not synced.
+		{"fault": "full-disk", "lose": "all", "recovery": "restart", "during": "defragmentation", "workers": "1"},
 		{"fault": "lose-power", "lose": "all", "recovery": "restart", "load": "heavy"},
 		// A follower receives a Raft snapshot while it is being compacted and defragmented.
-		{"fault": "lag", "lose": "minority", "recovery": "restart", "members": "3", "load": "heavy", "snapshot-catchup-entries": "100"},
-		// A new cluster is forced from a WAL that lags behind the database, or from a Raft snapshot that contains a learner.
-		{"fault": "kill", "recovery": force, "members": "3", "survivors": "kill", "load": "idle", "during": "", "history": ""},
-		{"fault": "kill", "recovery": force, "members": "3", "history": historyWithLearner, "snapshot-count": "100"},
-		// Membership changes are forwarded with authentication, and are replayed from the WAL.
-		{
-			"fault": "kill", "recovery": "snapshot", "members": "3", "history": historyOfPromoting, "auth": on, "snapshot-count": "",
-			"load": "", "workers": "8",
-		},
+		{"fault": "lag", "lose": "minority", "recovery": "restart", "members": tolerant, "load": "heavy", "snapshot-catchup-entries": "100"},
+		// A new cluster is forced from a WAL that lags behind the database.
+		{"fault": "kill|wipe", "recovery": force, "members": tolerant, "survivors": "kill", "load": "idle", "during": ""},
+		// A new cluster is forced from a WAL that adds a learner, and from a Raft snapshot that contains one.
+		{"recovery": force, "history": historyWithLearner, "snapshot-count": ""},
+		{"recovery": force, "history": historyWithLearner, "snapshot-count": "100"},
+		// Membership changes are forwarded with authentication. Members replay them from the WAL, or receive them in a Raft snapshot.
+		{"members": tolerant, "history": historyOfPromoting, "auth": on, "snapshot-count": "", "load": "", "workers": "8"},
+		{"history": historyOfPromoting + "|" + historyOfReplacing, "auth": on, "snapshot-count": "100", "snapshot-catchup-entries": "100"},
+		// Members join a restored member, which has no earlier log to send, so they receive all data and users in a Raft snapshot.
+		{"recovery": "seed", "members": tolerant, "restore-members": "", "auth": on},
 		// A leader removes itself and leaves a single voter.
-		{"fault": "kill", "members": "2", "history": historyOfReplacing, "election-timeout": "500"},
+		{"members": "2", "history": historyOfReplacing},
 	}
 }
 
@@ -172,7 +192,7 @@ func flaws(s spec.Spec) (n int) {
 		s.Survivors == spec.Killed && lost == s.Members,
 		s.Members == 1 && s.Lose != faults.All,
 		s.RestoreMembers == s.Members,
-		// Authentication and TLS are exercised in separate rehearsals.
+		// --auth implies --tls.
 		s.Auth && s.TLS,
 	} {
 		if flawed {
