@@ -179,7 +179,7 @@ func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagS
 	if err != nil {
 		return e.reportNotStarted(ctx, err)
 	}
-	e.sharedArgs = append([]string{"--runtime", e.runtime.Name()}, r.fixedArgs(flags)...)
+	e.sharedArgs = slices.Concat(r.replayEnvironment(), []string{"--runtime", e.runtime.Name()}, r.fixedArgs(flags))
 	err = e.runUntil(ctx, time.Now().Add(r.duration))
 	replays := &replayer{exploration: e}
 	if r.shrink > 0 && (err == nil || errors.Is(err, errNoVerdicts)) {

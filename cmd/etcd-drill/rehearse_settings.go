@@ -1,15 +1,18 @@
 package main
 
 import (
+	"os"
 	"strings"
 
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 )
 
-// addSettings adds the flags that set the cluster's history and configuration.
+// addSettings adds the flags that set the cluster's history and configuration, and reads ETCD_VERIFY.
 func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
+	r.assertions = os.Getenv(assertions.Variable)
 	flags.StringVar(&r.spec.History, "history", "",
 		"comma-separated list of changes to apply to the cluster before the disaster: "+strings.Join(spec.Episodes(), ", "))
 	flags.StringVar((*string)(&r.spec.Survivors), "survivors", "",
@@ -17,6 +20,11 @@ func (r *rehearseCommand) addSettings(flags *pflag.FlagSet) {
 	flags.Var((*etcdSettings)(&r.spec.EtcdFlags), "etcd-flag", "additional etcd flag for every member, such as snapshot-count=100. "+
 		"You can repeat this flag")
 	markAdvanced(flags, "history", "survivors", "etcd-flag")
+}
+
+// replayEnvironment returns the variables that a replay needs, in the form that hunt.NewCommand accepts before the flags.
+func (r *rehearseCommand) replayEnvironment() []string {
+	return assertions.Environment(r.assertions, nil)
 }
 
 // etcdSettings is the value of --etcd-flag. It collects the settings in the form of Spec.EtcdFlags.

@@ -19,6 +19,7 @@ type containerSpec struct {
 	labels map[string]string
 	mounts []mount.Mount
 	args   []string
+	env    []string
 	// offline disables networking, for containers that only run a tool or give access to their mounts.
 	offline bool
 	// hostname is the container's network alias. It may be empty.
@@ -45,6 +46,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 		ExposedPorts: []string{clientPort + "/tcp", peerPort + "/tcp"},
 		ConfigModifier: func(c *container.Config) {
 			c.User = s.user()
+			c.Env = append(c.Env, spec.env...)
 			c.NetworkDisabled = spec.offline // even the network mode "none" has a setup step that delays the start
 			c.Healthcheck = &container.HealthConfig{Test: []string{"NONE"}}
 		},

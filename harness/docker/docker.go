@@ -53,6 +53,8 @@ type Config struct {
 	Etcd string
 	// Linked is the etcd embedded in this binary. It is imported as an image if the engine does not have the official one.
 	Linked release.Linked
+	// Assertions is the members' value of ETCD_VERIFY, which enables etcd's own assertions. It may be empty.
+	Assertions string
 	// CacheDir holds the binaries that are built from source and the etcd versions of known images.
 	CacheDir string
 	// Program is the binary that drops packets in a member's network namespace, or empty if there is none. It must call packets.Serve when its

@@ -15,6 +15,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 )
 
 // node runs etcd in a container. The container is created by the first start and then reused, so that its log covers all starts.
@@ -44,6 +45,7 @@ func (n *node) Start(ctx context.Context) error {
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
 			mounts:   []mount.Mount{n.disk.mount()},
 			args:     n.spec.Args,
+			env:      assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args),
 			image:    n.image,
 			hostname: n.spec.Hostname,
 		})

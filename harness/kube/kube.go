@@ -30,6 +30,8 @@ type Config struct {
 	Etcd string
 	// Linked is the etcd embedded in this binary, and therefore in Image.
 	Linked release.Linked
+	// Assertions is the members' value of ETCD_VERIFY, which enables etcd's own assertions. It may be empty.
+	Assertions string
 	// CacheDir holds the binaries that are built from source. It is required.
 	CacheDir string
 	// Kubeconfig and Context select the cluster, as in kubectl. If there is no kubeconfig, the in-cluster configuration is used.

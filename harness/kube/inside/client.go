@@ -143,7 +143,12 @@ func (c *Client) Run(ctx context.Context, command []string, output io.Writer) (c
 
 // Start writes the files to FilesDir and starts etcd.
 func (c *Client) Start(ctx context.Context, args []string, files map[string][]byte) error {
-	return c.send(ctx, http.MethodPost, "/start", "", startRequest{Args: args, Files: files})
+	return c.StartWithEnv(ctx, args, nil, files)
+}
+
+// StartWithEnv is like Start, and adds variables of the form NAME=VALUE to etcd's environment.
+func (c *Client) StartWithEnv(ctx context.Context, args, env []string, files map[string][]byte) error {
+	return c.send(ctx, http.MethodPost, "/start", "", startRequest{Args: args, Env: env, Files: files})
 }
 
 // Signal sends a signal to etcd.

@@ -23,6 +23,7 @@ import (
 // startRequest is the body of a request to start etcd.
 type startRequest struct {
 	Args  []string          `json:"args"`
+	Env   []string          `json:"env,omitempty"`
 	Files map[string][]byte `json:"files"`
 }
 
@@ -42,13 +43,14 @@ type etcd struct {
 
 var errNotRunning = errors.New("etcd is not running")
 
-func (e *etcd) start(args []string) error {
+func (e *etcd) start(args, env []string) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.proc != nil && e.proc.Running() {
 		return errors.New("etcd is already running")
 	}
 	cmd := exec.Command("etcd", args...) //nolint:noctx // runs until it receives a signal
+	cmd.Env = append(cmd.Environ(), env...)
 	cmd.Stdout = os.Stdout
 	cmd.Stderr = os.Stderr
 	oomKills := oomKillCount()

@@ -256,5 +256,5 @@ func (s *server) start(_ http.ResponseWriter, r *http.Request) error {
 			return fmt.Errorf("write node file: %w", err)
 		}
 	}
-	return s.etcd.start(request.Args)
+	return s.etcd.start(request.Args, request.Env)
 }
