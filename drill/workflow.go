@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
@@ -109,7 +111,22 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 	if err != nil && ctx.Err() == nil && survivorMisbehaved {
 		err = s.record(verify.Incident{Kind: verify.IncidentSurvivorFailed, Text: outage.Proof.Wrong})
 	}
+	if writeErr := s.describeDivergence(ctx); writeErr != nil {
+		return errors.Join(err, writeErr)
+	}
 	return err
+}
+
+// describeDivergence stores the events and keys that differ, if the members of the recovered cluster have diverged. It skips a user's
+// backup, which may be too large to compare in memory.
+func (s *runState) describeDivergence(ctx context.Context) error {
+	d := s.drill
+	restored := s.recovery.Restored
+	diverged := slices.ContainsFunc(s.verdict.Findings, func(f verify.Finding) bool { return f.Kind == verify.Diverged })
+	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil || ctx.Err() != nil {
+		return nil
+	}
+	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.digestKey)), 0o600)
 }
 
 // recordExits records an incident if members exited unexpectedly after the run's first cluster became ready. The incident then replaces

@@ -72,6 +72,9 @@ func (f Folder) Plan() string { return filepath.Join(string(f), "plan.txt") }
 // Interrupted returns the path of the results of an interrupted recovery.
 func (f Folder) Interrupted() string { return filepath.Join(string(f), "interrupted.json") }
 
+// Divergence returns the path of the events and keys that differ between the members. It is not evidence.
+func (f Folder) Divergence() string { return filepath.Join(string(f), "divergence.txt") }
+
 // Evidence returns the path of the evidence.
 func (f Folder) Evidence() string { return filepath.Join(string(f), "evidence.json") }
 

@@ -1,6 +1,8 @@
 package hunt
 
 import (
+	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -170,6 +172,49 @@ func TestIssueHasTheFullStack(t *testing.T) {
 	}
 	if script := read(t, filepath.Join(r.Report.Folder, "replay.sh")); !strings.Contains(script, "etcd-drill rehearse --seed 1") {
 		t.Errorf("replay.sh lacks the command:\n%s", script)
+	}
+}
+
+func TestReplayKeepsTheEnvironment(t *testing.T) {
+	r := failed(t, "ETCD_VERIFY=all --seed 1", verify.Finding{Kind: verify.Lost})
+	h := New(nil)
+	add(t, h, r)
+	if got := r.Command.Args(); !slices.Equal(got, []string{"--seed", "1"}) {
+		t.Errorf("got the arguments %q", got)
+	}
+	for path, want := range map[string]string{
+		h.Result().Findings[0].IssueFile:            "ETCD_VERIFY=all etcd-drill rehearse --seed 1",
+		filepath.Join(r.Report.Folder, "replay.sh"): "ETCD_VERIFY=all exec etcd-drill rehearse --seed 1",
+	} {
+		if text := read(t, path); !strings.Contains(text, want) {
+			t.Errorf("%s lacks %q:\n%s", path, want, text)
+		}
+	}
+}
+
+func TestIssueShowsDifferencesAndErrorsBeforeWarnings(t *testing.T) {
+	r := failed(t, "--seed 1", verify.Finding{Kind: verify.Diverged, Member: "m1"})
+	folder := artifacts.Folder(r.Report.Folder)
+	var warnings strings.Builder
+	for i := range 30 {
+		fmt.Fprintf(&warnings, `{"level":"warn","msg":"warning %d"}`+"\n", i)
+	}
+	for path, text := range map[string]string{
+		folder.Divergence():  "revision 7: put",
+		folder.EtcdLog("m1"): warnings.String(),
+		folder.EtcdLog("m2"): `{"level":"error","msg":"the cause"}` + "\n" + warnings.String(),
+	} {
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	h := New(nil)
+	add(t, h, r)
+	issue := read(t, h.Result().Findings[0].IssueFile)
+	before, _, _ := strings.Cut(issue, `"warn"`)
+	comeFirst := strings.Contains(before, "revision 7: put") && strings.Contains(before, "the cause")
+	if !comeFirst || strings.Count(issue, `"warn"`) != warningLines {
+		t.Errorf("want the differences and the error before a few warnings:\n%s", issue)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -17,6 +18,8 @@ const (
 	// logLines and logLineBytes limit the excerpt of each log, so that the text fits into a GitHub issue.
 	logLines     = 12
 	logLineBytes = 400
+	// warningLines is lower, because the faults and the misbehaving clients cause many warnings in every rehearsal.
+	warningLines = 3
 )
 
 func (g *group) issuePath() string {
@@ -25,7 +28,7 @@ func (g *group) issuePath() string {
 
 // writeReplay writes the command that replays the rehearsal to its run directory.
 func (r Rehearsal) writeReplay() error {
-	return writeFile(filepath.Join(r.Report.Folder, "replay.sh"), "#!/bin/sh\nexec "+r.Command.String()+` "$@"`+"\n")
+	return writeFile(filepath.Join(r.Report.Folder, "replay.sh"), "#!/bin/sh\n"+r.Command.after("exec ")+` "$@"`+"\n")
 }
 
 // writeIssue writes a bug report in Markdown, with the headings of etcd's issue template.
@@ -49,6 +52,10 @@ func (g *group) writeIssue() error {
 	if f.Stack.Text != "" {
 		parts = append(parts, "### Stack", code(f.Stack.Text))
 	}
+	// Only a rehearsal in which members have diverged has this file.
+	if differences, err := os.ReadFile(artifacts.Folder(r.Folder).Divergence()); err == nil && f.Kind == verify.Diverged {
+		parts = append(parts, "### Differences between the members", code(string(differences)))
+	}
 	parts = append(parts, "### Relevant log output")
 	parts = append(parts, f.excerpts(readLogs(r.Folder))...)
 	return writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n")
@@ -66,39 +73,45 @@ func (g *group) reproduction() string {
 	}
 }
 
-// excerpts returns the lines that precede a crash. For other failures, it returns the last warnings and errors of the member that the
-// failure names, or else of every member.
-func (f Failure) excerpts(logs []memberLog) (parts []string) {
+// excerpts returns the errors of every member. They are followed by the lines that precede a crash or, for other failures, by the last
+// warnings of the member that the failure names, or else of every member.
+func (f Failure) excerpts(logs []memberLog) []string {
+	var errs, others []string
 	for _, log := range logs {
-		var lines []string
+		errs = append(errs, excerpt("Errors of", log, lastOfEachMessage(log.lines, "error", "dpanic", "panic", "fatal"), logLines)...)
 		switch {
 		case f.node == log.node:
-			lines = log.lines[:f.Stack.Line+1]
+			others = append(others, excerpt("Lines before the crash of", log, log.lines[:f.Stack.Line+1], logLines)...)
 		case f.node == "" && (f.Member == "" || log.isOf(f.Member)):
-			lines = lastOfEachProblem(log.lines)
-		}
-		lines = slices.Clone(lines[max(0, len(lines)-logLines):])
-		for i, line := range lines {
-			if len(line) > logLineBytes {
-				lines[i] = strings.ToValidUTF8(line[:logLineBytes], "") + "..."
-			}
-		}
-		if len(lines) > 0 {
-			parts = append(parts, "`"+log.node+"`:", code(strings.Join(lines, "\n")))
+			others = append(others, excerpt("Last warnings of", log, lastOfEachMessage(log.lines, "warn"), warningLines)...)
 		}
 	}
-	if len(parts) == 0 {
-		return []string{"The saved logs contain no warnings or errors."}
+	if len(errs) == 0 {
+		errs = []string{"The saved logs contain no entries at the error level."}
 	}
-	return parts
+	return slices.Concat(errs, others)
 }
 
-// lastOfEachProblem returns the last entry for each message above the info level.
-func lastOfEachProblem(log []string) (lines []string) {
+// excerpt returns a caption and the last lines, up to limit. It returns nil if there are no lines.
+func excerpt(caption string, log memberLog, lines []string, limit int) []string {
+	if len(lines) == 0 {
+		return nil
+	}
+	lines = slices.Clone(lines[max(0, len(lines)-limit):])
+	for i, line := range lines {
+		if len(line) > logLineBytes {
+			lines[i] = strings.ToValidUTF8(line[:logLineBytes], "") + "..."
+		}
+	}
+	return []string{caption + " `" + log.node + "`:", code(strings.Join(lines, "\n"))}
+}
+
+// lastOfEachMessage returns the last entry for each message at one of the levels.
+func lastOfEachMessage(log []string, levels ...string) (lines []string) {
 	seen := map[string]bool{}
 	for _, line := range slices.Backward(log) {
 		var entry struct{ Level, Msg string }
-		if json.Unmarshal([]byte(line), &entry) == nil && entry.Level != "info" && entry.Level != "debug" && !seen[entry.Msg] {
+		if json.Unmarshal([]byte(line), &entry) == nil && slices.Contains(levels, entry.Level) && !seen[entry.Msg] {
 			seen[entry.Msg] = true
 			lines = append(lines, line)
 		}
