@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -68,10 +69,17 @@ type replayer struct {
 // IsSetting implements hunt.Replayer.
 func (*replayer) IsSetting(name string) bool { return explore.IsDrawn(name) }
 
-// IsValid implements hunt.Replayer.
+// IsValid implements hunt.Replayer. A command that selects no disaster runs both default rehearsals, which would take twice as long.
 func (*replayer) IsValid(c hunt.Command) bool {
-	_, err := specsOf(c)
-	return err == nil
+	specs, err := specsOf(c)
+	return err == nil && len(specs) == 1
+}
+
+// IsSame implements hunt.Replayer.
+func (*replayer) IsSame(a, b hunt.Command) bool {
+	first, firstErr := specsOf(a)
+	second, secondErr := specsOf(b)
+	return firstErr == nil && secondErr == nil && slices.Equal(first, second)
 }
 
 // specsOf returns the rehearsals that a user would get by typing the command.

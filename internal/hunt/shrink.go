@@ -1,7 +1,6 @@
 package hunt
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,8 +13,10 @@ import (
 type Replayer interface {
 	// IsSetting reports whether a flag only describes the rehearsal, so that it may be dropped.
 	IsSetting(name string) bool
-	// IsValid reports whether the command can run.
+	// IsValid reports whether the command can run, and runs a single rehearsal.
 	IsValid(Command) bool
+	// IsSame reports whether two valid commands describe the same rehearsal.
+	IsSame(a, b Command) bool
 	// Replay runs the command and returns its failures. An error ends the shrinking.
 	Replay(context.Context, Command) ([]Failure, error)
 }
@@ -27,7 +28,8 @@ const rateRuns = 4
 var errBudget = errors.New("the time for --shrink is up")
 
 // Shrink looks for the shortest command that reproduces each finding, and updates the finding's report. It returns within the budget, plus
-// the time to clean up. Failures come before rehearsals without a verdict, and each gets an equal share of the remaining time.
+// the time to clean up. Failures come before rehearsals without a verdict, and each gets an equal share of the remaining time. The last
+// quarter of the budget is reserved for the hit rates.
 func (h *Hunt) Shrink(ctx context.Context, replayer Replayer, budget time.Duration) error {
 	deadline := time.Now().Add(budget)
 	ctx, cancel := context.WithDeadlineCause(ctx, deadline, errBudget)
@@ -42,14 +44,29 @@ func (h *Hunt) Shrink(ctx context.Context, replayer Replayer, budget time.Durati
 	}
 	groups := slices.Concat(failed, undecided)
 	runs := map[string][][]Failure{}
+	shrinkers := make([]*shrinker, len(groups))
 	for i, g := range groups {
-		share := time.Until(deadline) / time.Duration(len(groups)-i)
-		s := shrinker{Replayer: replayer, key: g.failure.Key(), runs: runs}
-		g.shrunk = new(s.shrink(ctx, g.first.Command, share))
-		if err := g.writeIssue(); err != nil {
-			return err
-		}
-		if s.err != nil && !errors.Is(context.Cause(ctx), errBudget) {
+		shrinkers[i] = &shrinker{Replayer: replayer, key: g.failure.Key(), runs: runs, shortest: g.first.Command}
+	}
+	err := shareTime(ctx, shrinkers, deadline.Add(-budget/4), (*shrinker).reduce)
+	if err == nil {
+		err = shareTime(ctx, shrinkers, deadline, (*shrinker).measure)
+	}
+	if errors.Is(context.Cause(ctx), errBudget) {
+		err = nil
+	}
+	for i, g := range groups {
+		g.shrunk = new(shrinkers[i].result())
+		err = errors.Join(err, g.writeIssue())
+	}
+	return err
+}
+
+// shareTime runs a step for each shrinker, with an equal share of the time that remains until the end. It stops at the first error.
+func shareTime(ctx context.Context, shrinkers []*shrinker, end time.Time, step func(*shrinker, context.Context)) error {
+	for i, s := range shrinkers {
+		s.until = time.Now().Add(time.Until(end) / time.Duration(len(shrinkers)-i))
+		if step(s, ctx); s.err != nil {
 			return s.err
 		}
 	}
@@ -62,63 +79,123 @@ type shrinker struct {
 	key string
 	// runs holds the failures of each run, by command. All findings share it, because one rehearsal often has several.
 	runs map[string][][]Failure
+	// shortest is the shortest command that has shown the finding.
+	shortest Command
 	// until is the time after which no run starts.
 	until time.Time
-	// isCutShort is set once a run was omitted for lack of time.
+	// isCutShort is set once a run was omitted for lack of time, and isComplete if that did not happen to reduce.
 	isCutShort bool
+	isComplete bool
 	err        error
 }
 
-func (s *shrinker) shrink(ctx context.Context, c Command, share time.Duration) report.Shrunk {
-	start := time.Now()
-	s.until = start.Add(share * 2 / 3) // the rest is for the hit rate
-	recurs := s.recurs(ctx, c, rateRuns)
-	tries := min(2*max(len(s.runs[c.String()]), 1), rateRuns) // a finding that needed several replays needs as many with a shorter command
-	// Many findings need no setting at all, and some are more likely without the fault.
-	if bare := c.without(s.isSetting); s.recurs(ctx, bare, tries) {
-		c = bare
-	} else if recurs {
-		c = s.reduce(ctx, c, tries)
+// The classes of settings, in the order in which they are dropped.
+const (
+	incidental = iota // most findings need none of these
+	disaster          // what happens to the cluster
+	size              // the defaults make a rehearsal slower
+)
+
+func classOf(f Flag) int {
+	switch f.name() {
+	case "fault", "lose", "recovery", "history", "members":
+		return disaster
+	case "keys", "workers":
+		return size
 	}
-	isComplete := !s.isCutShort
-	s.until = start.Add(share)
-	for len(s.runs[c.String()]) < rateRuns {
-		if !s.run(ctx, c) {
-			break
-		}
-	}
-	return report.Shrunk{Command: c.String(), Hits: s.hits(c), Runs: len(s.runs[c.String()]), Complete: isComplete && s.hits(c) > 0}
+	return incidental
 }
 
-func (s *shrinker) isSetting(f Flag) bool { return s.IsSetting(f.name()) }
+// reduce drops settings while the finding recurs. A run takes long, so reduce first tries each shorter command only once, and starts with
+// the one that lacks all incidental settings.
+func (s *shrinker) reduce(ctx context.Context) {
+	s.shortest = s.withoutDefaults(s.shortest)
+	s.drop(ctx, s.settings(incidental), 1, false)
+	if s.recurs(ctx, s.shortest, rateRuns) {
+		tries := min(2*len(s.runs[s.shortest.String()]), rateRuns) // a finding that needed several replays needs as many with a shorter command
+		s.dropAll(ctx, 1)
+		s.dropAll(ctx, tries)
+	} else { // some findings are more likely without the fault
+		s.drop(ctx, slices.Concat(s.settings(incidental), s.settings(disaster)), rateRuns, false)
+	}
+	s.isComplete = !s.isCutShort
+}
 
-// reduce drops settings while the finding recurs.
-func (s *shrinker) reduce(ctx context.Context, c Command, tries int) Command {
-	for length := 0; length != len(c); { // dropping one setting can make another unnecessary, or valid to drop
-		length = len(c)
-		for _, flag := range slices.SortedStableFunc(slices.Values(c), func(a, b Flag) int { return cmp.Compare(dropOrder(a), dropOrder(b)) }) {
-			shorter := c.without(func(f Flag) bool { return slices.Equal(f, flag) })
-			if s.isSetting(flag) && s.recurs(ctx, shorter, tries) {
-				c = shorter
-			}
+// dropAll tries to drop the settings of each class, until no further one can be dropped.
+func (s *shrinker) dropAll(ctx context.Context, tries int) {
+	for length := 0; length != len(s.shortest); { // dropping one setting can make another unnecessary, or valid to drop
+		length = len(s.shortest)
+		for _, class := range []int{incidental, disaster, size} {
+			s.drop(ctx, s.settings(class), tries, true)
+		}
+	}
+}
+
+// drop drops the flags if the finding recurs without them. Otherwise, if bisect is set, it tries each half of them in the same way.
+func (s *shrinker) drop(ctx context.Context, flags []Flag, tries int, bisect bool) {
+	shorter := s.withoutDefaults(s.without(s.shortest, flags))
+	switch {
+	case len(shorter) == len(s.shortest):
+	case s.recurs(ctx, shorter, tries):
+		s.shortest = shorter
+	case bisect && len(flags) > 1:
+		s.drop(ctx, flags[:len(flags)/2], tries, true)
+		s.drop(ctx, flags[len(flags)/2:], tries, true)
+	}
+}
+
+// settings returns the settings of a class that the shortest command still has.
+func (s *shrinker) settings(class int) []Flag {
+	return s.shortest.without(func(f Flag) bool { return !s.IsSetting(f.name()) || classOf(f) != class })
+}
+
+// without returns the command without the flags, apart from those that it needs to stay valid.
+func (s *shrinker) without(c Command, flags []Flag) Command {
+	if shorter := c.without(isAmong(flags...)); s.IsValid(shorter) {
+		return shorter
+	}
+	for _, flag := range flags {
+		if shorter := c.without(isAmong(flag)); s.IsValid(shorter) {
+			c = shorter
 		}
 	}
 	return c
 }
 
-// dropOrder puts the settings first that mislead a reader most, in case the time runs out. A history also makes each run slow.
-func dropOrder(f Flag) int {
-	order := []string{"fault", "history", "etcd-flag", "during"}
-	if i := slices.Index(order, f.name()); i >= 0 {
-		return i
+// withoutDefaults drops the settings that do not change the rehearsal, which takes no run.
+func (s *shrinker) withoutDefaults(c Command) Command {
+	for _, flag := range slices.Clone(c) {
+		if shorter := c.without(isAmong(flag)); s.IsSetting(flag.name()) && s.IsValid(shorter) && s.IsSame(c, shorter) {
+			c = shorter
+		}
 	}
-	return len(order)
+	return c
+}
+
+func isAmong(flags ...Flag) func(Flag) bool {
+	return func(f Flag) bool {
+		return slices.ContainsFunc(flags, func(other Flag) bool { return slices.Equal(f, other) })
+	}
+}
+
+// measure runs the shortest command until there are enough runs for its hit rate.
+func (s *shrinker) measure(ctx context.Context) {
+	for len(s.runs[s.shortest.String()]) < rateRuns {
+		if !s.run(ctx, s.shortest) {
+			return
+		}
+	}
+}
+
+func (s *shrinker) result() report.Shrunk {
+	c := s.shortest
+	return report.Shrunk{Command: c.String(), Hits: s.hits(c), Runs: len(s.runs[c.String()]), Complete: s.isComplete && s.hits(c) > 0}
 }
 
 // recurs runs a command until it has shown the finding or has run the given number of times.
 func (s *shrinker) recurs(ctx context.Context, c Command, tries int) bool {
 	for s.hits(c) == 0 {
-		if len(s.runs[c.String()]) >= tries || !s.IsValid(c) || !s.run(ctx, c) {
+		if len(s.runs[c.String()]) >= tries || !s.run(ctx, c) {
 			return false
 		}
 	}

@@ -23,6 +23,12 @@ func (*simulation) IsValid(c Command) bool {
 	return !c.has("during", "compaction") || c.has("load", "heavy")
 }
 
+// IsSame treats --members as a setting with its default value.
+func (*simulation) IsSame(a, b Command) bool {
+	isDefault := func(f Flag) bool { return f.name() == "members" }
+	return a.without(isDefault).String() == b.without(isDefault).String()
+}
+
 func (s *simulation) Replay(ctx context.Context, c Command) ([]Failure, error) {
 	if !s.IsValid(c) {
 		return nil, errors.New("invalid command")
@@ -57,12 +63,14 @@ func TestShrink(t *testing.T) {
 		"a race":       {lostIf(func(_ Command, run int) bool { return run%2 == 0 }), time.Hour, shrunk("--seed 7", 2, 4, true)},
 		"masked":       {lostIf(func(c Command, _ int) bool { return len(c) == 1 }), time.Hour, shrunk("--seed 7", 4, 4, true)},
 		"never again":  {lostIf(func(Command, int) bool { return false }), time.Hour, shrunk(original, 0, 4, false)},
+		"time for one run": {lostIf(func(Command, int) bool { return true }), 70 * time.Second,
+			shrunk("--fault lose-power --seed 7", 1, 1, false)},
 		"too little time": {needsTwo, 330 * time.Second,
-			shrunk("--load heavy --during compaction --auth --etcd-flag a=1 --etcd-flag b=2 --seed 7", 2, 2, false)},
+			shrunk("--fault lose-power --auth --etcd-flag a=1 --etcd-flag b=2 --seed 7", 1, 1, false)},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			h := New(nil)
-			add(t, h, failed(t, original, verify.Finding{Kind: verify.Lost}))
+			add(t, h, failed(t, "--members 3 "+original, verify.Finding{Kind: verify.Lost}))
 			start := time.Now()
 			err := h.Shrink(t.Context(), &simulation{fails: c.fails}, c.budget)
 			if got := *h.Result().Findings[0].Shrunk; got != c.want || err != nil || time.Since(start) > c.budget {
