@@ -32,10 +32,14 @@ const (
 // crashTest checks that a recovered cluster is usable and durable. It runs a workload and other client operations for a few seconds, kills
 // all members under that load, restarts them, and verifies that no acknowledged write is missing. Its evidence goes to a subdirectory of
 // the run directory.
+//
+// It checks every member before it kills them, because a restart repairs what a member got wrong in memory when it was restored, joined or
+// received a Raft snapshot.
 type crashTest struct {
 	runState
 	cluster  *harness.Cluster
 	origin   dataOrigin
+	observer load.Observer
 	workload *Load
 }
 
@@ -60,7 +64,7 @@ func (s *runState) runCrashTest(ctx context.Context, origin dataOrigin) error {
 	if errors.Is(err, ErrNotServing) {
 		err = test.record(verify.Incident{Kind: verify.IncidentNotServing, Findings: []verify.Finding{readiness.Finding(err)}})
 	}
-	err = test.recordObservations(ctx, test.workload, err)
+	err = test.recordObserved(ctx, &test.observer, err)
 	if err := errors.Join(err, test.drill.events.Close()); err != nil {
 		return fmt.Errorf("crash test: %w", err)
 	}
@@ -91,6 +95,9 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	if origin == userData {
 		d.root = harness.Login{} // only the user knows the passwords in a backup
 	}
+	if d.root.User != "" {
+		d.required = d.required.With(verify.CheckLogins)
+	}
 	var err error
 	if d.workspace, err = openWorkspace(d.opts); err != nil {
 		return nil, err
@@ -111,20 +118,25 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err := d.events.Emit(EventOpened, "run %s, seed %d", d.run.ID(), d.spec.Seed); err != nil {
 		return err
 	}
+	if err := c.checkBeforeLoad(ctx); err != nil {
+		return err
+	}
 	healed := Healed{Cluster: c.cluster}
 	if healed.base, err = d.reader().Base(collecting(ctx, "base"), c.cluster.Members()[0]); err != nil {
 		return fmt.Errorf("read the initial data from %s: %w", c.cluster.Members()[0].Name(), err)
 	}
-	if c.workload, err = d.StartLoad(ctx, c.cluster, load.Mixed); err != nil {
+	if c.workload, err = d.startLoad(ctx, c.cluster, load.Mixed, &c.observer); err != nil {
 		return err
 	}
 	defer func() {
-		_, stopErr := c.workload.Stop(ctx) // a no-op unless the test failed early
+		_, stopErr := c.workload.Stop(ctx)      // a no-op unless the test failed early
+		if err != nil && healed.probes != nil { // the violations may explain the error
+			c.observer.Add(healed.probes.Breaches...)
+		}
 		err = errors.Join(err, stopErr, c.workload.spill.Close())
 	}()
 	underLoad, whileIdle := c.probes()
-	beforeKill, err := c.exercise(ctx, underLoad)
-	if err != nil {
+	if healed.probes, err = c.exercise(ctx, underLoad); err != nil {
 		return err
 	}
 	if healed.Outage, err = c.killAndRestart(ctx); err != nil {
@@ -138,7 +150,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	healed.probes = beforeKill.And(*afterRestart)
+	healed.probes = healed.probes.And(verify.Use{Done: afterRestart.Done, Undone: afterRestart.Undone, Breaches: afterRestart.Breaches})
 	if healed.Ledger, err = c.workload.Stop(ctx); err != nil {
 		return err
 	}
@@ -150,14 +162,34 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	uncompacted, err := collect.Uncompacted(collecting(ctx, "compaction"), c.cluster, healed.base.Revision)
-	if err != nil {
+	if err := c.checkCompacted(ctx, healed.base.Revision); err != nil {
 		return err
 	}
-	if len(uncompacted) > 0 {
-		return c.record(verify.Incident{Kind: verify.IncidentUncompacted, Findings: uncompacted})
-	}
 	c.verdict, err = d.VerifyHealed(ctx, healed)
+	return err
+}
+
+// checkBeforeLoad checks that every member knows of the last compaction, before the probes compact again, and that it obeys an alarm.
+func (c *crashTest) checkBeforeLoad(ctx context.Context) error {
+	if c.origin != generatedData { // these steps look for bugs in etcd, which are irrelevant to a user's backup
+		return nil
+	}
+	compacted, err := collect.MaxCompactRevision(collecting(ctx, "compaction"), c.cluster)
+	if err == nil && compacted > 1 { // revision 0 would select the current revision
+		err = c.checkCompacted(ctx, compacted)
+	}
+	if _, misbehaves := c.misbehavior(); err != nil || !misbehaves {
+		return err
+	}
+	return c.drill.checkOutOfSpace(ctx, c.cluster, &c.observer)
+}
+
+// checkCompacted returns a *history.ViolationError if a member serves a revision before the given one.
+func (c *crashTest) checkCompacted(ctx context.Context, compacted int64) error {
+	findings, err := collect.Uncompacted(collecting(ctx, "compaction"), c.cluster, compacted)
+	if len(findings) > 0 {
+		return &history.ViolationError{Incident: verify.Incident{Kind: verify.IncidentUncompacted, Findings: findings}}
+	}
 	return err
 }
 
@@ -252,26 +284,27 @@ func (c *crashTest) awaitServing(ctx context.Context) (verify.Canary, error) {
 	return canary, nil
 }
 
-// probe runs the probes through the first member. If authentication is enabled, it checks the users' logins at the same time.
+// probe runs the probes on every member. If authentication is enabled, it checks the users' logins at the same time.
 func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Use, error) {
-	m := c.cluster.Members()[0]
-	client, err := collect.Dial(ctx, m)
-	if err != nil {
-		return nil, err
+	var members []load.Member
+	var result verify.Use
+	for _, m := range c.cluster.Members() {
+		client, err := collect.Dial(ctx, m)
+		if err != nil {
+			return nil, err
+		}
+		defer client.Close() //nolint:errcheck // every request has completed
+		members = append(members, load.Member{Name: m.Name(), Client: client})
+		result.Probed = append(result.Probed, m.Name())
 	}
-	defer client.Close() //nolint:errcheck // every request has completed
 	var logins verify.Use
 	var wg sync.WaitGroup
 	if root := c.drill.root; root.User != "" {
-		wg.Go(func() {
-			var err error
-			if logins.Breaches, err = admin.CheckLogins(ctx, m, root); err != nil {
-				logins.Undone = err.Error()
-			}
-		})
+		wg.Go(func() { logins = admin.CheckLogins(collecting(ctx, "logins"), c.cluster.Members(), root) })
 	}
-	probed := c.workload.running.RunProbes(collecting(ctx, "probes"), client, m.Name(), probes...)
-	result := verify.Use{Done: probed.Completed, Breaches: probed.Violations}
+	probed := c.workload.running.RunProbes(collecting(ctx, "probes"), members, probes...)
+	result.Done = probed.Completed
+	result.Breaches = probed.Violations
 	if probed.Err != nil {
 		result.Undone = probed.Err.Error()
 	}

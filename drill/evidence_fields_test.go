@@ -51,10 +51,12 @@ func decisiveFields() map[string]verify.Check {
 		"Clients.Reads":           verify.CheckClients,
 		"Clients.Watches":         verify.CheckClients,
 		"Clients.Events":          verify.CheckClients,
-		"Clients.Invalid":         verify.CheckInvalidRequests,
-		"Clients.Denied":          verify.CheckPermissions,
+		"Clients.InvalidBy":       verify.CheckInvalidRequests,
+		"Clients.DeniedBy":        verify.CheckPermissions,
 		"Evidence.Use":            verify.CheckProbes,
 		"Use.Done":                verify.CheckProbes,
+		"Use.Probed":              verify.CheckProbes,
+		"Use.LoggedIn":            verify.CheckLogins,
 		"MemberVersion.Version":   verify.CheckVersion,
 		"MemberHash.Member":       verify.CheckRunningCluster,
 		"MemberHash.HashKV":       verify.CheckRunningCluster,
@@ -106,7 +108,7 @@ func otherFields() map[string]string {
 		"Fence":         "OldMember SizeOne SetAside Removed OldEnded OldSaid OldLed OldServed Answers",
 		"FenceAnswer":   "Member ToOldID ToNewID StreamToOldID StreamToNewID Unchanged Change",
 		"Watch":         "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
-		"Clients":       "Transactions Unchecked PermissionsUnchecked Violations",
+		"Clients":       "Transactions Unchecked Invalid Denied PermissionsUnchecked Violations",
 		"Violation":     "Kind Member Revision Text",
 		"Use":           "Undone Breaches",
 		"MemberVersion": "Member Requested Unread",
@@ -141,9 +143,6 @@ func isDecisive(field string) bool {
 
 // isWaived reports whether the evidence waives the check that needs a decisive field.
 func isWaived(evidence verify.Evidence, field string) bool {
-	if field == "Clients.Invalid" && evidence.Required.Has(verify.CheckProbes) {
-		return true // in a crash test, the probes send the invalid requests
-	}
 	return slices.ContainsFunc(evidence.Required, func(q verify.Requirement) bool {
 		return q.Check == decisiveFields()[field] && q.Waived != ""
 	})

@@ -46,11 +46,12 @@ func (d *Drill) runEarlyHistory(ctx context.Context, past *history.History) erro
 	})
 }
 
-// runLateHistory runs the episodes that change the membership, while the workload is running. It returns the resulting cluster.
+// runLateHistory runs the episodes that change the membership, while the workload is running. It then checks the logins on every
+// member, because the disaster restarts them. It returns the resulting cluster.
 func (r *rehearsal) runLateHistory(ctx context.Context, past *history.History) (*harness.Cluster, error) {
 	d := r.drill
 	if d.spec.History == "" {
-		return past.Cluster(), nil
+		return past.Cluster(), past.CheckLogins(ctx, past.Cluster().Members()...)
 	}
 	replaceLeader := func(ctx context.Context) error {
 		err := past.ReplaceLeader(ctx)
@@ -65,6 +66,9 @@ func (r *rehearsal) runLateHistory(ctx context.Context, past *history.History) (
 	})
 	if err != nil {
 		return nil, d.classifyEarlyFailure(ctx, err) // a healthy cluster must accept these changes
+	}
+	if err := past.CheckLogins(ctx, past.Cluster().Members()...); err != nil {
+		return nil, err
 	}
 	// With a small --snapshot-count, these writes move the changes from the WAL into a Raft snapshot.
 	return past.Cluster(), r.workload.AwaitMore(ctx, extraWrites)

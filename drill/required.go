@@ -20,12 +20,15 @@ import (
 
 // forMembers returns the required checks with the cluster's members as the subjects of those that apply to each member.
 func forMembers(required verify.Required, cluster *harness.Cluster) verify.Required {
-	var names []string
+	return required.For(namesOf(cluster), verify.CheckMembers, verify.CheckBump, verify.CheckIdentity, verify.CheckFence,
+		verify.CheckState, verify.CheckMemberList, verify.CheckCanary, verify.CheckProbes, verify.CheckLogins)
+}
+
+func namesOf(cluster *harness.Cluster) (names []string) {
 	for _, m := range cluster.Members() {
 		names = append(names, m.Name())
 	}
-	return required.For(names, verify.CheckMembers, verify.CheckBump, verify.CheckIdentity, verify.CheckFence, verify.CheckState,
-		verify.CheckMemberList, verify.CheckCanary)
+	return names
 }
 
 // forRecovery returns the required checks for a restored cluster. A runbook or a program may bump the revision or keep watches open

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -14,21 +15,38 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// CheckLogins checks that a member enforces the passwords and permissions that MakeUsers set up. The root argument is the root login from
-// before the outage. CheckLogins does not modify users or roles, because that makes etcd reload all permissions, which could hide a defect.
-func CheckLogins(ctx context.Context, m *harness.Member, root harness.Login) ([]verify.Violation, error) {
-	c := &loginChecker{
-		member: m.Name(),
-		root:   root,
-		dial: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
-			return m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = login }) // no request changes any data
-		},
+// CheckLogins checks that each member enforces the passwords and permissions that MakeUsers set up, and accepts its own tokens. The root
+// argument is the root login from before the outage. CheckLogins does not modify users or roles, because that makes etcd reload all
+// permissions, which could hide a defect.
+func CheckLogins(ctx context.Context, members []*harness.Member, root harness.Login) verify.Use {
+	results := make([]verify.Use, len(members))
+	var wg sync.WaitGroup
+	for i, m := range members {
+		c := &loginChecker{
+			member: m.Name(),
+			root:   root,
+			dial: func(ctx context.Context, login harness.Login) (*clientv3.Client, error) {
+				return m.Dial(ctx, harness.Patient, func(a *harness.Access) { a.Login = login }) // no request changes any data
+			},
+		}
+		wg.Go(func() {
+			if err := c.check(ctx); err != nil {
+				results[i].Undone = fmt.Sprintf("logins on %s: %v", m.Name(), err)
+			} else {
+				results[i].LoggedIn = []string{m.Name()}
+			}
+			results[i].Breaches = c.violations
+		})
 	}
-	err := c.check(ctx)
-	return c.violations, err
+	wg.Wait()
+	var all verify.Use
+	for _, result := range results {
+		all = *all.And(result)
+	}
+	return all
 }
 
-// loginChecker holds the state of one call to CheckLogins.
+// loginChecker holds the state of CheckLogins for one member.
 type loginChecker struct {
 	member     string
 	root       harness.Login
@@ -92,6 +110,10 @@ func (c *loginChecker) checkUser(ctx context.Context, login harness.Login, allow
 	defer client.Close() //nolint:errcheck // all requests have completed by then
 	for _, r := range allowed {
 		err := r.send(ctx, client)
+		if errors.Is(err, rpctypes.ErrInvalidAuthToken) {
+			c.report(verify.Denied, "rejects the token that it has just issued to user %s", login.User)
+			return nil
+		}
 		if errors.Is(err, rpctypes.ErrPermissionDenied) {
 			c.report(verify.Denied, "does not let user %s %s, although the user's roles allow it", login.User, r.action)
 		} else if err != nil {

@@ -25,6 +25,7 @@ type fakeAuthServer struct {
 
 	anyPassword     bool // every login succeeds
 	rejectPasswords bool // every login fails
+	rejectTokens    bool // every token is invalid
 	allowAll        bool // every user may access every key
 	denyAll         bool // only root may access keys
 }
@@ -38,6 +39,9 @@ func (s *fakeAuthServer) Authenticate(_ context.Context, r *pb.AuthenticateReque
 
 // authorize returns an error unless the calling user may read or write the key.
 func (s *fakeAuthServer) authorize(ctx context.Context, key []byte, write bool) error {
+	if s.rejectTokens {
+		return rpctypes.ErrGRPCInvalidAuthToken
+	}
 	md, _ := metadata.FromIncomingContext(ctx)
 	user := md[rpctypes.TokenFieldNameGRPC][0] // Authenticate uses the user name as the token
 	readerRoleAllows := !write && strings.HasPrefix(string(key), readerPrefix)
@@ -92,6 +96,7 @@ func TestLoginCheckerDetectsDefects(t *testing.T) {
 		"a deleted user": {func(s *fakeAuthServer) {
 			s.passwords[deletedName] = []string{loginOf(deletedName, root).Password}
 		}, verify.Unprotected, "deleted user"},
+		"rejected tokens":          {func(s *fakeAuthServer) { s.rejectTokens = true }, verify.Denied, "token"},
 		"permissions not enforced": {func(s *fakeAuthServer) { s.allowAll = true }, verify.Unprotected, "none of the user's roles"},
 		"lost permissions":         {func(s *fakeAuthServer) { s.denyAll = true }, verify.Denied, "roles allow it"},
 	} {

@@ -14,7 +14,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// TryUnsafeAdd asks a surviving member to add a member while too few members are available for the larger cluster to have quorum. etcd must
+// TryUnsafeAdd asks each survivor to add a member while too few members are available for the larger cluster to have quorum. etcd must
 // reject the request, because a new voting member would make the cluster lose quorum (server/etcdserver/server.go, mayAddMember). The
 // request adds a learner, which is harmless if etcd accepts it. The result is nil if there are no survivors, or enough of them to make the
 // addition safe.
@@ -22,7 +22,19 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 	if len(survivors) == 0 || len(survivors) >= harness.QuorumOf(cluster.Size()+1) {
 		return nil, nil //nolint:nilnil // there is nothing to test
 	}
-	m, err := cluster.Member(survivors[0])
+	all := &verify.Use{Done: []string{"rejection of an unsafe member add"}}
+	for _, name := range survivors { // each member decides by its own connections to the others
+		result, err := tryUnsafeAddVia(ctx, cluster, name, len(survivors))
+		if err != nil {
+			return nil, err
+		}
+		all = all.And(*result)
+	}
+	return all, nil
+}
+
+func tryUnsafeAddVia(ctx context.Context, cluster *harness.Cluster, name string, available int) (*verify.Use, error) {
+	m, err := cluster.Member(name)
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +47,7 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 		return nil, err
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
-	result := &verify.Use{Done: []string{"rejection of an unsafe member add"}}
+	result := &verify.Use{}
 	// A repeated request is safe, because etcd rejects it as a duplicate if it has accepted the first.
 	added, err := await.Get(ctx, collect.Request(m, "response"), func(ctx context.Context) (*clientv3.MemberAddResponse, error) {
 		return client.MemberAddAsLearner(ctx, []string{address.PeerURL})
@@ -49,7 +61,7 @@ func TryUnsafeAdd(ctx context.Context, cluster *harness.Cluster, survivors []str
 			Kind:   verify.UnsafeAdd,
 			Member: m.Name(),
 			Text: fmt.Sprintf("member %s accepted a new member with only %d of %d members available, "+
-				"although one more voting member would make the cluster lose quorum", m.Name(), len(survivors), cluster.Size()),
+				"although one more voting member would make the cluster lose quorum", m.Name(), available, cluster.Size()),
 		})
 		return result, await.Retry(ctx, collect.Request(m, "response"), func(ctx context.Context) error {
 			_, err := client.MemberRemove(ctx, added.Member.ID)

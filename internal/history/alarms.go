@@ -43,7 +43,7 @@ func (h *History) Alarms(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := h.Restart(ctx); err != nil {
+	if err := h.restart(ctx, h.pick(h.Cluster())); err != nil {
 		return err
 	}
 	if err := h.checkAlarms(ctx, alarms); err != nil {

@@ -13,6 +13,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
@@ -131,9 +132,36 @@ func (h *History) moveLeaderTo(ctx context.Context, m *harness.Member) error {
 	return h.check(ctx, "leadership was transferred to %s", m.Name())
 }
 
+// CheckLogins checks the logins and permissions that admin.MakeUsers set up, on the given members. Call it before they are killed, because
+// a restart repairs the tokens and permissions that a member keeps in memory. It does nothing in a run without authentication.
+func (h *History) CheckLogins(ctx context.Context, members ...*harness.Member) error {
+	if !h.authEnabled() {
+		return nil
+	}
+	result := admin.CheckLogins(ctx, members, h.Root)
+	incident := verify.Incident{Kind: verify.IncidentMisbehaved}
+	for _, v := range result.Breaches {
+		incident.Findings = append(incident.Findings, verify.Finding{Kind: v.Kind, Outcome: verify.Damaged, Member: v.Member, Text: v.Text})
+	}
+	if len(incident.Findings) == 0 && result.Undone != "" {
+		incident.Findings = []verify.Finding{{Kind: verify.NoEvidence, Outcome: verify.Inconclusive, Text: "not checked: " + result.Undone}}
+	}
+	if len(incident.Findings) == 0 || ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return &ViolationError{Incident: incident}
+}
+
 // Restart kills one member and restarts it, so that it replays the earlier episodes from its WAL.
 func (h *History) Restart(ctx context.Context) error {
 	m := h.pick(h.Cluster())
+	if err := h.CheckLogins(ctx, m); err != nil {
+		return err
+	}
+	return h.restart(ctx, m)
+}
+
+func (h *History) restart(ctx context.Context, m *harness.Member) error {
 	if err := h.kill(ctx, m); err != nil {
 		return err
 	}

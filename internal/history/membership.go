@@ -37,6 +37,7 @@ func (h *History) Promote(ctx context.Context) error {
 		func(ctx context.Context) error { return h.startAndPromote(ctx, guest, h.follower) },
 		func(ctx context.Context) error { return h.moveLeaderTo(ctx, guest) },
 		func(ctx context.Context) error { return h.moveLeaderTo(ctx, h.pick(h.Cluster().Without(guestName))) },
+		func(ctx context.Context) error { return h.CheckLogins(ctx, guest) },
 		func(ctx context.Context) error { return h.restartAfterMissedChange(ctx, guest) },
 		// This update must follow the restart: it rewrites the member's whole entry, which would hide a promotion that was not persisted.
 		func(ctx context.Context) error { return h.updateAndRevert(ctx, guest) },

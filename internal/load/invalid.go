@@ -79,7 +79,7 @@ func (o *Observer) try(ctx context.Context, client *clientv3.Client, member stri
 	case err == nil:
 		o.report(verify.AcceptedInvalid, member, "accepted %s instead of rejecting it with %q", r.name, r.want)
 	case r.want != nil && isOneOf(err, r.want):
-		o.rejected.Add(1)
+		o.recordRejection(member)
 	case errors.Is(err, errOtherWatchAffected):
 		o.report(verify.WatchWrong, member, "mishandled %s: %v", r.name, err)
 	case !isOneOf(err, rejectionErrors()...):

@@ -11,6 +11,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -30,41 +31,63 @@ const (
 // Misbehavior configures the clients that misbehave. They may crash a faulty etcd or corrupt its data, so they must only be used on a
 // cluster that exists for the drill.
 type Misbehavior struct {
-	// Limited is the login of the user that CheckOutOfSpace creates. It is zero if authentication is disabled.
+	// Limited is the login of the user that CreateUser creates. It is zero if the cluster has no such user.
 	Limited harness.Login
 	// DefaultLimits is set if the members run with etcd's default quota and limits on the size of a request.
 	DefaultLimits bool
 }
 
-// CheckOutOfSpace raises a NOSPACE alarm, checks which requests the member then accepts, and disarms the alarm. If authentication is
-// enabled, it first creates the limited user. Call it before the workload starts.
-func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member, observer *Observer) error {
-	client, err := member.Dial(ctx, harness.Patient)
+// CreateUser creates the limited user, if there is to be one.
+func (m Misbehavior) CreateUser(ctx context.Context, via *harness.Member) error {
+	if m.Limited.User == "" {
+		return nil
+	}
+	client, err := via.Dial(ctx, harness.Patient)
 	if err != nil {
 		return err
 	}
 	defer client.Close() //nolint:errcheck // all requests have completed by then
-	var limited *clientv3.Client
-	var loginErr error
-	if m.Limited.User != "" {
-		if err := createLimitedUser(ctx, client, m.Limited); err != nil {
-			return fmt.Errorf("create user %s: %w", m.Limited.User, err)
-		}
-		login := await.Request{Name: "the login of user " + m.Limited.User}
-		limited, loginErr = await.Get(ctx, login, func(context.Context) (*clientv3.Client, error) {
-			return member.Dial(ctx, func(a *harness.Access) { a.Login = m.Limited })
-		})
-		if loginErr == nil {
-			defer limited.Close() //nolint:errcheck // all requests have completed by then
-		}
+	if err := createLimitedUser(ctx, client, m.Limited); err != nil {
+		return fmt.Errorf("create user %s: %w", m.Limited.User, err)
 	}
+	return nil
+}
+
+// CheckOutOfSpace raises a NOSPACE alarm, checks which requests each member then accepts, and disarms the alarm. No workload may be
+// running.
+func (m Misbehavior) CheckOutOfSpace(ctx context.Context, members []*harness.Member, observer *Observer) error {
+	client, err := members[0].Dial(ctx, harness.Patient)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // all requests have completed by then
 	setAlarm := func(action pb.AlarmRequest_AlarmAction) error {
-		alarm := &pb.AlarmRequest{Action: action, MemberID: uint64(member.ID()), Alarm: pb.AlarmType_NOSPACE}
+		alarm := &pb.AlarmRequest{Action: action, MemberID: uint64(members[0].ID()), Alarm: pb.AlarmType_NOSPACE}
 		return call(pb.NewMaintenanceClient, pb.MaintenanceClient.Alarm, alarm)(ctx, client.ActiveConnection())
 	}
 	if err := setAlarm(pb.AlarmRequest_ACTIVATE); err != nil {
 		return fmt.Errorf("raise alarm: %w", err)
 	}
+	var group errgroup.Group
+	for _, member := range members {
+		group.Go(func() error { return m.checkDuringAlarm(ctx, member, observer) })
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	if err := setAlarm(pb.AlarmRequest_DEACTIVATE); err != nil {
+		return fmt.Errorf("disarm alarm: %w", err)
+	}
+	return nil
+}
+
+// checkDuringAlarm checks which requests a member accepts during a NOSPACE alarm, from root and from the limited user.
+func (m Misbehavior) checkDuringAlarm(ctx context.Context, member *harness.Member, observer *Observer) error {
+	client, err := member.Dial(ctx, harness.Patient)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // all requests have completed by then
 	// A write that timed out may still be applied after the alarm is disarmed, when it is valid. These requests therefore have no deadline,
 	// and the run ends if the outcome of one of them is unknown.
 	for _, r := range outOfSpaceRequests() {
@@ -72,14 +95,20 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 			return fmt.Errorf("send %s to %s: %w", r.name, member.Name(), err)
 		}
 	}
-	switch {
-	case loginErr != nil:
-		observer.recordPermissions(0, loginErr)
-	case limited != nil:
-		observer.tryForbidden(ctx, limited, member.Name(), forbiddenWhileOutOfSpace())
+	if m.Limited.User == "" {
+		return nil
 	}
-	if err := setAlarm(pb.AlarmRequest_DEACTIVATE); err != nil {
-		return fmt.Errorf("disarm alarm: %w", err)
+	login := await.Request{Name: "the login of user " + m.Limited.User}
+	limited, err := await.Get(ctx, login, func(context.Context) (*clientv3.Client, error) {
+		return member.Dial(ctx, func(a *harness.Access) { a.Login = m.Limited })
+	})
+	if err != nil {
+		observer.recordPermission(member.Name(), err)
+		return nil
+	}
+	defer limited.Close() //nolint:errcheck // all requests have completed by then
+	if observer.acceptsToken(ctx, limited, member.Name()) {
+		observer.tryForbidden(ctx, limited, member.Name(), forbiddenWhileOutOfSpace())
 	}
 	return nil
 }
@@ -88,11 +117,10 @@ func (m Misbehavior) CheckOutOfSpace(ctx context.Context, member *harness.Member
 // even if etcd accepts them, so they are safe to repeat.
 func (o *Observer) tryForbidden(ctx context.Context, client *clientv3.Client, member string, requests []testRequest) {
 	for _, r := range requests {
-		if err := o.tryPatiently(ctx, client, member, r); err != nil {
-			o.recordPermissions(0, err)
+		err := o.tryPatiently(ctx, client, member, r)
+		if o.recordPermission(member, err); err != nil {
 			return
 		}
-		o.recordPermissions(1, nil)
 	}
 }
 

@@ -77,8 +77,8 @@ func TestEveryRequestIsConclusive(t *testing.T) {
 
 	requests := forbiddenWhileOutOfSpace()
 	observer.tryForbidden(ctx, limitedClient, "m1", requests)
-	if tested, err := observer.Permissions(); tested != int64(len(requests)) || err != nil {
-		t.Errorf("got %d tested permissions and error %v, want %d", tested, err, len(requests))
+	if tested, err := observer.Permissions(); tested["m1"] != int64(len(requests)) || err != nil {
+		t.Errorf("got %v tested permissions and error %v, want %d", tested, err, len(requests))
 	}
 	canceled, cancel := context.WithCancel(ctx)
 	cancel()
@@ -111,7 +111,7 @@ func TestTryReportsWrongResults(t *testing.T) {
 				t.Errorf("got error %v, want either an error or a violation", err)
 			}
 			checkKinds(t, observer, test.kinds...)
-			if observer.Rejected() != 0 {
+			if len(observer.Rejected()) != 0 {
 				t.Error("the request was counted as correctly rejected")
 			}
 		})

@@ -3,9 +3,9 @@ package load
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -16,12 +16,11 @@ const maxPerKind = 5
 // Observer collects the failures that clients can recognize without the ledger. The zero value is ready to use. Its methods are safe for
 // concurrent use.
 type Observer struct {
-	rejected atomic.Int64 // number of invalid requests that were rejected as they should be
-
 	mu             sync.Mutex
 	seen           verify.Observations
-	permissions    int64 // number of forbidden requests that got a conclusive response
-	permissionsErr error // why the others did not
+	rejected       map[string]int64 // by member, the invalid requests that were rejected as they should be
+	permissions    map[string]int64 // by member, the forbidden requests that got a conclusive response
+	permissionsErr error            // why the others did not
 }
 
 // Observations returns the failures so far.
@@ -31,21 +30,49 @@ func (o *Observer) Observations() verify.Observations {
 	return verify.Observations{Violations: slices.Clone(o.seen.Violations), LostLeases: slices.Clone(o.seen.LostLeases)}
 }
 
-// Rejected returns the number of invalid requests that were rejected with the expected error.
-func (o *Observer) Rejected() int64 { return o.rejected.Load() }
-
-// Permissions returns the number of forbidden requests that CheckOutOfSpace has tested, and the reason why it could not test the others.
-func (o *Observer) Permissions() (tested int64, err error) {
+// Rejected returns the number of invalid requests that each member has rejected with the expected error.
+func (o *Observer) Rejected() map[string]int64 {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.permissions, o.permissionsErr
+	return maps.Clone(o.rejected)
 }
 
-func (o *Observer) recordPermissions(tested int64, err error) {
+// Permissions returns the number of forbidden requests that CheckOutOfSpace has tested on each member, and the reason why it could not test
+// the others.
+func (o *Observer) Permissions() (tested map[string]int64, err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	o.permissions += tested
-	o.permissionsErr = errors.Join(o.permissionsErr, err)
+	return maps.Clone(o.permissions), o.permissionsErr
+}
+
+func (o *Observer) recordRejection(member string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.rejected = increment(o.rejected, member)
+}
+
+// recordPermission counts a forbidden request, or records why it got no conclusive response.
+func (o *Observer) recordPermission(member string, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.permissionsErr = errors.Join(o.permissionsErr, err); err == nil {
+		o.permissions = increment(o.permissions, member)
+	}
+}
+
+func increment(counts map[string]int64, member string) map[string]int64 {
+	if counts == nil {
+		counts = map[string]int64{}
+	}
+	counts[member]++
+	return counts
+}
+
+// Add records violations that were found elsewhere.
+func (o *Observer) Add(violations ...verify.Violation) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	o.seen.Violations = append(o.seen.Violations, violations...)
 }
 
 // report records a violation, unless it is a duplicate. The member's name is prepended to the message as its subject.

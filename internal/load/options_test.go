@@ -35,7 +35,7 @@ func TestAllRequestOptionsAreCovered(t *testing.T) {
 		Recorder:  recorder,
 	})
 	check(t, err)
-	result := l.RunProbes(ctx, m.Dial(t), m.Name(), Leases(), Compaction())
+	result := l.RunProbes(ctx, []Member{{m.Name(), m.Dial(t)}}, Leases(), Compaction())
 	check(t, result.Err)
 	check(t, l.AwaitFilled(ctx))
 	_, err = l.Stop(ctx)

@@ -37,18 +37,22 @@ type ProbeResult struct {
 	Err error
 }
 
-// RunProbes runs the probes concurrently against one member and records their writes in the ledger. Call it while the workload is running.
-// The client must not retry requests.
-func (l *Load) RunProbes(ctx context.Context, client *clientv3.Client, member string, probes ...Probe) ProbeResult {
-	// A lease grant fails if the connection attempt that it waits for fails, and a busy member can need several attempts.
-	if err := waitForReady(ctx, client, probeConnectTimeout); err != nil {
-		return ProbeResult{Err: fmt.Errorf("connect to %s: %w", member, err)}
+// RunProbes runs the probes concurrently and records their writes in the ledger. Each probe writes through one member, which the seed
+// selects, and checks the effect on all members. Call it while the workload is running.
+func (l *Load) RunProbes(ctx context.Context, members []Member, probes ...Probe) ProbeResult {
+	for _, m := range members {
+		// A lease grant fails if the connection attempt that it waits for fails, and a busy member can need several attempts.
+		if err := waitForReady(ctx, m.Client, probeConnectTimeout); err != nil {
+			return ProbeResult{Err: fmt.Errorf("connect to %s: %w", m.Name, err)}
+		}
 	}
 	probers := make([]*prober, len(probes))
 	errs := make([]error, len(probes))
 	var wg sync.WaitGroup
 	for i, probe := range probes {
-		probers[i] = l.newProber(client, member)
+		via := members[(uint64(i)+l.options.Seed)%uint64(len(members))]
+		probers[i] = l.newProber(via.Client, via.Name)
+		probers[i].members = members
 		wg.Go(func() { errs[i] = probers[i].runWithRetries(ctx, probe) })
 	}
 	wg.Wait()
@@ -69,6 +73,7 @@ type prober struct {
 	load       *Load
 	client     *clientv3.Client
 	member     string
+	members    []Member // all members, for onEach
 	digest     func([]byte) string
 	worker     int
 	seq        int64
@@ -149,22 +154,4 @@ func (p *prober) keyExists(ctx context.Context, key string) (exists bool, revisi
 		return false, 0, err
 	}
 	return len(resp.Kvs) > 0, resp.Header.Revision, nil
-}
-
-// expectPresent reports a violation with the given kind and message if key does not exist. It returns an error only if the read fails.
-func (p *prober) expectPresent(ctx context.Context, key string, kind verify.Kind, format string, args ...any) error {
-	exists, revision, err := p.keyExists(ctx, key)
-	if err == nil && !exists {
-		p.report(kind, revision, format, args...)
-	}
-	return err
-}
-
-// expectAbsent reports a violation with the given kind and message if key exists. It returns an error only if the read fails.
-func (p *prober) expectAbsent(ctx context.Context, key string, kind verify.Kind, format string, args ...any) error {
-	exists, revision, err := p.keyExists(ctx, key)
-	if err == nil && exists {
-		p.report(kind, revision, format, args...)
-	}
-	return err
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// Compaction returns a probe that writes a key three times and compacts at the second write. The member must then reject a read at the
-// first revision and still serve the other two.
+// Compaction returns a probe that writes a key three times and compacts at the second write. Every member must then reject a read at
+// the first revision and still serve the other two.
 func Compaction() Probe { return Probe{name: "compaction", run: probeCompaction} }
 
 func probeCompaction(ctx context.Context, p *prober) error {
@@ -25,11 +25,15 @@ func probeCompaction(ctx context.Context, p *prober) error {
 		}
 		revisions = append(revisions, revision)
 	}
-	compactRevision := revisions[1]
-	if err := p.compact(ctx, compactRevision); err != nil {
+	if err := p.compact(ctx, revisions[1]); err != nil {
 		return err
 	}
+	return p.onEach(func(p *prober) error { return checkCompacted(ctx, p, key, values, revisions) })
+}
 
+// checkCompacted reads the key at each revision at which it was put, after a compaction at the second one.
+func checkCompacted(ctx context.Context, p *prober, key string, values []string, revisions []int64) error {
+	compactRevision := revisions[1]
 	_, err := p.get(ctx, key, clientv3.WithRev(revisions[0]))
 	if err == nil {
 		p.report(verify.Uncompacted, revisions[0], "serves a read at revision %d, although the cluster was compacted at revision %d",

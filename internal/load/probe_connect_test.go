@@ -27,7 +27,7 @@ func TestProbesSurviveAFailedConnectionAttempt(t *testing.T) {
 	defer func() { _ = client.Close() }()
 	defer time.AfterFunc(1500*time.Millisecond, func() { proxy.SetDelay(tcpproxy.Delay{}) }).Stop()
 
-	result := l.RunProbes(ctx, client, m.Name(), Probe{name: "grant", run: func(ctx context.Context, p *prober) error {
+	result := l.RunProbes(ctx, []Member{{m.Name(), client}}, Probe{name: "grant", run: func(ctx context.Context, p *prober) error {
 		_, err := p.grant(ctx, 1, 60) // unlike a put, a grant does not wait for the connection
 		return err
 	}})

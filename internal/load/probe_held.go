@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -17,7 +18,7 @@ import (
 //
 // It relies on Load.Hold, whose client leaves behind a short lock lease, a long session lease and four keys: one on each lease, one that
 // was moved from the lock lease to the session lease, and one that was detached from the lock lease. No client has used these leases since
-// the outage. The probe checks that:
+// the outage. The probe checks on every member that:
 //
 //  1. The session lease still exists, and renewing it restores its full TTL.
 //  2. The lock lease expires, which deletes the lock key but not the two keys that were moved off that lease.
@@ -53,12 +54,21 @@ type abandonedLock struct {
 
 // check runs the three checks that are listed for HeldLeases. It stops early if the session lease is missing or the lock never expires.
 func (a abandonedLock) check(ctx context.Context) error {
-	sessionExists, err := a.checkSessionRenewal(ctx)
-	if err != nil || !sessionExists {
+	var isSessionMissing atomic.Bool
+	err := a.onEach(func(p *prober) error {
+		exists, err := abandonedLock{prober: p, keys: a.keys, sessionLease: a.sessionLease}.checkSessionRenewal(ctx)
+		isSessionMissing.CompareAndSwap(false, !exists)
+		return err
+	})
+	if err != nil || isSessionMissing.Load() {
 		return err
 	}
 	expiredBy, err := a.awaitExpiry(ctx, a.keys.lock, lockTTL*time.Second, func() {})
 	if err != nil || expiredBy == 0 {
+		return err
+	}
+	err = a.expectAbsent(ctx, a.keys.lock, verify.KeysLeft, "still has key %s, although the key's lease has expired", a.keys.lock)
+	if err != nil {
 		return err
 	}
 	if err := a.checkMovedKeysSurvived(ctx); err != nil {

@@ -41,7 +41,7 @@ func TestHeldProbeAfterRestart(t *testing.T) {
 	m.Start(t)
 	client := m.Dial(t)
 	client.Lease = &laggingLeaseClient{Lease: client.Lease}
-	result := workload.RunProbes(t.Context(), client, m.Name(), HeldLeases())
+	result := workload.RunProbes(t.Context(), []Member{{m.Name(), client}}, HeldLeases())
 	check(t, result.Err)
 	if len(result.Violations) > 0 {
 		t.Errorf("got violations %+v, want none", result.Violations)

@@ -84,12 +84,17 @@ func probeLeasesOnce(ctx context.Context, p *prober, expiringID, renewedID clien
 	if err != nil || !expired {
 		return err
 	}
-	err = p.expectPresent(ctx, p.key(detachedKey), verify.Missing, "deleted key %s when lease %x expired, although the key has no lease",
-		p.key(detachedKey), expiring.id)
+	// The renewed lease is no longer kept alive, so it comes first.
+	if err := p.onEach(func(p *prober) error { return checkRenewedKeySurvived(ctx, p, renewed) }); err != nil {
+		return err
+	}
+	err = p.expectAbsent(ctx, p.key(expiringKey), verify.KeysLeft, "still has key %s, although the key's lease %x has expired",
+		p.key(expiringKey), expiring.id)
 	if err != nil {
 		return err
 	}
-	return checkRenewedKeySurvived(ctx, p, renewed)
+	return p.expectPresent(ctx, p.key(detachedKey), verify.Missing, "deleted key %s when lease %x expired, although the key has no lease",
+		p.key(detachedKey), expiring.id)
 }
 
 // checkRenewedKeySurvived reports a violation if renewedKey was deleted before its lease was due to expire. It returns errTooSlow if the

@@ -31,6 +31,7 @@ func TestLeaseProbeRetriesOnSlowMachine(t *testing.T) {
 	t.Cleanup(func() { check(t, client.Close()) })
 	workload := &Load{options: Options{Ledger: newMemLedger()}.withDefaults(), recorder: NewRecorder(digestKey(), nil)}
 	p := workload.newProber(client, m.Name())
+	p.members = []Member{{m.Name(), client}}
 	check(t, probeLeases(t.Context(), p))
 	if len(p.violations) > 0 {
 		t.Errorf("got violations %+v, want none", p.violations)
@@ -62,7 +63,7 @@ func TestLeaseProbeAllowsForRepeatedElections(t *testing.T) {
 	client, err := clientv3.New(clientv3.Config{Endpoints: []string{m.URL()}, DialOptions: dialOptions})
 	check(t, err)
 	t.Cleanup(func() { check(t, client.Close()) })
-	if result := idleLoad(m).RunProbes(t.Context(), client, m.Name(), Leases()); result.Err != nil || len(result.Violations) > 0 {
+	if result := idleLoad(m).RunProbes(t.Context(), []Member{{m.Name(), client}}, Leases()); result.Err != nil || len(result.Violations) > 0 {
 		t.Errorf("got %+v, want a completed probe without violations", result)
 	}
 }

@@ -22,8 +22,10 @@ const concurrentRequests = 16
 
 // ProbesUnderLoad returns the probes for a healthy cluster with a running workload. They include the Compaction probe, and report to
 // Options.Observer.
-func (Misbehavior) ProbesUnderLoad() []Probe {
+func (m Misbehavior) ProbesUnderLoad() []Probe {
 	return []Probe{
+		{name: "idle watches", run: probeIdleWatches},
+		{name: "misuse of a lease", run: m.probeLeaseMisuse},
 		{name: "compaction with slow watches", run: probeSlowWatches},
 		{name: "invalid requests", run: probeInvalidRequests},
 		{name: "abandoned requests", run: probeAbandonedRequests},
@@ -89,7 +91,7 @@ func (c *connection) awaitClient(ctx context.Context) (client *clientv3.Client, 
 }
 
 // tryOnAllMembers distributes the requests among the members, and then checks that no member has applied one. The seed selects the member
-// for each request.
+// for each request. Use it for requests whose result does not depend on a member's state.
 func (l *Load) tryOnAllMembers(ctx context.Context, requests []testRequest) error {
 	members := len(l.options.Targets)
 	err := l.onAllMembers(ctx, func(client *clientv3.Client, member string, index int) error {
@@ -98,6 +100,17 @@ func (l *Load) tryOnAllMembers(ctx context.Context, requests []testRequest) erro
 			share = append(share, requests[i])
 		}
 		return l.options.Observer.tryAll(ctx, client, member, share)
+	})
+	if err != nil {
+		return err
+	}
+	return l.checkAllMarkers(ctx)
+}
+
+// tryOnEachMember is like tryOnAllMembers, but sends every request to every member.
+func (l *Load) tryOnEachMember(ctx context.Context, requests []testRequest) error {
+	err := l.onAllMembers(ctx, func(client *clientv3.Client, member string, _ int) error {
+		return l.options.Observer.tryAll(ctx, client, member, requests)
 	})
 	if err != nil {
 		return err
@@ -157,13 +170,15 @@ func (m Misbehavior) probeLeaseMisuse(ctx context.Context, p *prober) error {
 		return err
 	}
 	duplicate := testRequest{"a lease grant with an ID that is already in use", rpctypes.ErrLeaseExist, grant(id, minLeaseTTL)}
-	if err := p.load.options.Observer.tryPatiently(ctx, p.client, p.member, duplicate); err != nil {
-		return err
-	}
-	if m.Limited.User != "" {
-		if err := p.tryAs(ctx, m.Limited, forbiddenRequests(id)); err != nil {
+	err = p.onEach(func(p *prober) error {
+		// The duplicate goes through Raft, so the member has applied the lease's key when it responds.
+		if err := p.load.options.Observer.tryPatiently(ctx, p.client, p.member, duplicate); err != nil || m.Limited.User == "" {
 			return err
 		}
+		return p.tryAs(ctx, m.Limited, forbiddenRequests(id))
+	})
+	if err != nil {
+		return err
 	}
 	if err := p.expectPresent(ctx, key, verify.AcceptedInvalid,
 		"deleted key %s after rejecting invalid requests for the key's lease", key); err != nil {
@@ -185,9 +200,7 @@ func probeRevokedLease(ctx context.Context, p *prober) error {
 	if err := p.load.checkAllMarkers(ctx); err != nil {
 		return err
 	}
-	return p.load.onAllMembers(ctx, func(client *clientv3.Client, member string, _ int) error {
-		return p.load.options.Observer.tryAll(ctx, client, member, missingLeaseRequests(id, "a revoked lease"))
-	})
+	return p.load.tryOnEachMember(ctx, missingLeaseRequests(id, "a revoked lease"))
 }
 
 // tryAs sends the requests to the prober's member as a different user.
@@ -200,6 +213,9 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 	client, err := c.awaitClient(ctx)
 	if err != nil {
 		return fmt.Errorf("log in as %s: %w", login.User, err)
+	}
+	if !p.load.options.Observer.acceptsToken(ctx, client, p.member) {
+		return nil
 	}
 	return p.load.options.Observer.tryAll(ctx, client, p.member, requests)
 }

@@ -49,7 +49,7 @@ func TestProbeIsIncompleteWithoutConclusiveResponses(t *testing.T) {
 			t.Parallel()
 			ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 			defer cancel()
-			if result := idleLoad(m).RunProbes(ctx, client, m.Name(), probe); result.Err == nil || len(result.Completed) > 0 {
+			if result := idleLoad(m).RunProbes(ctx, []Member{{m.Name(), client}}, probe); result.Err == nil || len(result.Completed) > 0 {
 				t.Errorf("got %+v, want an incomplete probe", result)
 			}
 		})
@@ -58,7 +58,7 @@ func TestProbeIsIncompleteWithoutConclusiveResponses(t *testing.T) {
 		workload := idleLoad(m)
 		workload.options.Access.Login = root
 		probe := Probe{name: "misuse", run: Misbehavior{Limited: LimitedUser(root)}.probeLeaseMisuse} // this user does not exist
-		if result := workload.RunProbes(t.Context(), client, m.Name(), probe); !errors.Is(result.Err, rpctypes.ErrAuthFailed) {
+		if result := workload.RunProbes(t.Context(), []Member{{m.Name(), client}}, probe); !errors.Is(result.Err, rpctypes.ErrAuthFailed) {
 			t.Errorf("got %+v, want %v", result, rpctypes.ErrAuthFailed)
 		}
 	})

@@ -136,7 +136,7 @@ func TestProbesOutlastElectionsAndTimeouts(t *testing.T) {
 			workload := idleLoad(m)
 			workload.Hold(t.Context())()
 
-			result := workload.RunProbes(t.Context(), client, m.Name(), tc.probe)
+			result := workload.RunProbes(t.Context(), []Member{{m.Name(), client}}, tc.probe)
 			if !errors.Is(result.Err, tc.want) {
 				t.Errorf("got error %v, want %v", result.Err, tc.want)
 			}
@@ -161,7 +161,7 @@ func TestProbeIsNotRestartedOnDeadMember(t *testing.T) {
 		}
 		return errUnreachable
 	}}
-	result := workload.RunProbes(t.Context(), m.Dial(t), m.Name(), crash)
+	result := workload.RunProbes(t.Context(), []Member{{m.Name(), m.Dial(t)}}, crash)
 	if !errors.Is(result.Err, errUnreachable) || attempts != 1 {
 		t.Errorf("got error %v after %d attempts, want %v after 1 attempt", result.Err, attempts, errUnreachable)
 	}

@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -58,6 +59,29 @@ func (h *keyHistory) watch(from int64) *pb.WatchCreateRequest {
 	return &pb.WatchCreateRequest{Key: []byte(h.key), WatchId: id, StartRevision: from}
 }
 
+// openOnEach opens a stream with the requests on every member. It returns the streams by member name.
+func (h *keyHistory) openOnEach(ctx context.Context, requests ...*pb.WatchRequest) (map[string]*rawStream, error) {
+	streams := map[string]*rawStream{}
+	for _, m := range h.members {
+		stream, err := openRawStream(ctx, m.Client.ActiveConnection(), requests...)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", m.Name, err)
+		}
+		streams[m.Name] = stream
+	}
+	return streams, nil
+}
+
+// readOnEach calls readAll for the stream of every member.
+func (h *keyHistory) readOnEach(ctx context.Context, streams map[string]*rawStream) error {
+	return h.onEach(func(p *prober) error {
+		received := *h
+		received.prober = p
+		received.next = maps.Clone(h.next)
+		return received.readAll(ctx, streams[p.member])
+	})
+}
+
 // readAll reads the stream until each watch has received every put or has been canceled because of a compaction. However far a client is
 // behind, these are the only two possibilities (https://etcd.io/docs/v3.6/learning/api_guarantees/#watch-apis).
 func (h *keyHistory) readAll(ctx context.Context, stream *rawStream) error {
@@ -110,9 +134,9 @@ func (h *keyHistory) handle(resp *pb.WatchResponse) {
 	}
 }
 
-// probeSlowWatches lets watches fall behind a compaction by not reading their stream. After the compaction, it also checks that the
-// members reject requests for a compacted revision. The Compaction probe runs while the stream is blocked, which shows that other clients
-// are not affected.
+// probeSlowWatches lets watches on every member fall behind a compaction by not reading their streams. After the compaction, it also checks
+// that the members reject requests for a compacted revision. The Compaction probe runs while the streams are blocked, which shows that
+// other clients are not affected.
 func probeSlowWatches(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -125,7 +149,7 @@ func probeSlowWatches(ctx context.Context, p *prober) error {
 	for range slowWatchCount {
 		requests = append(requests, createMessage(h.watch(start+1)))
 	}
-	stream, err := openRawStream(ctx, p.client.ActiveConnection(), requests...)
+	streams, err := h.openOnEach(ctx, requests...)
 	if err != nil {
 		return err
 	}
@@ -136,24 +160,27 @@ func probeSlowWatches(ctx context.Context, p *prober) error {
 	if err := probeCompaction(ctx, p); err != nil {
 		return err
 	}
-	// The member must cancel this watch, even though the stream's buffer is too full for the response.
-	if err := stream.stream.Send(createMessage(h.watch(start + 1))); err != nil {
-		return err
+	// Each member must cancel this watch, even though the stream's buffer is too full for the response.
+	late := createMessage(h.watch(start + 1))
+	for _, stream := range streams {
+		if err := stream.stream.Send(late); err != nil {
+			return err
+		}
 	}
 	if err := p.load.checkAllMarkers(ctx); err != nil { // a member computes a hash without waiting for the compaction to arrive
 		return err
 	}
-	if err := p.load.tryOnAllMembers(ctx, compactedRequests(h.revisions[0])); err != nil {
+	if err := p.load.tryOnEachMember(ctx, compactedRequests(h.revisions[0])); err != nil {
 		return err
 	}
 	await.Sleep(ctx, resyncDelay)
 	if err := h.write(ctx, 0); err != nil {
 		return err
 	}
-	return h.readAll(ctx, stream)
+	return h.readOnEach(ctx, streams)
 }
 
-// probeFragments checks that a watch receives every event of a response that is too large for one message.
+// probeFragments checks that a watch on each member receives every event of a response that is too large for one message.
 func probeFragments(ctx context.Context, p *prober) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -164,9 +191,9 @@ func probeFragments(ctx context.Context, p *prober) error {
 	create := h.watch(h.revisions[0])
 	create.Fragment = true
 	create.PrevKv = true
-	stream, err := openRawStream(ctx, p.client.ActiveConnection(), createMessage(create))
+	streams, err := h.openOnEach(ctx, createMessage(create))
 	if err != nil {
 		return err
 	}
-	return h.readAll(ctx, stream)
+	return h.readOnEach(ctx, streams)
 }

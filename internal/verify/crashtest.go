@@ -8,6 +8,10 @@ type Use struct {
 	// Undone describes the probes that could not run, and why.
 	Undone   string      `json:"undone,omitempty"`
 	Breaches []Violation `json:"breaches,omitempty"`
+	// Probed lists the members that the probes checked, and LoggedIn those on which the users' logins were checked. Both count only checks
+	// before the members were killed, because a restart repairs a member's state in memory.
+	Probed   []string `json:"probed,omitempty"`
+	LoggedIn []string `json:"loggedIn,omitempty"`
 }
 
 // And returns the combined results of u and v.
@@ -16,6 +20,8 @@ func (u Use) And(v Use) *Use {
 		Done:     append(u.Done, v.Done...),
 		Undone:   strings.Trim(u.Undone+"; "+v.Undone, "; "),
 		Breaches: append(u.Breaches, v.Breaches...),
+		Probed:   append(u.Probed, v.Probed...),
+		LoggedIn: append(u.LoggedIn, v.LoggedIn...),
 	}
 }
 
@@ -25,7 +31,13 @@ func (j *judge) checkProbes() {
 		return
 	}
 	j.reportViolations(j.ev.Use.Breaches)
-	j.findings.pass(CheckProbes, "", int64(len(j.ev.Use.Done)))
+	j.findings.pass(CheckProbes, "", int64(len(j.ev.Use.Done))) // the evidence of release 0.6.0 has no subjects for this check
+	for _, member := range j.ev.Use.Probed {
+		j.findings.pass(CheckProbes, member, int64(len(j.ev.Use.Done)))
+	}
+	for _, member := range j.ev.Use.LoggedIn {
+		j.findings.pass(CheckLogins, member, 1)
+	}
 	if j.ev.Use.Undone != "" {
 		j.findings.skip(claimClients, Finding{Kind: NoEvidence}, "not checked: %s", j.ev.Use.Undone)
 	}

@@ -30,6 +30,7 @@ const (
 	CheckInvalidRequests Check = "invalid-requests"
 	CheckPermissions     Check = "permissions"
 	CheckProbes          Check = "probes"
+	CheckLogins          Check = "logins"
 	CheckVersion         Check = claimVersion
 	CheckCanary          Check = claimCanary
 	CheckCrashTest       Check = claimCrashTest
@@ -153,6 +154,14 @@ func (r Required) Has(check Check) bool {
 	return slices.ContainsFunc(r, func(q Requirement) bool { return q.Check == check })
 }
 
+// subjectsOf returns the subjects of a check, if it is required.
+func (r Required) subjectsOf(check Check) []string {
+	if i := slices.IndexFunc(r, func(q Requirement) bool { return q.Check == check }); i >= 0 {
+		return r[i].Subjects
+	}
+	return nil
+}
+
 // With requires the checks, unless they are required already.
 func (r Required) With(checks ...Check) Required {
 	r = slices.Clone(r)
@@ -227,7 +236,7 @@ func (c Check) claim() string {
 		return claimPrefix
 	case CheckMemberList:
 		return claimState
-	case CheckInvalidRequests, CheckPermissions, CheckProbes:
+	case CheckInvalidRequests, CheckPermissions, CheckProbes, CheckLogins:
 		return claimClients
 	}
 	return string(c)

@@ -10,10 +10,14 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 	clients := Required{}.With(CheckClients).For([]string{SubjectReads, SubjectEvents}, CheckClients)
 	versions := Required{}.With(CheckVersion).For([]string{"m1", "m2"}, CheckVersion)
 	permissions := Required{}.With(CheckPermissions)
+	forBoth := func(check Check) Required { return Required{}.With(check).For([]string{"m1", "m2"}, check) }
+	onM1 := map[string]int64{"m1": 2}
+	done := []string{"a probe"}
 	m1 := MemberVersion{Member: "m1", Version: "3.7.5"}
 	for name, c := range map[string]struct {
 		required Required
 		clients  *Clients
+		use      *Use
 		ran      []MemberVersion
 		missing  string // in the finding; empty if the run passes
 	}{
@@ -29,6 +33,11 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 		"unknown subjects":     {required: Required{}.With(CheckVersion), ran: []MemberVersion{m1}, missing: `"etcd version"`},
 		"permissions":          {required: permissions, clients: &Clients{Denied: 2}},
 		"some permissions":     {required: permissions, clients: &Clients{Denied: 1, PermissionsUnchecked: "no login"}, missing: "no login"},
+		"permissions on m1":    {required: forBoth(CheckPermissions), clients: &Clients{Denied: 2, DeniedBy: onM1}, missing: "for m2"},
+		"requests to m1":       {required: forBoth(CheckInvalidRequests), clients: &Clients{Invalid: 2, InvalidBy: onM1}, missing: "for m2"},
+		"probes on m1":         {required: forBoth(CheckProbes), use: &Use{Done: done, Probed: []string{"m1"}}, missing: "for m2"},
+		"probes on both":       {required: forBoth(CheckProbes), use: &Use{Done: done, Probed: []string{"m1", "m2"}}},
+		"logins on m1":         {required: forBoth(CheckLogins), use: &Use{LoggedIn: []string{"m1"}}, missing: `"logins" did not run for m2`},
 		"unknown check":        {required: Required{}.With("future"), missing: `"future"`},
 		"crash test never ran": {required: Required{}.With(CheckCrashTest), missing: `"crash test"`},
 	} {
@@ -36,6 +45,7 @@ func TestRequiredChecksNeedPositiveEvidence(t *testing.T) {
 			ev := newWorld(seeded(1), ordinary).evidence()
 			ev.Required = slices.Concat(ev.Required, c.required)
 			ev.Clients = c.clients
+			ev.Use = c.use
 			ev.Ran = c.ran
 			v, err := Judge(ev, Output{Scratch: inMemory})
 			if err != nil {
