@@ -6,16 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
-	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
@@ -86,7 +83,7 @@ func (w *interruption) backUpAndKill(ctx context.Context) error {
 	if _, err := workload.Stop(ctx); err != nil {
 		return err
 	}
-	if err := flushWrites(ctx, cluster); err != nil {
+	if err := interrupt.FlushWrites(ctx, cluster); err != nil {
 		return err
 	}
 	// The backup defines the expected keys, so it must come from the member whose data directory --force-new-cluster uses.
@@ -103,26 +100,6 @@ func (w *interruption) backUpAndKill(ctx context.Context) error {
 	}
 	w.recovery.Source, err = d.copyDB(ctx, first)
 	return err
-}
-
-// flushWrites waits until the first member has applied all writes, including those that the stopped workload no longer waits for. It sends
-// a write that changes nothing through each member, which follows that member's earlier proposals. The first member comes last.
-func flushWrites(ctx context.Context, cluster *harness.Cluster) error {
-	for _, m := range slices.Backward(cluster.Members()) {
-		client, err := collect.Dial(ctx, m)
-		if err != nil {
-			return err
-		}
-		err = await.Retry(ctx, collect.Request(m, "response"), func(ctx context.Context) error {
-			_, err := client.Delete(ctx, "etcd-drill/absent")
-			return err
-		})
-		_ = client.Close() // no requests are in flight
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // openFinder creates the interrupt.Finder, which tests the interruption points, and mounts its disks.

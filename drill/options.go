@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -85,7 +86,7 @@ func (o Options) checkRequired(s Spec) error {
 	if o.StateDir == "" {
 		missing = append(missing, "StateDir (a directory for the files that track each run's resources)")
 	}
-	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource()) {
+	if o.Worker.Path == "" && (s.UserBackup != nil || s.RouteOrDefault().NeedsSource() || s.Interrupt == spec.InterruptFirstStart) {
 		missing = append(missing, "Worker (a command that calls recovery/offline.Serve)")
 	}
 	if o.App == nil && s.App != nil {

@@ -41,6 +41,8 @@ func newWorkflow(d *Drill) workflow {
 		return &applicationRehearsal{runState: state}
 	case spec.InterruptionTest:
 		return &interruption{runState: state}
+	case spec.CrashPoint:
+		return &crashPoint{rehearsal: rehearsal{runState: state}}
 	case spec.RunbookTest:
 		return &runbookTest{runState: state}
 	}
@@ -72,7 +74,7 @@ func policyFor(s Spec) policy {
 		externalRecovery: s.Runbook != "",
 		copyBackup:       s.Runbook != "" && s.BackupCommand == "",
 		untimed:          s.Interrupt != "",
-		discardData:      s.Interrupt != "",
+		discardData:      s.Interrupt.IsProcedure(),
 		compressEvidence: s.UserBackup != nil && spec.SavedFrom(s.UserBackup) != nil,
 	}
 }

@@ -77,7 +77,16 @@ func newOutage(f Fault, scene Scene, members []*harness.Member) *Outage {
 func (o *Outage) LostQuorum() bool { return o.Proof.Lost }
 
 // Traits describes the fault that was injected.
-func (o *Outage) Traits() Traits { return o.injury.Traits() }
+func (o *Outage) Traits() Traits {
+	if o.injury != nil {
+		return o.injury.Traits()
+	}
+	// The outage describes a fault that its creator has injected by other means.
+	if builtin, ok := builtinInjuries()[o.Fault]; ok {
+		return builtin.Traits()
+	}
+	return Traits{Name: o.Fault}
+}
 
 // ResumedLeader returns the leader that the fault paused, and the time immediately before Heal resumed it. The name is empty unless both
 // have happened.

@@ -1,14 +1,10 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -16,11 +12,10 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/explore"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
-	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
 // durationFlags holds --duration and the flags that require it.
@@ -33,7 +28,7 @@ type durationFlags struct {
 func (d *durationFlags) add(flags *pflag.FlagSet) {
 	durationVar(flags, &d.duration, "duration", 0,
 		"run rehearsals with random settings for this duration (for example, 10m), stopping at the first failure")
-	flags.Var(&d.shard, "shard", "run only shard I of N, so that CI jobs can split the rehearsals. Requires --duration")
+	flags.Var(&d.shard, "shard", "run only shard I of N, so that CI jobs can split the rehearsals of --duration or --interrupt")
 	markAdvanced(flags, "shard")
 	d.huntFlags.add(flags)
 }
@@ -55,20 +50,30 @@ const (
 // validateDuration checks the flags for --duration and sets their defaults.
 func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 	if !flags.Changed("duration") {
-		return usage(fmt.Errorf("--%s requires --duration", firstGiven(flags, durationFlagNames()...)))
+		return usage(fmt.Errorf("--%s requires --duration, or --interrupt with an operation of a member and without --interrupt-at",
+			firstGiven(flags, durationFlagNames()...)))
 	}
 	if err := requirePositive("duration", r.duration); err != nil {
 		return err
 	}
-	conflicting := []string{
-		"count", "dry-run", "runbook", "backup-command", "disaster", "interrupt", "kubernetes", "kube-apiserver", "encryption-provider-config",
-		"etcd-prefix", "metrics",
-	}
-	if name := firstGiven(flags, conflicting...); name != "" {
-		return usage(fmt.Errorf("--duration cannot be used with --%s", name))
+	if flags.Changed("interrupt") && !r.spec.Interrupt.IsOperation() {
+		return usage(errors.New("--duration cannot be used with --interrupt, unless its value is one of " + strings.Join(spec.Operations(), ", ")))
 	}
 	if r.recovery == recoveryAll {
 		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
+	}
+	return r.validateExploration(flags, "--duration")
+}
+
+// validateExploration checks the flags that --duration and a sweep have in common, and sets their defaults. The mode describes the former
+// or the latter in errors.
+func (r *rehearseCommand) validateExploration(flags *pflag.FlagSet, mode string) error {
+	conflicting := []string{
+		"count", "dry-run", "runbook", "backup-command", "disaster", "interrupt-at", "kubernetes", "kube-apiserver",
+		"encryption-provider-config", "etcd-prefix", "metrics",
+	}
+	if name := firstGiven(flags, conflicting...); name != "" {
+		return usage(fmt.Errorf("%s cannot be used with --%s", mode, name))
 	}
 	if !flags.Changed("timeout") {
 		r.timeout = randomRehearsalTimeout
@@ -137,86 +142,29 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	return args
 }
 
-// exploration is a run of rehearse --duration.
-type exploration struct {
-	*drillBatch
-	explorer   *explore.Explorer
-	hunt       *hunt.Hunt
-	keepGoing  bool
-	sharedArgs []string // the arguments that all replay commands have
-
-	reports        []report.Report
-	replayCommands []string // the replay command for each report
-	passed         []explore.Rehearsal
-}
-
 // runForDuration implements --duration.
-func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagSet) (err error) {
-	start := time.Now()
+func (r *rehearseCommand) runForDuration(ctx context.Context, flags *pflag.FlagSet) error {
 	if err := r.validateDuration(flags); err != nil {
 		return err
 	}
-	if _, err := r.newExplorer(flags, explore.Machine{}); err != nil { // report invalid flags before etcd is prepared
+	prepare := func(e *exploration, machine explore.Machine) (err error) {
+		e.points = explore.NewPoints(r.pointsConfig(flags, machine))
+		if r.spec.Interrupt == "" {
+			e.explorer, err = r.newExplorer(flags, machine)
+		} else if skipped := e.points.Skipped(); len(skipped) > 0 {
+			err = usage(errors.New(skipped[0].Reason))
+		}
 		return err
 	}
-	e := &exploration{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{r.spec}}, keepGoing: r.keepGoing}
-	if e.hunt, err = r.newHunt(flags); err != nil {
+	if r.spec.Interrupt != "" {
+		if err := r.validateInterrupt(flags); err != nil {
+			return err
+		}
+	}
+	if err := prepare(&exploration{}, explore.Machine{}); err != nil { // report invalid flags before etcd is prepared
 		return err
 	}
-	if r.script != "" {
-		if _, err := r.scriptCommand(); err != nil {
-			return e.reportNotStarted(ctx, err)
-		}
-	}
-	if e.session, err = r.open(ctx, r.quiet); err != nil {
-		return e.reportNotStarted(ctx, err)
-	}
-	defer func() { err = errors.Join(err, e.close()) }()
-	machine, err := e.describeMachine(ctx, r.spec)
-	if err == nil {
-		e.explorer, err = r.newExplorer(flags, machine)
-	}
-	if err != nil {
-		return e.reportNotStarted(ctx, err)
-	}
-	e.sharedArgs = slices.Concat(r.replayEnvironment(), []string{"--runtime", e.runtime.Name()}, r.fixedArgs(flags))
-	err = e.runUntil(ctx, time.Now().Add(r.duration))
-	replays := &replayer{exploration: e}
-	if r.shrink > 0 && (err == nil || errors.Is(err, errNoVerdicts)) {
-		err = errors.Join(err, e.hunt.Shrink(ctx, replays, r.shrink))
-	}
-	e.console.pause()
-	if len(e.reports) == 0 {
-		return e.reportNotStarted(ctx, err)
-	}
-	summary := report.NewSummary(e.reports, time.Since(start), e.findLeftovers(ctx, slices.Concat(e.reports, replays.runs)))
-	summary.Exploration = &report.Exploration{
-		Seed:     r.spec.Seed,
-		Shard:    r.shard.String(),
-		Commands: e.replayCommands,
-		Coverage: e.explorer.Coverage(e.passed),
-		Hunt:     e.hunt.Result(),
-	}
-	e.publish(ctx, summary)
-	return errors.Join(err, printResult(r.output, summary, report.WriteExploration), errorForResult(summary.Result()))
-}
-
-// describeMachine prepares etcd and returns what the rehearsals can use. It fails if the user's fault is not supported.
-func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (machine explore.Machine, err error) {
-	if machine.Abilities, err = e.runtime.Abilities(ctx); err != nil {
-		return machine, err
-	}
-	if err := fixed.FaultTraits().Unable(machine.Abilities); err != nil {
-		return machine, err
-	}
-	for _, etcd := range []string{fixed.Etcd, cmp.Or(fixed.RestoreEtcd, fixed.Etcd)} {
-		prepared, err := e.runtime.Prepare(ctx, etcd)
-		if err != nil {
-			return machine, fmt.Errorf("%w: %w", drill.ErrNoEtcd, err)
-		}
-		machine.EtcdVersions = append(machine.EtcdVersions, prepared.Version)
-	}
-	return machine, nil
+	return r.explore(ctx, flags, prepare, func(e *exploration) error { return e.runUntil(ctx, time.Now().Add(r.duration)) })
 }
 
 // errNoVerdicts ends a run after maxWithoutVerdict rehearsals.
@@ -226,86 +174,37 @@ var errNoVerdicts = fmt.Errorf("stopped early, because %d rehearsals in a row ha
 // runUntil runs rehearsals until the deadline has passed or, without --keep-going, until one has a failure that is not known. It runs at
 // least one, and lets the last one finish, because a rehearsal that is waiting for a stuck cluster is about to report a failure.
 func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
-	for withoutVerdict := 0; withoutVerdict < maxWithoutVerdict; {
-		result, class, err := e.rehearse(ctx, e.explorer.Next())
-		stops := result == report.Failed && class != hunt.Known && !e.keepGoing
+	withoutVerdict := 0
+	for round := 1; withoutVerdict < maxWithoutVerdict; round++ {
+		outcomes, err := e.runRound(ctx, round)
+		stops := !e.keepGoing && slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
 		if err != nil || stops || !time.Now().Before(deadline) {
 			return err
 		}
-		if withoutVerdict++; result != report.NoVerdict {
-			withoutVerdict = 0
+		for _, o := range outcomes {
+			if withoutVerdict++; o.result != report.NoVerdict {
+				withoutVerdict = 0
+			}
 		}
 	}
 	return errNoVerdicts
 }
 
-// rehearse runs and prints one rehearsal. It returns an error only if no further rehearsal can run.
-func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal) (report.Result, hunt.Class, error) {
-	start := time.Now()
-	number := len(e.reports) + 1
-	opts := e.optionsAt(position{number: number})
-	if e.flags.out != "" {
-		opts.Folder = filepath.Join(e.flags.out, strconv.Itoa(number))
-	}
-	e.console.begin(position{number: number}, fmt.Sprintf("rehearsal %d: %s", number, rehearsal.Spec.Title()))
-	result, err := e.run(ctx, rehearsal.Spec, opts)
-	if !hasStarted(result) || ctx.Err() != nil && result.Result() == report.NoVerdict { // an interrupted rehearsal does not count
-		return report.NoVerdict, hunt.Clean, cmp.Or(err, context.Cause(ctx))
-	}
-	args := slices.Concat(rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
-	command := hunt.NewCommand(slices.Concat(e.sharedArgs, args))
-	e.reports = append(e.reports, result)
-	e.replayCommands = append(e.replayCommands, command.String())
-	if result.Result() == report.Passed {
-		e.passed = append(e.passed, rehearsal)
-	}
-	class, huntErr := e.hunt.Add(hunt.Rehearsal{Number: number, Command: command, Report: result})
-	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(args...)}
-	line.Elapsed = time.Since(start)
-	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
-	return result.Result(), class, errors.Join(err, context.Cause(ctx), huntErr, printErr, e.discard(result, class))
-}
-
-// run runs one rehearsal with the --timeout limit. It returns an error only if no further rehearsal can run.
-func (e *exploration) run(ctx context.Context, spec drill.Spec, opts drill.Options) (report.Report, error) {
-	e.flags.verifyFlags.apply(&opts)
-	ctx, cancel := context.WithTimeoutCause(ctx, e.flags.timeout, timeoutError(e.flags.timeout))
-	defer cancel()
-	result, err := drill.Rehearse(ctx, spec, opts)
-	if !hasStarted(result) {
-		return result, err
-	}
-	err = markReported(err, result.Failure)
-	if alreadyReported(err) && !errors.Is(err, drill.ErrNoEtcd) && !errors.Is(err, drill.ErrNoSpace) {
-		err = nil // the next rehearsal may succeed
-	}
-	return result, err
-}
-
-// print prints one line for a rehearsal, and optionally its report.
-func (e *exploration) print(ctx context.Context, result report.Report, line report.Drawn, withReport bool) error {
-	if e.flags.json() {
-		return nil
-	}
-	e.console.pause()
-	if err := report.WriteDrawn(wrapped(os.Stdout), line, report.Style{Color: useColor(os.Stdout)}); err != nil || !withReport {
-		return err
-	}
-	return e.show(ctx, result, line.Elapsed)
-}
-
-// discard keeps a long run from filling the disk. Only a rehearsal with a new failure keeps everything. One that has passed, or that
-// repeats a failure, keeps only its result. The others keep their evidence, but not their data directories.
-func (e *exploration) discard(result report.Report, class hunt.Class) (err error) {
-	hasFailed := result.Result() == report.Failed
-	switch {
-	case e.flags.keep == drill.KeepAll || hasFailed && class == hunt.Fresh:
-	case class == hunt.Clean || hasFailed && class == hunt.Repeated:
-		err = artifacts.Folder(result.Folder).KeepOnlyResult()
-	default:
-		for _, data := range drill.KeptData(result.Folder) {
-			err = errors.Join(err, os.RemoveAll(data.Path))
+// runRound runs one rehearsal or, in the second of every three rounds, as many crash points as can run concurrently.
+func (e *exploration) runRound(ctx context.Context, round int) ([]outcome, error) {
+	if round%3 == 2 || e.explorer == nil {
+		if points := e.points.Next(concurrentPoints()); len(points) > 0 {
+			outcomes, err := e.rehearsePoints(ctx, points)
+			for _, o := range outcomes {
+				e.points.Learn(o.rehearsal, o.recorded)
+			}
+			return outcomes, err
 		}
 	}
-	return err
+	rehearsal := e.explorer.Next()
+	number := len(e.reports) + 1
+	e.console.begin(position{number: number}, fmt.Sprintf("rehearsal %d: %s", number, rehearsal.Spec.Title()))
+	o := e.rehearse(ctx, rehearsal, e.optionsFor(number))
+	err := e.record(ctx, &o)
+	return []outcome{o}, err
 }

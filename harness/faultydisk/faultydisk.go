@@ -35,7 +35,7 @@ const (
 const Command = "__disks"
 
 // request is a message to the server about one disk. At most one of the action fields is set. A request without an action changes
-// nothing, and is sent to read response.AffectedOps.
+// nothing, and is sent to read the disk's status from the response.
 type request struct {
 	Disk string `json:"disk"`
 
@@ -45,6 +45,8 @@ type request struct {
 	StartRecording *int `json:"watch,omitempty"`
 	// KillPoint is the argument of Mount.WatchUntil. It accompanies StartRecording.
 	KillPoint *Point `json:"killPoint,omitempty"`
+	// HangAfter is the argument of Mount.HangAfter. It accompanies StartRecording.
+	HangAfter []Step `json:"hangAfter,omitempty"`
 	// StopRecording stops the recording and requests the recorded operations.
 	StopRecording bool `json:"watched,omitempty"`
 }
@@ -54,6 +56,8 @@ type response struct {
 	Error string `json:"error,omitempty"`
 	// AffectedOps is the number of operations that the disk has delayed or failed since its state was set.
 	AffectedOps int `json:"hindered,omitempty"`
+	// Hanging is set if the disk is in the Hangs state.
+	Hanging bool `json:"hanging,omitempty"`
 	// Recording is set only in response to StopRecording.
 	Recording Recording `json:"recording,omitzero"`
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/hanwen/go-fuse/v2/fs"
 	"github.com/hanwen/go-fuse/v2/fuse"
+	"golang.org/x/sys/unix"
 )
 
 // file is an open file of a disk.
@@ -122,9 +123,9 @@ func (f *file) saveUndoRecord(affected span) error {
 		return err
 	}
 	size := info.Size()
-	end := size // an empty span may truncate the file, so everything after it must be saved
-	if affected.end > affected.begin {
-		end = min(affected.end, size)
+	end := min(affected.end, size)
+	if affected.end <= affected.begin { // an empty span may truncate the file, so all data after it must be saved
+		end = endOfData(log.file, affected.begin, size)
 	}
 	record := undoRecord{offset: affected.begin, size: size, bytes: make([]byte, max(0, end-affected.begin))}
 	if _, err := log.file.ReadAt(record.bytes, affected.begin); err != nil && !errors.Is(err, io.EOF) {
@@ -132,6 +133,23 @@ func (f *file) saveUndoRecord(affected span) error {
 	}
 	log.records = append(log.records, record)
 	return nil
+}
+
+// endOfData returns the offset, not before from, after which the file has only a hole. Restoring the file's size also restores that hole.
+// etcd truncates 64 MB of preallocated WAL whenever it starts.
+func endOfData(file *os.File, from, size int64) int64 {
+	for {
+		data, err := file.Seek(from, unix.SEEK_DATA)
+		if errors.Is(err, syscall.ENXIO) {
+			return from
+		}
+		if err == nil {
+			from, err = file.Seek(data, unix.SEEK_HOLE)
+		}
+		if err != nil { // the file system does not report holes
+			return size
+		}
+	}
 }
 
 // reopen returns a new read-write handle for the file, even if it has been renamed or removed.

@@ -56,7 +56,7 @@ type Recording struct {
 	Killed bool `json:"killed,omitempty"`
 }
 
-// StopWatching stops the recording that Watch or WatchUntil started, and returns it.
+// StopWatching stops the recording that Watch, WatchUntil or HangAfter started, and returns it.
 func (m *Mount) StopWatching(disk string) (Recording, error) {
 	resp, err := m.send(request{Disk: disk, StopRecording: true})
 	return resp.Recording, err

@@ -7,13 +7,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// recorder collects a disk's operations and optionally kills the process that performs them. See Mount.Watch and Mount.WatchUntil.
+// recorder collects a disk's operations and optionally stops the process that performs them. See Mount.Watch and its variants.
 type recorder struct {
 	Recording
 	active    bool
 	killAt    int    // number of the operation after which to kill, counting from 1; 0 for never
 	killPoint *Point // the moment at which to kill; nil for never
 	progress  progress
+	hangAfter cursor // the steps after which the disk hangs
 }
 
 // wouldPassKillPoint reports whether op is the directory change that follows the kill point's anchor.
@@ -32,6 +33,9 @@ func (d *disk) record(ctx context.Context, op Operation) {
 	if len(r.Operations) == r.killAt || r.killPoint != nil && r.progress.now.reaches(*r.killPoint) {
 		d.killCaller(ctx)
 	}
+	if r.hangAfter.advance(op) {
+		d.state = Hangs
+	}
 }
 
 // killCaller fails the disk and kills the process group that sent the current request. The caller must hold d.mu.
@@ -48,10 +52,11 @@ func (d *disk) killCaller(ctx context.Context) {
 }
 
 // startRecording starts a new recording and discards any previous one.
-func (d *disk) startRecording(killAt int, killPoint *Point) {
+func (d *disk) startRecording(r recorder) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.recorder = recorder{active: true, killAt: killAt, killPoint: killPoint}
+	d.recorder = r
+	d.recorder.active = true
 }
 
 // stopRecording stops the recording and returns it.

@@ -67,7 +67,7 @@ func (d *disk) handle(req request) response {
 	var resp response
 	switch {
 	case req.StartRecording != nil:
-		d.startRecording(*req.StartRecording, req.KillPoint)
+		d.startRecording(recorder{killAt: *req.StartRecording, killPoint: req.KillPoint, hangAfter: cursor{steps: req.HangAfter}})
 	case req.StopRecording:
 		resp.Recording = d.stopRecording()
 	case req.SetState != "":
@@ -76,6 +76,7 @@ func (d *disk) handle(req request) response {
 		}
 	}
 	resp.AffectedOps = int(d.affectedOps.Load())
+	resp.Hanging = d.inState(Hangs)
 	return resp
 }
 

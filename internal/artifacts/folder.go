@@ -75,6 +75,9 @@ func (f Folder) Interrupted() string { return filepath.Join(string(f), "interrup
 // Divergence returns the path of the events and keys that differ between the members. It is not evidence.
 func (f Folder) Divergence() string { return filepath.Join(string(f), "divergence.txt") }
 
+// FileOperations returns the path of the file operations that a member performed until it was crashed.
+func (f Folder) FileOperations() string { return filepath.Join(string(f), "operations.json") }
+
 // Evidence returns the path of the evidence.
 func (f Folder) Evidence() string { return filepath.Join(string(f), "evidence.json") }
 

@@ -34,7 +34,8 @@ type Rehearsal struct {
 	// Spec is the result of Config.Parse, with a seed of its own.
 	Spec spec.Spec
 
-	values []string // one for each dimension
+	values  []string // one for each dimension; nil for a crash point
+	isWrite bool     // see crashpoint.Point.IsWrite
 }
 
 // Explorer produces the sequence of rehearsals.

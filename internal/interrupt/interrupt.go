@@ -1,6 +1,8 @@
 // Package interrupt tests whether a recovery is crash-safe. It kills the recovery after each of its file operations and starts etcd on the
 // partial data directory. etcd may refuse to start, start with all of the backup's data or all of its old data, or wait for members that
 // have not been recovered yet. Any other result is unsafe, because no error tells the operator that something is wrong.
+//
+// [Crash] interrupts the work of a running member instead, which a rehearsal then verifies.
 package interrupt
 
 import (

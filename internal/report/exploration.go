@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Exploration describes a run of rehearse --duration.
+// Exploration describes a run of rehearse --duration, or a sweep of crash points.
 type Exploration struct {
 	// Seed determines the sequence of rehearsals.
 	Seed  uint64 `json:"seed,string"`
@@ -18,7 +18,31 @@ type Exploration struct {
 	Commands []string `json:"commands"`
 	// Coverage describes the rehearsals that passed.
 	Coverage Coverage `json:"coverage"`
+	// Sweep is nil with --duration.
+	Sweep *Sweep `json:"sweep,omitempty"`
 	Hunt
+}
+
+// Sweep describes the crash points of one operation. The first rehearsal has recorded them, and is not one of them.
+type Sweep struct {
+	FileOperations int `json:"fileOperations"` // the number that the first rehearsal recorded
+	Points         int `json:"points"`
+	// InShard is the number of points that belong to this run, which is Points unless it is one of several shards.
+	InShard int `json:"inShard"`
+	// WithoutData is the number of further points that were left out, because the member had no data for --force-new-cluster yet.
+	WithoutData int `json:"withoutData,omitempty"`
+}
+
+func (s Sweep) lines(tested int) []string {
+	text := fmt.Sprintf("Tested %d of %s in %s.", tested, pluralize(int64(s.Points), "crash point"),
+		pluralize(int64(s.FileOperations), "file operation"))
+	if s.InShard < s.Points {
+		text += fmt.Sprintf(" Other shards test %d.", s.Points-s.InShard)
+	}
+	if s.WithoutData > 0 {
+		text += fmt.Sprintf(" Left out %s at which the member had no data yet.", pluralize(int64(s.WithoutData), "earlier point"))
+	}
+	return []string{text}
 }
 
 // Coverage describes which of the drawn settings were rehearsed.
@@ -57,7 +81,7 @@ func (s Summary) decisive() (drills []Report) {
 	if s.Exploration == nil {
 		return s.Drills
 	}
-	isRare := s.count(Passed) >= passesPerNoVerdict*s.count(NoVerdict)
+	isRare := s.Exploration.Sweep == nil && s.count(Passed) >= passesPerNoVerdict*s.count(NoVerdict) // a sweep vouches for every point
 	for i, r := range s.Drills {
 		isOutweighed := r.Result() == NoVerdict && isRare && !s.Exploration.hasFinding(i+1)
 		if !isOutweighed && !s.isKnown(i) {
@@ -113,8 +137,14 @@ func WriteExploration(w io.Writer, s Summary) error {
 }
 
 func (s Summary) explorationLines() (lines []string) {
-	if s.count(Failed) == 0 && s.count(Passed) > 0 {
-		lines = append(s.Exploration.Coverage.lines(), "")
+	sweep := s.Exploration.Sweep
+	switch {
+	case sweep != nil && sweep.FileOperations > 0:
+		lines = sweep.lines(len(s.Drills) - 1)
+	case sweep == nil && s.count(Failed) == 0 && s.count(Passed) > 0:
+		lines = slices.Concat(s.Exploration.Coverage.lines(), s.Exploration.Coverage.skippedLines(), []string{""})
+	default:
+		lines = s.Exploration.Coverage.skippedLines()
 	}
 	origin := fmt.Sprintf("seed %d", s.Exploration.Seed)
 	if s.Exploration.Shard != "" {
@@ -123,7 +153,8 @@ func (s Summary) explorationLines() (lines []string) {
 	lines = append(lines, fmt.Sprintf("%s in %s (%s): %s",
 		pluralize(int64(len(s.Drills)), "rehearsal"), s.Elapsed.Round(time.Second), origin, s.countsText()))
 	for i, r := range s.Drills {
-		if s.needsDetails(i) {
+		// A finding that recurs at another crash point may have another cause.
+		if s.needsDetails(i) || r.Spec.InterruptAt != "" && r.Result() != Passed && !s.isKnown(i) {
 			lines = append(lines, "", fmt.Sprintf("To replay rehearsal %d (%s):", i+1, r.Result().label()), "  "+s.Exploration.Commands[i])
 		}
 	}
@@ -133,10 +164,13 @@ func (s Summary) explorationLines() (lines []string) {
 	return append(lines, s.Exploration.Hunt.lines()...)
 }
 
-// lines returns a table with one row per setting, followed by the skipped values.
+// lines returns a table with one row per setting.
 func (c Coverage) lines() []string {
 	lines := []string{fmt.Sprintf("Covered %s of values from different settings. Number of rehearsals that passed with each value:",
 		pluralize(int64(c.Pairs), "pair"))}
+	if c.Pairs == 0 {
+		lines[0] = "Number of rehearsals that passed with each value:"
+	}
 	width := 0
 	for _, setting := range c.Settings {
 		width = max(width, len(setting.Name))
@@ -144,6 +178,10 @@ func (c Coverage) lines() []string {
 	for _, setting := range c.Settings {
 		lines = append(lines, fmt.Sprintf("  %-*s  %s", width, setting.Name, setting.text()))
 	}
+	return lines
+}
+
+func (c Coverage) skippedLines() (lines []string) {
 	for _, skipped := range c.Skipped {
 		lines = append(lines, printable(fmt.Sprintf("Skipped %s %s: %s", skipped.Setting, skipped.Value, skipped.Reason)))
 	}

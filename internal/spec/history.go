@@ -80,9 +80,10 @@ func (s Spec) checkSurvivors() error {
 
 // checkBuiltInOnly rejects the options that only the default workflow implements.
 func (s Spec) checkBuiltInOnly() error {
-	otherWorkflow := s.Runbook != "" || s.Interrupt != "" || s.Kubernetes != nil || s.UserBackup != nil
+	otherWorkflow := s.Runbook != "" || s.Interrupt.IsProcedure() || s.Kubernetes != nil || s.UserBackup != nil
 	if otherWorkflow && (s.History != "" || s.Survivors == Killed || s.Workload == Idle || s.EtcdFlags != "") {
-		return errors.New("--history, --survivors, --etcd-flag and --load idle cannot be combined with --runbook, --interrupt or --kubernetes")
+		return errors.New("--history, --survivors, --etcd-flag and --load idle cannot be combined with --runbook, --kubernetes, " +
+			"or --interrupt restore or runbook")
 	}
 	return nil
 }

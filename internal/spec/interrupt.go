@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
@@ -11,7 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
-// Interruption identifies the recovery procedure to interrupt.
+// Interruption identifies the recovery procedure or the member's operation to interrupt.
 type Interruption string
 
 // The procedures that can be interrupted.
@@ -25,20 +26,26 @@ func (s Spec) checkInterrupt() error {
 	switch {
 	case s.Interrupt == "" && s.OldData:
 		return errors.New("--old-data requires --interrupt; in other rehearsals, --fault determines which data the members keep")
+	case s.Interrupt != "" && s.Interrupt != InterruptRestore && s.Interrupt != InterruptRunbook && !s.Interrupt.IsOperation():
+		return fmt.Errorf("unknown --interrupt value %q; choose one of %s, %s, %s", s.Interrupt, InterruptRestore, InterruptRunbook,
+			strings.Join(Operations(), ", "))
+	case s.InterruptAt != "" && !s.Interrupt.IsOperation():
+		return errors.New("--interrupt-at requires --interrupt with one of " + strings.Join(Operations(), ", "))
 	case s.Interrupt == "":
-	case s.Interrupt != InterruptRestore && s.Interrupt != InterruptRunbook:
-		return fmt.Errorf("unknown --interrupt value %q; choose %s or %s", s.Interrupt, InterruptRestore, InterruptRunbook)
 	case s.Fault != "kill" && s.Fault != "lose-power":
 		return fmt.Errorf("--interrupt requires --fault kill or lose-power, not %s", s.Fault)
+	case s.Interrupt.IsOperation():
+		return s.checkCrashPoint()
 	case s.RouteOrDefault() == recovery.RouteRestart:
-		return errors.New("--interrupt cannot be combined with --recovery restart, which only starts etcd on its existing data; " +
-			"to test a restart, use --fault kill or lose-power without --interrupt")
+		return fmt.Errorf("--interrupt %s cannot be combined with --recovery restart, which only starts etcd on its existing data; "+
+			"to interrupt a start, use --interrupt %s", s.Interrupt, InterruptFirstStart)
 	case s.Route == recovery.RouteSeed, s.Route == recovery.RouteReplace:
-		return errors.New("--interrupt does not support adding members to a running cluster; use --recovery snapshot, db or force-new-cluster")
+		return fmt.Errorf("--interrupt %s does not support adding members to a running cluster; "+
+			"use --recovery snapshot, db or force-new-cluster, or --interrupt %s", s.Interrupt, InterruptJoin)
 	case s.RouteOrDefault() != recovery.RouteRestore && s.Interrupt == InterruptRunbook:
 		return errors.New("--interrupt runbook requires a recovery method that restores every member; use --recovery snapshot or db")
 	case s.TLS || s.Auth || s.RestoreMembers > 0:
-		return errors.New("--interrupt cannot be combined with --tls, --auth or --restore-members")
+		return fmt.Errorf("--interrupt %s cannot be combined with --tls, --auth or --restore-members", s.Interrupt)
 	case s.SeparateWAL && s.Runbook == "":
 		return errors.New("--interrupt supports --separate-wal only for your own script; specify the script with --runbook")
 	case s.OldData && s.Runbook == "" && s.Interrupt == InterruptRestore:

@@ -19,6 +19,8 @@ const (
 	CrashTest
 	// Application is a run in which the user's application replaces the workload.
 	Application
+	// CrashPoint is a rehearsal in which one member crashes at a given file operation.
+	CrashPoint
 )
 
 // WorkflowOf returns the workflow that the spec selects.
@@ -30,6 +32,8 @@ func WorkflowOf(s Spec) Workflow {
 		return Application
 	case s.Kubernetes != nil:
 		return KubernetesRehearsal
+	case s.Interrupt.IsOperation():
+		return CrashPoint
 	case s.Interrupt != "":
 		return InterruptionTest
 	case s.Runbook != "":
@@ -51,6 +55,8 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 		if s.Auth {
 			r = r.With(verify.CheckPermissions)
 		}
+	case CrashPoint:
+		r = r.With(verify.CheckFence, verify.CheckVersion, verify.CheckClients, verify.CheckCrashTest)
 	case RunbookTest:
 		r = r.With(verify.CheckFence, verify.CheckVersion, verify.CheckClients, verify.CheckCrashTest).
 			Waive(verify.ExternalMembers, verify.CheckCrashTest)

@@ -1,0 +1,218 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/internal/explore"
+	"github.com/etcd-drill/etcd-drill/internal/hunt"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// exploration is a run of rehearse --duration, or a sweep of crash points.
+type exploration struct {
+	*drillBatch
+	explorer   *explore.Explorer // nil if there are only crash points
+	points     *explore.Points   // nil in a sweep
+	hunt       *hunt.Hunt
+	keepGoing  bool
+	sharedArgs []string // the arguments that all replay commands have
+
+	reports        []report.Report
+	replayCommands []string // the replay command for each report
+	passed         []explore.Rehearsal
+	sweep          *report.Sweep // nil with --duration
+}
+
+// explore opens an exploration, prepares it for the machine, runs it and prints its result.
+func (r *rehearseCommand) explore(
+	ctx context.Context, flags *pflag.FlagSet, prepare func(*exploration, explore.Machine) error, run func(*exploration) error,
+) (err error) {
+	start := time.Now()
+	e := &exploration{drillBatch: &drillBatch{flags: &r.drillFlags, specs: []drill.Spec{r.spec}}, keepGoing: r.keepGoing}
+	if e.hunt, err = r.newHunt(flags); err != nil {
+		return err
+	}
+	if r.script != "" {
+		if _, err := r.scriptCommand(); err != nil {
+			return e.reportNotStarted(ctx, err)
+		}
+	}
+	if e.session, err = r.open(ctx, r.quiet); err != nil {
+		return e.reportNotStarted(ctx, err)
+	}
+	defer func() { err = errors.Join(err, e.close()) }()
+	machine, err := e.describeMachine(ctx, r.spec)
+	if err == nil {
+		err = prepare(e, machine)
+	}
+	if err != nil {
+		return e.reportNotStarted(ctx, err)
+	}
+	e.sharedArgs = slices.Concat(r.replayEnvironment(), []string{"--runtime", e.runtime.Name()}, r.fixedArgs(flags))
+	err = run(e)
+	replays := &replayer{exploration: e}
+	if r.shrink > 0 && (err == nil || errors.Is(err, errNoVerdicts)) {
+		err = errors.Join(err, e.hunt.Shrink(ctx, replays, r.shrink))
+	}
+	e.console.pause()
+	if len(e.reports) == 0 {
+		return e.reportNotStarted(ctx, err)
+	}
+	summary := report.NewSummary(e.reports, time.Since(start), e.findLeftovers(ctx, slices.Concat(e.reports, replays.runs)))
+	summary.Exploration = &report.Exploration{
+		Seed:     r.spec.Seed,
+		Shard:    r.shard.String(),
+		Commands: e.replayCommands,
+		Coverage: e.coverage(),
+		Sweep:    e.sweep,
+		Hunt:     e.hunt.Result(),
+	}
+	e.publish(ctx, summary)
+	return errors.Join(err, printResult(r.output, summary, report.WriteExploration), errorForResult(summary.Result()))
+}
+
+// coverage describes the rehearsals that have passed.
+func (e *exploration) coverage() report.Coverage {
+	coverage := report.Coverage{Settings: []report.SettingCoverage{}}
+	if e.explorer != nil {
+		isPoint := func(r explore.Rehearsal) bool { return r.Spec.Interrupt != "" }
+		coverage = e.explorer.Coverage(slices.DeleteFunc(slices.Clone(e.passed), isPoint))
+	}
+	if e.points != nil {
+		coverage.Settings = append(coverage.Settings, e.points.Coverage(e.passed))
+		coverage.Skipped = append(coverage.Skipped, e.points.Skipped()...)
+	}
+	return coverage
+}
+
+// describeMachine prepares etcd and returns what the rehearsals can use. It fails if the user's fault is not supported.
+func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (machine explore.Machine, err error) {
+	if machine.Abilities, err = e.runtime.Abilities(ctx); err != nil {
+		return machine, err
+	}
+	if err := fixed.FaultTraits().Unable(machine.Abilities); err != nil {
+		return machine, err
+	}
+	if fixed.Interrupt != "" && machine.Abilities.FaultyDisks != nil {
+		return machine, machine.Abilities.FaultyDisks
+	}
+	for _, etcd := range []string{fixed.Etcd, cmp.Or(fixed.RestoreEtcd, fixed.Etcd)} {
+		prepared, err := e.runtime.Prepare(ctx, etcd)
+		if err != nil {
+			return machine, fmt.Errorf("%w: %w", drill.ErrNoEtcd, err)
+		}
+		machine.EtcdVersions = append(machine.EtcdVersions, prepared.Version)
+	}
+	return machine, nil
+}
+
+// outcome is a rehearsal that has run.
+type outcome struct {
+	rehearsal explore.Rehearsal
+	report    report.Report
+	err       error // set if no further rehearsal can run
+	elapsed   time.Duration
+	recorded  crashpoint.Recording // zero unless the rehearsal is a crash point
+
+	// The fields that record sets.
+	result report.Result
+	class  hunt.Class
+}
+
+// optionsFor returns the options for the rehearsal with the number.
+func (e *exploration) optionsFor(number int) drill.Options {
+	opts := e.optionsAt(position{number: number})
+	if e.flags.out != "" {
+		opts.Folder = filepath.Join(e.flags.out, strconv.Itoa(number))
+	}
+	return opts
+}
+
+func (e *exploration) rehearse(ctx context.Context, rehearsal explore.Rehearsal, opts drill.Options) outcome {
+	start := time.Now()
+	result, err := e.run(ctx, rehearsal.Spec, opts)
+	return outcome{rehearsal: rehearsal, report: result, err: err, elapsed: time.Since(start)}
+}
+
+// record adds a rehearsal to the results and prints it. It returns an error only if no further rehearsal can run.
+func (e *exploration) record(ctx context.Context, o *outcome) error {
+	rehearsal := o.rehearsal
+	result := o.report
+	if !hasStarted(result) || ctx.Err() != nil && result.Result() == report.NoVerdict { // an interrupted rehearsal does not count
+		o.result = report.NoVerdict
+		return cmp.Or(o.err, context.Cause(ctx))
+	}
+	number := len(e.reports) + 1
+	args := slices.Concat(rehearsal.Args, []string{"--seed", strconv.FormatUint(rehearsal.Spec.Seed, 10)})
+	command := hunt.NewCommand(slices.Concat(e.sharedArgs, args))
+	e.reports = append(e.reports, result)
+	e.replayCommands = append(e.replayCommands, command.String())
+	if result.Result() == report.Passed {
+		e.passed = append(e.passed, rehearsal)
+	}
+	class, huntErr := e.hunt.Add(hunt.Rehearsal{Number: number, Command: command, Report: result})
+	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(args...)}
+	line.Elapsed = o.elapsed
+	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
+	o.result = result.Result()
+	o.class = class
+	return errors.Join(o.err, context.Cause(ctx), huntErr, printErr, e.discard(result, class))
+}
+
+// run runs one rehearsal with the --timeout limit. It returns an error only if no further rehearsal can run.
+func (e *exploration) run(ctx context.Context, spec drill.Spec, opts drill.Options) (report.Report, error) {
+	e.flags.verifyFlags.apply(&opts)
+	ctx, cancel := context.WithTimeoutCause(ctx, e.flags.timeout, timeoutError(e.flags.timeout))
+	defer cancel()
+	result, err := drill.Rehearse(ctx, spec, opts)
+	if !hasStarted(result) {
+		return result, err
+	}
+	err = markReported(err, result.Failure)
+	if alreadyReported(err) && !errors.Is(err, drill.ErrNoEtcd) && !errors.Is(err, drill.ErrNoSpace) {
+		err = nil // the next rehearsal may succeed
+	}
+	return result, err
+}
+
+// print prints one line for a rehearsal, and optionally its report.
+func (e *exploration) print(ctx context.Context, result report.Report, line report.Drawn, withReport bool) error {
+	if e.flags.json() {
+		return nil
+	}
+	e.console.pause()
+	if err := report.WriteDrawn(wrapped(os.Stdout), line, report.Style{Color: useColor(os.Stdout)}); err != nil || !withReport {
+		return err
+	}
+	return e.show(ctx, result, line.Elapsed)
+}
+
+// discard keeps a long run from filling the disk. Only a rehearsal with a new failure keeps everything. One that has passed, or that
+// repeats a failure, keeps only its result. The others keep their evidence, but not their data directories.
+func (e *exploration) discard(result report.Report, class hunt.Class) (err error) {
+	hasFailed := result.Result() == report.Failed
+	switch {
+	case e.flags.keep == drill.KeepAll || hasFailed && class == hunt.Fresh:
+	case class == hunt.Clean || hasFailed && class == hunt.Repeated:
+		err = artifacts.Folder(result.Folder).KeepOnlyResult()
+	default:
+		for _, data := range drill.KeptData(result.Folder) {
+			err = errors.Join(err, os.RemoveAll(data.Path))
+		}
+	}
+	return err
+}

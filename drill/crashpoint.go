@@ -1,0 +1,135 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/internal/interrupt"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// crashPoint is the workflow that crashes one member at a given file operation, recovers it and verifies the result.
+//
+// The victim is the last member. It is a follower unless it is alone, so that its file operations are the same in every run.
+type crashPoint struct {
+	rehearsal
+	cluster *harness.Cluster
+	// flushed is the revision that the victim had committed to its database before the operation, or 0 if it had no data.
+	flushed int64
+}
+
+func (w *crashPoint) run(ctx context.Context) error {
+	d := w.drill
+	operation, err := w.prepareOperation(ctx)
+	if err != nil {
+		return err
+	}
+	operation.Write = w.write
+	if err := w.crash(ctx, operation); err != nil {
+		return err
+	}
+	if w.recovery.Ledger, err = w.workload.Stop(ctx); err != nil {
+		return err
+	}
+	recoverVictim := w.restartVictim
+	if d.spec.Route == recovery.RouteForce {
+		recoverVictim = w.forceVictim
+	}
+	if err := recoverVictim(ctx); err != nil {
+		return err
+	}
+	healed := w.recovery.Healed()
+	healed.keptThrough = w.flushed
+	if w.verdict, err = d.VerifyHealed(ctx, healed); err != nil {
+		return err
+	}
+	// The crash test compacts and defragments. The keys that are deleted now leave no trace, unless a file from before the crash revives them.
+	if err := interrupt.DeleteHalf(ctx, healed.Cluster.Members()[0]); err != nil {
+		return err
+	}
+	return w.runCrashTest(ctx, generatedData)
+}
+
+func (w *crashPoint) victim() *harness.Member { return w.cluster.Members()[w.cluster.Size()-1] }
+
+// crash runs the operation and crashes the victim. If the victim is to be the survivor, crash kills the other members too.
+func (w *crashPoint) crash(ctx context.Context, operation interrupt.Operation) error {
+	d := w.drill
+	point, err := crashpoint.Parse(d.spec.InterruptAt)
+	if err != nil {
+		return err
+	}
+	if err := d.events.Emit(EventEntered, "%s", d.spec.Interrupt); err != nil {
+		return err
+	}
+	outage := &faults.Outage{Fault: d.spec.Fault, SignalAt: time.Now()}
+	crash := interrupt.Crash{Victim: w.victim(), Point: point, PowerLoss: d.fault.Traits().FaultyDisks}
+	recording, err := crash.During(ctx, operation)
+	if err := errors.Join(err, artifacts.WriteJSON(d.folder.FileOperations(), recording)); err != nil {
+		return fmt.Errorf("interrupt %s: %w", d.spec.Interrupt, err)
+	}
+	for _, m := range w.cluster.Members() {
+		if m != w.victim() && d.spec.Route != recovery.RouteForce {
+			outage.Survivors = append(outage.Survivors, m.Name())
+			continue
+		}
+		if err := killIfRunning(ctx, m); err != nil {
+			return err
+		}
+		outage.Victims = append(outage.Victims, m.Name())
+	}
+	outage.Target = faults.Count(len(outage.Victims))
+	outage.EffectAt = time.Now()
+	outage.Proof.Lost = len(outage.Survivors) == 0
+	if !outage.Proof.Lost {
+		outage.Proof.Reason = "only a follower crashed"
+	}
+	w.recovery.Outage = &Outage{Outage: outage, cluster: w.cluster}
+	return d.events.Emit(EventStruck, "%s after %s", w.victim().Name(), point)
+}
+
+// restartVictim restarts the victim on its data.
+func (w *crashPoint) restartVictim(ctx context.Context) (err error) {
+	d := w.drill
+	rec := &w.recovery
+	if rec.Plan, err = d.PlanRestart(rec.Outage); err != nil {
+		return err
+	}
+	if err := w.victim().Start(ctx); err != nil {
+		return err
+	}
+	if err := w.awaitVictim(ctx); err != nil {
+		return fmt.Errorf("restart %s: %w", w.victim().Name(), err)
+	}
+	rec.Restored = &RestoredCluster{Cluster: w.cluster}
+	return nil
+}
+
+// forceVictim restarts the victim with --force-new-cluster, and adds the other members to it.
+func (w *crashPoint) forceVictim(ctx context.Context) (err error) {
+	d := w.drill
+	rec := &w.recovery
+	rec.Down = &Down{Cluster: w.cluster}
+	if rec.Plan, err = d.PlanForce(rec.Down, w.victim().Name()); err != nil {
+		return err
+	}
+	rec.Restored, err = d.followChecked(ctx, rec.Plan, w.cluster)
+	return err
+}
+
+// awaitVictim waits until the victim, which has just started, has caught up with the other members.
+func (w *crashPoint) awaitVictim(ctx context.Context) error {
+	d := w.drill
+	return d.classifyFailure(ctx, d.confirm(ctx, w.cluster, func(ctx context.Context) error {
+		if w.cluster.Size() == 1 {
+			return w.cluster.AwaitReady(ctx, d.opts.ReadyWithin)
+		}
+		return w.cluster.AwaitJoined(ctx, w.cluster.Members()[0].Name(), w.victim().Name(), d.opts.ReadyWithin)
+	}))
+}

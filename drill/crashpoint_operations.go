@@ -1,0 +1,212 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/interrupt"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// prepareOperation starts and fills a cluster, and returns the operation that the spec interrupts. The workload has then stopped writing,
+// because its writes would add file operations that differ in every run. Instead, each operation includes one large write.
+func (w *crashPoint) prepareOperation(ctx context.Context) (interrupt.Operation, error) {
+	d := w.drill
+	size := d.spec.Members
+	if d.spec.Interrupt == spec.InterruptJoin {
+		size--
+	}
+	if err := w.fill(ctx, size); err != nil {
+		return interrupt.Operation{}, err
+	}
+	starting := interrupt.Operation{StartsVictim: true, Run: w.writeWhenReady}
+	switch d.spec.Interrupt {
+	case spec.InterruptRaftSnapshot:
+		starting.Run = w.receiveSnapshot
+		return starting, w.leaveBehind(ctx)
+	case spec.InterruptJoin:
+		return starting, w.addVictim(ctx)
+	case spec.InterruptFirstStart:
+		return starting, w.restore(ctx)
+	case spec.InterruptCompaction:
+		return interrupt.Operation{Run: w.compact}, w.stopWriting(ctx)
+	}
+	return interrupt.Operation{Run: w.defragment}, w.stopWriting(ctx)
+}
+
+// fill starts a cluster and its workload, and returns when the victim has committed the workload's keys to its database.
+func (w *crashPoint) fill(ctx context.Context, size int) (err error) {
+	d := w.drill
+	if w.cluster, err = d.start(ctx, size); err != nil {
+		return err
+	}
+	if err := w.cluster.MoveLeader(ctx, w.cluster.Members()[0].Name(), d.opts.ReadyWithin); err != nil {
+		return err
+	}
+	if d.spec.Auth {
+		if err := admin.MakeUsers(ctx, w.cluster, d.root); err != nil {
+			return err
+		}
+	}
+	if w.workload, err = d.StartLoad(ctx, w.cluster, load.Mixed); err != nil {
+		return err
+	}
+	if err := w.workload.AwaitFilled(ctx); err != nil {
+		return err
+	}
+	defer w.workload.running.PauseWrites()()
+	return w.flush(ctx)
+}
+
+// flush waits until the victim has committed all writes to its database. The workload must not be writing.
+func (w *crashPoint) flush(ctx context.Context) (err error) {
+	if err := interrupt.FlushWrites(ctx, w.cluster); err != nil {
+		return err
+	}
+	if w.flushed, err = await.Get(ctx, collect.Request(w.victim(), "revision"), w.victim().Revision); err != nil {
+		return err
+	}
+	return await.Pause(ctx, flushDelay)
+}
+
+// stopWriting lets the workload make some more writes, which a compaction keeps, and stops its writers.
+func (w *crashPoint) stopWriting(ctx context.Context) error {
+	if err := w.workload.AwaitMore(ctx, extraWrites); err != nil {
+		return err
+	}
+	if err := w.workload.running.StopWriting(ctx); err != nil {
+		return err
+	}
+	return w.flush(ctx)
+}
+
+// leaveBehind kills the victim, and returns when the other members have discarded the Raft entries that it needs.
+func (w *crashPoint) leaveBehind(ctx context.Context) error {
+	d := w.drill
+	if _, err := w.victim().Kill(ctx); err != nil {
+		return err
+	}
+	first := w.cluster.Members()[0]
+	health, err := collect.Health(ctx, first)
+	if err != nil {
+		return err
+	}
+	if err := w.workload.AwaitMore(ctx, extraWrites); err != nil {
+		return err
+	}
+	if err := w.workload.running.StopWriting(ctx); err != nil {
+		return err
+	}
+	return interrupt.AdvanceLog(ctx, first, health.Applied+d.spec.MaxLogEntries(d.originalEtcd.Version))
+}
+
+// addVictim adds the victim to the cluster without starting it.
+func (w *crashPoint) addVictim(ctx context.Context) error {
+	d := w.drill
+	if err := w.stopWriting(ctx); err != nil {
+		return err
+	}
+	w.flushed = 0
+	first := w.cluster.Members()[0]
+	if err := interrupt.AdvanceLog(ctx, first, d.spec.MaxLogEntries(d.originalEtcd.Version)); err != nil { // as in any but a new cluster
+		return err
+	}
+	layout, err := harness.NewLayout(d.places(), d.spec.Members, w.cluster.Layout().Token)
+	if err != nil {
+		return err
+	}
+	addition := harness.Addition{Seat: layout.Seats[d.spec.Members-1], Via: first.Name(), Generation: 1, Within: d.opts.ReadyWithin}
+	grown, err := w.cluster.Add(ctx, addition)
+	if err != nil {
+		return err
+	}
+	w.cluster = grown
+	d.trackCluster(grown)
+	return nil
+}
+
+// restore replaces the cluster with one that is restored from a snapshot of all writes, and starts its members except the victim.
+func (w *crashPoint) restore(ctx context.Context) error {
+	d := w.drill
+	if err := w.stopWriting(ctx); err != nil {
+		return err
+	}
+	source, err := d.BackupFrom(ctx, w.cluster.Members()[0])
+	if err != nil {
+		return err
+	}
+	for _, m := range w.cluster.Members() {
+		if _, err := m.Kill(ctx); err != nil {
+			return err
+		}
+	}
+	plan, err := d.Plan(source, &Down{Cluster: w.cluster}, identity.FreshToken())
+	if err != nil {
+		return err
+	}
+	restored, err := d.Rebuild(ctx, plan)
+	if err != nil {
+		return err
+	}
+	if w.cluster, err = d.prepareRestored(ctx, restored); err != nil || w.cluster.Size() == 1 {
+		return err
+	}
+	others := w.cluster.Without(w.victim().Name())
+	if err := others.Start(ctx); err != nil {
+		return err
+	}
+	leader, err := readiness.WaitLeader(ctx, others, d.opts.ReadyWithin)
+	leader.Close()
+	return err
+}
+
+// write makes the large write through the victim.
+func (w *crashPoint) write(ctx context.Context) error {
+	return interrupt.Request(ctx, w.victim(), "large write", func(ctx context.Context, client *clientv3.Client) error {
+		return w.workload.running.PutLarge(ctx, client, w.victim().Name())
+	})
+}
+
+func (w *crashPoint) writeWhenReady(ctx context.Context) error {
+	if err := w.awaitVictim(ctx); err != nil {
+		return err
+	}
+	return w.write(ctx)
+}
+
+// receiveSnapshot is like writeWhenReady, but fails unless the victim has caught up through a Raft snapshot.
+func (w *crashPoint) receiveSnapshot(ctx context.Context) error {
+	if err := w.writeWhenReady(ctx); err != nil {
+		return err
+	}
+	line, err := w.victim().Said(ctx, "applying snapshot") // server/etcdserver/server.go, applySnapshot
+	if err == nil && line == "" {
+		return fmt.Errorf("%s caught up without a Raft snapshot", w.victim().Name())
+	}
+	return err
+}
+
+// compact and defragment start while the write has yet to be committed to the database.
+
+func (w *crashPoint) compact(ctx context.Context) error {
+	if err := w.write(ctx); err != nil {
+		return err
+	}
+	return interrupt.Compact(ctx, w.victim(), int64(w.drill.spec.Keys))
+}
+
+func (w *crashPoint) defragment(ctx context.Context) error {
+	if err := w.write(ctx); err != nil {
+		return err
+	}
+	return interrupt.Request(ctx, w.victim(), "defragmentation", admin.Defragment)
+}

@@ -1,0 +1,138 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/dustin/go-humanize/english"
+	"golang.org/x/mod/semver"
+
+	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// The operations of a member that can be interrupted.
+const (
+	InterruptRaftSnapshot    Interruption = "raft-snapshot" // it restarts after an outage, and the leader sends it a Raft snapshot
+	InterruptJoin            Interruption = "join"          // it has been added to a running cluster, and starts without data
+	InterruptDefragmentation Interruption = "defragmentation"
+	InterruptCompaction      Interruption = "compaction"
+	InterruptFirstStart      Interruption = "first-start" // it starts for the first time after a restore
+)
+
+// Operations returns the values of Spec.Interrupt that are operations of a member.
+func Operations() []string {
+	return []string{
+		string(InterruptRaftSnapshot), string(InterruptJoin), string(InterruptDefragmentation), string(InterruptCompaction),
+		string(InterruptFirstStart),
+	}
+}
+
+// IsOperation reports whether i is an operation of a member.
+func (i Interruption) IsOperation() bool { return slices.Contains(Operations(), string(i)) }
+
+// IsProcedure reports whether i is a recovery procedure.
+func (i Interruption) IsProcedure() bool { return i == InterruptRestore || i == InterruptRunbook }
+
+// checkCrashPoint validates a spec that interrupts a member's operation.
+func (s Spec) checkCrashPoint() error {
+	needsPeers := s.Interrupt == InterruptRaftSnapshot || s.Interrupt == InterruptJoin
+	switch {
+	case s.Route != recovery.RouteRestart && s.Route != recovery.RouteForce:
+		return fmt.Errorf("--interrupt %s requires --recovery restart or force-new-cluster", s.Interrupt)
+	case s.Members < 3 && needsPeers:
+		return fmt.Errorf("--interrupt %s requires that the other members keep quorum; use --members 3 or more", s.Interrupt)
+	case s.Members == 2:
+		return fmt.Errorf("--interrupt %s does not support two members; use --members 1, or 3 or more", s.Interrupt)
+	case s.Runbook != "" || s.OldData || s.Kubernetes != nil || s.UserBackup != nil:
+		return fmt.Errorf("--interrupt %s cannot be combined with --runbook, --old-data or --kubernetes; use --interrupt restore", s.Interrupt)
+	case s.History != "" || s.Survivors != "" || s.Workload != Writes || s.During != AnyMoment:
+		return fmt.Errorf("--interrupt %s cannot be combined with --history, --survivors, --load or --during", s.Interrupt)
+	case s.InterruptAt == "":
+		return errors.New(`--interrupt-at is empty; specify a file operation, or "end"`)
+	}
+	_, err := crashpoint.Parse(s.InterruptAt)
+	return err
+}
+
+// crashPointTitle returns the title of a drill that interrupts a member's operation.
+func (s Spec) crashPointTitle() string {
+	operation := map[Interruption]string{
+		InterruptRaftSnapshot:    "receiving a Raft snapshot",
+		InterruptJoin:            "joining",
+		InterruptDefragmentation: "defragmenting",
+		InterruptCompaction:      "compacting",
+		InterruptFirstStart:      "starting after a restore",
+	}[s.Interrupt]
+	moment := "while " + operation + ", after " + s.InterruptAt
+	if s.InterruptAt == crashpoint.End {
+		moment = "after " + operation
+	}
+	victim := "1 "
+	if s.Members == 1 {
+		victim = ""
+	}
+	method := "restarted"
+	if s.Route == recovery.RouteForce {
+		method = "restarted with --force-new-cluster"
+	}
+	return fmt.Sprintf("%s, %s%s %s, %s%s",
+		english.Plural(s.Members, "member", ""), victim, s.FaultTraits().Past, moment, method, s.optionsText())
+}
+
+// WriteInterval returns the pause after each write of the workload. A crash point is reached while the workload is idle, so a high rate of
+// writes would only take CPU time from the points that run alongside it.
+func (s Spec) WriteInterval() time.Duration {
+	if s.Interrupt.IsOperation() {
+		return 5 * time.Millisecond
+	}
+	return 0
+}
+
+// The settings with which a small workload makes etcd do what it otherwise does only with more data.
+const (
+	catchUpEntries   = 10 // the Raft entries that a member keeps for slow followers
+	compactionBatch  = 50 // the records that a compaction processes between two commits
+	oldSnapshotCount = 1000
+)
+
+// OperationArgs returns the etcd flags that Spec.Interrupt needs in the given etcd version. Later flags override them.
+func (s Spec) OperationArgs(version string) []string {
+	if !s.Interrupt.IsOperation() {
+		return nil
+	}
+	args := []string{"--strict-reconfig-check=false"} // otherwise each added member waits for 5 seconds
+	switch {
+	case s.Interrupt == InterruptCompaction && isBefore36(version):
+		return append(args, fmt.Sprint("--experimental-compaction-batch-limit=", compactionBatch))
+	case s.Interrupt == InterruptCompaction:
+		return append(args, fmt.Sprint("--compaction-batch-limit=", compactionBatch))
+	case s.Interrupt != InterruptRaftSnapshot && s.Interrupt != InterruptJoin:
+		return args
+	case isBefore36(version):
+		return append(args, fmt.Sprint("--snapshot-count=", oldSnapshotCount))
+	}
+	return append(args, fmt.Sprint("--snapshot-catchup-entries=", catchUpEntries))
+}
+
+// MaxLogEntries returns the number of entries by which a follower must lag to need a Raft snapshot, with the flags of OperationArgs.
+func (s Spec) MaxLogEntries(version string) uint64 {
+	flag := func(name string, otherwise uint64) uint64 {
+		value, _ := strconv.ParseUint(s.EtcdFlag(name), 10, 64) // etcd does not start with an invalid value
+		return cmp.Or(value, otherwise)
+	}
+	if isBefore36(version) {
+		const defaultCatchUpEntries = 5000
+		return flag("snapshot-count", oldSnapshotCount) + defaultCatchUpEntries + 1
+	}
+	const memorySnapshotCount = 100 // server/etcdserver/server.go
+	return memorySnapshotCount + flag("snapshot-catchup-entries", catchUpEntries) + 1
+}
+
+func isBefore36(version string) bool {
+	return semver.Compare(semver.MajorMinor("v"+version), "v3.6") < 0
+}
