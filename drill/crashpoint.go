@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
@@ -58,7 +59,7 @@ func (w *crashPoint) run(ctx context.Context) error {
 
 func (w *crashPoint) victim() *harness.Member { return w.cluster.Members()[w.cluster.Size()-1] }
 
-// crash runs the operation and crashes the victim. If the victim is to be the survivor, crash kills the other members too.
+// crash runs the operation and crashes the victim.
 func (w *crashPoint) crash(ctx context.Context, operation interrupt.Operation) error {
 	d := w.drill
 	point, err := crashpoint.Parse(d.spec.InterruptAt)
@@ -68,12 +69,18 @@ func (w *crashPoint) crash(ctx context.Context, operation interrupt.Operation) e
 	if err := d.events.Emit(EventEntered, "%s", d.spec.Interrupt); err != nil {
 		return err
 	}
-	outage := &faults.Outage{Fault: d.spec.Fault, SignalAt: time.Now()}
 	crash := interrupt.Crash{Victim: w.victim(), Point: point, PowerLoss: d.fault.Traits().FaultyDisks}
 	recording, err := crash.During(ctx, operation)
 	if err := errors.Join(err, artifacts.WriteJSON(d.folder.FileOperations(), recording)); err != nil {
 		return fmt.Errorf("interrupt %s: %w", d.spec.Interrupt, err)
 	}
+	return w.completeOutage(ctx)
+}
+
+// completeOutage records the victim's crash as an outage. If the victim is to be the survivor, it first kills the other members.
+func (w *crashPoint) completeOutage(ctx context.Context) error {
+	d := w.drill
+	outage := &faults.Outage{Fault: d.spec.Fault, SignalAt: time.Now()}
 	for _, m := range w.cluster.Members() {
 		if m != w.victim() && d.spec.Route != recovery.RouteForce {
 			outage.Survivors = append(outage.Survivors, m.Name())
@@ -91,7 +98,12 @@ func (w *crashPoint) crash(ctx context.Context, operation interrupt.Operation) e
 		outage.Proof.Reason = "only a follower crashed"
 	}
 	w.recovery.Outage = &Outage{Outage: outage, cluster: w.cluster}
-	return d.events.Emit(EventStruck, "%s after %s", w.victim().Name(), point)
+	victims := strings.Join(outage.Victims, " ")
+	return errors.Join(
+		d.events.EmitAt(outage.SignalAt, EventSignalled, "%s %s", outage.Fault, victims),
+		d.events.Emit(EventStruck, "%s", victims),
+		d.events.Emit(EventObserved, "%s", describeQuorum(outage)),
+	)
 }
 
 // restartVictim restarts the victim on its data.
@@ -102,6 +114,9 @@ func (w *crashPoint) restartVictim(ctx context.Context) (err error) {
 		return err
 	}
 	if err := w.victim().Start(ctx); err != nil {
+		return err
+	}
+	if err := d.events.Emit(EventStarted, ""); err != nil {
 		return err
 	}
 	if err := w.awaitVictim(ctx); err != nil {
