@@ -107,7 +107,7 @@ func (m Misbehavior) checkDuringAlarm(ctx context.Context, member *harness.Membe
 		return nil
 	}
 	defer limited.Close() //nolint:errcheck // all requests have completed by then
-	if observer.acceptsToken(ctx, limited, member.Name()) {
+	if observer.admits(ctx, limited, member.Name()) {
 		observer.tryForbidden(ctx, limited, member.Name(), forbiddenWhileOutOfSpace())
 	}
 	return nil

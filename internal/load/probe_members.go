@@ -60,14 +60,18 @@ func (p *prober) expectKey(ctx context.Context, key string, want bool, kind veri
 	})
 }
 
-// acceptsToken reports whether a member accepts the token that it has just issued to the limited user's client. If it does not, that is a
-// violation, and no request of this client would get a conclusive response.
-func (o *Observer) acceptsToken(ctx context.Context, client *clientv3.Client, member string) bool {
+// admits reports whether a member lets the limited user's client, which has just logged in, read a readable key. If it does not, that is a
+// violation, and some of this client's other requests would never get a conclusive response.
+func (o *Observer) admits(ctx context.Context, client *clientv3.Client, member string) bool {
 	ctx, cancel := context.WithTimeout(ctx, probeRequestTimeout)
 	defer cancel()
-	if _, err := client.Get(ctx, readOnlyKey); !errors.Is(err, rpctypes.ErrInvalidAuthToken) {
-		return true // the requests that follow deal with any other error
+	switch _, err := client.Get(ctx, readOnlyKey); {
+	case errors.Is(err, rpctypes.ErrInvalidAuthToken):
+		o.report(verify.Denied, member, "rejects the token that it has just issued to user %s", client.Username)
+	case errors.Is(err, rpctypes.ErrPermissionDenied):
+		o.report(verify.Denied, member, "does not let user %s read key %s, although the user's roles allow it", client.Username, readOnlyKey)
+	default: // the requests that follow deal with any other error
+		return true
 	}
-	o.report(verify.Denied, member, "rejects the token that it has just issued to user %s", client.Username)
 	return false
 }

@@ -214,7 +214,7 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 	if err != nil {
 		return fmt.Errorf("log in as %s: %w", login.User, err)
 	}
-	if !p.load.options.Observer.acceptsToken(ctx, client, p.member) {
+	if !p.load.options.Observer.admits(ctx, client, p.member) {
 		return nil
 	}
 	return p.load.options.Observer.tryAll(ctx, client, p.member, requests)
