@@ -3,11 +3,13 @@ package e2e
 import (
 	"context"
 	"os"
+	"strconv"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
 
@@ -27,10 +29,26 @@ var _ = Describe("a bug hunt", Label("cli", "defects", "full"), func() {
 		findings := summaryOf(p).Exploration.Findings
 		Expect(findings[0].Kind).To(Equal("accepted-invalid"))
 		shrunk := findings[0].Shrunk
-		Expect(shrunk.Command).To(MatchRegexp(`^etcd-drill rehearse --runtime process --etcd \S+ --seed \d+$`))
+		Expect(shrunk.Command).To(MatchRegexp(
+			`^etcd-drill rehearse --runtime process --etcd \S+ --(fault|lose|recovery) \S+ --seed \d+$`)) // one of them selects a single rehearsal
 		Expect(shrunk.Hits).To(BeNumerically(">", 0))
 		Expect(os.ReadFile(findings[0].IssueFile)).To(ContainSubstring(shrunk.Command))
 		Expect(os.ReadDir(p.out)).To(HaveLen(len(summaryOf(p).Drills)), "the replays leave no directory")
+	})
+
+	It("enables etcd's assertions in the members and in the replay", func(ctx SpecContext) {
+		u := processUser()
+		u.env = append(u.env, "ETCD_VERIFY=all")
+		const flags = "-w json --duration 1ms --members 3 --fault stop --lose quorum --recovery snapshot --history= --during= --load= " +
+			"--keys 300 --workers 8 --keep all --separate-wal="
+		for _, separateWAL := range []bool{false, true} { // etcd cannot verify a separate WAL directory
+			p := u.run("rehearse", strings.Fields(flags+strconv.FormatBool(separateWAL))...)
+			p.expectExit(ctx, 0)
+			summary := summaryOf(p)
+			Expect(summary.Exploration.Commands[0]).To(HavePrefix("ETCD_VERIFY=all etcd-drill rehearse "))
+			log := string(must(os.ReadFile(artifacts.Folder(summary.Drills[0].Folder).EtcdLog("m1"))))
+			Expect(strings.Contains(log, "verification of persisted state")).To(Equal(!separateWAL))
+		}
 	})
 
 	It("recognizes a known crash, and does not pass without a rehearsal that passed", func(ctx SpecContext) {
