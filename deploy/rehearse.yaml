@@ -23,6 +23,8 @@ spec:
           image: etcd-drill:devel
           args: [rehearse, --runtime=process, --duration=10m, --keep-going, --quiet, --shard=$(INDEX)/4] # 4 is the number of completions
           env:
+            - name: ETCD_VERIFY # enables etcd's own assertions
+              value: all
             - name: INDEX
               valueFrom: {fieldRef: {fieldPath: "metadata.annotations['batch.kubernetes.io/job-completion-index']"}}
           resources:

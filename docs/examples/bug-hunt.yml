@@ -29,9 +29,9 @@ jobs:
       - run: make build
       # etcd-drill is not part of etcd's go.work, and may need a newer Go than etcd does.
       - run: GOWORK=off GOTOOLCHAIN=auto make -C etcd-drill build
-      - name: Rehearse as root, which disk faults require
+      - name: Rehearse with etcd's assertions, and as root, which disk faults require
         run: >-
-          sudo --preserve-env=GITHUB_ACTIONS,GITHUB_STEP_SUMMARY etcd-drill/build/etcd-drill rehearse
+          sudo --preserve-env=GITHUB_ACTIONS,GITHUB_STEP_SUMMARY ETCD_VERIFY=all etcd-drill/build/etcd-drill rehearse
           --etcd ./bin --runtime process --duration 1h --shard ${{ matrix.shard }}/2 --out hunt
           --known etcd-drill/deploy/known-findings.yaml --keep-going --shrink
       - if: failure()
