@@ -10,7 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-// maxPerKind limits the number of violations of one kind that an Observer keeps.
+// maxPerKind limits the number of violations of one kind that an Observer keeps for each member.
 const maxPerKind = 5
 
 // Observer collects the failures that clients can recognize without the ledger. The zero value is ready to use. Its methods are safe for
@@ -82,7 +82,7 @@ func (o *Observer) report(kind verify.Kind, member, format string, args ...any) 
 	defer o.mu.Unlock()
 	sameKind := 0
 	for _, v := range o.seen.Violations {
-		if v.Kind == kind {
+		if v.Kind == kind && v.Member == member {
 			sameKind++
 		}
 	}
