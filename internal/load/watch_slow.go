@@ -72,9 +72,19 @@ func (h *keyHistory) openOnEach(ctx context.Context, requests ...*pb.WatchReques
 	return streams, nil
 }
 
-// readOnEach calls readAll for the stream of every member.
+// readOnEach calls readAll for the stream of every member. If a member has the last put at a different revision, its events cannot match,
+// so that is reported instead.
 func (h *keyHistory) readOnEach(ctx context.Context, streams map[string]*rawStream) error {
 	return h.onEach(func(p *prober) error {
+		resp, err := p.get(ctx, h.key)
+		if err != nil {
+			return err
+		}
+		if last := h.revisions[len(h.revisions)-1]; len(resp.Kvs) == 1 && resp.Kvs[0].ModRevision != last {
+			p.report(verify.Diverged, last, "has key %s at revision %d, but %s acknowledged the put at revision %d",
+				h.key, resp.Kvs[0].ModRevision, h.member, last)
+			return nil
+		}
 		received := *h
 		received.prober = p
 		received.next = maps.Clone(h.next)
