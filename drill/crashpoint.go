@@ -12,6 +12,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
 	"github.com/etcd-drill/etcd-drill/internal/interrupt"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -50,7 +51,11 @@ func (w *crashPoint) run(ctx context.Context) error {
 	if w.verdict, err = d.VerifyHealed(ctx, healed); err != nil {
 		return err
 	}
-	// The crash test compacts and defragments. The keys that are deleted now leave no trace, unless a file from before the crash revives them.
+	w.runUserCheck(ctx)
+	if verify.SoFar(w.verdict) != verify.Intact {
+		return nil
+	}
+	// The crash test compacts and defragments, so keys that are deleted now leave no trace, unless a file from before the crash revives them.
 	if err := interrupt.DeleteHalf(ctx, healed.Cluster.Members()[0]); err != nil {
 		return err
 	}

@@ -97,7 +97,10 @@ func failCollector(t *testing.T, run runFunc, collector string) {
 
 // removeEachFile removes each file of the run in turn, other than its logs and results.
 func removeEachFile(t *testing.T, dir string) {
-	notEvidence := []string{"drill.json", "verdict.json", "report.json", "events.jsonl", "lost.jsonl", "changed-keys.jsonl"}
+	notEvidence := []string{
+		"drill.json", "verdict.json", "report.json", "events.jsonl", "lost.jsonl", "changed-keys.jsonl",
+		"operations.json",
+	}
 	err := filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || !strings.Contains(entry.Name(), ".json") || slices.Contains(notEvidence, entry.Name()) {
 			return err

@@ -43,6 +43,7 @@ func workflows() map[string]runFunc {
 		"rehearsal":            rehearse(""),
 		"runbook test":         rehearse("../docs/examples/runbooks/restore.sh"),
 		"interruption":         interrupt,
+		"crash point":          crashAtPoint,
 		"Kubernetes rehearsal": rehearseKubernetes,
 		"backup check of a URL": checkBackup(func(cluster *fetch.Living, _ string) drill.UserBackup {
 			return drill.UserBackup{Living: cluster}
@@ -97,11 +98,24 @@ func rehearse(runbook string) runFunc {
 	}
 }
 
-func interrupt(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+func requireFaultyDisks(ctx context.Context, t *testing.T, opts drill.Options) {
 	abilities, err := opts.Runtime.Abilities(ctx)
 	if err := errors.Join(err, abilities.FaultyDisks); err != nil {
 		t.Skip(err)
 	}
+}
+
+func crashAtPoint(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	requireFaultyDisks(ctx, t, opts)
+	s := smallSpec()
+	s.Interrupt = spec.InterruptDefragmentation
+	s.InterruptAt = "rename:member/snap/db.tmp*"
+	s.Route = recovery.RouteRestart
+	return drill.Rehearse(ctx, s, opts)
+}
+
+func interrupt(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error) {
+	requireFaultyDisks(ctx, t, opts)
 	s := smallSpec()
 	s.Interrupt = spec.InterruptRunbook
 	return drill.Rehearse(ctx, s, opts)

@@ -51,9 +51,11 @@ func (c Command) without(drop func(Flag) bool) Command {
 	return slices.DeleteFunc(slices.Clone(c), drop)
 }
 
-// has reports whether a flag has the value, alone or in a comma-separated list.
+// has reports whether a flag has the value, as a whole or as an element of a comma-separated list.
 func (c Command) has(name, value string) bool {
-	return slices.ContainsFunc(c, func(f Flag) bool { return f.name() == name && slices.Contains(strings.Split(f.value(), ","), value) })
+	return slices.ContainsFunc(c, func(f Flag) bool {
+		return f.name() == name && (f.value() == value || slices.Contains(strings.Split(f.value(), ","), value))
+	})
 }
 
 func (f Flag) name() string {

@@ -19,6 +19,7 @@ func TestExplorationToleratesFewRehearsalsWithoutVerdict(t *testing.T) {
 		{passed: 9, noVerdict: 1, exploration: &Exploration{}, want: Passed},
 		{passed: 8, noVerdict: 1, exploration: &Exploration{}, want: NoVerdict},
 		{noVerdict: 1, exploration: &Exploration{}, want: NoVerdict},
+		{passed: 99, noVerdict: 1, exploration: &Exploration{Sweep: &Sweep{}}, want: NoVerdict},
 		{passed: 99, noVerdict: 1, failed: 1, exploration: &Exploration{}, want: Failed},
 		{passed: 99, noVerdict: 1, want: NoVerdict},
 		{passed: 1, failed: 1, exploration: &Exploration{Hunt: Hunt{KnownRehearsals: []int{2}}}, want: Passed},

@@ -1,0 +1,106 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gbytes"
+
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func recordingOf(runDir string) (recorded crashpoint.Recording) {
+	GinkgoHelper()
+	Expect(artifacts.ReadJSON(artifacts.Folder(runDir).FileOperations(), &recorded)).To(Succeed())
+	return recorded
+}
+
+var _ = Describe("rehearse --interrupt with an operation of a member", Label("cli", "etcd"), func() {
+	BeforeEach(func() {
+		if err := faultydisk.Unable(); err != nil {
+			Skip(err.Error())
+		}
+	})
+
+	DescribeTable("crashes the member right after the named file operation, and verifies the recovery",
+		func(ctx SpecContext, flags, point string) {
+			p := processUser().run("rehearse", append(strings.Fields(flags), "--interrupt-at", point)...)
+			p.expectExit(ctx, 0)
+			p.expectNothingLeft(ctx)
+			operations := recordingOf(p.out).Operations
+			Expect(faultydisk.Locate(must(crashpoint.Parse(point)), operations)).To(Equal(len(operations)))
+			Expect(p.report().Verdict.Checks).To(ContainElement(And(HaveField("Check", verify.CheckCrashTest), HaveField("State", verify.Passed))))
+		},
+		Entry("while it receives a Raft snapshot", "--interrupt raft-snapshot --fault lose-power", "rename:member/snap/*.snap.db"),
+		Entry("while it joins", Label("full"), "--interrupt join --auth", "rename:member/wal.tmp"),
+		Entry("while it compacts", Label("full"), "--interrupt compaction --recovery force-new-cluster", "sync:member/snap/db:6"),
+		Entry("while it starts after a restore", Label("full"), "--interrupt first-start --members 1 --separate-wal", "sync:member/snap/db:3"),
+	)
+
+	It("has no verdict if the point is not reached", func(ctx SpecContext) {
+		p := processUser().run("rehearse", "--interrupt", "compaction", "--members", "1", "--interrupt-at", "create:member/snap/db.tmp.*")
+		p.expectExit(ctx, 2)
+		p.expectNothingLeft(ctx)
+		Expect(recordingOf(p.out)).To(And(HaveField("Missed", true), HaveField("Operations", Not(BeEmpty()))))
+	})
+
+	It("sweeps the points of a shard", Label("full"), func(ctx SpecContext) {
+		p := processUser().run("rehearse", strings.Fields("-w json --interrupt defragmentation --members 1 --shard 1/2")...)
+		p.expectExit(ctx, 0)
+		summary := summaryOf(p)
+		sweep := summary.Exploration.Sweep
+		Expect(sweep.InShard).To(And(BeNumerically(">", 0), BeNumerically("<", sweep.Points)))
+		Expect(summary.Drills).To(HaveLen(1 + sweep.InShard))
+		Expect(summary.Left.Names).To(BeEmpty())
+	})
+
+	It("cleans up every running point after Ctrl-C", Label("full"), func(ctx SpecContext) {
+		p := processUser().run("rehearse", "--interrupt", "compaction", "--members", "1")
+		Eventually(ctx, p.Out).Should(gbytes.Say("--interrupt-at end"))
+		Eventually(ctx, filepath.Join(p.out, "3", "ledger.jsonl")).Should(BeARegularFile())
+		p.Interrupt()
+		p.expectExit(ctx, 130)
+		Expect(filepath.Glob(filepath.Join(p.out, "*", "work"))).To(BeEmpty())
+		Expect(os.ReadFile("/proc/self/mountinfo")).NotTo(ContainSubstring(p.out))
+	})
+
+	It("is drawn by --duration", Label("full"), func(ctx SpecContext) {
+		p := processUser().run("rehearse", strings.Fields("-w json --duration 1ms --interrupt defragmentation --members 1")...)
+		p.expectExit(ctx, 0)
+		Expect(summaryOf(p).Drills).To(ConsistOf(HaveField("Spec.InterruptAt", crashpoint.End)))
+	})
+
+	Context("on an etcd with a defect", Label("defects", "full"), func() {
+		It("finds a defragmentation that reuses its temporary file, and prints a command that repeats the finding", func(ctx SpecContext) {
+			u := processUser()
+			u.env = append(u.env, "DEFECT=defrag-reuses-temp")
+			p := u.run("rehearse", "-w", "json", "--interrupt", "defragmentation", "--members", "1", "--etcd", etcdWithDefects(ctx))
+			p.expectExit(ctx, 1)
+			summary := summaryOf(p)
+			failed := slices.IndexFunc(summary.Drills, func(r report.Report) bool { return r.Result() == report.Failed })
+			words := strings.Fields(strings.ReplaceAll(summary.Exploration.Commands[failed], "'", ""))
+			again := u.run(words[1], words[2:]...)
+			again.expectExit(ctx, 1)
+			Expect(again.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Undeleted)))
+			AddReportEntry(defectEntry, fmt.Sprintf("| `defrag-reuses-temp` | `%s` |\n", verify.Undeleted))
+		})
+
+		It("finds a hard state that is saved before its snapshot", func(ctx SpecContext) {
+			u := processUser()
+			u.env = append(u.env, "DEFECT=state-before-snapshot")
+			p := u.run("rehearse", "--interrupt", "raft-snapshot", "--interrupt-at", "sync:member/snap/*.snap", "--etcd", etcdWithDefects(ctx))
+			p.expectExit(ctx, 1)
+			Expect(p.report().Verdict.Findings).To(ContainElement(And(HaveField("Kind", verify.Ended), HaveField("Text", MatchRegexp("range")))))
+			AddReportEntry(defectEntry, fmt.Sprintf("| `state-before-snapshot` | `%s` |\n", verify.Ended))
+		})
+	})
+})
