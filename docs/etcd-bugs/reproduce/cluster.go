@@ -27,6 +27,8 @@ type member struct {
 	id      uint64
 	process *os.Process
 	logPath string
+	dataDir string
+	args    []string
 	exited  chan struct{}
 }
 
@@ -67,35 +69,51 @@ func (c *cluster) start(ctx context.Context, size int, flags ...string) (leader,
 }
 
 func (c *cluster) startMember(ctx context.Context, name, clientURL, peerURL string, flags []string) error {
-	m := &member{logPath: filepath.Join(c.dir, name+".log"), exited: make(chan struct{})}
-	log, err := os.Create(m.logPath)
+	m := &member{logPath: filepath.Join(c.dir, name+".log"), dataDir: filepath.Join(c.dir, name)}
+	m.args = slices.Concat(flags, []string{
+		"--name=" + name, "--data-dir=" + m.dataDir,
+		"--listen-client-urls=" + clientURL, "--advertise-client-urls=" + clientURL,
+		"--listen-peer-urls=" + peerURL, "--initial-advertise-peer-urls=" + peerURL,
+	})
+	err := c.run(ctx, m)
 	if err != nil {
 		return err
 	}
-	defer log.Close() //nolint:errcheck // only etcd writes to it
-	cmd := exec.CommandContext(ctx, c.etcd, slices.Concat(flags, []string{
-		"--name=" + name, "--data-dir=" + filepath.Join(c.dir, name),
-		"--listen-client-urls=" + clientURL, "--advertise-client-urls=" + clientURL,
-		"--listen-peer-urls=" + peerURL, "--initial-advertise-peer-urls=" + peerURL,
-	})...)
-	cmd.Stderr = log
-	if err := cmd.Start(); err != nil {
-		return err
-	}
-	m.process = cmd.Process
-	go func() {
-		_ = cmd.Wait() // the log says why it has exited
-		close(m.exited)
-	}()
 	c.members = append(c.members, m)
 	m.Client, err = clientv3.New(clientv3.Config{Endpoints: []string{clientURL}, Logger: zap.NewNop()})
 	return err
 }
 
+// run starts the member's process with additional flags.
+func (c *cluster) run(ctx context.Context, m *member, flags ...string) error {
+	log, err := os.OpenFile(m.logPath, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	if err != nil {
+		return err
+	}
+	defer log.Close() //nolint:errcheck // only etcd writes to it
+	cmd := exec.CommandContext(ctx, c.etcd, slices.Concat(m.args, flags)...)
+	cmd.Stderr = log
+	if err := cmd.Start(); err != nil {
+		return err
+	}
+	exited := make(chan struct{})
+	m.process = cmd.Process
+	m.exited = exited
+	go func() {
+		_ = cmd.Wait() // the log says why it has exited
+		close(exited)
+	}()
+	return nil
+}
+
+func (m *member) kill() {
+	_ = m.process.Kill() // it may have exited
+	<-m.exited
+}
+
 func (c *cluster) stop() {
 	for _, m := range c.members {
-		_ = m.process.Kill() // it may have exited
-		<-m.exited
+		m.kill()
 		if m.Client != nil {
 			_ = m.Close() // its server is gone
 		}
