@@ -57,7 +57,8 @@ func (r *rehearseCommand) validateDuration(flags *pflag.FlagSet) error {
 		return err
 	}
 	if flags.Changed("interrupt") && !r.spec.Interrupt.IsOperation() {
-		return usage(errors.New("--duration cannot be used with --interrupt, unless its value is one of " + strings.Join(spec.Operations(), ", ")))
+		return usage(errors.New("--duration cannot be used with --interrupt, unless its value is one of " +
+			strings.Join(spec.Operations(), ", ")))
 	}
 	if r.recovery == recoveryAll {
 		return usage(errors.New("--duration cannot be used with --recovery all. Omit --recovery to choose randomly from all methods"))
@@ -177,8 +178,8 @@ func (e *exploration) runUntil(ctx context.Context, deadline time.Time) error {
 	withoutVerdict := 0
 	for round := 1; withoutVerdict < maxWithoutVerdict; round++ {
 		outcomes, err := e.runRound(ctx, round)
-		stops := !e.keepGoing && slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
-		if err != nil || stops || !time.Now().Before(deadline) {
+		hasFailed := slices.ContainsFunc(outcomes, func(o outcome) bool { return o.result == report.Failed && o.class != hunt.Known })
+		if err != nil || hasFailed && !e.keepGoing || !time.Now().Before(deadline) {
 			return err
 		}
 		for _, o := range outcomes {

@@ -16,8 +16,8 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
-// pointsOfOneRound is the number of rehearsals that drawPoints returns without fixed flags: each operation's recording, and its three points
-// with both crashes and both recoveries. A joining member has no data for --force-new-cluster at the first point.
+// pointsOfOneRound is the number of rehearsals that drawPoints returns without fixed flags: each operation's recording, and its three
+// points with both crashes and both recoveries. A joining member has no data for --force-new-cluster at the first point.
 const pointsOfOneRound = 5*(1+3*4) - 2
 
 // drawPoints returns the first n crash points of rehearse --duration with the given flags, for a member that replaces its database.
@@ -117,10 +117,10 @@ func TestCrashPointUsageErrors(t *testing.T) {
 	for _, args := range []string{
 		"--interrupt typo", "--interrupt-at end", "--interrupt restore --interrupt-at end", "--interrupt join --interrupt-at 12",
 		"--interrupt join --interrupt-at=", "--interrupt join --members 1", "--interrupt compaction --members 2", "--interrupt join --count 2",
-		"--interrupt join --recovery snapshot", "--interrupt join --fault pause", "--interrupt join --runtime docker", "--interrupt join --lose 1",
+		"--interrupt join --recovery snapshot", "--interrupt join --fault pause", "--interrupt join --runtime docker",
 		"--interrupt join --history restart", "--interrupt join --old-data", "--interrupt join --interrupt-at end --shard 1/2",
 		"--interrupt restore --duration 1m", "--interrupt join --duration 1m --members 1", "--duration 1m --interrupt-at end",
-		"--interrupt first-start --bump-revision 5", "--interrupt restore --known x",
+		"--interrupt first-start --bump-revision 5", "--interrupt restore --known x", "--interrupt join --lose 1",
 	} {
 		root := newRoot()
 		root.SetArgs(append([]string{"rehearse"}, strings.Fields(args)...))
