@@ -205,7 +205,8 @@ func (c *crashTest) exercise(ctx context.Context, probes []load.Probe) (*verify.
 	}
 	var result *verify.Use
 	group, groupCtx := errgroup.WithContext(ctx)
-	if size > maxConcurrentDefragBytes {
+	// After a crash point, the defragmentation may bring back old records. The probes' compaction would remove them before they are seen.
+	if size > maxConcurrentDefragBytes || c.drill.spec.Interrupt.IsOperation() {
 		group.SetLimit(1) // defragment after the probes have finished
 	}
 	group.Go(func() (err error) {

@@ -90,8 +90,8 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 			words := strings.Fields(strings.ReplaceAll(summary.Exploration.Commands[failed], "'", ""))
 			again := u.run(words[1], words[2:]...)
 			again.expectExit(ctx, 1)
-			Expect(again.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Undeleted)))
-			AddReportEntry(defectEntry, fmt.Sprintf("| `defrag-reuses-temp` | `%s` |\n", verify.Undeleted))
+			Expect(again.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Phantom)))
+			AddReportEntry(defectEntry, fmt.Sprintf("| `defrag-reuses-temp` | `%s` |\n", verify.Phantom))
 		})
 
 		It("finds a hard state that is saved before its snapshot", func(ctx SpecContext) {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"runtime"
 	"slices"
@@ -131,7 +132,7 @@ func (e *exploration) rehearsePoints(ctx context.Context, points []explore.Rehea
 	}
 	for i, point := range points { // after an error, this still waits until every point has cleaned up
 		if ctx.Err() == nil {
-			e.console.begin(position{number: i + 1, total: len(points)}, "crash point: "+point.Spec.Title())
+			e.console.begin(position{}, fmt.Sprintf("crash point %d of %d: %s", i+1, len(points), point.Spec.Title()))
 		}
 		o := <-finished[i]
 		if recordErr := e.record(ctx, &o); recordErr != nil && err == nil {
