@@ -46,8 +46,18 @@ func (w *crashPoint) run(ctx context.Context) error {
 	if err := recoverVictim(ctx); err != nil {
 		return err
 	}
+	return w.verify(ctx)
+}
+
+// verify compares every member with the ledger, and then uses and restarts the cluster.
+func (w *crashPoint) verify(ctx context.Context) (err error) {
+	d := w.drill
 	healed := w.recovery.Healed()
 	healed.keptThrough = w.flushed
+	// A member that has forgotten a compaction could not be compared with the others.
+	if err := checkLastCompaction(ctx, healed.Cluster); err != nil {
+		return err
+	}
 	if w.verdict, err = d.VerifyHealed(ctx, healed); err != nil {
 		return err
 	}
@@ -55,7 +65,14 @@ func (w *crashPoint) run(ctx context.Context) error {
 	if verify.SoFar(w.verdict) != verify.Intact {
 		return nil
 	}
-	// The crash test compacts and defragments, so keys that are deleted now leave no trace, unless a file from before the crash revives them.
+	// The crash test compacts and defragments, so what is deleted now leaves no trace, unless a file from before the crash revives it.
+	keysLeft, err := interrupt.RevokeLeases(collecting(ctx, "revocations"), healed.Cluster)
+	if err != nil {
+		return err
+	}
+	if len(keysLeft) > 0 {
+		return w.record(verify.Incident{Kind: verify.IncidentMisbehaved, Findings: keysLeft})
+	}
 	if err := interrupt.DeleteHalf(ctx, healed.Cluster.Members()[0]); err != nil {
 		return err
 	}
@@ -128,7 +145,8 @@ func (w *crashPoint) restartVictim(ctx context.Context) (err error) {
 		return fmt.Errorf("restart %s: %w", w.victim().Name(), err)
 	}
 	rec.Restored = &RestoredCluster{Cluster: w.cluster}
-	return nil
+	rec.Restored.Canary, err = d.awaitServing(ctx, w.cluster, nil)
+	return d.classifyFailure(ctx, err)
 }
 
 // forceVictim restarts the victim with --force-new-cluster, and adds the other members to it.

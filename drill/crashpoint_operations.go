@@ -15,6 +15,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/readiness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
 // prepareOperation starts and fills a cluster, and returns the operation that the spec interrupts. The workload has then stopped writing,
@@ -43,7 +44,7 @@ func (w *crashPoint) prepareOperation(ctx context.Context) (interrupt.Operation,
 	return interrupt.Operation{Run: w.defragment}, w.stopWriting(ctx)
 }
 
-// fill starts a cluster and its workload, and returns when the victim has committed the workload's keys to its database.
+// fill starts a cluster and its workload, and returns when the workload has written its keys.
 func (w *crashPoint) fill(ctx context.Context, size int) (err error) {
 	d := w.drill
 	if w.cluster, err = d.start(ctx, size); err != nil {
@@ -52,7 +53,7 @@ func (w *crashPoint) fill(ctx context.Context, size int) (err error) {
 	if err := w.cluster.MoveLeader(ctx, w.cluster.Members()[0].Name(), d.opts.ReadyWithin); err != nil {
 		return err
 	}
-	if d.spec.Auth {
+	if d.spec.Auth && !w.catchesUp() {
 		if err := admin.MakeUsers(ctx, w.cluster, d.root); err != nil {
 			return err
 		}
@@ -60,11 +61,12 @@ func (w *crashPoint) fill(ctx context.Context, size int) (err error) {
 	if w.workload, err = d.StartLoad(ctx, w.cluster, load.Mixed); err != nil {
 		return err
 	}
-	if err := w.workload.AwaitFilled(ctx); err != nil {
-		return err
-	}
-	defer w.workload.running.PauseWrites()()
-	return w.flush(ctx)
+	return w.workload.AwaitFilled(ctx)
+}
+
+// catchesUp reports whether the victim misses changes and is certain to receive them later. A survivor may never receive them.
+func (w *crashPoint) catchesUp() bool {
+	return w.drill.spec.Interrupt == spec.InterruptRaftSnapshot && w.drill.spec.Route == recovery.RouteRestart
 }
 
 // flush waits until the victim has committed all writes to its database. The workload must not be writing.
@@ -89,11 +91,17 @@ func (w *crashPoint) stopWriting(ctx context.Context) error {
 	return w.flush(ctx)
 }
 
-// leaveBehind kills the victim, and returns when the other members have discarded the Raft entries that it needs.
+// leaveBehind kills the victim, and returns when the other members have discarded the Raft entries that it needs. In the meantime,
+// each kind of state changes that the victim also keeps in memory: keys, leases, the compaction revision, alarms and users.
 func (w *crashPoint) leaveBehind(ctx context.Context) error {
 	d := w.drill
-	if _, err := w.victim().Kill(ctx); err != nil {
+	if err := w.killVictim(ctx); err != nil {
 		return err
+	}
+	if d.spec.Auth && w.catchesUp() {
+		if err := admin.MakeUsers(ctx, w.cluster, d.root); err != nil {
+			return err
+		}
 	}
 	first := w.cluster.Members()[0]
 	health, err := collect.Health(ctx, first)
@@ -106,7 +114,28 @@ func (w *crashPoint) leaveBehind(ctx context.Context) error {
 	if err := w.workload.running.StopWriting(ctx); err != nil {
 		return err
 	}
+	if err := interrupt.Compact(ctx, first, int64(d.spec.Keys)); err != nil {
+		return err
+	}
 	return interrupt.AdvanceLog(ctx, first, health.Applied+d.spec.MaxLogEntries(d.originalEtcd.Version))
+}
+
+// killVictim kills the victim when it has committed all writes. If it catches up later, it is killed during an alarm that then ends.
+func (w *crashPoint) killVictim(ctx context.Context) error {
+	defer w.workload.running.PauseWrites()()
+	if w.catchesUp() {
+		if err := admin.Raise(ctx, w.cluster); err != nil {
+			return err
+		}
+	}
+	if err := w.flush(ctx); err != nil {
+		return err
+	}
+	if _, err := w.victim().Kill(ctx); err != nil {
+		return err
+	}
+	_, err := admin.Disarm(ctx, w.cluster)
+	return err
 }
 
 // addVictim adds the victim to the cluster without starting it.

@@ -162,7 +162,7 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	if err := c.checkCompacted(ctx, healed.base.Revision); err != nil {
+	if err := checkCompacted(ctx, c.cluster, healed.base.Revision); err != nil {
 		return err
 	}
 	c.verdict, err = d.VerifyHealed(ctx, healed)
@@ -174,19 +174,25 @@ func (c *crashTest) checkBeforeLoad(ctx context.Context) error {
 	if c.origin != generatedData { // these steps look for bugs in etcd, which are irrelevant to a user's backup
 		return nil
 	}
-	compacted, err := collect.MaxCompactRevision(collecting(ctx, "compaction"), c.cluster)
-	if err == nil && compacted > 1 { // revision 0 would select the current revision
-		err = c.checkCompacted(ctx, compacted)
-	}
+	err := checkLastCompaction(ctx, c.cluster)
 	if _, misbehaves := c.misbehavior(); err != nil || !misbehaves {
 		return err
 	}
 	return c.drill.checkOutOfSpace(ctx, c.cluster, &c.observer)
 }
 
+// checkLastCompaction returns a *history.ViolationError if a member serves a revision that another member has compacted.
+func checkLastCompaction(ctx context.Context, cluster *harness.Cluster) error {
+	compacted, err := collect.MaxCompactRevision(collecting(ctx, "compaction"), cluster)
+	if err != nil || compacted <= 1 { // revision 0 would select the current revision
+		return err
+	}
+	return checkCompacted(ctx, cluster, compacted)
+}
+
 // checkCompacted returns a *history.ViolationError if a member serves a revision before the given one.
-func (c *crashTest) checkCompacted(ctx context.Context, compacted int64) error {
-	findings, err := collect.Uncompacted(collecting(ctx, "compaction"), c.cluster, compacted)
+func checkCompacted(ctx context.Context, cluster *harness.Cluster, compacted int64) error {
+	findings, err := collect.Uncompacted(collecting(ctx, "compaction"), cluster, compacted)
 	if len(findings) > 0 {
 		return &history.ViolationError{Incident: verify.Incident{Kind: verify.IncidentUncompacted, Findings: findings}}
 	}

@@ -15,6 +15,15 @@ import (
 // RaiseAndDisarm raises a NOSPACE alarm and then disarms it. If the alarm wrongly reappears when the members restart, they reject all
 // writes.
 func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
+	if err := Raise(ctx, cluster); err != nil {
+		return err
+	}
+	_, err := Disarm(ctx, cluster)
+	return err
+}
+
+// Raise raises a NOSPACE alarm.
+func Raise(ctx context.Context, cluster *harness.Cluster) error {
 	m := cluster.Members()[0]
 	client, err := collect.Dial(ctx, m, harness.Patient)
 	if err != nil {
@@ -25,8 +34,7 @@ func RaiseAndDisarm(ctx context.Context, cluster *harness.Cluster) error {
 	if _, err := pb.NewMaintenanceClient(client.ActiveConnection()).Alarm(ctx, alarm); err != nil {
 		return fmt.Errorf("raise alarm: %w", err)
 	}
-	_, err = Disarm(ctx, cluster)
-	return err
+	return nil
 }
 
 // Disarm disarms all of the cluster's alarms and returns the alarms that were active.

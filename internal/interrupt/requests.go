@@ -3,7 +3,6 @@ package interrupt
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
@@ -13,7 +12,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
-	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
 // Request sends a request through the member, and repeats it after a transient error. The subject completes the phrase "the ... of m1".
@@ -74,21 +72,6 @@ func Compact(ctx context.Context, m *harness.Member, revision int64) error {
 		if errors.Is(err, rpctypes.ErrCompacted) { // an earlier attempt was applied
 			return nil
 		}
-		return err
-	})
-}
-
-// DeleteHalf deletes half of the cluster's keys.
-func DeleteHalf(ctx context.Context, m *harness.Member) error {
-	return Request(ctx, m, "deletion", func(ctx context.Context, client *clientv3.Client) error {
-		all, err := client.Get(ctx, keypage.FirstKey, clientv3.WithFromKey(), clientv3.WithKeysOnly())
-		if err != nil {
-			return err
-		}
-		if len(all.Kvs) == 0 {
-			return await.Permanent(fmt.Errorf("%s has no keys", m.Name()))
-		}
-		_, err = client.Delete(ctx, keypage.FirstKey, clientv3.WithRange(string(all.Kvs[len(all.Kvs)/2].Key)))
 		return err
 	})
 }
