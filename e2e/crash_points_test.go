@@ -38,7 +38,8 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 			p.expectNothingLeft(ctx)
 			operations := recordingOf(p.out).Operations
 			Expect(faultydisk.Locate(must(crashpoint.Parse(point)), operations)).To(Equal(len(operations)))
-			Expect(p.report().Verdict.Checks).To(ContainElement(And(HaveField("Check", verify.CheckCrashTest), HaveField("State", verify.Passed))))
+			crashTestPassed := And(HaveField("Check", verify.CheckCrashTest), HaveField("State", verify.Passed))
+			Expect(p.report().Verdict.Checks).To(ContainElement(crashTestPassed))
 		},
 		Entry("while it receives a Raft snapshot", "--interrupt raft-snapshot --fault lose-power", "rename:member/snap/*.snap.db"),
 		Entry("while it joins", Label("full"), "--interrupt join --auth", "rename:member/wal.tmp"),
@@ -94,13 +95,21 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 			AddReportEntry(defectEntry, fmt.Sprintf("| `defrag-reuses-temp` | `%s` |\n", verify.Phantom))
 		})
 
-		It("finds a hard state that is saved before its snapshot", func(ctx SpecContext) {
-			u := processUser()
-			u.env = append(u.env, "DEFECT=state-before-snapshot")
-			p := u.run("rehearse", "--interrupt", "raft-snapshot", "--interrupt-at", "sync:member/snap/*.snap", "--etcd", etcdWithDefects(ctx))
-			p.expectExit(ctx, 1)
-			Expect(p.report().Verdict.Findings).To(ContainElement(And(HaveField("Kind", verify.Ended), HaveField("Text", MatchRegexp("range")))))
-			AddReportEntry(defectEntry, fmt.Sprintf("| `state-before-snapshot` | `%s` |\n", verify.Ended))
-		})
+		DescribeTable("fails at one point",
+			func(ctx SpecContext, name, operation, point string, want wantFinding) {
+				u := processUser()
+				u.env = append(u.env, "DEFECT="+name)
+				p := u.run("rehearse", "--interrupt", operation, "--interrupt-at", point, "--etcd", etcdWithDefects(ctx))
+				p.expectExit(ctx, 1)
+				Expect(p.report().Verdict.Findings).To(ContainElement(findingOf(name, want)))
+				AddReportEntry(defectEntry, fmt.Sprintf("| `%s` | `%s` |\n", name, want.kind))
+			},
+			Entry("if the hard state is saved before its snapshot", "state-before-snapshot", "raft-snapshot", "sync:member/snap/*.snap",
+				wantFinding{verify.Ended, "out of range"}),
+			Entry("if a Raft snapshot detaches keys from their leases", "snapshot-detaches-keys", "raft-snapshot", "create:member/snap/tmp*",
+				wantFinding{verify.KeysLeft, "m3"}),
+			Entry("if a compaction is not resumed", "compaction-not-resumed", "compaction", "sync:member/snap/db:6",
+				wantFinding{verify.Uncompacted, "m3"}),
+		)
 	})
 })
