@@ -125,7 +125,8 @@ func (s *runState) describeDivergence(ctx context.Context) error {
 	d := s.drill
 	restored := s.recovery.Restored
 	diverged := slices.ContainsFunc(s.verdict.Findings, func(f verify.Finding) bool { return f.Kind == verify.Diverged })
-	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil || ctx.Err() != nil {
+	isCanceled := ctx.Err() != nil
+	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil || isCanceled {
 		return nil
 	}
 	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.digestKey)), 0o600)

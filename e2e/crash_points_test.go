@@ -51,7 +51,7 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 		p := processUser().run("rehearse", "--interrupt", "compaction", "--members", "1", "--interrupt-at", "create:member/snap/db.tmp.*")
 		p.expectExit(ctx, 2)
 		p.expectNothingLeft(ctx)
-		Expect(recordingOf(p.out)).To(And(HaveField("Missed", true), HaveField("Operations", Not(BeEmpty()))))
+		Expect(recordingOf(p.out)).To(And(HaveField("Missed", true), HaveField("Points", ContainElement("sync:member/wal/*.wal"))))
 	})
 
 	It("sweeps the points of a shard", Label("full"), func(ctx SpecContext) {
@@ -62,6 +62,7 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 		Expect(sweep.InShard).To(And(BeNumerically(">", 0), BeNumerically("<", sweep.Points)))
 		Expect(summary.Drills).To(HaveLen(1 + sweep.InShard))
 		Expect(summary.Left.Names).To(BeEmpty())
+		Expect(recordingOf(summary.Drills[0].Folder).Points).To(HaveLen(sweep.Points))
 	})
 
 	It("cleans up every running point after Ctrl-C", Label("full"), func(ctx SpecContext) {
@@ -88,6 +89,7 @@ var _ = Describe("rehearse --interrupt with an operation of a member", Label("cl
 			p.expectExit(ctx, 1)
 			summary := summaryOf(p)
 			failed := slices.IndexFunc(summary.Drills, func(r report.Report) bool { return r.Result() == report.Failed })
+			Expect(os.ReadFile(summary.Exploration.Findings[0].IssueFile)).To(ContainSubstring("sync data/member/snap/db.tmp\n"))
 			words := strings.Fields(strings.ReplaceAll(summary.Exploration.Commands[failed], "'", ""))
 			again := u.run(words[1], words[2:]...)
 			again.expectExit(ctx, 1)

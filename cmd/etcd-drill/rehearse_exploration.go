@@ -108,7 +108,8 @@ func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (ma
 		return machine, err
 	}
 	if fixed.Interrupt != "" && machine.Abilities.FaultyDisks != nil {
-		return machine, machine.Abilities.FaultyDisks
+		return machine, fmt.Errorf("cannot use --interrupt: %w. Run etcd-drill as root on a Linux machine with FUSE",
+			machine.Abilities.FaultyDisks)
 	}
 	for _, etcd := range []string{fixed.Etcd, cmp.Or(fixed.RestoreEtcd, fixed.Etcd)} {
 		prepared, err := e.runtime.Prepare(ctx, etcd)
@@ -170,6 +171,9 @@ func (e *exploration) record(ctx context.Context, o *outcome) error {
 	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
 	o.result = result.Result()
 	o.class = class
+	if e.sweep != nil && number == 1 { // the recording lists the points
+		return errors.Join(o.err, context.Cause(ctx), huntErr, printErr)
+	}
 	return errors.Join(o.err, context.Cause(ctx), huntErr, printErr, e.discard(result, class))
 }
 

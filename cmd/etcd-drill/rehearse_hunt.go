@@ -66,8 +66,10 @@ type replayer struct {
 	runs []report.Report
 }
 
-// IsSetting implements hunt.Replayer.
-func (*replayer) IsSetting(name string) bool { return explore.IsDrawn(name) }
+// IsSetting implements hunt.Replayer. A sweep draws nothing, so only the user can have chosen its cluster size.
+func (r *replayer) IsSetting(name string) bool {
+	return explore.IsDrawn(name) && (r.sweep == nil || name != "members")
+}
 
 // IsValid implements hunt.Replayer. A command that selects no disaster runs both default rehearsals, which would take twice as long.
 func (*replayer) IsValid(c hunt.Command) bool {

@@ -130,9 +130,13 @@ func (e *exploration) rehearsePoints(ctx context.Context, points []explore.Rehea
 			}
 		}()
 	}
+	var total string
+	if e.sweep != nil && first > 1 {
+		total = fmt.Sprintf(" of %d", first+len(points)-1)
+	}
 	for i, point := range points { // after an error, this still waits until every point has cleaned up
 		if ctx.Err() == nil {
-			e.console.begin(position{}, fmt.Sprintf("crash point %d of %d: %s", i+1, len(points), point.Spec.Title()))
+			e.console.begin(position{}, fmt.Sprintf("rehearsal %d%s: %s", first+i, total, point.Spec.Title()))
 		}
 		o := <-finished[i]
 		if recordErr := e.record(ctx, &o); recordErr != nil && err == nil {

@@ -56,7 +56,7 @@ func parseStep(text string) (step faultydisk.Step, problem string) {
 	switch {
 	case !slices.Contains(operations, operation):
 		return step, fmt.Sprintf("the operation %q is not one of %s", operation, strings.Join(operations, ", "))
-	case pattern == "" || patternErr != nil || path.IsAbs(pattern) || !inDataDir(step.Pattern):
+	case pattern == "" || patternErr != nil || path.IsAbs(pattern) || inDataDir(pattern) || !inDataDir(step.Pattern):
 		return step, fmt.Sprintf("%q is not a file name pattern relative to the data directory", pattern)
 	case countErr != nil || count < 1:
 		return step, fmt.Sprintf("the count %q is not a positive number", number)
@@ -88,6 +88,8 @@ func inDataDir(name string) bool { return strings.HasPrefix(name+"/", folder.Dat
 type Recording struct {
 	// Operations are the member's file operations, from the start of the interrupted operation until the crash.
 	Operations []faultydisk.Operation `json:"operations"`
+	// Points are the names that List gives to those operations.
+	Points []string `json:"points"`
 	// Reached is set if the member crashed at the requested point.
 	Reached bool `json:"reached"`
 	// Missed is set if the member finished its work without reaching the point.

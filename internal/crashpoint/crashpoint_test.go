@@ -113,7 +113,7 @@ func TestParse(t *testing.T) {
 	}
 	for _, name := range []string{
 		"", "12", "sync", "sync:", "fsync:member", "sync:db:0", "sync:db:x", "sync:db:1:2", "sync:/etc", "sync:../x", "sync:[", "sync:db,",
-		"sync:db,end",
+		"sync:db,end", "sync:data/member/snap/db",
 	} {
 		if p, err := Parse(name); err == nil {
 			t.Errorf("%q: got %s, want an error", name, p)

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -49,6 +50,9 @@ func (g *group) writeIssue() error {
 		"### How can we reproduce it?", g.reproduction(),
 		"### Versions", code(strings.Join(versions, "\n")),
 	}
+	if r.Spec.InterruptAt != "" {
+		parts = append(parts, "### The crash", describeCrash(artifacts.Folder(r.Folder)))
+	}
 	if f.Stack.Text != "" {
 		parts = append(parts, "### Stack", code(f.Stack.Text))
 	}
@@ -59,6 +63,23 @@ func (g *group) writeIssue() error {
 	parts = append(parts, "### Relevant log output")
 	parts = append(parts, f.excerpts(readLogs(r.Folder))...)
 	return writeFile(g.issuePath(), strings.Join(parts, "\n\n")+"\n")
+}
+
+// describeCrash explains the steps of a crash point, and lists the file operations that preceded the crash.
+func describeCrash(runDir artifacts.Folder) string {
+	text := "One member crashed and was recovered. In the crash test that follows a recovery, etcd-drill revokes the leases, " +
+		"deletes half of the keys, compacts, defragments, and kills and restarts all members under load."
+	var recorded crashpoint.Recording
+	if artifacts.ReadJSON(runDir.FileOperations(), &recorded) != nil || !recorded.Reached {
+		return "The rehearsal ended before it crashed the member."
+	}
+	var lines []string
+	for _, op := range recorded.Operations {
+		lines = append(lines, op.String())
+	}
+	lines = slices.Compact(lines)
+	return text + " These were the member's last file operations, without repetitions:\n\n" +
+		code(strings.Join(lines[max(0, len(lines)-logLines):], "\n"))
 }
 
 func (g *group) reproduction() string {

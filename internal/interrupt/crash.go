@@ -72,7 +72,11 @@ func (c Crash) During(ctx context.Context, op Operation) (crashpoint.Recording, 
 	}
 	recorded, stopErr := mount.StopWatching(disk)
 	err = errors.Join(err, stopErr)
-	return crashpoint.Recording{Operations: recorded.Operations, Reached: err == nil, Missed: errors.Is(err, ErrNotReached)}, err
+	recording := crashpoint.Recording{Operations: recorded.Operations, Reached: err == nil, Missed: errors.Is(err, ErrNotReached)}
+	for _, point := range crashpoint.List(recorded.Operations, c.PowerLoss) {
+		recording.Points = append(recording.Points, point.String())
+	}
+	return recording, err
 }
 
 // runAndKill runs the operation, and kills the victim at the point.
@@ -112,7 +116,7 @@ func (c Crash) runAndKill(ctx context.Context, op Operation, isHanging func() (b
 	case runErr != nil:
 		return runErr
 	case len(c.Point) > 0:
-		return fmt.Errorf("%w: %s finished without the file operation %s. The run's operations.json lists those that it performed",
+		return fmt.Errorf("%w: %s finished without the file operation %s. The run's operations.json lists the points that it reached",
 			ErrNotReached, c.Victim.Name(), c.Point)
 	}
 	_, err = c.Victim.Kill(ctx)
