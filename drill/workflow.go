@@ -113,8 +113,10 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 	if err != nil && ctx.Err() == nil && survivorMisbehaved {
 		err = s.record(verify.Incident{Kind: verify.IncidentSurvivorFailed, Text: outage.Proof.Wrong})
 	}
-	if writeErr := s.describeDivergence(ctx); writeErr != nil {
-		return errors.Join(err, writeErr)
+	if ctx.Err() == nil {
+		if writeErr := s.describeDivergence(ctx); writeErr != nil {
+			return errors.Join(err, writeErr)
+		}
 	}
 	return err
 }
@@ -125,8 +127,7 @@ func (s *runState) describeDivergence(ctx context.Context) error {
 	d := s.drill
 	restored := s.recovery.Restored
 	diverged := slices.ContainsFunc(s.verdict.Findings, func(f verify.Finding) bool { return f.Kind == verify.Diverged })
-	isCanceled := ctx.Err() != nil
-	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil || isCanceled {
+	if !diverged || restored == nil || restored.Cluster == nil || d.spec.UserBackup != nil {
 		return nil
 	}
 	return os.WriteFile(d.folder.Divergence(), []byte(collect.DescribeDivergence(ctx, restored.Cluster, d.digestKey)), 0o600)
