@@ -26,7 +26,7 @@ var (
 )
 
 // BenchmarkRestoreAgainstEtcdutl reports how many times as long etcd-drill restore takes as etcdutl snapshot restore. The goal is at most
-// 2. etcd-drill also verifies the backup's structure, bumps the revision, and syncs and swaps in the data. Both use the same etcdutl and
+// 1.4. etcd-drill also verifies the backup's structure, bumps the revision, and syncs and swaps in the data. Both use the same etcdutl and
 // read the backup from the page cache.
 func BenchmarkRestoreAgainstEtcdutl(b *testing.B) {
 	sizeBytes, err := humanize.ParseBytes(*size)
