@@ -129,7 +129,8 @@ func WithData(points []Point, operations []faultydisk.Operation) []Point {
 	return slices.DeleteFunc(slices.Clone(points), func(p Point) bool { return faultydisk.Locate(p, operations) <= installed })
 }
 
-// IsWrite reports whether the point follows a change to a file's content, rather than a sync or a change to a directory.
+// IsWrite reports whether the point follows a change to a file's content, rather than a sync or a change to a directory. The point
+// must not be empty.
 func (p Point) IsWrite() bool {
 	last := faultydisk.Operation{Do: p[len(p)-1].Do}
 	return !last.ChangesDirectory() && last.Do != faultydisk.Sync

@@ -1,0 +1,47 @@
+package main
+
+import (
+	"errors"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness/host"
+)
+
+// interruptKeys is the default for --keys with --interrupt. It is small because every repeated restore rewrites all keys.
+const interruptKeys = 100
+
+// validateInterrupt checks the flags for --interrupt and fills in the spec.
+func (r *rehearseCommand) validateInterrupt(flags *pflag.FlagSet) error {
+	switch {
+	case flags.Changed("lose") || flags.Changed("during") || r.dryRun || r.disaster != "":
+		return usage(errors.New("--interrupt cannot be used with --lose, --during, --disaster or --dry-run"))
+	case r.recovery == recoveryAll:
+		return usage(errors.New("--interrupt cannot be used with --recovery all"))
+	case flags.Changed("rto") || flags.Changed("rpo") || flags.Changed("max-lost") || flags.Changed("verify"):
+		return usage(errors.New("--interrupt cannot be used with --rto, --rpo, --max-lost or --verify, " +
+			"because it does not leave a recovered cluster to measure or verify"))
+	case flags.Changed("runtime") && r.runtime != string(host.Process):
+		return usage(errors.New("--interrupt requires local processes and root privileges on Linux. Use --runtime process"))
+	}
+	r.runtime = string(host.Process)
+	r.spec.Lose = faults.All
+	if r.spec.Interrupt.IsOperation() {
+		return nil
+	}
+	switch r.recovery {
+	case "", "snapshot":
+		if r.spec.Runbook == "" {
+			r.recovery = "snapshot-before" // no member survives to take a snapshot from
+		}
+	case "seed", "force-new-cluster":
+		r.spec.Lose = faults.Quorum
+	case "replace":
+		r.spec.Lose = faults.Minority
+	}
+	if !flags.Changed("keys") {
+		r.spec.Keys = interruptKeys
+	}
+	return nil
+}
