@@ -152,10 +152,24 @@ func (o *Observer) Close(ctx context.Context) (err error) {
 	if len(clusters) == 0 {
 		clusters[harness.AnyCluster] = o.opts.urls()
 	}
-	for _, urls := range clusters {
-		err = errors.Join(err, o.removeKeys(ctx, urls, lockKey))
+	current := o.machine.current.cluster
+	for cluster, urls := range clusters {
+		removeErr := o.removeKeys(ctx, urls, lockKey)
+		// A probe needs up to requestTimeout to notice that its member is gone, and a recovery can be faster than that.
+		isReplaced := cluster != current && len(clusters[current]) > 0
+		if removeErr != nil && (!isReplaced || o.responds(ctx, urls)) {
+			err = errors.Join(err, removeErr)
+		}
 	}
 	return err
+}
+
+// responds reports whether any of the endpoints serves a linearizable read.
+func (o *Observer) responds(ctx context.Context, endpoints []string) bool {
+	return o.tryEach(ctx, endpoints, func(ctx context.Context, client *clientv3.Client) error {
+		_, err := client.Get(ctx, lockKey)
+		return err
+	}) == nil
 }
 
 // tryEach calls request with a client for each endpoint in turn, until it succeeds.
