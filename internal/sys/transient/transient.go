@@ -4,6 +4,8 @@ package transient
 import (
 	"context"
 	"errors"
+	"net"
+	"os"
 	"slices"
 	"strings"
 
@@ -32,9 +34,12 @@ func Is(err error) bool {
 }
 
 // isConnectTimeout reports whether gRPC gave up connecting, which on a busy machine happens even on loopback. gRPC keeps only the text of
-// the network error.
+// the error, which depends on whether the time ran out in the dial, the TLS handshake or the HTTP/2 handshake. In the last case, gRPC
+// closes its own end of the connection (internal/transport/http2_client.go, NewHTTP2Client).
 func isConnectTimeout(s *status.Status) bool {
-	return s.Code() == codes.Unavailable && strings.HasPrefix(s.Message(), "connection error") && strings.Contains(s.Message(), "i/o timeout")
+	causes := []error{os.ErrDeadlineExceeded, context.DeadlineExceeded, net.ErrClosed}
+	return s.Code() == codes.Unavailable && strings.HasPrefix(s.Message(), "connection error") &&
+		slices.ContainsFunc(causes, func(cause error) bool { return strings.Contains(s.Message(), cause.Error()) })
 }
 
 // messages lists the transient errors by their text, because several have no gRPC code of their own, and rpctypes.Error does not recognize

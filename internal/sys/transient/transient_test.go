@@ -4,10 +4,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"testing"
+	"time"
 
+	. "github.com/onsi/gomega"
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/credentials"
+	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 )
 
@@ -27,6 +34,7 @@ func TestIs(t *testing.T) {
 		{err: context.Canceled},
 		{err: rpctypes.ErrGRPCNoSpace},
 		{err: status.Error(codes.Unavailable, "connection refused")},
+		{err: status.Error(codes.Unavailable, `connection error: desc = "error reading server preface: EOF"`)},
 	} {
 		converted := rpctypes.Error(tc.err)
 		for _, err := range []error{tc.err, converted, fmt.Errorf("put: %w", errors.Join(converted))} {
@@ -37,5 +45,24 @@ func TestIs(t *testing.T) {
 	}
 	if Is(nil) {
 		t.Error("Is(nil) = true, want false")
+	}
+}
+
+// The kernel accepts connections for a server that gets no CPU time, so the connection times out in a later step than the dial.
+func TestIsRecognizesASlowHandshake(t *testing.T) {
+	for name, creds := range map[string]credentials.TransportCredentials{"HTTP/2": insecure.NewCredentials(), "TLS": credentials.NewTLS(nil)} {
+		t.Run(name, func(t *testing.T) {
+			g := NewWithT(t)
+			silent, err := net.Listen("tcp", "127.0.0.1:0")
+			g.Expect(err).NotTo(HaveOccurred())
+			conn, err := grpc.NewClient(silent.Addr().String(), grpc.WithTransportCredentials(creds),
+				grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 200 * time.Millisecond}))
+			g.Expect(err).NotTo(HaveOccurred())
+			t.Cleanup(func() { g.Expect(errors.Join(conn.Close(), silent.Close())).To(Succeed()) })
+
+			_, err = pb.NewMaintenanceClient(conn).Status(t.Context(), &pb.StatusRequest{})
+			g.Expect(status.Code(err)).To(Equal(codes.Unavailable))
+			g.Expect(Is(err)).To(BeTrue(), err.Error())
+		})
 	}
 }
