@@ -73,7 +73,7 @@ var _ = Describe("an older version", Label("etcd", "disaster:back-on-an-older-ve
 		},
 		Entry("3.5 on 3.5", Label("version:3.5"), ""),
 		Entry("3.6 on 3.5", Label("version:3.6", "version:3.5"), ""),
-		Entry("3.7 on 3.5", Label("version:3.7", "version:3.5"), `version \"3.7.0\" is not supported`),
+		Entry("3.7 on 3.5", Label("version:3.7", "version:3.5"), `version "3.7.0" is not supported`),
 	)
 })
 

@@ -61,7 +61,7 @@ var _ = Describe("a different version", Label(
 			By("restoring the cluster")
 			_, err = l.Restore(ctx, plan)
 			Expect(err).To(MatchError(drill.ErrNotServing))
-			Expect(err).To(MatchError(ContainSubstring(`version \"3.7.0\" is not supported`)))
+			Expect(err).To(MatchError(ContainSubstring(`version "3.7.0" is not supported`)))
 		})
 })
 
