@@ -17,6 +17,7 @@ import (
 var _ = knownBug{
 	Short: true, Issue: "etcd#15220", Title: "a progress notification overtakes events",
 	Broken: "3.5.7", Fixed: "3.5", Finding: drill.WatchOrder,
+	Tries: 5, // on a busy machine, the watch can catch up before the progress request arrives
 }.reproducedBy(func(t *trial) {
 	last := t.fill(3000) // more than etcd sends in one response
 	watch := t.watch(t.member(0), 1)
