@@ -83,8 +83,9 @@ var _ = knownBug{
 
 var _ = knownBug{
 	Issue: "etcd#13766", Title: "a write is skipped after a crash under heavy load",
-	Broken: "3.5.2", Fixed: "3.5", Finding: drill.Missing, Tries: 30,
-	Keys: 20_000, ValueBytes: 64, Workers: 256,
+	Broken: "3.5.2", Fixed: "3.5", Finding: drill.Missing,
+	Tries: 120, // about one attempt in 30 hits the window
+	Keys:  20_000, ValueBytes: 64, Workers: 256,
 }.reproducedBy(func(t *trial) {
 	load := t.load()
 	t.loseAll(load)
