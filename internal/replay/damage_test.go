@@ -60,7 +60,9 @@ func TestRandomDamage(t *testing.T) {
 	var unknown atomic.Uint64
 	t.Cleanup(func() {
 		t.Logf("for %d of %d seeds, it is unknown whether etcd would start", unknown.Load(), last-first+1)
-		if seeds := last - first + 1; seeds >= 20 && unknown.Load() > seeds/10 {
+		// A small sample of other seeds often exceeds the limit by chance.
+		isRepresentative := os.Getenv(seedsEnv) == "" || last-first+1 >= 200
+		if isRepresentative && unknown.Load() > (last-first+1)/10 {
 			t.Error("that is more than one in ten")
 		}
 	})
