@@ -12,6 +12,7 @@ func newIsolateFault() unresponsiveFault {
 			Name:         "isolate",
 			Past:         "isolated",
 			ComesBack:    true,
+			Partitions:   true,
 			ByHand:       "ip link set eth0 down",
 			EndByHand:    "pkill -KILL -x etcd && ip link set eth0 up",
 			checkSupport: func(a harness.Abilities) error { return a.Isolate },

@@ -1,6 +1,7 @@
 package faults
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -25,7 +26,7 @@ func (lossyNetworkFault) Traits() Traits {
 		Bearable:     true,
 		ByHand:       "iptables -A INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
 		EndByHand:    "pkill -KILL -x etcd; iptables -D INPUT -p tcp --dport 2380 -m statistic --mode random --probability 0.2 -j DROP",
-		checkSupport: func(a harness.Abilities) error { return a.Cut },
+		checkSupport: func(a harness.Abilities) error { return cmp.Or(a.LosePackets, a.Cut) },
 	}
 }
 

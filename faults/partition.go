@@ -28,6 +28,7 @@ func (partitionFault) Traits() Traits {
 		Past:         "partitioned",
 		ComesBack:    true,
 		Answers:      true,
+		Partitions:   true,
 		ByHand:       "iptables -A INPUT -p tcp --dport 2380 -j DROP; iptables -A OUTPUT -p tcp --dport 2380 -j DROP",
 		EndByHand:    "pkill -KILL -x etcd; iptables -D INPUT -p tcp --dport 2380 -j DROP; iptables -D OUTPUT -p tcp --dport 2380 -j DROP",
 		checkSupport: func(a harness.Abilities) error { return a.Cut },

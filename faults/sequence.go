@@ -29,6 +29,7 @@ func (s sequence) Traits() Traits {
 		combined.Pauses = combined.Pauses || traits.Pauses
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
 		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork
+		combined.Partitions = combined.Partitions || traits.Partitions
 	}
 	combined.SparesWAL = combined.Destroys && !destroysWAL
 	combined.Name = strings.Join(names, ",")

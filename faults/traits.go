@@ -29,6 +29,8 @@ type Traits struct {
 	FaultyDisks bool
 	// SlowNetwork reports whether the victims need a network that can delay packets.
 	SlowNetwork bool
+	// Partitions reports whether the victims need a network that can separate them from other members or from clients.
+	Partitions bool
 	// ByHand is a shell command that causes the same fault on a member's host, except that it does not delete data.
 	ByHand string
 	// EndByHand is a shell command that permanently stops a victim that would otherwise rejoin the cluster. It is empty unless ComesBack is

@@ -28,6 +28,7 @@ type Run struct {
 	workDir     string
 	faultyDisks bool // whether the disks must support fault injection
 	slowNetwork bool // whether the peer network must support latency injection
+	partitions  bool // whether the network must support partitions and isolation
 
 	mu     sync.Mutex
 	record *os.File // opened under a temporary name, so use path instead of record.Name
@@ -46,6 +47,8 @@ type RunConfig struct {
 	FaultyDisks bool
 	// SlowNetwork requests a peer network that supports latency injection.
 	SlowNetwork bool
+	// Partitions requests a network in which members can be partitioned and isolated. Some runtimes provide that without the request.
+	Partitions bool
 }
 
 // NewRunID returns a random run ID of eight hexadecimal digits.
@@ -101,6 +104,7 @@ func NewRun(cfg RunConfig) (run *Run, err error) {
 		id:          id,
 		faultyDisks: cfg.FaultyDisks,
 		slowNetwork: cfg.SlowNetwork,
+		partitions:  cfg.Partitions,
 		workDir:     workDir,
 		record:      record,
 		path:        filepath.Join(cfg.StateDir, id+recordSuffix),
@@ -135,6 +139,9 @@ func (r *Run) ID() string { return r.id }
 
 // WorkDir returns the run's work directory, which is accessible only to the current user.
 func (r *Run) WorkDir() string { return r.workDir }
+
+// Partitions reports whether the run's network must support partitions and isolation.
+func (r *Run) Partitions() bool { return r.partitions }
 
 // Note records an external resource of the run, such as a container, network or process. It must be called before the resource is created.
 func (r *Run) Note(kind, name string) error {
