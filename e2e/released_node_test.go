@@ -48,10 +48,10 @@ var _ = Describe("a node that release ca862fa3 restored", Label("cli", "etcd"), 
 	})
 })
 
-// The archive contains two backups that the release saved, and the data directory of their member, whose keys have not changed since.
-var _ = Describe("a backup that release 2a7829e9 saved", Label("cli", "etcd"), func() {
-	It("is replayed with the same result", Label("smoke", "command:replay"), func(ctx SpecContext) {
-		const released = "compat/testdata/2a7829e9/"
+// Each archive contains the backups that a release saved, and the data directory of their member.
+var _ = DescribeTable("a backup that an earlier release saved is replayed with the same result", Label("cli", "etcd"),
+	func(ctx SpecContext, release string) {
+		released := "compat/testdata/" + release + "/"
 		u := processUser()
 		Expect(exec.CommandContext(ctx, "tar", "-C", u.home, "-xzf", released+"backup-directory.tar.gz").CombinedOutput()).To(BeEmpty())
 		want := document(must(os.ReadFile(released + "replay.json")))
@@ -62,5 +62,7 @@ var _ = Describe("a backup that release 2a7829e9 saved", Label("cli", "etcd"), f
 			Expect(got).To(HaveKeyWithValue(field, want[field]))
 		}
 		u.call("inspect", "r.db").expectExit(ctx, 0)
-	})
-})
+	},
+	Entry("0.6.0", Label("smoke", "command:replay"), "2a7829e9"),
+	Entry("0.7.0", "65e0019c"),
+)

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"testing"
+	"time"
 
 	. "github.com/onsi/gomega"
 
@@ -16,42 +17,83 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/replay"
 )
 
-// released is the directory with the files that release 0.6.0 wrote or shipped.
-const released = "testdata/2a7829e9"
+// The directories with the files that each release wrote or shipped.
+const (
+	release060 = "testdata/2a7829e9"
+	release070 = "testdata/65e0019c"
+)
+
+// openBackups extracts and opens a release's backup directory.
+func openBackups(t *testing.T, release string) (_ *backupdir.Dir, path string) {
+	t.Helper()
+	g := NewWithT(t)
+	parent := t.TempDir()
+	extract := exec.CommandContext(t.Context(), "tar", "-C", parent, "-xzf", filepath.Join(release, "backup-directory.tar.gz"), "backups")
+	g.Expect(extract.CombinedOutput()).To(BeEmpty())
+	path = filepath.Join(parent, "backups")
+	dir, err := backupdir.Open(t.Context(), path, func() {})
+	g.Expect(err).NotTo(HaveOccurred())
+	t.Cleanup(func() { g.Expect(dir.Close()).To(Succeed()) })
+	return dir, path
+}
 
 func TestReleasedBackupDirectoryIsPruned(t *testing.T) {
 	g := NewWithT(t)
-	parent := t.TempDir()
-	extract := exec.CommandContext(t.Context(), "tar", "-C", parent, "-xzf", filepath.Join(released, "backup-directory.tar.gz"), "backups")
-	g.Expect(extract.CombinedOutput()).To(BeEmpty())
-	dir, err := backupdir.Open(t.Context(), filepath.Join(parent, "backups"), func() {})
-	g.Expect(err).NotTo(HaveOccurred())
-	t.Cleanup(func() { g.Expect(dir.Close()).To(Succeed()) })
-
+	dir, path := openBackups(t, release060)
 	source := backupdir.Source{Cluster: 0xefd3fdd4f7a312fd, Host: "vm"}
 	g.Expect(dir.Last(source)).To(And(HaveField("Revision", int64(21)), HaveField("Keys", int64(20)), HaveField("Members", 1)))
-	older := filepath.Join(parent, "backups/etcd-20261229T035855Z-efd3fdd4f7a312fd.db")
+	older := filepath.Join(path, "etcd-20261229T035855Z-efd3fdd4f7a312fd.db")
 	g.Expect(dir.Prune(source, backupdir.Policy{Last: 1})).To(HaveField("Deleted", ConsistOf(older)))
-	g.Expect(filepath.Join(parent, "backups/etcd-20261229T035902Z-efd3fdd4f7a312fd.db")).To(BeARegularFile())
+	g.Expect(filepath.Join(path, "etcd-20261229T035902Z-efd3fdd4f7a312fd.db")).To(BeARegularFile())
+}
+
+// The directory has a backup from before a drop in keys, a snapshot that failed its verification, and two ordinary backups.
+func TestReleasedBackupDirectoryKeepsWhatWasPromised(t *testing.T) {
+	g := NewWithT(t)
+	dir, path := openBackups(t, release070)
+	source := backupdir.Source{Cluster: 0xa6086464109dbe64, Host: "vm"}
+	policy := backupdir.Policy{Last: 2}
+	want := []string{
+		filepath.Join(path, "etcd-20261230T005738Z-a6086464109dbe64.db"),
+		filepath.Join(path, "etcd-20261230T005754Z-unverified.db"),
+	}
+	for range policy.Last {
+		next, err := dir.Last(source)
+		g.Expect(err).NotTo(HaveOccurred())
+		g.Expect(next).To(And(HaveField("Revision", int64(22)), HaveField("Keys", int64(9)), HaveField("Members", 1)))
+		next.Time = next.Time.Add(time.Hour)
+		g.Expect(os.WriteFile(dir.Partial(), []byte(next.Time.String()), 0o600)).To(Succeed())
+		file, err := dir.Commit(next)
+		g.Expect(err).NotTo(HaveOccurred())
+		want = append(want, file)
+		g.Expect(dir.Prune(source, policy)).To(HaveField("Deleted", HaveLen(1)))
+		g.Expect(dir.PruneUnverified(source, policy)).To(BeEmpty())
+	}
+	g.Expect(filepath.Glob(filepath.Join(path, "*.db"))).To(ConsistOf(want))
 }
 
 func TestReleasedKnownFindingsAreAccepted(t *testing.T) {
 	g := NewWithT(t)
-	text, err := os.ReadFile(filepath.Join(released, "known-findings.yaml"))
-	g.Expect(err).NotTo(HaveOccurred())
-	g.Expect(hunt.ParseKnown(text, func(string) bool { return true })).NotTo(BeEmpty())
+	for _, release := range []string{release060, release070} {
+		text, err := os.ReadFile(filepath.Join(release, "known-findings.yaml"))
+		g.Expect(err).NotTo(HaveOccurred())
+		g.Expect(hunt.ParseKnown(text, func(string) bool { return true })).NotTo(BeEmpty(), release)
+	}
 }
 
 func TestReleasedJSONFieldsRemain(t *testing.T) {
-	expectFieldsRemain[diagnose.Diagnosis](t, "diagnose.json")
-	expectFieldsRemain[replay.Result](t, "replay.json")
+	for _, release := range []string{release060, release070} {
+		expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release, "diagnose.json"))
+		expectFieldsRemain[replay.Result](t, filepath.Join(release, "replay.json"))
+	}
+	expectFieldsRemain[diagnose.Diagnosis](t, filepath.Join(release070, "diagnose-files.json"))
 }
 
 // expectFieldsRemain checks that a released document keeps every value when it is decoded into a T and encoded again.
 func expectFieldsRemain[T any](t *testing.T, name string) {
 	t.Helper()
 	g := NewWithT(t)
-	before, err := os.ReadFile(filepath.Join(released, name))
+	before, err := os.ReadFile(name)
 	g.Expect(err).NotTo(HaveOccurred())
 	var value T
 	g.Expect(json.Unmarshal(before, &value)).To(Succeed())

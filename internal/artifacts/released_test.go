@@ -42,6 +42,17 @@ func TestReleasedRunsKeepTheirVerdicts(t *testing.T) {
 			"lost":     report.Failed,
 			"refused":  report.Failed,
 		},
+		"65e0019c": {
+			"passed":        report.Passed,
+			"own":           report.Passed,
+			"backup":        report.Passed,
+			"app":           report.Passed,
+			"crash-point":   report.Passed,
+			"lost":          report.Failed,
+			"refused":       report.Failed,
+			"app-stale":     report.Failed,
+			"upload-failed": report.NoVerdict,
+		},
 	} {
 		dir := extract(t, release)
 		for run, want := range runs {
