@@ -12,19 +12,22 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/loopback"
-	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
 
 // ErrNoLoopback indicates that this machine has no loopback address that members can listen on.
 var ErrNoLoopback = errors.New("no usable IPv4 loopback address")
 
+// The flags that specify etcd's listen addresses.
+const (
+	clientFlag = "listen-client-urls"
+	peerFlag   = "listen-peer-urls"
+)
+
 // memberPorts are the client and peer ports that are reserved for one member on a loopback address.
 type memberPorts struct {
-	client    netip.AddrPort
-	peer      netip.AddrPort
-	relay     *tcpproxy.Proxy // proxy in front of the peer port; nil unless RunConfig.SlowNetwork is set
-	relayAddr net.Addr        // the proxy's address
-	release   func() error    // releases both ports
+	client  netip.AddrPort
+	peer    netip.AddrPort
+	release func() error // releases both ports
 }
 
 // reserveMemberPorts reserves ports on a random address in 127.0.0.0/8 if the system supports the whole range, and on 127.0.0.1 otherwise.
@@ -76,7 +79,7 @@ func checkReachable(ctx context.Context, address netip.AddrPort) error {
 
 // requireFree returns an error if another process is using one of the member's listen addresses. etcd would report this only in its log.
 func requireFree(ctx context.Context, urls harness.Endpoint) error {
-	for flag, url := range map[string]string{"listen-client-urls": urls.Client, "listen-peer-urls": urls.Peer} {
+	for flag, url := range map[string]string{clientFlag: urls.Client, peerFlag: urls.Peer} {
 		_, address, found := strings.Cut(url, "://")
 		if !found {
 			continue // etcd reports the invalid URL itself
@@ -86,11 +89,16 @@ func requireFree(ctx context.Context, urls harness.Endpoint) error {
 			err = listener.Close()
 		}
 		if err != nil {
-			return fmt.Errorf("%w: the port in --%s is in use: %w. "+
-				"If etcd is a wrapper script, it must start the binary with exec. "+
-				"Otherwise, the binary may outlive the script and hold the port",
-				harness.ErrRuntime, flag, err)
+			return portInUse(flag, err)
 		}
 	}
 	return nil
+}
+
+// portInUse returns the error for a failure to listen on the address in one of etcd's flags.
+func portInUse(flag string, err error) error {
+	return fmt.Errorf("%w: the port in --%s is in use: %w. "+
+		"If etcd is a wrapper script, it must start the binary with exec. "+
+		"Otherwise, the binary may outlive the script and hold the port",
+		harness.ErrRuntime, flag, err)
 }

@@ -2,8 +2,6 @@ package process
 
 import (
 	"context"
-	"net"
-	"strings"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -12,44 +10,33 @@ import (
 
 var _ harness.Delaying = (*node)(nil)
 
-// addRelay starts a proxy in front of the peer port. It listens on the same address, so that the member's certificate stays valid.
-func (p *memberPorts) addRelay() error {
-	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", net.JoinHostPort(p.peer.Addr().String(), "0"))
-	if err != nil {
-		return err
+// peerProxy returns the proxy in front of the peer port of the node's most recent process, if the run supports latency.
+func (n *node) peerProxy() (*tcpproxy.Proxy, error) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	switch {
+	case n.site.network.delays && n.proc == nil:
+		return nil, harness.ErrNeverStarted
+	case !n.site.network.delays || n.host == nil:
+		return nil, harness.Unsupported("network latency is not enabled for this run")
 	}
-	p.relayAddr = listener.Addr()
-	p.relay = tcpproxy.Start(listener, p.peer.String())
-	return nil
-}
-
-// relay returns the proxy in front of the node's peer port.
-func (n *node) relay() (*tcpproxy.Proxy, error) {
-	_, peerAddr, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Peer, "://")
-	n.site.mu.Lock()
-	defer n.site.mu.Unlock()
-	for _, reserved := range n.site.ports {
-		if reserved.relay != nil && reserved.peer.String() == peerAddr {
-			return reserved.relay, nil
-		}
-	}
-	return nil, harness.Unsupported("network latency is not enabled for this run")
+	return n.host.peer, nil
 }
 
 // Delay implements harness.Delaying.
 func (n *node) Delay(_ context.Context, minDelay, maxDelay time.Duration) error {
-	relay, err := n.relay()
+	proxy, err := n.peerProxy()
 	if err == nil {
-		relay.SetDelay(tcpproxy.Delay{Min: minDelay, Max: maxDelay})
+		proxy.SetDelay(tcpproxy.Delay{Min: minDelay, Max: maxDelay})
 	}
 	return err
 }
 
 // Delayed implements harness.Delaying.
 func (n *node) Delayed(context.Context) (int, error) {
-	relay, err := n.relay()
+	proxy, err := n.peerProxy()
 	if err != nil {
 		return 0, err
 	}
-	return relay.Delayed(), nil
+	return proxy.Delayed(), nil
 }

@@ -101,7 +101,7 @@ func testUnresponsive(suspend, resume harness.Signal, unsupported func(harness.A
 	return func(t *testing.T, rt harness.Runtime) {
 		abilities, err := rt.Abilities(t.Context())
 		must(t, err)
-		f := newFixture(t, rt)
+		f := newFixtureWith(t, rt, harness.RunConfig{Partitions: suspend == harness.Isolate})
 		m := f.single()
 		if reason := unsupported(abilities); reason != nil {
 			if err := m.Signal(f.ctx, suspend); !errors.Is(err, harness.ErrUnsupported) {
@@ -110,11 +110,21 @@ func testUnresponsive(suspend, resume harness.Signal, unsupported func(harness.A
 			t.Skip(reason)
 		}
 		m.put("silent", "no")
+		connected := m.client()
+		_, err = connected.Get(f.ctx, "silent")
+		must(t, err)
+		before, err := m.Endpoint(f.ctx)
+		must(t, err)
 		must(t, m.Signal(f.ctx, suspend))
-		ctx, cancel := context.WithTimeout(f.ctx, 500*time.Millisecond)
-		defer cancel()
-		_, err = m.client().Get(ctx, "silent", clientv3.WithSerializable())
-		wantError(t, "reading from an unresponsive member", err)
+		for kind, client := range map[string]*clientv3.Client{"an open": connected, "a new": m.client()} {
+			ctx, cancel := context.WithTimeout(f.ctx, 500*time.Millisecond)
+			_, err = client.Get(ctx, "silent", clientv3.WithSerializable())
+			cancel()
+			wantError(t, "reading from an unresponsive member on "+kind+" connection", err)
+		}
+		if during, err := m.Endpoint(f.ctx); err != nil || during != before {
+			t.Errorf("got endpoint %+v, %v for an unresponsive member, want %+v", during, err, before)
+		}
 		checkRunning(f, m)
 		must(t, m.Signal(f.ctx, resume))
 		if resume == harness.Rejoin {

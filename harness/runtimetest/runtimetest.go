@@ -77,6 +77,14 @@ func runClusterTests(t *testing.T, rt harness.Runtime) {
 		t.Parallel()
 		testUnresponsive(harness.Isolate, harness.Rejoin, func(a harness.Abilities) error { return a.Isolate })(t, rt)
 	})
+	abilities, err := rt.Abilities(t.Context())
+	must(t, err)
+	if abilities.Cut == nil {
+		t.Run("cut", func(t *testing.T) {
+			t.Parallel()
+			testCut(t, rt)
+		})
+	}
 }
 
 func testPrepare(t *testing.T, rt harness.Runtime) {
@@ -100,7 +108,7 @@ func testPrepare(t *testing.T, rt harness.Runtime) {
 	}
 	abilities, err := rt.Abilities(ctx)
 	must(t, err)
-	for _, reason := range []error{abilities.Freeze, abilities.Isolate} {
+	for _, reason := range []error{abilities.Freeze, abilities.Isolate, abilities.Cut, abilities.LosePackets} {
 		if reason != nil && !errors.Is(reason, harness.ErrUnsupported) {
 			t.Errorf("got ability error %v, want it to wrap ErrUnsupported", reason)
 		}
@@ -117,9 +125,17 @@ type fixture struct {
 
 func newFixture(t *testing.T, rt harness.Runtime) *fixture {
 	t.Helper()
+	return newFixtureWith(t, rt, harness.RunConfig{})
+}
+
+// newFixtureWith is like newFixture for a run that requests the abilities in cfg.
+func newFixtureWith(t *testing.T, rt harness.Runtime, cfg harness.RunConfig) *fixture {
+	t.Helper()
+	cfg.StateDir = t.TempDir()
+	cfg.WorkDir = filepath.Join(t.TempDir(), "work")
 	f := &fixture{t: t, ctx: t.Context()}
 	var err error
-	f.run, err = harness.NewRun(harness.RunConfig{StateDir: t.TempDir(), WorkDir: filepath.Join(t.TempDir(), "work")})
+	f.run, err = harness.NewRun(cfg)
 	must(t, err)
 	t.Cleanup(func() { must(t, f.run.Close(false)) })
 	f.site, err = rt.Open(f.ctx, f.run)

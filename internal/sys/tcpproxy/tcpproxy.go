@@ -1,17 +1,15 @@
-// Package tcpproxy forwards TCP connections to a server, with optional latency. It simulates a slow network when the kernel's
-// traffic control is not available, and keeps an application from a cluster that is being verified.
+// Package tcpproxy forwards TCP connections to a server, with optional latency and filtering. It simulates a slow or partitioned
+// network without privileges, and keeps an application from a cluster that is being verified.
 package tcpproxy
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
-	"math/rand/v2"
 	"net"
-	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 )
 
@@ -28,6 +26,7 @@ const (
 type Proxy struct {
 	listener net.Listener
 	server   func(context.Context) (string, error)
+	filter   Filter
 	ctx      context.Context //nolint:containedctx // Close cancels it to close all connections
 	cancel   context.CancelFunc
 	wg       sync.WaitGroup
@@ -39,16 +38,47 @@ type Proxy struct {
 // Delay is a latency range. Each chunk of data is delayed by a random duration between Min and Max, but chunks are never reordered.
 type Delay struct{ Min, Max time.Duration }
 
+// Direction is the direction of traffic on a connection.
+type Direction int
+
+// The directions. A handshake needs both of the others.
+const (
+	Handshake Direction = iota
+	ToServer
+	ToClient
+)
+
+// A Gate blocks until a connection's traffic, which includes its end, may pass in the given direction. If it returns an error, the proxy
+// discards the waiting data and resets the connection. The context of a Handshake is done when the client has stopped sending.
+type Gate func(ctx context.Context, d Direction) error
+
+// A Filter returns the Gate for a new connection. The context is done when the connection has ended.
+type Filter func(ctx context.Context, client net.Conn) Gate
+
+// PassAll is a Filter that blocks nothing.
+func PassAll(context.Context, net.Conn) Gate {
+	return func(context.Context, Direction) error { return nil }
+}
+
 // Start forwards the listener's connections to the server address. Close closes the listener and the connections.
 func Start(listener net.Listener, server string) *Proxy {
-	p := StartHeld(listener, func(context.Context) (string, error) { return server, nil })
+	return StartFiltered(listener, server, PassAll)
+}
+
+// StartFiltered is like Start, but forwards only what the filter admits.
+func StartFiltered(listener net.Listener, server string, filter Filter) *Proxy {
+	p := start(listener, func(context.Context) (string, error) { return server, nil }, filter)
 	p.Release()
 	return p
 }
 
 // StartHeld is like Start followed by Hold, and calls server for the address of each connection.
 func StartHeld(listener net.Listener, server func(context.Context) (string, error)) *Proxy {
-	p := &Proxy{listener: listener, server: server}
+	return start(listener, server, PassAll)
+}
+
+func start(listener net.Listener, server func(context.Context) (string, error), filter Filter) *Proxy {
+	p := &Proxy{listener: listener, server: server, filter: filter}
 	p.Hold()
 	p.ctx, p.cancel = context.WithCancel(context.Background())
 	p.delay.Store(&Delay{})
@@ -98,12 +128,23 @@ func (p *Proxy) SetDelay(d Delay) {
 // Delayed returns the number of chunks that were delayed since the last call to SetDelay. A chunk is the result of one read.
 func (p *Proxy) Delayed() int { return int(p.delayed.Load()) }
 
+// StopListening frees the proxy's port. Open connections continue.
+func (p *Proxy) StopListening() {
+	// Closing is not enough, because a child process that is being started has a copy of the descriptor.
+	if listener, ok := p.listener.(syscall.Conn); ok {
+		if raw, err := listener.SyscallConn(); err == nil {
+			_ = raw.Control(func(fd uintptr) { _ = syscall.Shutdown(int(fd), syscall.SHUT_RDWR) }) // only Linux supports this
+		}
+	}
+	_ = p.listener.Close() // fails only if it is already closed
+}
+
 // Close closes the listener and all connections.
 func (p *Proxy) Close() error {
 	p.cancel()
 	err := p.listener.Close()
 	p.wg.Wait()
-	if err != nil {
+	if err != nil && !errors.Is(err, net.ErrClosed) {
 		return fmt.Errorf("close proxy: %w", err)
 	}
 	return nil
@@ -121,75 +162,4 @@ func (p *Proxy) accept() {
 			<-time.After(acceptRetryDelay)
 		}
 	}
-}
-
-// proxy connects a client to the server and copies data in both directions. If the server is unreachable, it resets the client's
-// connection.
-func (p *Proxy) proxy(client net.Conn) {
-	server, err := p.dial()
-	if err != nil {
-		_ = client.(*net.TCPConn).SetLinger(0) // makes Close send RST
-		_ = client.Close()
-		return
-	}
-	ctx, cancel := context.WithCancel(p.ctx)
-	defer cancel()
-	context.AfterFunc(ctx, func() {
-		_ = client.Close()
-		_ = server.Close()
-	})
-	var wg sync.WaitGroup
-	wg.Go(func() { p.forward(client, server, p.awaitRelease) })
-	wg.Go(func() { p.forward(server, client, p.ctx.Err) })
-	wg.Wait()
-}
-
-// chunk is the data from one read, and the time at which to forward it.
-type chunk struct {
-	data []byte
-	due  time.Time
-}
-
-// forward copies one direction of a connection until EOF or an error, and then closes that direction on the destination. It calls
-// admit before each write.
-func (p *Proxy) forward(src, dst net.Conn, admit func() error) {
-	chunks := make(chan chunk, maxQueuedChunks)
-	var writer sync.WaitGroup
-	writer.Go(func() {
-		for c := range chunks {
-			<-time.After(time.Until(c.due))
-			err := admit()
-			if err == nil {
-				_, err = dst.Write(c.data)
-			}
-			if err != nil {
-				_ = src.Close() // stops the read loop
-			}
-		}
-		_ = dst.(*net.TCPConn).CloseWrite()
-	})
-	for buffer := make([]byte, maxChunkBytes); ; {
-		n, err := src.Read(buffer)
-		if n > 0 {
-			chunks <- chunk{data: slices.Clone(buffer[:n]), due: p.schedule()}
-		}
-		if err != nil {
-			if !errors.Is(err, io.EOF) {
-				_ = dst.Close()
-			}
-			break
-		}
-	}
-	close(chunks)
-	writer.Wait()
-}
-
-// schedule returns the time at which to forward a chunk that has just arrived, and counts the chunk if it is delayed.
-func (p *Proxy) schedule() time.Time {
-	delay := p.delay.Load()
-	if delay.Max == 0 {
-		return time.Time{}
-	}
-	p.delayed.Add(1)
-	return time.Now().Add(delay.Min + rand.N(max(delay.Max-delay.Min, 1)))
 }

@@ -1,0 +1,118 @@
+package process
+
+import (
+	"bufio"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"strconv"
+	"strings"
+	"syscall"
+)
+
+// socketTable lists the IPv4 TCP sockets of this network namespace; see proc_net(5).
+const socketTable = "/proc/net/tcp"
+
+var (
+	// errSenderGone indicates that no process has the other end of a connection anymore.
+	errSenderGone = errors.New("the sender has closed the connection")
+	// errStranger indicates that a connection comes from a process that is neither this one nor in a member's process group.
+	errStranger = errors.New("an unidentified process is connected to a member's peer port, so its traffic cannot be attributed to a member. " +
+		"If etcd is a wrapper script, it must start the binary with exec")
+)
+
+// sender is the origin of a connection to a peer port. The zero sender is this process, on its own behalf.
+type sender struct {
+	host  *host
+	probe *probe // set if this process has connected on the host's behalf
+}
+
+// identify returns the sender of an accepted connection. All members connect from the same address, and TLS hides their names, so it
+// looks for the process that has the other socket.
+func (w *network) identify(conn net.Conn) (sender, error) {
+	inode, err := remoteInode(conn)
+	if err != nil {
+		return sender{}, err
+	}
+	w.mu.Lock()
+	p := w.probes[inode]
+	w.mu.Unlock()
+	if p != nil {
+		return sender{host: p.from, probe: p}, nil
+	}
+	hosts := w.running()
+	entries, err := os.ReadDir("/proc")
+	if err != nil {
+		return sender{}, err
+	}
+	for _, entry := range entries {
+		pid, err := strconv.Atoi(entry.Name())
+		if err != nil {
+			continue
+		}
+		if group, err := syscall.Getpgid(pid); err == nil && hosts[group] != nil && hasSocket(entry.Name(), inode) {
+			return sender{host: hosts[group]}, nil
+		}
+	}
+	if hasSocket("self", inode) {
+		return sender{}, nil
+	}
+	if _, err := remoteInode(conn); err != nil { // it was closed during the search
+		return sender{}, err
+	}
+	return sender{}, errStranger
+}
+
+// remoteInode returns the inode of the socket at the other end of a local connection.
+func remoteInode(conn net.Conn) (uint64, error) {
+	addresses := " " + tableAddress(conn.RemoteAddr()) + " " + tableAddress(conn.LocalAddr()) + " "
+	const attempts = 3 // the kernel can skip a line if other sockets are closed between two reads
+	for range attempts {
+		if inode, err := findInode(addresses); err != nil || inode != 0 {
+			return inode, err
+		}
+	}
+	return 0, errSenderGone
+}
+
+// findInode returns the inode in the line of socketTable that has the given local and remote addresses. It returns 0 if no process has
+// such a socket.
+func findInode(addresses string) (uint64, error) {
+	table, err := os.Open(socketTable)
+	if err != nil {
+		return 0, err
+	}
+	defer table.Close() //nolint:errcheck // read-only
+	const inodeField = 9
+	lines := bufio.NewScanner(table)
+	for lines.Scan() {
+		if !strings.Contains(lines.Text(), addresses) {
+			continue
+		}
+		if fields := strings.Fields(lines.Text()); len(fields) > inodeField {
+			return strconv.ParseUint(fields[inodeField], 10, 64)
+		}
+	}
+	return 0, lines.Err()
+}
+
+// tableAddress formats an IPv4 TCP address as socketTable does.
+func tableAddress(address net.Addr) string {
+	tcp := address.(*net.TCPAddr)
+	return fmt.Sprintf("%08X:%04X", binary.NativeEndian.Uint32(tcp.IP.To4()), tcp.Port)
+}
+
+// hasSocket reports whether the process with the given directory in /proc has the socket open.
+func hasSocket(process string, inode uint64) bool {
+	dir := "/proc/" + process + "/fd/"
+	socket := fmt.Sprintf("socket:[%d]", inode)
+	descriptors, _ := os.ReadDir(dir) // fails if the process has exited
+	for _, descriptor := range descriptors {
+		if target, err := os.Readlink(dir + descriptor.Name()); err == nil && target == socket {
+			return true
+		}
+	}
+	return false
+}
