@@ -35,6 +35,32 @@ func TestWorkflowsPinTheirRunners(t *testing.T) {
 	}
 }
 
+// TestSuitesHideTheCIJob runs .ci/suites in a copy, with a script in place of go that prints its environment.
+func TestSuitesHideTheCIJob(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.CopyFS(filepath.Join(dir, ".ci"), os.DirFS(".ci")); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\nenv\n"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.CommandContext(t.Context(), filepath.Join(dir, ".ci/suites"), "vet")
+	cmd.Env = []string{"PATH=" + dir + ":" + os.Getenv("PATH"), "CI=true", "GITHUB_ACTIONS=true", "GITHUB_OUTPUT=o", "RUNNER_TEMP=t"}
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	env := readText(t, filepath.Join(dir, "build/reports/vet.log"))
+	if !strings.Contains(env, "RAPID_SEED=") || regexp.MustCompile(`(?m)^(CI=|GITHUB_|RUNNER_)`).MatchString(env) {
+		t.Errorf("got this environment, want the seed and no variables of the CI job:\n%s", env)
+	}
+}
+
+func TestNightlyTestsHavePromtool(t *testing.T) {
+	if !regexp.MustCompile(`\.ci/promtool .*\n.* make test-all `).MatchString(readText(t, ".github/workflows/nightly.yml")) {
+		t.Error("the nightly workflow skips the tests of the alert rules")
+	}
+}
+
 func TestLatestImageIsTestedFirst(t *testing.T) {
 	if regexp.MustCompile(`(?m)^[^#\n]*\blatest\b`).MatchString(readText(t, ".goreleaser.yaml")) {
 		t.Error("GoReleaser pushes the latest image before it is tested")

@@ -78,8 +78,7 @@ func (u user) call(args ...string) *invocation {
 	p := &invocation{user: u, mark: harness.NewRunID()}
 	cmd := exec.Command(u.program, args...)
 	cmd.Env = append(append(os.Environ(), "ETCD_DRILL_STATE_DIR="+u.state,
-		"ETCD_DRILL_RUNTIME="+string(u.choice), envEtcd+"="+etcdOn(u.choice), envMark+"="+p.mark,
-		"GITHUB_ACTIONS=", "GITHUB_STEP_SUMMARY=", "GITHUB_OUTPUT="), u.env...) // keep results out of the suite's own CI job
+		"ETCD_DRILL_RUNTIME="+string(u.choice), envEtcd+"="+etcdOn(u.choice), envMark+"="+p.mark), u.env...)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: u.as}
 	cmd.Dir = u.home
 	cmd.Stdin = u.stdin

@@ -14,12 +14,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
-// promtool runs promtool. If it is not installed, the test is skipped, or fails in CI.
+// promtool runs promtool. If it is not installed, the test is skipped, which .ci/run does not accept.
 func promtool(t *testing.T, input string, args ...string) {
 	t.Helper()
-	if _, err := exec.LookPath("promtool"); err != nil && os.Getenv("CI") == "true" {
-		t.Fatal(err)
-	} else if err != nil {
+	if _, err := exec.LookPath("promtool"); err != nil {
 		t.Skip(err)
 	}
 	cmd := exec.CommandContext(t.Context(), "promtool", args...)

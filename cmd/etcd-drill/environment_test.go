@@ -19,7 +19,6 @@ func userCommand(t *testing.T, args ...string) *exec.Cmd {
 		"DOCKER_HOST=unix://"+filepath.Join(private, "no-engine"),
 		envRuntime+"=process",
 		envEtcd+"=",
-		"GITHUB_STEP_SUMMARY=",
 	)
 	return cmd
 }

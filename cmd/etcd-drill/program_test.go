@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/etcd-drill/etcd-drill/harness/linked"
+	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
 )
 
 // programEnv makes the test binary run as etcd-drill. Its workers inherit the variable.
@@ -18,6 +19,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(programEnv) != "" || slices.Contains(os.Args, workerCommand) || slices.Contains(os.Args, guardCommand) {
 		os.Exit(run(os.Args[1:]))
 	}
+	etcdtest.ClearCIEnvironment()
 	os.Exit(m.Run())
 }
 

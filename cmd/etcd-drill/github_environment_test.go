@@ -1,0 +1,30 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	. "github.com/onsi/gomega"
+)
+
+// The test binary runs itself as GitHub would, with one test that publishes a result and one that needs a missing tool.
+func TestTestsIgnoreTheirOwnCIJob(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	self, err := os.Executable()
+	g.Expect(err).NotTo(HaveOccurred())
+	job := t.TempDir()
+	cmd := exec.CommandContext(t.Context(), self, "-test.v", "-test.run=^(TestNoAnnotationsOutsideGitHub|TestAlertRules)$")
+	cmd.Env = append(os.Environ(), "PATH="+job, "CI=true", envActions+"=true",
+		envSummary+"="+filepath.Join(job, "summary"), envOutput+"="+filepath.Join(job, "output"))
+	g.Expect(requireExit(t, cmd, 0)).To(And(ContainSubstring("PASS: TestNoAnnotations"), ContainSubstring("SKIP: TestAlertRules")))
+	g.Expect(os.ReadDir(job)).To(BeEmpty())
+}
+
+func TestNoAnnotationsOutsideGitHub(t *testing.T) {
+	t.Parallel()
+	output := requireExit(t, userCommand(t, "rehearse", "--count", "0"), exitUsage)
+	NewWithT(t).Expect(output).NotTo(ContainSubstring("::error"))
+}
