@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,9 +13,10 @@ import (
 // commandLine is the result of a scan of the arguments that, unlike cobra's parser, continues after an error. It finds --metrics even if
 // an earlier flag is invalid.
 type commandLine struct {
-	cmd   *cobra.Command
-	flags map[string]string // the last value of each flag, by its long name
-	args  []string          // positional arguments
+	cmd    *cobra.Command
+	flags  map[string]string   // the last value of each flag, by its long name
+	values map[string][]string // all values of each flag, including those that a flag without a value implies
+	args   []string            // positional arguments
 }
 
 // scanCommandLine scans the arguments of the root command. It does not change the value of any flag.
@@ -24,7 +26,7 @@ func scanCommandLine(root *cobra.Command, args []string) commandLine {
 		cmd = root
 		words = args
 	}
-	line := commandLine{cmd: cmd, flags: map[string]string{}}
+	line := commandLine{cmd: cmd, flags: map[string]string{}, values: map[string][]string{}}
 	for i := 0; i < len(words); i++ {
 		word := words[i]
 		if word == "--" {
@@ -41,6 +43,9 @@ func scanCommandLine(root *cobra.Command, args []string) commandLine {
 			value = words[i]
 		}
 		line.flags[name] = value
+		if flag := cmd.Flags().Lookup(name); flag != nil {
+			line.values[name] = append(line.values[name], cmp.Or(value, flag.NoOptDefVal))
+		}
 	}
 	return line
 }

@@ -3,58 +3,48 @@ package main
 import (
 	_ "embed"
 	"fmt"
-	"slices"
+	"strings"
 
-	"github.com/dustin/go-humanize/english"
 	"github.com/spf13/cobra"
-
-	"github.com/etcd-drill/etcd-drill/drill"
-	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/harness/host"
-	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
-
-// flagValues returns the valid values of the enumerated flags, by flag name. A value may be followed by a tab and a description.
-func flagValues() map[string][]string {
-	disasters := []string{allDisasters}
-	for _, disaster := range spec.Disasters() {
-		disasters = append(disasters, disaster.Name+"\t"+disaster.Text)
-	}
-	return map[string][]string{
-		"fault":     faults.Names(),
-		"disaster":  disasters,
-		"recovery":  append(recoveryMethods(), recoveryAll),
-		"during":    drill.Moments(),
-		"lose":      {string(faults.Quorum), string(faults.Minority), string(faults.All), string(faults.Leader)},
-		"history":   spec.Episodes(),
-		"survivors": {string(drill.Graceful), string(drill.Killed)},
-		"runtime":   {string(host.Auto), string(host.Docker), string(host.Process), string(host.Kube)},
-		"keep":      {string(drill.KeepFailed), string(drill.KeepAll), string(drill.KeepNone)},
-		"write-out": {formatSimple, formatJSON},
-		"for":       spec.Distributions(),
-	}
-}
-
-// checkValues validates the enumerated flags that no other package validates.
-func checkValues(cmd *cobra.Command, _ []string) error {
-	for _, name := range []string{"write-out", "keep", "for"} {
-		flag := cmd.Flags().Lookup(name)
-		values := flagValues()[name]
-		if flag != nil && flag.Value.String() != flag.DefValue && !slices.Contains(values, flag.Value.String()) {
-			return usage(fmt.Errorf("invalid --%s %s: must be %s", name, flag.Value, english.WordSeries(values, "or")))
-		}
-	}
-	return nil
-}
 
 // completeValues registers shell completions for the enumerated flags, replacing the default file name completion.
 func completeValues(commands []*cobra.Command) {
-	for name, values := range flagValues() {
-		complete := cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
-		for _, cmd := range commands {
+	for _, cmd := range commands {
+		for name, values := range flagValues(cmd) {
+			complete := cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp)
+			if isListFlag(cmd, name) {
+				complete = completeList(values)
+			}
 			if cmd.Flags().Lookup(name) != nil {
 				cmd.RegisterFlagCompletionFunc(name, complete) //nolint:errcheck // the flag exists and has no completion yet
 			}
+		}
+	}
+}
+
+// completeList completes the last element of a comma-separated list.
+func completeList(values []string) cobra.CompletionFunc {
+	return func(_ *cobra.Command, _ []string, typed string) (completions []string, _ cobra.ShellCompDirective) {
+		earlier := typed[:strings.LastIndex(typed, ",")+1]
+		for _, value := range values {
+			completions = append(completions, earlier+value)
+		}
+		return completions, cobra.ShellCompDirectiveNoFileComp
+	}
+}
+
+// completeAllFlags unhides the flags that only --help-all shows if args request completions, because cobra skips hidden flags.
+func completeAllFlags(root *cobra.Command, args []string) {
+	if len(args) == 0 || args[0] != cobra.ShellCompRequestCmd && args[0] != cobra.ShellCompNoDescRequestCmd {
+		return
+	}
+	for _, cmd := range documentedCommands(root) {
+		if hasAdvancedFlags(cmd) {
+			cmd.Flags().Bool(strings.TrimPrefix(helpAll, "--"), false, "show the help with all flags")
+		}
+		for _, flag := range documentedFlags(cmd) {
+			flag.Hidden = false
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/spf13/cobra"
+
 	"github.com/etcd-drill/etcd-drill/faults"
 )
 
@@ -28,6 +30,10 @@ func TestBashCompletesValues(t *testing.T) {
 		"rehearse --recovery force":   {"force-new-cluster"},
 		"rehearse --disaster second":  {"second-restore"},
 		"check a.db --runtime ":       {"auto", "docker", "kube", "process"},
+		"rehearse --hist":             {"--history"},
+		"rehearse --load ":            {"heavy", "idle"},
+		"rehearse --fault kill,wi":    {`kill\,wipe`},
+		"gameday --fault ":            {"kill", "random", "stop", "wipe"},
 		"inspect -w j":                {"json"},
 		"inspect --write-out simple ": nil, // falls back to file names
 	} {
@@ -39,6 +45,30 @@ printf '%%s\n' "${COMPREPLY[@]}"`, programEnv, self, "etcd-drill "+line))
 		out, err := bash.Output()
 		if got := strings.Fields(string(out)); err != nil || !slices.Equal(slices.Sorted(slices.Values(got)), want) {
 			t.Errorf("%s: got error %v and completions %q, want %q", line, err, got, want)
+		}
+	}
+}
+
+func TestEveryDocumentedFlagIsCompleted(t *testing.T) {
+	t.Parallel()
+	for _, cmd := range documentedCommands(newRoot()) {
+		if cmd.DisableFlagParsing { // an embedded tool
+			continue
+		}
+		args := slices.Concat([]string{cobra.ShellCompNoDescRequestCmd}, strings.Fields(cmd.CommandPath())[1:], []string{"--"})
+		want := []string{"--help"}
+		for _, flag := range documentedFlags(cmd) {
+			want = append(want, "--"+flag.Name)
+		}
+		if hasAdvancedFlags(cmd) {
+			want = append(want, helpAll)
+		}
+		out, err := program(t, args...).Output()
+		got := slices.DeleteFunc(strings.Fields(string(out)), func(word string) bool { return !strings.HasPrefix(word, "--") })
+		slices.Sort(got)
+		slices.Sort(want)
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got error %v and completions %q, want %q", cmd.CommandPath(), err, got, want)
 		}
 	}
 }

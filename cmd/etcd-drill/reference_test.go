@@ -30,7 +30,8 @@ const referenceValues = `## Values
 As in etcdctl, an endpoint without a scheme uses HTTPS if a CA or client certificate is set, and HTTP otherwise. If a file has the
 same name as the endpoint, ~check~ reads the file. Peer URLs always need a scheme.
 
-A variable in brackets, such as ~[$ETCD_DRILL_ETCD]~, sets the flag's default.
+A variable in brackets, such as ~[$ETCD_DRILL_ETCD]~, sets the flag's default. If you repeat a flag that takes one value, the last value
+is used, with a warning.
 
 ## Output
 

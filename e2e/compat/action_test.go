@@ -69,6 +69,8 @@ func TestActionMapsInputsToArguments(t *testing.T) {
 			"run --source snapshot --etcd-version 3.6 --rpo 5s --out FOLDER --keep none --rto 60s --keys 1000",
 		},
 		{map[string]string{"source": "b.db", "members": "1"}, "run --snapshot b.db --members 1 --out FOLDER --keep none"},
+		{map[string]string{"args": "--keep all"}, "rehearse --out FOLDER --keep all"},
+		{map[string]string{"args": "--keep-going"}, "rehearse --out FOLDER --keep none --keep-going"},
 		{map[string]string{"max-lost": "7"}, "run --max-lost 7 --out FOLDER --keep none"},
 		{map[string]string{"args": "--source=db"}, "run --out FOLDER --keep none --source=db"},
 	} {

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	. "github.com/onsi/gomega"
+)
+
+func TestMistypedValuesGetASuggestion(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"rehearse --fault kil":                         "kill",
+		"rehearse --fault KILL":                        "kill",
+		"rehearse --fault slow":                        "slow-disk or slow-network",
+		"rehearse --fault partition,ful-disk":          "full-disk",
+		"rehearse --fault meteor":                      "",
+		"rehearse --lose qourum":                       "quorum",
+		"rehearse --recovery snapshto":                 "snapshot",
+		"rehearse --during compation":                  "compaction",
+		"rehearse --history alarms,user":               "users",
+		"rehearse --load hevy":                         "heavy",
+		"rehearse --interrupt jion":                    "join",
+		"rehearse --survivors kiled":                   "kill",
+		"rehearse --runtime proces":                    "process",
+		"rehearse --keep al":                           "all",
+		"rehearse --disaster second --runbook /bin/sh": "second-restore",
+		"gameday --fault randm":                        "random",
+		"version -w jsno":                              "json",
+		"runbook a.db --for kubadm":                    "kubeadm",
+		"check " + realSnapshot(t) + " --read on":      "one",
+	} {
+		output := requireExit(t, userCommand(t, strings.Fields(line)...), exitUsage)
+		if _, got, _ := strings.Cut(output, "\nDid you mean "); strings.TrimSuffix(got, "?\n") != want {
+			t.Errorf("%s: got %q, want the suggestion %q", line, output, want)
+		}
+	}
+}
+
+func TestOverriddenFlagsCauseAWarning(t *testing.T) {
+	t.Parallel()
+	for line, want := range map[string]string{
+		"rehearse --fault partition --fault full-disk": "--fault=full-disk is used. To combine the values, use `--fault=partition,full-disk`",
+		"rehearse --members 3 --members=5 --members 5": "3 times, so only --members=5 is used",
+		"rehearse --tls --tls=false":                   "--tls=false is used",
+		"rehearse --tls=false --tls":                   "--tls=true is used",
+		"version -w json --write-out simple":           "--write-out=simple is used",
+		"gameday --fault kill --fault stop":            "--fault=stop is used",
+		"diagnose --user a:secret --user b:secret":     "the last value is used",
+		"rehearse --fault kill --fault kill":           "",
+		"rehearse --rto 60s --rto 1m":                  "",
+		"rehearse --rto 60s --rto soon":                "",
+		"rehearse --etcd-flag a=1 --etcd-flag b=2":     "",
+		"runbook a.db --member a=x --member b=y":       "",
+		"bench --members 1 --members 3":                "",
+		"observe URL --rto 1m -- test --rto 2m":        "",
+		"etcdctl get a -w json -w simple":              "",
+	} {
+		got := strings.Join(overriddenFlagWarnings(scanCommandLine(newRoot(), strings.Fields(line))), "\n")
+		if !strings.HasSuffix(got, want) || (got == "") != (want == "") {
+			t.Errorf("%s: got %q, want a warning that ends with %q", line, got, want)
+		}
+	}
+}
+
+func TestOverriddenFlagDoesNotChangeTheResult(t *testing.T) {
+	t.Parallel()
+	g := NewWithT(t)
+	want, err := userCommand(t, "version", "-w", "json").Output()
+	g.Expect(err).NotTo(HaveOccurred())
+	var stderr strings.Builder
+	cmd := userCommand(t, "version", "-w", "simple", "-w", "json")
+	cmd.Stderr = &stderr
+	g.Expect(cmd.Output()).To(Equal(want))
+	g.Expect(stderr.String()).To(ContainSubstring("only --write-out=json is used"))
+}

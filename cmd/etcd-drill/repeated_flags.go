@@ -1,0 +1,63 @@
+package main
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
+)
+
+// overriddenFlagWarnings returns a warning for each flag whose last value replaces a different one.
+func overriddenFlagWarnings(line commandLine) (warnings []string) {
+	for _, name := range slices.Sorted(maps.Keys(line.values)) {
+		values := line.values[name]
+		last := values[len(values)-1]
+		if !slices.ContainsFunc(values[:len(values)-1], func(earlier string) bool { return line.overrides(name, earlier, last) }) {
+			continue
+		}
+		used := flagWithValue(name, last)
+		if name == "user" || strings.Contains(last, "@") { // the value may contain a password
+			used = "the last value"
+		}
+		warning := fmt.Sprintf("warning: --%s was specified %s, so only %s is used", name, english.Plural(len(values), "time", ""), used)
+		if isListFlag(line.cmd, name) {
+			warning += fmt.Sprintf(". To combine the values, use `%s`", flagWithValue(name, strings.Join(values, ",")))
+		}
+		warnings = append(warnings, warning)
+	}
+	return warnings
+}
+
+// overrides reports whether a flag's later value cancels the effect of an earlier one. It does not if the flag collects its values, or if
+// both mean the same, as 60s and 1m do.
+func (c commandLine) overrides(name, earlier, later string) bool {
+	first, isValid := c.parsed(name, earlier)
+	second, _ := c.parsed(name, later)
+	both, areValid := c.parsed(name, earlier, later)
+	return isValid && areValid && first != second && both == second
+}
+
+// parsed returns the value that a flag has after the given values have been set. It works on a copy of the command.
+func (c commandLine) parsed(name string, values ...string) (result string, isValid bool) {
+	cmd, _, err := newRoot().Find(strings.Fields(c.cmd.CommandPath())[1:])
+	if err != nil {
+		return "", false
+	}
+	flag := cmd.Flags().Lookup(name)
+	if flag == nil {
+		return "", false
+	}
+	for _, value := range values {
+		if flag.Value.Set(value) != nil {
+			return "", false
+		}
+	}
+	return flag.Value.String(), true
+}
+
+// flagWithValue returns a flag as it can be typed in a shell.
+func flagWithValue(name, value string) string { return "--" + name + "=" + shell.Quote(value) }
