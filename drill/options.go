@@ -53,6 +53,8 @@ type Options struct {
 	Chosen string
 	// Goals are the recovery targets. The report states whether each was met.
 	Goals Goals
+	// Labels are the user's annotations, such as the environment or a ticket, for the report.
+	Labels map[string]string
 	// Tool is the version of the calling program, for the report.
 	Tool string
 	// Number and Of give the drill's position in a series, for the report.
