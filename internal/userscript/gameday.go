@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
@@ -55,6 +56,15 @@ func SaveCommands(gameDir, runDir string) ([]PlayerCommand, error) {
 	return parseCommands(string(history)), nil
 }
 
+// SavedCommands returns the commands that SaveCommands has copied to the run directory, as they were typed.
+func SavedCommands(runDir string) (typed []string) {
+	history, _ := os.ReadFile(filepath.Join(runDir, commandsFile)) // it is missing if no player has joined
+	for _, command := range parseCommands(string(history)) {
+		typed = append(typed, command.typed)
+	}
+	return typed
+}
+
 // Shell holds the settings for a player's shell.
 type Shell struct {
 	Environment []string
@@ -100,22 +110,28 @@ func NextHint(dir string) (hint string, more bool, err error) {
 // PlayerCommand is a command that a player ran.
 type PlayerCommand struct {
 	At time.Time
-	// Text is the command in abbreviated form: at most three words, without flags or the binary's directory.
+	// Text is the command in abbreviated form: at most three words, without flags or the binary's directory. An ellipsis replaces the rest.
 	Text string
+
+	typed string // the whole command
 }
 
-// parseCommands parses the command log, whose lines have the form "NUMBER UNIX_SECONDS COMMAND". It drops consecutive duplicates.
+// historyEntry matches the start of an entry in the command log: its number and its time. Other lines continue the previous command.
+var historyEntry = regexp.MustCompile(`(?m)^ *(\d+)\*? +(\d{10}) `)
+
+// parseCommands parses the command log, whose entries have the form "NUMBER UNIX_SECONDS COMMAND". It drops repeated entries, because
+// pressing Enter at an empty prompt logs the previous command again.
 func parseCommands(history string) (commands []PlayerCommand) {
-	previousEntry := ""
-	for line := range strings.Lines(history) {
-		number, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
-		seconds, command, _ := strings.Cut(strings.TrimSpace(rest), " ")
-		at, err := strconv.ParseInt(seconds, 10, 64)
-		if err != nil || number+seconds == previousEntry { // pressing Enter at an empty prompt logs the previous command again
+	texts := historyEntry.Split(history, -1)[1:]
+	seen := map[string]bool{}
+	for i, match := range historyEntry.FindAllStringSubmatch(history, -1) {
+		typed := strings.TrimSpace(texts[i])
+		if seen[match[0]+typed] {
 			continue
 		}
-		previousEntry = number + seconds
-		commands = append(commands, PlayerCommand{At: time.Unix(at, 0), Text: abbreviate(command)})
+		seen[match[0]+typed] = true
+		at, _ := strconv.ParseInt(match[2], 10, 64) // ten digits
+		commands = append(commands, PlayerCommand{At: time.Unix(at, 0), Text: abbreviate(typed), typed: typed})
 	}
 	return commands
 }
@@ -136,7 +152,7 @@ func abbreviate(command string) string {
 	words[0] = filepath.Base(words[0])
 	for i, word := range words {
 		if strings.HasPrefix(word, "-") || i == maxCommandWords {
-			return strings.Join(words[:i], " ")
+			return strings.Join(append(words[:i], "…"), " ")
 		}
 	}
 	return strings.Join(words, " ")
