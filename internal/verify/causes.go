@@ -72,7 +72,6 @@ func (r ExternalRecovery) causeTable() []cause {
 		noEvidence(r.Unreached, "not every member was compared, because there is no response from %s",
 			"Start the members that did not respond, or specify their client URLs."),
 		noEvidence(r.Refused, "not every member was compared: %s", ""),
-		{subjects: r.Better.subjects(), format: "%s more than the restored backup", kind: Hazard, outcome: Intact},
 	}
 }
 
@@ -121,6 +120,16 @@ func (r ExternalRecovery) remedy(kind Kind) string {
 		return "Make sure that the backup command does not exit before the backup is complete, and restore the newest complete backup."
 	}
 	return ""
+}
+
+// checkBetterSource warns of a newer backup that an external recovery did not use. If no acknowledged write was lost, the additional
+// revisions of that backup are writes that no client relies on.
+func (j *judge) checkBetterSource() {
+	if j.ev.Runbook == nil || j.ev.Runbook.Better == nil || j.loss.Writes == 0 {
+		return
+	}
+	better := j.ev.Runbook.Better
+	j.findings.hazard("%s has %s more than the restored backup", better.Name, plural(better.Revisions, "revision"))
 }
 
 // checkRunbook records the problems of an external recovery as findings.

@@ -144,3 +144,23 @@ func TestTheHashOfACompactedRevision(t *testing.T) {
 		t.Errorf("only the hash was read: got %s, findings %+v, error %v; want inconclusive", v.Outcome, v.Findings, err)
 	}
 }
+
+func TestNewerBackupIsMentionedOnlyIfWritesWereLost(t *testing.T) {
+	for lost, want := range map[int64]int{0: 0, 3: 1} {
+		j := &judge{findings: newFindings(Format), loss: Loss{Writes: lost}}
+		j.ev.Runbook = &ExternalRecovery{Better: &BetterSource{Name: "a replay", Revisions: 12}}
+		j.checkRunbook()
+		j.checkBetterSource()
+		if len(j.findings.hazards) != want {
+			t.Errorf("%d lost writes: got %+v, want %d warnings", lost, j.findings.hazards, want)
+		}
+	}
+}
+
+func TestExternalRecoveryHasNoPlannedIDs(t *testing.T) {
+	w := newWorld(seeded(3), ordinary)
+	w.ev.Runbook = &ExternalRecovery{Program: "restore.sh"}
+	if c := claimNamed(t, judged(t, w), claimIdentity); c.State != Proved || strings.Contains(c.Text, "planned") {
+		t.Errorf("got %+v, want a passed claim that mentions no plan", c)
+	}
+}

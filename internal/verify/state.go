@@ -269,7 +269,7 @@ func (j *judge) stateSummary(want *baseline) string {
 		text += fmt.Sprintf("; only the first %d users and roles were compared", ledger.MaxNames)
 	}
 	if len(j.ev.Roster) > 0 {
-		text += "; member list as planned"
+		text += "; member list as expected"
 	}
 	return text
 }

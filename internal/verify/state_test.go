@@ -82,7 +82,7 @@ func TestRestoredStatePasses(t *testing.T) {
 	if v.Outcome != Intact || v.Compared.Leases != 2 {
 		t.Errorf("got %+v, want intact", v)
 	}
-	want := "3/3 members: 2 leases with 2 keys, auth on with 2 users and 2 roles, 1 alarm, as in the backup; member list as planned"
+	want := "3/3 members: 2 leases with 2 keys, auth on with 2 users and 2 roles, 1 alarm, as in the backup; member list as expected"
 	if got := stateClaimOf(v); got.State != Proved || got.Text != want {
 		t.Errorf("got claim %+v, want text %q", got, want)
 	}
