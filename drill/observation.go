@@ -61,6 +61,8 @@ type Observed struct {
 	CompleteWithin time.Duration
 	// Goals are the targets for the recovery time and the lost writes. They affect Report.Result, but not the verdict.
 	Goals Goals
+	// Labels are the user's annotations, such as the environment or a ticket, for the report.
+	Labels map[string]string
 	// Notify, if set, is called with every event, in order. It must not call the methods of the Observation.
 	Notify func(Event)
 	// Tool is the version of the calling program, for the report.

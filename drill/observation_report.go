@@ -52,7 +52,7 @@ func (o *Observation) finish(ctx context.Context, test testRun) {
 	out.Phases = o.events.Durations(artifacts.Phases())
 	out.RTO = o.events.Recovery()
 	out.Title = out.ObservationHeadline()
-	out = out.Hold(o.config.Goals)
+	out = out.AsObserved().Hold(o.config.Goals)
 	o.result = &out
 	o.resultErr = errors.Join(err, logErr, o.folder.WriteReport(out))
 }
@@ -86,11 +86,13 @@ func (o *Observation) newReport() Report {
 		ToolVersion:   o.config.Tool,
 		RunID:         o.runID,
 		Execution:     o.events.Execution(),
+		StoredKind:    report.KindObserve,
+		Labels:        o.config.Labels,
 		Number:        1,
 		Of:            1,
 		Folder:        string(o.folder),
 		Spec:          report.Spec{Members: voters},
-		Runtime:       report.Runtime{Name: "observed", EtcdVersion: old.Version, EtcdOrigin: old.Endpoint},
+		Runtime:       report.Runtime{Name: report.RuntimeObserved, EtcdVersion: old.Version, EtcdOrigin: old.Endpoint},
 		Skipped:       []report.Skip{},
 		Assumed:       []string{},
 	}

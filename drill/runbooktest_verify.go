@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -20,8 +21,8 @@ func (t *runbookTest) verifyData(ctx context.Context) (verify.Verdict, error) {
 	if verify.RecoveredPosition(rec.runbook.Members).Continues(before) {
 		return t.verifyContinued(ctx)
 	}
-	newestFirst := append(slices.Clone(t.candidates), rec.Source)
-	slices.SortFunc(newestFirst, func(a, b recovery.Source) int { return cmp.Compare(b.RestorePoint, a.RestorePoint) })
+	newestFirst := append([]recovery.Source{rec.Source}, t.candidates...)
+	slices.SortStableFunc(newestFirst, func(a, b recovery.Source) int { return cmp.Compare(b.RestorePoint, a.RestorePoint) })
 	if t.drill.spec.BackupCommand != "" {
 		return t.verifyUnknownBackup(ctx, newestFirst[0])
 	}
@@ -59,6 +60,14 @@ func (t *runbookTest) verifyKnownBackup(ctx context.Context, newestFirst []recov
 	}
 	rec.Down = &Down{Cluster: rec.Outage.cluster}
 	return t.drill.Verify(ctx, *rec)
+}
+
+// describeCandidate describes a backup with which verifyKnownBackup can compare a cluster.
+func describeCandidate(source recovery.Source) string {
+	if strings.HasPrefix(filepath.Base(source.Path), dbCopyPrefix) {
+		return "the database of " + source.Member
+	}
+	return "the backup that etcd-drill provided"
 }
 
 // verifyUnknownBackup verifies a cluster that was restored from a backup taken by the user's backup command. The drill cannot read that

@@ -26,6 +26,7 @@ type drillFlags struct {
 	spec    drill.Spec
 	out     string
 	metrics string
+	labels  map[string]string
 	quiet   bool
 	keep    drill.Keep
 	timeout time.Duration
@@ -54,6 +55,7 @@ func (d *drillFlags) addOutputFlags(flags *pflag.FlagSet) {
 	flags.StringVar(&d.out, "out", "", outUsage)
 	flags.StringVar(&d.metrics, "metrics", "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
 	d.output.add(flags)
+	addLabelFlag(flags)
 	flags.BoolVar(&d.quiet, "quiet", false, "print only the result and errors")
 }
 
@@ -95,6 +97,9 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 		if err := d.validateRunbook(flags.Changed("runtime")); err != nil {
 			return err
 		}
+	}
+	if d.labels, err = parseLabels(flags); err != nil {
+		return err
 	}
 	if !flags.Changed("seed") {
 		d.spec.Seed = randomSeed()

@@ -30,10 +30,13 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		title = backups[0]
 	}
 	execution := artifacts.NewExecution(time.Now())
+	labels, _ := parseLabels(j.line.cmd.Flags()) // invalid labels may be the reason
 	unstarted := report.Report{
 		SchemaVersion: report.SchemaVersion,
 		ToolVersion:   toolVersion(),
 		Execution:     execution,
+		StoredKind:    j.line.kind(),
+		Labels:        labels,
 		Number:        1,
 		Of:            1,
 		Title:         redactURLs(title),
@@ -71,6 +74,23 @@ func (j *job) recordUnstarted(code int, reason error) error {
 		return fmt.Errorf("record the failure in the history: %w", err)
 	}
 	return nil
+}
+
+// kind returns the kind of run that the command line requests.
+func (c commandLine) kind() report.Kind {
+	switch command := c.command(); {
+	case command == "backup":
+		return report.KindBackup
+	case command == "observe":
+		return report.KindObserve
+	case c.has("runbook"):
+		return report.KindRunbook
+	case c.has("restored"):
+		return report.KindRestored
+	case command == "rehearse":
+		return report.KindRehearsal
+	}
+	return report.KindCheck
 }
 
 // unstartedDir returns the run directory for a test that did not start, or "" if the test is not recorded.

@@ -146,6 +146,10 @@ func (r renamedCommand) commandLine(flags *pflag.FlagSet, args []string) ([]stri
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case !isPassedThrough(flag.Name):
+		case flag.Name == labelFlag:
+			for _, label := range givenLabels(flags) {
+				words = append(words, "--"+labelFlag+"="+label)
+			}
 		case flag.Value.Type() == "bool" && flag.Value.String() == "true":
 			words = append(words, "--"+flag.Name)
 		default:

@@ -77,6 +77,7 @@ reachable individually, at one of these URLs or at a URL that it advertises.`,
 	flags.StringVar(&o.out, "out", "", outUsage)
 	flags.String(metricsFlag, "", "also write Prometheus metrics to this file for the node exporter's textfile collector")
 	o.output.add(flags)
+	addLabelFlag(flags)
 	flags.BoolVar(&o.quiet, "quiet", false, "print only the result, errors and the output of CMD")
 	o.connection.add(flags)
 	_ = flags.MarkDeprecated("rate", "it has no effect because observe does not download a snapshot") // fails only for an unknown flag
@@ -166,6 +167,10 @@ func (o *observeCommand) config(flags *pflag.FlagSet, urls string) (config drill
 	if err := goals.Check(); err != nil {
 		return config, usage(err)
 	}
+	labels, err := parseLabels(flags)
+	if err != nil {
+		return config, err
+	}
 	cluster, err := o.runningCluster(urls)
 	if err != nil {
 		return config, err
@@ -180,6 +185,7 @@ func (o *observeCommand) config(flags *pflag.FlagSet, urls string) (config drill
 		RunID:          id,
 		CompleteWithin: o.joinTimeout,
 		Goals:          goals,
+		Labels:         labels,
 		Tool:           toolVersion(),
 	}
 	if o.afterURLs == "" {

@@ -127,7 +127,7 @@ func (r *rehearseCommand) fixedArgs(flags *pflag.FlagSet) (args []string) {
 	if r.etcd != "" { // it may come from the environment
 		args = append(args, "--etcd", r.etcd)
 	}
-	omitted := append(durationFlagNames(), "seed", "out", "quiet", "write-out", "keep", "runtime", "etcd", "etcd-flag")
+	omitted := append(durationFlagNames(), "seed", "out", "quiet", "write-out", "keep", "runtime", "etcd", "etcd-flag", labelFlag)
 	flags.Visit(func(flag *pflag.Flag) {
 		switch {
 		case slices.Contains(omitted, flag.Name):

@@ -168,6 +168,7 @@ func (e *exploration) record(ctx context.Context, o *outcome) error {
 	class, huntErr := e.hunt.Add(hunt.Rehearsal{Number: number, Command: command, Report: result})
 	line := report.Drawn{Number: number, Result: result.Result(), Known: class == hunt.Known, Flags: shell.Join(args...)}
 	line.Elapsed = o.elapsed
+	line.PassedWithoutRestore = result.PassedWithoutRestore()
 	printErr := e.print(ctx, result, line, class == hunt.Fresh || result.Result() == report.NoVerdict)
 	o.result = result.Result()
 	o.class = class

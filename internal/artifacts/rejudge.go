@@ -74,8 +74,22 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 	result.Report.Verdict = verdict
 	result.Report.Folder = string(f)
 	ev.copyFreshness(&result.Report)
-	result.Report = result.Report.HoldAgain()
+	ev.copyRecovery(&result.Report)
+	if r := &result.Report; r.Interruption == "" && r.Spec.Interrupt == "" { // earlier releases only logged it
+		events, _ := ReadEvents(f.Events()) // the verdict does not depend on the log
+		r.Interruption = describeInterruption(events)
+	}
+	result.Report = result.Report.AsObserved().HoldAgain()
 	return result, nil
+}
+
+// copyRecovery adds to the report how the cluster recovered, if report.json is missing or does not say so.
+func (ev storedEvidence) copyRecovery(r *report.Report) {
+	if r.Identity.NewCluster == 0 && len(ev.Restored) > 0 {
+		r.Identity.OldCluster = ev.Identity.OldCluster
+		r.Identity.NewCluster = ev.Restored[0].ClusterID
+	}
+	r.Runbook = cmp.Or(r.Runbook, ev.Runbook)
 }
 
 // isWorse reports whether outcome a is worse than outcome b.

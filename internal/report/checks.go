@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
@@ -27,6 +28,7 @@ func checkQuestion(name string) string {
 		"use":         "Does the recovered cluster keep new writes after all members crash?",
 		"interrupted": "Is it safe to start etcd after an interrupted restore?",
 
+		"backup-tools":     "Did the build's own tools save the snapshot and describe it correctly?",
 		"member-list":      "Does every member list exactly the planned members?",
 		"invalid-requests": "Did etcd reject invalid requests?",
 		"permissions":      "Did etcd deny requests that a user's roles do not allow?",
@@ -38,6 +40,38 @@ func checkQuestion(name string) string {
 		"same-cluster":     "Is the backup from the cluster that it was compared with?",
 	}
 	return cmp.Or(questions[name], name)
+}
+
+// Checked returns the checks that ran, or on which the verdict depends although they did not run.
+func (v view) Checked() (rows []checkRow) {
+	for _, claim := range v.Verdict.Claims {
+		if claim.State != verify.LeftOut {
+			rows = append(rows, claimRow(claim))
+		}
+	}
+	return rows
+}
+
+// Unchecked returns the checks that did not run, were waived or were skipped. The verdict lists some of them both as a required check and
+// as a claim. These get one row, with the claim's more specific reason.
+func (v view) Unchecked() []checkRow {
+	rows := append(v.notRun(), v.waived()...)
+	for _, claim := range v.Verdict.Claims {
+		if claim.State != verify.LeftOut {
+			continue
+		}
+		switch i := slices.IndexFunc(rows, func(row checkRow) bool { return row.Check == claim.Name }); {
+		case i < 0:
+			rows = append(rows, claimRow(claim))
+		case rows[i].Subjects == "":
+			rows[i].Reason = cmp.Or(claim.Text, rows[i].Reason)
+		}
+	}
+	return rows
+}
+
+func claimRow(claim verify.Claim) checkRow {
+	return checkRow{Check: claim.Name, Label: checkResult(claim.State), Class: checkClass(claim.State), Reason: claim.Text}
 }
 
 // checkResult returns the display form of a check's state.

@@ -27,8 +27,8 @@ func WriteDisasters(w io.Writer, s Summary, skipped []Skipped) error {
 			duration = r.timeAnswer().Short
 		}
 		note := r.Mistake()
-		if note == "" && r.unusedBackupNotice() != "" {
-			note = "backup not used"
+		if r.PassedWithoutRestore() {
+			note = withoutRestore
 		}
 		rows = append(rows, []string{r.Spec.Disaster, r.Result().label(), lost, duration, printable(note)})
 	}

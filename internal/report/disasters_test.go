@@ -35,7 +35,7 @@ func TestDisasterTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, want := range []string{
-		"quorum-killed PASSED 7 writes", "backup not used all-killed",
+		"quorum-killed PASSED 7 writes", "without a restore all-killed",
 		"all-killed FAILED another cluster ID than the other members", "all-wiped FAILED same cluster ID as before",
 		"one-member FAILED 2 writes applied twice", "damaged-backup FAILED corrupt backup accepted",
 		"cut-backup FAILED restore.sh ended with code 4", "all-stopped NO VERDICT no space left", "power-lost not tested needs root",

@@ -119,15 +119,18 @@ type Drawn struct {
 	Known   bool   // all its failures are known
 	Flags   string // those that were drawn
 	Elapsed time.Duration
+
+	PassedWithoutRestore bool
 }
 
 // WriteDrawn writes a one-line result for a rehearsal of an exploration.
 func WriteDrawn(w io.Writer, d Drawn, s Style) error {
-	label := paddedLabel(d.Result, s)
+	label := paddedLabel(d.Result, colorOf(d.Result, d.PassedWithoutRestore), s)
 	if d.Known {
 		label = fmt.Sprintf("%-*s", len(NoVerdict.label()), "KNOWN")
 	}
-	return WriteLines(w, []string{fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(d.Flags))})
+	line := fmt.Sprintf("%3d  %s  %4.0fs  %s", d.Number, label, d.Elapsed.Seconds(), printable(d.Flags))
+	return WriteLines(w, []string{line + withoutRestoreNote(d.PassedWithoutRestore)})
 }
 
 // WriteExploration writes the result of an exploration: the command that replays a failure or else the coverage, and the resources that

@@ -49,5 +49,8 @@ func (r Report) unusedBackupNotice() string {
 	if r.Outage != nil && !r.Outage.QuorumLost {
 		return "" // there was nothing to restore
 	}
+	if r.isObservation() { // it is not known whether there was a backup
+		return "No restore was observed: the cluster resumed from its old data."
+	}
 	return "The backup was not used: the cluster resumed from its old data."
 }

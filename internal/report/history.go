@@ -16,6 +16,7 @@ import (
 type RunSummary struct {
 	Folder   string        `json:"folder"`
 	At       time.Time     `json:"at,omitzero"`
+	Kind     Kind          `json:"kind"`
 	Test     string        `json:"test"`                           // the backup that was checked, or the drill's title
 	Age      time.Duration `json:"backupAgeNanoseconds,omitempty"` // 0 if unknown
 	Size     int64         `json:"backupSizeBytes,omitempty"`      // database size
@@ -27,6 +28,10 @@ type RunSummary struct {
 	Host     string        `json:"host,omitempty"`
 	User     string        `json:"user,omitempty"`
 	SHA256   string        `json:"backupSHA256,omitempty"` // of the backup's database
+	// Labels are the user's annotations.
+	Labels map[string]string `json:"labels,omitempty"`
+	// PassedWithoutRestore is set if the run passed although nothing was restored.
+	PassedWithoutRestore bool `json:"passedWithoutRestore,omitempty"`
 	// UsageError is set if the test did not start because of a mistake in the command line. Such a run does not count toward the pass rate.
 	UsageError bool `json:"usageError,omitempty"`
 	// JobFailed is set if a backup job failed in a step other than the verification.
@@ -34,6 +39,7 @@ type RunSummary struct {
 	// Reports holds the paths of the run's HTML reports that still exist. A comparison has one for each recovery method.
 	Reports []string `json:"reports,omitempty"`
 
+	continued  bool             // nothing was restored, whatever the result
 	backupPath string           // the backup's path, including the part within a directory or an archive
 	series     string           // the backup's directory, which groups the runs that are compared with each other
 	counts     map[string]int64 // the number of keys, and of objects per Kubernetes resource
@@ -44,6 +50,8 @@ type History struct {
 	Folder string       `json:"folder"`
 	Size   int64        `json:"sizeBytes"` // disk usage of Folder
 	Runs   []RunSummary `json:"runs"`
+	// Kinds summarizes the runs of each kind.
+	Kinds []KindSummary `json:"kinds"`
 }
 
 // Past returns the history entry for the report.
@@ -51,6 +59,7 @@ func (r Report) Past() RunSummary {
 	entry := RunSummary{
 		Folder: r.Folder,
 		At:     r.startedAt(),
+		Kind:   r.Kind(),
 		Test:   r.Title,
 		Keys:   r.Verdict.Compared.Keys,
 		Result: r.Result(),
@@ -58,9 +67,12 @@ func (r Report) Past() RunSummary {
 		Host:   r.Execution.Host,
 		User:   r.Execution.User,
 		SHA256: r.databaseDigest(),
+		Labels: r.Labels,
 
-		UsageError: r.UsageError,
-		JobFailed:  r.isFailedJob(),
+		PassedWithoutRestore: r.PassedWithoutRestore(),
+		continued:            r.continued(),
+		UsageError:           r.UsageError,
+		JobFailed:            r.isFailedJob(),
 	}
 	if r.RTO.Complete {
 		entry.Recovery = r.RTO.Total
@@ -141,7 +153,9 @@ func shortReason(reason string) string {
 // Past returns the history entry for the comparison.
 func (c Comparison) Past() RunSummary {
 	test := fmt.Sprintf("%s, %s compared", c.Title, pluralize(int64(len(c.Ways)), "recovery method"))
-	entry := RunSummary{Folder: c.Folder, Test: test, Result: c.Result()}
+	entry := RunSummary{Folder: c.Folder, Kind: KindRehearsal, Test: test, Result: c.Result(), Labels: c.Labels}
+	tried := c.summaryOfTriedMethods()
+	entry.PassedWithoutRestore = entry.Result == Passed && tried.countWithoutRestore() == len(tried.Drills)
 	var reasons []string
 	for _, method := range c.Ways {
 		if reason := method.report().whyNotPassed(); method.Closed == "" && reason != "" {
@@ -163,6 +177,7 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 	slices.SortStableFunc(runs, func(a, b RunSummary) int { return a.At.Compare(b.At) })
 	lastCounts := map[string]map[string]int64{}
 	for i, run := range runs {
+		runs[i].Kind = cmp.Or(run.Kind, KindCheck)
 		if run.counts["keys"] == 0 { // no backup was read
 			continue
 		}
@@ -175,7 +190,7 @@ func NewHistory(folder string, size int64, runs []RunSummary) History {
 		slices.Sort(runs[i].Fell)
 		lastCounts[run.series] = run.counts
 	}
-	return History{Folder: folder, Size: size, Runs: runs}
+	return History{Folder: folder, Size: size, Runs: runs, Kinds: summarizeKinds(runs)}
 }
 
 // Label returns the display form of the run's result.
@@ -189,16 +204,23 @@ func (entry RunSummary) Label() string {
 	return entry.Result.label()
 }
 
-// Details returns why the run did not pass, followed by the first few counts that dropped since the previous backup.
+// Color returns the result in whose color the run is shown.
+func (entry RunSummary) Color() Result { return colorOf(entry.Result, entry.PassedWithoutRestore) }
+
+// Details returns why the run did not pass or that it restored nothing, the first few counts that dropped since the previous backup, and
+// the labels.
 func (entry RunSummary) Details() string {
 	var details []string
+	if entry.PassedWithoutRestore {
+		details = append(details, withoutRestore)
+	}
 	if entry.Reason != "" {
 		details = append(details, entry.Reason)
 	}
 	if len(entry.Fell) > 0 {
 		details = append(details, entry.Fewer())
 	}
-	return printable(strings.Join(details, "; "))
+	return printable(strings.Join(append(details, labelTexts(entry.Labels)...), "; "))
 }
 
 // Fewer returns the first few counts that dropped since the previous backup.

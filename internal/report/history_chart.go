@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -53,20 +54,23 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 	order := []Result{Passed, NoVerdict, Failed}
 	rows = slices.Clone(rows)
 	slices.SortStableFunc(rows, func(a, b historyRow) int {
-		return cmp.Compare(slices.Index(order, a.Result), slices.Index(order, b.Result))
+		return cmp.Compare(slices.Index(order, a.Color()), slices.Index(order, b.Color()))
 	})
 
 	charts := &historyCharts{Dates: dateTicks(axis)}
 	for _, row := range rows {
-		charts.Results = append(charts.Results, row.point(axis, row.Label()))
+		charts.Results = append(charts.Results, row.point(axis, row.resultText()))
 	}
-	for _, m := range []measurement{
-		{
-			title:  "Recovery time",
+	for _, kind := range kinds() {
+		m := measurement{
+			title:  "Recovery time: " + strings.ToLower(kind.Title()),
 			value:  func(row historyRow) int64 { return int64(row.Recovery) },
 			format: func(value int64) string { return formatDuration(time.Duration(value)) },
 			scale:  durationScale,
-		},
+		}
+		charts.add(m.plot(axis, rowsOfKind(rows, kind)))
+	}
+	for _, m := range []measurement{
 		{
 			title:  "Backup size",
 			value:  func(row historyRow) int64 { return row.Size },
@@ -80,11 +84,16 @@ func newHistoryCharts(rows []historyRow) *historyCharts {
 			scale:  ageScale,
 		},
 	} {
-		if c := m.plot(axis, rows); len(c.Points) > 0 {
-			charts.Charts = append(charts.Charts, c)
-		}
+		charts.add(m.plot(axis, rows))
 	}
 	return charts
+}
+
+// add adds a chart, unless it is empty.
+func (h *historyCharts) add(c chart) {
+	if len(c.Points) > 0 {
+		h.Charts = append(h.Charts, c)
+	}
 }
 
 // measurement is a value that can be charted. A run whose value is 0 has no measurement.
@@ -98,7 +107,7 @@ type measurement struct {
 // plot returns the chart of the measurement. The chart has no points if no run has the measurement.
 func (m measurement) plot(axis span, rows []historyRow) chart {
 	c := chart{Title: m.title}
-	highest := slices.Max(mapSlice(rows, m.value))
+	highest := slices.Max(append(mapSlice(rows, m.value), 0))
 	if highest <= 0 {
 		return c
 	}
@@ -112,7 +121,7 @@ func (m measurement) plot(axis span, rows []historyRow) chart {
 	}
 	for _, row := range rows {
 		if value := m.value(row); value > 0 {
-			p := row.point(axis, row.Label()+", "+m.format(value))
+			p := row.point(axis, row.resultText()+", "+m.format(value))
 			p.Y = y(float64(value))
 			c.Points = append(c.Points, p)
 		}
@@ -121,7 +130,14 @@ func (m measurement) plot(axis span, rows []historyRow) chart {
 }
 
 func (row historyRow) point(axis span, text string) point {
-	return point{X: percent(100 * axis.at(row.At)), Result: row.Result, RowID: row.ID, Title: formatMinute(row.At) + ": " + text}
+	return point{X: percent(100 * axis.at(row.At)), Result: row.Color(), RowID: row.ID, Title: formatMinute(row.At) + ": " + text}
+}
+
+func (row historyRow) resultText() string {
+	if row.PassedWithoutRestore {
+		return row.Label() + " " + withoutRestore
+	}
+	return row.Label()
 }
 
 func durationScale(highest int64) scale {

@@ -24,6 +24,7 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 	functions := template.FuncMap{
 		"age":    formatAge,
 		"day":    formatDay,
+		"labels": labelFacts,
 		"line":   oneLine,
 		"minute": formatMinute,
 		"plural": func(n int, noun string) string { return pluralize(int64(n), noun) },
@@ -36,19 +37,23 @@ func WriteHistoryHTML(w io.Writer, h History) error {
 
 // historyView is the data for history.html.
 type historyView struct {
-	Style      template.CSS
-	From       time.Time // the first and last run that have a time
-	To         time.Time
-	Hosts      string
-	Tally      tally
-	Latest     *historyRow    // nil if there are no runs
-	LastPassed *historyRow    // nil if no run passed
-	RunsSince  int            // the number of runs after LastPassed
-	LongestGap span           // the longest time without a passed run
-	Median     time.Duration  // the median recovery time; 0 if no run measured one
-	Longest    time.Duration  // the longest recovery time; 0 if no run measured one
-	Charts     *historyCharts // nil if no run has a time
-	Months     []month        // newest first
+	Style  template.CSS
+	From   time.Time // the first and last run that have a time
+	To     time.Time
+	Hosts  string
+	Tally  Tally // of all kinds
+	Kinds  []kindView
+	Charts *historyCharts // nil if no run has a time
+	Months []month        // newest first
+}
+
+// kindView is the summary of one kind of run on the history page.
+type kindView struct {
+	KindSummary
+	Latest     historyRow
+	LastPassed *historyRow // nil if no run passed
+	RunsSince  int         // the number of runs after LastPassed
+	LongestGap span        // the longest time without a passed run
 }
 
 // historyRow is a run on the history page.
@@ -59,55 +64,55 @@ type historyRow struct {
 
 // month holds the runs of a calendar month in UTC, newest first.
 type month struct {
-	Name  string
-	Tally tally
-	Rows  []historyRow
-}
-
-// tally counts runs by result.
-type tally struct {
-	Runs        int // excludes the usage errors
-	Passed      int
-	Failed      int
-	NoVerdict   int
-	UsageErrors int
+	Name string
+	Rows []historyRow
 }
 
 func newHistoryView(h History) historyView {
 	v := historyView{Style: template.CSS(pageStyle + historyStyle)} //nolint:gosec // the style sheets are embedded and trusted
 	rows := make([]historyRow, len(h.Runs))
 	var hosts []string
-	var recoveries []time.Duration
 	for i, run := range h.Runs {
 		rows[i] = historyRow{RunSummary: run, ID: fmt.Sprintf("run-%d", i+1)}
-		v.Latest = &rows[i]
 		v.Tally.add(run)
-		if run.Result == Passed {
-			v.LastPassed = &rows[i]
-			v.RunsSince = len(rows) - i - 1
-		}
 		if run.Host != "" && !slices.Contains(hosts, run.Host) {
 			hosts = append(hosts, run.Host)
-		}
-		if run.Recovery > 0 {
-			recoveries = append(recoveries, run.Recovery)
 		}
 	}
 	v.Hosts = describeHosts(hosts)
 	v.Months = groupByMonth(rows)
-	if n := len(recoveries); n > 0 {
-		slices.Sort(recoveries)
-		v.Median = (recoveries[(n-1)/2] + recoveries[n/2]) / 2
-		v.Longest = recoveries[n-1]
+	for _, summary := range h.Kinds {
+		v.Kinds = append(v.Kinds, newKindView(summary, rowsOfKind(rows, summary.Kind)))
 	}
-	dated := slices.DeleteFunc(slices.Clone(rows), func(row historyRow) bool { return row.At.IsZero() })
-	if len(dated) > 0 {
+	if dated := datedRows(rows); len(dated) > 0 {
 		v.From = dated[0].At
 		v.To = dated[len(dated)-1].At
-		v.LongestGap = longestGap(dated)
 		v.Charts = newHistoryCharts(dated)
 	}
 	return v
+}
+
+// newKindView returns the summary of the runs of one kind. There must be at least one run.
+func newKindView(summary KindSummary, rows []historyRow) kindView {
+	v := kindView{KindSummary: summary, Latest: rows[len(rows)-1]}
+	for i, row := range rows {
+		if row.Result == Passed {
+			v.LastPassed = &rows[i]
+			v.RunsSince = len(rows) - i - 1
+		}
+	}
+	if dated := datedRows(rows); len(dated) > 0 {
+		v.LongestGap = longestGap(dated)
+	}
+	return v
+}
+
+func rowsOfKind(rows []historyRow, kind Kind) []historyRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(row historyRow) bool { return row.Kind != kind })
+}
+
+func datedRows(rows []historyRow) []historyRow {
+	return slices.DeleteFunc(slices.Clone(rows), func(row historyRow) bool { return row.At.IsZero() })
 }
 
 // describeHosts lists the hosts, or counts them if there are many, as when each run has its own pod.
@@ -134,7 +139,7 @@ func longestGap(rows []historyRow) (longest span) {
 }
 
 // GapText describes LongestGap. It is empty if a run passed on every calendar day.
-func (v historyView) GapText() string {
+func (v kindView) GapText() string {
 	const day = 24 * time.Hour
 	gap := v.LongestGap
 	days := int64(gap.To.Truncate(day).Sub(gap.From.Truncate(day)) / day)
@@ -153,49 +158,13 @@ func groupByMonth(rows []historyRow) (months []month) {
 		}
 		last := &months[len(months)-1]
 		last.Rows = append(last.Rows, row)
-		last.Tally.add(row.RunSummary)
 	}
 	return months
 }
 
-func (t *tally) add(run RunSummary) {
-	if run.UsageError {
-		t.UsageErrors++
-		return
-	}
-	t.Runs++
-	switch run.Result {
-	case Passed:
-		t.Passed++
-	case Failed:
-		t.Failed++
-	default:
-		t.NoVerdict++
-	}
-}
-
-// Total returns the number of runs, including the usage errors.
-func (t tally) Total() int { return t.Runs + t.UsageErrors }
-
-// Rate returns the share of runs that passed. It is rounded down to 0.1%, so that it is 100% only if every run passed.
-func (t tally) Rate() string {
-	perMille := 1000 * t.Passed / max(t.Runs, 1)
-	return fmt.Sprintf("%g%%", float64(perMille)/10)
-}
-
-// String returns the counts, for example "29 of 31 passed, 2 failed".
-func (t tally) String() string {
-	text := fmt.Sprintf("%d of %d passed", t.Passed, t.Runs)
-	if t.Failed > 0 {
-		text += fmt.Sprintf(", %d failed", t.Failed)
-	}
-	if t.NoVerdict > 0 {
-		text += fmt.Sprintf(", %d without a verdict", t.NoVerdict)
-	}
-	if t.UsageErrors > 0 {
-		text += "; " + pluralize(int64(t.UsageErrors), "usage error")
-	}
-	return text
+// Kinds summarizes the month's runs of each kind.
+func (m month) Kinds() []KindSummary {
+	return summarizeKinds(mapSlice(m.Rows, func(row historyRow) RunSummary { return row.RunSummary }))
 }
 
 // Subject returns the backup's full path, or the description of the test if it had no backup.

@@ -66,9 +66,9 @@ func TestDateAxisHasAFewDistinctLabels(t *testing.T) {
 func TestChartPlacesValuesOnItsScale(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	charts := newHistoryCharts([]historyRow{
-		{RunSummary: RunSummary{At: start, Result: Passed, Recovery: 30 * time.Second, Size: 8 << 30}},
-		{RunSummary: RunSummary{At: start.Add(time.Hour), Result: Passed}},
-		{RunSummary: RunSummary{At: start.Add(4 * time.Hour), Result: Passed, Recovery: 2 * time.Minute, Size: 2 << 30}},
+		{RunSummary: RunSummary{Kind: KindCheck, At: start, Result: Passed, Recovery: 30 * time.Second, Size: 8 << 30}},
+		{RunSummary: RunSummary{Kind: KindCheck, At: start.Add(time.Hour), Result: Passed}},
+		{RunSummary: RunSummary{Kind: KindCheck, At: start.Add(4 * time.Hour), Result: Passed, Recovery: 2 * time.Minute, Size: 2 << 30}},
 	})
 	for i, want := range []struct {
 		top    string
@@ -87,7 +87,7 @@ func TestChartPlacesValuesOnItsScale(t *testing.T) {
 }
 
 func TestPassRateIsRoundedDown(t *testing.T) {
-	for want, runs := range map[string]tally{"99.9%": {Runs: 5000, Passed: 4999}, "100%": {Runs: 3, Passed: 3}, "0%": {}} {
+	for want, runs := range map[string]Tally{"99.9%": {Runs: 5000, Passed: 4999}, "100%": {Runs: 3, Passed: 3}, "0%": {}} {
 		if got := runs.Rate(); got != want {
 			t.Errorf("%s: got %s, want %s", runs, got, want)
 		}

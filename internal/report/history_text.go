@@ -13,7 +13,7 @@ import (
 // WriteHistory writes the history as a text table with one line per run. On a terminal that is too narrow for the whole table, it omits
 // the less important columns, and lists the details below the table.
 func WriteHistory(w io.Writer, h History) error {
-	rows := [][]string{{"RUN", "TIME (UTC)", "TEST", "AGE", "SIZE", "KEYS", "RESULT", "RECOVERY", "DETAILS"}}
+	rows := [][]string{{"RUN", "KIND", "TIME (UTC)", "TEST", "AGE", "SIZE", "KEYS", "RESULT", "RECOVERY", "DETAILS"}}
 	var details []string
 	for _, run := range h.Runs {
 		name := h.runName(run)
@@ -29,6 +29,7 @@ func WriteHistory(w io.Writer, h History) error {
 			lines = slices.Concat(lines, []string{""}, details, []string{""})
 		}
 	}
+	lines = append(lines, mapSlice(h.Kinds, KindSummary.line)...)
 	total := fmt.Sprintf("%s in %s, %s", pluralize(int64(len(h.Runs)), "run"), h.Folder, formatSize(h.Size))
 	return WriteLines(w, append(lines, total))
 }
@@ -45,6 +46,7 @@ func (h History) runName(run RunSummary) string {
 // cells returns the run's table row, without the run's name and the details.
 func (entry RunSummary) cells() []string {
 	return []string{
+		string(entry.Kind),
 		formatMinute(entry.At),
 		oneLine(entry.Test),
 		formatOr(entry.Age, formatAge, "-"),
@@ -59,7 +61,7 @@ func (entry RunSummary) cells() []string {
 // then truncates that column.
 func narrowHistory(rows [][]string, width int) (lines []string) {
 	const minTestColumns = 20
-	for _, header := range []string{"DETAILS", "KEYS", "SIZE", "AGE", "RECOVERY", "TIME (UTC)"} {
+	for _, header := range []string{"DETAILS", "KEYS", "SIZE", "AGE", "RECOVERY", "KIND", "TIME (UTC)"} {
 		column := slices.Index(rows[0], header)
 		rows = mapSlice(rows, func(row []string) []string { return slices.Delete(slices.Clone(row), column, column+1) })
 		test := slices.Index(rows[0], "TEST")

@@ -8,23 +8,29 @@ import (
 )
 
 // identityLines returns the line with the old and new cluster IDs, the result of the fencing check, and whether the restore checked the
-// snapshot's hash. It returns no line unless both IDs were observed. A backup check has no old cluster.
+// snapshot's hash. It returns no line unless the new ID was observed.
 func (r Report) identityLines() []string {
 	oldID, newID := r.Identity.OldCluster, r.Identity.NewCluster
-	if r.Backup != nil || oldID == 0 || newID == 0 {
+	if newID == 0 || oldID == 0 && r.Backup == nil {
 		return nil
 	}
 	short, parts := "new", []string{fmt.Sprintf("%s (was %s)", newID, oldID)}
-	if newID == oldID {
+	switch {
+	case newID == oldID || r.Runbook != nil && r.Runbook.Old:
 		short, parts = "same", []string{newID.String()}
+	case oldID == 0: // a backup has no cluster ID, so only its member IDs can show that the cluster is new
+		parts = []string{newID.String()}
+		if state := r.claimState("identity"); state != verify.Proved && state != verify.Assumed {
+			short = "observed"
+		}
 	}
 	if r.claimState("identity") == verify.Disproved {
 		parts = append(parts, "identity check failed")
 	}
-	if r.Fence != nil || newID != oldID { // a cluster that keeps its ID and its members has nothing to fence
+	if r.Fence != nil || newID != oldID && r.Backup == nil { // otherwise there is no old member to fence
 		parts = append(parts, r.fencingText())
 	}
-	if r.fromBackup() && r.Runbook == nil { // the flags that a runbook passes to etcdutl are unknown
+	if r.fromBackup() && r.Runbook == nil && r.Plan != nil { // the flags that a runbook passes to etcdutl are unknown
 		parts = append(parts, r.Plan.hashText())
 	}
 	return []string{fmt.Sprintf("%-20s %-9s %s", "Cluster ID:", short, strings.Join(parts, "; "))}

@@ -32,7 +32,11 @@ func TestClusterIDLineClaimsOnlyWhatWasObserved(t *testing.T) {
 		"wrong ID":    {withClaim("identity", verify.Disproved), newID + "identity check failed; old member fenced off; snapshot hash checked"},
 		"restart":     {func(r *report.Report) { r.Identity.NewCluster, r.Plan, r.Fence = 1, nil, nil }, "same      1"},
 		"no recovery": {func(r *report.Report) { r.Identity.NewCluster = 0 }, ""},
-		"check":       {func(r *report.Report) { r.Backup = &report.Backup{} }, ""},
+		"check of a file": {func(r *report.Report) {
+			r.Backup, r.Fence, r.Identity.OldCluster = &report.Backup{}, nil, 0
+			withClaim("identity", verify.Proved)(r)
+		}, "new       2; snapshot hash checked"},
+		"check of a cluster": {func(r *report.Report) { r.Backup, r.Fence = &report.Backup{}, nil }, newID + "snapshot hash checked"},
 	} {
 		r := intactDrill()
 		r.Identity.OldCluster = 1

@@ -42,6 +42,9 @@ func (r Report) label() string {
 	if r.isFailedJob() {
 		return failedJobLabel
 	}
+	if r.PassedWithoutRestore() {
+		return Passed.label() + " " + withoutRestore
+	}
 	return r.Result().label()
 }
 

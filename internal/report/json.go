@@ -22,7 +22,7 @@ func WriteJSON(w io.Writer, value any) error {
 	return nil
 }
 
-// MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.
+// MarshalJSON implements json.Marshaler. Required arrays are empty instead of null, and passedWithoutRestore is added.
 func (r Report) MarshalJSON() ([]byte, error) {
 	type fields Report // drops the MarshalJSON method to avoid infinite recursion
 	r.Phases = nonNil(r.Phases)
@@ -48,7 +48,11 @@ func (r Report) MarshalJSON() ([]byte, error) {
 		backup.Kubernetes = &kubernetes
 		r.Backup = &backup
 	}
-	return marshal(fields(r))
+	r.StoredKind = r.Kind()
+	return marshal(struct {
+		fields
+		PassedWithoutRestore bool `json:"passedWithoutRestore,omitempty"`
+	}{fields(r), r.PassedWithoutRestore()})
 }
 
 // MarshalJSON implements json.Marshaler. Required arrays are empty instead of null.

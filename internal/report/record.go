@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
 // fact is a labeled value in a report.
@@ -57,16 +60,21 @@ func (p Page) record() []fact {
 }
 
 func (r Report) versionFacts() []fact {
-	version := cmp.Or(r.Runtime.EtcdVersion, r.Runtime.RestoreVersion)
-	for _, member := range r.members() { // a cluster that the user restored
+	restoredOn := r.Runtime.RestoreVersion
+	if r.Runbook != nil { // an external recovery need not use the build that it was given
+		versions := mapSlice(r.Runbook.Members, func(m verify.MemberStatus) string { return m.Version })
+		restoredOn = strings.Join(slices.Compact(slices.Sorted(strings.FieldsSeq(strings.Join(versions, " ")))), ", ")
+	}
+	version := cmp.Or(r.Runtime.EtcdVersion, restoredOn)
+	for _, member := range r.members() { // the cluster from which the snapshot was saved
 		version = cmp.Or(version, member.Version)
 	}
 	facts := []fact{{Label: "etcd version", Value: version}}
 	if version == "" && r.hasExecution() {
 		facts[0].Value = "none (no etcd was tested)"
 	}
-	if r.Runtime.RestoreVersion != version {
-		facts = append(facts, fact{Label: "restored on etcd", Value: r.Runtime.RestoreVersion})
+	if restoredOn != version {
+		facts = append(facts, fact{Label: "restored on etcd", Value: restoredOn})
 	}
 	if r.Backup != nil && r.Backup.Taken != nil {
 		facts = append(facts, fact{Label: "saved from etcd", Value: r.Backup.Taken.Version})
@@ -90,6 +98,10 @@ func (r Report) digestFacts() []fact {
 		return []fact{{Label: label + " (extracted database)", Value: database, IsDigest: true}}
 	case database != "":
 		return []fact{{Label: label, Value: database, IsDigest: true}}
+	case r.isExternal() && r.continued():
+		return []fact{{Label: label, Value: "none (no backup was restored)"}}
+	case r.isExternal():
+		return []fact{{Label: "restored backup", Value: cmp.Or(r.inferredBackupText(), "not observed")}}
 	case r.hasExecution():
 		return []fact{{Label: label, Value: "none (no backup was read)"}}
 	}

@@ -12,16 +12,16 @@ import (
 func WriteLine(w io.Writer, r Report, elapsed time.Duration, s Style) error {
 	numberWidth := len(strconv.Itoa(r.Of))
 	line := fmt.Sprintf("%*d/%d  %s  %4.0fs  seed %-10d  %s",
-		numberWidth, r.Number, r.Of, paddedLabel(r.Result(), s), elapsed.Seconds(), r.Seed, printable(r.Title))
-	return WriteLines(w, []string{line})
+		numberWidth, r.Number, r.Of, paddedLabel(r.Result(), r.color(), s), elapsed.Seconds(), r.Seed, printable(r.Title))
+	return WriteLines(w, []string{line + withoutRestoreNote(r.PassedWithoutRestore())})
 }
 
 // paddedLabel returns the result's label, padded to the width of the longest one.
-func paddedLabel(result Result, s Style) string {
+func paddedLabel(result, color Result, s Style) string {
 	label := result.label()
 	padding := strings.Repeat(" ", len(NoVerdict.label())-len(label))
 	if s.Color {
-		label = colorize(label, result)
+		label = colorize(label, color)
 	}
 	return label + padding
 }
@@ -34,7 +34,7 @@ func WriteCount(w io.Writer, s Summary, planned int) error {
 
 // countsText returns the number of drills with each result, for example "3 PASSED, 1 FAILED".
 func (s Summary) countsText() string {
-	text := fmt.Sprintf("%d PASSED", s.count(Passed))
+	text := fmt.Sprintf("%d PASSED", s.count(Passed)) + withoutRestoreSuffix(s.countWithoutRestore())
 	for _, result := range []Result{Failed, NoVerdict} {
 		if n := s.count(result); n > 0 {
 			text += fmt.Sprintf(", %d %s", n, result.label())

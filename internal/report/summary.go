@@ -71,6 +71,9 @@ func (s Summary) lines() (lines []string) {
 	}
 	if s.Exploration != nil {
 		lines = append(lines, s.explorationLines()...)
+		if len(s.Drills) > 0 { // all have the same labels
+			lines = append(lines, mapSlice(labelLines("Labels:", labelTexts(s.Drills[0].Labels)), printable)...)
+		}
 	}
 	return append(lines, mapSlice(s.Left.texts(), printable)...)
 }

@@ -1,0 +1,59 @@
+package report_test
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+func TestHistorySeparatesKinds(t *testing.T) {
+	run := func(r report.Report, recovery time.Duration) report.RunSummary {
+		r.RTO.Total = recovery
+		return r.Past()
+	}
+	check := intactDrill()
+	check.Backup = &report.Backup{Given: "etcd.db"}
+	runbook := damagedDrill()
+	runbook.Runbook = &verify.ExternalRecovery{Program: "restore.sh"}
+	h := report.NewHistory(".drill", 0, []report.RunSummary{
+		run(check, time.Second), run(check, 3*time.Second), run(runbook, time.Minute), run(gameDay(), time.Hour),
+		run(intactDrill(), 5*time.Second), run(restartedDrill(), time.Millisecond),
+	})
+	want := []report.KindSummary{
+		{Kind: report.KindCheck, Tally: report.Tally{Runs: 2, Passed: 2}, Median: 2 * time.Second, Longest: 3 * time.Second},
+		{Kind: report.KindRunbook, Tally: report.Tally{Runs: 1, Failed: 1}, Median: time.Minute, Longest: time.Minute},
+		{Kind: report.KindRehearsal, Tally: report.Tally{Runs: 2, Passed: 2, WithoutRestore: 1}, Median: 5 * time.Second, Longest: 5 * time.Second},
+		{Kind: report.KindGameDay, Tally: report.Tally{Runs: 1, Passed: 1}, Median: time.Hour, Longest: time.Hour},
+	}
+	if !slices.Equal(h.Kinds, want) {
+		t.Errorf("got %+v\nwant %+v", h.Kinds, want)
+	}
+	text := render(t, func(w io.Writer) error { return report.WriteHistory(w, h) })
+	page := render(t, func(w io.Writer) error { return report.WriteHistoryHTML(w, h) })
+	if !strings.Contains(text, "Backup checks: 2 of 2 passed; median recovery time 2.0s\nRunbook tests: 0 of 1 passed") {
+		t.Errorf("want a line for each kind in:\n%s", text)
+	}
+	if strings.Count(page, ">Pass rate<") != len(want) || strings.Count(page, "<h2>Recovery time") != len(want) {
+		t.Errorf("want a pass rate and a chart for each kind in:\n%s", page)
+	}
+}
+
+func TestKindOfEarlierRunsThatEndedEarly(t *testing.T) {
+	for title, want := range map[string]report.Kind{
+		"3 members, all killed, recovered by people (attempted, not completed)": report.KindGameDay,
+		"3 members, all killed, recovered by r.sh (attempted, not completed)":   report.KindRunbook,
+		"backup etcd.db, not restored":                                          report.KindCheck,
+		"/backups/etcd.db":                                                      report.KindCheck,
+		"rehearse":                                                              report.KindRehearsal,
+		"observe":                                                               report.KindObserve,
+	} {
+		if got := (report.Report{Title: title}).Kind(); got != want {
+			t.Errorf("%s: got %s, want %s", title, got, want)
+		}
+	}
+}

@@ -1,0 +1,86 @@
+package report_test
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// restartedDrill is a drill whose members restarted on their own data.
+func restartedDrill() report.Report {
+	r := intactDrill()
+	r.Spec.Route = "restart"
+	r.Plan = nil
+	r.Fence = nil
+	r.Identity.NewCluster = r.Identity.OldCluster
+	return r
+}
+
+// allForms returns every form in which the report is published, by name.
+func allForms(t *testing.T, r report.Report) map[string]string {
+	t.Helper()
+	summary := report.NewSummary([]report.Report{r}, 0, report.Leftovers{})
+	history := report.NewHistory(".drill", 0, []report.RunSummary{r.Past()})
+	forms := map[string]string{}
+	for name, write := range map[string]func(io.Writer) error{
+		"text":         func(w io.Writer) error { return report.WriteText(w, r, report.Style{Color: true}) },
+		"HTML":         func(w io.Writer) error { return report.WriteHTML(w, report.Page{Report: r}) },
+		"JSON":         func(w io.Writer) error { return report.WriteJSON(w, r) },
+		"JUnit":        func(w io.Writer) error { return report.WriteJUnit(w, r) },
+		"Markdown":     func(w io.Writer) error { return report.WriteMarkdown(w, summary) },
+		"history text": func(w io.Writer) error { return report.WriteHistory(w, history) },
+		"history HTML": func(w io.Writer) error { return report.WriteHistoryHTML(w, history) },
+		"history JSON": func(w io.Writer) error { return report.WriteJSON(w, history) },
+	} {
+		forms[name] = render(t, write)
+	}
+	return forms
+}
+
+func TestEveryFormSaysThatNothingWasRestored(t *testing.T) {
+	external := func(r report.Report, recovery verify.ExternalRecovery) report.Report {
+		r.Runbook = &recovery
+		return r
+	}
+	for name, test := range map[string]struct {
+		report report.Report
+		want   bool
+	}{
+		"restart":                  {restartedDrill(), true},
+		"runbook that restarts":    {external(restartedDrill(), verify.ExternalRecovery{WentOn: true}), true},
+		"players who restart":      {external(restartedDrill(), verify.ExternalRecovery{WentOn: true, People: true}), true},
+		"restore":                  {intactDrill(), false},
+		"restore with the old ID":  {external(restartedDrill(), verify.ExternalRecovery{}), false},
+		"restart that is too slow": {restartedDrill().Hold(goals(1, 0, 0)), false},
+	} {
+		forms := allForms(t, test.report)
+		forms["line"] = render(t, func(w io.Writer) error { return report.WriteLine(w, test.report, 0, report.Style{Color: true}) })
+		for form, text := range forms {
+			got := strings.Contains(text, "without a restore") || strings.Contains(text, `"passedWithoutRestore": true`)
+			if got != test.want {
+				t.Errorf("%s: %s says that it passed without a restore: %t, want %t", name, form, got, test.want)
+			}
+			for _, green := range []string{"\x1b[32m", `\033[`, `<header class="passed`, `<article class="passed`, `passed">PASSED`} {
+				if test.want && strings.Contains(text, green) {
+					t.Errorf("%s: %s contains %q", name, form, green)
+				}
+			}
+		}
+		if test.want && test.report.Result() != report.Passed {
+			t.Errorf("%s: the result is %s, want passed", name, test.report.Result())
+		}
+	}
+}
+
+func TestComparisonSaysWhichMethodsRestoredNothing(t *testing.T) {
+	var c report.Comparison
+	c.Add(report.MethodResult{Name: "restart"}, restartedDrill())
+	c.Add(report.MethodResult{Name: "db"}, intactDrill())
+	text := render(t, func(w io.Writer) error { return report.WriteMarkdown(w, c) })
+	if !strings.Contains(text, "restart passed without a restore") || strings.Contains(text, "db passed without") {
+		t.Errorf("want a note on restart only:\n%s", text)
+	}
+}
