@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
@@ -26,6 +27,7 @@ type runbookRunner struct {
 	handover Handover
 	recovery *Recovery
 	result   *verify.ExternalRecovery // the same as recovery.runbook
+	notes    []string                 // warnings that apply whatever the runbook does
 }
 
 func newRunbookRunner(d *Drill, rec *Recovery, handover Handover) *runbookRunner {
@@ -66,9 +68,14 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	}
 	r.result.ExitCode = 0 // reset after an earlier run
 	outcome, err := r.runUntilWritable(ctx, expected)
+	r.result.Warnings = slices.Concat(r.notes, r.outputWarnings())
 	if errors.Is(err, ErrNotServing) {
 		statuses := readiness.Survey(ctx, expected, "")
 		r.recordMembers(statuses)
+		if r.result.ExitCode != 0 || len(r.result.Missing)+len(r.result.Leaderless) > 0 {
+			// These are reported as the causes. The errors of the canceled writes would only bury them.
+			err = fmt.Errorf("%w: no member accepted a write", ErrNotServing)
+		}
 		err = cmp.Or(r.resourceLimitError(statuses), err)
 	}
 	if err != nil {
@@ -85,8 +92,19 @@ func (r *runbookRunner) run(ctx context.Context) error {
 	if r.recovery.Restored, err = r.attach(ctx, expected, statuses, outcome.Canary); err != nil {
 		return err
 	}
-	r.result.Warnings, err = r.warnings(ctx, outcome)
+	warnings, err := r.warnings(ctx, outcome)
+	r.result.Warnings = append(r.result.Warnings, warnings...)
 	return err
+}
+
+// outputWarnings returns the warnings about the output of the runbook and the backup command.
+func (r *runbookRunner) outputWarnings() []string {
+	for _, log := range []string{r.drill.folder.RunbookLog(), r.drill.folder.BackupLog()} {
+		if output, err := os.ReadFile(log); err == nil && userscript.CallsMovedCommand(output) {
+			return []string{userscript.MovedToEtcdutl}
+		}
+	}
+	return nil
 }
 
 // runUntilWritable runs the runbook while trying to write to its members. It returns when a write has succeeded and the runbook has either

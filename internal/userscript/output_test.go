@@ -1,0 +1,38 @@
+package userscript
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestAdviceReplacesEtcdctlHelp(t *testing.T) {
+	advice := "[" + MovedToEtcdutl + "]"
+	for file, want := range map[string][]string{
+		"testdata/etcdctl-3.6.txt": {"before", "Error: unknown flag: --data-dir", advice, "after"},
+		"testdata/etcdctl-3.7.txt": {"before", advice, "after"},
+	} {
+		help, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		output := "before\n" + string(help) + "after\n"
+		if got := LastLines([]byte(output), 20); !slices.Equal(got, want) || !CallsMovedCommand([]byte(output)) {
+			t.Errorf("%s: got %q, want %q", file, got, want)
+		}
+		// An etcdctl that still has the command prints its help for a different reason.
+		older := strings.Replace(output, "a given file\n\n", "a given file\n  status  Gets backend snapshot status\n\n", 1)
+		if older == output || CallsMovedCommand([]byte(older)) {
+			t.Errorf("%s: got the advice although the help lists the command", file)
+		}
+	}
+}
+
+func TestLastLinesKeepTheError(t *testing.T) {
+	output := "first\nError: no space\nusage 1\nusage 2\n" + `{"level":"info","msg":"serving"}` + "\nusage 3\n"
+	want := []string{"Error: no space", "usage 2", "usage 3"}
+	if got := LastLines([]byte(output), 2); !slices.Equal(got, want) {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
