@@ -36,6 +36,8 @@ type runbookTest struct {
 	candidates []recovery.Source
 	// minBackupRevision is the cluster's revision before the user's backup command started, or 0 without a backup command.
 	minBackupRevision int64
+	// isRetest is set if the runbook has already passed a run by restarting the members.
+	isRetest bool
 }
 
 func (t *runbookTest) run(ctx context.Context) error {
@@ -52,6 +54,9 @@ func (t *runbookTest) run(ctx context.Context) error {
 		return err
 	}
 	if t.verdict, err = t.verifyData(ctx); err != nil {
+		return err
+	}
+	if err := t.checkRejoined(); err != nil {
 		return err
 	}
 	t.runUserCheck(ctx)
@@ -106,6 +111,9 @@ func (t *runbookTest) recoverCluster(ctx context.Context) error {
 		}
 	}
 	t.runner = newRunbookRunner(d, &t.recovery, handover)
+	if t.isRetest {
+		t.runner.notes = []string{retestWarning(t.runner.result.Program)}
+	}
 	if err := t.runner.run(ctx); err != nil {
 		return err
 	}
