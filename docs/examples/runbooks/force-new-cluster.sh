@@ -37,7 +37,7 @@ for m in $DRILL_MEMBERS; do
   if [ "$m" = "$survivor" ]; then continue; fi
   echo "::step::add $m"
   eval "data=\$DRILL_${m}_DATA_DIR peer=\$DRILL_${m}_PEER_URL"
-  mv "$data" "$data.broken"
+  if [ -d "$data" ]; then mv "$data" "$data.broken"; fi
   until etcdctl --endpoints "$via" member add "$m" --peer-urls "$peer"; do sleep 0.5; done
   cluster=$cluster,$m=$peer
   start "$m" --initial-cluster "$cluster" --initial-cluster-state existing

@@ -1,0 +1,207 @@
+package e2e
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// edit changes the text of a runbook.
+type edit func(text string) string
+
+// replace replaces the only occurrence of a text.
+func replace(old, with string) edit {
+	return func(text string) string {
+		Expect(strings.Count(text, old)).To(Equal(1), "occurrences of %q in the example", old)
+		return strings.Replace(text, old, with, 1)
+	}
+}
+
+func drop(text string) edit { return replace(text, "") }
+
+// dropLines removes the lines that contain the text, with their continuation lines.
+func dropLines(containing string) edit {
+	return func(text string) string {
+		Expect(text).To(ContainSubstring(containing))
+		return regexp.MustCompile(`(?m)^.*`+regexp.QuoteMeta(containing)+`(.*\\\n)*.*\n`).ReplaceAllString(text, "")
+	}
+}
+
+// loopOver changes the members in the loop that follows the given text.
+func loopOver(after, members string) edit {
+	return func(text string) string {
+		head, tail, found := strings.Cut(text, after)
+		Expect(found).To(BeTrue(), "the example has no %q", after)
+		return head + after + strings.Replace(tail, "in $DRILL_MEMBERS;", "in "+members+";", 1)
+	}
+}
+
+// variant is an edited example runbook.
+type variant struct {
+	user
+	example string
+	path    string
+}
+
+func newVariant(example string, edits ...edit) variant {
+	GinkgoHelper()
+	text := string(must(os.ReadFile(filepath.Join(runbooks, example))))
+	for _, change := range edits {
+		text = change(text)
+	}
+	v := variant{user: processUser(), example: example}
+	v.env = []string{"PATH=" + filepath.Dir(suite.program) + string(os.PathListSeparator) + os.Getenv("PATH")}
+	v.path = v.put("runbook.sh", []byte(text))
+	Expect(os.Chmod(v.path, 0o700)).To(Succeed())
+	return v
+}
+
+// drill starts a rehearsal of the runbook.
+func (v variant) drill(args ...string) *invocation {
+	GinkgoHelper()
+	if v.example == "restore-newest.sh" {
+		args = append(args, "--backup-command", absolute(filepath.Join(runbooks, "save.sh")))
+	}
+	return v.run("rehearse", append(args, "--keys", "100", "--workers", "4", "--runbook", v.path)...)
+}
+
+// The time that the oracle gives a runbook. It waits in full only for one that is broken.
+const (
+	patienceIfBroken  = 5 * time.Second
+	patienceIfWorking = 2 * time.Minute
+)
+
+// oracle returns an oracle for the runbook, whose cluster has lost a majority with or without its data.
+func (v variant) oracle(ctx context.Context, wiped bool) *oracle {
+	GinkgoHelper()
+	return newOracle(ctx, oracleDisaster{wiped: wiped, staleSurvivor: v.example != "force-new-cluster.sh"})
+}
+
+// expectBroken checks that the oracle's cluster does not recover.
+func (v variant) expectBroken(ctx context.Context, wiped bool) {
+	GinkgoHelper()
+	err := v.oracle(ctx, wiped).run(ctx, v.path, patienceIfBroken)
+	Expect(err).To(HaveOccurred(), "the oracle's cluster has recovered")
+	GinkgoWriter.Println("oracle:", err)
+}
+
+// restartIfPossible is the beginning of a runbook that restores only if a member has lost its data.
+const restartIfPossible = `set -eu
+intact=yes
+for m in $DRILL_MEMBERS; do eval "[ -d \$DRILL_${m}_DATA_DIR/member ]" || intact=; done
+if [ -n "$intact" ]; then
+  for m in $DRILL_MEMBERS; do
+    eval "data=\$DRILL_${m}_DATA_DIR flags=\$DRILL_${m}_FLAGS pid=\${DRILL_${m}_PID:-}"
+    if [ -z "$pid" ]; then nohup etcd --data-dir "$data" $flags >"$data.log" 2>&1 & fi
+  done
+  exit
+fi
+`
+
+var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() {
+	const (
+		allButLast  = "${DRILL_MEMBERS% *}"
+		allButFirst = "${DRILL_MEMBERS#* }"
+		peerFlag    = `--initial-advertise-peer-urls "$peer"`
+	)
+	full := Label("full")
+
+	DescribeTable("fails", func(ctx SpecContext, example string, edits ...edit) {
+		v := newVariant(example, edits...)
+		p := v.drill()
+		v.expectBroken(ctx, true)
+		p.expectExit(ctx, 1)
+		p.expectNothingLeft(ctx)
+	},
+		Entry("if etcd starts on the old directory", "restore-newest.sh", replace(`etcd --data-dir "$data-$token"`, `etcd --data-dir "$data"`)),
+		Entry("if it does not move the old directory away", "kubeadm.sh", dropLines(`mv "$data"`)),
+		Entry("if it restores with --name left out", "restore.sh", replace(`"$DRILL_BACKUP" --name "$m"`, `"$DRILL_BACKUP"`)),
+
+		Entry("if etcd joins from the old directory", full, "restore.sh", replace(`--data-dir "$data-restored"`, `--data-dir "$data"`)),
+		Entry("if it does not stop the survivor", full, "restore.sh", replace(`kill "$pid"`, ":"), dropLines("kill -0")),
+		Entry("if it does not rename the restored directory", full, "restore.sh", dropLines("mv -T")),
+		Entry("if it restores with --data-dir left out", full, "restore.sh", drop(` --data-dir "$data.part"`)),
+		Entry("if it restores with --initial-cluster left out", full, "restore.sh",
+			replace(`--initial-cluster "$DRILL_INITIAL_CLUSTER" --initial-cluster-token`, "--initial-cluster-token")),
+		Entry("if each member gets its own token", full, "restore.sh", replace(`"$token"`, `"$token-$m"`)),
+		Entry("if it does not start the first member", full, "restore.sh", loopOver("::start etcd", allButFirst)),
+		Entry("if it restores with etcdctl", full, "restore.sh", replace("etcdutl", `etcdctl --endpoints "$DRILL_ENDPOINTS"`)),
+		Entry("if it ignores that the backup is missing", full, "restore.sh", dropLines("set -eu"), replace("$DRILL_BACKUP", "$BACKUP")),
+
+		Entry("if it ignores that etcdutl refuses the old directory", full, "kubeadm.sh",
+			dropLines(`mv "$data"`), replace(peerFlag, peerFlag+" || true")),
+		Entry("if it bumps the revision with --mark-compacted left out", full, "kubeadm.sh", drop(" --mark-compacted")),
+		Entry("if it restores next to the directory that it has emptied", full, "kubeadm.sh",
+			replace(`--data-dir "$data" --bump`, `--data-dir "$data-restored" --bump`)),
+		Entry("if it has lost its restore step", full, "kubeadm.sh", dropLines(`mv "$data"`), dropLines("etcdutl")),
+		Entry("if it does not restore the first member", full, "kubeadm.sh", loopOver("::step::restore", allButFirst)),
+		Entry("if it does not start the last member", full, "kubeadm.sh", loopOver("::start the", allButLast)),
+
+		Entry("if it starts a new, empty cluster", full, "restore-newest.sh",
+			replace(`etcd --data-dir "$data-$token"`, `etcd --data-dir "$data.$token"`)),
+		Entry("if it ignores that the restore has failed", full, "restore-newest.sh",
+			replace(`restore "$1"`, `restore "$1.gz"`), replace("|| return 1", "|| true")),
+		Entry("if it looks for the wrong backups", full, "restore-newest.sh", replace("*.db", "*.snapshot")),
+
+		Entry("if the restore is a dry run", full, "etcd-drill-restore.sh", replace(`"on $m $line"`, `"on $m $line --dry-run"`)),
+		Entry("if it does not restore the last member", full, "etcd-drill-restore.sh", loopOver("::step::restore", allButLast)),
+
+		Entry("if it adds only one member", full, "force-new-cluster.sh", replace(`answers "$m"`, `answers "$m"; break`)),
+	)
+
+	DescribeTable("does not pass if it hangs", full, func(ctx SpecContext, wiped bool, example string, edits ...edit) {
+		v := newVariant(example, edits...)
+		p := v.drill("--timeout", "45s")
+		v.expectBroken(ctx, wiped)
+		p.expectExit(ctx, 2)
+		Expect(p.report().Runbook).NotTo(BeNil(), "the timeout expired before the runbook started")
+		p.expectNothingLeft(ctx)
+	},
+		Entry("because etcd runs in the foreground", true, "restore.sh", replace("2>&1 &\n", "2>&1\n")),
+		Entry("because --force-new-cluster is left out", true, "force-new-cluster.sh", replace(`"$survivor" --force-new-cluster`, `"$survivor"`)),
+		Entry("because the members are not added", true, "force-new-cluster.sh", dropLines("member add")),
+		Entry("because the added members keep their old data", false, "force-new-cluster.sh", dropLines(`mv "$data"`)),
+	)
+
+	// This runbook does restore the cluster after the default disaster, so nothing causes a second run.
+	It("fails in the disaster that it cannot handle, if it needs the old directories", full, func(ctx SpecContext) {
+		v := newVariant("kubeadm.sh", drop(`if [ -d "$data" ]; then `), drop("; fi"))
+		p := v.drill("--disaster", "quorum-wiped")
+		v.expectBroken(ctx, true)
+		p.expectExit(ctx, 1)
+	})
+
+	It("fails although it recovers the data, if old members could rejoin because it reuses the token", full, func(ctx SpecContext) {
+		v := newVariant("restore.sh", drop(` --initial-cluster-token "$token"`))
+		p := v.drill()
+		o := v.oracle(ctx, true)
+		Expect(o.run(ctx, v.path, patienceIfWorking)).To(Succeed())
+		Expect(o.hasOldID(ctx)).To(BeTrue())
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.StaleID)))
+	})
+
+	DescribeTable("passes if the slip is harmless", full, func(ctx SpecContext, example string, edits ...edit) {
+		v := newVariant(example, edits...)
+		p := v.drill()
+		Expect(v.oracle(ctx, true).run(ctx, v.path, patienceIfWorking)).To(Succeed())
+		p.expectExit(ctx, 0)
+		p.expectNothingLeft(ctx)
+	},
+		Entry("no cleanup of an earlier attempt", "restore.sh", dropLines("rm -rf"), dropLines("::step::")),
+		Entry("the members in a different order", "restore.sh", loopOver("::step::restore", "m3 m1 m2"), loopOver("::start etcd", "m2 m3 m1")),
+		Entry("a restart where that is enough", "restore.sh", replace("set -eu\n", restartIfPossible)),
+		Entry("no revision bump", "kubeadm.sh", drop(" --bump-revision 1000000000 --mark-compacted")),
+		Entry("ignored errors that do not occur", "restore-newest.sh", dropLines("set -eu"), drop(" || return 1")),
+		Entry("no --initial-cluster-state", "etcd-drill-restore.sh", drop(" --initial-cluster-state existing")),
+		Entry("old data deleted instead of moved", "force-new-cluster.sh", replace(`mv "$data" "$data.broken"`, `rm -r "$data"`)),
+	)
+})
