@@ -79,6 +79,7 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 		events, _ := ReadEvents(f.Events()) // the verdict does not depend on the log
 		r.Interruption = describeInterruption(events)
 	}
+	result.Report.StoredKind = result.Report.Kind()
 	result.Report = result.Report.AsObserved().HoldAgain()
 	return result, nil
 }

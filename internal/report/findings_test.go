@@ -15,7 +15,8 @@ func TestUnusedBackupHeadline(t *testing.T) {
 	if err := WriteText(&text, r, Style{}); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.HasPrefix(text.String(), "title\nPASSED without a restore\nThe backup was not used: the cluster resumed from its old data.\n") {
+	const want = "title\nPASSED without a restore\nThe backup was not used: the cluster resumed from its old data.\n"
+	if !strings.HasPrefix(text.String(), want) {
 		t.Errorf("got:\n%s\nwant a headline stating that the backup was not used", text.String())
 	}
 }

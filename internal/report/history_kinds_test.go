@@ -22,12 +22,12 @@ func TestHistorySeparatesKinds(t *testing.T) {
 	runbook.Runbook = &verify.ExternalRecovery{Program: "restore.sh"}
 	h := report.NewHistory(".drill", 0, []report.RunSummary{
 		run(check, time.Second), run(check, 3*time.Second), run(runbook, time.Minute), run(gameDay(), time.Hour),
-		run(intactDrill(), 5*time.Second), run(restartedDrill(), time.Millisecond),
+		run(intactDrill(), time.Minute), run(restartedDrill(), time.Millisecond),
 	})
 	want := []report.KindSummary{
 		{Kind: report.KindCheck, Tally: report.Tally{Runs: 2, Passed: 2}, Median: 2 * time.Second, Longest: 3 * time.Second},
 		{Kind: report.KindRunbook, Tally: report.Tally{Runs: 1, Failed: 1}, Median: time.Minute, Longest: time.Minute},
-		{Kind: report.KindRehearsal, Tally: report.Tally{Runs: 2, Passed: 2, WithoutRestore: 1}, Median: 5 * time.Second, Longest: 5 * time.Second},
+		{Kind: report.KindRehearsal, Tally: report.Tally{Runs: 2, Passed: 2, WithoutRestore: 1}, Median: time.Minute, Longest: time.Minute},
 		{Kind: report.KindGameDay, Tally: report.Tally{Runs: 1, Passed: 1}, Median: time.Hour, Longest: time.Hour},
 	}
 	if !slices.Equal(h.Kinds, want) {

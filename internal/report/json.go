@@ -48,7 +48,6 @@ func (r Report) MarshalJSON() ([]byte, error) {
 		backup.Kubernetes = &kubernetes
 		r.Backup = &backup
 	}
-	r.StoredKind = r.Kind()
 	return marshal(struct {
 		fields
 		PassedWithoutRestore bool `json:"passedWithoutRestore,omitempty"`
