@@ -110,7 +110,7 @@ func otherFields() map[string]string {
 		"Watch":         "Name Last Made Until Heard FirstHeard Clusters Cancelled Failure Caches Differences DifferingKeys",
 		"Clients":       "Transactions Unchecked Invalid Denied PermissionsUnchecked Violations",
 		"Violation":     "Kind Member Revision Text",
-		"Use":           "Undone Breaches",
+		"Use":           "Inapplicable Undone Breaches",
 		"MemberVersion": "Member Requested Unread",
 		"Canary":        "Key Revision Dry",
 		"Demands":       "QuorumLoss UnknownEntries LostWrites Unflushed NoLoss KeptThrough",

@@ -27,10 +27,15 @@ type Probe struct {
 	run  func(context.Context, *prober) error // returns an error if the probe could not be completed
 }
 
+// errNoSubjects is the result of a probe that found nothing to check. Such a probe has neither completed nor failed.
+var errNoSubjects = errors.New("nothing to check")
+
 // ProbeResult is the combined result of several probes.
 type ProbeResult struct {
 	// Completed lists the names of the probes that completed.
 	Completed []string
+	// Inapplicable lists the names of the probes that found nothing to check.
+	Inapplicable []string
 	// Violations lists the incorrect behavior that the probes found.
 	Violations []verify.Violation
 	// Err joins the errors of the probes that could not be completed.
@@ -59,11 +64,14 @@ func (l *Load) RunProbes(ctx context.Context, members []Member, probes ...Probe)
 	var result ProbeResult
 	for i, probe := range probes {
 		result.Violations = append(result.Violations, probers[i].violations...)
-		if errs[i] != nil {
+		switch {
+		case errors.Is(errs[i], errNoSubjects):
+			result.Inapplicable = append(result.Inapplicable, probe.name)
+		case errs[i] != nil:
 			result.Err = errors.Join(result.Err, fmt.Errorf("%s: %w", probe.name, errs[i]))
-			continue
+		default:
+			result.Completed = append(result.Completed, probe.name)
 		}
-		result.Completed = append(result.Completed, probe.name)
 	}
 	return result
 }

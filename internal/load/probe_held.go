@@ -25,12 +25,18 @@ import (
 //  3. Revoking the session lease deletes its two keys but not the detached key.
 func HeldLeases() Probe { return Probe{name: "leases granted before the outage", run: probeHeldLeases} }
 
-// probeHeldLeases finds the keys of each completed lock acquisition and checks them.
+// HeldLeasesAfterRestart is HeldLeases for the outage that the crash test causes.
+func HeldLeasesAfterRestart() Probe {
+	return Probe{name: "leases granted before the restart", run: probeHeldLeases}
+}
+
+// probeHeldLeases finds the keys of each completed lock acquisition and checks them. It returns errNoSubjects if there is none.
 func probeHeldLeases(ctx context.Context, p *prober) error {
 	resp, err := p.get(ctx, lockKeyRoot, clientv3.WithPrefix())
 	if err != nil {
 		return err
 	}
+	result := errNoSubjects
 	for _, kv := range resp.Kvs {
 		prefix, isSessionKey := strings.CutSuffix(string(kv.Key), sessionKeyName)
 		if !isSessionKey {
@@ -40,8 +46,9 @@ func probeHeldLeases(ctx context.Context, p *prober) error {
 		if err := lock.check(ctx); err != nil {
 			return err
 		}
+		result = nil
 	}
-	return nil
+	return result
 }
 
 // abandonedLock is one acquisition of the lock by a client that has since stopped. Its methods report incorrect behavior to the prober, and

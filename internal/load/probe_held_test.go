@@ -43,13 +43,26 @@ func TestHeldProbeAfterRestart(t *testing.T) {
 	client.Lease = &laggingLeaseClient{Lease: client.Lease}
 	result := workload.RunProbes(t.Context(), []Member{{m.Name(), client}}, HeldLeases())
 	check(t, result.Err)
-	if len(result.Violations) > 0 {
-		t.Errorf("got violations %+v, want none", result.Violations)
+	if len(result.Violations) > 0 || len(result.Completed) != 1 {
+		t.Errorf("got %+v, want a completed probe without violations", result)
 	}
 	remaining, err := client.Get(t.Context(), lockKeyRoot, clientv3.WithPrefix(), clientv3.WithCountOnly())
 	check(t, err)
 	if remaining.Count != 1 {
 		t.Errorf("got %d remaining keys, want only the key without a lease", remaining.Count)
+	}
+}
+
+func TestHeldProbeWithoutLockHasNotRun(t *testing.T) {
+	m := loadtest.StartMember(t)
+	client := m.Dial(t)
+	for _, key := range []string{"/other", newLockKeys(lockKeyRoot + "1/").detached} { // the second is from an incomplete acquisition
+		_, err := client.Put(t.Context(), key, "x")
+		check(t, err)
+		result := idleLoad(m).RunProbes(t.Context(), []Member{{m.Name(), client}}, HeldLeases())
+		if result.Err != nil || len(result.Completed) > 0 || len(result.Inapplicable) != 1 {
+			t.Errorf("with key %s: got %+v, want only an inapplicable probe", key, result)
+		}
 	}
 }
 

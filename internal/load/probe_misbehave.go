@@ -221,7 +221,8 @@ func (p *prober) tryAs(ctx context.Context, login harness.Login, requests []test
 }
 
 // probeAbandonedRequests sends transactions with increasing timeouts until they succeed, so that the client gives up at every stage of
-// their execution. The member must not crash, and the ledger shows whether a write was partially applied.
+// their execution. The member must not crash, and the ledger shows whether a write was partially applied. It returns errNoSubjects if no
+// request was abandoned.
 func probeAbandonedRequests(ctx context.Context, p *prober) error {
 	const prefix = "/w00/" // the first worker's keys, which take a while to read
 	const readsPerTxn = 8
@@ -229,13 +230,14 @@ func probeAbandonedRequests(ctx context.Context, p *prober) error {
 	list := ledger.Read{Key: prefix, End: prefixEnd(prefix), Limit: 1, SortBy: ledger.FieldValue}
 	serializable := list
 	serializable.Serializable = true
+	abandoned := 0
 	for _, read := range []ledger.Read{serializable, list} {
-		retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
+		abandoned += retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
 			_, _, err := sendReads(ctx, p.client, slices.Repeat([]ledger.Read{read}, readsPerTxn))
 			return err
 		})
 	}
-	retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
+	abandoned += retryWithGrowingTimeout(ctx, func(ctx context.Context) error {
 		value := fmt.Sprint(p.seq)
 		_, err := p.write(ctx, operation{
 			kind:  ledger.OpTxn,
@@ -244,17 +246,25 @@ func probeAbandonedRequests(ctx context.Context, p *prober) error {
 		})
 		return err
 	})
+	if abandoned == 0 {
+		return errNoSubjects
+	}
 	return nil
 }
 
 // retryWithGrowingTimeout calls send until it succeeds. The timeout starts at 0.1 ms, and the retries stop when it reaches 200 ms.
-func retryWithGrowingTimeout(ctx context.Context, send func(context.Context) error) {
+// It returns the number of calls that timed out.
+func retryWithGrowingTimeout(ctx context.Context, send func(context.Context) error) (abandoned int) {
 	for timeout := 100 * time.Microsecond; timeout < 200*time.Millisecond; timeout += timeout / 2 {
 		requestCtx, cancel := context.WithTimeout(ctx, timeout)
 		err := send(requestCtx)
+		if err != nil && await.Err(requestCtx) != nil {
+			abandoned++
+		}
 		cancel()
 		if err == nil {
-			return
+			break
 		}
 	}
+	return abandoned
 }

@@ -5,6 +5,8 @@ import "strings"
 // Use holds the results of the probes that ran alongside the workload.
 type Use struct {
 	Done []string `json:"done"` // a short description of each probe that ran
+	// Inapplicable lists the probes that found nothing to check.
+	Inapplicable []string `json:"inapplicable,omitempty"`
 	// Undone describes the probes that could not run, and why.
 	Undone   string      `json:"undone,omitempty"`
 	Breaches []Violation `json:"breaches,omitempty"`
@@ -17,11 +19,12 @@ type Use struct {
 // And returns the combined results of u and v.
 func (u Use) And(v Use) *Use {
 	return &Use{
-		Done:     append(u.Done, v.Done...),
-		Undone:   strings.Trim(u.Undone+"; "+v.Undone, "; "),
-		Breaches: append(u.Breaches, v.Breaches...),
-		Probed:   append(u.Probed, v.Probed...),
-		LoggedIn: append(u.LoggedIn, v.LoggedIn...),
+		Done:         append(u.Done, v.Done...),
+		Inapplicable: append(u.Inapplicable, v.Inapplicable...),
+		Undone:       strings.Trim(u.Undone+"; "+v.Undone, "; "),
+		Breaches:     append(u.Breaches, v.Breaches...),
+		Probed:       append(u.Probed, v.Probed...),
+		LoggedIn:     append(u.LoggedIn, v.LoggedIn...),
 	}
 }
 
@@ -43,6 +46,21 @@ func (j *judge) checkProbes() {
 	}
 }
 
+// noSubjects waives a probe that found nothing to check. It cannot waive a required check, because that would hide missing evidence.
+const noSubjects Waiver = "no-subjects"
+
+// inapplicableResults returns a result for each probe that found nothing to check. u may be nil.
+func (u *Use) inapplicableResults() (results []Result) {
+	if u == nil {
+		return nil
+	}
+	for _, probe := range u.Inapplicable {
+		results = append(results,
+			Result{Check: CheckProbes, Subject: probe, State: Waived, Waiver: noSubjects, Reason: "the probe found nothing to check"})
+	}
+	return results
+}
+
 // Afterwards is the verdict of a crash test, in which the recovered cluster is put under load, killed and restarted.
 type Afterwards struct{ Verdict }
 
@@ -59,6 +77,11 @@ func (v Verdict) With(after Afterwards) Verdict {
 		State: Proved,
 		Text: "the recovered cluster acknowledged " + plural(after.Tally.Acknowledged, "write") +
 			" and lost none when all members were killed and restarted",
+	}
+	for _, r := range after.Checks {
+		if r.Waiver == noSubjects {
+			claim.Text += "; not applicable: " + r.Subject
+		}
 	}
 	switch after.Outcome {
 	case Damaged:

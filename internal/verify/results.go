@@ -206,7 +206,7 @@ func (j *judge) results() (results []Result) {
 			results = append(results, q.results(func(subject string) observation { return j.findings.observe(q, subject) })...)
 		}
 	}
-	return results
+	return append(results, j.ev.Use.inapplicableResults()...)
 }
 
 // observe returns what was recorded for one of the requirement's subjects. A finding concerns every subject, unless it names one of them.
