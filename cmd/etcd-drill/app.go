@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/internal/application"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -34,6 +35,7 @@ func (a *appFlags) add(flags *pflag.FlagSet) {
 	durationVar(flags, &a.timeout, "app-timeout", time.Minute, "time limit for each call of the --app script, and for its check to pass")
 	durationVar(flags, &a.settle, "app-settle", 30*time.Second, "how long the --app script's check must keep passing after the recovery")
 	flags.BoolVar(&a.noBump, "no-bump", false, "with --app, restore without a revision bump")
+	flags.Lookup("keep").Usage += ". With --app, they are kept only if you set this flag"
 	markAdvanced(flags, "app-timeout", "app-settle", "no-bump")
 }
 
@@ -47,6 +49,9 @@ func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) 
 	}
 	r.spec.App = &drill.App{Name: spec.CommandName(r.app.script), Timeout: r.app.timeout, Settle: r.app.settle}
 	r.spec.Keys = 1 // no workload runs, so it needs no room
+	if !flags.Changed("keep") {
+		r.keep = drill.KeepNone // the data is the user's, and the run directory is often uploaded
+	}
 	if !flags.Changed("lose") {
 		r.spec.Lose = faults.All
 	}
@@ -134,21 +139,21 @@ func (r *appRun) step(ctx context.Context, name string, cluster drill.Recovered)
 		return fmt.Errorf("it %w: %w", application.ErrNotRun, err)
 	}
 	switch {
-	case name == application.Stop && (result.State.Success() || r.failed != nil):
-	case result.State.Success():
+	case name == application.Stop && (result.Success() || r.failed != nil):
+	case result.Success():
 		r.failed = nil
 	case len(result.Output) > 0:
 		r.failed = append([]string{fmt.Sprintf("Last output of %s %s:", spec.CommandName(r.flags.script), name)}, result.Output...)
 	}
 	switch {
-	case result.State.Success():
+	case result.Success():
 		return nil
 	case result.Limit != "" && ctx.Err() == nil:
 		return fmt.Errorf("it %w, because it hit a resource limit on this machine: %s", application.ErrNotRun, result.Limit)
-	case result.State.Exited():
-		return fmt.Errorf("it exited with code %d", result.State.ExitCode())
+	case result.Status.Exited():
+		return fmt.Errorf("it exited with code %d", result.Status.ExitStatus())
 	}
-	return fmt.Errorf("it was terminated (%s)", result.State)
+	return fmt.Errorf("it was terminated (signal: %s)", result.Status.Signal())
 }
 
 // prepare creates the script's directory and environment, unless they exist.
@@ -169,7 +174,7 @@ func (r *appRun) prepare(cluster drill.Recovered) error {
 		return err
 	}
 	check.Env = append(check.Env, "DRILL_APP_DIR="+dir)
-	r.script = &userscript.App{Check: check, TempDir: work}
+	r.script = &userscript.App{Check: check, TempDir: work, Supervisor: []string{linked.Etcd().Program, supervisorCommand, "--"}}
 	r.tools = tools
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
 	"github.com/etcd-drill/etcd-drill/harness/packets"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
 
@@ -18,10 +19,12 @@ const (
 	workerCommand = "__worker"
 	// guardCommand kills the process group of a --verify script or of observe's command if etcd-drill is killed.
 	guardCommand = "__guard"
+	// supervisorCommand runs one call of an --app script, and kills the processes that it leaves.
+	supervisorCommand = "__supervise"
 )
 
-// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the script guard, the
-// packet filter in a member's network, the faulty disk server, and the helper in a member's pod.
+// subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the scripts' guard and
+// supervisor, the packet filter in a member's network, the faulty disk server, and the helper in a member's pod.
 func subprocessCommands() []*cobra.Command {
 	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}
@@ -32,6 +35,14 @@ func subprocessCommands() []*cobra.Command {
 		}),
 		hidden(guardCommand, cobra.ExactArgs(1), func(_ *cobra.Command, args []string) error {
 			return subprocess.ServeGuard(args[0], os.Stdin)
+		}),
+		hidden(supervisorCommand, cobra.MinimumNArgs(3), func(cmd *cobra.Command, args []string) error {
+			catchSIGPIPE() // it must still clean up if etcd-drill has died
+			err := userscript.Supervise(cmd.Context(), args, os.Stdin, os.Stdout, os.Stderr)
+			if err == nil {
+				os.Exit(exitPassed) // even after a signal, because no process is left
+			}
+			return err
 		}),
 		hidden(docker.PacketsCommand, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 			return packets.Serve(cmd.Context(), args[0], os.Stdout)

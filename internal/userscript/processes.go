@@ -16,6 +16,9 @@ import (
 // etcdName is the process name of an etcd server.
 const etcdName = "etcd"
 
+// killTimeout is how long killed processes may take to exit.
+const killTimeout = 10 * time.Second
+
 // RunningCommands returns the sorted, distinct names of the running processes that the user's scripts started, except etcd.
 //
 // mark is a NAME=VALUE environment entry that all such processes inherit. The result is empty on systems that do
@@ -49,7 +52,7 @@ func KillAll(ctx context.Context, mark string) error {
 // the wait in the error.
 func killMatching(ctx context.Context, mark, goal string, matches func(*psprocess.Process) bool) error {
 	var killed []*psprocess.Process
-	return await.Until(ctx, await.Condition{Name: goal, Timeout: 10 * time.Second}, func(ctx context.Context) error {
+	return await.Until(ctx, await.Condition{Name: goal, Timeout: killTimeout}, func(ctx context.Context) error {
 		running, err := process.Started(ctx, mark)
 		killed = slices.DeleteFunc(killed, func(proc *psprocess.Process) bool { return hasExited(ctx, proc) })
 		for _, proc := range running {
