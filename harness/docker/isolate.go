@@ -35,6 +35,7 @@ func (n *node) isolate(ctx context.Context, id string) error {
 		return fmt.Errorf("disconnect container from network %s: %w", siteNet.name, err)
 	}
 	n.isolatedFrom = &loc
+	n.fixedAddress = false
 	return nil
 }
 
@@ -55,6 +56,30 @@ func (n *node) reconnect(ctx context.Context, id string) error {
 		_, err = engine.NetworkConnect(ctx, siteNet.id, client.NetworkConnectOptions{Container: id, EndpointConfig: settings})
 	}
 	if err != nil {
+		return fmt.Errorf("reconnect container to network %s: %w", siteNet.name, err)
+	}
+	n.isolatedFrom = nil
+	n.fixedAddress = settings.IPAMConfig != nil
+	return nil
+}
+
+// attachForStart attaches a container that was isolated to the network, with an address of the engine's choice. The engine remembers the
+// address that reconnect has requested, but also gives it to other containers while this one is stopped. The caller must hold n.mu.
+func (n *node) attachForStart(ctx context.Context, id string) error {
+	engine := n.site.runtime.engine
+	siteNet := n.site.network
+	if n.fixedAddress {
+		if _, err := engine.NetworkDisconnect(ctx, siteNet.id, client.NetworkDisconnectOptions{Container: id}); err != nil {
+			return fmt.Errorf("disconnect container from network %s: %w", siteNet.name, err)
+		}
+		n.fixedAddress = false
+		n.isolatedFrom = &location{}
+	}
+	if n.isolatedFrom == nil {
+		return nil
+	}
+	options := client.NetworkConnectOptions{Container: id, EndpointConfig: siteNet.settings(n.spec.Hostname)}
+	if _, err := engine.NetworkConnect(ctx, siteNet.id, options); err != nil {
 		return fmt.Errorf("reconnect container to network %s: %w", siteNet.name, err)
 	}
 	n.isolatedFrom = nil

@@ -46,3 +46,28 @@ func TestRejoinRestoresAddress(t *testing.T) {
 		}
 	}
 }
+
+// The engine gives a stopped container's address to the next container that starts.
+func TestNodeRestartsAfterIsolationAlthoughItsAddressIsTaken(t *testing.T) {
+	for name, rejoins := range map[string]bool{"rejoined": true, "killed while isolated": false} {
+		t.Run(name, func(t *testing.T) {
+			s, _ := openSite(t, Config{})
+			args := []string{
+				"--data-dir=/disk/data", "--listen-peer-urls=http://127.0.0.1:2380", "--listen-client-urls=http://127.0.0.1:2379",
+				"--advertise-client-urls=http://127.0.0.1:2379",
+			}
+			n := startNode(t, s, "m1", args...)
+			check(t, n.Signal(t.Context(), harness.Isolate))
+			if rejoins {
+				check(t, n.Signal(t.Context(), harness.Rejoin))
+			}
+			check(t, n.Signal(t.Context(), harness.Kill))
+			_, err := n.Wait(t.Context())
+			check(t, err)
+			startNode(t, s, "m2", args...)
+			check(t, n.Start(t.Context()))
+			_, err = n.Endpoint(t.Context())
+			check(t, err)
+		})
+	}
+}

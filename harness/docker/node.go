@@ -27,6 +27,7 @@ type node struct {
 	mu           sync.Mutex // held while the container is created or started
 	container    testcontainers.Container
 	isolatedFrom *location // the location before isolation; nil unless the node is isolated
+	fixedAddress bool      // the container is attached to the network with the address that it had before an isolation
 }
 
 var _ harness.Node = (*node)(nil)
@@ -58,7 +59,7 @@ func (n *node) Start(ctx context.Context) error {
 		}
 		n.container = created
 	}
-	if err := n.reconnect(ctx, n.container.GetContainerID()); err != nil {
+	if err := n.attachForStart(ctx, n.container.GetContainerID()); err != nil {
 		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 	}
 	if err := n.container.Start(ctx); err != nil {
