@@ -56,10 +56,12 @@ func (c *appCluster) verifyRestored(ctx context.Context, startedAt time.Time) (a
 	}
 	rec.Restored.unrenewedLeases = contents.Leases
 	read := reading{
-		reader:  reader,
-		cluster: c.cluster,
-		at:      rec.readAt(),
-		extent:  keysAndHash,
+		reader:    reader,
+		cluster:   c.cluster,
+		at:        rec.readAt(),
+		extent:    keysAndHash,
+		backup:    rec.Source,
+		readTools: d.readBackupTools,
 		readBackup: func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error) {
 			return contents, nil
 		},

@@ -152,7 +152,7 @@ func (c *backupCheck) plan() (recovery.Plan, error) {
 	if err != nil {
 		return recovery.Plan{}, err
 	}
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
+	opts, err := d.restoreOptions()
 	if err != nil {
 		return recovery.Plan{}, err
 	}

@@ -32,6 +32,8 @@ type reading struct {
 	backup recovery.Source
 	// readBackup, if not nil, is called instead of reader.Source.
 	readBackup func(context.Context, recovery.Source, *verify.Source) (recovery.Contents, error)
+	// readTools, if not nil, runs the build's backup tools on the backup.
+	readTools func(context.Context, recovery.Source) (*verify.BackupTools, error)
 	// afterMembers, if not nil, is called when the members have been read, while concurrentTask may still be running.
 	afterMembers func() error
 	// concurrentTask, if not nil, runs while the data is read. The reads wait until it calls startReads or succeeds.
@@ -81,8 +83,17 @@ func (r reading) readInto(ctx context.Context, evidence *verify.Evidence) (recov
 			return err
 		})
 	}
+	if r.readTools != nil {
+		group.Go(func() (err error) {
+			evidence.Tools, err = r.readTools(ctx, r.backup)
+			return err
+		})
+	}
 	if err := group.Wait(); err != nil {
 		return contents, fmt.Errorf("collect evidence: %w", err)
+	}
+	if evidence.Tools != nil {
+		evidence.Required = evidence.Required.With(verify.CheckBackupTools)
 	}
 	return contents, nil
 }
@@ -145,10 +156,11 @@ func (d *Drill) reader() collect.Reader {
 // restoreReading returns the default reading after a restore: the backup, and all data of every member.
 func (d *Drill) restoreReading(r Recovery) reading {
 	return reading{
-		reader:  d.reader(),
-		cluster: r.Restored.Cluster,
-		at:      r.readAt(),
-		backup:  r.Source,
+		reader:    d.reader(),
+		cluster:   r.Restored.Cluster,
+		at:        r.readAt(),
+		backup:    r.Source,
+		readTools: d.readBackupTools,
 	}
 }
 
@@ -246,6 +258,9 @@ func (r Recovery) identityAfterOutage() verify.Identity {
 // backupOrigin returns when the backup was taken and, for a snapshot, from which member.
 func (d *Drill) backupOrigin(r Recovery) verify.Taken {
 	taken := verify.Taken{At: d.events.At(EventSaving)}
+	if saved, found := d.snapshotOf(r.Source); found && saved.source.SHA256 == r.Source.SHA256 {
+		taken.At = saved.requested
+	}
 	if m, err := r.Outage.cluster.Member(r.Source.Member); err == nil && r.Source.Kind == recovery.SavedSnapshot {
 		taken.From = m.ID()
 		taken.Name = m.Name()

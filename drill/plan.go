@@ -23,7 +23,7 @@ func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (
 
 // planWithBump is like Plan, with the given revision bump instead of the spec's.
 func (d *Drill) planWithBump(source recovery.Source, down *Down, token identity.Token, bump uint64) (recovery.Plan, error) {
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
+	opts, err := d.restoreOptions()
 	if err != nil {
 		return recovery.Plan{}, err
 	}
@@ -32,11 +32,17 @@ func (d *Drill) planWithBump(source recovery.Source, down *Down, token identity.
 
 // PlanSeed plans to restore only the first member and then add the others to it. It returns the same errors as Plan.
 func (d *Drill) PlanSeed(source recovery.Source, down *Down, token identity.Token) (recovery.Plan, error) {
-	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
+	opts, err := d.restoreOptions()
 	if err != nil {
 		return recovery.Plan{}, err
 	}
 	return d.savePlan(recovery.NewSeedPlan(source, down.Layout(), token, opts...))
+}
+
+// restoreOptions returns the options of every plan that restores a backup.
+func (d *Drill) restoreOptions() ([]recovery.PlanOption, error) {
+	opts, err := spec.RestoreOptions(d.spec, d.places(), d.restoreEtcd.Version)
+	return append(opts, recovery.WithRestorer(d.restoreEtcd.Restorer)), err
 }
 
 // PlanForce plans to restart one member of the stopped cluster with --force-new-cluster.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -20,7 +21,8 @@ type Recovered struct {
 	Endpoints []string    // one client URL per member
 	TLS       *tls.Config // nil without TLS
 	Login     harness.Login
-	// Environment holds the same settings for etcdctl: ETCDCTL_ENDPOINTS and, with TLS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY.
+	// Environment holds the same settings for etcdctl: ETCDCTL_ENDPOINTS and, with TLS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY. If a
+	// proxy is configured, it also holds NO_PROXY.
 	Environment []string
 }
 
@@ -81,13 +83,9 @@ func (d *Drill) callUserCheck(ctx context.Context, cluster *harness.Cluster) *re
 
 // connectionSettings returns the settings for reaching the cluster, and writes the certificate files that they refer to.
 func (d *Drill) connectionSettings(ctx context.Context, cluster *harness.Cluster) (Recovered, error) {
-	var endpoints []string
-	for _, m := range cluster.Members() {
-		endpoint, err := m.Endpoint(ctx)
-		if err != nil {
-			return Recovered{}, err
-		}
-		endpoints = append(endpoints, endpoint.Client)
+	endpoints, err := d.loopbackURLs(ctx, cluster)
+	if err != nil {
+		return Recovered{}, err
 	}
 	return d.settingsFor(endpoints)
 }
@@ -103,5 +101,6 @@ func (d *Drill) settingsFor(endpoints []string) (Recovered, error) {
 	d.onClose(func() { _ = os.RemoveAll(credentials.Dir) }) // private keys are removed even if the data is kept
 	recovered.Environment, err = credentials.Write(d.places(), nil)
 	recovered.Environment = append(recovered.Environment, "ETCDCTL_ENDPOINTS="+strings.Join(recovered.Endpoints, ","))
+	recovered.Environment = append(recovered.Environment, userscript.BypassProxy(endpoints...)...)
 	return recovered, err
 }

@@ -107,6 +107,10 @@ func (s *runState) recordIncidents(ctx context.Context, err error, verifyData ve
 	if errors.As(err, &different) {
 		err = s.record(verify.Incident{Kind: verify.IncidentDatabasesDiffer, Text: different.Error()})
 	}
+	var brokenSave *brokenSaveError
+	if errors.As(err, &brokenSave) {
+		err = s.conclude(verify.Incident{Kind: verify.IncidentBackupFailed, Text: brokenSave.Error()})
+	}
 	// A survivor that misbehaved during the outage may be the reason why the run could not continue.
 	outage := s.recovery.Outage
 	survivorMisbehaved := outage != nil && outage.Proof.Wrong != ""

@@ -40,8 +40,11 @@ func (p Plan) restoreCommands() []string {
 	return lines
 }
 
-// Tool returns the name of the command that restores the backup: etcdutl, or etcdctl for releases before 3.5.
+// Tool returns the name of the command that restores the backup: etcdutl, or etcdctl for releases before 3.5, unless Restorer is set.
 func (p Plan) Tool() string {
+	if p.Restorer != "" {
+		return p.Restorer
+	}
 	if minor := minorOf(p.Version); minor != "" && semver.Compare(minor, "v3.5") < 0 {
 		return "etcdctl"
 	}

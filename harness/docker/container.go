@@ -86,7 +86,7 @@ func (s *site) create(ctx context.Context, spec containerSpec) (testcontainers.C
 
 // configureHost sets the container's mounts, log driver and network.
 func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
-	h.Mounts = spec.mounts
+	s.setMounts(h, spec.mounts)
 	h.LogConfig = container.LogConfig{Type: "json-file"}
 	h.NetworkMode = "none"
 	if !spec.offline {
@@ -98,11 +98,16 @@ func (s *site) configureHost(h *container.HostConfig, spec containerSpec) {
 		h.DNSOptions = []string{"ndots:1"}
 		h.DNSSearch = []string{"."} // no search domains
 	}
+}
+
+// setMounts sets a container's mounts.
+func (s *site) setMounts(h *container.HostConfig, mounts []mount.Mount) {
+	h.Mounts = mounts
 	// With SELinux, a container can access a bind mount only if its files have a container label. Disable labeling for the container
 	// instead of relabeling the user's files.
-	hasBindMount := slices.ContainsFunc(spec.mounts, func(m mount.Mount) bool { return m.Type == mount.TypeBind })
+	hasBindMount := slices.ContainsFunc(mounts, func(m mount.Mount) bool { return m.Type == mount.TypeBind })
 	if hasBindMount && s.runtime.hasSecurityOption("selinux") {
-		h.SecurityOpt = []string{"label=disable"}
+		h.SecurityOpt = append(h.SecurityOpt, "label=disable")
 	}
 }
 

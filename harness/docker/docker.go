@@ -76,7 +76,7 @@ type Runtime struct {
 	info     system.Info
 	facts    engineFacts
 	images   *release.Stock[image]
-	stall    time.Duration // how long a pull may make no progress
+	stall    time.Duration // how long the pull of an official image may make no progress
 }
 
 var (

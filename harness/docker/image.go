@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
-	"time"
 
 	cerrdefs "github.com/containerd/errdefs"
 	"github.com/moby/moby/client"
@@ -63,7 +62,7 @@ func (r *Runtime) AtHand(ctx context.Context, etcd string) (harness.Prepared, er
 // pullQuickly tries to pull a release's official image with a short stall timeout, and reports whether it succeeded.
 func (r *Runtime) pullQuickly(ctx context.Context, version string) bool {
 	for _, name := range release.Images(version) {
-		if r.pull(ctx, name, min(r.stall, quickStall)) == nil {
+		if r.pullOfficial(ctx, name, min(r.stall, quickStall)) == nil {
 			return true
 		}
 	}
@@ -76,7 +75,13 @@ func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) 
 	if err != nil {
 		return image{}, err
 	}
-	version, err := r.imageVersion(ctx, ref)
+	tools, err := r.imageTools(ctx, ref)
+	version := tools.Version
+	if err != nil && release.IsFolder(etcd) {
+		if mismatch := r.binaryMismatch(filepath.Join(etcd, "etcd")); mismatch != "" {
+			err = fmt.Errorf("%w. %s. Use --runtime process", err, mismatch)
+		}
+	}
 	if err == nil && release.IsVersion(etcd) && version != etcd {
 		err = fmt.Errorf("the image contains etcd %s instead of %s. Remove the local image and try again", version, etcd)
 	}
@@ -86,7 +91,8 @@ func (r *Runtime) prepareImage(ctx context.Context, etcd string) (image, error) 
 	if err != nil {
 		return image{}, fmt.Errorf("image %s (%s): %w", ref, origin, err)
 	}
-	return image{ref: ref, prepared: harness.Prepared{Version: version, Origin: origin, Engine: r.facts.name}}, nil
+	prepared := harness.Prepared{Version: version, Origin: origin, Engine: r.facts.name, Restorer: tools.Substitute}
+	return image{ref: ref, prepared: prepared}, nil
 }
 
 // findImage makes the image for an etcd build available on the engine. A directory is imported, and an image is pulled if necessary. For a
@@ -104,6 +110,12 @@ func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin strin
 		ref, err = r.loadLinked(ctx)
 		return ref, r.cfg.Linked.Origin(), err
 	}
+	if !release.IsVersion(etcd) {
+		if err := r.pullSpecified(ctx, etcd); err != nil {
+			return "", "", fmt.Errorf("%s is not an etcd version, a directory or a local image, and cannot be pulled: %w", etcd, err)
+		}
+		return etcd, "pulled", nil
+	}
 	request := release.Request{
 		Version:  etcd,
 		OS:       r.facts.os,
@@ -113,17 +125,13 @@ func (r *Runtime) findImage(ctx context.Context, etcd string) (ref, origin strin
 	}
 	var errs []error
 	if _, built := release.Cached(request); !built {
-		for _, name := range imageNames(etcd) {
-			err := r.pull(ctx, name, r.stall)
+		for _, name := range release.Images(etcd) {
+			err := r.pullOfficial(ctx, name, r.stall)
 			if err == nil || ctx.Err() != nil {
 				return name, "pulled", err
 			}
 			errs = append(errs, err)
 		}
-	}
-	if !release.IsVersion(etcd) {
-		return "", "", fmt.Errorf("%s is not an etcd version, a directory or a local image, and cannot be pulled: %w",
-			etcd, errors.Join(errs...))
 	}
 	built, err := release.Build(ctx, request)
 	if err != nil {
@@ -154,35 +162,6 @@ func imageNames(etcd string) []string {
 }
 
 func isNotFound(err error) bool { return cerrdefs.IsNotFound(err) }
-
-// pullStall is how long a pull may make no progress before it is canceled. A working registry reports progress several times per second.
-const pullStall = 10 * time.Second
-
-// quickStall is the shorter stall timeout for pullQuickly, whose caller can continue without the image.
-const quickStall = 3 * time.Second
-
-var errStalled = errors.New("no response from the registry")
-
-// pull pulls an image. It fails if the pull makes no progress for the stall duration.
-func (r *Runtime) pull(ctx context.Context, ref string, stall time.Duration) error {
-	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string { return fmt.Sprintf("pulling %s, %s elapsed", ref, elapsed) })
-	defer stop()
-	pullCtx, cancel := context.WithCancelCause(ctx)
-	defer cancel(nil)
-	timer := time.AfterFunc(stall, func() { cancel(fmt.Errorf("%w for %s", errStalled, stall)) })
-	defer timer.Stop()
-	stream, err := r.engine.ImagePull(pullCtx, ref, client.ImagePullOptions{})
-	if err == nil {
-		err = readMessages(stream, func() { timer.Reset(stall) })
-	}
-	if pullCtx.Err() != nil {
-		err = context.Cause(pullCtx) // more informative than "context canceled"
-	}
-	if err != nil {
-		return fmt.Errorf("pull %s: %w", ref, err)
-	}
-	return nil
-}
 
 // discardImage removes an image if it exists, even if ctx is done.
 func (r *Runtime) discardImage(ctx context.Context, ref string) error {

@@ -17,7 +17,7 @@ var _ harness.Images = (*Runtime)(nil)
 // CopyFromImage copies one file out of an image, pulling the image if necessary. It does not run anything from the image.
 func (r *Runtime) CopyFromImage(ctx context.Context, image, path string, to io.Writer) error {
 	if _, err := r.engine.ImageInspect(ctx, image); isNotFound(err) {
-		if err := r.pull(ctx, image, r.stall); err != nil {
+		if err := r.pullSpecified(ctx, image); err != nil {
 			return err
 		}
 	} else if err != nil {

@@ -116,9 +116,9 @@ func TestImageSourceOrder(t *testing.T) {
 			wantErrs: []string{"r.example/etcd:x", "or a local image", "no such host"},
 			calls:    []string{"pull r.example/etcd:x"},
 		},
-		"an image without etcdutl": {
+		"an image of etcd 3.6 without etcdutl": {
 			etcd:     "own/etcd:x",
-			prepare:  func(e *imageEngine) { e.addImage("own/etcd:x", map[string]string{"etcd": "3.5.1", "etcdctl": "3.5.1"}) },
+			prepare:  func(e *imageEngine) { e.addImage("own/etcd:x", map[string]string{"etcd": "3.6.1", "etcdctl": "3.6.1"}) },
 			wantErrs: []string{"own/etcd:x", "run etcdutl version", "executable file not found"},
 			calls:    versionChecks,
 		},

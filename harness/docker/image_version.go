@@ -19,16 +19,17 @@ import (
 // versionTimeout limits the version check of an image. A busy engine can take seconds to start a container.
 const versionTimeout = time.Minute
 
-// imageVersion returns the version of the image's etcd, which must match that of its restore tool. Image IDs are content hashes, so the
+// imageTools returns the version of the image's etcd, which must match that of its restore tool. Image IDs are content hashes, so the
 // result is cached on disk by ID.
-func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) {
+func (r *Runtime) imageTools(ctx context.Context, ref string) (tools release.Tools, err error) {
 	inspected, err := r.engine.ImageInspect(ctx, ref)
 	if err != nil {
-		return "", err
+		return tools, err
 	}
 	path := filepath.Join(r.cfg.CacheDir, "asked", strings.ReplaceAll(inspected.ID, ":", "-"))
 	if cached, err := os.ReadFile(path); err == nil && len(cached) > 0 {
-		return string(cached), nil
+		tools.Version, tools.Substitute, _ = strings.Cut(string(cached), " ")
+		return tools, nil
 	}
 	stop := release.Tick(r.cfg.Progress, func(elapsed time.Duration) string {
 		return fmt.Sprintf("checking the image's etcd version, %s elapsed", elapsed)
@@ -36,15 +37,16 @@ func (r *Runtime) imageVersion(ctx context.Context, ref string) (string, error) 
 	defer stop()
 	ctx, cancel := context.WithTimeoutCause(ctx, versionTimeout, fmt.Errorf("no response within %s", versionTimeout))
 	defer cancel()
-	version, err := release.AskVersion(func(binary, arg string) (string, error) { return r.runInImage(ctx, inspected.ID, binary, arg) })
+	tools, err = release.AskTools(func(binary, arg string) (string, error) { return r.runInImage(ctx, inspected.ID, binary, arg) })
 	if err != nil {
-		return "", err
+		return tools, err
 	}
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-		return "", err
+		return tools, err
 	}
 	temp := path + "." + rand.Text() // write and rename, so that readers never see a partial file
-	return version, errors.Join(os.WriteFile(temp, []byte(version), 0o600), os.Rename(temp, path))
+	text := strings.TrimSpace(tools.Version + " " + tools.Substitute)
+	return tools, errors.Join(os.WriteFile(temp, []byte(text), 0o600), os.Rename(temp, path))
 }
 
 // runInImage runs a binary in a read-only container without network access or privileges. Images are prepared before a run is opened, so

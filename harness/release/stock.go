@@ -2,7 +2,12 @@ package release
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
+	"os/exec"
+
+	"golang.org/x/mod/semver"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
@@ -50,23 +55,52 @@ func (s *Stock[T]) Keep(ctx context.Context, etcd string, find func(context.Cont
 // AskVersion returns the version of an etcd build and verifies that its restore tool has the same version. The run function must run one of
 // the build's binaries with a single argument and return the output.
 func AskVersion(run func(binary, arg string) (output string, err error)) (string, error) {
-	versionOf := func(binary, arg string) (version string, err error) {
-		output, err := run(binary, arg)
-		if err == nil {
-			version, err = ParseVersion(output)
-		}
-		if err != nil {
-			return "", fmt.Errorf("run %s %s: %w", binary, arg, err)
-		}
-		return version, nil
-	}
-	version, err := versionOf("etcd", "--version")
+	version, err := versionOf(run, "etcd", "--version")
 	if err != nil {
 		return "", err
 	}
-	toolVersion, err := versionOf(Restorer(version), "version")
-	if err == nil && toolVersion != version {
-		err = fmt.Errorf("%s is version %s, but etcd is version %s", Restorer(version), toolVersion, version)
+	return version, checkTool(run, Restorer(version), version)
+}
+
+// Tools describes the binaries of an etcd build.
+type Tools struct {
+	Version string
+	// Substitute is "etcdctl" if it restores snapshots in place of a missing etcdutl, and empty otherwise.
+	Substitute string
+}
+
+// AskTools is like AskVersion, but accepts a build of etcd 3.5 without etcdutl, as in kubeadm's images. That version's etcdctl can also
+// restore. For a missing binary, run must return an error that wraps fs.ErrNotExist or exec.ErrNotFound.
+func AskTools(run func(binary, arg string) (output string, err error)) (Tools, error) {
+	version, err := AskVersion(run)
+	lacksRestorer := version != "" && (errors.Is(err, fs.ErrNotExist) || errors.Is(err, exec.ErrNotFound))
+	if !lacksRestorer {
+		return Tools{Version: version}, err
 	}
-	return version, err
+	if semver.MajorMinor("v"+version) == "v3.5" && checkTool(run, "etcdctl", version) == nil {
+		return Tools{Version: version, Substitute: "etcdctl"}, nil
+	}
+	return Tools{}, fmt.Errorf("this build of etcd %s cannot restore a snapshot: %w. Use --etcd to select a build that includes %s",
+		version, err, Restorer(version))
+}
+
+// checkTool returns an error unless the build's tool has the given version.
+func checkTool(run func(binary, arg string) (string, error), tool, version string) error {
+	toolVersion, err := versionOf(run, tool, "version")
+	if err == nil && toolVersion != version {
+		err = fmt.Errorf("%s is version %s, but etcd is version %s", tool, toolVersion, version)
+	}
+	return err
+}
+
+// versionOf returns the version that one of the build's binaries prints.
+func versionOf(run func(binary, arg string) (string, error), binary, arg string) (version string, err error) {
+	output, err := run(binary, arg)
+	if err == nil {
+		version, err = ParseVersion(output)
+	}
+	if err != nil {
+		return "", fmt.Errorf("run %s %s: %w", binary, arg, err)
+	}
+	return version, nil
 }

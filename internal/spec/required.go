@@ -1,6 +1,9 @@
 package spec
 
-import "github.com/etcd-drill/etcd-drill/internal/verify"
+import (
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
 
 // Workflow identifies the sequence of phases that a run follows.
 type Workflow int
@@ -79,6 +82,10 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 		w == BackupCheck && s.Runbook == "" && s.UserBackup.Restored == nil
 	if restoresItself && s.BumpRevision > 0 {
 		r = r.With(verify.CheckBump)
+	}
+	savesSnapshot := s.Source == recovery.SavedSnapshot && s.RouteOrDefault().NeedsSource() && s.Route != recovery.RouteReplay
+	if w == Rehearsal && savesSnapshot {
+		r = r.With(verify.CheckBackupTools)
 	}
 	if userCheck {
 		r = r.With(verify.CheckUser)

@@ -10,6 +10,7 @@ const (
 	claimOutage         = "outage"
 	claimPrefix         = "prefix"
 	claimBackup         = "source" // for a drill without a ledger; its findings are recorded under claimPrefix
+	claimBackupTools    = "backup-tools"
 	claimRunningCluster = "living"
 	claimMembers        = "members"
 	claimBump           = "bump"
@@ -35,6 +36,8 @@ func firstFormat(claim string) int {
 		return 3
 	case claimRevision:
 		return 5
+	case claimBackupTools:
+		return 6
 	}
 	return 1
 }

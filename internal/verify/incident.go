@@ -7,7 +7,7 @@ type IncidentKind string
 
 // These incidents end a run. Their findings replace any earlier result.
 const (
-	IncidentBackupFailed    IncidentKind = "backup-failed"    // the user's backup command did not produce a backup
+	IncidentBackupFailed    IncidentKind = "backup-failed"    // the user's backup command or the build's etcdctl produced no backup
 	IncidentBadBackup       IncidentKind = "bad-backup"       // the backup is corrupt or unsupported, so it was not restored
 	IncidentDatabasesDiffer IncidentKind = "databases-differ" // the members' databases pass their checks but contain different values
 	IncidentSurvivorFailed  IncidentKind = "survivor-failed"  // a survivor failed a request that does not need quorum

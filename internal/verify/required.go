@@ -17,6 +17,7 @@ const (
 	CheckOutage          Check = claimOutage
 	CheckPrefix          Check = claimPrefix
 	CheckBackup          Check = claimBackup
+	CheckBackupTools     Check = claimBackupTools
 	CheckRunningCluster  Check = claimRunningCluster
 	CheckMembers         Check = claimMembers
 	CheckBump            Check = claimBump
@@ -52,6 +53,7 @@ func CheckName(check Check) string {
 		CheckOutage:          "quorum loss",
 		CheckPrefix:          "acknowledged writes",
 		CheckBackup:          "backup contents",
+		CheckBackupTools:     "backup tools",
 		CheckRunningCluster:  "hashes of the running cluster",
 		CheckMembers:         "members' data",
 		CheckBump:            "revision bump",
@@ -105,6 +107,7 @@ const (
 	NoCluster         Waiver = "no-cluster"
 	NotServed         Waiver = "not-served"
 	NeedsWebhook      Waiver = "needs-webhook"
+	NoTools           Waiver = "no-tools"
 )
 
 // Text describes the waiver. It returns "" for a value that is not one of the waivers.
@@ -130,6 +133,7 @@ func (w Waiver) Text() string {
 		NoCluster:         "the test leaves no recovered cluster",
 		NotServed:         "this kube-apiserver does not serve some of the group's resources",
 		NeedsWebhook:      "some of the group's objects need a conversion webhook",
+		NoTools:           "the runtime or the etcd build cannot run etcd's backup tools",
 	}[w]
 }
 

@@ -20,6 +20,8 @@ type Env struct {
 	Images   harness.Images    // nil without a container engine
 	Security *harness.Security // nil without TLS
 	User     string            // etcd user; empty without authentication
+	// ClientURLs returns the URLs at which another program reaches the members.
+	ClientURLs func(context.Context, *harness.Cluster) ([]string, error)
 }
 
 // Options holds the user's kube-apiserver settings. It must have the same fields as spec.Kubernetes.
@@ -60,11 +62,11 @@ func (e Env) Config(ctx context.Context, cluster *harness.Cluster, opts Options)
 		Etcd:       Etcd{Prefix: cmp.Or(opts.Prefix, DefaultPrefix)},
 		Encryption: opts.Encryption,
 	}
-	endpoint, err := member.Endpoint(ctx)
+	urls, err := e.ClientURLs(ctx, cluster)
 	if err != nil {
 		return cfg, "", err
 	}
-	cfg.Etcd.URLs = []string{endpoint.Client}
+	cfg.Etcd.URLs = urls[:1]
 	if e.Security != nil {
 		cfg.Etcd.Authority, cfg.Etcd.Certificate, cfg.Etcd.Key, err = e.Security.ClientFiles(cmp.Or(e.User, "etcd-drill"))
 		if err != nil {

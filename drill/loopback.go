@@ -1,0 +1,80 @@
+package drill
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/application"
+)
+
+// Other programs get a cluster's client URLs on loopback. The members' certificates are valid for that address, unlike for a container's,
+// and etcd's client does not send such requests to a proxy.
+
+// needsRelay reports whether the drill starts the members at addresses other than loopback.
+func (d *Drill) needsRelay() bool {
+	_, local := d.site.(harness.Workplace)
+	return d.site != nil && !local
+}
+
+// loopbackURLs returns the members' client URLs for another program. They stay valid until the drill is closed.
+func (d *Drill) loopbackURLs(ctx context.Context, cluster *harness.Cluster) (urls []string, err error) {
+	if !d.needsRelay() {
+		for _, m := range cluster.Members() {
+			endpoint, err := m.Endpoint(ctx)
+			if err != nil {
+				return nil, err
+			}
+			urls = append(urls, endpoint.Client)
+		}
+		return urls, nil
+	}
+	relayed, err := d.relayMembers(ctx, namesOf(cluster))
+	if err != nil {
+		return nil, err
+	}
+	for _, relay := range d.relays {
+		relay.Admit(cluster)
+	}
+	for _, m := range cluster.Members() {
+		if _, err := m.Endpoint(ctx); err != nil { // the other program would get the blame
+			return nil, err
+		}
+		urls = append(urls, relayed[m.Name()])
+	}
+	return urls, nil
+}
+
+// relayMembers starts a relay for those of the named members that have none, and returns the URLs of all relayed members by name.
+func (d *Drill) relayMembers(ctx context.Context, names []string) (map[string]string, error) {
+	urls := map[string]string{}
+	for _, relay := range d.relays {
+		maps.Copy(urls, relay.URLs())
+	}
+	missing := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return urls[name] != "" })
+	if len(missing) == 0 {
+		return urls, nil
+	}
+	relay, err := application.StartRelay(ctx, missing, d.security != nil)
+	if err != nil {
+		return nil, err
+	}
+	d.onClose(func() { _ = relay.Close() }) // the other program has finished
+	d.relays = append(d.relays, relay)
+	maps.Copy(urls, relay.URLs())
+	return urls, nil
+}
+
+// advertisedURLs returns the client URLs that the members of a new cluster advertise instead of their own, by name. For Options.Verify,
+// they are on loopback, so that a client can also use the members that it discovers, as etcdctl --cluster does.
+func (d *Drill) advertisedURLs(ctx context.Context, layout harness.Layout) (map[string]string, error) {
+	if d.clientURLs != nil || d.opts.Verify == nil || !d.needsRelay() {
+		return d.clientURLs, nil
+	}
+	joining, err := harness.NewLayout(d.places(), max(d.spec.Members, d.spec.RestoreMembers), layout.Token)
+	if err != nil {
+		return nil, err
+	}
+	return d.relayMembers(ctx, slices.Compact(slices.Sorted(slices.Values(append(layout.Names(), joining.Names()...)))))
+}

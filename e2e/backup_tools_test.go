@@ -1,0 +1,82 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// buildWithTool returns a directory with the embedded etcd, in which the given shell code replaces one of a tool's snapshot subcommands. In
+// that code, "real" runs the original command, and $file is the snapshot.
+func buildWithTool(tool, subcommand, code string) string {
+	GinkgoHelper()
+	dir := installEmbeddedEtcd()
+	script := fmt.Sprintf("#!/bin/bash\nargs=(\"$@\") file=${!#}\nreal() { %s/%s \"${args[@]}\"; }\n"+
+		"if [[ \"$1 $2\" != 'snapshot %s' ]]; then real; exit; fi\n%s\n", installEmbeddedEtcd(), tool, subcommand, code)
+	Expect(os.Remove(filepath.Join(dir, tool))).To(Succeed())
+	Expect(os.WriteFile(filepath.Join(dir, tool), []byte(script), 0o700)).To(Succeed())
+	return dir
+}
+
+// rehearseBuild runs the smallest rehearsal that saves a snapshot.
+func (u user) rehearseBuild(dir string, args ...string) *invocation {
+	GinkgoHelper()
+	return u.rehearse(append([]string{"--etcd", dir, "--members", "1", "--recovery", "snapshot-before", "--keys", "100", "--workers", "4"}, args...)...)
+}
+
+func backupToolsClaim(p *invocation) (claim verify.Claim) {
+	GinkgoHelper()
+	Expect(p.report().Verdict.Claims).To(ContainElement(HaveField("Name", string(verify.CheckBackupTools)), &claim))
+	return claim
+}
+
+var _ = Describe("the build's backup tools", Label("cli", "etcd", "sabotage"), func() {
+	DescribeTable("fail the rehearsal", func(ctx SpecContext, tool, subcommand, code, reason string) {
+		u := processUser()
+		p := u.rehearseBuild(buildWithTool(tool, subcommand, code))
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ConsistOf(And(
+			HaveField("Kind", verify.BadBackup), HaveField("Text", MatchRegexp("`"+tool+" snapshot "+subcommand+".*"+reason)),
+		)))
+		p.expectNothingLeft(ctx)
+		u.call("report", p.out).expectExit(ctx, 1)
+	},
+		Entry("if save drops the checksum", "etcdctl", "save", `real && truncate -s -32 "$file"`, "not a valid snapshot"),
+		Entry("if save changes a byte", Label("full"), "etcdctl", "save",
+			`real && printf x | dd of="$file" bs=1 seek=100 conv=notrunc`, "not a valid snapshot"),
+		Entry("if save leaves an empty file", Label("full"), "etcdctl", "save", `: >"$file"`, "not a valid snapshot"),
+		Entry("if save creates no file", Label("full"), "etcdctl", "save", "exit 0", "did not create the file"),
+		Entry("if save fails", Label("full"), "etcdctl", "save", "echo Error: out of ideas; exit 7", "code 7: Error: out of ideas"),
+		Entry("if status modifies the file", "etcdutl", "status", `real && echo >>"$file"`, "modified the snapshot"),
+		Entry("if status deletes the file", Label("full"), "etcdutl", "status", `real && rm "$file"`, "deleted the snapshot"),
+		Entry("if status reports a different revision", Label("full"), "etcdutl", "status", `real | sed 's/"revision":/&1/'`, "revision"),
+		Entry("if status miscounts the keys", Label("full"), "etcdutl", "status", `real | sed 's/"totalKey":/&1/'`, "number of keys"),
+		Entry("if status prints nothing", Label("full"), "etcdutl", "status", "exit 0", "printed no status"),
+		Entry("if status fails", Label("full"), "etcdutl", "status", "echo Error: out of ideas; exit 7", "code 7: Error: out of ideas"),
+	)
+
+	It("are not blamed for a full disk", Label("full"), func(ctx SpecContext) {
+		dir := buildWithTool("etcdctl", "save", "echo 'Error: write snapshot.db.part: no space left on device'; exit 1")
+		processUser().rehearseBuild(dir).expectExit(ctx, 2)
+	})
+
+	It("get a second attempt to save", Label("full"), func(ctx SpecContext) {
+		dir := buildWithTool("etcdctl", "save", fmt.Sprintf("mkdir %s 2>/dev/null && exit 1; real", tempPath("tried")))
+		p := processUser().rehearseBuild(dir)
+		p.expectExit(ctx, 0)
+		Expect(backupToolsClaim(p).State).To(Equal(verify.Proved))
+	})
+
+	It("are replaced by etcd-drill's own client, as the report says, if the build has no etcdctl", func(ctx SpecContext) {
+		dir := installEmbeddedEtcd()
+		Expect(os.Remove(filepath.Join(dir, "etcdctl"))).To(Succeed())
+		p := newUser().rehearseBuild(dir)
+		p.expectExit(ctx, 0)
+		Expect(backupToolsClaim(p)).To(And(HaveField("State", verify.LeftOut), HaveField("Text", MatchRegexp("own client.*no etcdctl"))))
+	})
+})

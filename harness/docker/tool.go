@@ -1,0 +1,118 @@
+package docker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/moby/moby/api/types/container"
+	"github.com/moby/moby/api/types/mount"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+// toolDir is the working directory of a harness.Tool in its container.
+const toolDir = "/work"
+
+var _ harness.ToolRunner = (*node)(nil)
+
+// RunTool implements harness.ToolRunner. The tool runs in a new container from the node's image. To connect to the node, that container
+// shares the node's network namespace.
+func (n *node) RunTool(ctx context.Context, tool harness.Tool) (err error) {
+	s := n.site
+	if err := s.Enter(); err != nil {
+		return err
+	}
+	defer s.Leave()
+	config, host, err := n.toolContainer(tool)
+	if err != nil {
+		return err
+	}
+	name := s.name("_tool." + n.spec.Name + "." + harness.NewRunID())
+	if err := s.run.Note("container", name); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.runtime.discard(ctx, name)) }()
+	if err := s.runtime.createPlain(ctx, name, config, host); err != nil {
+		return err
+	}
+	if s.bindRoot == nil {
+		if err := s.copyToolFiles(ctx, name, tool.Dir); err != nil {
+			return err
+		}
+	}
+	err = s.runtime.startAndWait(ctx, name, tool.Output)
+	if errors.Is(err, exec.ErrNotFound) {
+		return harness.Unsupported("the etcd image has no " + tool.Program)
+	}
+	if err != nil || s.bindRoot != nil {
+		return err
+	}
+	return s.fetchToolFile(ctx, name, tool)
+}
+
+// toolContainer returns the configuration of a tool's container.
+func (n *node) toolContainer(tool harness.Tool) (*container.Config, *container.HostConfig, error) {
+	config := &container.Config{
+		Image:           n.image,
+		Entrypoint:      []string{tool.Program},
+		Cmd:             tool.Args,
+		Env:             slices.Clone(tool.Env),
+		WorkingDir:      toolDir,
+		User:            n.site.user(),
+		Labels:          n.site.labels(),
+		NetworkDisabled: !tool.Connect,
+		Healthcheck:     &container.HealthConfig{Test: []string{"NONE"}},
+	}
+	host := &container.HostConfig{NetworkMode: "none"}
+	if n.site.bindRoot != nil {
+		n.site.setMounts(host, []mount.Mount{{Type: mount.TypeBind, Source: tool.Dir, Target: toolDir}})
+	}
+	if !tool.Connect {
+		return config, host, nil
+	}
+	id, err := n.id()
+	scheme, _, _ := strings.Cut(harness.ListenURLs(n.spec.Args).Client, "://")
+	config.Env = append(config.Env, "ETCDCTL_ENDPOINTS="+scheme+"://127.0.0.1:"+clientPort)
+	host.NetworkMode = container.NetworkMode("container:" + id)
+	return config, host, err
+}
+
+// copyToolFiles copies the files in a local directory to the working directory of a tool's container.
+func (s *site) copyToolFiles(ctx context.Context, id, dir string) error {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		err := s.runtime.copyIn(ctx, id, "/", func(w io.Writer) error {
+			return archiveFile(w, s.user(), path.Join(toolDir, entry.Name())[1:], filepath.Join(dir, entry.Name()))
+		})
+		if err != nil {
+			return fmt.Errorf("copy %s into the container: %w", entry.Name(), err)
+		}
+	}
+	return nil
+}
+
+// fetchToolFile replaces the tool's local file with the one in its container, or removes it if the container has none.
+func (s *site) fetchToolFile(ctx context.Context, id string, tool harness.Tool) error {
+	local := filepath.Join(tool.Dir, tool.File)
+	file, err := os.OpenFile(local, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	err = errors.Join(s.runtime.copyOut(ctx, id, path.Join(toolDir, tool.File), file), file.Close())
+	if errors.Is(err, fs.ErrNotExist) {
+		return os.Remove(local)
+	}
+	return err
+}
