@@ -6,6 +6,7 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"time"
 
 	"github.com/etcd-drill/etcd-drill/internal/sys/tcpproxy"
 )
@@ -60,8 +61,23 @@ func (h *host) filterPeers(ctx context.Context, conn net.Conn) tcpproxy.Gate {
 		return func(context.Context, tcpproxy.Direction) error { return err }
 	case sender.host != nil:
 		l.clients = exactly(sender.host)
+		return l.awaitAsPeer
 	}
 	return l.await
+}
+
+// peerDialTimeout is how long etcd tries to connect to a peer by default (server/config/config.go, PeerDialTimeout).
+const peerDialTimeout = 2 * time.Second
+
+// awaitAsPeer is like await, but gives up on a handshake when etcd would. etcd's own timeout does not apply, because the kernel has accepted
+// the connection. Without this limit, a partitioned member would wait up to 10 seconds per peer before it could shut down.
+func (l link) awaitAsPeer(ctx context.Context, d tcpproxy.Direction) error {
+	if d != tcpproxy.Handshake {
+		return l.await(ctx, d)
+	}
+	ctx, cancel := context.WithTimeout(ctx, peerDialTimeout)
+	defer cancel()
+	return l.await(ctx, d)
 }
 
 func (w *network) countStrangers(change int) {

@@ -58,7 +58,7 @@ func (w *testNetwork) newHost() (*host, string) {
 	return h, peerAddress(args)
 }
 
-// script is a process whose children copy its input to the server, and the server's data to its output.
+// script is a process whose children copy its input to the server, and the server's data to its output. It exits when the connection ends.
 type script struct {
 	*subprocess.Process
 	in  io.Writer
@@ -68,7 +68,7 @@ type script struct {
 // startScript starts a script as the process of h, or as a stranger if h is nil.
 func (w *testNetwork) startScript(h *host) script {
 	address := strings.Replace(w.server.address, ":", "/", 1)
-	cmd := exec.Command("bash", "-c", fmt.Sprintf("(exec 3<>/dev/tcp/%s; cat <&3 & cat >&3); exit", address))
+	cmd := exec.Command("bash", "-c", fmt.Sprintf("(exec 3<>/dev/tcp/%s; cat <&0 >&3 & cat <&3); exit", address))
 	subprocess.SetProcessGroup(cmd)
 	in, err := cmd.StdinPipe()
 	check(w.t, err)
@@ -155,6 +155,19 @@ func TestBlockedDataIsLostWithItsSender(t *testing.T) {
 	client.kill()
 	if got, _ := io.ReadAll(conn); len(got) > 0 {
 		t.Errorf("%q crossed the cut after its sender had exited", got)
+	}
+}
+
+func TestBlockedHandshakeTimesOut(t *testing.T) {
+	w := newTestNetwork(t)
+	member, _ := w.newHost()
+	w.server.update(func(r *rules) { r.to = []string{member.address} })
+	client := w.startScript(member)
+	w.awaitDropped(w.server)
+	select {
+	case <-client.Exited:
+	case <-time.After(time.Minute):
+		t.Error("the connection is still waiting")
 	}
 }
 
