@@ -69,8 +69,8 @@ func (h *host) filterPeers(ctx context.Context, conn net.Conn) tcpproxy.Gate {
 // peerDialTimeout is how long etcd tries to connect to a peer by default (server/config/config.go, PeerDialTimeout).
 const peerDialTimeout = 2 * time.Second
 
-// awaitAsPeer is like await, but gives up on a handshake when etcd would. etcd's own timeout does not apply, because the kernel has accepted
-// the connection. Without this limit, a partitioned member would wait up to 10 seconds per peer before it could shut down.
+// awaitAsPeer is like await, but gives up on a handshake when etcd would. etcd's own timeout does not apply, because the kernel has
+// accepted the connection. Without this limit, a partitioned member would wait up to 10 seconds per peer before it could shut down.
 func (l link) awaitAsPeer(ctx context.Context, d tcpproxy.Direction) error {
 	if d != tcpproxy.Handshake {
 		return l.await(ctx, d)

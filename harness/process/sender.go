@@ -19,7 +19,7 @@ var (
 	// errSenderGone indicates that no process has the other end of a connection anymore.
 	errSenderGone = errors.New("the sender has closed the connection")
 	// errStranger indicates that a connection comes from a process that is neither this one nor in a member's process group.
-	errStranger = errors.New("an unidentified process is connected to a member's peer port, so its traffic cannot be attributed to a member. " +
+	errStranger = errors.New("a process that belongs to no known member is connected to a peer port. " +
 		"If etcd is a wrapper script, it must start the binary with exec")
 )
 
