@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
@@ -86,8 +87,10 @@ func (d *Drill) newScript(
 		return userscript.Script{}, err
 	}
 	seats := make([]harness.Seat, 0, len(handover.Members))
+	var urls []string
 	for _, m := range handover.Members {
 		seats = append(seats, harness.Seat{Name: m.Name, PeerURL: m.PeerURL})
+		urls = append(urls, m.ClientURL, m.PeerURL)
 	}
 	credentials := d.credentials()
 	credentialsEnv, err := credentials.Write(d.places(), seats)
@@ -102,7 +105,7 @@ func (d *Drill) newScript(
 	return userscript.Script{
 		Site:    site,
 		Command: argv,
-		Env:     append(env, credentialsEnv...),
+		Env:     slices.Concat(env, credentialsEnv, userscript.BypassProxy(urls...)),
 		Dir:     dir,
 		Secrets: credentials.Secrets(),
 	}, nil
