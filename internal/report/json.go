@@ -48,6 +48,9 @@ func (r Report) MarshalJSON() ([]byte, error) {
 		backup.Kubernetes = &kubernetes
 		r.Backup = &backup
 	}
+	if r.Job != nil { // the job's verification is a check
+		r.StoredKind = KindBackup
+	}
 	return marshal(struct {
 		fields
 		PassedWithoutRestore bool `json:"passedWithoutRestore,omitempty"`
