@@ -34,6 +34,7 @@ type point struct {
 	X      percent
 	Y      percent
 	Result Result
+	Class  string // CSS class
 	RowID  string
 	Title  string // tooltip
 }
@@ -130,7 +131,11 @@ func (m measurement) plot(axis span, rows []historyRow) chart {
 }
 
 func (row historyRow) point(axis span, text string) point {
-	return point{X: percent(100 * axis.at(row.At)), Result: row.Color(), RowID: row.ID, Title: formatMinute(row.At) + ": " + text}
+	class := string(row.Result)
+	if row.PassedWithoutRestore {
+		class = "continued"
+	}
+	return point{X: percent(100 * axis.at(row.At)), Result: row.Result, Class: class, RowID: row.ID, Title: formatMinute(row.At) + ": " + text}
 }
 
 func (row historyRow) resultText() string {

@@ -25,8 +25,11 @@ func (r Report) AsObserved() Report {
 		return r
 	}
 	var inferred Inferred
-	if r.Inferred != nil {
+	switch {
+	case r.Inferred != nil:
 		inferred.ComparedWith = r.Inferred.ComparedWith
+	case r.Backup == nil && r.fromBackup(): // earlier releases stored only its digest
+		inferred.ComparedWith = "a copy that etcd-drill made"
 	}
 	r.Spec.Route = ""
 	r.Identity.PlannedCluster = 0
@@ -111,6 +114,9 @@ func (p Page) observedEvents() (events []LogLine) {
 		labels["step"] = "command"
 	case r.isExternal():
 		omitted = []string{"started", "first-read", "planned"}
+	}
+	if r.isExternal() && r.Backup == nil { // the recovery need not have used this backup
+		labels["saving"] = "etcd-drill saves a backup"
 	}
 	for _, event := range p.Events {
 		if label, found := labels[event.Name]; found {
