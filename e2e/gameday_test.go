@@ -66,7 +66,42 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 		Entry("the hints, which lose only writes that the survivor had not received", "wipe", followHints,
 			MatchRegexp(`(?s)replay.*restore`), int64(100)),
 	)
+
+	It("reports only what it observed of a restore from the players' own snapshot", Label("full"), func(ctx SpecContext) {
+		u := processUser()
+		stdin, enter := io.Pipe()
+		u.stdin = stdin
+		game := u.run("gameday", "--within", "1s", "--lose", "quorum", "--fault", "wipe", "--label", "participants=Ana, Zoë")
+		DeferCleanup(enter.Close)
+		Eventually(ctx, game.Err).Should(gbytes.Say(outageAnnouncement))
+		u.stdin = strings.NewReader(restoreOwnSnapshot)
+		u.call("gameday", "join").expectExit(ctx, 0)
+		Eventually(ctx, game.Err).Should(gbytes.Say("Client writes resumed"))
+		Expect(enter.Close()).To(Succeed())
+		game.expectExit(ctx, 0)
+
+		r := game.report()
+		Expect(r.Digests).To(BeZero())
+		Expect(r.Plan).To(And(HaveField("Token", BeEmpty()), HaveField("SourceSHA256", BeEmpty()), HaveField("HashChecked", BeFalse())))
+		Expect(r.Inferred.ComparedWith).To(HavePrefix("the database of m"))
+		Expect(r.PlayerCommands).To(ContainElement(MatchRegexp(`etcdutl snapshot restore mine.db .* our-own-token`)))
+		Expect(r.Labels).To(HaveKeyWithValue("participants", "Ana, Zoë"))
+		Expect(string(game.Out.Contents())).NotTo(MatchRegexp(`(?s)How much is lost\? +none.*more than the restored backup`))
+	})
 })
+
+// restoreOwnSnapshot is the input of players who restore a survivor's snapshot with their own token.
+const restoreOwnSnapshot = `for m in $DRILL_MEMBERS; do p=DRILL_${m}_PID u=DRILL_${m}_CLIENT_URL; [ -z "${!p}" ] || { pid=${!p} url=${!u}; }; done
+etcdctl --endpoints $url snapshot save mine.db
+kill -9 $pid; tail --pid $pid -f /dev/null
+for m in $DRILL_MEMBERS; do
+  d=DRILL_${m}_DATA_DIR p=DRILL_${m}_PEER_URL
+  rm -rf "${!d}"
+  etcdutl snapshot restore mine.db --name $m --data-dir "${!d}" --initial-advertise-peer-urls ${!p} \
+    --initial-cluster $DRILL_INITIAL_CLUSTER --initial-cluster-token our-own-token
+done
+for m in $DRILL_MEMBERS; do d=DRILL_${m}_DATA_DIR f=DRILL_${m}_FLAGS; etcd --data-dir "${!d}" ${!f} >$m.log 2>&1 & done
+`
 
 // followHints returns the commands in the first and the last hint.
 func followHints(ctx context.Context, u user) string {

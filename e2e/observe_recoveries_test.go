@@ -59,6 +59,7 @@ var _ = Describe("observe passes a correct recovery", Label("cli", "etcd", "proc
 				Expect(r.Verdict.Compared.Members).To(Equal(3))
 				if recovery.lossless {
 					Expect(r.Runbook.WentOn).To(BeTrue())
+					Expect(string(p.Out.Contents())).To(ContainSubstring("\nPASSED without a restore\n"))
 					Expect(r.Verdict.Loss.Writes).To(BeZero())
 				}
 				f.expectClean(ctx)
