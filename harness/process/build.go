@@ -18,9 +18,10 @@ var ErrNoProgram = errors.New("no usable etcd binary")
 
 // etcdBuild is a verified etcd binary, with its restore tool in the same directory.
 type etcdBuild struct {
-	dir     string // empty for the embedded etcd, which each site installs itself
-	version string
-	origin  string
+	dir      string // empty for the embedded etcd, which each site installs itself
+	version  string
+	origin   string
+	restorer string // see harness.Prepared
 }
 
 // find locates or builds an etcd that release.Parse returned, and determines its version.
@@ -45,14 +46,14 @@ func (r *Runtime) find(ctx context.Context, etcd string) (etcdBuild, error) {
 	case !release.IsFolder(etcd):
 		return etcdBuild{}, fmt.Errorf("%s is neither a version nor a directory. If it is an image, use --runtime docker", etcd)
 	}
-	version, err := release.AskVersion(func(binary, arg string) (string, error) {
+	tools, err := release.AskTools(func(binary, arg string) (string, error) {
 		return subprocess.Output(ctx, environment(), filepath.Join(dir, binary), arg)
 	})
 	if err != nil {
 		return etcdBuild{}, fmt.Errorf(
 			"%w. Specify a directory that contains etcd, etcdutl and etcdctl from the same build for this platform", err)
 	}
-	return etcdBuild{dir: dir, version: version, origin: origin}, nil
+	return etcdBuild{dir: dir, version: tools.Version, origin: origin, restorer: tools.Substitute}, nil
 }
 
 // environment returns this process's environment without the variables that affect etcd. etcd reads every flag from an ETCD_* variable

@@ -15,17 +15,17 @@ var (
 )
 
 var (
-	errNoPacketLoss = harness.Unsupported("packet loss cannot be injected into local processes; use --runtime docker")
+	errNoPacketLoss = harness.Unsupported("packet loss cannot be injected into local processes")
 	errNoPartitions = harness.Unsupported("partitions and isolation are not enabled for this run; declare the fault in the spec")
 )
 
 // checkPartitions returns an error wrapping harness.ErrUnsupported if this machine cannot identify the sender of a connection.
 func checkPartitions() error {
 	if runtime.GOOS != "linux" {
-		return harness.Unsupported("local processes can be partitioned and isolated only on Linux; use --runtime docker")
+		return harness.Unsupported("local processes can be partitioned and isolated only on Linux")
 	}
 	if _, err := os.Stat(socketTable); err != nil {
-		return harness.Unsupported("local processes cannot be partitioned or isolated without " + socketTable + "; use --runtime docker")
+		return harness.Unsupported("local processes cannot be partitioned or isolated without " + socketTable)
 	}
 	return nil
 }
