@@ -40,6 +40,10 @@ type oldData struct {
 // cluster lost quorum. If the fault destroys every member's data, or destroys some and a runbook may modify the rest, one data directory is
 // first copied for the fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
+	traits := fault.Traits()
+	if traits.FaultyDisks && !d.run.FaultyDisks() || traits.SlowNetwork && !d.run.SlowNetwork() {
+		return nil, harness.Unsupported(fmt.Sprintf("the members were not started for the fault %s. Add it to Spec.Fault", traits.Name))
+	}
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
 	var logErr error
 	scene.Signalled = func(at time.Time, victims []string) {

@@ -3,7 +3,6 @@ package drill_test
 import (
 	"context"
 	"errors"
-	"log"
 	"os"
 	"path/filepath"
 	"testing"
@@ -13,7 +12,6 @@ import (
 	_ "github.com/etcd-drill/etcd-drill/drill/drilltest" // lets the test binary run as etcd and as the worker
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
@@ -22,17 +20,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery/fetch"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
-
-// TestMain lets the test binary serve the disks of an interruption test.
-func TestMain(m *testing.M) {
-	if len(os.Args) == 5 && os.Args[1] == faultydisk.Command {
-		if err := faultydisk.Serve(os.Args[2], os.Args[3], os.Args[4], os.Stdin, os.Stdout); err != nil {
-			log.Fatal(err)
-		}
-		return
-	}
-	m.Run()
-}
 
 // runFunc runs a workflow on real etcd, and writes its evidence to opts.Folder. A healthy run returns a report that passes.
 type runFunc func(ctx context.Context, t *testing.T, opts drill.Options) (drill.Report, error)

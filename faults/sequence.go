@@ -38,7 +38,10 @@ func (s sequence) Traits() Traits {
 	combined.checkSupport = func(a harness.Abilities) error {
 		var errs []error
 		for _, injury := range s {
-			errs = append(errs, injury.Traits().Unable(a))
+			err := injury.Traits().Unable(a)
+			if err != nil && !slices.ContainsFunc(errs, func(earlier error) bool { return errors.Is(earlier, err) }) {
+				errs = append(errs, err)
+			}
 		}
 		return errors.Join(errs...)
 	}

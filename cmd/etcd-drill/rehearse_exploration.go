@@ -14,11 +14,13 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/harness/docker"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/crashpoint"
 	"github.com/etcd-drill/etcd-drill/internal/explore"
 	"github.com/etcd-drill/etcd-drill/internal/hunt"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
@@ -51,6 +53,7 @@ func (r *rehearseCommand) explore(
 			return e.reportNotStarted(ctx, err)
 		}
 	}
+	r.needs = spec.Needs(r.spec)
 	if e.session, err = r.open(ctx, r.quiet); err != nil {
 		return e.reportNotStarted(ctx, err)
 	}
@@ -101,6 +104,11 @@ func (e *exploration) coverage() report.Coverage {
 
 // describeMachine prepares etcd and returns what the rehearsals can use. It fails if the user's fault is not supported.
 func (e *exploration) describeMachine(ctx context.Context, fixed drill.Spec) (machine explore.Machine, err error) {
+	if engine, ok := e.runtime.Runtime.(*docker.Runtime); ok { // the draws include disk faults if the engine allows them
+		if err := engine.ProbeFaultyDisks(ctx); err != nil {
+			return machine, err
+		}
+	}
 	if machine.Abilities, err = e.runtime.Abilities(ctx); err != nil {
 		return machine, err
 	}

@@ -5,10 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/etcd-drill/etcd-drill/harness/docker"
-	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/harness/kube/inside"
-	"github.com/etcd-drill/etcd-drill/harness/packets"
 	"github.com/etcd-drill/etcd-drill/internal/sys/subprocess"
 	"github.com/etcd-drill/etcd-drill/internal/userscript"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
@@ -24,7 +21,7 @@ const (
 )
 
 // subprocessCommands returns the hidden commands that etcd-drill runs as its own subprocesses: the database worker, the scripts' guard and
-// supervisor, the packet filter in a member's network, the faulty disk server, and the helper in a member's pod.
+// supervisor, and the helper in a member's pod. linked.Main runs the commands that inject faults.
 func subprocessCommands() []*cobra.Command {
 	hidden := func(name string, args cobra.PositionalArgs, run func(*cobra.Command, []string) error) *cobra.Command {
 		return &cobra.Command{Use: name, Hidden: true, Args: args, RunE: run}
@@ -43,12 +40,6 @@ func subprocessCommands() []*cobra.Command {
 				os.Exit(exitPassed) // even after a signal, because no process is left
 			}
 			return err
-		}),
-		hidden(docker.PacketsCommand, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
-			return packets.Serve(cmd.Context(), args[0], os.Stdout)
-		}),
-		hidden(faultydisk.Command, cobra.ExactArgs(3), func(_ *cobra.Command, args []string) error {
-			return faultydisk.Serve(args[0], args[1], args[2], os.Stdin, os.Stdout)
 		}),
 		hidden(inside.Command, cobra.ExactArgs(1), func(cmd *cobra.Command, args []string) error {
 			return inside.Do(cmd.Context(), args[0], os.Stdin, os.Stdout)

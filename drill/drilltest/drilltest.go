@@ -4,8 +4,8 @@
 //
 // In a Ginkgo spec, pass GinkgoTB() as t. To run the phases of a drill one by one, use Open. To test your own application, use Start.
 //
-// Import it only from tests. It re-executes the test binary to run members and to read backups. Those processes run neither the tests nor
-// TestMain.
+// Import it only from tests. It re-executes the test binary to run members, to inject faults and to read backups. Those processes
+// run neither the tests nor TestMain.
 //
 // The API of this package stays compatible in later releases.
 package drilltest
@@ -22,9 +22,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/harness/kube"
 	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	drillspec "github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
@@ -49,6 +51,7 @@ func init() { //nolint:gochecknoinits // the only hook that runs before the test
 // report and the evidence.
 //
 // As for the etcd-drill command, the environment variables ETCD_DRILL_RUNTIME and ETCD_DRILL_ETCD select the runtime and the etcd version.
+// By default, the runtime is one that supports Spec.Fault.
 func Run(t testing.TB, spec drill.Spec) drill.Report {
 	t.Helper()
 	spec, opts := setUp(t, spec)
@@ -104,20 +107,31 @@ func setUp(t testing.TB, spec drill.Spec) (drill.Spec, drill.Options) {
 	if spec.Etcd == "" && spec.RestoreEtcd == "" {
 		spec.RestoreEtcd = restoreEtcd
 	}
-	runtime, err := host.Open(t.Context(), host.Config{
+	config := host.Config{
 		Choice:   host.Choice(os.Getenv("ETCD_DRILL_RUNTIME")),
 		Etcd:     etcd,
 		Linked:   linked.Etcd(),
+		Program:  linked.Etcd().Program,
+		Kube:     kube.Config{Image: os.Getenv("ETCD_DRILL_IMAGE")},
+		Needs:    drillspec.Needs(spec),
 		CacheDir: cacheDir,
 		Progress: func(text string) { t.Log(text) },
-	})
+	}
+	if drillspec.NeedsProcesses(spec) {
+		config.Choice = host.Process
+	}
+	runtime, err := host.Open(t.Context(), config)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if runtime.Why != "" {
+		t.Log("runtime: " + runtime.Why)
 	}
 	t.Cleanup(func() { runtime.Close() }) //nolint:errcheck // the drill has cleaned up by then
 	id := harness.NewRunID()
 	return spec, drill.Options{
 		Runtime:  runtime,
+		Chosen:   runtime.Why,
 		RunID:    id,
 		Folder:   filepath.Join(t.ArtifactDir(), id),
 		StateDir: stateDir,

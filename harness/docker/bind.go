@@ -23,8 +23,7 @@ func (s *site) user() string {
 // bindDisk is a disk in a local directory that is bind-mounted into containers.
 type bindDisk struct {
 	*folder.Disk
-	site *site
-	name string
+	diskFaults
 }
 
 var _ mountable = (*bindDisk)(nil)

@@ -15,6 +15,8 @@ import (
 	"log/slog"
 	"os"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/moby/moby/api/types/system"
@@ -57,8 +59,7 @@ type Config struct {
 	Assertions string
 	// CacheDir holds the binaries that are built from source and the etcd versions of known images.
 	CacheDir string
-	// Program is the binary that drops packets in a member's network namespace, or empty if there is none. It must call packets.Serve when its
-	// first argument is PacketsCommand.
+	// Program is the binary that injects network and disk faults from helper containers, or empty if there is none. It must call linked.Main.
 	Program string
 	// Progress receives status lines during slow steps. It may be nil.
 	Progress func(string)
@@ -77,6 +78,10 @@ type Runtime struct {
 	facts    engineFacts
 	images   *release.Stock[image]
 	stall    time.Duration // how long the pull of an official image may make no progress
+
+	helperMu     sync.Mutex
+	helperImage  string                // empty until it has been imported
+	disksRefused atomic.Pointer[error] // set by ProbeFaultyDisks
 }
 
 var (
@@ -195,8 +200,8 @@ func (r *Runtime) Abilities(context.Context) (harness.Abilities, error) {
 	abilities := harness.Abilities{
 		Cut:         r.checkPacketFilter(),
 		LoseMachine: harness.ErrOneMachine,
-		FaultyDisks: harness.Unsupported("disk faults cannot be injected into containers; use --runtime process"),
-		SlowNetwork: harness.Unsupported("network latency cannot be injected into containers; use --runtime process"),
+		FaultyDisks: r.checkFaultyDisks(),
+		SlowNetwork: r.checkHelper("adding network latency"),
 	}
 	switch {
 	case r.info.OSType != "" && r.info.OSType != "linux":

@@ -15,6 +15,7 @@ import (
 	"github.com/testcontainers/testcontainers-go"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/faultydisk"
 	"github.com/etcd-drill/etcd-drill/internal/sys/assertions"
 )
 
@@ -26,11 +27,14 @@ type node struct {
 	disk         mountable
 	mu           sync.Mutex // held while the container is created or started
 	container    testcontainers.Container
-	isolatedFrom *location // the location before isolation; nil unless the node is isolated
-	fixedAddress bool      // the container is attached to the network with the address that it had before an isolation
+	isolatedFrom *location     // the location before isolation; nil unless the node is isolated
+	fixedAddress bool          // the container is attached to the network with the address that it had before an isolation
+	proxy        *latencyProxy // nil unless the run has latency
 }
 
 var _ harness.Node = (*node)(nil)
+
+var errNotRunning = errors.New("the container is not running")
 
 // Start starts the container, creating it first if necessary.
 func (n *node) Start(ctx context.Context) error {
@@ -40,11 +44,14 @@ func (n *node) Start(ctx context.Context) error {
 		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
 	}
 	defer n.site.Leave()
+	if err := n.disk.faults().setStateIfFaulty(faultydisk.Works); err != nil {
+		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
+	}
 	if n.container == nil {
 		created, err := n.site.create(ctx, containerSpec{
 			name:     n.site.name(n.spec.Name),
 			labels:   n.site.labels(map[string]string{labelNode: n.spec.Name}),
-			mounts:   []mount.Mount{n.disk.mount()},
+			mounts:   []mount.Mount{n.memberMount()},
 			args:     n.spec.Args,
 			env:      assertions.Environment(n.site.runtime.cfg.Assertions, n.spec.Args),
 			image:    n.image,
@@ -65,6 +72,9 @@ func (n *node) Start(ctx context.Context) error {
 	if err := n.container.Start(ctx); err != nil {
 		return fmt.Errorf("start node %s: %w%s", n.spec.Name, err, n.tail(ctx, n.container.GetContainerID()))
 	}
+	if err := n.startProxy(ctx, n.container.GetContainerID()); err != nil {
+		return fmt.Errorf("start node %s: %w", n.spec.Name, err)
+	}
 	return nil
 }
 
@@ -79,9 +89,10 @@ func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 	case harness.Terminate:
 		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGTERM"})
 	case harness.Kill:
-		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
-		if errdefs.IsConflict(err) && n.tryUnpause(ctx, id) { // some engines cannot kill a paused container
-			_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
+		if n.disk.faults().hangs.Load() {
+			err = n.killOnHangingDisk(ctx, id, func() error { return n.kill(ctx, id) })
+		} else {
+			err = n.kill(ctx, id)
 		}
 	case harness.Freeze:
 		_, err = engine.ContainerPause(ctx, id, client.ContainerPauseOptions{})
@@ -98,6 +109,16 @@ func (n *node) Signal(ctx context.Context, signal harness.Signal) error {
 	}
 	if errdefs.IsNotImplemented(err) {
 		return harness.Unsupported("the container engine does not implement this operation (" + err.Error() + ")")
+	}
+	return err
+}
+
+// kill sends SIGKILL to the container.
+func (n *node) kill(ctx context.Context, id string) error {
+	engine := n.site.runtime.engine
+	_, err := engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
+	if errdefs.IsConflict(err) && n.tryUnpause(ctx, id) { // some engines cannot kill a paused container
+		_, err = engine.ContainerKill(ctx, id, client.ContainerKillOptions{Signal: "SIGKILL"})
 	}
 	return err
 }

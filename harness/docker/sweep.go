@@ -22,7 +22,7 @@ type removalScope int
 
 const (
 	allResources removalScope = iota
-	allButVolumes
+	allButDisks
 )
 
 // cleanupTimeout limits the removal of a run's resources. An overloaded engine needs several seconds for each container.
@@ -91,7 +91,7 @@ type resource struct {
 type resourceKind struct {
 	name   string
 	list   func(ctx context.Context) ([]resource, error)
-	remove func(ctx context.Context, id string) error
+	remove func(ctx context.Context, item resource) error
 }
 
 // removeAll removes the listed resources in parallel and ignores those that no longer exist.
@@ -104,7 +104,7 @@ func (k resourceKind) removeAll(ctx context.Context, removed *atomic.Int64) erro
 	var wg sync.WaitGroup
 	for i, item := range items {
 		wg.Go(func() {
-			switch err := k.remove(ctx, item.id); {
+			switch err := k.remove(ctx, item); {
 			case err == nil:
 				removed.Add(1)
 			case !errdefs.IsNotFound(err):
@@ -118,11 +118,7 @@ func (k resourceKind) removeAll(ctx context.Context, removed *atomic.Int64) erro
 
 // resourceKinds returns the kinds in scope, in the order in which they must be removed.
 func (r *Runtime) resourceKinds(filters client.Filters, scope removalScope) []resourceKind {
-	kinds := []resourceKind{r.containers(filters), r.networks(filters)}
-	if scope == allResources {
-		kinds = append(kinds, r.volumes(filters))
-	}
-	return kinds
+	return []resourceKind{r.containers(filters), r.networks(filters), r.volumes(filters, scope)}
 }
 
 func (r *Runtime) containers(filters client.Filters) resourceKind {
@@ -136,8 +132,8 @@ func (r *Runtime) containers(filters client.Filters) resourceKind {
 			}
 			return items, err
 		},
-		remove: func(ctx context.Context, id string) error {
-			_, err := r.engine.ContainerRemove(ctx, id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
+		remove: func(ctx context.Context, item resource) error {
+			_, err := r.engine.ContainerRemove(ctx, item.id, client.ContainerRemoveOptions{Force: true, RemoveVolumes: true})
 			return err
 		},
 	}
@@ -153,29 +149,37 @@ func (r *Runtime) networks(filters client.Filters) resourceKind {
 			}
 			return items, err
 		},
-		remove: func(ctx context.Context, id string) error {
-			if _, err := r.engine.NetworkRemove(ctx, id, client.NetworkRemoveOptions{}); err != nil {
+		remove: func(ctx context.Context, item resource) error {
+			if _, err := r.engine.NetworkRemove(ctx, item.id, client.NetworkRemoveOptions{}); err != nil {
 				// A network cannot be removed while containers are attached to it. Disconnect them, so that the next attempt succeeds.
-				return errors.Join(err, r.disconnectAll(ctx, id))
+				return errors.Join(err, r.disconnectAll(ctx, item.id))
 			}
 			return nil
 		},
 	}
 }
 
-func (r *Runtime) volumes(filters client.Filters) resourceKind {
+func (r *Runtime) volumes(filters client.Filters, scope removalScope) resourceKind {
 	return resourceKind{
 		name: "volume",
 		list: func(ctx context.Context) (items []resource, err error) {
 			response, err := r.engine.VolumeList(ctx, client.VolumeListOptions{Filters: filters})
 			for _, item := range response.Items {
+				if scope == allButDisks && item.Labels[labelMount] == "" {
+					continue
+				}
 				created, _ := time.Parse(time.RFC3339, item.CreatedAt) // some engines omit the time
 				items = append(items, resource{id: item.Name, name: item.Name, labels: item.Labels, created: created})
 			}
 			return items, err
 		},
-		remove: func(ctx context.Context, name string) error {
-			_, err := r.engine.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
+		remove: func(ctx context.Context, item resource) error {
+			if item.labels[labelMount] != "" {
+				if err := r.unmountVolume(ctx, item.name); err != nil {
+					return err
+				}
+			}
+			_, err := r.engine.VolumeRemove(ctx, item.name, client.VolumeRemoveOptions{})
 			return err
 		},
 	}

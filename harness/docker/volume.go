@@ -22,16 +22,16 @@ import (
 // newVolume creates a volume and its helper container. The helper is never started; it only lets the engine copy files to and from the
 // volume.
 func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
-	d := &volume{name: name, volume: s.name(name), site: s}
+	d := &volume{diskFaults: diskFaults{site: s, name: name}, volume: s.name(name)}
 	labels := s.labels(map[string]string{labelDisk: name})
-	if err := s.run.Note("volume", d.volume); err != nil {
-		return nil, err
+	var err error
+	if s.backing != nil {
+		err = s.makeBackingDir(ctx, name)
+	} else {
+		_, err = s.createVolume(ctx, d.volume, labels)
 	}
-	createCtx, cancel := createContext(ctx)
-	defer cancel()
-	_, err := s.runtime.engine.VolumeCreate(createCtx, client.VolumeCreateOptions{Name: d.volume, Labels: labels})
 	if err != nil {
-		return nil, fmt.Errorf("create volume %s: %w", d.volume, err)
+		return nil, err
 	}
 	helper, err := s.create(ctx, containerSpec{name: s.name("_disk." + name), labels: labels, mounts: []mount.Mount{d.mount()}, offline: true})
 	if err != nil {
@@ -41,17 +41,33 @@ func (s *site) newVolume(ctx context.Context, name string) (mountable, error) {
 	return d, nil
 }
 
-// volume is a disk that is stored in a volume on the engine's host.
+// createVolume creates a volume, and returns its directory on the engine's host.
+func (s *site) createVolume(ctx context.Context, name string, labels map[string]string) (string, error) {
+	if err := s.run.Note("volume", name); err != nil {
+		return "", err
+	}
+	createCtx, cancel := createContext(ctx)
+	defer cancel()
+	created, err := s.runtime.engine.VolumeCreate(createCtx, client.VolumeCreateOptions{Name: name, Labels: labels})
+	if err != nil {
+		return "", fmt.Errorf("create volume %s: %w", name, err)
+	}
+	return created.Volume.Mountpoint, nil
+}
+
+// volume is a disk that is stored in a volume on the engine's host: in its own, or in the site's backingVolume.
 type volume struct {
-	name   string // disk name
+	diskFaults
 	volume string // volume name on the engine
 	helper string // ID of the helper container
-	site   *site
 }
 
 var _ mountable = (*volume)(nil)
 
 func (d *volume) mount() mount.Mount {
+	if backing := d.site.backing; backing != nil {
+		return mount.Mount{Type: mount.TypeBind, Source: path.Join(backing.dir, d.name), Target: diskMount}
+	}
 	return mount.Mount{
 		Type:          mount.TypeVolume,
 		Source:        d.volume,

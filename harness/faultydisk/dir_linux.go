@@ -186,8 +186,16 @@ func (r *removedEntry) release() {
 	}
 }
 
-// restore recreates the entry at path.
+// restore recreates the entry at path, with its owner.
 func (r *removedEntry) restore(path string) error {
+	if err := r.recreate(path); err != nil {
+		return err
+	}
+	owner := r.info.Sys().(*syscall.Stat_t) //nolint:forcetypeassert // always on Linux
+	return os.Lchown(path, int(owner.Uid), int(owner.Gid))
+}
+
+func (r *removedEntry) recreate(path string) error {
 	switch {
 	case r.info.IsDir():
 		return os.Mkdir(path, r.info.Mode().Perm())

@@ -65,7 +65,7 @@ type response struct {
 // Mount is a mounted fault injection file system. It is safe for concurrent use.
 type Mount struct {
 	mu        sync.Mutex
-	cmd       *exec.Cmd
+	wait      func() error // waits for the server to exit
 	in        io.WriteCloser
 	responses *json.Decoder
 }
@@ -73,22 +73,27 @@ type Mount struct {
 // Open starts program as the file system server and waits until it has mounted dir at path. The name identifies the mount for Unmount. The
 // server unmounts and exits when this process exits.
 func Open(ctx context.Context, program, dir, path, name string) (*Mount, error) {
-	m := &Mount{cmd: exec.CommandContext(context.WithoutCancel(ctx), program, Command, dir, path, name)}
-	in, err := m.cmd.StdinPipe()
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), program, Command, dir, path, name)
+	in, err := cmd.StdinPipe()
 	if err != nil {
 		return nil, err
 	}
-	out, err := m.cmd.StdoutPipe()
+	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return nil, err
 	}
 	// In its own process group, the server does not receive Ctrl-C. It keeps serving during cleanup and exits when its input is closed.
-	m.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	if err := m.cmd.Start(); err != nil {
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
+	if err := cmd.Start(); err != nil {
 		return nil, fmt.Errorf("start %s: %w", program, err)
 	}
-	m.in = in
-	m.responses = json.NewDecoder(out)
+	return Connect(in, out, cmd.Wait)
+}
+
+// Connect waits until a server with the given input and output has mounted its file system. The function wait must wait for that server to
+// exit.
+func Connect(in io.WriteCloser, out io.Reader, wait func() error) (*Mount, error) {
+	m := &Mount{wait: wait, in: in, responses: json.NewDecoder(out)}
 	if _, err := m.receive(); err != nil {
 		return nil, errors.Join(err, m.Close())
 	}
@@ -128,5 +133,5 @@ func (m *Mount) receive() (resp response, err error) {
 
 // Close unmounts the file system and waits for the server to exit. The disks must no longer be in use.
 func (m *Mount) Close() error {
-	return errors.Join(m.in.Close(), m.cmd.Wait())
+	return errors.Join(m.in.Close(), m.wait())
 }

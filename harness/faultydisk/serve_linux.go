@@ -27,9 +27,21 @@ func Unable() error {
 
 // Serve mounts dir at path under the given name and handles the requests from in. When in is closed, it unmounts the file system.
 func Serve(dir, path, name string, in io.Reader, out io.Writer) error {
+	return serve(dir, path, fuse.MountOptions{FsName: name}, in, out)
+}
+
+// ServeShared is like Serve, but creates the mount point, and lets all users access the files as their permissions allow.
+func ServeShared(dir, path, name string, in io.Reader, out io.Writer) error {
+	if err := os.MkdirAll(path, 0o700); err != nil {
+		return err
+	}
+	return serve(dir, path, fuse.MountOptions{FsName: name, AllowOther: true, Options: []string{"default_permissions"}}, in, out)
+}
+
+func serve(dir, path string, options fuse.MountOptions, in io.Reader, out io.Writer) error {
 	responses := json.NewEncoder(out)
 	s := &server{dir: dir, disks: map[string]*disk{}}
-	mounted, err := s.mount(dir, path, name)
+	mounted, err := s.mount(dir, path, options)
 	if err != nil {
 		return errors.Join(err, responses.Encode(response{Error: err.Error()}))
 	}
@@ -80,24 +92,18 @@ func (d *disk) handle(req request) response {
 	return resp
 }
 
-func (s *server) mount(dir, path, name string) (*fuse.Server, error) {
+func (s *server) mount(dir, path string, options fuse.MountOptions) (*fuse.Server, error) {
 	root, err := fs.NewLoopbackRoot(dir)
 	if err != nil {
 		return nil, err
 	}
 	// The kernel must not cache attributes or directory entries, because a power loss changes the backing files without its knowledge.
 	var noCache time.Duration
-	mounted, err := fs.Mount(path, s.wrap(root), &fs.Options{
-		AttrTimeout:  &noCache,
-		EntryTimeout: &noCache,
-		MountOptions: fuse.MountOptions{
-			DirectMountStrict:        true,
-			FsName:                   name,
-			Name:                     "etcd-drill",
-			DisableXAttrs:            true,
-			ExplicitDataCacheControl: true, // see cache_linux.go
-		},
-	})
+	options.DirectMountStrict = true
+	options.Name = "etcd-drill"
+	options.DisableXAttrs = true
+	options.ExplicitDataCacheControl = true // see cache_linux.go
+	mounted, err := fs.Mount(path, s.wrap(root), &fs.Options{AttrTimeout: &noCache, EntryTimeout: &noCache, MountOptions: options})
 	if err != nil {
 		return nil, fmt.Errorf("mount FUSE file system: %w", err)
 	}

@@ -17,3 +17,6 @@ func Serve(string, string, string, io.Reader, io.Writer) error { return errRequi
 
 // Unmount does nothing on this platform.
 func Unmount(string) error { return nil }
+
+// ServeShared always fails on this platform.
+func ServeShared(string, string, string, io.Reader, io.Writer) error { return errRequiresLinux }

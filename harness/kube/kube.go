@@ -134,8 +134,8 @@ func (r *Runtime) Abilities(ctx context.Context) (harness.Abilities, error) {
 		Cut:         r.checkPacketFilter(),
 		LoseMachine: r.checkLoseMachine(ctx),
 		RemoteDisks: true,
-		FaultyDisks: harness.Unsupported("disk faults cannot be injected into Kubernetes volumes; use --runtime process"),
-		SlowNetwork: harness.Unsupported("network latency cannot be injected into pods; use --runtime process"),
+		FaultyDisks: harness.Unsupported("disk faults cannot be injected into Kubernetes volumes"),
+		SlowNetwork: harness.Unsupported("network latency cannot be injected into pods"),
 	}, nil
 }
 

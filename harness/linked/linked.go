@@ -9,6 +9,7 @@
 package linked
 
 import (
+	"context"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -19,10 +20,12 @@ import (
 	"go.etcd.io/etcd/server/v3/etcdmain"
 
 	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/sys/faultcommand"
 )
 
-// Main runs etcd, etcdutl or etcdctl and exits if the binary was invoked under one of these names. Otherwise it returns. Call it before
-// parsing flags, handling signals or changing package state.
+// Main runs etcd, etcdutl or etcdctl and exits if the binary was invoked under one of these names. It does the same for the hidden
+// commands that inject faults, so the binary can serve as host.Config.Program. Otherwise it returns. Call it before parsing flags, handling
+// signals or changing package state.
 //
 // Importing ctlv3 makes cobra accept abbreviated commands in the whole process. Main disables that before it returns.
 func Main() {
@@ -34,6 +37,14 @@ func Main() {
 	case "etcdutl":
 		etcdutlMain()
 	default:
+		found, err := faultcommand.Run(context.Background(), os.Args[1:], os.Stdin, os.Stdout)
+		if err != nil {
+			fmt.Fprintln(os.Stderr, err)
+			os.Exit(1)
+		}
+		if found {
+			break
+		}
 		cobra.EnablePrefixMatching = false
 		return
 	}

@@ -69,7 +69,7 @@ type Diagnosis struct {
 	Findings      []Finding `json:"findings"`
 }
 
-// Examine runs all checks in sequence and removes everything that they create. runsDir is the parent of the run directories, and stateDir
+// Examine runs all checks in sequence and removes everything that they create, except for an imported image. runsDir is the parent of the run directories, and stateDir
 // holds the records of runs.
 func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
 	measured := "."
@@ -93,6 +93,9 @@ func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Di
 		diagnosis.Runtime = string(engine.runtime)
 		diagnosis.Findings = append(diagnosis.Findings, engine.finding, etcdFinding(ctx, cfg, engine))
 		diagnosis.Findings = append(diagnosis.Findings, diskFinding(capacity, runsDir), memoryFinding(capacity, engine.runtime == host.Process))
+		if !engine.finding.Fatal {
+			diagnosis.Findings = append(diagnosis.Findings, faultFindings(ctx, cfg)...)
+		}
 	}
 	diagnosis.Findings = append(diagnosis.Findings, runsDirFinding(runsDir), leftoversFinding(deadRunIDs))
 	for _, finding := range diagnosis.Findings {

@@ -110,7 +110,7 @@ func (p *Points) startOver() {
 				break
 			}
 		}
-		if err = cmp.Or(p.cfg.Machine.Abilities.FaultyDisks, err); err != nil {
+		if err = cmp.Or(p.cfg.Machine.unableToCrash(), err); err != nil {
 			p.skip(operationArgs, err)
 			continue
 		}

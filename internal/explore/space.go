@@ -144,6 +144,11 @@ type Machine struct {
 	EtcdVersions []string
 }
 
+// unableToCrash returns the reason why the machine cannot run crash points, or nil if it can.
+func (m Machine) unableToCrash() error {
+	return spec.Needs(spec.Spec{Fault: "kill", Lose: faults.All, Interrupt: spec.InterruptDefragmentation})(m.Abilities)
+}
+
 // unable returns the reason why the machine cannot run a value, or nil if it can.
 func (m Machine) unable(d Dimension, value string) error {
 	if d.Name == "fault" {

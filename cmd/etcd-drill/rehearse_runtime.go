@@ -1,0 +1,36 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/doctor"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// previewRuntime tells the user of a dry run if the faults would select a different runtime than usual, or prevent the rehearsals. That is
+// only a warning, because the printed commands are meant for other machines. It contacts no runtime for faults that all of them support,
+// and never contacts Kubernetes.
+func (r *rehearseCommand) previewRuntime(ctx context.Context, specs []drill.Spec) {
+	r.needs = spec.Needs(specs...)
+	lacking := harness.ErrUnsupported
+	bare := harness.Abilities{Isolate: lacking, Cut: lacking, LoseMachine: lacking, FaultyDisks: lacking, SlowNetwork: lacking}
+	cfg, _, err := r.config()
+	if r.needs(bare) == nil || cfg.Choice == host.Kube || err != nil {
+		return
+	}
+	selection, err := doctor.Select(ctx, cfg)
+	switch {
+	case err != nil:
+		fmt.Fprintln(wrapped(os.Stderr), "Warning: without --dry-run, the rehearsal would not start:", err)
+	case selection.Why != "":
+		printRuntimeChoice(selection.Why)
+	}
+}
+
+// printRuntimeChoice explains why the faults have selected a different runtime than usual.
+func printRuntimeChoice(why string) { fmt.Fprintln(wrapped(os.Stderr), "using runtime "+why) }
