@@ -150,7 +150,9 @@ func (c *crashTest) run(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	healed.probes = healed.probes.And(verify.Use{Done: afterRestart.Done, Undone: afterRestart.Undone, Breaches: afterRestart.Breaches})
+	afterRestart.Probed = nil // only the checks before the restart count for a member
+	afterRestart.LoggedIn = nil
+	healed.probes = healed.probes.And(*afterRestart)
 	if healed.Ledger, err = c.workload.Stop(ctx); err != nil {
 		return err
 	}
@@ -311,6 +313,7 @@ func (c *crashTest) probe(ctx context.Context, probes ...load.Probe) (*verify.Us
 	}
 	probed := c.workload.running.RunProbes(collecting(ctx, "probes"), members, probes...)
 	result.Done = probed.Completed
+	result.Inapplicable = probed.Inapplicable
 	result.Breaches = probed.Violations
 	if probed.Err != nil {
 		result.Undone = probed.Err.Error()
