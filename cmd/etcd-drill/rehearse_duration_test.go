@@ -18,7 +18,7 @@ import (
 )
 
 // capableMachine supports every fault and setting.
-var capableMachine = explore.Machine{EtcdVersions: []string{"3.7.4"}}
+var capableMachine = explore.Machine{Abilities: harness.Abilities{Local: true}, EtcdVersions: []string{"3.7.4"}}
 
 // parseRehearse parses and validates the flags of the rehearse command.
 func parseRehearse(t *testing.T, args ...string) (*rehearseCommand, *pflag.FlagSet) {

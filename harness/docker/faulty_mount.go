@@ -103,7 +103,9 @@ func (s *site) mountFaultyDisks(ctx context.Context) error {
 	config.NetworkDisabled = true
 	helper, err := s.startHelper(ctx, name, config, host)
 	if err != nil {
-		return refusedMount(ctx, "start a container with /dev/fuse, CAP_SYS_ADMIN and a shared mount", err)
+		// Nothing was mounted. unmountVolume would need the same permissions.
+		_, removeErr := r.engine.VolumeRemove(context.WithoutCancel(ctx), name, client.VolumeRemoveOptions{})
+		return errors.Join(refusedMount(ctx, "start a container with /dev/fuse, CAP_SYS_ADMIN and a shared mount", err), removeErr)
 	}
 	served, err := faultydisk.Connect(helper, helper.output, func() error { return helper.wait(ctx) })
 	if err != nil {

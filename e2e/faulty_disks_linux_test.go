@@ -1,0 +1,122 @@
+package e2e
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/harness/host"
+	"github.com/etcd-drill/etcd-drill/internal/readiness"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// userWithDiskFaults returns a user of the given runtime. It skips the spec if that runtime cannot inject disk faults here.
+func userWithDiskFaults(runtime host.Choice) user {
+	GinkgoHelper()
+	if runtime == host.Docker {
+		requireEngine()
+	} else if os.Geteuid() != 0 {
+		Skip("needs root")
+	}
+	u := newUser()
+	u.choice = runtime
+	return u
+}
+
+// askEngine runs a docker command, and fails the spec if the engine does not respond.
+func askEngine(ctx context.Context, args ...string) string {
+	GinkgoHelper()
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	output, err := exec.CommandContext(ctx, "docker", args...).CombinedOutput()
+	Expect(err).NotTo(HaveOccurred(), "docker %q: %s", args, output)
+	return strings.TrimSpace(string(output))
+}
+
+// processesOfRun lists the command lines of the processes that belong to a run's containers or mention its ID.
+func processesOfRun(id string, containers []string) (found []string) {
+	for _, dir := range must(filepath.Glob("/proc/[0-9]*")) {
+		command, _ := os.ReadFile(dir + "/cmdline") // the process may have exited
+		cgroups, _ := os.ReadFile(dir + "/cgroup")
+		belongs := strings.Contains(string(command), "etcd-drill-"+id)
+		for _, container := range containers {
+			belongs = belongs || strings.Contains(string(cgroups), container)
+		}
+		if belongs {
+			found = append(found, string(command))
+		}
+	}
+	return found
+}
+
+var _ = Describe("disk faults", Label("cli", "etcd"), func() {
+	small := []string{"--keys", "100", "--workers", "4"}
+
+	DescribeTable("follow a partition", func(ctx SpecContext, runtime host.Choice) {
+		p := userWithDiskFaults(runtime).run("rehearse", append(small, "--fault", "partition,lose-power")...)
+		p.expectExit(ctx, 0)
+		Expect(p.report().Runtime.Name).To(BeEquivalentTo(runtime))
+		p.expectNothingLeft(ctx)
+	},
+		Entry("in containers", host.Docker),
+		Entry("in local processes", Label("full"), host.Process),
+	)
+
+	It("reveal in containers that etcd does not sync its WAL", Label("full"), func(ctx SpecContext) {
+		u := userWithDiskFaults(host.Docker)
+		image := "etcd-drill-defect:" + strings.ToLower(filepath.Base(u.home))
+		load := exec.CommandContext(ctx, "sh", "-c", `tar -chC "$0" . | docker import -c "ENV PATH=/ DEFECT=log-not-synced" - "$1"`,
+			etcdWithDefects(ctx), image)
+		Expect(load.Run()).To(Succeed())
+		DeferCleanup(func(ctx SpecContext) { askEngine(ctx, "rmi", image) })
+		p := u.run("rehearse", "--etcd", image, "--fault", "lose-power", "--lose", "all", "--recovery", "restart", "--keys", "800")
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(findingOf("", wantFinding{verify.Lost, readiness.ErrLostWAL.Error()})))
+	})
+
+	// A test that times out dies of a panic, as a Go program does on SIGQUIT.
+	DescribeTable("leave nothing behind if a run ends while disks hang",
+		func(ctx SpecContext, runtime host.Choice, signal syscall.Signal, killsHelper bool) {
+			u := userWithDiskFaults(runtime)
+			p := u.run("rehearse", append(small, "--fault", "hang-disk")...)
+			p.awaitEvent(ctx, drill.EventStruck)
+			p.Signal(syscall.SIGSTOP) // the fault lasts until the run continues
+			id := p.runs()[0]
+			var containers []string
+			if runtime == host.Docker {
+				containers = strings.Fields(askEngine(ctx, "ps", "--quiet", "--no-trunc", "--filter", "label=io.etcd-drill.run="+id))
+				privileged := askEngine(ctx, append([]string{"inspect", "--format", "{{if .HostConfig.CapAdd}}{{.Name}}{{end}}"}, containers...)...)
+				Expect(privileged).To(Equal("/etcd-drill-" + id + "-_mount"))
+			}
+			Expect(processesOfRun(id, containers)).NotTo(BeEmpty())
+			if killsHelper {
+				askEngine(ctx, "kill", "etcd-drill-"+id+"-_mount")
+			}
+			p.Signal(signal)
+			p.Signal(syscall.SIGCONT)
+			Eventually(ctx, p.Exited).Should(BeClosed())
+			if signal != syscall.SIGINT {
+				u.call("clean", "--run", id).expectExit(ctx, 0)
+			}
+			p.expectNothingLeft(ctx)
+			Expect(processesOfRun(id, containers)).To(BeEmpty())
+			Expect(string(must(os.ReadFile("/proc/self/mountinfo")))).NotTo(ContainSubstring(id))
+		},
+		Entry("in containers, by SIGKILL that also hits the helper", host.Docker, syscall.SIGKILL, true),
+		Entry("in containers, by SIGKILL", Label("full"), host.Docker, syscall.SIGKILL, false),
+		Entry("in containers, by Ctrl-C", Label("full"), host.Docker, syscall.SIGINT, false),
+		Entry("in containers, by Ctrl-C after the helper was killed", Label("full"), host.Docker, syscall.SIGINT, true),
+		Entry("in containers, by a crash", Label("full"), host.Docker, syscall.SIGQUIT, false),
+		Entry("in local processes, by SIGKILL", Label("full"), host.Process, syscall.SIGKILL, false),
+		Entry("in local processes, by Ctrl-C", Label("full"), host.Process, syscall.SIGINT, false),
+		Entry("in local processes, by a crash", Label("full"), host.Process, syscall.SIGQUIT, false),
+	)
+})
