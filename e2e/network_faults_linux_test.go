@@ -20,7 +20,7 @@ var _ = Describe("network faults with local processes", Label("cli", "etcd"), fu
 			p.expectExit(ctx, 0)
 			p.expectNothingLeft(ctx)
 		},
-		Entry("when a partition heals", "--fault partition --recovery restart"),
+		Entry("when a partition heals", Label("full"), "--fault partition --recovery restart"),
 		Entry("when a partition on a slow network heals", Label("full"), "--fault partition,slow-network --recovery restart --tls"),
 		Entry("when a partitioned cluster of five is restored", Label("full"), "--fault partition --members 5 --lose 4 --tls"),
 		Entry("when an isolated member is replaced", Label("full"), "--fault isolate,kill --lose minority --recovery replace --auth"),
