@@ -91,7 +91,10 @@ var _ = Describe("gameday", Label("cli", "etcd"), func() {
 })
 
 // restoreOwnSnapshot is the input of players who restore a survivor's snapshot with their own token.
-const restoreOwnSnapshot = `for m in $DRILL_MEMBERS; do p=DRILL_${m}_PID u=DRILL_${m}_CLIENT_URL; [ -z "${!p}" ] || { pid=${!p} url=${!u}; }; done
+const restoreOwnSnapshot = `for m in $DRILL_MEMBERS; do
+  p=DRILL_${m}_PID u=DRILL_${m}_CLIENT_URL
+  [ -z "${!p}" ] || { pid=${!p} url=${!u}; }
+done
 etcdctl --endpoints $url snapshot save mine.db
 kill -9 $pid; tail --pid $pid -f /dev/null
 for m in $DRILL_MEMBERS; do
