@@ -16,7 +16,7 @@ var (
 
 var (
 	errNoPacketLoss = harness.Unsupported("packet loss cannot be injected into local processes")
-	errNoPartitions = harness.Unsupported("partitions and isolation are not enabled for this run; declare the fault in the spec")
+	errNoPartitions = harness.Unsupported("the members were not started for partitions or isolation. Add the fault to Spec.Fault")
 )
 
 // checkPartitions returns an error wrapping harness.ErrUnsupported if this machine cannot identify the sender of a connection.
