@@ -36,7 +36,7 @@ func enginePhases() []drill.EventName {
 	}
 }
 
-// brokenEngine is a runtime that records its calls. From the first broken call on, it fails all calls of that kind in that phase.
+// brokenEngine is a runtime that records its calls. It fails all calls of one kind in one phase.
 type brokenEngine struct {
 	harness.Runtime
 	broken engineCall
@@ -200,17 +200,6 @@ func engineSpec(fault string, lose faults.Target, route recovery.Route, source r
 }
 
 var _ = Describe("a broken engine", Label("etcd", "sabotage"), func() {
-	expectNotFailed := func(ctx context.Context, spec drill.Spec, broken engineCall) error {
-		result, calls := rehearseOn(ctx, spec, broken)
-		if result.Result() == report.Failed {
-			return fmt.Errorf("FAILED with %v: %+v", broken, result.Verdict.Findings)
-		}
-		if !slices.Contains(calls, broken) {
-			GinkgoWriter.Printf("%v did not occur in this run\n", broken)
-		}
-		return nil
-	}
-
 	It("is not blamed on etcd if it cannot restart a member in the crash test", func(ctx SpecContext) {
 		spec := engineSpec("kill", faults.All, recovery.RouteRestart, recovery.DBCopy)
 		spec.Members = 1
@@ -225,23 +214,29 @@ var _ = Describe("a broken engine", Label("etcd", "sabotage"), func() {
 		"a replacement":    engineSpec("wipe", faults.Minority, recovery.RouteReplace, recovery.DBCopy),
 		"a restart":        engineSpec("pause", faults.Quorum, recovery.RouteRestart, recovery.DBCopy),
 	} {
-		for _, phase := range enginePhases() {
-			// The recovery methods share the phases before the fault and after the verification.
-			shared := []drill.EventName{drill.EventStarting, drill.EventReady, drill.EventSaving, drill.EventOwnCheck, drill.EventUsing}
-			if name != "a restore" && slices.Contains(shared, phase) {
-				continue
-			}
-			It(fmt.Sprintf("never fails %s, whichever call breaks after the event %q", name, phase), Label("full"), func(ctx SpecContext) {
-				healthy, calls := rehearseOn(ctx, spec, engineCall{})
+		Describe("during "+name, Ordered, ContinueOnFailure, Label("full"), func() {
+			var calls []engineCall
+			BeforeAll(func(ctx SpecContext) {
+				var healthy drill.Report
+				healthy, calls = rehearseOn(ctx, spec, engineCall{})
 				Expect(healthy.Result()).To(Equal(report.Passed))
-				var errs []error
-				for _, call := range calls {
-					if call.phase == phase {
-						errs = append(errs, expectNotFailed(ctx, spec, call))
-					}
-				}
-				Expect(errors.Join(errs...)).To(Succeed())
 			})
-		}
+			for _, phase := range enginePhases() {
+				// The recovery methods share the phases before the fault and after the verification.
+				shared := []drill.EventName{drill.EventStarting, drill.EventReady, drill.EventSaving, drill.EventOwnCheck, drill.EventUsing}
+				if spec.Route != recovery.RouteRestore && slices.Contains(shared, phase) {
+					continue
+				}
+				It(fmt.Sprintf("never causes FAILED, whichever call breaks after the event %q", phase), func(ctx SpecContext) {
+					var blamed []string
+					for _, call := range slices.DeleteFunc(slices.Clone(calls), func(c engineCall) bool { return c.phase != phase }) {
+						if result, _ := rehearseOn(ctx, spec, call); result.Result() == report.Failed {
+							blamed = append(blamed, fmt.Sprintf("%s: %+v", call.kind, result.Verdict.Findings))
+						}
+					}
+					Expect(blamed).To(BeEmpty())
+				})
+			}
+		})
 	}
 })

@@ -26,6 +26,14 @@ done
 // reachDiscovered also connects to the members at the URLs that they advertise.
 const reachDiscovered = reachMembers + "etcdctl --dial-timeout 30s --command-timeout 30s endpoint status --cluster\n"
 
+// restoreOneMember is a runbook for a cluster of one member, with or without TLS.
+const restoreOneMember = `
+etcdutl snapshot restore "$DRILL_BACKUP" --name m1 --data-dir "$DRILL_m1_DATA_DIR.new" --initial-cluster "$DRILL_INITIAL_CLUSTER" \
+  --initial-cluster-token restored --initial-advertise-peer-urls "$DRILL_m1_PEER_URL"
+nohup etcd $DRILL_m1_FLAGS --data-dir "$DRILL_m1_DATA_DIR.new" >"$DRILL_m1_DATA_DIR.log" 2>&1 &
+export ETCDCTL_ENDPOINTS="$DRILL_ENDPOINTS"
+`
+
 // fakeAPIServer is a kube-apiserver that only connects to etcd with the flags that it receives, and creates the file "reached" if it can.
 const fakeAPIServer = `
 [ "$1" != --version ] || { echo Kubernetes v1.36.3; exit; }
@@ -77,9 +85,8 @@ func handovers() map[string]handover {
 			Expect(filepath.Join(u.home, "reached")).To(BeAnExistingFile())
 		},
 		"rehearse --runbook": func(ctx SpecContext, u user, args ...string) {
-			runbook := u.putScript("runbook", must(filepath.Abs("../docs/examples/runbooks/restore.sh"))+"\n"+
-				"export ETCDCTL_ENDPOINTS=\"$DRILL_ENDPOINTS\"\n"+reachMembers)
-			u.run("rehearse", append(append(args, "--runbook", runbook), small...)...).expectExit(ctx, 0)
+			runbook := u.putScript("runbook", restoreOneMember+reachMembers)
+			u.run("rehearse", append(append(args, "--runbook", runbook, "--members", "1", "--lose", "all"), small...)...).expectExit(ctx, 0)
 		},
 	}
 }
