@@ -13,7 +13,7 @@ import (
 // sequence applies several faults to the same victims. Each fault starts when the previous one has taken effect.
 type sequence []Injury
 
-// Traits returns the traits of the last fault, combined with the names, the requirements and the data loss of all faults.
+// Traits returns the traits of the last fault, combined with the names, the requirements and the lasting effects of all faults.
 func (s sequence) Traits() Traits {
 	combined := s[len(s)-1].Traits()
 	var names, effects, commands []string
@@ -26,6 +26,8 @@ func (s sequence) Traits() Traits {
 		commands = append(commands, traits.ByHand)
 		combined.Damages = traits.Damages || (combined.Damages && !traits.Destroys) // a wipe also deletes the corrupt files
 		combined.Destroys = combined.Destroys || traits.Destroys
+		combined.Answers = combined.Answers && traits.Answers
+		combined.Bearable = combined.Bearable && traits.Bearable
 		combined.Pauses = combined.Pauses || traits.Pauses
 		combined.FaultyDisks = combined.FaultyDisks || traits.FaultyDisks
 		combined.SlowNetwork = combined.SlowNetwork || traits.SlowNetwork
