@@ -207,14 +207,12 @@ func (o *oracle) environment() []string {
 	return env
 }
 
-// run runs the runbook, and returns nil if it recovers the cluster. patience limits both the script and the wait for its members.
+// run runs the runbook, and returns nil if it recovers the cluster. patience limits the wait for the members after it has exited.
 func (o *oracle) run(ctx context.Context, runbook string, patience time.Duration) error {
 	GinkgoHelper()
 	log := must(os.Create(filepath.Join(o.dir, "runbook.log"))) // with a pipe, Wait would also wait for the members
 	defer log.Close()                                           //nolint:errcheck // only the script writes to it
-	scriptCtx, cancelScript := context.WithTimeout(ctx, 3*patience)
-	defer cancelScript()
-	script := exec.CommandContext(scriptCtx, runbook)
+	script := exec.CommandContext(ctx, runbook)
 	script.Dir = o.dir
 	script.Env = o.environment()
 	script.Stdout = log

@@ -23,7 +23,7 @@ var _ = Describe("a runbook that restarts the members", Label("cli", "etcd", "fu
 		outputs := filepath.Join(v.home, "outputs")
 		metrics := filepath.Join(v.home, "drill.prom")
 		v.env = append(v.env, "GITHUB_STEP_SUMMARY="+summary, "GITHUB_OUTPUT="+outputs)
-		p := v.drill("-w", "json", "--metrics", metrics, "--count", "1")
+		p := v.drill("-w", "json", "--metrics", metrics)
 		p.expectExit(ctx, 1)
 		Expect(string(p.Err.Contents())).To(ContainSubstring("only restarted the members"))
 		Expect(document(p.Out.Contents())).To(HaveKeyWithValue("drills", ConsistOf(
@@ -66,8 +66,10 @@ var _ = Describe("a runbook that restarts the members", Label("cli", "etcd", "fu
 	)
 
 	It("fails even if a survivor sends its data to the wiped members", func(ctx SpecContext) {
-		v := newVariant("restore.sh", replace(`--data-dir "$data-restored"`, `--data-dir "$data"`))
-		v.drill("--fault", "wipe", "--load", "idle").expectExit(ctx, 1) // an idle survivor has every write
+		runWithRunbook(`for m in $DRILL_MEMBERS; do
+			eval "data=\$DRILL_${m}_DATA_DIR flags=\$DRILL_${m}_FLAGS"
+			[ -d $data ] || nohup etcd --data-dir $data $flags --initial-cluster-state existing >$data.log 2>&1 &
+		done`, "rehearse", "--fault", "wipe", "--keys", "100", "--workers", "1").expectExit(ctx, 1)
 	})
 
 	DescribeTable("is tested again by Rehearse", func(ctx SpecContext, accept bool, want report.Result) {

@@ -73,7 +73,7 @@ func (v variant) drill(args ...string) *invocation {
 	return v.run("rehearse", append(args, "--keys", "100", "--workers", "4", "--runbook", v.path)...)
 }
 
-// The time that the oracle gives a runbook. It waits in full only for one that is broken.
+// The time that the oracle gives the members after a runbook has exited. It waits in full only if the runbook is broken.
 const (
 	patienceIfBroken  = 5 * time.Second
 	patienceIfWorking = 2 * time.Minute
@@ -85,10 +85,10 @@ func (v variant) oracle(ctx context.Context, wiped bool) *oracle {
 	return newOracle(ctx, oracleDisaster{wiped: wiped, staleSurvivor: v.example != "force-new-cluster.sh"})
 }
 
-// expectBroken checks that the oracle's cluster does not recover.
-func (v variant) expectBroken(ctx context.Context, wiped bool) {
+// expectBroken checks that the oracle's cluster does not recover from the loss of a majority's data.
+func (v variant) expectBroken(ctx context.Context) {
 	GinkgoHelper()
-	err := v.oracle(ctx, wiped).run(ctx, v.path, patienceIfBroken)
+	err := v.oracle(ctx, true).run(ctx, v.path, patienceIfBroken)
 	Expect(err).To(HaveOccurred(), "the oracle's cluster has recovered")
 	GinkgoWriter.Println("oracle:", err)
 }
@@ -117,7 +117,7 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 	DescribeTable("fails", func(ctx SpecContext, example string, edits ...edit) {
 		v := newVariant(example, edits...)
 		p := v.drill()
-		v.expectBroken(ctx, true)
+		v.expectBroken(ctx)
 		p.expectExit(ctx, 1)
 		p.expectNothingLeft(ctx)
 	},
@@ -160,7 +160,10 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 	DescribeTable("does not pass if it hangs", full, func(ctx SpecContext, wiped bool, example string, edits ...edit) {
 		v := newVariant(example, edits...)
 		p := v.drill("--timeout", "45s")
-		v.expectBroken(ctx, wiped)
+		o := v.oracle(ctx, wiped)
+		limited, cancel := context.WithTimeout(ctx, 40*time.Second)
+		defer cancel()
+		Expect(o.run(limited, v.path, patienceIfBroken)).NotTo(Succeed())
 		p.expectExit(ctx, 2)
 		Expect(p.report().Runbook).NotTo(BeNil(), "the timeout expired before the runbook started")
 		p.expectNothingLeft(ctx)
@@ -175,7 +178,7 @@ var _ = Describe("an example runbook with a slip", Label("cli", "etcd"), func() 
 	It("fails in the disaster that it cannot handle, if it needs the old directories", full, func(ctx SpecContext) {
 		v := newVariant("kubeadm.sh", drop(`if [ -d "$data" ]; then `), drop("; fi"))
 		p := v.drill("--disaster", "quorum-wiped")
-		v.expectBroken(ctx, true)
+		v.expectBroken(ctx)
 		p.expectExit(ctx, 1)
 	})
 
