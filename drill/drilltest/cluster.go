@@ -27,8 +27,8 @@ type Cluster struct {
 // Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
 // on Kubernetes.
 //
-// The spec describes the cluster. Its workload and its recovery method are ignored. To inject a disk fault or network latency, also set
-// Spec.Fault to that fault, because the members must be started for it.
+// The spec describes the cluster. Its workload and its recovery method are ignored. To inject a disk or network fault, also set
+// Spec.Fault to that fault, because the runtime must support it and the members must be started for it. Separate several with commas.
 func Start(t testing.TB, spec drill.Spec) *Cluster {
 	t.Helper()
 	if field := spec.FieldWithoutApplication(); field != "" {

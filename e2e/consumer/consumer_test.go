@@ -1,4 +1,4 @@
-// Package consumer rehearses the loss of quorum from a separate module, using only etcd-drill's public API.
+// Package consumer runs drills from a separate module, using only etcd-drill's public API.
 package consumer
 
 import (
