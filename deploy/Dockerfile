@@ -4,7 +4,7 @@
 FROM etcd-drill:devel
 COPY build/image/scenarios.test /
 COPY build/image/network.yaml /drill/deploy/
-ENV ETCD_DRILL_PROGRAM=/etcd-drill ETCD_DRILL_RUNTIME=kube
+ENV ETCD_DRILL_RUNTIME=kube
 WORKDIR /drill/scenarios
 ENTRYPOINT ["/scenarios.test", "--ginkgo.v", "--ginkgo.no-color", "--ginkgo.junit-report=/dev/stdout"]
 CMD ["--ginkgo.label-filter=short"]

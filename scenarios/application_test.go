@@ -20,14 +20,11 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/host"
 )
 
-// useFixture makes drilltest use the suite's runtime and etcd.
-func useFixture() {
+// skipOnKubernetes skips a spec that uses drilltest.Start if the members are pods.
+func skipOnKubernetes() {
 	if suite.Choice == host.Kube {
 		Skip("an application cannot be tested with members on Kubernetes")
 	}
-	GinkgoT().Setenv("ETCD_DRILL_RUNTIME", string(suite.Choice))
-	GinkgoT().Setenv("ETCD_DRILL_ETCD", suite.Etcd)
-	GinkgoT().Setenv("ETCD_DRILL_STATE_DIR", suite.state())
 }
 
 // connect returns a stock client, which is closed when the spec ends.
@@ -41,7 +38,7 @@ func connect(etcd *drilltest.Cluster) *clientv3.Client {
 }
 
 var _ = Describe("an application keeps running during a restore", func() {
-	BeforeEach(useFixture)
+	BeforeEach(skipOnKubernetes)
 
 	It("survives a restore", func() {
 		etcd := drilltest.Start(GinkgoTB(), drill.DefaultSpec())
@@ -57,7 +54,7 @@ var _ = Describe("an application keeps running during a restore", func() {
 	})
 
 	It("has a stale cache without the revision bump", func(ctx SpecContext) {
-		etcd := drilltest.Start(GinkgoTB(), drill.DefaultSpec())
+		etcd := drilltest.Start(newTB(ctx), drill.DefaultSpec())
 		app := myapp.Start(etcd.Config())
 		defer app.Stop()
 		Expect(app.SetRoute("old")).To(Succeed())
@@ -77,7 +74,7 @@ var _ = Describe("an application keeps running during a restore", func() {
 	})
 
 	It("has two leaders, unless the leader watches its own key", Label("containers"), func(ctx SpecContext) {
-		etcd := drilltest.Start(GinkgoTB(), drill.DefaultSpec())
+		etcd := drilltest.Start(newTB(ctx), drill.DefaultSpec())
 		trusting := newCandidate(etcd, "/trusting")
 		watchful := newCandidate(etcd, "/watchful")
 		backup := etcd.Backup() // has their leases, but not their keys

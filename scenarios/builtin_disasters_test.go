@@ -11,8 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 )
 
@@ -33,19 +31,11 @@ func faultOf(disaster string) faults.Fault {
 	return must(faults.Parse(found.Fault, found.Lose))
 }
 
-// runDrill runs a complete drill and returns its verdict. The run directory is kept unless the verdict is intact.
-func runDrill(ctx SpecContext, s drill.Spec) drill.Verdict {
+// verdictUnlessKnownCrash runs a complete drill and returns its verdict. It skips the spec if a known bug has crashed etcd.
+func verdictUnlessKnownCrash(ctx SpecContext, s drill.Spec) drill.Verdict {
 	GinkgoHelper()
-	id := harness.NewRunID()
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-
-	By("running a complete drill")
-	report, err := drill.Rehearse(ctx, withVersions(withDefaults(s, seed())), options(id))
-	Expect(err).NotTo(HaveOccurred())
-	if report.Verdict.Outcome == drill.Intact {
-		Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
-	} else if crashedOnClosedAuthBackend(suite.drill(id)) {
-		Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
+	report := runDrill(ctx, completed(s))
+	if report.Verdict.Outcome != drill.Intact && crashedOnClosedAuthBackend(report.Folder) {
 		Skip("etcd crashed with a known bug: an authenticated read raced with a Raft snapshot; see docs/developers/track-record.md")
 	}
 	return report.Verdict
@@ -73,15 +63,13 @@ var _ = Describe("user-supplied backup and restore scripts", Label("etcd", "full
 			labels = append(labels, needsFaultyDisks)
 		}
 		It("recover from this disaster: "+found.Text, labels, func(ctx SpecContext) {
-			if suite.runtime.Name() != string(host.Process) {
-				Skip("user-supplied scripts require the process runtime")
-			}
+			skipUnlessProcesses()
 			skipUnlessSupported(ctx, faultOf(found.Name))
 			s := drill.DefaultSpec()
 			s.Backup = drill.Before
 			s.BackupCommand = must(filepath.Abs("../docs/examples/runbooks/save.sh"))
 			s.Runbook = must(filepath.Abs("../docs/examples/runbooks/restore-newest.sh"))
-			Expect(runDrill(ctx, found.In(s))).To(BeIntact())
+			Expect(verdictUnlessKnownCrash(ctx, found.In(s))).To(BeIntact())
 		})
 	}
 })

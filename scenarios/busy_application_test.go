@@ -92,10 +92,10 @@ func busySeeds() (entries []TableEntry) {
 
 var _ = DescribeTable("an application that writes, compacts and revokes leases throughout does not disturb the verification",
 	func(ctx SpecContext, seed uint64) {
-		useFixture()
+		skipOnKubernetes()
 		spec := drill.DefaultSpec()
 		spec.Seed = seed
-		etcd := drilltest.Start(GinkgoTB(), spec)
+		etcd := drilltest.Start(newTB(ctx), spec)
 		app := startBusyApp(connect(etcd), seed)
 		app.awaitProgress(ctx)
 		backup := etcd.Backup()

@@ -120,7 +120,7 @@ var _ = Describe("quorum killed, compacting", Label("etcd", "disaster:quorum-kil
 			kept := must(d.CopyDB(ctx, down, outage))
 			dropped := filepath.Join(GinkgoT().TempDir(), "dropped.db")
 			Expect(dropRecords(kept.Path, dropped, last)).To(Succeed())
-			source := must(offline.Check(ctx, suite.worker(), recovery.DBCopy, dropped))
+			source := must(offline.Check(ctx, worker(), recovery.DBCopy, dropped))
 			source.Member = kept.Member
 			Expect(source.LastRecord).To(BeNumerically("<", last), "no record should have the newest revision")
 			Expect(source.RestorePoint).To(Equal(last))

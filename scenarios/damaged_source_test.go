@@ -23,10 +23,10 @@ var _ = Describe("all killed, and the snapshot is corrupt", Label("etcd", "disas
 			By("corrupting the snapshot")
 			damaged := must(spoil.Of(spoil.ValueByte).Spoil(must(os.ReadFile(l.source.Path))))
 			Expect(os.WriteFile(l.source.Path, damaged, 0o600)).To(Succeed())
-			_, err := offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, l.source.Path)
+			_, err := offline.Check(ctx, worker(), recovery.SavedSnapshot, l.source.Path)
 			Expect(err).To(MatchError(recovery.ErrBadHash))
 
-			l.source = must(offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, l.source.Path, offline.SkipHash()))
+			l.source = must(offline.Check(ctx, worker(), recovery.SavedSnapshot, l.source.Path, offline.SkipHash()))
 
 			By("planning the recovery")
 			plan := must(l.Plan(l.source, l.down, identity.FreshToken()))

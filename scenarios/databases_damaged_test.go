@@ -109,5 +109,5 @@ func databaseOf(ctx context.Context, m *harness.Member) (recovery.Source, error)
 	GinkgoHelper()
 	path := filepath.Join(GinkgoT().TempDir(), m.Name()+".db")
 	Expect(fetch.Copy(ctx, m.Disk(), path)).To(Succeed())
-	return offline.Check(ctx, suite.worker(), recovery.DBCopy, path)
+	return offline.Check(ctx, worker(), recovery.DBCopy, path)
 }

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -23,7 +21,7 @@ import (
 
 // The disk of a healthy member stops for a while in the middle of a rehearsal, as disks on shared machines do. That is not a defect of etcd
 // or of the recovery, so the rehearsal must not fail.
-var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3", needsFaultyDisks), func() {
+var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:3", needsProcesses, needsFaultyDisks), func() {
 	DescribeTable("does not affect the verdict if it lasts three seconds",
 		func(ctx SpecContext, at string) {
 			report := must(rehearseWithStall(ctx, &stall{at: at, duration: 3 * time.Second}, 0))
@@ -70,25 +68,14 @@ var _ = Describe("a stalled disk", Label("etcd", "disaster:disk-stalled", "size:
 // rehearseWithStall runs a complete rehearsal in which a majority loses power, because that fault puts all members on faulty disks.
 func rehearseWithStall(ctx SpecContext, s *stall, readyWithin time.Duration) (drill.Report, error) {
 	GinkgoHelper()
+	skipUnlessProcesses()
 	skipUnlessSupported(ctx, faultOf("power-lost"))
-	id := harness.NewRunID()
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-	DeferCleanup(func() error {
-		if CurrentSpecReport().Failed() {
-			return attachEvidence(suite.drill(id))
-		}
-		return os.RemoveAll(suite.drill(id))
-	})
-	events := &phase{}
-	opts := options(id)
+	opts := options()
 	opts.Runtime = stallingRuntime{Runtime: opts.Runtime, stall: s}
 	opts.ReadyWithin = readyWithin
-	opts.Notify = func(e drill.Event) {
-		events.enter(e)
-		s.reach(ctx, string(e.Name), nil)
-	}
+	opts.Notify = func(e drill.Event) { s.reach(ctx, string(e.Name), nil) }
 	spec := drill.Spec{Members: 3, Fault: "lose-power", Lose: "quorum", Keys: 300}
-	report, err := drill.Rehearse(ctx, withVersions(withDefaults(spec, seed())), opts)
+	report, err := drill.Rehearse(ctx, completed(spec), opts)
 	Expect(s.end).NotTo(BeNil(), "the rehearsal should have reached %q: %v\n%s", s.at, err, Explain(report.Verdict))
 	Expect(s.err).NotTo(HaveOccurred())
 	return report, err

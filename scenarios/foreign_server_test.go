@@ -17,6 +17,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/harness/linked"
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -72,8 +73,8 @@ func binaryDir(ctx context.Context, etcd, dir string) string {
 	switch {
 	case release.IsFolder(etcd):
 		return etcd
-	case etcd == "" || suite.linked().Is(etcd):
-		Expect(suite.linked().Install(dir)).To(Succeed())
+	case etcd == "" || linked.Etcd().Is(etcd):
+		Expect(linked.Etcd().Install(dir)).To(Succeed())
 		return dir
 	}
 	return filepath.Dir(must(release.Build(ctx, release.Request{Version: etcd, CacheDir: suite.Cache})).Etcd)

@@ -12,15 +12,12 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
-	"time"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/drill/matchers"
-	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -41,39 +38,6 @@ func must[T any](value T, err error) T {
 		Fail(err.Error()) // Gomega would also dump the error's fields, which adds only noise
 	}
 	return value
-}
-
-// openDrill opens a drill and closes it when the spec ends. It fills in the workload size, the seed, and the etcd versions from the spec's
-// labels.
-func openDrill(ctx SpecContext, spec drill.Spec, etcdArgs ...string) *drill.Drill {
-	GinkgoHelper()
-	id := harness.NewRunID()
-	phase := &phase{}
-	DeferCleanup(AttachProgressReporter(phase.report))
-	spec = withVersions(withDefaults(spec, seed()))
-	GinkgoWriter.Printf("run %s, seed %d\n", id, spec.Seed)
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-
-	opts := options(id)
-	opts.EtcdArgs = etcdArgs
-	opts.Notify = phase.enter
-	d, openErr := drill.Open(ctx, spec, opts)
-	DeferCleanup(func(ctx SpecContext) error {
-		err := d.Close(ctx)
-		if err == nil && !CurrentSpecReport().Failed() {
-			return os.RemoveAll(suite.drill(id))
-		}
-		return errors.Join(err, attachEvidence(suite.drill(id)))
-	})
-	return must(d, openErr)
-}
-
-// options returns the drill options for the run with this ID.
-func options(id string) drill.Options {
-	return drill.Options{
-		Runtime: suite.runtime, Worker: suite.worker(), Embedded: suite.worker().Path,
-		Folder: suite.drill(id), StateDir: suite.state(), RunID: id, Keep: drill.KeepFailed,
-	}
 }
 
 // withDefaults fills in the settings that all scenarios share: a workload that is large enough for a fault to interrupt it but still
@@ -109,55 +73,30 @@ func seed() uint64 {
 	return hash.Sum64()
 }
 
-// skipUnlessSupported skips the spec if the runtime cannot inject the fault.
-func skipUnlessSupported(ctx context.Context, fault faults.Fault) {
-	GinkgoHelper()
-	abilities := must(suite.runtime.Abilities(ctx))
-	if reason := fault.Traits().Unable(abilities); reason != nil {
-		Skip(reason.Error())
+// tailOf returns the end of a log for a failure report, or the reason why the log cannot be read.
+func tailOf(path string) string {
+	const maxBytes = 4 << 10
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return err.Error()
 	}
+	return string(text[max(0, len(text)-maxBytes):])
 }
 
-// phase holds a drill's latest event for Ginkgo's progress reports.
-type phase struct{ last atomic.Pointer[drill.Event] }
-
-func (p *phase) enter(e drill.Event) {
-	p.last.Store(&e)
-	GinkgoWriter.Printf("%s %-12s %s\n", e.At.Format("15:04:05.000"), e.Name, e.Text)
-}
-
-func (p *phase) report() string {
-	e := p.last.Load()
-	if e == nil {
-		return "the drill has not started"
-	}
-	return fmt.Sprintf("the drill has been in phase %q (%s) for %s", e.Name, e.Text, time.Since(e.At).Round(time.Millisecond))
-}
-
-// logTail is the number of bytes from the end of each etcd log that a failure report includes.
-const logTail = 4 << 10
-
-// attachEvidence adds the run directory, the verdict and the end of each etcd log to the report of a failed spec.
+// attachEvidence adds the run directory, the verdict, the last events and the end of each etcd log to the report of a failed spec.
 func attachEvidence(dir string) error {
 	AddReportEntry("run directory", dir, ReportEntryVisibilityFailureOrVerbose)
+	AddReportEntry("events", tailOf(filepath.Join(dir, "events.jsonl")), ReportEntryVisibilityFailureOrVerbose)
 	verdict, err := storedVerdict(dir)
 	if err != nil {
 		return err
 	}
 	AddReportEntry("verdict", verdict, ReportEntryVisibilityFailureOrVerbose)
 	logs, err := filepath.Glob(filepath.Join(dir, "members", "*", "etcd.log"))
-	if err != nil {
-		return err
-	}
 	for _, path := range logs {
-		text, err := os.ReadFile(path)
-		if err != nil {
-			return err
-		}
-		name := "etcd log of " + filepath.Base(filepath.Dir(path))
-		AddReportEntry(name, string(text[max(0, len(text)-logTail):]), ReportEntryVisibilityFailureOrVerbose)
+		AddReportEntry("etcd log of "+filepath.Base(filepath.Dir(path)), tailOf(path), ReportEntryVisibilityFailureOrVerbose)
 	}
-	return nil
+	return err
 }
 
 func storedVerdict(dir string) (string, error) {

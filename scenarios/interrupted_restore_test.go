@@ -3,8 +3,6 @@ package scenarios_test
 import (
 	"cmp"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
 	. "github.com/onsi/ginkgo/v2"
@@ -13,7 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
@@ -21,7 +18,7 @@ import (
 
 // A restore is interrupted, and etcd is started on the partial data directory. The entries match the table in docs/runbook.md. If an entry
 // fails because an unsafe state no longer occurs, etcd has been fixed and the table needs an update.
-var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-restore", needsFaultyDisks), func() {
+var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-restore", needsProcesses, needsFaultyDisks), func() {
 	DescribeTable("leaves unsafe states when etcdutl restores directly into the data directory",
 		func(ctx SpecContext, members int, wantKinds ...verify.Kind) {
 			verdict := runInterrupted(ctx, drill.Spec{Interrupt: spec.InterruptRestore, Members: members, Fault: "kill"})
@@ -67,18 +64,9 @@ var _ = Describe("an interrupted restore", Label("etcd", "disaster:interrupted-r
 // runInterrupted interrupts a restore at every file change in turn, and returns the verdict.
 func runInterrupted(ctx SpecContext, s drill.Spec) drill.Verdict {
 	GinkgoHelper()
+	skipUnlessProcesses()
 	skipUnlessSupported(ctx, faults.LosePower(faults.All)) // interruptions also need fault-injecting disks
-	id := harness.NewRunID()
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
 	s.Lose = cmp.Or(s.Lose, faults.All)
-	s = withVersions(withDefaults(s, seed()))
 	s.Keys = 100
-
-	By("running a complete drill")
-	report, err := drill.Rehearse(ctx, s, options(id))
-	if err != nil {
-		Fail(err.Error())
-	}
-	Expect(os.RemoveAll(suite.drill(id))).To(Succeed())
-	return report.Verdict
+	return runDrill(ctx, completed(s)).Verdict
 }

@@ -51,7 +51,7 @@ var _ = Describe("quorum killed, one survivor lagging", Label("etcd", "disaster:
 
 			var found []recovery.Source
 			for _, m := range []*harness.Member{laggard, fresh} {
-				found = append(found, must(offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, saveFrom(ctx, m))))
+				found = append(found, must(offline.Check(ctx, worker(), recovery.SavedSnapshot, saveFrom(ctx, m))))
 			}
 
 			By("saving a snapshot from a survivor")

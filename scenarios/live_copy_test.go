@@ -78,7 +78,7 @@ func copyLive(ctx context.Context, d *drill.Drill, load *drill.Load, m *harness.
 		path := filepath.Join(d.Folder(), "source", fmt.Sprintf("copy-%02d.db", i))
 		Expect(os.MkdirAll(filepath.Dir(path), 0o700)).To(Succeed())
 		Expect(fetch.Copy(ctx, live, path)).To(Succeed())
-		source, err := offline.Check(ctx, suite.worker(), recovery.DBCopy, path)
+		source, err := offline.Check(ctx, worker(), recovery.DBCopy, path)
 		if err == nil && !slices.ContainsFunc(source.Warnings, func(w string) bool { return strings.Contains(w, "has not been compacted") }) {
 			clean = append(clean, source)
 			Expect(load.AwaitMore(ctx, 20)).To(Succeed())

@@ -44,7 +44,7 @@ var _ = Describe("a degraded minority", Label("etcd", "disaster:minority-trouble
 		Entry("its disk is full", Label(needsFaultyDisks, "fault:full-disk"), faults.FullDisk(faults.Minority)),
 		Entry("its disk fails", Label(needsFaultyDisks, "fault:fail-disk"), faults.FailDisk(faults.Minority)),
 		Entry("its disk is slow", Label(needsFaultyDisks, "fault:slow-disk"), faults.SlowDisk(faults.Minority)),
-		Entry("its network is slow", Label(needsLatency, "fault:slow-network"), faults.SlowNetwork(faults.Minority)),
+		Entry("its network is slow", Label("fault:slow-network"), faults.SlowNetwork(faults.Minority)),
 		Entry("its network loses packets", Label("fault:lossy-network", "containers"), faults.LossyNetwork(faults.Minority)),
 	)
 })

@@ -116,7 +116,7 @@ func restoreAlone(t *trial, survivor *harness.Member) *harness.Cluster {
 	local, _ := survivor.Local()
 	backup := filepath.Join(GinkgoT().TempDir(), "db")
 	Expect(os.WriteFile(backup, must(os.ReadFile(filepath.Join(local.DataDir, "member/snap/db"))), 0o600)).To(Succeed())
-	source := must(offline.Check(t.ctx, options(t.drill.RunID()).Worker, recovery.DBCopy, backup))
+	source := must(offline.Check(t.ctx, worker(), recovery.DBCopy, backup))
 	down := &drill.Down{Cluster: t.cluster.Without(t.member(0).Name()).Without(t.member(1).Name())}
 	return must(t.drill.Restore(t.ctx, must(t.drill.Plan(source, down, identity.FreshToken())))).Cluster
 }

@@ -42,7 +42,7 @@ var _ = Describe("power lost", Label("etcd", "disaster:power-lost", needsFaultyD
 	)
 
 	It("a member that does not sync loses all keys", Label("size:1"), func(ctx SpecContext) {
-		d := openDrill(ctx, powerLoss(ctx, 1), "--unsafe-no-fsync")
+		d := openDrill(ctx, powerLoss(ctx, 1), "--unsafe-no-fsync=true")
 
 		By("starting the cluster")
 		cluster := must(d.Start(ctx))

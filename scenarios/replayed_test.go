@@ -1,15 +1,12 @@
 package scenarios_test
 
 import (
-	"os"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -29,8 +26,7 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 	})
 
 	It("a member that does not sync its WAL fails the rehearsal", Label(needsFaultyDisks), func(ctx SpecContext) {
-		report, err := replayRehearsal(ctx, drill.Spec{Fault: "lose-power", Lose: faults.All}, "--unsafe-no-fsync")
-		Expect(err).NotTo(HaveOccurred())
+		report := replayRehearsal(ctx, drill.Spec{Fault: "lose-power", Lose: faults.All, EtcdFlags: "unsafe-no-fsync=true"})
 		Expect(report.Verdict.Outcome).To(Equal(drill.Damaged))
 	})
 })
@@ -38,13 +34,12 @@ var _ = Describe("WALs replayed", Label("etcd", "disaster:databases-damaged", "v
 // rehearseReplay expects a rehearsal with a replay to pass.
 func rehearseReplay(ctx SpecContext, spec drill.Spec) drill.Verdict {
 	GinkgoHelper()
-	report := must(replayRehearsal(ctx, spec))
+	report := replayRehearsal(ctx, spec)
 	Expect(report.Verdict).To(BeIntact())
-	Expect(os.RemoveAll(report.Folder)).To(Succeed())
 	return report.Verdict
 }
 
-func replayRehearsal(ctx SpecContext, spec drill.Spec, etcdArgs ...string) (drill.Report, error) {
+func replayRehearsal(ctx SpecContext, spec drill.Spec) drill.Report {
 	GinkgoHelper()
 	skipUnlessSupported(ctx, must(spec.ParseFault()))
 	if spec.During == drill.LeaderPartition {
@@ -52,7 +47,5 @@ func replayRehearsal(ctx SpecContext, spec drill.Spec, etcdArgs ...string) (dril
 	}
 	spec.Members = 3
 	spec.Route = recovery.RouteReplay
-	opts := options(harness.NewRunID())
-	opts.EtcdArgs = etcdArgs
-	return drill.Rehearse(ctx, withVersions(withDefaults(spec, seed())), opts)
+	return runDrill(ctx, completed(spec))
 }

@@ -9,12 +9,12 @@ import (
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gexec"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
-	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
 
@@ -25,9 +25,7 @@ var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 ), func() {
 	DescribeTable("restores a cluster that has all data and can be upgraded",
 		func(ctx SpecContext, versions ...string) {
-			if suite.runtime.Name() != string(host.Process) {
-				Skip("the command needs the members' data directories, which requires the process runtime")
-			}
+			skipUnlessProcesses()
 			d := openDrill(ctx, drill.Spec{Members: 3, Fault: "kill", Lose: faults.All})
 
 			By("starting the cluster")
@@ -81,11 +79,13 @@ var _ = Describe("etcd-drill restore with its embedded etcdutl", Label(
 // restoreWithCommand runs etcd-drill restore for each member, as an operator would, and returns the restored cluster's layout.
 func restoreWithCommand(ctx context.Context, cluster *harness.Cluster, backup string) harness.Layout {
 	GinkgoHelper()
+	DeferCleanup(gexec.CleanupBuildArtifacts)
+	program := must(gexec.Build("github.com/etcd-drill/etcd-drill/cmd/etcd-drill", "-trimpath", "-ldflags=-s -w"))
 	var plan []string // the flag and its value, once the first member has printed them
 	for _, m := range cluster.Members() {
 		local, _ := m.Local()
 		args := []string{"restore", backup, "--manifest-dir=none", "--yes", "--name", m.Name(), "--data-dir", local.DataDir}
-		cmd := exec.CommandContext(ctx, suite.Worker, append(args, plan...)...)
+		cmd := exec.CommandContext(ctx, program, append(args, plan...)...)
 		cmd.Env = []string{} // ETCD_DRILL_ETCD must not select a different etcdutl
 		cmd.Stderr = GinkgoWriter
 		line := strings.Fields(string(must(cmd.Output())))

@@ -19,7 +19,7 @@ var _ = Describe("lost twice", Label("etcd", "disaster:lost-twice"), func() {
 			By("restoring the cluster")
 			first := must(l.Restore(ctx, must(l.Plan(l.source, l.down, identity.FreshToken()))))
 			Expect(put(ctx, first.Members()[0], "between", 10)).To(Succeed())
-			backup := must(offline.Check(ctx, suite.worker(), recovery.SavedSnapshot, saveFrom(ctx, first.Members()[0])))
+			backup := must(offline.Check(ctx, worker(), recovery.SavedSnapshot, saveFrom(ctx, first.Members()[0])))
 			before := hashes(ctx, first.Cluster, backup.RestorePoint)[0]
 			By("killing the restored cluster")
 			Expect(killAll(ctx, first.Cluster)).To(Succeed())

@@ -12,7 +12,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/drill"
 	. "github.com/etcd-drill/etcd-drill/drill/matchers"
 	"github.com/etcd-drill/etcd-drill/faults"
-	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
@@ -35,19 +34,9 @@ var _ = Describe("quorum killed during another operation", Label("etcd", "disast
 // runDrillDuring runs a complete drill with a fault at the given moment, expects an intact verdict, and returns the run directory.
 func runDrillDuring(ctx SpecContext, moment drill.Moment) string {
 	GinkgoHelper()
-	id := harness.NewRunID()
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-
-	By("running a complete drill")
-	report := must(drill.Rehearse(ctx, withVersions(withDefaults(drill.Spec{
+	report := runDrill(ctx, completed(drill.Spec{
 		Members: 3, Fault: "kill", Lose: faults.Quorum, Source: recovery.SavedSnapshot, Backup: drill.After, During: moment,
-	}, seed())), options(id)))
-	DeferCleanup(func() error {
-		if CurrentSpecReport().Failed() {
-			return attachEvidence(suite.drill(id))
-		}
-		return os.RemoveAll(suite.drill(id))
-	})
+	}))
 	Expect(report.Verdict).To(BeIntact())
-	return suite.drill(id)
+	return report.Folder
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -181,9 +180,7 @@ func (b knownBug) argsFor(version string) (args []string) {
 // try makes one attempt to reproduce the bug on a new cluster, and returns the findings. Each attempt number has its own seed.
 func (b knownBug) try(ctx SpecContext, attempt int, reproduce func(t *trial)) []drill.Finding {
 	GinkgoHelper()
-	id := harness.NewRunID()
-	Expect(os.WriteFile(filepath.Join(suite.runs(), id), nil, 0o600)).To(Succeed())
-	opts := options(id)
+	opts := options()
 	opts.Keep = drill.KeepNone
 	spec := withVersions(drill.Spec{
 		Members:    max(b.Members, 1),
