@@ -22,18 +22,19 @@ type Folder string
 // ErrNotEmpty means that the directory for a new run is not empty.
 var ErrNotEmpty = errors.New("the directory is not empty")
 
-// Make creates a run directory and its event log. The directory must be empty, unless StartJob created it. If notify is not nil, it is
-// called with every event.
+// Make creates a run directory and its event log. The directory must be empty, unless StartJob or MoveToRestart has prepared it. If
+// notify is not nil, it is called with every event.
 func Make(path string, notify func(Event)) (Folder, *Events, error) {
 	folder := Folder(path)
 	entries, err := os.ReadDir(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return folder, nil, err
 	}
+	followsRestart := len(entries) == 1 && exists(folder.Restart().report())
 	flags := os.O_EXCL
 	if exists(folder.jobMarker()) {
 		flags = os.O_TRUNC
-	} else if len(entries) > 0 {
+	} else if len(entries) > 0 && !followsRestart {
 		return folder, nil, fmt.Errorf("%w: %s contains %q. Specify a new or empty directory with --out",
 			ErrNotEmpty, folder, entries[0].Name())
 	}

@@ -1,11 +1,8 @@
 package artifacts
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
-
-	"golang.org/x/sys/unix"
 
 	"github.com/etcd-drill/etcd-drill/internal/report"
 )
@@ -37,20 +34,4 @@ func (f Folder) MoveToRestart(r report.Report) error {
 	}
 	r.Folder = string(restart)
 	return restart.writeReport(r)
-}
-
-// HasOnlyRestart reports whether the directory is as MoveToRestart leaves it.
-func (f Folder) HasOnlyRestart() bool {
-	entries, err := os.ReadDir(string(f))
-	return err == nil && len(entries) == 1 && exists(f.Restart().report())
-}
-
-// Reopen is like Make, for a directory that has only the run in Restart.
-func (f Folder) Reopen(notify func(Event)) (*Events, error) {
-	log, err := os.OpenFile(f.Events(), os.O_EXCL|os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("reopen the run directory: %w", err)
-	}
-	_ = unix.Flock(int(log.Fd()), unix.LOCK_EX) // as in Make
-	return &Events{Out: log, Notify: notify}, nil
 }
