@@ -88,7 +88,8 @@ func (d *Drill) saveWithEtcdctl(ctx context.Context, m *harness.Member, timeout 
 	saved.source, err = d.checkBackup(ctx, recovery.SavedSnapshot, m.Name())
 	var invalid *recovery.SourceError
 	if errors.As(err, &invalid) && !errors.As(err, new(*fs.PathError)) {
-		problem := "reported success, but the file is not a valid snapshot (" + strings.TrimSuffix(invalid.Fault.Error()+": "+invalid.Why, ": ") + ")"
+		reason := strings.TrimSuffix(invalid.Fault.Error()+": "+invalid.Why, ": ")
+		problem := "reported success, but the file is not a valid snapshot (" + reason + ")"
 		err = &backuptool.Error{Command: backuptool.SaveCommand, Problem: problem}
 	}
 	return saved, err

@@ -24,9 +24,9 @@ func buildWithTool(tool, subcommand, code string) string {
 }
 
 // rehearseBuild runs the smallest rehearsal that saves a snapshot.
-func (u user) rehearseBuild(dir string, args ...string) *invocation {
+func (u user) rehearseBuild(dir string) *invocation {
 	GinkgoHelper()
-	return u.rehearse(append([]string{"--etcd", dir, "--members", "1", "--recovery", "snapshot-before", "--keys", "100", "--workers", "4"}, args...)...)
+	return u.rehearse("--etcd", dir, "--members", "1", "--recovery", "snapshot-before", "--keys", "100", "--workers", "4")
 }
 
 func backupToolsClaim(p *invocation) (claim verify.Claim) {

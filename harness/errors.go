@@ -16,7 +16,7 @@ type runtimeError struct{ error }
 func (e runtimeError) Unwrap() error { return e.error }
 
 // Is reports whether target is ErrRuntime.
-func (runtimeError) Is(target error) bool { return target == ErrRuntime } //nolint:errorlint // errors.Is does the unwrapping
+func (runtimeError) Is(target error) bool { return target == ErrRuntime }
 
 // fromRuntime makes the error of a call to a runtime match ErrRuntime, unless the caller has stopped waiting for the call.
 func fromRuntime(ctx context.Context, err error) error {

@@ -22,7 +22,7 @@ func TestMistypedValuesGetASuggestion(t *testing.T) {
 		"rehearse --load hevy":                         "heavy",
 		"rehearse --interrupt jion":                    "join",
 		"rehearse --survivors kiled":                   "kill",
-		"rehearse --runtime proces":                    "process",
+		"rehearse --runtime prcess":                    "process",
 		"rehearse --keep al":                           "all",
 		"rehearse --disaster second --runbook /bin/sh": "second-restore",
 		"gameday --fault randm":                        "random",

@@ -107,8 +107,8 @@ func (n *node) memberMount() mount.Mount {
 // killEventTimeout limits the wait for an engine that does not report that it has sent a signal.
 const killEventTimeout = 5 * time.Second
 
-// killOnHangingDisk runs kill, which returns only when the container has exited. A process that is blocked on a hanging disk cannot exit, so
-// the disk fails its requests as soon as the engine has sent the signal. If it failed earlier, etcd could react to that.
+// killOnHangingDisk runs kill, which returns only when the container has exited. A process that is blocked on a hanging disk cannot exit,
+// so the disk fails its requests as soon as the engine has sent the signal. If it failed earlier, etcd could react to that.
 func (n *node) killOnHangingDisk(ctx context.Context, id string, kill func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, killEventTimeout)
 	defer cancel()

@@ -56,7 +56,7 @@ func (r *Runtime) checkFaultyDisks() error {
 // a container with CAP_SYS_ADMIN, so call it only if disk faults are of interest. It returns an error only if the attempt was inconclusive.
 func (r *Runtime) ProbeFaultyDisks(ctx context.Context) (err error) {
 	if r.checkFaultyDisks() != nil {
-		return nil //nolint:nilerr // Abilities reports it
+		return nil // Abilities reports it
 	}
 	dir, err := os.MkdirTemp("", "etcd-drill-")
 	if err != nil {

@@ -66,7 +66,9 @@ type attachedHelper struct {
 }
 
 // startHelper creates and starts a helper, and attaches to it.
-func (s *site) startHelper(ctx context.Context, name string, config *container.Config, host *container.HostConfig) (*attachedHelper, error) {
+func (s *site) startHelper(
+	ctx context.Context, name string, config *container.Config, host *container.HostConfig,
+) (*attachedHelper, error) {
 	r := s.runtime
 	if err := s.run.Note("container", name); err != nil {
 		return nil, err

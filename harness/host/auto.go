@@ -60,7 +60,7 @@ func chooseRuntime(ctx context.Context, cfg Config, engine *docker.Runtime, loca
 	case mismatch != "":
 		return Chosen{Runtime: engine, Why: "docker, because " + reasonOf(localLack), ForNeeds: true}, nil
 	case localLack != nil:
-		return Chosen{Runtime: engine, Why: "docker, because a container engine is available"}, nil
+		return Chosen{Runtime: engine, Why: "docker, because a container engine is available"}, nil //nolint:nilerr // the engine has it
 	}
 	return Chosen{Runtime: engine, Why: "docker, because a container engine is available (use --runtime process for local processes)"}, nil
 }

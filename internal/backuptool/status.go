@@ -27,9 +27,9 @@ import (
 // statusTimeout limits snapshot status, which reads about 1 GiB per second.
 const statusTimeout = 10 * time.Minute
 
-// Status runs snapshot status with the build's restore tool on a writable copy of a checked snapshot, and reads the snapshot itself for comparison.
-// A failure of the tool is part of the result. The error wraps recovery.ErrSourceChanged if the file is no longer the one that was checked,
-// and harness.ErrUnsupported if the tool cannot run.
+// Status runs snapshot status with the build's restore tool on a writable copy of a checked snapshot, and reads the snapshot itself for
+// comparison. A failure of the tool is part of the result. The error wraps recovery.ErrSourceChanged if the file is no longer the one that
+// was checked, and harness.ErrUnsupported if the tool cannot run.
 func (r Runner) Status(ctx context.Context, build harness.Prepared, source recovery.Source) (_ *verify.SnapshotStatus, err error) {
 	dir, err := os.MkdirTemp(r.TempDir, "tool-")
 	if err != nil {

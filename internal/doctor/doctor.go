@@ -69,8 +69,8 @@ type Diagnosis struct {
 	Findings      []Finding `json:"findings"`
 }
 
-// Examine runs all checks in sequence and removes everything that they create, except for an imported image. runsDir is the parent of the run directories, and stateDir
-// holds the records of runs.
+// Examine runs all checks in sequence and removes everything that they create, except for an imported image. runsDir is the parent of the
+// run directories, and stateDir holds the records of runs.
 func Examine(ctx context.Context, cfg host.Config, runsDir, stateDir string) (Diagnosis, error) {
 	measured := "."
 	if _, err := os.Stat(runsDir); err == nil { // it may be on a different file system
