@@ -18,30 +18,27 @@ func (d *Drill) needsRelay() bool {
 	return d.site != nil && !local
 }
 
-// loopbackURLs returns the members' client URLs for another program. They stay valid until the drill is closed.
+// loopbackURLs returns the running members' client URLs for another program. They stay valid until a member restarts.
 func (d *Drill) loopbackURLs(ctx context.Context, cluster *harness.Cluster) (urls []string, err error) {
-	if !d.needsRelay() {
-		for _, m := range cluster.Members() {
-			endpoint, err := m.Endpoint(ctx)
-			if err != nil {
-				return nil, err
-			}
-			urls = append(urls, endpoint.Client)
-		}
-		return urls, nil
-	}
-	relayed, err := d.relayMembers(ctx, namesOf(cluster))
-	if err != nil {
-		return nil, err
-	}
-	for _, relay := range d.relays {
-		relay.Admit(cluster)
-	}
+	byName := map[string]string{}
 	for _, m := range cluster.Members() {
-		if _, err := m.Endpoint(ctx); err != nil { // the other program would get the blame
+		endpoint, err := m.Endpoint(ctx)
+		if err != nil {
 			return nil, err
 		}
-		urls = append(urls, relayed[m.Name()])
+		byName[m.Name()] = endpoint.Client
+	}
+	if d.needsRelay() {
+		own := byName
+		if byName, err = d.relayMembers(ctx, namesOf(cluster)); err != nil {
+			return nil, err
+		}
+		for _, relay := range d.relays {
+			relay.Pin(own)
+		}
+	}
+	for _, name := range namesOf(cluster) {
+		urls = append(urls, byName[name])
 	}
 	return urls, nil
 }

@@ -181,6 +181,8 @@ func rehearseOn(ctx context.Context, spec drill.Spec, broken engineCall) (drill.
 			if err != nil {
 				return err
 			}
+			ctx, cancel := context.WithTimeout(ctx, time.Minute)
+			defer cancel()
 			_, err = client.Get(ctx, "key")
 			return errors.Join(err, client.Close())
 		},

@@ -18,6 +18,7 @@ type Relay struct {
 	urls    map[string]string
 	proxies []*tcpproxy.Proxy
 	cluster atomic.Pointer[harness.Cluster]
+	pinned  atomic.Pointer[map[string]string] // the members' own client URLs by name; nil unless Pin has been called
 }
 
 // StartRelay listens for each of the named members. It holds all requests until the first call to Admit.
@@ -40,19 +41,35 @@ func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error
 
 // address returns the current address of a member's client port.
 func (r *Relay) address(ctx context.Context, name string) (string, error) {
+	clientURL, err := r.clientURL(ctx, name)
+	if err != nil {
+		return "", err
+	}
+	parsed, err := url.Parse(clientURL)
+	if err != nil {
+		return "", err
+	}
+	return parsed.Host, nil
+}
+
+// clientURL returns a member's own client URL.
+func (r *Relay) clientURL(ctx context.Context, name string) (string, error) {
+	if pinned := r.pinned.Load(); pinned != nil {
+		return (*pinned)[name], nil
+	}
 	m, err := r.cluster.Load().Member(name)
 	if err != nil {
 		return "", err
 	}
 	endpoint, err := m.Endpoint(ctx)
-	if err != nil {
-		return "", err
-	}
-	parsed, err := url.Parse(endpoint.Client)
-	if err != nil {
-		return "", err
-	}
-	return parsed.Host, nil
+	return endpoint.Client, err
+}
+
+// Pin is like Admit for members that keep running at the given client URLs. The relay then no longer depends on the runtime, whose failure
+// would look like etcd's to the client.
+func (r *Relay) Pin(clientURLs map[string]string) {
+	r.pinned.Store(&clientURLs)
+	r.Admit(nil)
 }
 
 // URLs returns the client URLs by member name. The members must advertise them, or clients that discover members would bypass the relay.
