@@ -41,7 +41,9 @@ type oldData struct {
 // first copied for the fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
 	traits := fault.Traits()
-	if traits.FaultyDisks && !d.run.FaultyDisks() || traits.SlowNetwork && !d.run.SlowNetwork() {
+	_, local := d.site.(harness.Workplace)
+	lacksProxies := traits.SlowNetwork && !d.run.SlowNetwork() || local && traits.Partitions && !d.run.Partitions()
+	if lacksProxies || traits.FaultyDisks && !d.run.FaultyDisks() {
 		return nil, harness.Unsupported(fmt.Sprintf("the members were not started for the fault %s. Add it to Spec.Fault", traits.Name))
 	}
 	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}

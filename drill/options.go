@@ -97,8 +97,8 @@ func (o Options) checkRequired(s Spec) error {
 	if missing == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: drill.Options is missing %s. In a test, drilltest.Run sets them all. See docs/go.md",
-		ErrUsage, strings.Join(missing, ", "))
+	return fmt.Errorf("%w: drill.Options is missing %s. In a test, use drilltest.Run or, for an application, drilltest.Start. "+
+		"See docs/go.md", ErrUsage, strings.Join(missing, ", "))
 }
 
 // defaultReadyTimeout is the default of Options.ReadyWithin.
