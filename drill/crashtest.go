@@ -85,6 +85,7 @@ func newCrashTest(parent *Drill, cluster *harness.Cluster, origin dataOrigin) (*
 	d.spec.During = AnyMoment
 	d.spec.Runbook = ""
 	d.spec.UserBackup = nil
+	d.joiners = nil
 	backup := parent.spec.UserBackup
 	d.policy = policy{noReaders: backup != nil && backup.WritesOnly, compressEvidence: parent.policy.compressEvidence}
 	d.required = spec.Required(spec.CrashTest, d.spec, false)

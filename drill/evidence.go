@@ -147,7 +147,7 @@ func (d *Drill) reader() collect.Reader {
 		TempDir:   d.run.WorkDir(),
 		Worker:    d.opts.Worker,
 		DigestKey: d.digestKey,
-		FirstKey:  readiness.CanaryKey(d.run.ID()),
+		FirstKey:  readiness.CanaryKey(d.canaryID()),
 		Large:     d.policy.largeBackup,
 		Compress:  d.policy.compressEvidence,
 	}

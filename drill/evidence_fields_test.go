@@ -84,7 +84,7 @@ func decisiveFields() map[string]verify.Check {
 // attachedFields returns the fields that are not in evidence.json, by type. They are read from other files, or derived from them.
 func attachedFields() map[string]string {
 	return map[string]string{
-		"Evidence": "Lost Ledger Interruptions CrashTest",
+		"Evidence": "Lost Ledger Discarded Interruptions CrashTest Histories",
 		"Base":     "Keyspace Leases",
 		"Source":   "History Keyspace Leases",
 		"Member":   "History Keyspace SameHistory SameKeyspace Leases",
@@ -99,7 +99,8 @@ func otherFields() map[string]string {
 		"SnapshotFacts":  "Hash Revision Keys SizeBytes",
 
 		"Evidence": "Format Witness Source Origin Disarmed Demands Runbook Leaderless ReadBy Incidents Incomplete CrashTested " +
-			"CrashTestSkipped",
+			"CrashTestSkipped Ledgers Scenario",
+		"Scenario":      "LastSteps Finished",
 		"Requirement":   "Check Subjects Min Waived WaivedFor",
 		"Base":          "Revision At",
 		"Outage":        "Fault Effect Victims Survivors SignalAt Observed Reason Wrong NothingLeft",

@@ -18,6 +18,7 @@ type Outage struct {
 	*faults.Outage
 	cluster   *harness.Cluster
 	savedData *oldData // a copy of one data directory for the fencing check, or nil
+	combined  bool     // the outage is the result of several faults, and savedData is the only candidate for the fencing check
 }
 
 // members returns the named victims or survivors, in the same order.

@@ -33,6 +33,8 @@ func newWorkflow(d *Drill) workflow {
 	kind := spec.WorkflowOf(d.spec)
 	d.required = spec.Required(kind, d.spec, d.opts.Verify != nil)
 	switch kind {
+	case spec.Scenario:
+		return &scenarioRun{runState: state}
 	case spec.BackupCheck:
 		return &backupCheck{runState: state}
 	case spec.KubernetesRehearsal:

@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 )
 
@@ -63,6 +64,17 @@ func (p Proof) Observed() time.Duration {
 type quorumKeptError struct{ reason string }
 
 func (e quorumKeptError) Error() string { return e.reason }
+
+// ObserveQuorum determines whether a cluster is without quorum, as Inject does, for a caller that has combined faults itself. survivors
+// are the members that respond to clients; the caller must have confirmed that no other member does. degraded are those of them that a
+// fault slows down, so that a failed request is not held against them. The error is set only if the result is unknown.
+func ObserveQuorum(ctx context.Context, cluster *harness.Cluster, survivors, degraded []string) (Proof, error) {
+	if len(survivors) == 0 {
+		now := time.Now()
+		return Proof{Lost: true, Since: now, At: now}, nil
+	}
+	return observeQuorum(ctx, &Outage{Victims: degraded, Survivors: survivors, cluster: cluster, window: DefaultWindow}, nil)
+}
 
 // observeQuorum determines whether the outage caused a loss of quorum. It returns an error only if it cannot tell. The urls argument maps
 // member names to their client URLs from before the fault.

@@ -107,3 +107,18 @@ func TestParse(t *testing.T) {
 		t.Errorf("got error %q, want %q", err, want)
 	}
 }
+
+func TestNamedMembersAndFollower(t *testing.T) {
+	names := []string{"m1", "m2", "m3"}
+	pick := rand.New(rand.NewPCG(1, 1))
+	target, err := ParseTarget("m3,m1,m3")
+	if got, _ := target.Choose(names, pick); err != nil || !slices.Equal(got, []string{"m1", "m3"}) || !target.CostsQuorum(3) {
+		t.Errorf("got %v, %v, want m1 and m3, which are a majority", got, err)
+	}
+	if got, err := Members("m4").Choose(names, pick); err == nil {
+		t.Errorf("got %v for a member that does not exist", got)
+	}
+	if _, err := Follower.Size(1); !errors.Is(err, ErrNoVictim) || Follower.CostsQuorum(3) {
+		t.Errorf("got %v, want a single member to have no follower", err)
+	}
+}

@@ -36,6 +36,8 @@ type drillFlags struct {
 	canaryAge time.Duration
 	maxLost   int64
 	goals     drill.Goals // the targets above that were set on the command line
+	// scenarioGoals replaces goals for each scenario file, which can set targets too.
+	scenarioGoals map[string]drill.Goals
 
 	table   bool             // print one table row per drill instead of full results
 	skipped []report.Skipped // disasters that were not rehearsed
@@ -115,6 +117,14 @@ func (d *drillFlags) validate(flags *pflag.FlagSet) (err error) {
 	}
 	d.spec.Etcd, d.spec.RestoreEtcd, err = d.parse()
 	return errors.Join(err, requireEmpty(d.out))
+}
+
+// goalsFor returns the targets of one drill.
+func (d *drillFlags) goalsFor(s drill.Spec) drill.Goals {
+	if goals, found := d.scenarioGoals[s.ScenarioFile]; found {
+		return goals
+	}
+	return d.goals
 }
 
 // validateRunbook checks that the runbook can be executed and selects the process runtime, because a runbook needs direct access to the

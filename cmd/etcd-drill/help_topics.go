@@ -68,7 +68,7 @@ func flagTopics(command string) []flagTopic {
 		"open":   {{title: "Backup", flags: "max-unpacked"}},
 	}
 	return append(own[command], []flagTopic{
-		{title: "Disaster", flags: "fault lose within during survivors disaster history"},
+		{title: "Disaster", flags: "fault lose scenario within during survivors disaster history"},
 		{title: "Targets", flags: "rto rpo max-lost canary-max-age"},
 		{title: "Test cluster", flags: "members etcd runtime tls auth separate-wal cluster-token etcd-flag"},
 		{title: "Recovery", flags: "recovery runbook backup-command restore-members bump-revision interrupt interrupt-at old-data"},
@@ -101,6 +101,7 @@ func placeholder(flag string) string {
 		"METHOD":    "recovery",
 		"NAME":      "name context namespace storage-class metrics-name disaster fault runtime for load during interrupt lost unit",
 		"NAME=URL":  "member initial-cluster",
+		"PATH":      "scenario",
 		"PLAN":      "plan",
 		"POINT":     "interrupt-at",
 		"PREFIX":    "etcd-prefix prefix",

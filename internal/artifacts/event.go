@@ -22,6 +22,7 @@ const (
 	EventLoading            EventName = "loading"             // the workload started
 	EventWatching           EventName = "watching"            // the clients that watch during the outage started
 	EventFilled             EventName = "filled"              // the requested number of writes was acknowledged
+	EventScenarioStep       EventName = "scenario-step"       // a step of a scenario started; the text describes it
 	EventChanging           EventName = "changing"            // an episode of the history started; the text is its name
 	EventChanged            EventName = "changed"             // the history made a change; the text describes it
 	EventBackupCommand      EventName = "backup-command"      // the user's backup command started

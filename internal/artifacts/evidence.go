@@ -14,6 +14,10 @@ import (
 
 // attachFiles adds the parts of the evidence that are stored outside evidence.json.
 func (f Folder) attachFiles(ev *verify.Evidence) error {
+	if ev.Scenario != nil {
+		f.attachHistories(ev)
+		return nil
+	}
 	if ev.Incomplete {
 		return nil
 	}
@@ -34,12 +38,17 @@ func (f Folder) attachFiles(ev *verify.Evidence) error {
 
 // addStreams adds the run's ledger, history, keyspace and lease files to the evidence.
 func (f Folder) addStreams(ev *verify.Evidence) {
+	workloads := f.workloads(*ev)
 	if ev.Witness.HasLedger() {
-		ev.Ledger = ledger.ReadEntries(Opener(f.Ledger()))
+		ev.Ledger = ledger.ReadEntries(Opener(workloads[0].Ledger()))
+	}
+	ev.Discarded = nil
+	for _, later := range workloads[1:] {
+		ev.Discarded = append(ev.Discarded, ledger.ReadEntries(Opener(later.Ledger())))
 	}
 	if ev.Base != nil {
-		ev.Base.Keyspace = f.Keyspace(BaseName)
-		ev.Base.Leases = f.leases(BaseName)
+		ev.Base.Keyspace = workloads[0].Keyspace(BaseName)
+		ev.Base.Leases = workloads[0].leases(BaseName)
 	}
 	if ev.Source != nil {
 		ev.Source.History = f.History(BackupName)

@@ -48,6 +48,11 @@ func (f Folder) evidenceFiles(ev verify.Evidence) []string {
 		names = append(names, m.Name)
 	}
 	paths := []string{f.Ledger(), f.Source(), f.Interrupted()}
+	for _, other := range f.workloads(ev) {
+		if _, base := other.DataFiles(BaseName); other != f {
+			paths = append(paths, other.Ledger(), stored(base), stored(other.LeasesOf(BaseName)))
+		}
+	}
 	for _, name := range names {
 		history, keyspace := f.DataFiles(name)
 		paths = append(paths, stored(history), stored(keyspace), stored(f.LeasesOf(name)), f.State(name))

@@ -102,6 +102,9 @@ func (f Folder) writeHTML(w io.Writer, r report.Report) error {
 	if _, err := os.Stat(f.Ledger()); err == nil {
 		page.Ledger = ledger.ReadEntries(Opener(f.Ledger()))
 	}
+	if r.Scenario != nil {
+		page.Ledger = f.allLedgers()
+	}
 	return report.WriteHTML(w, page)
 }
 

@@ -88,7 +88,7 @@ func commitControlWrite(ctx context.Context, cluster *harness.Cluster, limit tim
 	for i, m := range cluster.Members() {
 		wg.Go(func() {
 			request := await.Request{Name: m.Name() + " to commit a write", Patience: limit}
-			if errs[i] = await.Retry(ctx, request, func(ctx context.Context) error { return deleteControlKey(ctx, m) }); errs[i] == nil {
+			if errs[i] = await.Retry(ctx, request, func(ctx context.Context) error { return CommitNothing(ctx, m) }); errs[i] == nil {
 				cancel()
 			}
 		})
@@ -100,7 +100,8 @@ func commitControlWrite(ctx context.Context, cluster *harness.Cluster, limit tim
 	return fmt.Errorf("no member committed a write within %s", limit)
 }
 
-func deleteControlKey(ctx context.Context, m *harness.Member) error {
+// CommitNothing makes one attempt to commit a write through the member. The write changes no key and adds no revision.
+func CommitNothing(ctx context.Context, m *harness.Member) error {
 	client, err := m.Dial(ctx)
 	if err != nil {
 		return err

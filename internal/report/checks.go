@@ -113,6 +113,7 @@ func eventLabel(name string) string {
 		"asking-kubernetes":   "starting kube-apiserver",
 		"kubernetes-answered": "objects read",
 		"own-check":           "your check started",
+		"scenario-step":       "step",
 		"app-step":            "application step",
 		"healed":              "fault reverted",
 		"gave-up":             "run stopped",

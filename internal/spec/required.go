@@ -24,11 +24,15 @@ const (
 	Application
 	// CrashPoint is a rehearsal in which one member crashes at a given file operation.
 	CrashPoint
+	// Scenario is a run that follows the steps of a scenario. Each of its histories has its own evidence; see RequiredForHistory.
+	Scenario
 )
 
 // WorkflowOf returns the workflow that the spec selects.
 func WorkflowOf(s Spec) Workflow {
 	switch {
+	case s.Scenario != "":
+		return Scenario
 	case s.UserBackup != nil:
 		return BackupCheck
 	case s.App != nil:
@@ -70,6 +74,8 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 			Waive(verify.NoLedger, verify.CheckOutage, verify.CheckPrefix, verify.CheckFence, verify.CheckState, verify.CheckMemberList)
 	case Application:
 		r = requiredForApplication(r, s)
+	case Scenario:
+		r = verify.Required{}.With(verify.CheckCrashTest)
 	case InterruptionTest:
 		r = verify.Required{}.With(verify.CheckInterruptions)
 	case Observation:

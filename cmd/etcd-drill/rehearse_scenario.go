@@ -1,0 +1,196 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+)
+
+// runScenarios implements --scenario. It validates all files before it runs the first.
+func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet) error {
+	if err := r.checkScenarioFlags(flags); err != nil {
+		return usage(err)
+	}
+	files, err := scenarioFiles(r.scenario)
+	if err != nil {
+		return usage(err)
+	}
+	var specs []drill.Spec
+	var mistakes []error
+	goals := map[string]drill.Goals{}
+	for _, file := range files {
+		s, targets, err := r.readScenario(file, flags)
+		specs = append(specs, s)
+		goals[file] = targets
+		mistakes = append(mistakes, err)
+	}
+	if err := errors.Join(mistakes...); err != nil {
+		return usage(err)
+	}
+	r.scenarioGoals = goals
+	if r.dryRun {
+		r.previewRuntime(ctx, specs)
+		return r.previewScenarios(specs, flags.Changed("seed"))
+	}
+	return r.run(ctx, repeatSpecs(specs, r.count)...)
+}
+
+// checkScenarioFlags rejects the flags that --scenario cannot honor.
+func (r *rehearseCommand) checkScenarioFlags(flags *pflag.FlagSet) error {
+	if name := firstGiven(flags, "fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision"); name != "" {
+		return fmt.Errorf("--scenario cannot be used with --%s, because the file's steps describe the disaster and the recovery", name)
+	}
+	others := slices.Concat(durationFlagNames(), appFlagNames(), []string{
+		"interrupt", "interrupt-at", "old-data", "disaster", "runbook", "backup-command", "kubernetes", "kube-apiserver", "verify",
+		"verify-timeout",
+	})
+	switch name := firstGiven(flags, others...); {
+	case name != "":
+		return fmt.Errorf("--scenario cannot be used with --%s", name)
+	case r.scenario == "":
+		return errors.New("--scenario is empty. Check the command for an unset variable")
+	case r.count < 1:
+		return fmt.Errorf("invalid --count %d: must be at least 1", r.count)
+	case r.count > 1 && r.dryRun:
+		return errors.New("--count cannot be used with --dry-run")
+	}
+	return nil
+}
+
+// scenarioFiles returns the path itself or, for a directory, its YAML files in the order of their names.
+func scenarioFiles(path string) (files []string, err error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, fmt.Errorf("read --scenario: %w", err)
+	}
+	if !info.IsDir() {
+		return []string{path}, nil
+	}
+	entries, err := os.ReadDir(path)
+	if err != nil {
+		return nil, fmt.Errorf("read --scenario: %w", err)
+	}
+	for _, entry := range entries {
+		isYAML := slices.Contains([]string{".yaml", ".yml"}, strings.ToLower(filepath.Ext(entry.Name())))
+		if isYAML && !entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+			files = append(files, filepath.Join(path, entry.Name()))
+		}
+	}
+	if files == nil {
+		return nil, fmt.Errorf("the directory %s has no .yaml or .yml file. Subdirectories are not searched", path)
+	}
+	return files, nil
+}
+
+// readScenario returns the spec and the targets of one file. The file's settings apply where the command line has no such flag.
+func (r *rehearseCommand) readScenario(file string, flags *pflag.FlagSet) (drill.Spec, drill.Goals, error) {
+	commandLine := *r
+	defer func() { *r = commandLine }() // the flags write to r
+	text, err := readAtMost(file, scenario.MaxBytes+1)
+	if err != nil {
+		return drill.Spec{}, drill.Goals{}, fmt.Errorf("read --scenario: %w", err)
+	}
+	r.spec.ScenarioFile = file
+	parsed, err := scenario.Parse(text)
+	if err != nil {
+		return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, err)
+	}
+	for _, setting := range parsed.Settings {
+		if flags.Changed(setting.Flag) {
+			continue
+		}
+		if err := r.applySetting(flags, setting); err != nil {
+			return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, &scenario.Error{Line: setting.Line, Text: err.Error()})
+		}
+	}
+	r.spec.Scenario = text
+	return r.spec, r.goals, r.spec.Check()
+}
+
+// applySetting sets a flag to its value in a scenario file, and validates the result.
+func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Setting) error {
+	flag := flags.Lookup(setting.Flag)
+	if err := flag.Value.Set(setting.Value); err != nil {
+		switch kind := flag.Value.Type(); {
+		case kind == "bool":
+			err = errors.New("must be true or false")
+		case strings.Contains(kind, "int"):
+			err = errors.New("must be a whole number")
+		}
+		return fmt.Errorf("invalid %s %q: %w", setting.Flag, setting.Value, err)
+	}
+	switch setting.Flag {
+	case "rto":
+		r.goals.RTO = new(r.rto)
+	case "rpo":
+		r.goals.RPO = new(r.rpo)
+	case "max-lost":
+		r.goals.MaxLost = new(r.maxLost)
+	case "load":
+		if r.spec.Workload != drill.Heavy {
+			return fmt.Errorf("invalid load %q: must be heavy, or be omitted", setting.Value)
+		}
+	case "value-size", "workers":
+		workload := drill.DefaultSpec()
+		workload.ValueBytes = r.spec.ValueBytes
+		workload.Workers = r.spec.Workers
+		if err := workload.Check(); err != nil {
+			return errors.New(strings.TrimPrefix(err.Error(), drill.ErrUsage.Error()+": "))
+		}
+	}
+	return r.goals.Check()
+}
+
+// readAtMost returns the start of a file, which may be a pipe.
+func readAtMost(path string, limit int64) (string, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return "", err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	text, err := io.ReadAll(io.LimitReader(file, limit))
+	return string(text), err
+}
+
+// scenarioPreview is the JSON form of a scenario in a dry run.
+type scenarioPreview struct {
+	Spec  drill.Spec `json:"spec"`
+	Steps []string   `json:"steps"`
+}
+
+// previewScenarios prints the scenarios as they were understood, with the settings that would apply. It omits a random seed.
+func (r *rehearseCommand) previewScenarios(specs []drill.Spec, seedGiven bool) error {
+	var previews []scenarioPreview
+	var documents []string
+	for _, s := range specs {
+		parsed, err := spec.ParseScenario(s)
+		if err != nil {
+			return err
+		}
+		parsed.Settings = slices.DeleteFunc(spec.ScenarioSettings(s, r.goalsFor(s)), func(setting scenario.Setting) bool {
+			return setting.Flag == "seed" && !seedGiven && s.Seed == r.spec.Seed
+		})
+		documents = append(documents, parsed.String())
+		preview := scenarioPreview{Spec: s}
+		for _, step := range parsed.Steps {
+			preview.Steps = append(preview.Steps, step.String())
+		}
+		previews = append(previews, preview)
+	}
+	if r.json() {
+		return report.WriteJSON(os.Stdout, previews)
+	}
+	return report.WriteLines(os.Stdout, strings.Split(strings.TrimSpace(strings.Join(documents, "---\n")), "\n"))
+}

@@ -1,0 +1,271 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// engine runs the steps of a scenario, one at a time and without knowing the later ones. Call start, then do for each step, then finish,
+// and stop at the first error. In every case, call conclude last.
+//
+// A scenario.State decides what a step means and what etcd must then be able to do. The engine makes the cluster follow that state.
+type engine struct {
+	drill  *Drill // owns the run directory; each history has a drill of its own
+	random *rand.Rand
+
+	state    *scenario.State
+	original *harness.Cluster // nil until it has started
+	cluster  *harness.Cluster
+	injuries map[string][]injury // by member, the faults under which it keeps running
+	filtered []string            // the members that have packet filter rules
+	loss     *quorumLoss         // nil while the cluster may have quorum
+	backups  map[string]namedBackup
+
+	history   *scenarioHistory   // the current one; nil if none is open
+	histories []*scenarioHistory // all that have started
+
+	position string                // describes the current step, for errors and findings
+	story    []report.ScenarioStep // the steps that have started
+	outages  map[int]verify.Outage // by index in story, the outage from which the step recovered
+	expanded int                   // the number of steps whose targets have been resolved
+	resolved []scenario.Step       // their elementary steps
+	finished bool
+}
+
+// errJudged stops a scenario whose evidence already shows that it cannot pass.
+var errJudged = errors.New("a history is not intact")
+
+func newEngine(d *Drill, zones []scenario.Zone) *engine {
+	return &engine{
+		drill:    d,
+		random:   d.spec.Stream(spec.StreamVictims),
+		state:    scenario.NewState(d.spec.Members, zones),
+		injuries: map[string][]injury{},
+		backups:  map[string]namedBackup{},
+		outages:  map[int]verify.Outage{},
+		position: "the start of the scenario",
+	}
+}
+
+// start starts the cluster and the workload, and returns when the workload has written its keys.
+func (e *engine) start(ctx context.Context) (err error) {
+	if err := e.openHistory(); err != nil {
+		return err
+	}
+	d := e.history.drill
+	if e.cluster, err = d.Start(ctx); err != nil {
+		return err
+	}
+	e.original = e.cluster
+	if d.spec.Auth {
+		if err := admin.MakeUsers(ctx, e.cluster, d.root); err != nil {
+			return err
+		}
+	}
+	return e.history.startWorkload(ctx, e.cluster)
+}
+
+// do runs a step.
+func (e *engine) do(ctx context.Context, step scenario.Step) error {
+	if e.history.recovered {
+		if err := e.nextHistory(ctx); err != nil {
+			return err
+		}
+	}
+	position := fmt.Sprintf("step %d (line %d, %s)", len(e.story)+1, step.Line, step)
+	progress := fmt.Sprintf("step %d, %s", len(e.story)+1, step)
+	return e.narrate(report.ScenarioStep{Line: step.Line, Text: step.String()}, position, progress, func() error {
+		steps, err := e.expand(ctx, step)
+		if err != nil {
+			return err
+		}
+		e.expanded++
+		e.resolved = append(e.resolved, steps...)
+		return e.runAll(ctx, steps)
+	})
+}
+
+// finish heals the remaining faults, replaces the members without data, verifies every member and runs the crash test.
+func (e *engine) finish(ctx context.Context) error {
+	const text = "heal, verify and crash-test the cluster"
+	err := e.narrate(report.ScenarioStep{Text: text}, "the last step", "healing and verifying the cluster", func() error {
+		if e.state.NeedsRestore() {
+			return errors.New("too many members have lost their data, so the cluster cannot regain quorum and cannot be verified. " +
+				"Add a restore step")
+		}
+		for _, step := range e.state.Ending() {
+			steps, err := e.expand(ctx, step)
+			if err == nil {
+				err = e.runAll(ctx, steps)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if !e.history.recovered {
+			if err := e.verifySurvivingCluster(ctx); err != nil {
+				return err
+			}
+		}
+		return e.history.runCrashTest(ctx, generatedData)
+	})
+	e.finished = err == nil
+	return err
+}
+
+// narrate calls run, and records it as a step for the report and the event log.
+func (e *engine) narrate(step report.ScenarioStep, position, progress string, run func() error) error {
+	e.position = position
+	step.StartedAt = time.Now()
+	e.story = append(e.story, step)
+	err := e.drill.events.Emit(artifacts.EventScenarioStep, "%s", progress)
+	if err == nil {
+		err = run()
+	}
+	e.step().Duration = time.Since(step.StartedAt)
+	e.step().Done = err == nil
+	return err
+}
+
+// step returns the report's entry for the current step.
+func (e *engine) step() *report.ScenarioStep { return &e.story[len(e.story)-1] }
+
+// expand returns the elementary steps of a step, and notes their members in the report.
+func (e *engine) expand(ctx context.Context, step scenario.Step) ([]scenario.Step, error) {
+	var chooseErr error // a failure to ask the members, as opposed to a mistake in the scenario
+	asking := func(ask func(context.Context, []string) (string, error)) func([]string) (string, error) {
+		return func(candidates []string) (name string, _ error) {
+			name, chooseErr = ask(ctx, candidates)
+			return name, chooseErr
+		}
+	}
+	steps, err := e.state.Expand(step, scenario.Chooser{Random: e.random, Leader: asking(e.awaitLeader), Newest: asking(e.newest)})
+	if err != nil && chooseErr == nil {
+		return nil, fmt.Errorf("the step is impossible: %w", err)
+	}
+	for _, elementary := range steps {
+		hasTarget := step.Target != nil || !step.Restores()
+		if told := e.step(); hasTarget && told.Line > 0 {
+			told.Members = slices.Compact(slices.Sorted(slices.Values(slices.Concat(told.Members, elementary.Target))))
+		}
+	}
+	return steps, err
+}
+
+// runAll runs elementary steps. After each, it waits for the members that can catch up, and checks that nothing else has gone wrong.
+func (e *engine) runAll(ctx context.Context, steps []scenario.Step) error {
+	startedAt := time.Now()
+	for _, step := range steps {
+		before := e.state.Clone()
+		if !step.EndsHistory() { // a recovery needs the old state until it has stopped the old cluster
+			e.state.Apply(step)
+		}
+		if err := e.run(ctx, step, before); err != nil {
+			return err
+		}
+		if step.EndsHistory() {
+			return nil
+		}
+		if err := e.settle(ctx, step, startedAt); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// run makes the cluster follow an elementary step. before is the state before that step.
+func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.State) error {
+	switch step.Verb {
+	case scenario.Inject:
+		return e.inject(ctx, step, before)
+	case scenario.Partition, scenario.Cut:
+		return e.separate(ctx, step.Target)
+	case scenario.Heal:
+		return e.heal(ctx, step.Target, before)
+	case scenario.Add:
+		return e.add(ctx, step.Target[0], before)
+	case scenario.Remove:
+		return e.remove(ctx, step.Target[0], before)
+	case scenario.MoveLeader:
+		return e.moveLeader(ctx, step.Target[0])
+	case scenario.Compact:
+		return e.compact(ctx)
+	case scenario.Defragment:
+		return admin.DefragmentAll(ctx, e.only(step.Target))
+	case scenario.Backup, scenario.CopyDB:
+		return e.backUp(ctx, step)
+	case scenario.Restore, scenario.Recover:
+		return e.recoverCluster(ctx, step)
+	case scenario.Writes:
+		return e.awaitWrites(ctx, step.Writes)
+	case scenario.Wait:
+		return e.wait(ctx, step.Wait)
+	case scenario.Expect:
+		if step.Quorum {
+			return e.awaitQuorum(ctx, e.state)
+		}
+		return e.expectNoQuorum(ctx)
+	}
+	return fmt.Errorf("unknown step %q", step.Verb)
+}
+
+// wait lets time pass, which does not count toward a recovery.
+func (e *engine) wait(ctx context.Context, length time.Duration) error {
+	if e.loss != nil {
+		e.loss.waited += length
+	}
+	return await.Pause(ctx, length)
+}
+
+// only returns the part of the cluster that consists of the named members.
+func (e *engine) only(names []string) *harness.Cluster {
+	part := e.cluster
+	for _, name := range namesOf(e.cluster) {
+		if !slices.Contains(names, name) {
+			part = part.Without(name)
+		}
+	}
+	return part
+}
+
+// members returns the named members.
+func (e *engine) members(names []string) []*harness.Member { return e.only(names).Members() }
+
+// member returns a member that the state lists.
+func (e *engine) member(name string) *harness.Member { return e.members([]string{name})[0] }
+
+// conclude closes the current history, and stores and returns the scenario's verdict. runErr is the error that ended the scenario, if any.
+// It is returned with the step's position, unless the verdict explains it.
+func (e *engine) conclude(ctx context.Context, runErr error) (verify.Verdict, error) {
+	if errors.Is(runErr, errJudged) {
+		runErr = nil
+	}
+	err := e.closeHistory(ctx, runErr)
+	if err != nil {
+		err = fmt.Errorf("%s: %w", e.position, err)
+	}
+	d := e.drill
+	evidence := verify.Evidence{Required: d.required, Scenario: &verify.Scenario{LastSteps: []string{}, Finished: e.finished}}
+	var verdicts []verify.Verdict
+	for _, h := range e.histories {
+		if h.verdict.Outcome != "" { // only the last one can lack a verdict
+			evidence.Scenario.LastSteps = append(evidence.Scenario.LastSteps, h.lastStep)
+			verdicts = append(verdicts, h.verdict)
+		}
+	}
+	verdict, storeErr := d.folder.RecordScenario(evidence, verdicts)
+	return verdict, errors.Join(err, storeErr, d.events.Emit(EventJudged, "%s", verdict.Outcome))
+}

@@ -1,0 +1,165 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+)
+
+// injury is a fault that is in effect on one member.
+type injury struct {
+	faults.Injury
+	victim faults.Victim
+}
+
+// inject applies a fault to the step's members concurrently, and waits for its effect on them.
+func (e *engine) inject(ctx context.Context, step scenario.Step, before *scenario.State) error {
+	h := e.history
+	fault := step.Fault.Injury()
+	traits := fault.Traits()
+	if traits.Pauses && h.pausedLeader == "" {
+		h.pausedLeader = e.leaderAmong(ctx, step.Target)
+	}
+	victims := e.members(step.Target)
+	others := without(e.state.Members(), step.Target)
+	inSync := without(before.InSync(), step.Target)
+	spared := slices.Concat(e.members(inSync), e.members(without(others, inSync))) // a fault that needs a working member uses the first
+	var beforeErase func(context.Context, *harness.Member) error
+	if len(e.state.WithData()) == 0 && len(before.WithData()) > 0 { // keep one directory for the fencing check
+		var once sync.Once
+		beforeErase = func(ctx context.Context, m *harness.Member) (err error) {
+			if slices.Contains(before.WithData(), m.Name()) {
+				once.Do(func() { h.setAside, err = h.drill.copyDataDir(ctx, m) })
+			}
+			return err
+		}
+	}
+	group, groupCtx := errgroup.WithContext(ctx)
+	for i, m := range victims {
+		v := faults.Victim{
+			Member:      m,
+			Victims:     victims,
+			Spared:      spared,
+			Index:       i,
+			Random:      rand.New(rand.NewPCG(e.random.Uint64(), 0)),
+			BeforeErase: beforeErase,
+		}
+		if traits.ComesBack {
+			e.injuries[m.Name()] = append(e.injuries[m.Name()], injury{Injury: fault, victim: v})
+		} else {
+			e.forget(m.Name())
+		}
+		group.Go(func() error {
+			if slices.Contains(before.Running(), m.Name()) { // otherwise only its files are left to destroy
+				if err := fault.Hit(groupCtx, v); err != nil {
+					return err
+				}
+			}
+			return fault.Took(groupCtx, v)
+		})
+	}
+	return group.Wait()
+}
+
+// forget drops what ends with a member's process: its faults and its packet filter rules.
+func (e *engine) forget(name string) {
+	delete(e.injuries, name)
+	e.filtered = without(e.filtered, []string{name})
+}
+
+// heal ends the members' faults, and restarts those that are down and have their data.
+func (e *engine) heal(ctx context.Context, names []string, before *scenario.State) error {
+	h := e.history
+	if slices.Contains(names, h.pausedLeader) && h.resumedAt.IsZero() {
+		h.resumedAt = time.Now()
+	}
+	group, groupCtx := errgroup.WithContext(ctx)
+	for _, name := range names {
+		injuries := e.injuries[name]
+		delete(e.injuries, name)
+		group.Go(func() error {
+			for _, i := range slices.Backward(injuries) {
+				if err := i.Heal(groupCtx, i.victim); err != nil {
+					return err
+				}
+			}
+			return nil
+		})
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return e.startMembers(ctx, without(e.state.Running(), before.Running()))
+}
+
+// startMembers starts members, of which there may be none, and makes the packet filter rules follow the state.
+//
+// The running members get their rules first, so that a starting member cannot cross a partition. All get them again afterward, because a
+// member starts without rules, and a container has no address until it runs.
+func (e *engine) startMembers(ctx context.Context, names []string) error {
+	if err := e.filter(ctx, without(e.state.Running(), names)); err != nil || len(names) == 0 {
+		return err
+	}
+	group, groupCtx := errgroup.WithContext(ctx)
+	for _, m := range e.members(names) {
+		group.Go(func() error { return m.Start(groupCtx) })
+	}
+	if err := group.Wait(); err != nil {
+		return err
+	}
+	return e.filter(ctx, e.state.Running())
+}
+
+// filter gives running members the rules for all partitions and cuts, because each call of Cut replaces a member's rules. Both ends of a
+// link get a rule, so the link stays cut while one of them restarts.
+func (e *engine) filter(ctx context.Context, names []string) error {
+	group, ctx := errgroup.WithContext(ctx)
+	for _, m := range e.members(names) {
+		peers := e.members(e.state.SeparatedFrom(m.Name()))
+		if len(peers) == 0 && !slices.Contains(e.filtered, m.Name()) {
+			continue
+		}
+		if e.filtered = without(e.filtered, []string{m.Name()}); len(peers) > 0 {
+			e.filtered = append(e.filtered, m.Name())
+		}
+		group.Go(func() error { return m.Cut(ctx, peers, peers) })
+	}
+	return group.Wait()
+}
+
+// separate applies a new partition or cut, and checks that the named members do not reach the members beyond it.
+func (e *engine) separate(ctx context.Context, names []string) error {
+	if err := e.filter(ctx, e.state.Running()); err != nil {
+		return err
+	}
+	silent := without(e.state.Members(), e.state.Responding())
+	group, ctx := errgroup.WithContext(ctx)
+	for _, m := range e.members(without(names, silent)) {
+		peers := e.members(without(e.state.SeparatedFrom(m.Name()), silent))
+		if len(peers) == 0 {
+			continue
+		}
+		group.Go(func() error {
+			reached, err := m.Reaches(ctx, peers)
+			if i := slices.Index(reached, true); i >= 0 {
+				return fmt.Errorf("%s can still reach %s", m.Name(), peers[i].Name())
+			}
+			return err
+		})
+	}
+	return group.Wait()
+}
+
+// without returns the names that are not among the excluded ones.
+func without(names, excluded []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(excluded, name) })
+}

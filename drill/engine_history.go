@@ -1,0 +1,184 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/load"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// scenarioHistory is the part of a scenario in which no acknowledged write may be lost. It ends with a restore, with a forced cluster or
+// with the scenario. It has its own drill, directory, workload and verdict.
+type scenarioHistory struct {
+	runState
+	first    *harness.Cluster // the cluster with which it started
+	base     *verify.Base     // the data with which it started; nil for the first history
+	workload *Load
+
+	provenLoss        *quorumLoss // the last loss of quorum that was observed, or nil
+	setAside          *oldData    // a copy of the last member's data, made before a fault destroyed it
+	removed           *oldData    // the data of a member that was removed while it was down
+	membershipChanged bool
+	pausedLeader      string    // the first leader that was paused
+	resumedAt         time.Time // when it was resumed
+
+	backup namedBackup // the one that its recovery restores, if any
+
+	recovered bool   // its recovery has been verified, so the next step needs a new history
+	lastStep  string // set when it is closed
+}
+
+// openHistory creates the directory and the drill of the next history. That drill shares the run and the site with the engine's.
+func (e *engine) openHistory() (err error) {
+	parent := e.drill
+	d := *parent
+	if n := len(e.histories); n > 0 {
+		previous := e.histories[n-1]
+		d.spec = previous.drill.spec
+		d.spec.Seed += 2 // the same seed would reuse the IDs of leases that still exist, and a crash test takes the next one
+		d.spec.Keys = min(d.spec.Keys, extraWrites)
+		d.originalEtcd = previous.drill.originalEtcd
+		if previous.recovery.Plan.Route.NeedsSource() {
+			d.spec.Etcd = cmp.Or(d.spec.RestoreEtcd, d.spec.Etcd)
+			d.originalEtcd = d.restoreEtcd
+		}
+	}
+	d.history = len(e.histories) + 1
+	d.required = spec.RequiredForHistory(d.spec, recovery.Plan{})
+	d.opts.Folder = string(parent.folder.ScenarioHistory(d.history))
+	d.opts.Notify = func(event Event) {
+		if isProgress(event.Name) {
+			_ = parent.events.EmitAt(event.At, event.Name, "%s", event.Text) // closing the log reports a failure
+		}
+	}
+	if d.workspace, err = openWorkspace(d.opts); err != nil {
+		return err
+	}
+	d.run = parent.run
+	d.site = parent.site
+	d.generation = parent.generation
+	e.history = &scenarioHistory{runState: runState{drill: &d}}
+	e.histories = append(e.histories, e.history)
+	// The verifier counts the age of leases from this event.
+	return d.events.Emit(EventOpened, "run %s, seed %d", d.run.ID(), d.spec.Seed)
+}
+
+// isProgress reports whether an event of a history also belongs in the scenario's log.
+func isProgress(name EventName) bool {
+	return slices.Contains([]EventName{
+		EventStarting, EventLoading, EventFilled, EventLoadStopped, EventPlanned, EventRestored, EventWritten, EventAgreed, EventFencing,
+		EventReadBack, EventUsing, EventUsed,
+	}, name)
+}
+
+// nextHistory closes the history whose recovery has been verified, and starts the next one on the recovered cluster.
+func (e *engine) nextHistory(ctx context.Context) (err error) {
+	previous := e.history
+	if err := e.closeHistory(ctx, nil); err != nil {
+		return err
+	}
+	if previous.verdict.Outcome != verify.Intact {
+		return errJudged
+	}
+	if err := e.openHistory(); err != nil {
+		return err
+	}
+	h := e.history
+	h.drill.trackCluster(e.cluster)
+	if err := h.drill.events.Emit(EventReady, "cluster %s", e.cluster.ID()); err != nil {
+		return err
+	}
+	first := e.cluster.Members()[0]
+	if h.base, err = h.drill.reader().Base(collecting(ctx, "base"), first); err != nil {
+		return fmt.Errorf("read the recovered data from %s: %w", first.Name(), err)
+	}
+	return h.startWorkload(ctx, e.cluster)
+}
+
+// startWorkload returns when every member has the history's first writes, so that any later backup can be compared with its ledger.
+func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cluster) (err error) {
+	h.first = cluster
+	if h.workload, err = h.drill.StartLoad(ctx, cluster, load.Mixed); err != nil {
+		return err
+	}
+	h.workload.killLockHolder = h.workload.running.Hold(ctx)
+	return h.workload.AwaitFilled(ctx)
+}
+
+// closeHistory records the incidents of the current history, if there is one, and hands its clusters over to the engine's drill. It
+// returns runErr, unless an incident explains it.
+func (e *engine) closeHistory(ctx context.Context, runErr error) error {
+	h := e.history
+	if h == nil {
+		return runErr
+	}
+	e.history = nil
+	h.lastStep = e.position
+	d := h.drill
+	var errs []error
+	for _, workload := range d.loads {
+		_, err := workload.Stop(ctx)
+		errs = append(errs, err)
+	}
+	err := h.recordIncidents(ctx, runErr, h.verifyRestore)
+	seen := h.observations()
+	hasEarlyRevocation := slices.ContainsFunc(seen.LostLeases, verify.LostLease.Early)
+	if ctx.Err() == nil && (seen.Failed() || err == nil && hasEarlyRevocation) { // as in recordObserved
+		err = h.record(verify.Incident{Kind: verify.IncidentClients, Clients: &seen})
+	}
+	for _, workload := range d.loads {
+		errs = append(errs, workload.spill.Close())
+	}
+	for _, cluster := range d.clusters {
+		e.drill.trackCluster(cluster)
+	}
+	e.drill.generation = d.generation
+	errs = append(errs, os.RemoveAll(d.folder.Backup())) // the result of a replay; the other backups are in the work directory
+	return errors.Join(err, errors.Join(errs...), d.events.Close())
+}
+
+// observations returns the failures that the history's clients have seen so far.
+func (h *scenarioHistory) observations() (seen verify.Observations) {
+	if h.workload != nil {
+		seen = h.workload.observer.Observations()
+	}
+	if !h.resumedAt.IsZero() {
+		seen.PausedLeader = h.pausedLeader
+		seen.ResumedAt = h.resumedAt
+	}
+	return seen
+}
+
+// setVerdict takes the results of a verification. It returns errJudged if the history is not intact.
+func (h *scenarioHistory) setVerdict(verdict verify.Verdict, err error) error {
+	if err := h.updateVerdict(verdict, err); err != nil {
+		return err
+	}
+	if verdict.Outcome != verify.Intact {
+		return errJudged
+	}
+	return nil
+}
+
+// verifySurvivingCluster verifies the history that lasts until the end of the scenario. The cluster must be healthy.
+func (e *engine) verifySurvivingCluster(ctx context.Context) (err error) {
+	h := e.history
+	if err := e.awaitWrites(ctx, extraWrites); err != nil {
+		return err
+	}
+	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, h.removed), base: h.base}
+	if healed.Ledger, err = h.workload.Stop(ctx); err != nil {
+		return err
+	}
+	h.recovery.Restored = &RestoredCluster{Cluster: e.cluster}
+	return h.setVerdict(h.drill.VerifyHealed(ctx, healed))
+}

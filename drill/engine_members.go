@@ -1,0 +1,150 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// via returns the member that receives a request to change the cluster: the leader or, if that is the excluded member, a follower.
+func (e *engine) via(ctx context.Context, state *scenario.State, excluded string) (string, error) {
+	leader, err := e.awaitLeader(ctx, state.Connected())
+	if err != nil || leader != excluded {
+		return leader, err
+	}
+	followers := without(slices.Concat(state.InSync(), state.Connected()), append(state.SeparatedFrom(leader), leader))
+	if len(followers) == 0 {
+		return "", errors.New("no other member can receive the request")
+	}
+	return followers[0], nil
+}
+
+// change makes a change that a healthy cluster must accept. While a fault is in effect, etcd may refuse it in order to protect its quorum,
+// and what it refuses depends on its version.
+func (e *engine) change(ctx context.Context, before *scenario.State, request func(context.Context) error) error {
+	d := e.history.drill
+	if before.Healthy() {
+		return d.classifyEarlyFailure(ctx, d.confirm(ctx, e.cluster, request))
+	}
+	return d.confirm(ctx, e.only(before.Connected()), request)
+}
+
+// add adds a member as a learner, starts it, and promotes it when it has caught up.
+func (e *engine) add(ctx context.Context, name string, before *scenario.State) error {
+	h := e.history
+	d := h.drill
+	h.membershipChanged = true
+	via, err := e.via(ctx, before, name)
+	if err != nil {
+		return err
+	}
+	place, err := d.places().Place(name)
+	if err != nil {
+		return err
+	}
+	addition := harness.Addition{
+		Seat:       harness.Seat{Name: name, PeerURL: place.PeerURL},
+		Via:        via,
+		Learner:    true,
+		Generation: d.nextGeneration(),
+		Within:     d.opts.ReadyWithin,
+	}
+	var grown *harness.Cluster
+	err = e.change(ctx, before, func(ctx context.Context) (err error) {
+		grown, err = e.cluster.Add(ctx, addition)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	d.trackCluster(grown)
+	e.cluster = grown
+	if err := e.startMembers(ctx, []string{name}); err != nil {
+		return err
+	}
+	err = e.change(ctx, before, func(ctx context.Context) error {
+		if err := d.awaitCaughtUp(ctx, e.member(via), e.member(name)); err != nil {
+			return err
+		}
+		// A follower would forward the request without the name in the client's certificate, so the leader is looked up again.
+		leader, err := e.via(ctx, before, name)
+		if err != nil {
+			return err
+		}
+		if err := e.cluster.Promote(ctx, leader, name, d.opts.ReadyWithin); !errors.Is(err, rpctypes.ErrMemberNotLearner) {
+			return err
+		}
+		return nil // an earlier attempt was applied
+	})
+	if err != nil {
+		return err
+	}
+	h.workload.Follow(e.cluster)
+	return await.Pause(ctx, flushDelay) // the next step may kill the member and copy its database
+}
+
+// remove removes a member from the cluster, and kills it if it has not exited by then.
+func (e *engine) remove(ctx context.Context, name string, before *scenario.State) error {
+	h := e.history
+	h.membershipChanged = true
+	m := e.member(name)
+	via, err := e.via(ctx, before, name)
+	if err != nil {
+		return err
+	}
+	isRunning := slices.Contains(before.Running(), name)
+	if isRunning {
+		m.ExpectEnd()
+	} else if slices.Contains(before.WithData(), name) && h.removed == nil {
+		h.removed = &oldData{member: m, disk: m.Disk()}
+	}
+	err = e.change(ctx, before, func(ctx context.Context) error {
+		_, err := e.cluster.Remove(ctx, via, name, h.drill.opts.ReadyWithin)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if isRunning {
+		_ = m.Signal(ctx, harness.Kill) // fails if the member has already exited
+		exitCtx, cancel := context.WithTimeout(ctx, stopTimeout)
+		defer cancel()
+		if _, err := m.Wait(exitCtx); err != nil {
+			return err
+		}
+	}
+	e.forget(name)
+	e.cluster = e.cluster.Without(name)
+	h.workload.Follow(e.cluster)
+	return e.filter(ctx, e.state.Running()) // a later member can get the removed one's address
+}
+
+// moveLeader transfers the leadership to the named member.
+func (e *engine) moveLeader(ctx context.Context, name string) error {
+	return e.change(ctx, e.state, func(ctx context.Context) error {
+		return e.only(e.state.Connected()).MoveLeader(ctx, name, e.drill.opts.ReadyWithin)
+	})
+}
+
+// compact compacts the cluster through its leader.
+func (e *engine) compact(ctx context.Context) error {
+	leader, err := e.awaitLeader(ctx, e.state.Connected())
+	if err != nil {
+		return err
+	}
+	m := e.member(leader)
+	client, err := collect.Dial(ctx, m, harness.Patient)
+	if err != nil {
+		return err
+	}
+	defer client.Close() //nolint:errcheck // every request has completed
+	return await.Retry(ctx, collect.Request(m, "compaction"), func(ctx context.Context) error { return admin.Compact(ctx, client) })
+}

@@ -1,0 +1,244 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/history"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// quorumLoss is a period in which the faults in effect rule out quorum.
+type quorumLoss struct {
+	cause  scenario.Step // the elementary step that cost quorum
+	since  time.Time
+	waited time.Duration // the time of the wait steps since then
+
+	proof     faults.Proof // zero until the loss has been observed
+	survivors []string     // the members that were observed
+}
+
+// outage describes the loss for the evidence, with the data for the fencing check. The loss is nil if the cluster kept its quorum.
+func (l *quorumLoss) outage(cluster *harness.Cluster, old *oldData) *Outage {
+	described := &faults.Outage{}
+	if l != nil {
+		described = &faults.Outage{
+			Fault:     string(scenario.Partition), // a cut is a partial one
+			Target:    faults.All,                 // the evidence then demands a loss of quorum
+			Victims:   l.cause.Target,
+			Survivors: l.survivors,
+			SignalAt:  l.since,
+			Proof:     l.proof,
+		}
+		if l.cause.Verb == scenario.Inject {
+			described.Fault = l.cause.Fault.Name()
+		}
+	}
+	return &Outage{Outage: described, cluster: cluster, savedData: old, combined: true}
+}
+
+// outage describes the current cluster's loss of quorum, if any.
+func (e *engine) outage(old *oldData) *Outage { return e.loss.outage(e.cluster, old) }
+
+// settle follows an elementary step that started at the given time. It notes whether the step cost quorum or brought it back, waits for
+// the members that can catch up, and compares their data.
+func (e *engine) settle(ctx context.Context, step scenario.Step, startedAt time.Time) error {
+	unsettled := e.state.Clone() // says whether etcd must succeed
+	catchingUp := e.state.Settle()
+	switch isLost := e.state.Quorum() == scenario.Lost; {
+	case isLost && e.loss == nil:
+		e.loss = &quorumLoss{cause: step, since: startedAt}
+	case !isLost && e.loss != nil:
+		if err := e.regainQuorum(ctx, unsettled, startedAt); err != nil {
+			return err
+		}
+	}
+	if len(catchingUp) > 0 {
+		if err := e.blame(ctx, unsettled, e.awaitReady(ctx, catchingUp)); err != nil {
+			return err
+		}
+		if err := e.compareMembers(ctx); err != nil {
+			return err
+		}
+	}
+	if e.history.observations().Failed() {
+		return errJudged // closeHistory records them
+	}
+	for _, m := range e.members(e.state.Running()) {
+		if _, err := m.Endpoint(ctx); err != nil {
+			return err // closeHistory records an exit
+		}
+	}
+	return nil
+}
+
+// regainQuorum waits for the first write after a step has healed enough members, and records that as a recovery.
+func (e *engine) regainQuorum(ctx context.Context, state *scenario.State, healedAt time.Time) error {
+	loss := e.loss
+	recovered := &report.ScenarioRecovery{QuorumLost: true}
+	e.step().Recovery = recovered
+	e.outages[len(e.story)-1] = e.outage(nil).evidence()
+	start := loss.since.Add(loss.waited)
+	parts := []report.TimedStep{{Name: report.PartDetect, From: start, To: healedAt}}
+	err := e.awaitQuorum(ctx, state)
+	if err == nil {
+		parts = append(parts, report.TimedStep{Name: report.PartFirstWrite, From: healedAt, To: time.Now()})
+		e.loss = nil
+	}
+	recovered.RTO = report.NewRTO(start, parts)
+	recovered.RTO.SignalAt = loss.since
+	return err
+}
+
+// blame classifies the error of something that a cluster with quorum must do. It counts against etcd only if quorum is certain.
+func (e *engine) blame(ctx context.Context, state *scenario.State, err error) error {
+	if err == nil || state.Quorum() == scenario.Kept {
+		return e.history.drill.classifyEarlyFailure(ctx, err)
+	}
+	return fmt.Errorf("the faults in effect may keep the cluster from working: %w", err)
+}
+
+// awaitQuorum waits until one of the members that reach a majority commits a write, which changes no key.
+func (e *engine) awaitQuorum(ctx context.Context, state *scenario.State) error {
+	members := e.members(state.Connected())
+	raceCtx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	errs := make([]error, len(members))
+	var wg sync.WaitGroup
+	for i, m := range members {
+		wg.Go(func() {
+			request := await.Request{Name: m.Name() + " to commit a write", Patience: e.drill.opts.ReadyWithin, FirstAttempt: time.Second}
+			if errs[i] = await.Retry(raceCtx, request, func(ctx context.Context) error { return collect.CommitNothing(ctx, m) }); errs[i] == nil {
+				cancel()
+			}
+		})
+	}
+	wg.Wait()
+	if slices.Contains(errs, nil) {
+		return nil
+	}
+	return e.blame(ctx, state, fmt.Errorf("the cluster has no quorum: %w", errors.Join(errs...)))
+}
+
+// awaitReady waits until the named members, which are in sync, serve linearizable reads.
+func (e *engine) awaitReady(ctx context.Context, names []string) error {
+	return e.history.drill.confirm(ctx, e.only(e.state.InSync()), func(ctx context.Context) error {
+		return e.only(names).AwaitReady(ctx, e.drill.opts.ReadyWithin)
+	})
+}
+
+// compareMembers checks that the members in sync have the same data. A later step could destroy the evidence that they do not. It skips a
+// comparison that a compaction prevents, because the end of the history has the required one.
+func (e *engine) compareMembers(ctx context.Context) error {
+	members := e.members(e.state.InSync())
+	lineage, err := collect.LineageOf(ctx, members[0])
+	if err != nil {
+		return context.Cause(ctx)
+	}
+	for _, m := range members[1:] {
+		if err := e.blame(ctx, e.state, e.awaitReady(ctx, []string{m.Name()})); err != nil { // it then has the lineage's revision
+			return err
+		}
+		if err := lineage.Continues(ctx, m); errors.Is(err, collect.ErrTwoLineages) {
+			return violation(verify.Diverged, err.Error())
+		}
+	}
+	return context.Cause(ctx)
+}
+
+// violation returns the error for a misbehavior of etcd, which fails the scenario.
+func violation(kind verify.Kind, text string) error {
+	findings := []verify.Finding{{Kind: kind, Outcome: verify.Damaged, Text: text}}
+	return &history.ViolationError{Incident: verify.Incident{Kind: verify.IncidentMisbehaved, Findings: findings}}
+}
+
+// awaitWrites waits for n more acknowledged writes.
+func (e *engine) awaitWrites(ctx context.Context, n int64) error {
+	err := e.history.workload.AwaitMore(ctx, n)
+	if err != nil && ctx.Err() == nil {
+		return errors.Join(err, e.awaitQuorum(ctx, e.state)) // a stalled workload alone is not etcd's fault
+	}
+	return err
+}
+
+// expectNoQuorum observes that the cluster has no quorum, unless that has been done since it was lost.
+func (e *engine) expectNoQuorum(ctx context.Context) error {
+	if e.loss != nil && e.loss.proof.Lost {
+		return nil
+	}
+	survivors := e.state.Responding()
+	proof, err := faults.ObserveQuorum(ctx, e.cluster, survivors, e.state.Degraded())
+	switch {
+	case err != nil:
+		return fmt.Errorf("observe the loss of quorum: %w", err)
+	case !proof.Lost && e.loss == nil:
+		return fmt.Errorf("the cluster has quorum, which the faults in effect allow: %s", proof.Reason)
+	case !proof.Lost:
+		return violation(verify.StaleRead, "no member can reach a majority, but "+proof.Reason)
+	case proof.Wrong != "":
+		return violation(verify.Helpless, proof.Wrong)
+	case e.loss != nil:
+		e.loss.proof = proof
+		e.loss.survivors = survivors
+		e.history.provenLoss = e.loss
+	}
+	return nil
+}
+
+// leaderTimeout limits the question to one member whether it is the leader.
+const leaderTimeout = 3 * time.Second
+
+// leaderAmong returns the first of the named members that is the leader, or "" if there is none. A leader that has just been cut off
+// still claims to be one, so it must also serve a linearizable read.
+func (e *engine) leaderAmong(ctx context.Context, names []string) string {
+	leads := func(m *harness.Member) bool {
+		ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
+		defer cancel()
+		probe, err := m.Probe(ctx)
+		if err != nil {
+			return false
+		}
+		defer probe.Close()
+		if health, err := probe.Health(ctx); err != nil || health.Leader != m.ID() {
+			return false
+		}
+		_, err = probe.Read(ctx, harness.Linearizable)
+		return err == nil
+	}
+	members := e.members(names)
+	if i := slices.IndexFunc(members, leads); i >= 0 {
+		return members[i].Name()
+	}
+	return ""
+}
+
+// awaitLeader waits until one of the candidates is the leader.
+func (e *engine) awaitLeader(ctx context.Context, candidates []string) (leader string, err error) {
+	condition := await.Condition{Name: "a leader", Interval: 50 * time.Millisecond, Timeout: e.drill.opts.ReadyWithin}
+	err = await.Until(ctx, condition, func(ctx context.Context) error {
+		if leader = e.leaderAmong(ctx, candidates); leader == "" {
+			return errors.New("no member leads the cluster")
+		}
+		return nil
+	})
+	return leader, e.blame(ctx, e.state, err)
+}
+
+// newest returns the candidate with the highest revision.
+func (e *engine) newest(ctx context.Context, candidates []string) (string, error) {
+	best, err := e.drill.BestSurvivor(ctx, &Outage{Outage: &faults.Outage{Survivors: candidates}, cluster: e.cluster})
+	if err != nil {
+		return "", err
+	}
+	return best.Name(), nil
+}

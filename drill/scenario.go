@@ -1,0 +1,119 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// scenarioRun is the workflow that passes the steps of Spec.Scenario to an engine.
+type scenarioRun struct {
+	runState
+	scenario scenario.Scenario
+	engine   *engine // nil until the run has started
+}
+
+func (s *scenarioRun) run(ctx context.Context) (err error) {
+	d := s.drill
+	if d.opts.Verify != nil {
+		return fmt.Errorf("%w: a scenario cannot run Options.Verify", ErrUsage)
+	}
+	if err := d.checkVersions(); err != nil {
+		return err
+	}
+	if s.scenario, err = spec.ParseScenario(d.spec); err != nil {
+		return err
+	}
+	d.joiners = s.scenario.Joiners()
+	s.engine = newEngine(d, s.scenario.Zones)
+	if err := s.engine.start(ctx); err != nil {
+		return err
+	}
+	for _, step := range s.scenario.Steps {
+		if err := s.engine.do(ctx, step); err != nil {
+			return err
+		}
+	}
+	return s.engine.finish(ctx)
+}
+
+// judge implements workflow. It also stores the scenario that repeats the run.
+func (s *scenarioRun) judge(ctx context.Context, runErr error) error {
+	if s.engine == nil {
+		return runErr
+	}
+	d := s.drill
+	verdict, err := s.engine.conclude(ctx, runErr)
+	s.verdict = verdict
+	repeat := s.scenario
+	repeat.Settings = spec.ScenarioSettings(d.spec, d.opts.Goals)
+	repeat.Steps = slices.Concat(s.engine.resolved, s.scenario.Steps[s.engine.expanded:])
+	return errors.Join(err, os.WriteFile(d.folder.Scenario(), []byte(repeat.String()), 0o600))
+}
+
+// report implements workflow.
+func (s *scenarioRun) report(runErr error) Report {
+	d := s.drill
+	out := s.newReport(runErr)
+	out.Spec = report.Spec{Members: d.spec.Members, Keys: d.spec.Keys, ValueSizeBytes: d.spec.ValueBytes, Workers: d.spec.Workers}
+	out.Phases = []report.Phase{}
+	out.RTO = report.RTO{}
+	out.Scenario = &report.Scenario{File: d.spec.ScenarioFile, Steps: []report.ScenarioStep{}}
+	if s.engine != nil {
+		s.engine.describe(&out)
+	}
+	if !s.hasFinished() {
+		out.Title += " (attempted, not completed)"
+	}
+	return out.Hold(d.opts.Goals)
+}
+
+func (s *scenarioRun) hasFinished() bool { return s.engine != nil && s.engine.finished }
+
+// describe adds the steps, the slowest recovery and the last plan to a report.
+func (e *engine) describe(out *Report) {
+	out.Scenario.Steps = append(out.Scenario.Steps, e.story...)
+	if len(e.story) > 0 {
+		out.Outage = &verify.Outage{} // faults were injected, but none has cost quorum unless a recovery says so
+	}
+	for i, step := range e.story {
+		recovered := step.Recovery
+		if recovered == nil {
+			continue
+		}
+		if !recovered.RTO.Complete || recovered.RTO.Total > out.RTO.Total { // the run has stopped at an incomplete one
+			out.RTO = recovered.RTO
+			out.Outage = new(e.outages[i])
+		}
+		if recovered.Plan != nil && (recovered.Plan.SourceSHA256 != "" || out.Plan == nil) {
+			out.Plan = recovered.Plan
+			out.Digests.Database = recovered.Plan.SourceSHA256
+		}
+	}
+	if e.loss != nil && out.RTO.Complete { // the last outage has no recovery time
+		out.RTO = report.RTO{}
+	}
+	if e.loss != nil && len(out.RTO.Parts) == 0 {
+		out.Outage = new(e.outage(nil).evidence())
+	}
+	if e.original == nil {
+		return
+	}
+	out.Identity.OldCluster = e.original.ID()
+	out.Identity.OldMembers = collect.IDsByName(e.original)
+	if e.finished { // every member has been verified to have these IDs
+		out.Identity.NewCluster = e.cluster.ID()
+		out.Identity.NewMembers = collect.IDsByName(e.cluster)
+	}
+	if size := e.cluster.Size(); size != out.Spec.Members {
+		out.Spec.RestoreMembers = size
+	}
+}

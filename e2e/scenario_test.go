@@ -1,0 +1,242 @@
+package e2e
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	. "github.com/onsi/ginkgo/v2"
+	. "github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+const scenarioLibrary = "../docs/examples/scenarios"
+
+// runScenario runs a scenario file with a small workload.
+func (u user) runScenario(path string, args ...string) *invocation {
+	GinkgoHelper()
+	return u.run("rehearse", append([]string{"--scenario", must(filepath.Abs(path)), "--keys", "100", "--workers", "4"}, args...)...)
+}
+
+// runSteps runs a scenario whose nth step is on line n+1.
+func (u user) runSteps(steps string, args ...string) *invocation {
+	GinkgoHelper()
+	return u.runScenario(u.put("steps.yaml", []byte("steps:\n- "+strings.ReplaceAll(steps, "; ", "\n- ")+"\n")), args...)
+}
+
+// requireFaultsOf skips the spec if the suite's runtime lacks one of the scenario's faults.
+func requireFaultsOf(ctx SpecContext, path string) {
+	GinkgoHelper()
+	needed := must(faults.Parse(must(scenario.Parse(string(must(os.ReadFile(path))))).Faults(), faults.All))
+	if err := needed.Traits().Unable(must(suite.runtime.Abilities(ctx))); err != nil {
+		Skip(err.Error())
+	}
+}
+
+func recoveriesOf(result report.Report) (recoveries []report.ScenarioRecovery) {
+	for _, step := range result.Scenario.Steps {
+		if step.Recovery != nil {
+			recoveries = append(recoveries, *step.Recovery)
+		}
+	}
+	return recoveries
+}
+
+// writesAbove counts the acknowledged writes in a history's ledger that created a revision above the given one.
+func writesAbove(run string, history int, revision int64) (n int64) {
+	GinkgoHelper()
+	for entry, err := range ledger.ReadEntries(artifacts.Opener(artifacts.Folder(run).ScenarioHistory(history).Ledger())) {
+		Expect(err).NotTo(HaveOccurred())
+		if entry.Outcome == ledger.Acknowledged && entry.Owns && entry.Revision > revision {
+			n++
+		}
+	}
+	return n
+}
+
+// wrappedEtcd returns an etcd build in which a shell script replaces one program. In the script, $real is that program, and $dir is a
+// directory for its own files.
+func wrappedEtcd(program, script string) string {
+	GinkgoHelper()
+	installed := installEmbeddedEtcd()
+	dir := tempPath("wrapped")
+	Expect(os.Mkdir(dir, 0o700)).To(Succeed())
+	for _, name := range []string{"etcd", "etcdctl", "etcdutl"} {
+		if name != program {
+			Expect(os.Symlink(filepath.Join(installed, name), filepath.Join(dir, name))).To(Succeed())
+		}
+	}
+	header := fmt.Sprintf(`#!/bin/sh
+PATH=/usr/bin:/bin real='%s' dir='%s'
+for argument; do
+  [ "$previous" = --data-dir ] && data=$argument
+  case $argument in --data-dir=*) data=${argument#*=} ;; esac
+  previous=$argument
+done
+`, filepath.Join(installed, program), dir)
+	Expect(os.WriteFile(filepath.Join(dir, program), []byte(header+script), 0o700)).To(Succeed())
+	return dir
+}
+
+// renameKey is a shell command that makes a database lose the first key of the workload.
+const renameKey = `perl -pi -e 's,/w00/k000001,/w00/x000001,g' "$data/member/snap/db"`
+
+var _ = Describe("the library of scenarios", Label("etcd", "scenario"), func() {
+	inCI := map[string]func(*invocation){
+		"broken-link.yaml": func(p *invocation) {
+			Expect(p.report().Scenario.Steps[0].Members).To(HaveLen(2))
+			repeat := must(scenario.Parse(string(must(os.ReadFile(artifacts.Folder(p.out).Scenario())))))
+			Expect([]string(repeat.Steps[0].Target)).To(Equal(p.report().Scenario.Steps[0].Members))
+		},
+		"larger-site-lost.yaml": func(p *invocation) {
+			restore := recoveriesOf(p.report())[0]
+			Expect(restore.Loss.Writes - restore.Loss.Leases).To(And(Equal(writesAbove(p.out, 1, restore.RestorePoint)), BeNumerically(">=", 200)))
+		},
+		"restored-twice.yaml": func(p *invocation) {
+			restores := recoveriesOf(p.report())
+			Expect(restores).To(HaveExactElements(HaveField("Plan.HashChecked", true), HaveField("Plan.HashChecked", false)))
+			Expect(restores[1].NewCluster).NotTo(BeElementOf(restores[0].OldCluster, restores[0].NewCluster))
+		},
+	}
+	paths, _ := filepath.Glob(scenarioLibrary + "/*.yaml")
+	It("has the files that CI runs", func() {
+		for name := range inCI {
+			Expect(paths).To(ContainElement(HaveSuffix(name)))
+		}
+	})
+	for _, path := range paths {
+		check := inCI[filepath.Base(path)]
+		var labels Labels
+		if check == nil {
+			labels = Label("full")
+		}
+		It("passes "+filepath.Base(path), labels, func(ctx SpecContext) {
+			requireFaultsOf(ctx, path)
+			p := newUser().runScenario(path)
+			p.expectExit(ctx, 0)
+			p.expectNothingLeft(ctx)
+			if check != nil {
+				check(p)
+			}
+		})
+	}
+})
+
+var _ = Describe("rehearse --scenario", Label("etcd", "scenario"), func() {
+	It("counts the writes of later histories as lost, and passes only with the evidence of every history", func(ctx SpecContext) {
+		u := processUser()
+		p := u.runSteps("backup: a; restore: a; kill: m1; wait: 1s; restore: a", "--members", "1", "--rto", "5m")
+		p.expectExit(ctx, 0)
+		restores := recoveriesOf(p.report())
+		Expect(restores).To(HaveExactElements(HaveField("QuorumLost", false), HaveField("QuorumLost", true)))
+		second := restores[1]
+		Expect(second.Loss.Writes - second.Loss.Leases).To(Equal(writesAbove(p.out, 1, second.RestorePoint) + writesAbove(p.out, 2, 0)))
+		Expect(p.report().Verdict.Loss.Writes).To(Equal(second.Loss.Writes))
+		Expect(must(drill.JudgeAgain(p.out)).Report.Verdict).To(Equal(p.report().Verdict))
+		u.call("report", p.out).expectExit(ctx, 0)
+
+		for _, part := range []string{
+			"history-1", "history-1/evidence.json", "history-1/ledger.jsonl", "history-1/source/keyspace.jsonl", "history-2",
+			"history-2/ledger.jsonl", "history-2/members/m1/history.jsonl", "history-2/used",
+		} {
+			By("removing " + part)
+			path := filepath.Join(p.out, part)
+			Expect(os.Rename(path, path+".gone")).To(Succeed())
+			Expect(must(drill.JudgeAgain(p.out)).Report.Result()).To(Equal(report.NoVerdict))
+			Expect(os.Rename(path+".gone", path)).To(Succeed())
+		}
+	})
+
+	DescribeTable("fails for a sabotaged restore", func(ctx SpecContext, nth int, step string) {
+		etcd := wrappedEtcd("etcdutl", fmt.Sprintf(`"$real" "$@" || exit
+[ -n "$data" ] || exit 0
+echo >>"$dir/restores"
+[ "$(wc -l <"$dir/restores")" -ne %d ] || %s
+`, nth, strings.ReplaceAll(renameKey, "000001", "")))
+		p := processUser().runSteps("backup: a; restore: a; backup: b; restore: b", "--members", "1", "--etcd", etcd)
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(HaveEach(HaveField("Text", HavePrefix("after "+step))))
+		Expect(must(drill.JudgeAgain(p.out)).Report.Result()).To(Equal(report.Failed))
+	},
+		Entry("that is the first of two", 1, "step 2 (line 3, restore: a)"),
+		Entry("that is the second of two", 2, "step 4 (line 5, restore: b)"),
+	)
+
+	It("fails if a member loses a write between two faults, although the second destroys its data", func(ctx SpecContext) {
+		etcd := wrappedEtcd("etcd", `[ ! -f "$data/member/snap/db" ] || [ -f "$dir/done" ] || { : >"$dir/done"; `+renameKey+`; }
+exec "$real" "$@"
+`)
+		p := processUser().runSteps("stop: m2; heal: m2; wipe: m2", "--etcd", etcd)
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Findings).To(ContainElement(HaveField("Text", HavePrefix("after step 2 (line 3, heal: m2)"))))
+		Expect(p.report().Verdict.Findings).To(ContainElement(HaveField("Kind", verify.Diverged)))
+	})
+
+	It("has no verdict if only a restore could help", func(ctx SpecContext) {
+		p := processUser().runSteps("wipe: m1", "--members", "1")
+		p.expectExit(ctx, 2)
+		Expect(p.report().Failure).To(ContainSubstring("Add a restore step"))
+	})
+
+	It("has no verdict if a step turns out to be impossible", Label("full"), func(ctx SpecContext) {
+		// One of the two followers is killed, and the scenario guesses which. Each seed gives the same victim every time.
+		var codes []int
+		for _, guess := range []string{"m2", "m3"} {
+			p := processUser().runSteps("move-leader: m1; kill: follower; heal: " + guess)
+			Eventually(ctx, p.Exited).Should(BeClosed())
+			if codes = append(codes, p.ExitCode()); p.ExitCode() != 0 {
+				Expect(p.report().Failure).To(HavePrefix("step 3 (line 4, heal: " + guess + "): the step is impossible"))
+			}
+		}
+		Expect(codes).To(ConsistOf(0, 2))
+	})
+
+	It("keeps a partition while a member on the other side restarts", Label("full"), func(ctx SpecContext) {
+		u := newUser()
+		path := u.put("a.yaml", []byte("steps: [partition: m3, kill: m1, heal: m1, writes: 50, kill: m2, expect: no-quorum, heal: m3]"))
+		requireFaultsOf(ctx, path)
+		p := u.runScenario(path, "--auth")
+		p.expectExit(ctx, 0)
+		Expect(recoveriesOf(p.report())).To(HaveLen(2))
+	})
+
+	It("runs a directory in the action, with each file's own targets", Label("full"), func(ctx SpecContext) {
+		u := newUser()
+		u.put("a.yaml", []byte("members: 1\nsteps: [kill: all, heal: all]\nrto: 1ms"))
+		u.put("b.yml", []byte("members: 1\nsteps: [kill: all, heal: all]"))
+		s := u.runAction(map[string]string{"args": "--scenario . --keys 100 --workers 4", "labels": "team=a"})
+		s.expectCleanExit(ctx, 1)
+		for i, want := range []report.Result{report.Failed, report.Passed} {
+			result := must(drill.JudgeAgain(filepath.Join(s.output("folder"), strconv.Itoa(i+1)))).Report
+			Expect(result.Result()).To(Equal(want))
+			Expect(result.Labels).To(HaveKeyWithValue("team", "a"))
+		}
+	})
+})
+
+var _ = Describe("a generated scenario", Label("etcd", "scenario"), func() {
+	const seeds = 50
+	for seed := uint64(1); seed <= seeds; seed++ {
+		var labels Labels
+		if !slices.Contains([]uint64{6, 14}, seed) {
+			labels = Label("full")
+		}
+		It(fmt.Sprintf("passes for seed %d", seed), labels, func(ctx SpecContext) {
+			abilities := must(suite.runtime.Abilities(ctx))
+			generated := scenario.Generate(seed, func(fault faults.Traits) bool { return fault.Unable(abilities) == nil })
+			GinkgoWriter.Println(generated)
+			u := newUser()
+			u.runScenario(u.put("generated.yaml", []byte(generated.String())), "--seed", fmt.Sprint(seed)).expectExit(ctx, 0)
+		})
+	}
+})

@@ -1,0 +1,163 @@
+package report
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/harness/identity"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Scenario describes what the steps of a scenario did.
+type Scenario struct {
+	File string `json:"file,omitempty"`
+	// Steps has the steps that started. The last one of a complete run is the final verification, which has no Line.
+	Steps []ScenarioStep `json:"steps"`
+}
+
+// ScenarioStep is one step of a scenario.
+type ScenarioStep struct {
+	Line int    `json:"line,omitempty"` // in the file
+	Text string `json:"text"`           // as in the file
+	// Members are the members that the step's target selected.
+	Members   []string      `json:"members,omitempty"`
+	StartedAt time.Time     `json:"startedAt"`
+	Duration  time.Duration `json:"durationNanoseconds"`
+	Done      bool          `json:"done"` // false if the run stopped during the step
+	// Recovery is set if the step restored a backup, forced a new cluster, or healed a cluster that had no quorum.
+	Recovery *ScenarioRecovery `json:"recovery,omitempty"`
+}
+
+// ScenarioRecovery is one recovery in a scenario.
+type ScenarioRecovery struct {
+	// QuorumLost is set if RTO starts at the fault that cost quorum. Otherwise it starts at the step. It excludes wait steps.
+	QuorumLost bool `json:"quorumLost"`
+	RTO        RTO  `json:"rto"`
+	// History is the number of the history that the recovery ended. It and the following fields are zero if the cluster was only healed.
+	History    int                `json:"history,omitempty"`
+	OldCluster identity.ClusterID `json:"oldCluster,omitempty"`
+	NewCluster identity.ClusterID `json:"newCluster,omitempty"` // zero unless the members were read
+	Plan       *Plan              `json:"plan,omitempty"`
+	// Loss is nil unless the recovered data was compared with the ledger.
+	Loss         *verify.Loss `json:"loss,omitempty"`
+	RestorePoint int64        `json:"restorePoint,omitempty"`
+}
+
+// stepRow is a step as it is shown.
+type stepRow struct {
+	Number string // empty for the final verification
+	Text   string
+	Notes  []string
+}
+
+// rows returns the steps as they are shown.
+func (s *Scenario) rows() (rows []stepRow) {
+	for i, step := range s.Steps {
+		row := stepRow{Text: step.Text, Notes: step.Recovery.notes()}
+		if step.Line > 0 {
+			row.Number = strconv.Itoa(i + 1)
+		}
+		words := strings.FieldsFunc(step.Text, func(r rune) bool { return strings.ContainsRune(" ,[]{}", r) })
+		if slices.ContainsFunc(step.Members, func(name string) bool { return !slices.Contains(words, name) }) {
+			row.Text += " (" + strings.Join(step.Members, ", ") + ")"
+		}
+		if !step.Done {
+			row.Notes = append(row.Notes, "the run stopped here")
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// notes describes the time, the loss and the cluster ID of a recovery, which may be nil.
+func (r *ScenarioRecovery) notes() (notes []string) {
+	if r == nil || !r.RTO.Complete {
+		return nil
+	}
+	text := "recovered in " + formatDuration(r.RTO.Total)
+	if !r.QuorumLost {
+		text += " (quorum was not lost)"
+	}
+	if r.Loss != nil {
+		text += fmt.Sprintf(" at revision %d, %s lost", r.RestorePoint, pluralize(r.Loss.Writes, "acknowledged write"))
+	}
+	switch {
+	case r.NewCluster == 0:
+		return []string{text}
+	case r.NewCluster == r.OldCluster:
+		return []string{text, "same cluster ID " + r.NewCluster.String()}
+	}
+	ids := fmt.Sprintf("new cluster ID %s (was %s)", r.NewCluster, r.OldCluster)
+	if r.Plan != nil {
+		ids += "; " + r.Plan.hashText()
+	}
+	return []string{text, ids}
+}
+
+// lines returns the steps for the text form. The scenario may be nil.
+func (s *Scenario) lines() []string {
+	if s == nil {
+		return nil
+	}
+	var lines []string
+	for _, row := range s.rows() {
+		lines = append(lines, fmt.Sprintf("%-3s %s", row.Number, row.Text))
+		for _, note := range row.Notes {
+			lines = append(lines, "      "+note)
+		}
+	}
+	return labelLines("Steps:", lines)
+}
+
+// count returns the number of recoveries that match.
+func (s *Scenario) count(match func(ScenarioRecovery) bool) (n int) {
+	for _, step := range s.Steps {
+		if step.Recovery != nil && match(*step.Recovery) {
+			n++
+		}
+	}
+	return n
+}
+
+// timeText explains the scenario's recovery time.
+func (s *Scenario) timeText() string {
+	text := "from the fault that cost quorum to the first write, excluding wait steps"
+	if s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }) > 0 {
+		text = "from the fault that cost quorum, or else from the recovery step, to the first write, excluding wait steps"
+	}
+	if n := s.count(func(ScenarioRecovery) bool { return true }); n > 1 {
+		text = fmt.Sprintf("the slowest of %d recoveries, %s", n, text)
+	}
+	return text
+}
+
+// lossSuffix says which loss is shown if several recoveries can have one. The scenario may be nil.
+func (s *Scenario) lossSuffix() string {
+	if s == nil {
+		return ""
+	}
+	if n := s.count(func(r ScenarioRecovery) bool { return r.Loss != nil }); n > 1 {
+		return fmt.Sprintf(" (the largest count and time of %d recoveries)", n)
+	}
+	return ""
+}
+
+// steps returns a lane for each step of a scenario.
+func (t timeline) steps(s *Scenario) (lanes []lane) {
+	for i, row := range s.rows() {
+		step := s.Steps[i]
+		name := "end"
+		if row.Number != "" {
+			name = "step " + row.Number
+		}
+		class := "phase"
+		if step.Recovery != nil {
+			class = "new"
+		}
+		lanes = append(lanes, lane{Name: name, Parts: []segment{t.segment(step.StartedAt, step.StartedAt.Add(step.Duration), class, row.Text)}})
+	}
+	return lanes
+}

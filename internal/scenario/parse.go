@@ -1,0 +1,248 @@
+package scenario
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"go.yaml.in/yaml/v3"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+// Parse reads a scenario file. The error is an *Error. Call Scenario.Check next, because the size of the cluster may come from a flag.
+func Parse(text string) (Scenario, error) {
+	root, err := decode(text)
+	if err != nil {
+		return Scenario{}, err
+	}
+	if root.Kind != yaml.MappingNode {
+		return Scenario{}, errorAt(root, "a scenario must have the key steps, followed by a list such as \"- kill: leader\"")
+	}
+	fields, err := fieldsOf(root, "key", append(settingFlags(), "name", "zones", "steps"))
+	if err != nil {
+		return Scenario{}, err
+	}
+	var s Scenario
+	if s.Name, err = parseTitle(fields["name"]); err != nil {
+		return Scenario{}, err
+	}
+	if s.Zones, err = parseZones(fields["zones"]); err != nil {
+		return Scenario{}, err
+	}
+	for _, flag := range settingFlags() {
+		settings, err := parseSetting(flag, fields[flag])
+		if err != nil {
+			return Scenario{}, err
+		}
+		s.Settings = append(s.Settings, settings...)
+	}
+	s.Steps, err = parseSteps(fields["steps"], s.Zones)
+	return s, err
+}
+
+// syntaxError matches the errors of the YAML parser.
+var syntaxError = regexp.MustCompile(`^yaml: (?:line (\d+): )?(.*)`)
+
+// decode returns the only YAML document in the text.
+func decode(text string) (*yaml.Node, error) {
+	if len(text) > MaxBytes {
+		return nil, &Error{Text: fmt.Sprintf("the file is larger than %d KiB, which is the limit for a scenario", MaxBytes>>10)}
+	}
+	var root *yaml.Node
+	for decoder := yaml.NewDecoder(strings.NewReader(text)); ; {
+		var document yaml.Node
+		switch err := decoder.Decode(&document); {
+		case errors.Is(err, io.EOF) && root == nil:
+			return nil, &Error{Text: "the file is empty. A scenario needs at least one step"}
+		case errors.Is(err, io.EOF):
+			return root, nil
+		case err != nil:
+			return nil, explainSyntax(err)
+		case isNull(document.Content[0]):
+		case root != nil:
+			return nil, errorAt(&document, "a second YAML document starts here. Put each scenario in a file of its own")
+		default:
+			root = document.Content[0]
+		}
+	}
+}
+
+func explainSyntax(err error) error {
+	match := syntaxError.FindStringSubmatch(err.Error())
+	if match == nil {
+		return &Error{Text: "invalid YAML: " + err.Error()}
+	}
+	line, _ := strconv.Atoi(match[1]) // the parser omits line 1, and has no line for a wrong encoding
+	remedy := "Save the file as UTF-8, indent with spaces, and quote text that contains a colon"
+	return &Error{Line: line, Text: fmt.Sprintf("invalid YAML: %s. %s", match[2], remedy)}
+}
+
+func errorAt(node *yaml.Node, format string, args ...any) error {
+	return &Error{Line: node.Line, Text: fmt.Sprintf(format, args...)}
+}
+
+// followAlias returns the node that an alias refers to, with the alias's line. Other nodes are returned unchanged.
+func followAlias(node *yaml.Node) *yaml.Node {
+	if node.Kind != yaml.AliasNode {
+		return node
+	}
+	target := *node.Alias
+	target.Line = node.Line
+	return &target
+}
+
+func isNull(node *yaml.Node) bool { return node.Kind == yaml.ScalarNode && node.Tag == "!!null" }
+
+// fieldsOf returns the values of a mapping by key. It rejects a key that is repeated or not valid, which it calls by the given noun.
+func fieldsOf(mapping *yaml.Node, noun string, valid []string) (map[string]*yaml.Node, error) {
+	fields := map[string]*yaml.Node{}
+	for pair := range slices.Chunk(mapping.Content, 2) {
+		key := pair[0]
+		switch {
+		case !slices.Contains(valid, key.Value):
+			return nil, errorAt(key, "unknown %s %q. %s", noun, key.Value, suggest(key.Value, valid))
+		case fields[key.Value] != nil:
+			return nil, errorAt(key, "%s is specified twice", key.Value)
+		}
+		fields[key.Value] = followAlias(pair[1])
+	}
+	return fields, nil
+}
+
+// scalar returns the text of a single value. what names the value in an error.
+func scalar(node *yaml.Node, what string) (string, error) {
+	switch {
+	case node.Kind != yaml.ScalarNode:
+		return "", errorAt(node, "%s must be a single value", what)
+	case isNull(node) || strings.TrimSpace(node.Value) == "":
+		return "", errorAt(node, "%s needs a value", what)
+	}
+	return strings.TrimSpace(node.Value), nil
+}
+
+// words returns the items of a list, or of a single value with commas.
+func words(node *yaml.Node, what string) (items []string, err error) {
+	nodes := []*yaml.Node{node}
+	if node.Kind == yaml.SequenceNode && len(node.Content) > 0 {
+		nodes = node.Content
+	} else if node.Kind != yaml.ScalarNode {
+		return nil, errorAt(node, "%s must be a value, or a list with at least one value", what)
+	}
+	for _, item := range nodes {
+		text, err := scalar(followAlias(item), what)
+		if err != nil {
+			return nil, err
+		}
+		for word := range strings.SplitSeq(text, ",") {
+			items = append(items, strings.TrimSpace(word))
+		}
+	}
+	return items, nil
+}
+
+// number returns a whole number from 1 to limit.
+func number(node *yaml.Node, what string, limit int64) (int64, error) {
+	text, err := scalar(node, what)
+	if err != nil {
+		return 0, err
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil || n < 1 || n > limit {
+		return 0, errorAt(node, "invalid %s %q: must be a whole number from 1 to %d", what, text, limit)
+	}
+	return n, nil
+}
+
+// maxTitleBytes limits a scenario's name.
+const maxTitleBytes = 200
+
+// parseTitle returns the scenario's name on one line. Like the other functions for a top-level key, it takes nil if the key is missing.
+func parseTitle(node *yaml.Node) (string, error) {
+	if node == nil {
+		return "", nil
+	}
+	text, err := scalar(node, "name")
+	title := strings.Join(strings.Fields(text), " ")
+	if len(title) > maxTitleBytes || strings.ContainsFunc(title, unicode.IsControl) {
+		err = errorAt(node, "name must be at most %d bytes of printable text", maxTitleBytes)
+	}
+	return title, err
+}
+
+func parseZones(node *yaml.Node) (zones []Zone, err error) {
+	if node == nil {
+		return nil, nil
+	}
+	if node.Kind != yaml.MappingNode {
+		return nil, errorAt(node, "zones must map names to members, as in {east: [m1, m2], west: [m3]}")
+	}
+	for pair := range slices.Chunk(node.Content, 2) {
+		zone := Zone{Line: pair[0].Line, Name: pair[0].Value}
+		isReserved := isAmount(zone.Name) || slices.Contains(targetWords(), zone.Name) || memberName.MatchString(zone.Name)
+		switch {
+		case isReserved || strings.EqualFold(zone.Name, "null") || !plainName.MatchString(zone.Name):
+			return nil, errorAt(pair[0], "%q cannot be the name of a zone. Use a word such as east or rack-1", zone.Name)
+		case slices.ContainsFunc(zones, func(other Zone) bool { return other.Name == zone.Name }):
+			return nil, errorAt(pair[0], "the zone %s is specified twice", zone.Name)
+		}
+		if zone.Members, err = words(followAlias(pair[1]), "the zone "+zone.Name); err != nil {
+			return nil, err
+		}
+		for i, name := range zone.Members {
+			if !memberName.MatchString(name) {
+				return nil, errorAt(pair[1], "%q is not the name of a member. The members are named m1, m2 and so on", name)
+			}
+			if slices.Contains(zone.Members[:i], name) {
+				return nil, errorAt(pair[1], "the zone %s lists %s twice", zone.Name, name)
+			}
+		}
+		zones = append(zones, zone)
+	}
+	return zones, nil
+}
+
+// etcdSetting matches a value of etcd-flag, and captures the flag's name.
+var etcdSetting = regexp.MustCompile(`^(?:--)?([a-z-]+)=(?:[0-9]+|true|false)$`)
+
+// parseSetting returns the values for one flag. The flag itself validates most of them.
+func parseSetting(flag string, node *yaml.Node) (settings []Setting, err error) {
+	if node == nil {
+		return nil, nil
+	}
+	values := make([]string, 1)
+	switch flag {
+	case "etcd-flag":
+		values, err = words(node, flag)
+	case "members":
+		_, err = number(node, flag, harness.MaxMembers)
+		values[0] = node.Value
+	case "keys", "workers":
+		_, err = number(node, flag, maxWrites)
+		values[0] = node.Value
+	default:
+		values[0], err = scalar(node, flag)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, value := range values {
+		if flag == "etcd-flag" && !IsAllowedEtcdFlag(value) {
+			return nil, errorAt(node, "a scenario cannot set the etcd flag %q. Specify NAME=VALUE for one of %s, or use --etcd-flag",
+				value, strings.Join(etcdFlags(), ", "))
+		}
+		settings = append(settings, Setting{Line: node.Line, Flag: flag, Value: value})
+	}
+	return settings, nil
+}
+
+// IsAllowedEtcdFlag reports whether a file may contain the value of etcd-flag.
+func IsAllowedEtcdFlag(setting string) bool {
+	match := etcdSetting.FindStringSubmatch(setting)
+	return match != nil && slices.Contains(etcdFlags(), match[1])
+}

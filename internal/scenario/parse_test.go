@@ -1,0 +1,190 @@
+package scenario
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+)
+
+// file returns a scenario whose nth step is on line n+1, followed by the other keys.
+func file(steps, others string) string {
+	return "steps:\n- " + strings.ReplaceAll(steps, "; ", "\n- ") + "\n" + others
+}
+
+func expectMistake(t *testing.T, text string, err error, line int, part string) {
+	t.Helper()
+	var mistake *Error
+	if !errors.As(err, &mistake) || mistake.Line != line || !strings.Contains(mistake.Text, part) {
+		t.Errorf("%q: got %v, want a mistake on line %d with %q", text[:min(len(text), 200)], err, line, part)
+	}
+}
+
+func TestMistakesGetTheirLineAndASuggestion(t *testing.T) {
+	for _, c := range []struct {
+		text string
+		line int
+		part string
+	}{
+		{"", 0, "empty"},
+		{"# nothing\n---\n", 0, "empty"},
+		{"- kill: m1\n", 1, "the key steps"},
+		{"name: a\n", 0, "steps is missing"},
+		{"steps: []\n", 1, "at least one step"},
+		{"steps:\n\t- kill: m1\n", 2, "indent with spaces"},
+		{file("compact", "---\nsteps: [compact]"), 3, "second YAML document"},
+		{file("compact", "member: 3"), 3, "Did you mean members?"},
+		{file("compact", "steps: [compact]"), 3, "twice"},
+		{file("compact", "members: 12"), 3, "from 1 to 9"},
+		{file("compact", "runtime: process"), 3, "unknown key"},
+		{file("compact", "etcd: ./bin"), 3, "unknown key"},
+		{file("compact", "etcd-flag: data-dir=/var/lib/etcd"), 3, "cannot set"},
+		{file("compact", "etcd-flag: [snapshot-count=1 data-dir=x]"), 3, "cannot set"},
+		{file("compact", `name: "a\e[31m"`), 3, "printable"},
+		{file("compact", "zones: {all: [m1]}"), 3, "name of a zone"},
+		{file("compact", "zones: {east: [node1]}"), 3, "m1, m2"},
+		{file("compact; kil: m1", ""), 3, "Did you mean kill?"},
+		{file("Kill: m1", ""), 2, "Did you mean kill?"},
+		{file("kill m1", ""), 2, `Did you mean "kill: m1"?`},
+		{file("restart: m1", ""), 2, "Did you mean heal?"},
+		{file("force-new-cluster", ""), 2, "recover: force-new-cluster"},
+		{file("kill", ""), 2, "needs a target"},
+		{file("kill: leadr", ""), 2, "Did you mean leader?"},
+		{file("kill: M1", ""), 2, "Did you mean m1?"},
+		{file("kill: est", "zones: {east: m1}"), 2, "Did you mean east?"},
+		{file("kill: [m1, all]", ""), 2, "part of a list"},
+		{file("kill: 0", ""), 2, "from 1 to 9"},
+		{file("kill: m1\n  wipe: m2", ""), 3, "same step"},
+		{file("compact: m1", ""), 2, "no value"},
+		{file("writes: many", ""), 2, "whole number"},
+		{file("wait: 5", ""), 2, "with a unit"},
+		{file("expect: noquorum", ""), 2, "Did you mean no-quorum?"},
+		{file("add: spare", ""), 2, "m1 to m99"},
+		{file("backup: ../x", ""), 2, "name of a backup"},
+		{file("backup: {from: m1}", ""), 2, "needs the option name"},
+		{file("restore: {name: a, bumb: 5}", ""), 2, "Did you mean bump?"},
+		{file("recover: snapshot", ""), 2, "the step restore"},
+		{file("recover: {method: restart, bump: 5}", ""), 2, "does not have the option bump"},
+		{file(strings.Repeat("compact; ", MaxSteps)+"compact", ""), MaxSteps + 2, "at most 200 steps"},
+		{file("compact", "#"+strings.Repeat("x", MaxBytes)), 0, "larger than 64 KiB"},
+	} {
+		_, err := Parse(c.text)
+		expectMistake(t, c.text, err, c.line, c.part)
+	}
+}
+
+func TestSpellingsOfTheSameScenario(t *testing.T) {
+	const want = "name: \"a: b\"\nmembers: 5\nsteps:\n  - kill: [m1, m2]\n  - compact\n  - backup: a\n  - compact\n"
+	plain := "name: 'a: b'\nmembers: 5\n" + file("kill: [m1, m2]; compact; backup: a; compact", "")
+	for _, text := range []string{
+		plain,
+		"\ufeff" + strings.ReplaceAll(plain, "\n", "\r\n"),
+		"---\n" + plain + "---\n",
+		`{"name": "a: b", "members": "5", "steps": [{"kill": "m1, m2"}, {"compact": null}, {"backup": {"name": "a"}}, "compact"]}`,
+		file("kill:\n  - m1\n  - m2; &tidy compact; backup:\n    name: a; *tidy", "members: 5\nname: >\n  a:\n  b\n"),
+	} {
+		if got, err := Parse(text); err != nil || got.String() != want {
+			t.Errorf("%q: got %q, %v", text, got, err)
+		}
+	}
+}
+
+func TestImpossibleStepsAreRejected(t *testing.T) {
+	for steps, part := range map[string]string{
+		"kill: m4":                                          "not a member",
+		"kill: 4":                                           "more members",
+		"kill: m1; kill: m1":                                "m1 is down",
+		"kill: all; kill: leader":                           "no leader",
+		"kill: 2; writes: 1":                                "no quorum",
+		"partition: quorum; compact":                        "no quorum",
+		"kill: leader; pause: follower; expect: quorum":     "no quorum",
+		"kill: m1; expect: no-quorum":                       "leave the cluster its quorum",
+		"cut: [m1, m2]; expect: no-quorum":                  "leave the cluster its quorum",
+		"pause: m1; stop: m1":                               "does not respond",
+		"wipe: m1; heal: m1":                                "replaced or restored",
+		"damage: m1; heal: m1":                              "replaced or restored",
+		"heal: m1":                                          "no fault",
+		"cut: [m1, m2]; heal: m1":                           "both of its members",
+		"cut: m1":                                           "two members",
+		"partition: [m1, m2, m3]":                           "other side",
+		"lossy-network: m1; partition: m2":                  "together with a partition",
+		"lag: quorum":                                       "keep accepting writes",
+		"restore: a":                                        "no backup",
+		"backup: nightly; restore: nighty":                  "Did you mean nightly?",
+		"backup: a; backup: a":                              "already a backup",
+		"backup: a; restore: {name: a, members: leader}":    "members of a restored cluster",
+		"backup: a; restore: a; recover: replay":            "since the last restore",
+		"backup: a; wipe: all; recover: replay":             "no member has a WAL",
+		"copy-db: {name: a, from: m1}":                      "still running",
+		"wipe: m1; copy-db: {name: a, from: m1}":            "lost its data",
+		"kill: all; heal: m1; backup: a":                    "serves no clients",
+		"wipe: all; recover: force-new-cluster":             "lost its data",
+		"recover: replace":                                  "no member is down",
+		"add: m1":                                           "already a member",
+		"partition: m1; add: m4":                            "reach each other",
+		"kill: m1; remove: m2":                              "refuses to remove",
+		"remove: m1; kill: m1":                              "not a member",
+		"partition: m1; move-leader: m1":                    "cannot reach a majority",
+		"move-leader: m2; kill: leader; heal: m2; heal: m2": "no fault",
+	} {
+		s, err := Parse(file(steps, ""))
+		if err != nil {
+			t.Fatalf("%s: %v", steps, err)
+		}
+		expectMistake(t, steps, s.Check(3), len(s.Steps)+1, part)
+	}
+}
+
+func TestStepsThatCanWorkAreAccepted(t *testing.T) {
+	for _, steps := range []string{
+		"kill: leader; heal: m3", // if m3 was the leader
+		"kill: m1; kill: all; wipe: m1; heal: all; recover: replace",
+		"pause: m1; kill: m1; heal: m1; replace: all",
+		"partition: m3; kill: m1; expect: no-quorum; heal: m1; writes: 1; replace: m3",
+		"slow-disk: all; expect: no-quorum",
+		"backup: a; restore: {name: a, members: 5}; backup: b; restore: a; restore: b; kill: m5",
+		"damage-log: all; copy-db: a; recover: seed",
+	} {
+		s, err := Parse(file(steps, ""))
+		if err == nil {
+			err = s.Check(3)
+		}
+		if err != nil {
+			t.Errorf("%s: %v", steps, err)
+		}
+	}
+}
+
+func TestAZoneMustListMembersThatExist(t *testing.T) {
+	s, err := Parse(file("add: m4; kill: west", "zones: {west: [m4, m5]}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectMistake(t, "3 members", s.Check(3), 4, "lists m5")
+}
+
+func TestGeneratedScenariosAreValidAndUseEveryStep(t *testing.T) {
+	unused := map[string]bool{}
+	for _, keyword := range keywords() {
+		unused[keyword] = keyword != "lag" && keyword != "lose-node"
+	}
+	for seed := range uint64(100) {
+		generated := Generate(seed, func(faults.Traits) bool { return true })
+		parsed, err := Parse(generated.String())
+		if err == nil {
+			err = parsed.Check(int(parsed.Settings[0].Value[0] - '0'))
+		}
+		if n := len(parsed.Steps); err != nil || parsed.String() != generated.String() || n < 5 || n > 15 {
+			t.Fatalf("%v:\n%s\nwas read as\n%s", err, generated, parsed)
+		}
+		for _, step := range parsed.Steps {
+			delete(unused, step.keyword())
+		}
+	}
+	for keyword, isUnused := range unused {
+		if isUnused {
+			t.Errorf("no scenario has the step %s", keyword)
+		}
+	}
+}

@@ -1,0 +1,175 @@
+// Package scenario defines disasters as sequences of steps. It parses and prints scenario files, and models what the steps do to a
+// cluster, so that an impossible step is rejected before it runs. It performs no I/O: the engine in package drill runs the steps.
+package scenario
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// The limits of a scenario.
+const (
+	MaxBytes  = 64 << 10
+	MaxSteps  = 200
+	maxWrites = 10_000_000
+	maxWait   = time.Hour
+)
+
+// Scenario is the content of a scenario file.
+type Scenario struct {
+	Name     string
+	Settings []Setting
+	Zones    []Zone
+	Steps    []Step
+}
+
+// Setting is a value for one of rehearse's flags.
+type Setting struct {
+	Line  int
+	Flag  string
+	Value string
+}
+
+// Zone is a name for a group of members.
+type Zone struct {
+	Line    int
+	Name    string
+	Members []string
+}
+
+// Verb is the kind of a step.
+type Verb string
+
+// The verbs. In a file, the name of a fault takes the place of Inject.
+const (
+	Inject     Verb = "inject"
+	Partition  Verb = "partition"
+	Cut        Verb = "cut"
+	Heal       Verb = "heal"
+	Replace    Verb = "replace"
+	Add        Verb = "add"
+	Remove     Verb = "remove"
+	MoveLeader Verb = "move-leader"
+	Compact    Verb = "compact"
+	Defragment Verb = "defragment"
+	Backup     Verb = "backup"
+	CopyDB     Verb = "copy-db"
+	Restore    Verb = "restore"
+	Recover    Verb = "recover"
+	Writes     Verb = "writes"
+	Wait       Verb = "wait"
+	Expect     Verb = "expect"
+)
+
+// The values of an Expect step.
+const (
+	expectQuorum   = "quorum"
+	expectNoQuorum = "no-quorum"
+)
+
+// Step is one step of a scenario. Its verb determines which of the other fields it uses.
+type Step struct {
+	Line int // in the file; 0 if there is none
+	Verb Verb
+	// Fault is the fault of an Inject step. Its own target is ignored.
+	Fault faults.Fault
+	// Target selects the members to act on: the source of a backup or a forced cluster, and the members of a restored cluster.
+	Target Target
+	Backup string         // the name of the backup to take or to restore
+	Method recovery.Route // of a Recover step
+	Bump   uint64         // the revision bump of a restore
+	Writes int64
+	Wait   time.Duration
+	Quorum bool // whether an Expect step expects quorum
+}
+
+// keyword returns the word that introduces the step in a file.
+func (s Step) keyword() string {
+	if s.Verb == Inject {
+		return s.Fault.Name()
+	}
+	return string(s.Verb)
+}
+
+// Restores reports whether the step restores a backup.
+func (s Step) Restores() bool {
+	return s.Verb == Restore || s.Verb == Recover && s.Method.NeedsSource()
+}
+
+// EndsHistory reports whether the step replaces the cluster with one that may lack acknowledged writes.
+func (s Step) EndsHistory() bool { return s.Restores() || s.Method == recovery.RouteForce }
+
+// keywords returns the words that can introduce a step, in sorted order.
+func keywords() []string {
+	words := faults.Names() // includes Partition
+	for _, verb := range []Verb{Cut, Heal, Replace, Add, Remove, MoveLeader, Compact, Defragment, Backup, CopyDB, Restore, Recover, Writes,
+		Wait, Expect} {
+		words = append(words, string(verb))
+	}
+	slices.Sort(words)
+	return words
+}
+
+// methods returns the values of a Recover step.
+func methods() []string {
+	return []string{
+		string(recovery.RouteForce), string(recovery.RouteReplace), string(recovery.RouteReplay), string(recovery.RouteRestart),
+		string(recovery.RouteSeed),
+	}
+}
+
+// settingFlags returns the flags that a file may set. None of them selects a program, a path or an address.
+func settingFlags() []string {
+	return []string{
+		"members", "tls", "auth", "separate-wal", "etcd-flag", "keys", "value-size", "workers", "load", "seed", "rto", "rpo", "max-lost",
+	}
+}
+
+// etcdFlags returns the flags of etcd that a file may set. Others could make a member write to any path or contact any address.
+func etcdFlags() []string {
+	return []string{"election-timeout", "heartbeat-interval", "pre-vote", "snapshot-catchup-entries", "snapshot-count"}
+}
+
+// Faults returns the faults that the members must be started for, in the syntax of faults.Parse.
+func (s Scenario) Faults() string {
+	names := []string{"kill"} // every scenario ends with a crash test
+	for _, step := range s.Steps {
+		switch step.Verb {
+		case Inject:
+			names = append(names, step.Fault.Name())
+		case Partition, Cut:
+			names = append(names, string(Partition))
+		}
+	}
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), ",")
+}
+
+// Joiners returns the names of the members that the steps add.
+func (s Scenario) Joiners() (names []string) {
+	for _, step := range s.Steps {
+		if step.Verb == Add {
+			names = append(names, step.Target...)
+		}
+	}
+	return names
+}
+
+// Error is a mistake in a scenario.
+type Error struct {
+	Line int // 0 if the mistake concerns the whole file
+	Text string
+}
+
+// Error implements error.
+func (e *Error) Error() string {
+	if e.Line == 0 {
+		return e.Text
+	}
+	return fmt.Sprintf("line %d: %s", e.Line, e.Text)
+}

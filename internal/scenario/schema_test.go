@@ -1,0 +1,113 @@
+package scenario
+
+import (
+	"encoding/json"
+	"flag"
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+)
+
+var update = flag.Bool("update", false, "rewrite the JSON Schema")
+
+const schemaPath = "../../docs/scenario.schema.json"
+
+type object = map[string]any
+
+func TestPublishedSchemaHasTheParsersVocabulary(t *testing.T) {
+	want, err := json.MarshalIndent(schema(), "", "  ")
+	want = append(want, '\n')
+	if err == nil && *update {
+		err = os.WriteFile(schemaPath, want, 0o644)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := os.ReadFile(schemaPath); err != nil || string(got) != string(want) {
+		t.Errorf("%s is outdated (%v). Run this test with -update", schemaPath, err)
+	}
+}
+
+func ref(name string) object { return object{"$ref": "#/definitions/" + name} }
+
+func matching(pattern string) object { return object{"type": "string", "pattern": "^" + pattern + "$"} }
+
+func upTo(limit int) object { return object{"type": "integer", "minimum": 1, "maximum": limit} }
+
+func anyOf(schemas ...object) object { return object{"anyOf": schemas} }
+
+func listOf(item object) object { return object{"type": "array", "minItems": 1, "items": item} }
+
+func closed(properties object, required string) object {
+	return object{"type": "object", "properties": properties, "required": []string{required}, "additionalProperties": false}
+}
+
+func schema() object {
+	etcdFlag := matching("(--)?(" + strings.Join(etcdFlags(), "|") + ")=([0-9]+|true|false)")
+	properties := object{
+		"name":  object{"type": "string", "maxLength": maxTitleBytes},
+		"zones": object{"type": "object", "additionalProperties": anyOf(listOf(matching(memberPattern)), object{"type": "string"})},
+		"steps": object{"type": "array", "minItems": 1, "maxItems": MaxSteps, "items": stepSchema()},
+	}
+	for _, name := range settingFlags() {
+		property := map[string]object{
+			"members":      upTo(harness.MaxMembers),
+			"tls":          {"type": "boolean"},
+			"auth":         {"type": "boolean"},
+			"separate-wal": {"type": "boolean"},
+			"etcd-flag":    anyOf(etcdFlag, listOf(etcdFlag)),
+			"keys":         upTo(maxWrites),
+			"value-size":   {"type": []string{"integer", "string"}},
+			"workers":      {"type": "integer", "minimum": 1},
+			"load":         {"enum": []string{"heavy"}},
+			"seed":         {"type": "integer", "minimum": 0},
+			"rto":          {"type": "string"},
+			"rpo":          {"type": []string{"string", "integer"}},
+			"max-lost":     {"type": "integer", "minimum": 0},
+		}[name]
+		property["description"] = "As for etcd-drill rehearse --" + name
+		properties[name] = property
+	}
+	word := anyOf(object{"enum": targetWords()}, matching(namePattern+"(, *"+namePattern+")*"))
+	root := closed(properties, "steps")
+	root["$schema"] = "http://json-schema.org/draft-07/schema#"
+	root["title"] = "A scenario for etcd-drill rehearse --scenario"
+	root["definitions"] = object{
+		"target": anyOf(word, listOf(word), upTo(harness.MaxMembers)),
+		"backup": object{"type": []string{"string", "number"}, "pattern": "^" + namePattern + "$"},
+	}
+	return root
+}
+
+func stepSchema() object {
+	options := map[string]object{
+		optionName:    ref("backup"),
+		optionBackup:  ref("backup"),
+		optionFrom:    ref("target"),
+		optionMembers: ref("target"),
+		optionBump:    {"type": "integer", "minimum": 1},
+		optionMethod:  {"enum": methods()},
+	}
+	steps := object{
+		string(Compact): object{"type": "null"},
+		string(Add):     matching(memberPattern),
+		string(Writes):  upTo(maxWrites),
+		string(Wait):    matching("([0-9.]+(ms|s|m|h))+"),
+		string(Expect):  object{"enum": []string{expectQuorum, expectNoQuorum}},
+	}
+	for _, keyword := range keywords() {
+		if names := optionsOf(Verb(keyword)); names != nil {
+			long := object{}
+			for _, name := range names {
+				long[name] = options[name]
+			}
+			steps[keyword] = anyOf(options[names[0]], closed(long, names[0]))
+		} else if steps[keyword] == nil {
+			steps[keyword] = ref("target")
+		}
+	}
+	one := object{"type": "object", "properties": steps, "minProperties": 1, "maxProperties": 1, "additionalProperties": false}
+	return anyOf(object{"const": Compact}, one)
+}

@@ -1,0 +1,291 @@
+package scenario
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// State is what the steps so far have done to a cluster. It follows from the steps alone, so it says what etcd must be able to do.
+type State struct {
+	members []member
+	zones   map[string][]string
+	sides   [][]string // each is separated from all other members
+	cuts    [][]string // pairs of members
+	backups map[string]backup
+	latest  string // the name of the last backup
+	history int    // the number of the current history, from 1
+}
+
+// member is the state of one member.
+type member struct {
+	name   string
+	down   bool
+	loss   *faults.Traits  // the fault that destroyed its data, or nil
+	faults []faults.Traits // the faults under which it keeps running
+	// inSync is set while it follows the leader.
+	inSync bool
+	// starting is set from a restart until it is in sync. etcd serves no clients before that.
+	starting bool
+	// outdated is set from a change of the membership that it has missed until it is in sync.
+	outdated bool
+}
+
+// backup describes a backup that a step has taken.
+type backup struct {
+	history int
+	copied  bool
+}
+
+// NewState returns the state of a healthy cluster of the given size.
+func NewState(size int, zones []Zone) *State {
+	s := &State{zones: map[string][]string{}, backups: map[string]backup{}}
+	for _, zone := range zones {
+		s.zones[zone.Name] = zone.Members
+	}
+	s.startHistory(numbered(size))
+	return s
+}
+
+// startHistory replaces the cluster with a healthy one.
+func (s *State) startHistory(names []string) {
+	s.members = nil
+	for _, name := range names {
+		s.members = append(s.members, member{name: name, inSync: true})
+	}
+	s.sides = nil
+	s.cuts = nil
+	s.history++
+}
+
+// Clone returns a copy that later steps do not change.
+func (s *State) Clone() *State {
+	clone := *s
+	clone.members = slices.Clone(s.members)
+	clone.backups = maps.Clone(s.backups)
+	return &clone // Apply replaces the other slices instead of changing them
+}
+
+// member returns the named member, or nil if there is none.
+func (s *State) member(name string) *member {
+	if i := slices.IndexFunc(s.members, func(m member) bool { return m.name == name }); i >= 0 {
+		return &s.members[i]
+	}
+	return nil
+}
+
+// names returns the names of the members that match.
+func (s *State) names(match func(member) bool) (names []string) {
+	for _, m := range s.members {
+		if match(m) {
+			names = append(names, m.name)
+		}
+	}
+	return names
+}
+
+// isActive reports whether the member runs and can take part in Raft.
+func (m member) isActive() bool {
+	return !m.down && !slices.ContainsFunc(m.faults, func(fault faults.Traits) bool { return !fault.Answers })
+}
+
+func (m member) responds() bool { return m.isActive() && !m.starting }
+
+func (m member) isDegraded() bool { return m.isActive() && len(m.faults) > 0 }
+
+func (m member) hasDatabase() bool { return m.loss == nil || m.loss.Damages && !m.loss.SparesWAL }
+
+func (m member) hasWAL() bool { return m.loss == nil || m.loss.SparesWAL }
+
+// inGroup reports whether one of the groups contains the member.
+func inGroup(groups [][]string, name string) bool {
+	return slices.ContainsFunc(groups, func(group []string) bool { return slices.Contains(group, name) })
+}
+
+// hasFault reports whether a step has affected the member, and has not been healed.
+func (s *State) hasFault(m member) bool {
+	return m.down || len(m.faults) > 0 || inGroup(s.sides, m.name)
+}
+
+// separated reports whether a partition or a cut lies between two members.
+func (s *State) separated(a, b string) bool {
+	partitions := func(side []string) bool { return slices.Contains(side, a) != slices.Contains(side, b) }
+	cuts := func(pair []string) bool { return slices.Contains(pair, a) && slices.Contains(pair, b) }
+	return a != b && (slices.ContainsFunc(s.sides, partitions) || slices.ContainsFunc(s.cuts, cuts))
+}
+
+// reachesMajority reports whether the member could be the leader.
+func (s *State) reachesMajority(m member) bool {
+	reached := s.names(func(other member) bool { return other.isActive() && !s.separated(m.name, other.name) })
+	return m.isActive() && len(reached) >= harness.QuorumOf(len(s.members))
+}
+
+// Members returns the names of all members.
+func (s *State) Members() []string { return s.names(func(member) bool { return true }) }
+
+// Running returns the members whose processes exist, even if they do not respond.
+func (s *State) Running() []string { return s.names(func(m member) bool { return !m.down }) }
+
+// Responding returns the members that respond to clients, with or without a leader.
+func (s *State) Responding() []string { return s.names(member.responds) }
+
+// Degraded returns the members that a fault slows down.
+func (s *State) Degraded() []string { return s.names(member.isDegraded) }
+
+// Connected returns the members that can reach a majority.
+func (s *State) Connected() []string { return s.names(s.reachesMajority) }
+
+// InSync returns the members that follow the leader, or are the leader.
+func (s *State) InSync() []string { return s.names(func(m member) bool { return m.inSync }) }
+
+// WithData returns the members that can start on their data.
+func (s *State) WithData() []string { return s.names(func(m member) bool { return m.loss == nil }) }
+
+// WithWAL returns the members whose WAL is intact.
+func (s *State) WithWAL() []string { return s.names(member.hasWAL) }
+
+// SeparatedFrom returns the members with which the named member must exchange no packets.
+func (s *State) SeparatedFrom(name string) []string {
+	return s.names(func(m member) bool { return s.separated(name, m.name) })
+}
+
+// Healthy reports whether no fault is in effect.
+func (s *State) Healthy() bool { return len(s.names(s.hasFault)) == 0 && len(s.cuts) == 0 }
+
+// Certainty says whether a cluster has quorum.
+type Certainty int
+
+// The certainties.
+const (
+	Uncertain Certainty = iota // it depends on timing, or on which member is the leader
+	Kept
+	Lost
+)
+
+// Quorum returns what the faults in effect imply for the cluster's quorum.
+func (s *State) Quorum() Certainty {
+	if len(s.Connected()) == 0 {
+		return Lost
+	}
+	// Without one end of each cut, the connected members can all reach each other.
+	reliable := s.names(func(m member) bool {
+		endsCut := slices.ContainsFunc(s.cuts, func(pair []string) bool { return pair[1] == m.name })
+		return s.reachesMajority(m) && !endsCut && !m.outdated
+	})
+	if len(s.Degraded()) > 0 || len(reliable) < harness.QuorumOf(len(s.members)) {
+		return Uncertain
+	}
+	return Kept
+}
+
+// Apply changes the state as a step from Expand does. Call Settle afterward.
+func (s *State) Apply(step Step) {
+	switch step.Verb {
+	case Inject:
+		for _, name := range step.Target {
+			s.member(name).inject(step.Fault.Traits())
+		}
+	case Partition:
+		s.sides = append(slices.Clip(s.sides), step.Target)
+	case Cut:
+		s.cuts = append(slices.Clip(s.cuts), step.Target)
+	case Heal:
+		s.heal(step.Target)
+	case Add, Remove:
+		s.changeMembership(step)
+	case Backup, CopyDB:
+		s.backups[step.Backup] = backup{history: s.history, copied: step.Verb == CopyDB}
+		s.latest = step.Backup
+	case Restore, Recover:
+		if step.Restores() {
+			s.startHistory(step.Target)
+		} else { // the survivor of a forced cluster comes first
+			s.startHistory(slices.Concat(step.Target, slices.DeleteFunc(s.Members(), func(name string) bool { return name == step.Target[0] })))
+		}
+	}
+}
+
+func (m *member) inject(fault faults.Traits) {
+	if fault.ComesBack {
+		m.faults = append(slices.Clip(m.faults), fault)
+		return
+	}
+	m.down = true
+	m.faults = nil // they end with the process
+	if fault.Destroys {
+		m.loss = &fault
+	}
+}
+
+// heal ends the members' faults, and the cuts between them. A member without data stays down.
+func (s *State) heal(names []string) {
+	for _, name := range names {
+		m := s.member(name)
+		m.faults = nil
+		if m.down && m.loss == nil {
+			m.down = false
+			m.starting = true
+		}
+	}
+	s.leaveSides(names)
+	s.cuts = slices.DeleteFunc(slices.Clone(s.cuts), func(pair []string) bool {
+		return slices.Contains(names, pair[0]) && slices.Contains(names, pair[1])
+	})
+}
+
+func (s *State) leaveSides(names []string) {
+	var sides [][]string
+	for _, side := range s.sides {
+		if side = slices.DeleteFunc(slices.Clone(side), func(name string) bool { return slices.Contains(names, name) }); len(side) > 0 {
+			sides = append(sides, side)
+		}
+	}
+	s.sides = sides
+}
+
+func (s *State) changeMembership(step Step) {
+	for i, m := range s.members {
+		s.members[i].outdated = !m.inSync
+	}
+	name := step.Target[0]
+	if step.Verb == Add {
+		s.members = append(s.members, member{name: name})
+		return
+	}
+	s.members = slices.DeleteFunc(s.members, func(m member) bool { return m.name == name })
+	s.leaveSides(step.Target)
+	s.cuts = slices.DeleteFunc(slices.Clone(s.cuts), func(pair []string) bool { return slices.Contains(pair, name) })
+}
+
+// Settle updates which members are in sync, and returns those that have to catch up for that. A member with a cut link is never counted on,
+// because the leader may be at the other end.
+func (s *State) Settle() (catchingUp []string) {
+	for i := range s.members {
+		m := &s.members[i]
+		follows := s.reachesMajority(*m) && !inGroup(s.cuts, m.name)
+		if follows && !m.inSync {
+			catchingUp = append(catchingUp, m.name)
+			m.starting = false
+			m.outdated = false
+		}
+		m.inSync = follows
+	}
+	return catchingUp
+}
+
+// Ending returns the steps that make the cluster healthy again, so that every member can be verified.
+func (s *State) Ending() (steps []Step) {
+	if !s.Healthy() {
+		steps = append(steps, Step{Verb: Heal, Target: Everyone()})
+	}
+	if len(s.WithData()) < len(s.members) {
+		steps = append(steps, Step{Verb: Recover, Method: recovery.RouteReplace})
+	}
+	return steps
+}
+
+// NeedsRestore reports whether so many members have lost their data that the cluster cannot regain quorum.
+func (s *State) NeedsRestore() bool { return len(s.WithData()) < harness.QuorumOf(len(s.members)) }

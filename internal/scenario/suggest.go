@@ -1,0 +1,44 @@
+package scenario
+
+import (
+	"slices"
+	"strings"
+)
+
+// suggest returns a sentence with the valid word that was probably meant or, if there is none, with all valid words.
+func suggest(given string, valid []string) string {
+	valid = slices.Sorted(slices.Values(valid))
+	given = strings.ToLower(given)
+	const maxTypos = 2
+	best := ""
+	fewest := min(maxTypos, len(given)/2) + 1
+	for _, word := range valid {
+		if typos := editDistance(given, strings.ToLower(word)); typos < fewest {
+			best = word
+			fewest = typos
+		}
+	}
+	if best == "" {
+		return "Choose one of " + strings.Join(valid, ", ")
+	}
+	return "Did you mean " + best + "?"
+}
+
+// editDistance returns the number of bytes to insert, delete or change to turn a into b.
+func editDistance(a, b string) int {
+	row := make([]int, len(b)+1)
+	for j := range row {
+		row[j] = j
+	}
+	for i := range len(a) {
+		diagonal := row[0]
+		row[0] = i + 1
+		for j := range len(b) {
+			if a[i] != b[j] {
+				diagonal++
+			}
+			diagonal, row[j+1] = row[j+1], min(diagonal, row[j]+1, row[j+1]+1)
+		}
+	}
+	return row[len(b)]
+}

@@ -1,0 +1,115 @@
+package spec
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/dustin/go-humanize/english"
+
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+	"github.com/etcd-drill/etcd-drill/recovery"
+)
+
+// ParseScenario returns the spec's scenario.
+func ParseScenario(s Spec) (scenario.Scenario, error) {
+	parsed, err := scenario.Parse(s.Scenario)
+	return parsed, InScenarioFile(s, err)
+}
+
+// InScenarioFile prefixes a mistake in the scenario with FILE:LINE, which editors recognize. It returns nil for nil.
+func InScenarioFile(s Spec, err error) error {
+	var mistake *scenario.Error
+	switch {
+	case err == nil || s.ScenarioFile == "":
+		return err
+	case errors.As(err, &mistake) && mistake.Line > 0:
+		return fmt.Errorf("%s:%d: %s", s.ScenarioFile, mistake.Line, mistake.Text)
+	}
+	return fmt.Errorf("%s: %w", s.ScenarioFile, err)
+}
+
+// checkScenario rejects a scenario with an impossible step, and the fields that its steps replace.
+func (s Spec) checkScenario() error {
+	isOtherWorkflow := s.UserBackup != nil || s.Kubernetes != nil || s.App != nil || s.Runbook != "" || s.Interrupt != ""
+	hasOwnDisaster := s.History != "" || s.During != AnyMoment || s.Survivors == Killed || s.Quiet != 0
+	hasOwnRecovery := s.Route != "" || s.RestoreMembers != 0 || s.BumpRevision != 0
+	if isOtherWorkflow || hasOwnDisaster || hasOwnRecovery {
+		return errors.New("a scenario's steps describe the disaster and the recovery, so only the cluster and the workload can be specified")
+	}
+	parsed, err := ParseScenario(s)
+	switch {
+	case err != nil:
+		return err
+	case s.Workload == Idle:
+		return InScenarioFile(s, errors.New("a scenario's workload cannot be idle"))
+	case s.RestoreEtcd != "" && s.RestoreEtcd != s.Etcd && !slices.ContainsFunc(parsed.Steps, scenario.Step.Restores):
+		return InScenarioFile(s, errors.New("no step restores a backup, so the etcd version cannot change. Specify a single --etcd version"))
+	}
+	return InScenarioFile(s, parsed.Check(s.Members))
+}
+
+// scenarioTitle starts with the scenario's name or, if it has none, with that of its file.
+func (s Spec) scenarioTitle() string {
+	parsed, _ := ParseScenario(s) // Check reports the error
+	title := parsed.Name
+	if title == "" && s.ScenarioFile != "" {
+		title = filepath.Base(s.ScenarioFile)
+	}
+	title = cmp.Or(title, "scenario with "+english.Plural(len(parsed.Steps), "step", ""))
+	if s.RestoreEtcd != "" && s.RestoreEtcd != s.Etcd {
+		title += ", restored with etcd " + s.RestoreEtcd
+	}
+	return title + s.optionsText()
+}
+
+// ScenarioSettings returns the settings with which a scenario file has the spec's cluster and workload, and the targets. It omits the etcd
+// flags that a file cannot set.
+func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) {
+	add := func(flag string, value any) {
+		settings = append(settings, scenario.Setting{Flag: flag, Value: fmt.Sprint(value)})
+	}
+	addIf := func(isSet bool, flag string, value any) {
+		if isSet {
+			add(flag, value)
+		}
+	}
+	add("members", s.Members)
+	addIf(s.TLS, "tls", true)
+	addIf(s.Auth, "auth", true)
+	addIf(s.SeparateWAL, "separate-wal", true)
+	for flag := range strings.FieldsSeq(s.EtcdFlags) {
+		addIf(scenario.IsAllowedEtcdFlag(flag), "etcd-flag", flag)
+	}
+	add("keys", s.Keys)
+	add("value-size", s.ValueBytes)
+	add("workers", s.Workers)
+	addIf(s.Workload != Writes, "load", s.Workload)
+	add("seed", strconv.FormatUint(s.Seed, 10))
+	if goals.RTO != nil {
+		add("rto", *goals.RTO)
+	}
+	if goals.RPO != nil {
+		add("rpo", *goals.RPO)
+	}
+	if goals.MaxLost != nil {
+		add("max-lost", *goals.MaxLost)
+	}
+	return settings
+}
+
+// RequiredForHistory returns the checks that a history of a scenario must pass if it ends with the given plan. The plan is zero for the
+// history that lasts until the end. The scenario as a whole requires the crash test.
+func RequiredForHistory(s Spec, plan recovery.Plan) verify.Required {
+	required := Required(Phases, s, false)
+	if plan.Source.Kind == recovery.SavedSnapshot && plan.Source.Member != "" { // the result of a replay is from no member
+		required = required.With(verify.CheckBackupTools)
+	}
+	return required
+}

@@ -1,0 +1,146 @@
+package verify
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/etcd-drill/etcd-drill/internal/ledger"
+)
+
+// Scenario describes a run that consists of several histories. A history ends with a restore, with a forced cluster or with the scenario.
+type Scenario struct {
+	// LastSteps describes the last step of each history that has evidence. A run stops at the step after which it sees a problem.
+	LastSteps []string `json:"lastSteps"`
+	// Finished is set if every step ran, and the last history was verified.
+	Finished bool `json:"finished"`
+}
+
+// judgeScenario implements Judge for a scenario.
+func judgeScenario(ev Evidence, out Output) (Verdict, error) {
+	var histories []Verdict
+	for i, history := range ev.Histories {
+		verdict, err := Judge(history, Output{Scratch: out.Scratch})
+		if err != nil {
+			return Verdict{}, fmt.Errorf("history %d: %w", i+1, err)
+		}
+		histories = append(histories, verdict)
+	}
+	return CombineHistories(ev, histories), nil
+}
+
+// CombineHistories returns the result of Judge for a scenario, given its results for the histories. The outcome is the worst of theirs,
+// and the loss is the largest. The scenario is intact only if it has finished, and its last history has passed the crash test.
+func CombineHistories(ev Evidence, histories []Verdict) Verdict {
+	v := Verdict{Outcome: Intact}
+	steps := ev.Scenario.LastSteps
+	for i, history := range histories[:min(len(histories), len(steps))] {
+		label := ""
+		if len(steps) > 1 {
+			label = fmt.Sprintf("history %d", i+1)
+		}
+		v = v.withHistory(history, label, steps[i])
+	}
+	if !ev.Scenario.Finished || len(histories) != len(steps) || len(histories) == 0 {
+		v.Loss.Unknown = "the scenario did not run to its end"
+		if v.Outcome == Intact {
+			v = v.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive, Text: v.Loss.Unknown})
+		}
+	}
+	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return rank(a, v.Outcome) - rank(b, v.Outcome) })
+	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
+	crashTest := Requirement{Check: CheckCrashTest}
+	return v.withResults([]Result{crashTest.result("", lastCrashTest(histories))}).withLost(ev.Lost)
+}
+
+// lastCrashTest returns what the verdict of the last history shows about its crash test.
+func lastCrashTest(histories []Verdict) (seen observation) {
+	if len(histories) == 0 {
+		return seen
+	}
+	for _, claim := range histories[len(histories)-1].Claims {
+		if claim.Name == claimCrashTest && claim.State == Proved {
+			seen.count = 1
+		}
+		seen.failed = seen.failed || claim.Name == claimCrashTest && claim.State == Disproved
+	}
+	return seen
+}
+
+// withHistory returns the verdict with that of a further history, which ended with the given step. label is empty for the only history.
+func (v Verdict) withHistory(history Verdict, label, step string) Verdict {
+	if v.Outcome != Damaged && history.Outcome != Intact {
+		v.Outcome = history.Outcome
+	}
+	afterStep := func(findings []Finding) (labeled []Finding) {
+		for _, f := range findings {
+			f.Text = "after " + step + ": " + f.Text
+			labeled = append(labeled, f)
+		}
+		return labeled
+	}
+	v.Findings = slices.Concat(v.Findings, afterStep(history.Findings))
+	v.FindingCount += history.FindingCount
+	v.Hazards = slices.Concat(v.Hazards, afterStep(history.Hazards))
+	for _, claim := range history.Claims {
+		claim.Text = strings.TrimPrefix(label+": "+claim.Text, ": ")
+		v.Claims = append(v.Claims, claim)
+	}
+	for _, result := range history.Checks {
+		result.Subject = strings.TrimSuffix(strings.TrimPrefix(result.Subject+" in "+label, " in "), " in ")
+		v.Checks = append(v.Checks, result)
+	}
+	v.RestorePoint = history.RestorePoint
+	v.Compared = history.Compared
+	v.Loss = v.Loss.orWorse(history.Loss)
+	v.Tally.Acknowledged += history.Tally.Acknowledged
+	v.Tally.Refused += history.Tally.Refused
+	v.Tally.Unknown += history.Tally.Unknown
+	v.Tally.UnknownSeen += history.Tally.UnknownSeen
+	return v
+}
+
+// orWorse returns the loss with more writes, but with the longer window of the two, so that a target for either applies to both.
+func (l Loss) orWorse(other Loss) Loss {
+	worse := l
+	if other.Writes > l.Writes {
+		worse = other
+	}
+	worse.Window = max(l.Window, other.Window)
+	if worse.Unknown = l.Unknown; other.Unknown != "" {
+		worse.Unknown = other.Unknown
+	}
+	return worse
+}
+
+// checkDiscarded adds the writes of the histories that followed the backup's to the loss, because the backup has none of them. It must
+// follow the comparison with the backup's own ledger, because it replaces the index's totals.
+func (j *judge) checkDiscarded() error {
+	for _, entries := range j.ev.Discarded {
+		own := newLedgerIndex(&reference{}, nil) // every revision is above this reference's
+		for e, err := range entries {
+			if errors.Is(err, ledger.ErrIncomplete) {
+				j.index.incomplete = true
+				j.findings.skip(claimPrefix, Finding{Kind: NoEvidence}, "the ledger of a later history is truncated, so entries may be missing")
+				break
+			}
+			if err != nil {
+				return err
+			}
+			own.count(e)
+			if e.Outcome != ledger.Acknowledged || !e.Owns {
+				continue
+			}
+			j.loss.Writes++
+			j.loss.Revisions++
+			j.loss.Window = max(j.loss.Window, e.Return.Sub(j.index.lastKept))
+			if err := j.reportLost(e); err != nil {
+				return err
+			}
+		}
+		j.index.maxRevision = max(j.index.maxRevision, own.maxRevision) // a bump must exceed every revision that clients have seen
+		j.index.tally = own.tally                                       // the last ledger is this history's
+	}
+	return nil
+}

@@ -1,0 +1,39 @@
+package verify
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestScenarioIsTheWorstOfItsHistories(t *testing.T) {
+	intact := Verdict{Outcome: Intact, Loss: Loss{Writes: 9, Window: time.Second}}
+	crashTested := Verdict{Outcome: Intact, Loss: Loss{Writes: 2, Window: time.Minute}}.With(Afterwards{Verdict: intact})
+	damaged := Verdict{}.prepend(Finding{Kind: Missing, Outcome: Damaged, Text: "gone"})
+	unproved := Verdict{}.prepend(Finding{Kind: NoEvidence, Outcome: Inconclusive})
+	combine := func(finished bool, histories ...Verdict) Verdict {
+		return CombineHistories(Evidence{Scenario: &Scenario{LastSteps: []string{"step 2", "step 4"}, Finished: finished}}, histories)
+	}
+	for name, c := range map[string]struct {
+		got  Verdict
+		want Outcome
+	}{
+		"complete":              {combine(true, intact, crashTested), Intact},
+		"unfinished":            {combine(false, intact, crashTested), Inconclusive},
+		"without a crash test":  {combine(true, crashTested, intact), Inconclusive},
+		"a history is missing":  {combine(true, crashTested), Inconclusive},
+		"the first is damaged":  {combine(true, damaged, crashTested), Damaged},
+		"damaged, then unknown": {combine(false, damaged, unproved), Damaged},
+		"the first is unproved": {combine(true, unproved, crashTested), Inconclusive},
+	} {
+		if c.got.Outcome != c.want {
+			t.Errorf("%s: got %s, want %s", name, c.got.Outcome, c.want)
+		}
+	}
+	if loss := combine(true, intact, crashTested).Loss; loss.Writes != 9 || loss.Window != time.Minute {
+		t.Errorf("got the loss %+v, want the largest count and the longest window", loss)
+	}
+	if text := combine(false, intact, damaged).Findings[0].Text; !strings.HasPrefix(text, "after step 4: ") {
+		t.Errorf("got the finding %q, want it to name its step", text)
+	}
+}
