@@ -317,12 +317,17 @@ func (s *State) losesPackets() bool {
 	})
 }
 
-// checkJoinable returns an error if a running member may miss an addition. A new member gets the member list from the first peer that
-// responds, and exits if it is not in that list.
+// checkJoinable returns an error if a running member may miss an addition, or if etcd refuses it. A new member gets the member list from
+// the first peer that responds, and exits if it is not in that list. etcd requires the running members to be a majority of the larger
+// cluster, even for a learner (server/etcdserver/server.go, mayAddMember).
 func (s *State) checkJoinable() error {
 	if behind := s.names(func(m member) bool { return !m.down && !m.inSync }); len(behind) > 0 {
 		return fmt.Errorf("a member can join only while all running members reach each other. Heal, kill or remove %s first",
 			strings.Join(behind, ", "))
+	}
+	if down := s.names(func(m member) bool { return m.down }); len(down) > 0 && len(s.Running()) < harness.QuorumOf(len(s.members)+1) {
+		return fmt.Errorf("etcd refuses to add a member unless the running members are a majority of the larger cluster. "+
+			"Heal or remove %s first", strings.Join(down, ", "))
 	}
 	return nil
 }

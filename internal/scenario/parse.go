@@ -63,7 +63,7 @@ func decode(text string) (*yaml.Node, error) {
 		case errors.Is(err, io.EOF):
 			return root, nil
 		case err != nil:
-			return nil, explainSyntax(err)
+			return nil, explainSyntax(text, err)
 		case isNull(document.Content[0]):
 		case root != nil:
 			return nil, errorAt(&document, "a second YAML document starts here. Put each scenario in a file of its own")
@@ -73,7 +73,16 @@ func decode(text string) (*yaml.Node, error) {
 	}
 }
 
-func explainSyntax(err error) error {
+// explainSyntax returns the mistake for an error of the YAML parser. It first looks for what is left over from copying a web page.
+func explainSyntax(text string, err error) error {
+	for i, line := range strings.Split(text, "\n") {
+		switch {
+		case strings.HasPrefix(line, "```"):
+			return &Error{Line: i + 1, Text: "invalid YAML: this line is a Markdown fence. Remove it"}
+		case strings.Contains(line, "\u00a0"):
+			return &Error{Line: i + 1, Text: "invalid YAML: this line has a no-break space. Replace it with an ordinary space"}
+		}
+	}
 	match := syntaxError.FindStringSubmatch(err.Error())
 	if match == nil {
 		return &Error{Text: "invalid YAML: " + err.Error()}
