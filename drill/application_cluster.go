@@ -6,8 +6,10 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/faults"
@@ -58,6 +60,7 @@ func (s *runState) startAppCluster(ctx context.Context) (*appCluster, error) {
 	d.onClose(func() { _ = c.relay.Close() }) // fails only if a listener is already closed
 	d.clientURLs = c.relay.URLs()
 	d.policy.dryCanary = true
+	d.victims = d.spec.Stream(spec.StreamVictims)
 	if c.cluster, err = d.Start(ctx); err != nil {
 		return nil, err
 	}
@@ -73,7 +76,7 @@ func (c *appCluster) admit() {
 
 // Access implements application.Cluster.
 func (c *appCluster) Access() (endpoints []string, config *tls.Config, err error) {
-	for _, name := range c.cluster.Layout().Names() {
+	for _, name := range slices.Sorted(maps.Keys(c.relay.URLs())) { // a replaced member moves to the end of the layout
 		endpoints = append(endpoints, c.relay.URLs()[name])
 	}
 	access, err := c.drill.externalAccess()
@@ -185,7 +188,7 @@ func (c *appCluster) Heal(ctx context.Context) (_ application.Recovery, err erro
 		return application.Recovery{}, errNoOutage
 	case rec.Down != nil:
 		return application.Recovery{}, errors.New("the old cluster has been stopped for a restore. Call Restore")
-	case rec.Outage.Traits().Destroys:
+	case rec.Outage.Traits().Destroys && !rec.Outage.isReplaceable():
 		return application.Recovery{}, fmt.Errorf("the fault %q destroyed the data that members need to restart. Call Restore", rec.Outage.Fault)
 	}
 	c.relay.Hold()
@@ -196,6 +199,8 @@ func (c *appCluster) Heal(ctx context.Context) (_ application.Recovery, err erro
 			rec.Restored.Canary, err = d.awaitServing(ctx, c.cluster, nil)
 			err = d.classifyFailure(ctx, err)
 		}
+	} else if rec.Outage.Traits().Destroys {
+		err = c.replaceVictims(ctx)
 	} else if rec.Plan, err = d.PlanRestart(rec.Outage); err == nil {
 		rec.Restored, err = d.Follow(ctx, rec.Plan, c.cluster)
 	}
@@ -204,6 +209,27 @@ func (c *appCluster) Heal(ctx context.Context) (_ application.Recovery, err erro
 	}
 	c.inOutage = false
 	return c.verifyHealed(ctx)
+}
+
+// isReplaceable reports whether the victims are down, and the other members have the quorum to replace them.
+func (o *Outage) isReplaceable() bool {
+	isMinority := len(o.Victims) <= harness.TolerableLoss(o.cluster.Size())
+	return isMinority && !o.LostQuorum() && o.Fault != faults.Unlink(faults.All).Name()
+}
+
+// replaceVictims replaces the members that have lost their data, and makes the first write to the resulting cluster.
+func (c *appCluster) replaceVictims(ctx context.Context) (err error) {
+	d := c.drill
+	rec := &c.recovery
+	if rec.Plan, err = d.PlanReplace(rec.Outage); err != nil {
+		return err
+	}
+	if rec.Restored, err = d.Follow(ctx, rec.Plan, c.cluster); err != nil {
+		return err
+	}
+	c.cluster = rec.Restored.Cluster
+	rec.Restored.Canary, err = d.awaitServing(ctx, c.cluster, nil)
+	return d.classifyFailure(ctx, err)
 }
 
 // Restore implements application.Cluster.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/admin"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
@@ -61,16 +62,36 @@ func newEngine(d *Drill, zones []scenario.Zone) *engine {
 }
 
 // start starts the cluster and the workload, and returns when the workload has written its keys.
-func (e *engine) start(ctx context.Context) (err error) {
+func (e *engine) start(ctx context.Context) error {
+	if err := e.openHistory(); err != nil {
+		return err
+	}
+	cluster, err := e.history.drill.Start(ctx)
+	if err != nil {
+		return err
+	}
+	return e.fill(ctx, cluster)
+}
+
+// adopt is like start, for an empty cluster that the engine's drill has started.
+func (e *engine) adopt(ctx context.Context, cluster *harness.Cluster) error {
 	if err := e.openHistory(); err != nil {
 		return err
 	}
 	d := e.history.drill
-	if e.cluster, err = d.Start(ctx); err != nil {
+	d.versions = e.drill.versions
+	d.trackCluster(cluster)
+	if err := d.events.Emit(EventReady, "cluster %s", cluster.ID()); err != nil {
 		return err
 	}
-	e.original = e.cluster
-	if d.spec.Auth {
+	return e.fill(ctx, cluster)
+}
+
+// fill starts the first history's workload on the original cluster.
+func (e *engine) fill(ctx context.Context, cluster *harness.Cluster) error {
+	e.original = cluster
+	e.cluster = cluster
+	if d := e.history.drill; d.spec.Auth {
 		if err := admin.MakeUsers(ctx, e.cluster, d.root); err != nil {
 			return err
 		}
@@ -86,6 +107,9 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 		}
 	}
 	position := fmt.Sprintf("step %d (line %d, %s)", len(e.story)+1, step.Line, step)
+	if step.Line == 0 {
+		position = fmt.Sprintf("step %d (%s)", len(e.story)+1, step)
+	}
 	progress := fmt.Sprintf("step %d, %s", len(e.story)+1, step)
 	return e.narrate(report.ScenarioStep{Line: step.Line, Text: step.String()}, position, progress, func() error {
 		steps, err := e.expand(ctx, step)
@@ -101,7 +125,7 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 // finish heals the remaining faults, replaces the members without data, verifies every member and runs the crash test.
 func (e *engine) finish(ctx context.Context) error {
 	const text = "heal, verify and crash-test the cluster"
-	err := e.narrate(report.ScenarioStep{Text: text}, "the last step", "healing and verifying the cluster", func() error {
+	err := e.narrate(report.ScenarioStep{Text: text, Final: true}, "the last step", "healing and verifying the cluster", func() error {
 		if e.state.NeedsRestore() {
 			return errors.New("too many members have lost their data, so the cluster cannot regain quorum and cannot be verified. " +
 				"Add a restore step")
@@ -152,17 +176,31 @@ func (e *engine) expand(ctx context.Context, step scenario.Step) ([]scenario.Ste
 			return name, chooseErr
 		}
 	}
+	if err := e.checkStartedFor(step); err != nil {
+		return nil, err
+	}
 	steps, err := e.state.Expand(step, scenario.Chooser{Random: e.random, Leader: asking(e.awaitLeader), Newest: asking(e.newest)})
 	if err != nil && chooseErr == nil {
 		return nil, fmt.Errorf("the step is impossible: %w", err)
 	}
 	for _, elementary := range steps {
 		hasTarget := step.Target != nil || !step.Restores()
-		if told := e.step(); hasTarget && told.Line > 0 {
+		if told := e.step(); hasTarget && !told.Final {
 			told.Members = slices.Compact(slices.Sorted(slices.Values(slices.Concat(told.Members, elementary.Target))))
 		}
 	}
 	return steps, err
+}
+
+// checkStartedFor returns an error if the step's fault needs members that were started differently.
+func (e *engine) checkStartedFor(step scenario.Step) error {
+	switch step.Verb {
+	case scenario.Inject:
+		return e.drill.checkStartedFor(step.Fault.Traits())
+	case scenario.Partition, scenario.Cut:
+		return e.drill.checkStartedFor(faults.Partition(1).Traits())
+	}
+	return nil
 }
 
 // runAll runs elementary steps. After each, it waits for the members that can catch up, and checks that nothing else has gone wrong.

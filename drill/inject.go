@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,13 +42,10 @@ type oldData struct {
 // cluster lost quorum. If the fault destroys every member's data, or destroys some and a runbook may modify the rest, one data directory is
 // first copied for the fencing check, which later verifies that an old member cannot join the recovered cluster.
 func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faults.Fault) (*Outage, error) {
-	traits := fault.Traits()
-	_, local := d.site.(harness.Workplace)
-	lacksProxies := traits.SlowNetwork && !d.run.SlowNetwork() || local && traits.Partitions && !d.run.Partitions()
-	if lacksProxies || traits.FaultyDisks && !d.run.FaultyDisks() {
-		return nil, harness.Unsupported(fmt.Sprintf("the members were not started for the fault %s. Add it to Spec.Fault", traits.Name))
+	if err := d.checkStartedFor(fault.Traits()); err != nil {
+		return nil, err
 	}
-	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
+	scene := faults.Scene{Cluster: cluster, Pick: cmp.Or(d.victims, d.spec.Stream(spec.StreamVictims))}
 	var logErr error
 	scene.Signalled = func(at time.Time, victims []string) {
 		logErr = d.events.EmitAt(at, EventSignalled, "%s %s", fault.Name(), strings.Join(victims, " "))
@@ -78,6 +76,16 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 		return nil, err
 	}
 	return &Outage{Outage: outage, cluster: cluster, savedData: old}, d.events.Emit(EventObserved, "%s", describeQuorum(outage))
+}
+
+// checkStartedFor returns an error if a fault needs disks or a network that the members do not have.
+func (d *Drill) checkStartedFor(traits faults.Traits) error {
+	_, local := d.site.(harness.Workplace)
+	lacksProxies := traits.SlowNetwork && !d.run.SlowNetwork() || local && traits.Partitions && !d.run.Partitions()
+	if lacksProxies || traits.FaultyDisks && !d.run.FaultyDisks() {
+		return harness.Unsupported(fmt.Sprintf("the members were not started for the fault %s. Add it to Spec.Fault", traits.Name))
+	}
+	return nil
 }
 
 // describeQuorum states whether the cluster lost quorum, for the event log.

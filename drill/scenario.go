@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,6 +20,7 @@ type scenarioRun struct {
 	runState
 	scenario scenario.Scenario
 	engine   *engine // nil until the run has started
+	title    string  // replaces the spec's, if set
 }
 
 func (s *scenarioRun) run(ctx context.Context) (err error) {
@@ -64,6 +66,7 @@ func (s *scenarioRun) report(runErr error) Report {
 	d := s.drill
 	out := s.newReport(runErr)
 	out.Spec = report.Spec{Members: d.spec.Members, Keys: d.spec.Keys, ValueSizeBytes: d.spec.ValueBytes, Workers: d.spec.Workers}
+	out.Title = cmp.Or(s.title, out.Title)
 	out.Phases = []report.Phase{}
 	out.RTO = report.RTO{}
 	out.Scenario = &report.Scenario{File: d.spec.ScenarioFile, Steps: []report.ScenarioStep{}}

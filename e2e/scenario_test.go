@@ -43,15 +43,6 @@ func requireFaultsOf(ctx SpecContext, path string) {
 	}
 }
 
-func recoveriesOf(result report.Report) (recoveries []report.ScenarioRecovery) {
-	for _, step := range result.Scenario.Steps {
-		if step.Recovery != nil {
-			recoveries = append(recoveries, *step.Recovery)
-		}
-	}
-	return recoveries
-}
-
 // writesAbove counts the acknowledged writes in a history's ledger that created a revision above the given one.
 func writesAbove(run string, history int, revision int64) (n int64) {
 	GinkgoHelper()
@@ -99,11 +90,11 @@ var _ = Describe("the library of scenarios", Label("etcd", "scenario"), func() {
 			Expect([]string(repeat.Steps[0].Target)).To(Equal(p.report().Scenario.Steps[0].Members))
 		},
 		"larger-site-lost.yaml": func(p *invocation) {
-			restore := recoveriesOf(p.report())[0]
+			restore := p.report().Scenario.Recoveries()[0]
 			Expect(restore.Loss.Writes - restore.Loss.Leases).To(And(Equal(writesAbove(p.out, 1, restore.RestorePoint)), BeNumerically(">=", 200)))
 		},
 		"restored-twice.yaml": func(p *invocation) {
-			restores := recoveriesOf(p.report())
+			restores := p.report().Scenario.Recoveries()
 			Expect(restores).To(HaveExactElements(HaveField("Plan.HashChecked", true), HaveField("Plan.HashChecked", false)))
 			Expect(restores[1].NewCluster).NotTo(BeElementOf(restores[0].OldCluster, restores[0].NewCluster))
 		},
@@ -137,7 +128,7 @@ var _ = Describe("rehearse --scenario", Label("etcd", "scenario"), func() {
 		u := processUser()
 		p := u.runSteps("backup: a; restore: a; kill: m1; wait: 1s; restore: a", "--members", "1", "--rto", "5m")
 		p.expectExit(ctx, 0)
-		restores := recoveriesOf(p.report())
+		restores := p.report().Scenario.Recoveries()
 		Expect(restores).To(HaveExactElements(HaveField("QuorumLost", false), HaveField("QuorumLost", true)))
 		second := restores[1]
 		Expect(second.Loss.Writes - second.Loss.Leases).To(Equal(writesAbove(p.out, 1, second.RestorePoint) + writesAbove(p.out, 2, 0)))
@@ -207,7 +198,7 @@ exec "$real" "$@"
 		requireFaultsOf(ctx, path)
 		p := u.runScenario(path, "--auth")
 		p.expectExit(ctx, 0)
-		Expect(recoveriesOf(p.report())).To(HaveLen(2))
+		Expect(p.report().Scenario.Recoveries()).To(HaveLen(2))
 	})
 
 	It("runs a directory in the action, with each file's own targets", Label("full"), func(ctx SpecContext) {

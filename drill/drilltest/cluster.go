@@ -1,6 +1,7 @@
 package drilltest
 
 import (
+	"context"
 	"os"
 	"strings"
 	"testing"
@@ -14,21 +15,27 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// Cluster is an etcd cluster for your own application. It can fail and recover any number of times. No workload runs, and the cluster has
-// only the keys that the application writes.
+// Cluster is an etcd cluster that can fail and recover any number of times. It has only the keys that your application writes or, after
+// StartWorkload, those of etcd-drill's workload.
 //
 // A method that fails ends the test, so call the methods from the test's goroutine.
 type Cluster struct {
 	t       testing.TB
 	cluster application.Cluster
 	root    harness.Login
+
+	keys    int                    // for StartWorkload
+	lasting func() context.Context // outlives the test's context, as the workload and the final verification must
+	loaded  loadedCluster          // nil before StartWorkload
+	result  *drill.Report          // nil before the scenario has ended
 }
 
 // Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
 // on Kubernetes.
 //
-// The spec describes the cluster. Its workload and its recovery method are ignored. To inject a disk or network fault, also set
-// Spec.Fault to that fault, because the runtime must support it and the members must be started for it. Separate several with commas.
+// The spec describes the cluster. Its recovery method is ignored, and so is its workload unless you call StartWorkload. To inject a disk
+// or network fault, also set Spec.Fault to that fault, because the runtime must support it and the members must be started for it.
+// Separate several with commas.
 func Start(t testing.TB, spec drill.Spec) *Cluster {
 	t.Helper()
 	if field := spec.FieldWithoutApplication(); field != "" {
@@ -37,6 +44,7 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 	if err := application.CheckRuntime(os.Getenv("ETCD_DRILL_RUNTIME")); err != nil {
 		t.Fatal(err)
 	}
+	keys := spec.Keys
 	spec.App = nil
 	spec.Keys = 1
 	spec.Route = recovery.RouteRestore
@@ -50,7 +58,8 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Cluster{t: t, cluster: cluster, root: d.Root()}
+	lasting := context.WithoutCancel(t.Context())
+	return &Cluster{t: t, cluster: cluster, root: d.Root(), keys: keys, lasting: func() context.Context { return lasting }}
 }
 
 // Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a
@@ -65,7 +74,7 @@ func (c *Cluster) Config() clientv3.Config {
 // Backup saves a snapshot that has every write that was acknowledged so far. During an outage, it saves the most recent survivor's data.
 func (c *Cluster) Backup() recovery.Source {
 	c.t.Helper()
-	backup, err := c.cluster.Backup(c.t.Context())
+	backup, err := c.cluster.Backup(c.context())
 	c.must("Backup", err)
 	return backup
 }
@@ -73,7 +82,7 @@ func (c *Cluster) Backup() recovery.Source {
 // CopyDB stops the survivors of an outage, and copies one member's database file. The file of a killed member lacks its latest writes.
 func (c *Cluster) CopyDB() recovery.Source {
 	c.t.Helper()
-	backup, err := c.cluster.CopyDB(c.t.Context())
+	backup, err := c.cluster.CopyDB(c.context())
 	c.must("CopyDB", err)
 	return backup
 }
@@ -81,14 +90,20 @@ func (c *Cluster) CopyDB() recovery.Source {
 // Inject injects a fault, and returns when its effect on quorum has been observed. The outage lasts until Heal or Restore.
 func (c *Cluster) Inject(fault faults.Fault) {
 	c.t.Helper()
-	c.must("Inject", c.cluster.Inject(c.t.Context(), fault))
+	c.must("Inject", c.cluster.Inject(c.context(), fault))
 }
 
-// Heal ends the outage without a restore. It fails the test unless the cluster has the same ID, its members agree, and its revision is no
-// lower than before the fault. The application's requests wait until then.
+// Outage returns the members that the last Inject has hit, and whether the cluster then had quorum. It returns nil after a step that may
+// have changed that. The matchers HaveLostQuorum and HaveKeptQuorum call it.
+func (c *Cluster) Outage() *drill.Outage {
+	return c.cluster.(interface{ LastOutage() *drill.Outage }).LastOutage()
+}
+
+// Heal ends the outage without a restore, and replaces a minority that has lost its data. It fails the test unless the cluster has the same
+// ID, its members agree, and its revision is no lower than before the fault. The application's requests wait until then.
 func (c *Cluster) Heal() {
 	c.t.Helper()
-	result, err := c.cluster.Heal(c.t.Context())
+	result, err := c.cluster.Heal(c.context())
 	c.requireIntact("Heal", result, err)
 }
 
@@ -99,20 +114,24 @@ func (c *Cluster) Heal() {
 // Like the restore command, it bumps the revision above every revision that clients have seen. Spec.BumpRevision sets a different bump.
 func (c *Cluster) Restore(backup recovery.Source) {
 	c.t.Helper()
-	result, err := c.cluster.Restore(c.t.Context(), backup, true)
+	result, err := c.cluster.Restore(c.context(), backup, true)
 	c.requireIntact("Restore", result, err)
 }
 
 // RestoreWithoutBump is like Restore, but the revision goes back to the backup's, as it does with etcdutl's defaults.
 func (c *Cluster) RestoreWithoutBump(backup recovery.Source) {
 	c.t.Helper()
-	result, err := c.cluster.Restore(c.t.Context(), backup, false)
+	result, err := c.cluster.Restore(c.context(), backup, false)
 	c.requireIntact("RestoreWithoutBump", result, err)
 }
 
 func (c *Cluster) must(method string, err error) {
 	c.t.Helper()
-	if err != nil {
+	switch {
+	case err == nil:
+	case c.loaded != nil && c.result == nil:
+		c.t.Fatalf("%s: %s", method, c.finish(err))
+	default:
 		c.t.Fatalf("%s: %v", method, err)
 	}
 }
@@ -120,7 +139,7 @@ func (c *Cluster) must(method string, err error) {
 func (c *Cluster) requireIntact(method string, result application.Recovery, err error) {
 	c.t.Helper()
 	c.must(method, err)
-	if verdict := result.Verdict; verdict.Outcome != drill.Intact {
+	if verdict := result.Verdict; c.loaded == nil && verdict.Outcome != drill.Intact { // with the workload, that is an error
 		const maxShown = 10
 		var findings []string
 		for _, finding := range verdict.Findings[:min(len(verdict.Findings), maxShown)] {

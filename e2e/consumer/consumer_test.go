@@ -2,8 +2,6 @@
 package consumer
 
 import (
-	"testing"
-
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
 
@@ -13,11 +11,6 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 )
-
-func TestConsumer(t *testing.T) {
-	RegisterFailHandler(Fail)
-	RunSpecs(t, "consumer")
-}
 
 var _ = Describe("a cluster restored from a snapshot of its survivor", func() {
 	It("holds every acknowledged write", func(ctx SpecContext) {

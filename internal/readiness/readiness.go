@@ -119,7 +119,7 @@ func (w *CanaryWriter) Write(ctx context.Context) (verify.Canary, error) {
 		w.sent = true
 		revision, err := put(ctx, w.kv, w.key, w.value)
 		if errors.Is(err, rpctypes.ErrNoSpace) || errors.Is(err, rpctypes.ErrCorrupt) {
-			return 0, await.Permanent(fmt.Errorf("%w. The alarm was restored from the backup. Fix its cause, then run etcdctl alarm disarm", err))
+			return 0, await.Permanent(fmt.Errorf("%w. An alarm outlasts restarts and restores. Fix its cause, then run etcdctl alarm disarm", err))
 		}
 		return revision, err
 	})

@@ -14,14 +14,16 @@ import (
 // Scenario describes what the steps of a scenario did.
 type Scenario struct {
 	File string `json:"file,omitempty"`
-	// Steps has the steps that started. The last one of a complete run is the final verification, which has no Line.
+	// Steps has the steps that started. The last one of a complete run is the final verification.
 	Steps []ScenarioStep `json:"steps"`
 }
 
 // ScenarioStep is one step of a scenario.
 type ScenarioStep struct {
-	Line int    `json:"line,omitempty"` // in the file
-	Text string `json:"text"`           // as in the file
+	Line int    `json:"line,omitempty"` // in the file, if there is one
+	Text string `json:"text"`           // as in a file
+	// Final is set for the verification that etcd-drill adds to every scenario.
+	Final bool `json:"final,omitempty"`
 	// Members are the members that the step's target selected.
 	Members   []string      `json:"members,omitempty"`
 	StartedAt time.Time     `json:"startedAt"`
@@ -46,6 +48,16 @@ type ScenarioRecovery struct {
 	RestorePoint int64        `json:"restorePoint,omitempty"`
 }
 
+// Recoveries returns the recoveries of all steps, in order.
+func (s *Scenario) Recoveries() (recoveries []ScenarioRecovery) {
+	for _, step := range s.Steps {
+		if step.Recovery != nil {
+			recoveries = append(recoveries, *step.Recovery)
+		}
+	}
+	return recoveries
+}
+
 // stepRow is a step as it is shown.
 type stepRow struct {
 	Number string // empty for the final verification
@@ -57,7 +69,7 @@ type stepRow struct {
 func (s *Scenario) rows() (rows []stepRow) {
 	for i, step := range s.Steps {
 		row := stepRow{Text: step.Text, Notes: step.Recovery.notes()}
-		if step.Line > 0 {
+		if !step.Final {
 			row.Number = strconv.Itoa(i + 1)
 		}
 		words := strings.FieldsFunc(step.Text, func(r rune) bool { return strings.ContainsRune(" ,[]{}", r) })
@@ -114,8 +126,8 @@ func (s *Scenario) lines() []string {
 
 // count returns the number of recoveries that match.
 func (s *Scenario) count(match func(ScenarioRecovery) bool) (n int) {
-	for _, step := range s.Steps {
-		if step.Recovery != nil && match(*step.Recovery) {
+	for _, recovered := range s.Recoveries() {
+		if match(recovered) {
 			n++
 		}
 	}
@@ -128,7 +140,7 @@ func (s *Scenario) timeText() string {
 	if s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }) > 0 {
 		text = "from the fault that cost quorum, or else from the recovery step, to the first write, excluding wait steps"
 	}
-	if n := s.count(func(ScenarioRecovery) bool { return true }); n > 1 {
+	if n := len(s.Recoveries()); n > 1 {
 		text = fmt.Sprintf("the slowest of %d recoveries, %s", n, text)
 	}
 	return text

@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"errors"
 	"math"
 	"slices"
 	"strconv"
@@ -58,6 +59,21 @@ func parseSteps(node *yaml.Node, zones []Zone) (steps []Step, err error) {
 		steps = append(steps, step)
 	}
 	return steps, nil
+}
+
+// ParseStep reads a single step, without the dash and without a line.
+func ParseStep(text string) (Step, error) {
+	var step Step
+	node, err := decode(text)
+	if err == nil {
+		step, err = stepParser{}.step(node)
+	}
+	var mistake *Error
+	if errors.As(err, &mistake) {
+		mistake.Line = 0
+	}
+	step.Line = 0
+	return step, err
 }
 
 // step parses "KEYWORD: VALUE", or a keyword alone.
