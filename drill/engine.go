@@ -117,7 +117,12 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 			return err
 		}
 		e.expanded++
-		e.resolved = append(e.resolved, steps...)
+		for _, elementary := range steps {
+			if elementary.Verb == scenario.Heal && len(elementary.Target) == e.cluster.Size() {
+				elementary.Target = scenario.Everyone() // unlike a list, it also applies to a healthy cluster
+			}
+			e.resolved = append(e.resolved, elementary)
+		}
 		return e.runAll(ctx, steps)
 	})
 }

@@ -106,10 +106,17 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 	} else if slices.Contains(before.WithData(), name) && h.removed == nil {
 		h.removed = &oldData{member: m, disk: m.Disk()}
 	}
-	err = e.change(ctx, before, func(ctx context.Context) error {
+	request := func(ctx context.Context) error {
 		_, err := e.cluster.Remove(ctx, via, name, h.drill.opts.ReadyWithin)
 		return err
-	})
+	}
+	if e.cluster.Size() > 2 {
+		err = e.change(ctx, before, request)
+	} else { // avoids an open bug in etcd, as History does; see docs/etcd-bugs/single-voter.md
+		resume := h.drill.pauseWrites()
+		err = request(ctx)
+		resume()
+	}
 	if err != nil {
 		return err
 	}

@@ -101,10 +101,8 @@ func (e *engine) describe(out *Report) {
 			out.Digests.Database = recovered.Plan.SourceSHA256
 		}
 	}
-	if e.loss != nil && out.RTO.Complete { // the last outage has no recovery time
-		out.RTO = report.RTO{}
-	}
-	if e.loss != nil && len(out.RTO.Parts) == 0 {
+	if e.loss != nil { // the run has stopped during an outage, which may have lasted longer than any other
+		out.RTO = report.RTO{SignalAt: e.loss.since}
 		out.Outage = new(e.outage(nil).evidence())
 	}
 	if e.original == nil {

@@ -133,7 +133,7 @@ var _ = Describe("rehearse --scenario", Label("etcd", "scenario"), func() {
 		second := restores[1]
 		Expect(second.Loss.Writes - second.Loss.Leases).To(Equal(writesAbove(p.out, 1, second.RestorePoint) + writesAbove(p.out, 2, 0)))
 		Expect(p.report().Verdict.Loss.Writes).To(Equal(second.Loss.Writes))
-		Expect(must(drill.JudgeAgain(p.out)).Report.Verdict).To(Equal(p.report().Verdict))
+		Expect(verify.WithArrays(must(drill.JudgeAgain(p.out)).Report.Verdict)).To(Equal(p.report().Verdict))
 		u.call("report", p.out).expectExit(ctx, 0)
 
 		for _, part := range []string{
@@ -219,15 +219,27 @@ var _ = Describe("a generated scenario", Label("etcd", "scenario"), func() {
 	const seeds = 50
 	for seed := uint64(1); seed <= seeds; seed++ {
 		var labels Labels
-		if !slices.Contains([]uint64{6, 14}, seed) {
+		inCI := slices.Contains([]uint64{1, 14}, seed)
+		if !inCI {
 			labels = Label("full")
 		}
 		It(fmt.Sprintf("passes for seed %d", seed), labels, func(ctx SpecContext) {
 			abilities := must(suite.runtime.Abilities(ctx))
-			generated := scenario.Generate(seed, func(fault faults.Traits) bool { return fault.Unable(abilities) == nil })
+			generated := scenario.Generate(seed, func(fault faults.Traits) bool {
+				// Only containers have packet loss. Without it, CI gets the same short scenarios on both runtimes.
+				return fault.Unable(abilities) == nil && (!inCI || fault.Name != "lossy-network")
+			})
 			GinkgoWriter.Println(generated)
 			u := newUser()
 			u.runScenario(u.put("generated.yaml", []byte(generated.String())), "--seed", fmt.Sprint(seed)).expectExit(ctx, 0)
 		})
 	}
+})
+
+var _ = Describe("rehearse --lose", Label("etcd", "scenario", "full"), func() {
+	It("takes down the named members", func(ctx SpecContext) {
+		p := newUser().rehearse("--lose", "m3,m1", "--workers", "4")
+		p.expectExit(ctx, 0)
+		Expect(p.report().Outage.Victims).To(Equal([]string{"m1", "m3"}))
+	})
 })

@@ -49,7 +49,8 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 
 // checkScenarioFlags rejects the flags that --scenario cannot honor.
 func (r *rehearseCommand) checkScenarioFlags(flags *pflag.FlagSet) error {
-	if name := firstGiven(flags, "fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision"); name != "" {
+	replaced := []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision"}
+	if name := firstGiven(flags, replaced...); name != "" {
 		return fmt.Errorf("--scenario cannot be used with --%s, because the file's steps describe the disaster and the recovery", name)
 	}
 	others := slices.Concat(durationFlagNames(), appFlagNames(), []string{

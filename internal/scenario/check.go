@@ -75,15 +75,14 @@ func (s *simulation) run(steps []Step) (int, error) {
 
 // do applies a step and returns its elementary steps. After an error, the state is unchanged.
 func (s *simulation) do(step Step) ([]Step, error) {
-	anyOf := func(names []string) (string, error) { return names[s.random.IntN(len(names))], nil }
 	steps, err := s.state.Expand(step, Chooser{
 		Random: s.random,
-		Newest: anyOf,
+		Newest: func(candidates []string) (string, error) { return oneOf(s.random, candidates...), nil },
 		Leader: func(candidates []string) (string, error) {
 			if slices.Contains(candidates, s.leader) {
 				return s.leader, nil
 			}
-			return anyOf(candidates)
+			return oneOf(s.random, candidates...), nil
 		},
 	})
 	for _, step := range steps {

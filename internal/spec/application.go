@@ -46,6 +46,8 @@ func (s Spec) FieldWithoutApplication() string {
 		return "UserBackup"
 	case s.Kubernetes != nil:
 		return "Kubernetes"
+	case s.Scenario != "":
+		return "Scenario"
 	case s.Runbook != "":
 		return "Runbook"
 	case s.Interrupt != "":
