@@ -25,6 +25,7 @@ type appCluster struct {
 	*runState // its recovery is the current or the last outage
 	relay     *application.Relay
 	cluster   *harness.Cluster
+	variables map[string]string // a script's environment, with the paths of the TLS files; nil until they are written
 
 	inOutage   bool
 	before     application.Keys // just before the last fault
@@ -86,6 +87,9 @@ func (c *appCluster) Access() (endpoints []string, config *tls.Config, err error
 // Backup implements application.Cluster.
 func (c *appCluster) Backup(ctx context.Context) (recovery.Source, error) {
 	if !c.inOutage {
+		if err := c.checkLogin(ctx); err != nil {
+			return recovery.Source{}, err
+		}
 		if err := c.awaitApplied(ctx); err != nil {
 			return recovery.Source{}, err
 		}
@@ -158,6 +162,9 @@ func (c *appCluster) Inject(ctx context.Context, fault faults.Fault) error {
 		return err
 	}
 	if err := fault.Traits().Unable(abilities); err != nil {
+		return err
+	}
+	if err := c.checkLogin(ctx); err != nil {
 		return err
 	}
 	if c.before, err = c.readKeys(collecting(ctx, "keys before the fault")); err != nil {

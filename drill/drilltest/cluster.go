@@ -22,6 +22,7 @@ import (
 type Cluster struct {
 	t       testing.TB
 	cluster application.Cluster
+	access  clientAccess
 	root    harness.Login
 
 	keys    int                    // for StartWorkload
@@ -59,7 +60,14 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 		t.Fatal(err)
 	}
 	lasting := context.WithoutCancel(t.Context())
-	return &Cluster{t: t, cluster: cluster, root: d.Root(), keys: keys, lasting: func() context.Context { return lasting }}
+	return &Cluster{
+		t:       t,
+		cluster: cluster,
+		access:  cluster.(clientAccess),
+		root:    d.Root(),
+		keys:    keys,
+		lasting: func() context.Context { return lasting },
+	}
 }
 
 // Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"net/url"
+	"slices"
 	"sync/atomic"
 
 	"github.com/etcd-drill/etcd-drill/harness"
@@ -16,9 +17,12 @@ import (
 // cluster while it is verified.
 type Relay struct {
 	urls    map[string]string
-	proxies []*tcpproxy.Proxy
+	proxies map[string]*tcpproxy.Proxy
 	cluster atomic.Pointer[harness.Cluster]
 	pinned  atomic.Pointer[map[string]string] // the members' own client URLs by name; nil unless Pin has been called
+
+	held         bool     // from Hold until Admit
+	disconnected []string // the members whose requests are held even after Admit
 }
 
 // StartRelay listens for each of the named members. It holds all requests until the first call to Admit.
@@ -27,14 +31,14 @@ func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error
 	if useTLS {
 		scheme = "https://"
 	}
-	r := &Relay{urls: map[string]string{}}
+	r := &Relay{urls: map[string]string{}, proxies: map[string]*tcpproxy.Proxy{}, held: true}
 	for _, name := range names {
 		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // every member's certificate is valid for this address
 		if err != nil {
 			return nil, errors.Join(fmt.Errorf("listen for the clients of %s: %w", name, err), r.Close())
 		}
 		r.urls[name] = scheme + listener.Addr().String()
-		r.proxies = append(r.proxies, tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, name) }))
+		r.proxies[name] = tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, name) })
 	}
 	return r, nil
 }
@@ -78,16 +82,32 @@ func (r *Relay) URLs() map[string]string { return r.urls }
 // Hold delays all requests until Admit. It accepts connections, as a starting etcd does, because each refused connection would lengthen the
 // client's backoff.
 func (r *Relay) Hold() {
-	for _, proxy := range r.proxies {
-		proxy.Hold()
-	}
+	r.held = true
+	r.update()
 }
 
 // Admit forwards the delayed and all later requests. New connections go to the given cluster.
 func (r *Relay) Admit(cluster *harness.Cluster) {
 	r.cluster.Store(cluster)
-	for _, proxy := range r.proxies {
-		proxy.Release()
+	r.held = false
+	r.update()
+}
+
+// Disconnect delays the requests to the named members, instead of those from the previous call. Admit does not end that. Hold, Admit and
+// Disconnect must not be called concurrently.
+func (r *Relay) Disconnect(names []string) {
+	r.disconnected = slices.Clone(names)
+	r.update()
+}
+
+// update holds or releases each member's requests.
+func (r *Relay) update() {
+	for name, proxy := range r.proxies {
+		if r.held || slices.Contains(r.disconnected, name) {
+			proxy.Hold()
+		} else {
+			proxy.Release()
+		}
 	}
 }
 

@@ -1,0 +1,43 @@
+package drilltest_test
+
+import (
+	"context"
+	"crypto/tls"
+	"testing"
+	"time"
+
+	"github.com/onsi/gomega"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/faults"
+)
+
+func TestAClientIsDisconnectedUntilItIsReconnected(t *testing.T) {
+	g := gomega.NewWithT(t)
+	spec := drill.DefaultSpec()
+	spec.TLS = true
+	etcd, client, _ := startSingle(t, spec)
+	g.Expect(etcd.Endpoint("m1")).To(gomega.Equal(etcd.Config().Endpoints[0]))
+	ca, cert, key := etcd.CertificateFiles()
+	g.Expect(ca).To(gomega.BeARegularFile())
+	g.Expect(tls.LoadX509KeyPair(cert, key)).Error().NotTo(gomega.HaveOccurred())
+	requireFailure(t, "Specify m1 to m1", func() { etcd.Disconnect("m2") })
+
+	etcd.Disconnect("m1")
+	etcd.Inject(faults.Kill(faults.All))
+	etcd.Heal()
+	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	defer cancel()
+	g.Expect(client.Get(ctx, "k")).Error().To(gomega.MatchError(context.DeadlineExceeded))
+	etcd.Reconnect()
+	g.Expect(client.Get(t.Context(), "k")).Error().NotTo(gomega.HaveOccurred())
+}
+
+func TestAuthenticationThatTheTestEnablesIsExplained(t *testing.T) {
+	etcd, client, _ := startSingle(t, drill.DefaultSpec())
+	value(client.UserAdd(t.Context(), "root", "secret"))
+	value(client.UserGrantRole(t.Context(), "root", "root"))
+	value(client.AuthEnable(t.Context()))
+	requireFailure(t, "Set Spec.Auth", func() { etcd.Backup() })
+	requireFailure(t, "Set Spec.Auth", func() { etcd.Inject(faults.Kill(faults.All)) })
+}
