@@ -177,6 +177,9 @@ func (e *engine) expectNoQuorum(ctx context.Context) error {
 		return nil
 	}
 	survivors := e.state.Responding()
+	if len(survivors) == 0 && e.loss == nil {
+		return errors.New("the faults in effect allow quorum, and no member is known to serve clients, so it cannot be observed")
+	}
 	proof, err := faults.ObserveQuorum(ctx, e.cluster, survivors, e.state.Degraded())
 	switch {
 	case err != nil:

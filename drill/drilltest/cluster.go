@@ -1,7 +1,6 @@
 package drilltest
 
 import (
-	"context"
 	"os"
 	"strings"
 	"testing"
@@ -25,10 +24,9 @@ type Cluster struct {
 	access  clientAccess
 	root    harness.Login
 
-	keys    int                    // for StartWorkload
-	lasting func() context.Context // outlives the test's context, as the workload and the final verification must
-	loaded  loadedCluster          // nil before StartWorkload
-	result  *drill.Report          // nil before the scenario has ended
+	keys   int           // for StartWorkload
+	loaded loadedCluster // nil before StartWorkload
+	result *drill.Report // nil before the scenario has ended
 }
 
 // Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
@@ -59,15 +57,7 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	lasting := context.WithoutCancel(t.Context())
-	return &Cluster{
-		t:       t,
-		cluster: cluster,
-		access:  cluster.(clientAccess),
-		root:    d.Root(),
-		keys:    keys,
-		lasting: func() context.Context { return lasting },
-	}
+	return &Cluster{t: t, cluster: cluster, access: cluster.(clientAccess), root: d.Root(), keys: keys}
 }
 
 // Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a

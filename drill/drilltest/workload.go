@@ -35,7 +35,8 @@ func (c *Cluster) StartWorkload() {
 	if !ok {
 		c.t.Fatal("StartWorkload: the workload is already running")
 	}
-	cluster, err := unused.StartWorkload(c.lasting(), c.keys, c.t.Name())
+	// The workload and the final verification outlive the test's context, which is canceled before the cleanup.
+	cluster, err := unused.StartWorkload(context.Background(), c.keys, c.t.Name())
 	if cluster != nil {
 		c.cluster = cluster
 		c.loaded = cluster.(loadedCluster)
@@ -78,7 +79,7 @@ func (c *Cluster) Finish() drill.Report {
 
 // finish ends the scenario, and returns its report as text. stepErr is the error that has stopped it, if any.
 func (c *Cluster) finish(stepErr error) string {
-	result, err := c.loaded.Finish(c.lasting(), stepErr)
+	result, err := c.loaded.Finish(context.Background(), stepErr)
 	if err != nil {
 		result.Failure = err.Error() // includes a failure to write the report
 	}
@@ -104,5 +105,5 @@ func (c *Cluster) context() context.Context {
 	case c.loaded == nil:
 		return c.t.Context()
 	}
-	return c.lasting() // a step may start the workload of a new history
+	return context.Background() // a step may start the workload of a new history
 }
