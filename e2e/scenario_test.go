@@ -13,6 +13,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness/host"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -38,7 +39,10 @@ func (u user) runSteps(steps string, args ...string) *invocation {
 func requireFaultsOf(ctx SpecContext, path string) {
 	GinkgoHelper()
 	needed := must(faults.Parse(must(scenario.Parse(string(must(os.ReadFile(path))))).Faults(), faults.All))
-	if err := needed.Traits().Unable(must(suite.runtime.Abilities(ctx))); err != nil {
+	// Unlike the binary under test, the suite's own runtime has no program for injecting faults.
+	runtime := must(host.Open(ctx, host.Config{Choice: newUser().choice, Program: suite.program, CacheDir: tempPath("cache")}))
+	defer runtime.Close() //nolint:errcheck // a close error does not affect the test
+	if err := needed.Traits().Unable(must(runtime.Abilities(ctx))); err != nil {
 		Skip(err.Error())
 	}
 }
