@@ -132,7 +132,8 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 	err := h.recordIncidents(ctx, runErr, h.verifyRestore)
 	seen := h.observations()
 	hasEarlyRevocation := slices.ContainsFunc(seen.LostLeases, verify.LostLease.Early)
-	if ctx.Err() == nil && (seen.Failed() || err == nil && hasEarlyRevocation) { // as in recordObserved
+	hasFindings := seen.Failed() || err == nil && hasEarlyRevocation // as in recordObserved
+	if ctx.Err() == nil && hasFindings {
 		err = h.record(verify.Incident{Kind: verify.IncidentClients, Clients: &seen})
 	}
 	for _, workload := range d.loads {

@@ -11,7 +11,8 @@ import (
 // snapshot's hash. It returns no line unless the new ID was observed.
 func (r Report) identityLines() []string {
 	oldID, newID := r.Identity.OldCluster, r.Identity.NewCluster
-	if newID == 0 || oldID == 0 && r.Backup == nil || r.Scenario != nil { // a scenario's steps show the IDs
+	lacksIDs := newID == 0 || oldID == 0 && r.Backup == nil
+	if lacksIDs || r.Scenario != nil { // a scenario's steps show the IDs
 		return nil
 	}
 	short, parts := "new", []string{fmt.Sprintf("%s (was %s)", newID, oldID)}

@@ -90,7 +90,8 @@ func (g *generator) try(step Step, isLast bool) bool {
 	for _, current := range g.simulations {
 		trial := current.clone()
 		steps, err := trial.do(step)
-		if err != nil || !isPredictable(current.state, steps) || isLast && !trial.canFinish() {
+		isUsable := err == nil && isPredictable(current.state, steps)
+		if !isUsable || isLast && !trial.canFinish() {
 			return false
 		}
 		next = append(next, trial)
@@ -118,7 +119,8 @@ func isPredictable(state *State, steps []Step) bool {
 		case Add, Remove:
 			return state.Quorum() == Uncertain || len(state.cuts) > 0
 		case Inject: // the effect of a slow network shows only if there is traffic
-			return step.Fault.Traits().Bearable && (state.Quorum() != Kept || !state.Healthy() || len(state.members) == 1)
+			mayLackTraffic := state.Quorum() != Kept || !state.Healthy() || len(state.members) == 1
+			return step.Fault.Traits().Bearable && mayLackTraffic
 		case Heal:
 			return state.Healthy()
 		}

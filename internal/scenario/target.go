@@ -25,7 +25,7 @@ const (
 // Everyone returns the target that selects all members.
 func Everyone() Target { return Target{all} }
 
-// The names of members, and those of zones and backups.
+// The patterns for member names, and for zone and backup names.
 const (
 	memberPattern = `m[1-9][0-9]?`
 	namePattern   = `[A-Za-z0-9][A-Za-z0-9_.-]{0,62}`
