@@ -2,6 +2,7 @@ package drill
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,60 +11,141 @@ import (
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
 	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/internal/application"
+	"github.com/etcd-drill/etcd-drill/internal/collect"
 )
 
+// appClients connects the user's application to a drill's clusters, and remembers what it has written. A drill with an application changes
+// no key and adds no revision, because that could hide the application's bugs.
+type appClients struct {
+	drill      *Drill
+	relay      *application.Relay
+	endpoints  []string          // of the original members
+	variables  map[string]string // a script's environment, with the paths of the TLS files; nil until they are written
+	admittedAt time.Time         // when the application could reach the cluster again
+
+	before  *application.Keys // just before the last fault; nil if there has been none since the last recovery
+	started int64             // the revision at which the cluster started, or was last verified
+	highest int64             // the highest revision that any cluster was seen to have
+	written bool              // the application was seen to have written something
+}
+
+// startBehindRelay starts the original cluster for an application.
+func (d *Drill) startBehindRelay(ctx context.Context) (*appClients, *harness.Cluster, error) {
+	if err := application.CheckRuntime(d.opts.Runtime.Name()); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	layout, err := harness.NewLayout(d.places(), d.spec.Members, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	a := &appClients{drill: d, started: 1}
+	if a.relay, err = application.StartRelay(ctx, layout.Names(), d.security != nil); err != nil {
+		return nil, nil, err
+	}
+	d.onClose(func() { _ = a.relay.Close() }) // fails only if a listener is already closed
+	d.clientURLs = a.relay.URLs()
+	for _, name := range layout.Names() {
+		a.endpoints = append(a.endpoints, d.clientURLs[name])
+	}
+	d.policy.dryCanary = true
+	cluster, err := d.Start(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	a.admit(cluster)
+	return a, cluster, nil
+}
+
+// admit lets the application reach the cluster.
+func (a *appClients) admit(cluster *harness.Cluster) {
+	a.relay.Admit(cluster)
+	a.admittedAt = time.Now()
+}
+
+// Access implements application.Cluster.
+func (a *appClients) Access() (endpoints []string, config *tls.Config, err error) {
+	access, err := a.drill.externalAccess()
+	return append(endpoints, a.endpoints...), access.TLS, err
+}
+
 // Endpoint returns the URL at which the application reaches a member.
-func (c *appCluster) Endpoint(member string) (string, error) {
-	endpoint, found := c.relay.URLs()[member]
+func (a *appClients) Endpoint(member string) (string, error) {
+	endpoint, found := a.relay.URLs()[member]
 	if !found {
-		return "", fmt.Errorf("the cluster did not start with a member %q. Specify m1 to m%d", member, len(c.relay.URLs()))
+		return "", fmt.Errorf("%w: the cluster has had no member %q. It started with m1 to m%d", ErrUsage, member, len(a.endpoints))
 	}
 	return endpoint, nil
 }
 
 // CertificateFiles writes the application's TLS files, and returns their paths.
-func (c *appCluster) CertificateFiles() (ca, cert, key string, err error) {
-	if c.drill.security == nil {
-		return "", "", "", errors.New("the cluster does not use TLS. Set Spec.TLS")
+func (a *appClients) CertificateFiles() (ca, cert, key string, err error) {
+	if a.drill.security == nil {
+		return "", "", "", fmt.Errorf("%w: the cluster does not use TLS. Set Spec.TLS", ErrUsage)
 	}
-	if c.variables == nil {
-		settings, err := c.drill.settingsFor(nil)
+	if a.variables == nil {
+		settings, err := a.drill.settingsFor(nil)
 		if err != nil {
 			return "", "", "", err
 		}
-		c.variables = map[string]string{}
+		a.variables = map[string]string{}
 		for _, variable := range settings.Environment {
 			name, value, _ := strings.Cut(variable, "=")
-			c.variables[name] = value
+			a.variables[name] = value
 		}
 	}
-	return c.variables["ETCDCTL_CACERT"], c.variables["ETCDCTL_CERT"], c.variables["ETCDCTL_KEY"], nil
+	return a.variables["ETCDCTL_CACERT"], a.variables["ETCDCTL_CERT"], a.variables["ETCDCTL_KEY"], nil
 }
 
 // Disconnect holds the application's requests to exactly the named members.
-func (c *appCluster) Disconnect(members []string) error {
+func (a *appClients) Disconnect(members []string) error {
 	for _, member := range members {
-		if _, err := c.Endpoint(member); err != nil {
+		if _, err := a.Endpoint(member); err != nil {
 			return err
 		}
 	}
-	c.relay.Disconnect(members)
+	a.relay.Disconnect(members)
 	return nil
+}
+
+// readKeys reads the application's keys through a member that has quorum.
+func (a *appClients) readKeys(ctx context.Context, m *harness.Member) (application.Keys, error) {
+	client, err := collect.Dial(ctx, m, harness.Patient)
+	if err != nil {
+		return application.Keys{}, err
+	}
+	defer client.Close() //nolint:errcheck // the client is only used for reads
+	keys, err := application.ReadKeys(ctx, client, collect.Request(m, "keys"), a.drill.digestKey)
+	if err != nil {
+		return keys, fmt.Errorf("read the application's keys: %w", err)
+	}
+	a.highest = max(a.highest, keys.Revision)
+	a.written = a.written || keys.Revision > a.started
+	return keys, nil
+}
+
+// noteKeys remembers the keys with which the next recovery is compared. Call it before a fault.
+func (a *appClients) noteKeys(ctx context.Context, m *harness.Member) error {
+	keys, err := a.readKeys(collecting(ctx, "keys before the fault"), m)
+	if err == nil {
+		a.before = &keys
+	}
+	return err
 }
 
 // checkLogin returns an error if the application has enabled authentication, which locks the drill's own clients out. Any other problem is
 // left to the caller's requests, which wait for the members.
-func (c *appCluster) checkLogin(ctx context.Context) error {
+func checkLogin(ctx context.Context, m *harness.Member) error {
 	const timeout = 10 * time.Second
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	probe, err := c.cluster.Members()[0].Probe(ctx)
+	probe, err := m.Probe(ctx)
 	if err == nil {
 		defer probe.Close()
 		_, err = probe.Read(ctx, harness.Serializable)
 	}
 	if errors.Is(err, rpctypes.ErrUserEmpty) {
-		return errors.New("the test has enabled authentication, so etcd-drill cannot read the cluster. Set Spec.Auth instead")
+		return errors.New("the application has enabled authentication, so etcd-drill cannot read the cluster. Set Spec.Auth or --auth instead")
 	}
 	return nil
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/application"
-	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
@@ -17,140 +17,173 @@ import (
 // applicationRehearsal is the workflow in which the user's application keeps running while its etcd cluster is lost and recovered.
 type applicationRehearsal struct {
 	runState
-	settings   Recovered           // how the application reaches the cluster
-	result     *report.Application // nil until the application has been checked after the recovery
-	warnings   []string
-	outageStep time.Duration // how long the recovery waited for the outage step
+	script     appScript
+	clients    *appClients
+	cluster    *harness.Cluster // the original one
+	outageStep time.Duration    // how long the recovery waited for the outage step
 }
 
-func (a *applicationRehearsal) run(ctx context.Context) error {
+func (a *applicationRehearsal) run(ctx context.Context) (err error) {
 	d := a.drill
 	if err := d.checkVersions(); err != nil {
 		return err
 	}
-	cluster, err := a.startAppCluster(ctx)
+	if a.clients, a.cluster, err = d.startBehindRelay(ctx); err != nil {
+		return err
+	}
+	defer a.script.stop(ctx)
+	if err := a.startAndChange(ctx); err != nil {
+		return err
+	}
+	if err := a.fail(ctx); err != nil {
+		return err
+	}
+	leased, err := a.recoverAndVerify(ctx)
+	if err != nil || a.verdict.Outcome != verify.Intact {
+		return err
+	}
+	err = a.script.checkRecovery(ctx, a.clients)
+	if a.script.result != nil {
+		a.script.result.Leased = leased
+	}
 	if err != nil {
 		return err
 	}
-	endpoints, _, err := cluster.Access()
-	if err != nil {
-		return err
-	}
-	if a.settings, err = d.settingsFor(endpoints); err != nil {
-		return err
-	}
-	defer func() {
-		if err := a.step(context.WithoutCancel(ctx), application.Stop); err != nil {
-			a.warnings = append(a.warnings, err.Error())
-		}
-	}()
-	backup, err := a.startAndChange(ctx, cluster)
-	if err != nil {
-		return err
-	}
-	recovered, err := a.failAndRecover(ctx, cluster, backup)
-	if err != nil || recovered.Verdict.Outcome != verify.Intact {
-		return err
-	}
-	if err := d.events.Emit(artifacts.EventAppStep, application.Check); err != nil {
-		return err
-	}
-	a.result = new(a.checker().Recovery(collecting(ctx, "application"), cluster.admittedAt))
-	a.result.Leased = recovered.Leased
 	a.runUserCheck(ctx)
 	return context.Cause(ctx)
 }
 
-// step runs one step of the application, other than its check.
-func (a *applicationRehearsal) step(ctx context.Context, name string) error {
-	d := a.drill
-	logErr := d.events.Emit(artifacts.EventAppStep, "%s", name) // the application must be stopped even if the disk is full
-	err := application.Within(ctx, d.spec.App.Timeout, func(ctx context.Context) error { return d.opts.App(ctx, name, a.settings) })
-	if err != nil {
-		return fmt.Errorf("the application's %s step failed: %w", name, err)
-	}
-	return logErr
-}
-
-func (a *applicationRehearsal) checker() application.Checker {
-	d := a.drill
-	return application.Checker{
-		Check:   func(ctx context.Context) error { return d.opts.App(ctx, application.Check, a.settings) },
-		Timeout: d.spec.App.Timeout,
-		Settle:  d.spec.App.Settle,
-	}
-}
-
 // startAndChange starts the application, takes the backup that the recovery method needs, and has the application change its keys. It fails
 // unless the application is then healthy and has written something, because the drill would prove nothing.
-func (a *applicationRehearsal) startAndChange(ctx context.Context, cluster *appCluster) (backup recovery.Source, err error) {
-	if err := a.step(ctx, application.Start); err != nil {
-		return backup, err
+func (a *applicationRehearsal) startAndChange(ctx context.Context) (err error) {
+	d := a.drill
+	first := a.cluster.Members()[0]
+	if err := a.script.start(ctx, a.clients); err != nil {
+		return err
 	}
-	if a.drill.spec.RouteOrDefault().NeedsSource() {
-		if backup, err = cluster.Backup(ctx); err != nil {
-			return backup, err
+	if err := checkLogin(ctx, first); err != nil {
+		return err
+	}
+	if d.spec.RouteOrDefault().NeedsSource() {
+		if err := a.cluster.AwaitReady(ctx, d.opts.ReadyWithin); err != nil { // every member then has every acknowledged write
+			return err
+		}
+		if a.recovery.Source, err = d.Backup(ctx, a.cluster); err != nil {
+			return err
 		}
 	}
-	unchanged, err := cluster.readKeys(ctx)
+	unchanged, err := a.clients.readKeys(ctx, first)
 	if err != nil {
-		return backup, err
+		return err
 	}
-	if err := a.step(ctx, application.Change); err != nil {
-		return backup, err
+	if err := a.script.call(ctx, application.Change); err != nil {
+		return err
 	}
-	if err := a.drill.events.Emit(artifacts.EventAppStep, application.Check); err != nil {
-		return backup, err
+	if err := a.script.checkBeforeFault(ctx); err != nil {
+		return err
 	}
-	if err := a.checker().Await(ctx); err != nil {
-		return backup, fmt.Errorf("before the fault, %w", err)
-	}
-	changed, err := cluster.readKeys(ctx)
+	changed, err := a.clients.readKeys(ctx, first)
 	if err == nil && changed.Revision == unchanged.Revision {
 		err = errors.New("the application's change step wrote nothing to etcd, so the test would prove nothing. " +
 			"Make it change a key at $ETCDCTL_ENDPOINTS")
 	}
-	return backup, err
+	return err
 }
 
-// failAndRecover injects the fault, runs the outage step, and recovers the cluster with the spec's recovery method.
-func (a *applicationRehearsal) failAndRecover(ctx context.Context, c *appCluster, backup recovery.Source) (application.Recovery, error) {
+// fail injects the fault, and runs the application's outage step.
+func (a *applicationRehearsal) fail(ctx context.Context) (err error) {
 	d := a.drill
 	if err := await.Pause(ctx, d.spec.Quiet); err != nil {
-		return application.Recovery{}, err
+		return err
 	}
-	if err := c.Inject(ctx, d.fault); err != nil {
-		return application.Recovery{}, err
+	if err := a.clients.noteKeys(ctx, a.cluster.Members()[0]); err != nil {
+		return err
+	}
+	if a.recovery.Outage, err = d.Inject(ctx, a.cluster, d.fault); err != nil {
+		return err
 	}
 	start := time.Now()
-	err := a.step(ctx, application.Outage)
+	err = a.script.call(ctx, application.Outage)
 	a.outageStep = time.Since(start)
-	switch {
-	case err != nil:
-		return application.Recovery{}, err
-	case d.spec.Route == recovery.RouteRestart:
-		return c.Heal(ctx)
-	case d.spec.Route == recovery.RouteReplay:
-		return c.replay(ctx, backup, d.spec.BumpRevision > 0)
+	return err
+}
+
+// recoverAndVerify recovers the cluster with the spec's recovery method. Without quorum, the application's requests wait until the members
+// have been verified.
+func (a *applicationRehearsal) recoverAndVerify(ctx context.Context) (report.LeasedKeys, error) {
+	rec := &a.recovery
+	if rec.Outage.LostQuorum() {
+		a.clients.relay.Hold()
 	}
-	return c.Restore(ctx, backup, d.spec.BumpRevision > 0)
+	defer func() {
+		cluster := a.cluster
+		if rec.Restored != nil && rec.Restored.Cluster != nil {
+			cluster = rec.Restored.Cluster
+		}
+		a.clients.admit(cluster)
+	}()
+	if a.drill.spec.Route == recovery.RouteRestart {
+		if err := a.restart(ctx); err != nil {
+			return report.LeasedKeys{}, err
+		}
+		return a.clients.verifyHealed(ctx, &a.runState, rec.Healed())
+	}
+	if err := a.stopForRestore(ctx); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	startedAt := time.Now()
+	if err := a.restoreStopped(ctx); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	return a.clients.verifyRestored(ctx, &a.runState, startedAt)
+}
+
+// restart ends the fault, or restarts its victims.
+func (a *applicationRehearsal) restart(ctx context.Context) (err error) {
+	d := a.drill
+	rec := &a.recovery
+	if rec.Outage.Traits().ComesBack {
+		rec.Restored = &RestoredCluster{Cluster: a.cluster}
+		return d.Heal(ctx, rec.Outage)
+	}
+	if rec.Plan, err = d.PlanRestart(rec.Outage); err != nil {
+		return err
+	}
+	rec.Restored, err = d.Follow(ctx, rec.Plan, a.cluster)
+	return err
+}
+
+// stopForRestore stops the survivors. For a replay, it then applies the members' WALs to the backup.
+func (a *applicationRehearsal) stopForRestore(ctx context.Context) (err error) {
+	d := a.drill
+	rec := &a.recovery
+	if !rec.Outage.LostQuorum() {
+		return fmt.Errorf("the cluster did not lose quorum (%s). Use --lose all or --recovery restart", rec.Outage.Proof.Reason)
+	}
+	replays := d.spec.Route == recovery.RouteReplay
+	if replays {
+		if rec.inWALs, err = d.expectedInWALs(ctx, rec.Outage); err != nil {
+			return err
+		}
+	}
+	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil || !replays {
+		return err
+	}
+	return d.replayWALs(ctx, rec)
 }
 
 func (a *applicationRehearsal) judge(ctx context.Context, runErr error) error {
-	return a.recordIncidents(ctx, runErr, func(context.Context) (verify.Verdict, error) {
-		return verify.Verdict{}, errors.New("the application may have changed the members")
-	})
+	return a.recordIncidents(ctx, runErr, refuseToVerify)
+}
+
+// refuseToVerify is the verifyFunc for members that do not serve an application.
+func refuseToVerify(context.Context) (verify.Verdict, error) {
+	return verify.Verdict{}, errors.New("the application may have changed the members")
 }
 
 func (a *applicationRehearsal) report(runErr error) Report {
 	out := a.newReport(runErr)
-	out.Spec.Keys, out.Spec.ValueSizeBytes, out.Spec.Workers = 0, 0, 0 // no workload ran
-	result := report.Application{Undecided: "it was not checked after a recovery"}
-	if a.result != nil {
-		result = *a.result
-	}
-	result.Warnings = a.warnings
-	out.Application = &result
+	a.script.describe(&out)
 	out.RTO = out.RTO.Without(a.outageStep) // it stands for the operator's response time
 	return a.finishReport(out, runErr)
 }

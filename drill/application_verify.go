@@ -5,15 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
-	"github.com/etcd-drill/etcd-drill/internal/application"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
+	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
@@ -21,43 +19,39 @@ import (
 // keysAndHash is the extent to which the members of an application's cluster are read. HashKV covers the history.
 func keysAndHash(int) verify.Extent { return verify.KeysOnly }
 
-// nextReader returns a reader for the evidence of the next recovery.
-func (c *appCluster) nextReader() collect.Reader {
-	c.recoveries++
-	reader := c.drill.reader()
-	reader.Dir = reader.Dir.Recovery(c.recoveries)
+// appReader returns the reader for an application's cluster.
+func (d *Drill) appReader() collect.Reader {
+	reader := d.reader()
 	reader.FirstKey = "" // the first write created no key
 	return reader
 }
 
-// verifyRestored compares the restored members with the backup, and checks that an old member cannot join them. The leases cannot have
-// started to count down before startedAt.
-func (c *appCluster) verifyRestored(ctx context.Context, startedAt time.Time) (application.Recovery, error) {
-	d := c.drill
-	rec := c.recovery
+// verifyRestored compares the restored members with the backup, and checks that an old member cannot join them. It sets the run's verdict,
+// and returns how the leased keys have changed. The leases cannot have started to count down before startedAt.
+func (a *appClients) verifyRestored(ctx context.Context, s *runState, startedAt time.Time) (report.LeasedKeys, error) {
+	d := s.drill
+	rec := s.recovery
+	cluster := rec.Restored.Cluster
 	evidence := rec.evidence(d.required, rec.identityAfterOutage())
 	evidence.Outage = rec.Outage.evidence()
-	evidence.LastRevision = c.highest
-	evidence.Demands = verify.Demands{QuorumLoss: true, NoLoss: rec.inWALs.all, KeptThrough: rec.inWALs.revision}
+	evidence.LastRevision = a.highest
+	evidence.Demands = verify.Demands{QuorumLoss: rec.Outage.LostQuorum(), NoLoss: rec.inWALs.all, KeptThrough: rec.inWALs.revision}
+	if !evidence.Demands.QuorumLoss {
+		evidence.Required = evidence.Required.Waive(verify.QuorumKept, verify.CheckOutage)
+	}
 	if rec.inWALs != (walContents{}) {
+		evidence.LastRevision = a.lastRevision() // an earlier cluster may have had higher ones
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
-	reader := c.nextReader()
-	err := os.MkdirAll(filepath.Dir(reader.Dir.Source()), 0o700)
-	if err == nil {
-		err = artifacts.WriteJSON(reader.Dir.Source(), rec.Source) // a test may have taken other backups since
-	}
-	if err != nil {
-		return application.Recovery{}, err
-	}
+	reader := d.appReader()
 	contents, err := reader.Source(collecting(ctx, "backup"), rec.Source, evidence.Source)
 	if err != nil {
-		return application.Recovery{}, fmt.Errorf("collect evidence: %w", err)
+		return report.LeasedKeys{}, fmt.Errorf("collect evidence: %w", err)
 	}
 	rec.Restored.unrenewedLeases = contents.Leases
 	read := reading{
 		reader:    reader,
-		cluster:   c.cluster,
+		cluster:   cluster,
 		at:        rec.readAt(),
 		extent:    keysAndHash,
 		backup:    rec.Source,
@@ -70,50 +64,80 @@ func (c *appCluster) verifyRestored(ctx context.Context, startedAt time.Time) (a
 		},
 	}
 	if _, err := read.readInto(ctx, &evidence); err != nil {
-		return application.Recovery{}, err
+		return report.LeasedKeys{}, err
 	}
-	reader.States(collecting(ctx, "states"), c.cluster, evidence.Restored, startedAt)
-	d.readVersions(ctx, c.cluster, rec.Plan.Version, &evidence)
-	return c.judgeRecovery(reader.Dir, evidence)
+	reader.States(collecting(ctx, "states"), cluster, evidence.Restored, startedAt)
+	d.readVersions(ctx, cluster, rec.Plan.Version, &evidence)
+	return a.judge(s, evidence)
 }
 
-// verifyHealed compares the members of a cluster that continues under its old ID with each other.
-func (c *appCluster) verifyHealed(ctx context.Context) (application.Recovery, error) {
-	d := c.drill
-	required := d.required.With(verify.CheckRevision).
-		Waive(verify.ClusterKept, verify.CheckBackup, verify.CheckFence).
-		Waive(verify.PendingRequests, verify.CheckState, verify.CheckMemberList)
-	evidence := c.recovery.Healed().evidence(required)
-	evidence.LastRevision = c.before.Revision
-	read := reading{reader: c.nextReader(), cluster: c.cluster, extent: keysAndHash}
-	read.at.Revision = evidence.Canary.Revision
-	_, err := read.readInto(ctx, &evidence)
-	if errors.Is(err, rpctypes.ErrCompacted) { // by a request that a member had received before the relay held them
-		var keys application.Keys
-		if keys, err = c.readKeys(ctx); err == nil {
-			read.at.Revision = keys.Revision
-			if err = c.awaitApplied(ctx); err == nil {
-				_, err = read.readInto(ctx, &evidence)
-			}
+// lastRevision returns a revision that the current cluster is known to have committed.
+func (a *appClients) lastRevision() int64 {
+	if a.before == nil {
+		return a.started
+	}
+	return a.before.Revision
+}
+
+// verifyHealed is like verifyRestored for a cluster that continues under its old ID. It compares the members with each other.
+func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Healed) (_ report.LeasedKeys, err error) {
+	d := s.drill
+	if !healed.Canary.Acknowledged {
+		if healed.Canary, err = d.awaitServing(ctx, healed.Cluster, nil); err != nil {
+			return report.LeasedKeys{}, d.classifyFailure(ctx, err)
 		}
 	}
-	if err != nil {
-		return application.Recovery{}, err
+	a.written = a.written || healed.Canary.Revision > a.started
+	evidence := healed.evidence(d.required.
+		Waive(verify.ClusterKept, verify.CheckBackup, verify.CheckFence).
+		Waive(verify.PendingRequests, verify.CheckState, verify.CheckMemberList))
+	if evidence.Demands.NoLoss {
+		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
-	d.readVersions(ctx, c.cluster, "", &evidence)
-	return c.judgeRecovery(read.reader.Dir, evidence)
+	evidence.LastRevision = a.lastRevision()
+	if err := a.readHealed(ctx, d, healed, &evidence); err != nil {
+		return report.LeasedKeys{}, err
+	}
+	d.readVersions(ctx, healed.Cluster, "", &evidence)
+	return a.judge(s, evidence)
 }
 
-// judgeRecovery stores and judges the evidence. If the data is intact, it also compares the leased keys with those before the fault.
-func (c *appCluster) judgeRecovery(dir artifacts.Folder, evidence verify.Evidence) (result application.Recovery, err error) {
+// readHealed reads all members at one revision. If the application compacts that revision meanwhile, its requests are held for the next
+// attempt. The requests that the members have already received can still spoil that one.
+func (a *appClients) readHealed(ctx context.Context, d *Drill, healed Healed, evidence *verify.Evidence) error {
+	const attempts = 3
+	cluster := healed.Cluster
+	read := reading{reader: d.appReader(), cluster: cluster, extent: keysAndHash}
+	read.at.Revision = healed.Canary.Revision
+	for attempt := 1; ; attempt++ {
+		_, err := read.readInto(ctx, evidence)
+		if !errors.Is(err, rpctypes.ErrCompacted) || attempt == attempts {
+			return err
+		}
+		a.relay.Hold()
+		keys, err := a.readKeys(ctx, cluster.Members()[0])
+		if err != nil {
+			return err
+		}
+		read.at.Revision = keys.Revision
+		if err := cluster.AwaitReady(ctx, d.opts.ReadyWithin); err != nil { // every member then has that revision
+			return err
+		}
+	}
+}
+
+// judge stores and judges the evidence. If the data is intact, it also compares the leased keys with those before the fault.
+func (a *appClients) judge(s *runState, evidence verify.Evidence) (leased report.LeasedKeys, err error) {
+	d := s.drill
 	evidence.Witness = verify.ByApplication
-	if c.verdict, err = storeAndJudge(dir, c.drill.events, evidence, c.drill.run.WorkDir()); err != nil {
-		return result, err
+	if s.verdict, err = storeAndJudge(d.folder, d.events, evidence, d.run.WorkDir()); err != nil {
+		return leased, err
 	}
-	result.Verdict = c.verdict
-	if c.verdict.Outcome == verify.Intact {
-		recovered := dir.Keyspace(cmp.Or(evidence.Reference(), artifacts.BackupName))
-		result.Leased, err = c.before.CompareLeased(recovered, evidence.Demands.NoLoss)
+	if s.verdict.Outcome == verify.Intact && a.before != nil {
+		recovered := d.folder.Keyspace(cmp.Or(evidence.Reference(), artifacts.BackupName))
+		leased, err = a.before.CompareLeased(recovered, evidence.Demands.NoLoss)
 	}
-	return result, err
+	a.before = nil
+	a.started = evidence.Canary.Revision
+	return leased, err
 }

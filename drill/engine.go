@@ -11,6 +11,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/faults"
 	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/admin"
+	"github.com/etcd-drill/etcd-drill/internal/application"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
@@ -26,6 +27,10 @@ import (
 type engine struct {
 	drill  *Drill // owns the run directory; each history has a drill of its own
 	random *rand.Rand
+
+	app       *appClients // nil with the workload
+	script    *appScript  // nil unless the application is a script
+	disrupted bool        // the application has seen a step that can disturb it
 
 	state    *scenario.State
 	original *harness.Cluster // nil until it has started
@@ -73,7 +78,7 @@ func (e *engine) start(ctx context.Context) error {
 	return e.fill(ctx, cluster)
 }
 
-// adopt is like start, for an empty cluster that the engine's drill has started.
+// adopt is like start, for a cluster that the engine's drill has started. For the workload, it must be empty.
 func (e *engine) adopt(ctx context.Context, cluster *harness.Cluster) error {
 	if err := e.openHistory(); err != nil {
 		return err
@@ -87,10 +92,14 @@ func (e *engine) adopt(ctx context.Context, cluster *harness.Cluster) error {
 	return e.fill(ctx, cluster)
 }
 
-// fill starts the first history's workload on the original cluster.
+// fill starts the first history's workload, if any, on the original cluster.
 func (e *engine) fill(ctx context.Context, cluster *harness.Cluster) error {
 	e.original = cluster
 	e.cluster = cluster
+	e.history.first = cluster
+	if e.app != nil {
+		return nil
+	}
 	if d := e.history.drill; d.spec.Auth {
 		if err := admin.MakeUsers(ctx, e.cluster, d.root); err != nil {
 			return err
@@ -101,7 +110,7 @@ func (e *engine) fill(ctx context.Context, cluster *harness.Cluster) error {
 
 // do runs a step.
 func (e *engine) do(ctx context.Context, step scenario.Step) error {
-	if e.history.recovered {
+	if e.history.verified {
 		if err := e.nextHistory(ctx); err != nil {
 			return err
 		}
@@ -112,6 +121,11 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 	}
 	progress := fmt.Sprintf("step %d, %s", len(e.story)+1, step)
 	return e.narrate(report.ScenarioStep{Line: step.Line, Text: step.String()}, position, progress, func() error {
+		if e.app != nil {
+			if err := e.prepareApplication(ctx, step); err != nil {
+				return err
+			}
+		}
 		steps, err := e.expand(ctx, step)
 		if err != nil {
 			return err
@@ -127,9 +141,13 @@ func (e *engine) do(ctx context.Context, step scenario.Step) error {
 	})
 }
 
-// finish heals the remaining faults, replaces the members without data, verifies every member and runs the crash test.
+// finish heals the remaining faults, replaces the members without data, and verifies every member. It then runs the crash test, or checks
+// the application.
 func (e *engine) finish(ctx context.Context) error {
-	const text = "heal, verify and crash-test the cluster"
+	text := "heal, verify and crash-test the cluster"
+	if e.app != nil {
+		text = "heal and verify the cluster"
+	}
 	err := e.narrate(report.ScenarioStep{Text: text, Final: true}, "the last step", "healing and verifying the cluster", func() error {
 		if e.state.NeedsRestore() {
 			return errors.New("too many members have lost their data, so the cluster cannot regain quorum and cannot be verified. " +
@@ -144,10 +162,13 @@ func (e *engine) finish(ctx context.Context) error {
 				return err
 			}
 		}
-		if !e.history.recovered {
+		if !e.history.verified {
 			if err := e.verifySurvivingCluster(ctx); err != nil {
 				return err
 			}
+		}
+		if e.app != nil {
+			return e.checkApplication(ctx)
 		}
 		return e.history.runCrashTest(ctx, generatedData)
 	})
@@ -253,9 +274,15 @@ func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.S
 	case scenario.Restore, scenario.Recover:
 		return e.recoverCluster(ctx, step)
 	case scenario.Writes:
+		if e.script != nil { // a write can fail while the members elect a leader
+			return e.script.await(ctx, application.Change)
+		}
 		return e.awaitWrites(ctx, step.Writes)
+	case scenario.App:
+		return e.callScript(ctx, step.Call)
 	case scenario.Wait:
-		return e.wait(ctx, step.Wait)
+		e.excludeFromRecovery(step.Wait)
+		return await.Pause(ctx, step.Wait)
 	case scenario.Expect:
 		if step.Quorum {
 			return e.awaitQuorum(ctx, e.state)
@@ -265,12 +292,20 @@ func (e *engine) run(ctx context.Context, step scenario.Step, before *scenario.S
 	return fmt.Errorf("unknown step %q", step.Verb)
 }
 
-// wait lets time pass, which does not count toward a recovery.
-func (e *engine) wait(ctx context.Context, length time.Duration) error {
+// excludeFromRecovery deducts the time of a step from the current outage, if any.
+func (e *engine) excludeFromRecovery(length time.Duration) {
 	if e.loss != nil {
 		e.loss.waited += length
 	}
-	return await.Pause(ctx, length)
+}
+
+// followMembers tells the clients that the membership has changed.
+func (e *engine) followMembers() {
+	if e.app != nil {
+		e.app.relay.Admit(e.cluster)
+	} else {
+		e.history.workload.Follow(e.cluster)
+	}
 }
 
 // only returns the part of the cluster that consists of the named members.

@@ -3,212 +3,253 @@ package drill
 import (
 	"cmp"
 	"context"
-	"crypto/tls"
 	"errors"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/application"
 	"github.com/etcd-drill/etcd-drill/internal/scenario"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// loadedCluster implements drilltest.Cluster after StartWorkload, by translating its methods into steps. After an error, call only Finish.
-type loadedCluster struct {
-	scenarioRun
-	app    *appCluster // provides the endpoints
-	outage *Outage     // what the last step observed, if it was Inject
+// fixture implements drilltest.Cluster by translating its methods into steps. After an error that does not wrap ErrUsage, call only Finish.
+type fixture struct {
+	*appClients
+	steps  *scenarioRun
+	first  *harness.Cluster // the original cluster
+	outage *Outage          // what the last step observed, if it was Inject
 }
 
-// StartWorkload hands the cluster, which must be unused, over to an engine, and returns when the workload has made the given number of
-// writes. The title is for the report. If the result is not nil, the caller must call its Finish method.
-func (c *appCluster) StartWorkload(ctx context.Context, keys int, title string) (application.Cluster, error) {
-	d := c.drill
-	if c.inOutage || c.backups+c.recoveries > 0 {
-		return nil, errors.New("the cluster has already been used. Call StartWorkload right after Start")
-	}
-	written, err := c.readKeys(ctx)
+// errNoOutage means that a step needs a fault that has not been injected.
+var errNoOutage = fmt.Errorf("%w: the cluster is running. Call Inject first", ErrUsage)
+
+// StartForApplication is not meant for users. It implements drilltest.Start, which starts a cluster for a test's own clients.
+func (d *Drill) StartForApplication(ctx context.Context) (application.Cluster, error) {
+	clients, cluster, err := d.startBehindRelay(ctx)
 	if err != nil {
 		return nil, err
 	}
+	d.required = nil // each history declares its own
+	steps := &scenarioRun{runState: runState{drill: d}, engine: newEngine(d, nil), inGo: true}
+	steps.engine.app = clients
+	return &fixture{appClients: clients, steps: steps, first: cluster}, nil
+}
+
+// SetTitle sets the title of the report.
+func (f *fixture) SetTitle(title string) { f.steps.title = title }
+
+// StartWorkload replaces the application with the workload, and returns when that has made the given number of writes.
+func (f *fixture) StartWorkload(ctx context.Context, keys int) error {
+	d := f.drill
+	e := f.steps.engine
+	if e.original != nil {
+		return fmt.Errorf("%w: the cluster has already been used. Call StartWorkload once, right after Start", ErrUsage)
+	}
+	written, err := f.readKeys(ctx, f.first.Members()[0])
+	if err != nil {
+		return err
+	}
 	if written.Revision > 1 {
-		return nil, errors.New("the cluster has keys that the workload did not write, so it could not be verified")
+		return fmt.Errorf("%w: the cluster has keys that the workload did not write, so it could not be verified", ErrUsage)
 	}
 	d.spec.Keys = keys
 	if err := d.spec.Check(); err != nil {
-		return nil, err
+		return err
 	}
 	if err := d.checkRuntime(ctx, d.spec); err != nil {
-		return nil, err
+		return err
 	}
 	d.policy.dryCanary = false
 	d.required = spec.Required(spec.Scenario, d.spec, false)
-	loaded := &loadedCluster{app: c}
-	loaded.drill = d
-	loaded.title = title
-	loaded.engine = newEngine(d, nil)
-	return loaded, loaded.engine.adopt(ctx, c.cluster)
+	e.app = nil
+	return e.adopt(ctx, f.first)
 }
 
-// LastOutage returns the outage that is in effect, or nil.
-func (c *appCluster) LastOutage() *Outage {
-	if !c.inOutage {
-		return nil
+// begin opens the application's first history, unless StartWorkload or an earlier step has opened one.
+func (f *fixture) begin(ctx context.Context) error {
+	if e := f.steps.engine; e.original == nil {
+		return e.adopt(ctx, f.first)
 	}
-	return c.recovery.Outage
+	return nil
 }
-
-// LastOutage returns what Inject has observed, or nil if a later step may have changed that.
-func (c *loadedCluster) LastOutage() *Outage { return c.outage }
-
-// Access implements application.Cluster.
-func (c *loadedCluster) Access() ([]string, *tls.Config, error) { return c.app.Access() }
 
 // do runs steps in order.
-func (c *loadedCluster) do(ctx context.Context, steps ...scenario.Step) error {
+func (f *fixture) do(ctx context.Context, steps ...scenario.Step) error {
+	e := f.steps.engine
+	if err := f.begin(ctx); err != nil {
+		return err
+	}
 	for _, step := range steps {
-		c.scenario.Steps = append(c.scenario.Steps, step)
+		f.steps.scenario.Steps = append(f.steps.scenario.Steps, step)
 		if step.Verb != scenario.Backup && step.Verb != scenario.Wait {
-			c.outage = nil
+			f.outage = nil
 		}
-		if err := c.engine.do(ctx, step); err != nil {
+		if err := e.do(ctx, step); err != nil {
 			return err
 		}
 	}
-	c.app.relay.Admit(c.engine.cluster)
+	if e.app == nil {
+		f.admit(e.cluster)
+	}
 	return nil
 }
 
 // Do runs a step that is written as in a scenario file, and returns the members that its target selected.
-func (c *loadedCluster) Do(ctx context.Context, text string) ([]string, error) {
+func (f *fixture) Do(ctx context.Context, text string) ([]string, error) {
+	e := f.steps.engine
 	step, err := scenario.ParseStep(text)
-	if err == nil {
-		err = c.do(ctx, step)
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("%w: %w", ErrUsage, err)
+	case step.Verb == scenario.App:
+		return nil, fmt.Errorf("%w: the step app calls the script of rehearse --app. In a test, call your application directly", ErrUsage)
+	case step.Verb == scenario.Writes && e.app != nil:
+		return nil, fmt.Errorf("%w: the workload is not running. Call StartWorkload first, or let your application write", ErrUsage)
 	}
-	if err != nil {
+	if err := f.do(ctx, step); err != nil {
 		return nil, err
 	}
-	return slices.Clone(c.engine.step().Members), nil
+	f.admit(e.cluster) // CopyDB may have held the clients
+	return slices.Clone(e.step().Members), nil
 }
 
 // Backup implements application.Cluster.
-func (c *loadedCluster) Backup(ctx context.Context) (recovery.Source, error) {
-	return c.backUp(ctx, scenario.Backup)
+func (f *fixture) Backup(ctx context.Context) (recovery.Source, error) {
+	if len(f.steps.engine.state.Responding()) == 0 {
+		return recovery.Source{}, fmt.Errorf("%w: no member is running. Call Backup before Inject, or use CopyDB", ErrUsage)
+	}
+	return f.backUp(ctx, scenario.Backup)
 }
 
 // CopyDB implements application.Cluster.
-func (c *loadedCluster) CopyDB(ctx context.Context) (recovery.Source, error) {
-	if responding := c.engine.state.Responding(); c.engine.loss != nil && len(responding) > 0 {
-		if err := c.do(ctx, scenario.Step{Verb: scenario.Expect}, stepFor(faults.Stop(faults.Members(responding...)))); err != nil {
-			return recovery.Source{}, err
-		}
-		return c.backUp(ctx, scenario.CopyDB, responding...)
+func (f *fixture) CopyDB(ctx context.Context) (recovery.Source, error) {
+	e := f.steps.engine
+	if e.state.Healthy() {
+		return recovery.Source{}, errNoOutage
 	}
-	return c.backUp(ctx, scenario.CopyDB)
-}
-
-func (c *loadedCluster) backUp(ctx context.Context, verb scenario.Verb, from ...string) (recovery.Source, error) {
-	name := fmt.Sprintf("step-%d", len(c.engine.story)+1)
-	err := c.do(ctx, scenario.Step{Verb: verb, Backup: name, Target: from})
-	return c.engine.backups[name].source, err
-}
-
-// stepFor returns the step that injects a built-in fault.
-func stepFor(fault faults.Fault) scenario.Step {
-	target, err := faults.ParseTarget(string(fault.Target()))
-	if err != nil {
-		target = fault.Target() // the engine reports it
-	}
-	step := scenario.Step{Verb: scenario.Inject, Fault: fault, Target: strings.Split(string(target), ",")}
-	if fault.Name() == string(scenario.Partition) {
-		step.Verb = scenario.Partition
-	}
-	return step
-}
-
-// Inject implements application.Cluster.
-func (c *loadedCluster) Inject(ctx context.Context, fault faults.Fault) error {
-	e := c.engine
-	step := stepFor(fault)
-	size, _ := fault.Target().Size(e.cluster.Size())
-	_, notCount := strconv.Atoi(step.Target[0])
-	switch {
-	case !slices.Contains(faults.Names(), fault.Name()):
-		return fmt.Errorf("with the workload, inject the built-in faults one at a time, instead of %q", fault.Name())
-	case step.Verb == scenario.Partition && size > 1 && (notCount == nil || len(step.Target) > 1): // the fault hides its groups
-		return errors.New(`with the workload, name each side of a partition, as in Do("partition: [m1, m2]")`)
-	}
-	if err := c.do(ctx, step); err != nil {
-		return err
-	}
-	victims := e.step().Members
-	if err := c.do(ctx, scenario.Step{Verb: scenario.Expect, Quorum: e.loss == nil}); err != nil {
-		return err
-	}
-	observed := &faults.Outage{
-		Fault:     fault.Name(),
-		Target:    fault.Target(),
-		Victims:   victims,
-		Survivors: e.state.Responding(),
-		SignalAt:  e.story[len(e.story)-2].StartedAt,
-		EffectAt:  e.step().StartedAt,
-		Proof:     faults.Proof{Reason: "the cluster committed a write after the fault took effect"},
-	}
+	f.relay.Hold() // pending requests would delay the shutdown
+	var steps []scenario.Step
 	if e.loss != nil {
-		observed.Proof = e.loss.proof
+		steps = append(steps, scenario.Step{Verb: scenario.Expect})
 	}
-	c.outage = &Outage{Outage: observed, cluster: e.cluster}
-	return nil
+	survivors := e.state.Responding()
+	if len(survivors) > 0 {
+		steps = append(steps, scenario.Step{Verb: scenario.Inject, Fault: faults.Stop(faults.All), Target: survivors})
+	}
+	if silent := without(e.state.Running(), survivors); len(silent) > 0 {
+		steps = append(steps, scenario.Step{Verb: scenario.Inject, Fault: faults.Kill(faults.All), Target: silent})
+	}
+	if err := f.do(ctx, steps...); err != nil {
+		return recovery.Source{}, err
+	}
+	return f.backUp(ctx, scenario.CopyDB, survivors...)
 }
 
-// Heal implements application.Cluster. The data is judged at the end of the history, so the result is empty.
-func (c *loadedCluster) Heal(ctx context.Context) (application.Recovery, error) {
-	switch state := c.engine.state; {
-	case state.Healthy():
+func (f *fixture) backUp(ctx context.Context, verb scenario.Verb, from ...string) (recovery.Source, error) {
+	e := f.steps.engine
+	name := fmt.Sprintf("step-%d", len(e.story)+1)
+	err := f.do(ctx, scenario.Step{Verb: verb, Backup: name, Target: from})
+	return e.backups[name].source, err
+}
+
+// Heal implements application.Cluster. The workload's data is judged at the end of its history, so the result is then empty.
+func (f *fixture) Heal(ctx context.Context) (application.Recovery, error) {
+	e := f.steps.engine
+	switch {
+	case e.state.Healthy():
 		return application.Recovery{}, errNoOutage
-	case state.NeedsRestore():
-		return application.Recovery{}, errors.New("too many members have lost their data to regain quorum. Call Restore")
-	default:
-		return application.Recovery{}, c.do(ctx, state.Ending()...)
+	case e.state.NeedsRestore():
+		return application.Recovery{}, fmt.Errorf("%w: too many members have lost their data to regain quorum. Call Restore", ErrUsage)
+	case e.app == nil:
+		return application.Recovery{}, f.do(ctx, e.state.Ending()...)
+	case e.loss != nil:
+		f.relay.Hold()
 	}
+	if err := f.do(ctx, e.state.Ending()...); err != nil {
+		return application.Recovery{}, err
+	}
+	return f.result(e.verifySurvivingCluster(ctx))
 }
 
-// Restore implements application.Cluster. A history that is not intact is an error, so the result is empty.
-func (c *loadedCluster) Restore(ctx context.Context, backup recovery.Source, bump bool) (application.Recovery, error) {
+// Restore implements application.Cluster.
+func (f *fixture) Restore(ctx context.Context, backup recovery.Source, bump bool) (_ application.Recovery, err error) {
 	step := scenario.Step{Verb: scenario.Restore}
-	for name, taken := range c.engine.backups {
-		if taken.source.Path == backup.Path {
-			step.Backup = name
+	if step.Backup, err = f.nameOf(backup); err != nil {
+		return application.Recovery{}, err
+	}
+	if bump {
+		if step.Bump, err = f.bumpFor(ctx, backup); err != nil {
+			return application.Recovery{}, err
 		}
 	}
-	if step.Backup == "" {
-		return application.Recovery{}, errors.New("no backup specified. Pass the result of Backup or CopyDB")
-	}
-	if bump { // start above every revision that clients have seen, including those after an earlier bump
-		step.Bump = cmp.Or(c.drill.spec.BumpRevision, recovery.UsualBump+c.totalBump())
-	}
-	return application.Recovery{}, c.do(ctx, step)
+	return f.result(f.do(ctx, step))
 }
 
-// totalBump returns the sum of the bumps so far.
-func (c *loadedCluster) totalBump() (sum uint64) {
-	for _, step := range c.scenario.Steps {
-		sum += step.Bump
+// result takes the error of a step that has verified the history.
+func (f *fixture) result(err error) (application.Recovery, error) {
+	e := f.steps.engine
+	if err != nil {
+		return application.Recovery{}, err
 	}
-	return sum
+	return application.Recovery{Verdict: e.history.verdict, Leased: e.step().Leased}, nil
+}
+
+// nameOf returns the name by which steps refer to a backup. An application's test may also restore a backup of a different cluster.
+func (f *fixture) nameOf(backup recovery.Source) (string, error) {
+	e := f.steps.engine
+	for name, taken := range e.backups {
+		if taken.source.Path == backup.Path {
+			return name, nil
+		}
+	}
+	if e.app == nil || backup.SHA256 == "" {
+		return "", fmt.Errorf("%w: no backup specified. Pass the result of Backup or CopyDB", ErrUsage)
+	}
+	name := fmt.Sprintf("file-%d", len(e.backups)+1)
+	e.backups[name] = namedBackup{source: backup}
+	e.state.Apply(scenario.Step{Verb: scenario.Backup, Backup: name})
+	return name, nil
+}
+
+// bumpFor returns the bump with which a backup starts above every revision that clients have seen, including those after an earlier bump.
+func (f *fixture) bumpFor(ctx context.Context, backup recovery.Source) (uint64, error) {
+	e := f.steps.engine
+	var ahead uint64
+	if e.app == nil {
+		for _, step := range f.steps.scenario.Steps {
+			ahead += step.Bump
+		}
+	} else {
+		if err := errors.Join(f.begin(ctx), e.noteKeys(ctx)); err != nil {
+			return 0, err
+		}
+		ahead = uint64(max(f.highest-backup.LastRecord, 0))
+	}
+	return cmp.Or(f.drill.spec.BumpRevision, recovery.UsualBump+ahead), nil
 }
 
 // Finish ends the scenario as a file's does, unless stepErr has stopped it. It then closes the drill and writes the report.
-func (c *loadedCluster) Finish(ctx context.Context, stepErr error) (Report, error) {
+func (f *fixture) Finish(ctx context.Context, stepErr error) (Report, error) {
 	if stepErr == nil {
-		stepErr = c.engine.finish(ctx)
+		stepErr = f.begin(ctx)
 	}
-	return c.drill.execute(ctx, c, stepErr)
+	if stepErr == nil {
+		stepErr = f.steps.engine.finish(ctx)
+	}
+	return f.drill.execute(ctx, f.steps, stepErr)
 }
 
-// run implements workflow. The test has run the steps.
-func (c *loadedCluster) run(context.Context) error { return nil }
+// Abandon is like Finish for an application's test, which may end during an outage. It heals and verifies nothing, so the report has a
+// verdict only if the last step has verified the cluster.
+func (f *fixture) Abandon(ctx context.Context) error {
+	e := f.steps.engine
+	if e.original == nil {
+		return nil
+	}
+	e.finished = e.history != nil && e.history.verified
+	_, err := f.drill.execute(ctx, f.steps, nil)
+	return err
+}

@@ -17,12 +17,12 @@ import (
 )
 
 // scenarioHistory is the part of a scenario in which no acknowledged write may be lost. It ends with a restore, with a forced cluster or
-// with the scenario. It has its own drill, directory, workload and verdict.
+// with the scenario, and in an application's test also with Heal. It has its own drill, directory, workload and verdict.
 type scenarioHistory struct {
 	runState
 	first    *harness.Cluster // the cluster with which it started
 	base     *verify.Base     // the data with which it started; nil for the first history
-	workload *Load
+	workload *Load            // nil with an application
 
 	provenLoss        *quorumLoss // the last loss of quorum that was observed, or nil
 	setAside          *oldData    // a copy of the last member's data, made before a fault destroyed it
@@ -33,8 +33,8 @@ type scenarioHistory struct {
 
 	backup namedBackup // the one that its recovery restores, if any
 
-	recovered bool   // its recovery has been verified, so the next step needs a new history
-	lastStep  string // set when it is closed
+	verified bool   // it has been found intact, so the next step needs a new history
+	lastStep string // set when it is closed
 }
 
 // openHistory creates the directory and the drill of the next history. That drill shares the run and the site with the engine's.
@@ -54,6 +54,9 @@ func (e *engine) openHistory() (err error) {
 	}
 	d.history = len(e.histories) + 1
 	d.required = spec.RequiredForHistory(d.spec, recovery.Plan{})
+	if e.app != nil {
+		d.required = spec.RequiredForApplicationHistory()
+	}
 	d.opts.Folder = string(parent.folder.ScenarioHistory(d.history))
 	d.opts.Notify = func(event Event) {
 		if isProgress(event.Name) {
@@ -97,6 +100,9 @@ func (e *engine) nextHistory(ctx context.Context) (err error) {
 	if err := h.drill.events.Emit(EventReady, "cluster %s", e.cluster.ID()); err != nil {
 		return err
 	}
+	if h.first = e.cluster; e.app != nil {
+		return nil
+	}
 	first := e.cluster.Members()[0]
 	if h.base, err = h.drill.reader().Base(collecting(ctx, "base"), first); err != nil {
 		return fmt.Errorf("read the recovered data from %s: %w", first.Name(), err)
@@ -106,7 +112,6 @@ func (e *engine) nextHistory(ctx context.Context) (err error) {
 
 // startWorkload returns when every member has the history's first writes, so that any later backup can be compared with its ledger.
 func (h *scenarioHistory) startWorkload(ctx context.Context, cluster *harness.Cluster) (err error) {
-	h.first = cluster
 	if h.workload, err = h.drill.StartLoad(ctx, cluster, load.Mixed); err != nil {
 		return err
 	}
@@ -129,7 +134,11 @@ func (e *engine) closeHistory(ctx context.Context, runErr error) error {
 		_, err := workload.Stop(ctx)
 		errs = append(errs, err)
 	}
-	err := h.recordIncidents(ctx, runErr, h.verifyRestore)
+	verifyData := h.verifyRestore
+	if e.app != nil {
+		verifyData = refuseToVerify
+	}
+	err := h.recordIncidents(ctx, runErr, verifyData)
 	seen := h.observations()
 	hasEarlyRevocation := slices.ContainsFunc(seen.LostLeases, verify.LostLease.Early)
 	hasFindings := seen.Failed() || err == nil && hasEarlyRevocation // as in recordObserved
@@ -167,19 +176,32 @@ func (h *scenarioHistory) setVerdict(verdict verify.Verdict, err error) error {
 	if verdict.Outcome != verify.Intact {
 		return errJudged
 	}
+	h.verified = true
 	return nil
 }
 
-// verifySurvivingCluster verifies the history that lasts until the end of the scenario. The cluster must be healthy.
+// verifySurvivingCluster ends a history without a recovery. The cluster must be healthy.
 func (e *engine) verifySurvivingCluster(ctx context.Context) (err error) {
 	h := e.history
-	if err := e.awaitWrites(ctx, extraWrites); err != nil {
-		return err
-	}
-	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, h.removed), base: h.base}
-	if healed.Ledger, err = h.workload.Stop(ctx); err != nil {
-		return err
+	healed := Healed{Cluster: e.cluster, Outage: h.provenLoss.outage(h.first, h.removed)}
+	if e.app == nil {
+		if err := e.awaitWrites(ctx, extraWrites); err != nil {
+			return err
+		}
+		if healed.Ledger, err = h.workload.Stop(ctx); err != nil {
+			return err
+		}
 	}
 	h.recovery.Restored = &RestoredCluster{Cluster: e.cluster}
+	return e.verifyHealed(ctx, healed)
+}
+
+// verifyHealed verifies a history whose cluster keeps its ID.
+func (e *engine) verifyHealed(ctx context.Context, healed Healed) error {
+	h := e.history
+	if e.app != nil {
+		return e.verified(e.app.verifyHealed(ctx, &h.runState, healed))
+	}
+	healed.base = h.base
 	return h.setVerdict(h.drill.VerifyHealed(ctx, healed))
 }

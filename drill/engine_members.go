@@ -46,6 +46,9 @@ func (e *engine) add(ctx context.Context, name string, before *scenario.State) e
 	if err != nil {
 		return err
 	}
+	if err := e.listenFor(ctx, []string{name}); err != nil {
+		return err
+	}
 	place, err := d.places().Place(name)
 	if err != nil {
 		return err
@@ -87,7 +90,7 @@ func (e *engine) add(ctx context.Context, name string, before *scenario.State) e
 	if err != nil {
 		return err
 	}
-	h.workload.Follow(e.cluster)
+	e.followMembers()
 	return await.Pause(ctx, flushDelay) // the next step may kill the member and copy its database
 }
 
@@ -130,7 +133,7 @@ func (e *engine) remove(ctx context.Context, name string, before *scenario.State
 	}
 	e.forget(name)
 	e.cluster = e.cluster.Without(name)
-	h.workload.Follow(e.cluster)
+	e.followMembers()
 	return e.filter(ctx, e.state.Running()) // a later member can get the removed one's address
 }
 

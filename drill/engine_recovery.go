@@ -29,6 +29,11 @@ type namedBackup struct {
 // backUp saves a snapshot or copies a database. The file stays in the work directory until the run ends.
 func (e *engine) backUp(ctx context.Context, step scenario.Step) (err error) {
 	m := e.member(step.Target[0])
+	if e.app != nil && step.Verb == scenario.Backup {
+		if err := e.awaitApplied(ctx, m.Name()); err != nil {
+			return err
+		}
+	}
 	// The phases write a backup to a fixed path in the drill's directory, so each backup gets a directory of its own.
 	d := *e.history.drill
 	dir := filepath.Join(d.run.WorkDir(), fmt.Sprintf("backup-%d", len(e.backups)+1))
@@ -51,6 +56,7 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	rec := &h.recovery
 	recovered := &report.ScenarioRecovery{QuorumLost: e.loss != nil, History: d.history, OldCluster: e.cluster.ID()}
 	e.step().Recovery = recovered
+	startedAt := time.Now()
 	err := e.replaceCluster(ctx, step)
 	recovered.RTO = d.events.Recovery()
 	e.outages[len(e.story)-1] = e.outage(nil).evidence()
@@ -72,18 +78,20 @@ func (e *engine) recoverCluster(ctx context.Context, step scenario.Step) error {
 	e.loss = nil
 	e.filtered = nil
 	clear(e.injuries)
-	if step.Restores() {
+	d.snapshots = h.backup.snapshots
+	switch {
+	case !step.Restores():
+		err = e.verifyHealed(ctx, rec.Healed())
+	case e.app != nil:
+		err = e.verified(e.app.verifyRestored(ctx, &h.runState, startedAt))
+	default:
 		err = h.setVerdict(h.verifyRestore(ctx))
-	} else {
-		healed := rec.Healed()
-		healed.base = h.base
-		err = h.setVerdict(d.VerifyHealed(ctx, healed))
 	}
 	if h.verdict.Compared.Members > 0 && h.verdict.Loss.Unknown == "" {
 		recovered.Loss = new(h.verdict.Loss)
 		recovered.RestorePoint = h.verdict.RestorePoint
 	}
-	if h.recovered = err == nil; h.recovered {
+	if h.verified {
 		recovered.NewCluster = e.cluster.ID()
 	}
 	return err
@@ -108,7 +116,9 @@ func (e *engine) replaceCluster(ctx context.Context, step scenario.Step) (err er
 	if err := d.events.Emit(EventObserved, ""); err != nil {
 		return err
 	}
-	if rec.Ledger, err = h.workload.Stop(ctx); err != nil {
+	if e.app != nil {
+		e.app.relay.Hold()
+	} else if rec.Ledger, err = h.workload.Stop(ctx); err != nil {
 		return err
 	}
 	// Only the methods that use the members' files need a graceful shutdown, which can take seconds while a leader looks for a successor.
@@ -165,6 +175,9 @@ func (e *engine) planRestore(ctx context.Context, step scenario.Step) (recovery.
 		h.backup = namedBackup{source: rec.Source, taken: verify.Taken{At: h.backup.taken.At}, history: h}
 	}
 	if err := artifacts.WriteJSON(d.folder.Source(), rec.Source); err != nil {
+		return recovery.Plan{}, err
+	}
+	if err := e.listenFor(ctx, step.Target); err != nil {
 		return recovery.Plan{}, err
 	}
 	var seats []harness.Seat

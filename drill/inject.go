@@ -1,7 +1,6 @@
 package drill
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -45,7 +44,7 @@ func (d *Drill) Inject(ctx context.Context, cluster *harness.Cluster, fault faul
 	if err := d.checkStartedFor(fault.Traits()); err != nil {
 		return nil, err
 	}
-	scene := faults.Scene{Cluster: cluster, Pick: cmp.Or(d.victims, d.spec.Stream(spec.StreamVictims))}
+	scene := faults.Scene{Cluster: cluster, Pick: d.spec.Stream(spec.StreamVictims)}
 	var logErr error
 	scene.Signalled = func(at time.Time, victims []string) {
 		logErr = d.events.EmitAt(at, EventSignalled, "%s %s", fault.Name(), strings.Join(victims, " "))

@@ -112,5 +112,5 @@ func (k *kubernetesRehearsal) failAndRestore(ctx context.Context, cluster *harne
 	if rec.Down, err = d.StopAll(ctx, rec.Outage); err != nil {
 		return err
 	}
-	return k.restoreStopped(ctx, d.spec.BumpRevision)
+	return k.restoreStopped(ctx)
 }

@@ -18,16 +18,11 @@ import (
 // The error wraps recovery.ErrTokenReused if the token has been used before, and recovery.ErrVersionRefused if the etcd version cannot
 // start on the backup.
 func (d *Drill) Plan(source recovery.Source, down *Down, token identity.Token) (recovery.Plan, error) {
-	return d.planWithBump(source, down, token, d.spec.BumpRevision)
-}
-
-// planWithBump is like Plan, with the given revision bump instead of the spec's.
-func (d *Drill) planWithBump(source recovery.Source, down *Down, token identity.Token, bump uint64) (recovery.Plan, error) {
 	opts, err := d.restoreOptions()
 	if err != nil {
 		return recovery.Plan{}, err
 	}
-	return d.savePlan(recovery.NewPlan(source, down.Layout(), token, append(opts, recovery.WithBump(bump))...))
+	return d.savePlan(recovery.NewPlan(source, down.Layout(), token, append(opts, recovery.WithBump(d.spec.BumpRevision))...))
 }
 
 // PlanSeed plans to restore only the first member and then add the others to it. It returns the same errors as Plan.

@@ -184,9 +184,9 @@ func (r *rehearsal) restoreFromBackup(ctx context.Context) (err error) {
 }
 
 // restoreStopped restores the stopped cluster from the recovery's backup, for the workflows whose clients keep running meanwhile.
-func (s *runState) restoreStopped(ctx context.Context, bump uint64) (err error) {
+func (s *runState) restoreStopped(ctx context.Context) (err error) {
 	rec := &s.recovery
-	if rec.Plan, err = s.drill.planWithBump(rec.Source, rec.Down, identity.FreshToken(), bump); err != nil {
+	if rec.Plan, err = s.drill.Plan(rec.Source, rec.Down, identity.FreshToken()); err != nil {
 		return err
 	}
 	rec.Plan.Warnings = append(rec.Plan.Warnings, rec.replayWarnings...)

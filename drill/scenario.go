@@ -19,12 +19,17 @@ import (
 type scenarioRun struct {
 	runState
 	scenario scenario.Scenario
-	engine   *engine // nil until the run has started
-	title    string  // replaces the spec's, if set
+	engine   *engine   // nil until the run has started
+	script   appScript // unused without Spec.App
+	title    string    // replaces the spec's, if set
+	inGo     bool      // a test has run the steps
 }
 
 func (s *scenarioRun) run(ctx context.Context) (err error) {
 	d := s.drill
+	if s.inGo {
+		return nil
+	}
 	if d.opts.Verify != nil {
 		return fmt.Errorf("%w: a scenario cannot run Options.Verify", ErrUsage)
 	}
@@ -36,7 +41,13 @@ func (s *scenarioRun) run(ctx context.Context) (err error) {
 	}
 	d.joiners = s.scenario.Joiners()
 	s.engine = newEngine(d, s.scenario.Zones)
-	if err := s.engine.start(ctx); err != nil {
+	if d.spec.App == nil {
+		err = s.engine.start(ctx)
+	} else if err = s.startCluster(ctx); err == nil {
+		defer s.engine.script.stop(ctx)
+		err = s.engine.script.start(ctx, s.engine.app)
+	}
+	if err != nil {
 		return err
 	}
 	for _, step := range s.scenario.Steps {
@@ -45,6 +56,17 @@ func (s *scenarioRun) run(ctx context.Context) (err error) {
 		}
 	}
 	return s.engine.finish(ctx)
+}
+
+// startCluster starts the cluster for the application of Spec.App.
+func (s *scenarioRun) startCluster(ctx context.Context) error {
+	clients, cluster, err := s.drill.startBehindRelay(ctx)
+	if err != nil {
+		return err
+	}
+	s.engine.app = clients
+	s.engine.script = &s.script
+	return s.engine.adopt(ctx, cluster)
 }
 
 // judge implements workflow. It also stores the scenario that repeats the run.
@@ -73,6 +95,9 @@ func (s *scenarioRun) report(runErr error) Report {
 	if s.engine != nil {
 		s.engine.describe(&out)
 	}
+	if d.spec.App != nil {
+		s.script.describe(&out)
+	}
 	if !s.hasFinished() {
 		out.Title += " (attempted, not completed)"
 	}
@@ -84,6 +109,9 @@ func (s *scenarioRun) hasFinished() bool { return s.engine != nil && s.engine.fi
 // describe adds the steps, the slowest recovery and the last plan to a report.
 func (e *engine) describe(out *Report) {
 	out.Scenario.Steps = append(out.Scenario.Steps, e.story...)
+	if e.app != nil {
+		withoutWorkload(out)
+	}
 	if len(e.story) > 0 {
 		out.Outage = &verify.Outage{} // faults were injected, but none has cost quorum unless a recovery says so
 	}

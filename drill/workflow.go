@@ -34,13 +34,13 @@ func newWorkflow(d *Drill) workflow {
 	d.required = spec.Required(kind, d.spec, d.opts.Verify != nil)
 	switch kind {
 	case spec.Scenario:
-		return &scenarioRun{runState: state}
+		return &scenarioRun{runState: state, script: appScript{drill: d}}
 	case spec.BackupCheck:
 		return &backupCheck{runState: state}
 	case spec.KubernetesRehearsal:
 		return &kubernetesRehearsal{runState: state}
 	case spec.Application:
-		return &applicationRehearsal{runState: state}
+		return &applicationRehearsal{runState: state, script: appScript{drill: d}}
 	case spec.InterruptionTest:
 		return &interruption{runState: state}
 	case spec.CrashPoint:

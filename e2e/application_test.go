@@ -113,6 +113,56 @@ check) [ "$(grep -c check steps)" -le 2 ] || { etcdctl get /leader; exit 3; } ;;
 		Entry("if check fails before the fault", Label("full"), "check) exit 1 ;;", "before the fault", "--app-timeout", "20s"),
 	)
 
+	Context("with --scenario", func() {
+		file := func(u user, steps ...string) string {
+			return u.put("outage.yaml", []byte("keys: 500\nsteps:\n  - "+strings.Join(steps, "\n  - ")+"\n"))
+		}
+
+		It("follows the steps, and stores evidence that can be verified again", func(ctx SpecContext) {
+			u := newUser()
+			steps := file(u, "backup: old", "kill: follower", "writes: 1", "kill: leader", "app: outage",
+				"restore: {name: old, bump: 1000000000}", "app: check", "replace: m1", "writes: 1")
+			p := u.run("rehearse", "--scenario", steps, "--app", exampleApp("cache.sh"), "--app-settle", "1s")
+			p.expectExit(ctx, 0)
+			p.expectNothingLeft(ctx)
+			expectNoCopies(p.out)
+			result := p.report()
+			Expect(result.Application.Recovered).To(BeTrue())
+			Expect(result.Verdict.Compared.Members).To(Equal(3))
+			Expect(result.Scenario.Recoveries()).To(ConsistOf(HaveField("QuorumLost", true)))
+			Expect(string(p.Out.Contents())).To(MatchRegexp(`How much is lost\? +UNKNOWN`))
+			u.call("report", p.out).expectExit(ctx, 0)
+			Expect(os.Remove(filepath.Join(p.out, "history-1", "evidence.json"))).To(Succeed())
+			u.call("report", p.out).expectExit(ctx, 2)
+		})
+
+		It("fails with the step in which the check failed, although a later one would pass", func(ctx SpecContext) {
+			u := processUser()
+			steps := file(u, "app: change", "kill: all", "app: break", "heal: all", "app: check", "app: repair")
+			p := u.rehearseApp("change) etcdctl put /k v ;;\nbreak) touch broken ;;\nrepair) rm broken ;;\ncheck) [ ! -e broken ] ;;",
+				"--scenario", steps, "--app-timeout", "5s")
+			p.expectExit(ctx, 1)
+			Expect(p.report().Verdict.Outcome).To(Equal(verify.Intact))
+			Expect(p.report().Application.Failure).To(ContainSubstring("line 7"))
+			Expect(u.appSteps()).To(MatchRegexp(`^start change check break (check )+repair stop$`))
+			u.call("report", p.out).expectExit(ctx, 1)
+		})
+
+		It("has no verdict if the application writes nothing", func(ctx SpecContext) {
+			u := processUser()
+			p := u.rehearseApp("", "--scenario", file(u, "kill: all"))
+			p.expectExit(ctx, 2)
+			Expect(p.report().Failure).To(ContainSubstring("wrote nothing"))
+		})
+
+		It("rejects the step app without a script", func(ctx SpecContext) {
+			u := processUser()
+			p := u.run("rehearse", "--scenario", file(u, "app: check"))
+			p.expectExit(ctx, 64)
+			Expect(string(p.Err.Contents())).To(ContainSubstring("outage.yaml:3: "))
+		})
+	})
+
 	Context("with Patroni", Label("full"), func() {
 		rehearse := func(args ...string) *invocation {
 			if _, err := exec.LookPath("patroni"); err != nil || runtime.GOOS != "linux" {

@@ -35,6 +35,9 @@ func (partitionFault) Traits() Traits {
 	}
 }
 
+// Sides returns the sizes of the groups, for a caller that combines faults.
+func (f partitionFault) Sides() []int { return f.sizes }
+
 // groupOf returns the group number of the victim with the given index.
 func (f partitionFault) groupOf(index int) int {
 	if len(f.sizes) == 0 {

@@ -40,17 +40,12 @@ func (a *appFlags) add(flags *pflag.FlagSet) {
 }
 
 // runWithApp implements --app. By default, all members are lost, and an earlier snapshot is restored as the restore command would.
-func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) (err error) {
-	if err := r.checkAppFlags(flags); err != nil {
-		return usage(err)
+func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) error {
+	if r.dryRun {
+		return usage(errors.New("--app cannot be used with --dry-run"))
 	}
-	if r.app.command, err = spec.ResolveCommand("--app", r.app.script); err != nil {
+	if err := r.useApp(flags); err != nil {
 		return usage(err)
-	}
-	r.spec.App = &drill.App{Name: spec.CommandName(r.app.script), Timeout: r.app.timeout, Settle: r.app.settle}
-	r.spec.Keys = 1 // no workload runs, so it needs no room
-	if !flags.Changed("keep") {
-		r.keep = drill.KeepNone // the data is the user's, and the run directory is often uploaded
 	}
 	if !flags.Changed("lose") {
 		r.spec.Lose = faults.All
@@ -77,6 +72,22 @@ func (r *rehearseCommand) runWithApp(ctx context.Context, flags *pflag.FlagSet) 
 	return r.run(ctx, repeatSpecs(specs, r.count)...)
 }
 
+// useApp replaces the workload with the script of --app.
+func (r *rehearseCommand) useApp(flags *pflag.FlagSet) (err error) {
+	if err := r.checkAppFlags(flags); err != nil {
+		return err
+	}
+	if r.app.command, err = spec.ResolveCommand("--app", r.app.script); err != nil {
+		return err
+	}
+	r.spec.App = &drill.App{Name: spec.CommandName(r.app.script), Timeout: r.app.timeout, Settle: r.app.settle}
+	r.spec.Keys = 1 // no workload runs, so it needs no room
+	if !flags.Changed("keep") {
+		r.keep = drill.KeepNone // the data is the user's, and the run directory is often uploaded
+	}
+	return nil
+}
+
 // checkAppFlags rejects the flags that --app cannot honor.
 func (r *rehearseCommand) checkAppFlags(flags *pflag.FlagSet) error {
 	if !flags.Changed("app") {
@@ -85,7 +96,7 @@ func (r *rehearseCommand) checkAppFlags(flags *pflag.FlagSet) error {
 	if name := firstGiven(flags, "load", "keys", "value-size", "workers", "rpo", "max-lost"); name != "" {
 		return fmt.Errorf("--app cannot be used with --%s, because your application replaces the workload and its writes are not recorded", name)
 	}
-	others := append(durationFlagNames(), "interrupt", "old-data", "disaster", "runbook", "backup-command", "dry-run", "during", "history",
+	others := append(durationFlagNames(), "interrupt", "old-data", "disaster", "runbook", "backup-command", "during", "history",
 		"restore-members", "kubernetes", "kube-apiserver")
 	if name := firstGiven(flags, others...); name != "" {
 		return fmt.Errorf("--app cannot be used with --%s", name)

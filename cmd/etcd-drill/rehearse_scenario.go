@@ -23,6 +23,11 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 	if err := r.checkScenarioFlags(flags); err != nil {
 		return usage(err)
 	}
+	if firstGiven(flags, appFlagNames()...) != "" {
+		if err := r.useApp(flags); err != nil {
+			return usage(err)
+		}
+	}
 	files, err := scenarioFiles(r.scenario)
 	if err != nil {
 		return usage(err)
@@ -49,11 +54,11 @@ func (r *rehearseCommand) runScenarios(ctx context.Context, flags *pflag.FlagSet
 
 // checkScenarioFlags rejects the flags that --scenario cannot honor.
 func (r *rehearseCommand) checkScenarioFlags(flags *pflag.FlagSet) error {
-	replaced := []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision"}
+	replaced := []string{"fault", "lose", "during", "history", "survivors", "recovery", "restore-members", "bump-revision", "no-bump"}
 	if name := firstGiven(flags, replaced...); name != "" {
 		return fmt.Errorf("--scenario cannot be used with --%s, because the file's steps describe the disaster and the recovery", name)
 	}
-	others := slices.Concat(durationFlagNames(), appFlagNames(), []string{
+	others := slices.Concat(durationFlagNames(), []string{
 		"interrupt", "interrupt-at", "old-data", "disaster", "runbook", "backup-command", "kubernetes", "kube-apiserver", "verify",
 		"verify-timeout",
 	})
@@ -109,7 +114,8 @@ func (r *rehearseCommand) readScenario(file string, flags *pflag.FlagSet) (drill
 		return drill.Spec{}, drill.Goals{}, spec.InScenarioFile(r.spec, err)
 	}
 	for _, setting := range parsed.Settings {
-		if flags.Changed(setting.Flag) {
+		describesWorkload := slices.Contains([]string{"keys", "value-size", "workers", "load"}, setting.Flag)
+		if flags.Changed(setting.Flag) || describesWorkload && r.spec.App != nil {
 			continue
 		}
 		if err := r.applySetting(flags, setting); err != nil {
@@ -122,6 +128,9 @@ func (r *rehearseCommand) readScenario(file string, flags *pflag.FlagSet) (drill
 
 // applySetting sets a flag to its value in a scenario file, and validates the result.
 func (r *rehearseCommand) applySetting(flags *pflag.FlagSet, setting scenario.Setting) error {
+	if limitsLoss := setting.Flag == "rpo" || setting.Flag == "max-lost"; limitsLoss && r.spec.App != nil {
+		return fmt.Errorf("%s cannot be used with --app, because your application's writes are not recorded", setting.Flag)
+	}
 	flag := flags.Lookup(setting.Flag)
 	if err := flag.Value.Set(setting.Value); err != nil {
 		switch kind := flag.Value.Type(); {

@@ -1,16 +1,9 @@
 package drilltest
 
-// clientAccess is the part of the cluster from Start through which clients reach the members.
-type clientAccess interface {
-	Endpoint(member string) (string, error)
-	CertificateFiles() (ca, cert, key string, err error)
-	Disconnect(members []string) error
-}
-
-// Endpoint returns the client URL of one of the original members, such as "m1". It stays valid, as Config does.
+// Endpoint returns the client URL of a member, such as "m1". It stays valid, as Config does.
 func (c *Cluster) Endpoint(member string) string {
 	c.t.Helper()
-	endpoint, err := c.access.Endpoint(member)
+	endpoint, err := c.cluster.Endpoint(member)
 	c.must("Endpoint", err)
 	return endpoint
 }
@@ -19,7 +12,7 @@ func (c *Cluster) Endpoint(member string) string {
 // It requires Spec.TLS or Spec.Auth. The files are removed with the cluster.
 func (c *Cluster) CertificateFiles() (ca, cert, key string) {
 	c.t.Helper()
-	ca, cert, key, err := c.access.CertificateFiles()
+	ca, cert, key, err := c.cluster.CertificateFiles()
 	c.must("CertificateFiles", err)
 	return ca, cert, key
 }
@@ -28,11 +21,11 @@ func (c *Cluster) CertificateFiles() (ca, cert, key string) {
 // or until a later call no longer names them. Heal and Restore do not reconnect it.
 func (c *Cluster) Disconnect(members ...string) {
 	c.t.Helper()
-	c.must("Disconnect", c.access.Disconnect(members))
+	c.must("Disconnect", c.cluster.Disconnect(members))
 }
 
 // Reconnect ends Disconnect, and delivers the requests that are still waiting.
 func (c *Cluster) Reconnect() {
 	c.t.Helper()
-	c.must("Reconnect", c.access.Disconnect(nil))
+	c.must("Reconnect", c.cluster.Disconnect(nil))
 }

@@ -21,7 +21,7 @@ func TestAClientIsDisconnectedUntilItIsReconnected(t *testing.T) {
 	ca, cert, key := etcd.CertificateFiles()
 	g.Expect(ca).To(gomega.BeARegularFile())
 	g.Expect(tls.LoadX509KeyPair(cert, key)).Error().NotTo(gomega.HaveOccurred())
-	requireFailure(t, "Specify m1 to m1", func() { etcd.Disconnect("m2") })
+	requireFailure(t, "m1 to m1", func() { etcd.Disconnect("m2") })
 
 	etcd.Disconnect("m1")
 	etcd.Inject(faults.Kill(faults.All))
@@ -39,5 +39,4 @@ func TestAuthenticationThatTheTestEnablesIsExplained(t *testing.T) {
 	value(client.UserGrantRole(t.Context(), "root", "root"))
 	value(client.AuthEnable(t.Context()))
 	requireFailure(t, "Set Spec.Auth", func() { etcd.Backup() })
-	requireFailure(t, "Set Spec.Auth", func() { etcd.Inject(faults.Kill(faults.All)) })
 }

@@ -1,8 +1,9 @@
 package drilltest
 
 import (
+	"context"
+	"errors"
 	"os"
-	"strings"
 	"testing"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -20,13 +21,26 @@ import (
 // A method that fails ends the test, so call the methods from the test's goroutine.
 type Cluster struct {
 	t       testing.TB
-	cluster application.Cluster
-	access  clientAccess
+	cluster fixture
 	root    harness.Login
 
 	keys   int           // for StartWorkload
-	loaded loadedCluster // nil before StartWorkload
+	loaded bool          // StartWorkload has been called
 	result *drill.Report // nil before the scenario has ended
+}
+
+// fixture is the result of Drill.StartForApplication, whose type does not list the newer methods.
+type fixture interface {
+	application.Cluster
+	SetTitle(title string)
+	Endpoint(member string) (string, error)
+	CertificateFiles() (ca, cert, key string, err error)
+	Disconnect(members []string) error
+	LastOutage() *drill.Outage
+	StartWorkload(ctx context.Context, keys int) error
+	Do(ctx context.Context, step string) (members []string, err error)
+	Finish(ctx context.Context, stepErr error) (drill.Report, error)
+	Abandon(ctx context.Context) error
 }
 
 // Start starts a cluster, and removes it when the test ends. The environment variables are the same as for Run, but the members cannot run
@@ -57,7 +71,17 @@ func Start(t testing.TB, spec drill.Spec) *Cluster {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Cluster{t: t, cluster: cluster, access: cluster.(clientAccess), root: d.Root(), keys: keys}
+	c := &Cluster{t: t, cluster: cluster.(fixture), root: d.Root(), keys: keys}
+	c.cluster.SetTitle(t.Name())
+	t.Cleanup(func() {
+		if c.result != nil {
+			return
+		}
+		if err := c.cluster.Abandon(context.Background()); err != nil { // the test's context has been canceled
+			t.Error(err)
+		}
+	})
+	return c
 }
 
 // Config returns the configuration for a client. It stays valid across restarts and restores. With Spec.Auth, it logs in as root with a
@@ -85,7 +109,8 @@ func (c *Cluster) CopyDB() recovery.Source {
 	return backup
 }
 
-// Inject injects a fault, and returns when its effect on quorum has been observed. The outage lasts until Heal or Restore.
+// Inject injects a fault, and returns when its effect on quorum has been observed. The fault stays in effect, alongside later ones, until
+// Heal or Restore.
 func (c *Cluster) Inject(fault faults.Fault) {
 	c.t.Helper()
 	c.must("Inject", c.cluster.Inject(c.context(), fault))
@@ -93,19 +118,18 @@ func (c *Cluster) Inject(fault faults.Fault) {
 
 // Outage returns the members that the last Inject has hit, and whether the cluster then had quorum. It returns nil after a step that may
 // have changed that. The matchers HaveLostQuorum and HaveKeptQuorum call it.
-func (c *Cluster) Outage() *drill.Outage {
-	return c.cluster.(interface{ LastOutage() *drill.Outage }).LastOutage()
-}
+func (c *Cluster) Outage() *drill.Outage { return c.cluster.LastOutage() }
 
-// Heal ends the outage without a restore, and replaces a minority that has lost its data. It fails the test unless the cluster has the same
-// ID, its members agree, and its revision is no lower than before the fault. The application's requests wait until then.
+// Heal ends all faults without a restore, and replaces a minority that has lost its data. It fails the test unless the cluster has the same
+// ID, its members agree, and its revision is no lower than before the fault. The application's requests wait until then if quorum was lost,
+// or if it compacts the revision that is being compared. The workload's data is verified later, when its history ends.
 func (c *Cluster) Heal() {
 	c.t.Helper()
 	result, err := c.cluster.Heal(c.context())
-	c.requireIntact("Heal", result, err)
+	c.logRecovery("Heal", result, err)
 }
 
-// Restore ends an outage that cost quorum by restoring every member from the backup. It fails the test unless the members have exactly the
+// Restore ends all faults, and restores every member from the backup. It fails the test unless the members have exactly the
 // backup's data, the cluster ID is new, and an old member cannot join. The application's requests wait until then. The leased keys that
 // came back, vanished or changed are logged.
 //
@@ -113,38 +137,30 @@ func (c *Cluster) Heal() {
 func (c *Cluster) Restore(backup recovery.Source) {
 	c.t.Helper()
 	result, err := c.cluster.Restore(c.context(), backup, true)
-	c.requireIntact("Restore", result, err)
+	c.logRecovery("Restore", result, err)
 }
 
 // RestoreWithoutBump is like Restore, but the revision goes back to the backup's, as it does with etcdutl's defaults.
 func (c *Cluster) RestoreWithoutBump(backup recovery.Source) {
 	c.t.Helper()
 	result, err := c.cluster.Restore(c.context(), backup, false)
-	c.requireIntact("RestoreWithoutBump", result, err)
+	c.logRecovery("RestoreWithoutBump", result, err)
 }
 
 func (c *Cluster) must(method string, err error) {
 	c.t.Helper()
 	switch {
 	case err == nil:
-	case c.loaded != nil && c.result == nil:
+	case c.result == nil && !errors.Is(err, drill.ErrUsage):
 		c.t.Fatalf("%s: %s", method, c.finish(err))
 	default:
 		c.t.Fatalf("%s: %v", method, err)
 	}
 }
 
-func (c *Cluster) requireIntact(method string, result application.Recovery, err error) {
+func (c *Cluster) logRecovery(method string, result application.Recovery, err error) {
 	c.t.Helper()
 	c.must(method, err)
-	if verdict := result.Verdict; c.loaded == nil && verdict.Outcome != drill.Intact { // with the workload, that is an error
-		const maxShown = 10
-		var findings []string
-		for _, finding := range verdict.Findings[:min(len(verdict.Findings), maxShown)] {
-			findings = append(findings, string(finding.Kind)+": "+finding.Text)
-		}
-		c.t.Fatalf("%s: the verdict on etcd's data is %q:\n%s", method, verdict.Outcome, strings.Join(findings, "\n"))
-	}
 	for _, line := range result.Leased.Lines() {
 		c.t.Log(line)
 	}

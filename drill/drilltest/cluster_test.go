@@ -119,14 +119,12 @@ func TestSabotagedRestoreFailsTest(t *testing.T) {
 	value(client.Put(t.Context(), "/route", "good-value"))
 	backup := etcd.Backup()
 
-	requireFailure(t, "Call Inject first", func() { etcd.Restore(backup) })
 	requireFailure(t, "Call Inject first", etcd.Heal)
 	etcd.Inject(faults.Kill(faults.All))
-	requireFailure(t, "Call Heal or Restore first", func() { etcd.Inject(faults.Kill(faults.All)) })
 	requireFailure(t, "no member is running", func() { etcd.Backup() })
 	requireFailure(t, "no backup specified", func() { etcd.Restore(recovery.Source{}) })
 
-	requireFailure(t, `changed: "/route" on member m1`, func() { etcd.Restore(backup) })
+	requireFailure(t, `"/route" on member m1`, func() { etcd.Restore(backup) })
 }
 
 func TestStartRefusesWhatItCannotHonor(t *testing.T) {

@@ -29,7 +29,7 @@ func TestAWorkloadIsVerifiedWhenTheTestEnds(t *testing.T) {
 	spec.Members = 1
 	recorder := &lastCleanup{fatalRecorder: fatalRecorder{TB: t}}
 	etcd := drilltest.Start(recorder, spec)
-	requireFailure(t, "Call StartWorkload first", func() { etcd.Do("compact") })
+	requireFailure(t, "Call StartWorkload first", func() { etcd.Do("writes: 1") })
 	etcd.StartWorkload()
 	gomega.NewWithT(t).Expect(etcd.Do("wipe: leader")).To(gomega.Equal([]string{"m1"}))
 	requireFailure(t, "Add a restore step", recorder.last)

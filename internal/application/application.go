@@ -21,15 +21,15 @@ type Cluster interface {
 	Backup(ctx context.Context) (recovery.Source, error)
 	// CopyDB stops the survivors of the outage and copies one member's database file.
 	CopyDB(ctx context.Context) (recovery.Source, error)
-	// Inject starts an outage.
+	// Inject injects a fault, which overlaps with those in effect.
 	Inject(ctx context.Context, fault faults.Fault) error
 	// Heal ends the outage without a restore.
 	Heal(ctx context.Context) (Recovery, error)
-	// Restore ends the outage by restoring every member from the backup.
+	// Restore restores every member from the backup.
 	Restore(ctx context.Context, backup recovery.Source, bump bool) (Recovery, error)
 }
 
-// Recovery describes a cluster that was verified after an outage, before the application could reach it.
+// Recovery describes a cluster that was verified after an outage, and found intact.
 type Recovery struct {
 	Verdict verify.Verdict
 	Leased  report.LeasedKeys

@@ -1,6 +1,7 @@
 package application
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,8 @@ var ErrNotRun = errors.New("could not run")
 
 // Checker repeats an application's check.
 type Checker struct {
+	// Name is the step that Await repeats, if it is not the check.
+	Name string
 	// Check runs the check once. It must return when its context is done.
 	Check func(context.Context) error
 	// Timeout limits the wait for the first success, and each later check.
@@ -44,7 +47,7 @@ func (c Checker) Await(ctx context.Context) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	return fmt.Errorf("the check did not pass within %s: %w", report.CompactDuration(c.Timeout), last)
+	return fmt.Errorf("the %s did not pass within %s: %w", cmp.Or(c.Name, Check), report.CompactDuration(c.Timeout), last)
 }
 
 // Recovery waits for the check to pass, and then requires every check to pass until one has started after the settle period. The

@@ -10,6 +10,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/ledger"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
 	"github.com/etcd-drill/etcd-drill/internal/sys/keypage"
 )
 
@@ -25,11 +26,13 @@ type Keys struct {
 
 // ReadKeys reads all keys with linearizable requests. Each page is read at the latest revision, because the application may compact any
 // earlier one.
-func ReadKeys(ctx context.Context, kv clientv3.KV, digestKey []byte) (Keys, error) {
+func ReadKeys(ctx context.Context, kv clientv3.KV, request await.Request, digestKey []byte) (Keys, error) {
 	keys := Keys{byName: map[ledger.Key]ledger.KeyValue{}}
 	digest := ledger.Digester(digestKey)
 	for from := keypage.FirstKey; ; {
-		page, err := kv.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(keysPerPage))
+		page, err := await.Get(ctx, request, func(ctx context.Context) (*clientv3.GetResponse, error) {
+			return kv.Get(ctx, from, clientv3.WithFromKey(), clientv3.WithLimit(keysPerPage))
+		})
 		if err != nil {
 			return Keys{}, err
 		}

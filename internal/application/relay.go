@@ -16,6 +16,7 @@ import (
 // Relay gives each member a client URL on loopback that outlives restarts and restores, and can keep the application's requests from the
 // cluster while it is verified.
 type Relay struct {
+	scheme  string
 	urls    map[string]string
 	proxies map[string]*tcpproxy.Proxy
 	cluster atomic.Pointer[harness.Cluster]
@@ -31,16 +32,28 @@ func StartRelay(ctx context.Context, names []string, useTLS bool) (*Relay, error
 	if useTLS {
 		scheme = "https://"
 	}
-	r := &Relay{urls: map[string]string{}, proxies: map[string]*tcpproxy.Proxy{}, held: true}
-	for _, name := range names {
-		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // every member's certificate is valid for this address
-		if err != nil {
-			return nil, errors.Join(fmt.Errorf("listen for the clients of %s: %w", name, err), r.Close())
-		}
-		r.urls[name] = scheme + listener.Addr().String()
-		r.proxies[name] = tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, name) })
+	r := &Relay{scheme: scheme, urls: map[string]string{}, proxies: map[string]*tcpproxy.Proxy{}, held: true}
+	if err := r.Listen(ctx, names); err != nil {
+		return nil, errors.Join(err, r.Close())
 	}
 	return r, nil
+}
+
+// Listen adds those of the named members that have no URL yet, also to the map that URLs has returned. Their requests are held until the
+// next call to Admit.
+func (r *Relay) Listen(ctx context.Context, names []string) error {
+	for _, name := range names {
+		if r.urls[name] != "" {
+			continue
+		}
+		listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0") // every member's certificate is valid for this address
+		if err != nil {
+			return fmt.Errorf("listen for the clients of %s: %w", name, err)
+		}
+		r.urls[name] = r.scheme + listener.Addr().String()
+		r.proxies[name] = tcpproxy.StartHeld(listener, func(ctx context.Context) (string, error) { return r.address(ctx, name) })
+	}
+	return nil
 }
 
 // address returns the current address of a member's client port.

@@ -137,14 +137,6 @@ func (f Folder) Route(name string) Folder { return Folder(filepath.Join(f.Routes
 // CrashTest returns the subdirectory with the evidence of the crash test, which kills and restarts the recovered cluster under load.
 func (f Folder) CrashTest() Folder { return Folder(filepath.Join(string(f), "used")) }
 
-// Recovery returns the directory with the evidence of a test's nth recovery. The first one uses the run directory itself.
-func (f Folder) Recovery(n int) Folder {
-	if n == 1 {
-		return f
-	}
-	return Folder(filepath.Join(string(f), fmt.Sprintf("recovery-%d", n)))
-}
-
 // Work returns the path of the work directory with the data directories, which is removed after the run unless the data is kept.
 func (f Folder) Work() string { return filepath.Join(string(f), "work") }
 

@@ -31,6 +31,8 @@ type ScenarioStep struct {
 	Done      bool          `json:"done"` // false if the run stopped during the step
 	// Recovery is set if the step restored a backup, forced a new cluster, or healed a cluster that had no quorum.
 	Recovery *ScenarioRecovery `json:"recovery,omitempty"`
+	// Leased is set if the step verified an application's cluster.
+	Leased LeasedKeys `json:"leasedKeys,omitzero"`
 }
 
 // ScenarioRecovery is one recovery in a scenario.
@@ -68,7 +70,7 @@ type stepRow struct {
 // rows returns the steps as they are shown.
 func (s *Scenario) rows() (rows []stepRow) {
 	for i, step := range s.Steps {
-		row := stepRow{Text: step.Text, Notes: step.Recovery.notes()}
+		row := stepRow{Text: step.Text, Notes: slices.Concat(step.Recovery.notes(), step.Leased.Lines())}
 		if !step.Final {
 			row.Number = strconv.Itoa(i + 1)
 		}

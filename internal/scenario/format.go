@@ -16,6 +16,8 @@ func (s Step) String() string {
 		return s.keyword()
 	case Writes:
 		value = strconv.FormatInt(s.Writes, 10)
+	case App:
+		value = s.Call
 	case Wait:
 		value = s.Wait.String()
 	case Expect:

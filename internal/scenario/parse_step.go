@@ -127,6 +127,8 @@ func (p stepParser) value(step *Step, node *yaml.Node) (err error) {
 		step.Writes, err = number(node, "number of writes", maxWrites)
 	case Wait:
 		step.Wait, err = duration(node)
+	case App:
+		step.Call, err = call(node)
 	case Expect:
 		var expected string
 		expected, err = choice(node, "expectation", []string{expectQuorum, expectNoQuorum})
@@ -244,6 +246,23 @@ func choice(node *yaml.Node, what string, valid []string) (string, error) {
 		err = errorAt(node, "unknown %s %q. %s", what, text, suggest(text, valid))
 	}
 	return text, err
+}
+
+// call returns the argument for the application's script. A script ignores an argument that it does not know, so a typo would go unnoticed.
+func call(node *yaml.Node) (string, error) {
+	word, err := scalar(node, string(App))
+	usual := []string{"change", "check", "outage"}
+	switch hint := suggest(word, usual); {
+	case err != nil || slices.Contains(usual, word):
+		return word, err
+	case word == "start" || word == "stop":
+		return "", errorAt(node, "the script is called with %s once in every run. Give your own step a different name", word)
+	case !plainName.MatchString(word) || strings.EqualFold(word, "null"):
+		return "", errorAt(node, "app takes one word, such as change or check, with which it calls the script")
+	case strings.HasSuffix(hint, "?"):
+		return "", errorAt(node, "the script's step %q looks like a typo. %s", word, hint)
+	}
+	return word, nil
 }
 
 func duration(node *yaml.Node) (time.Duration, error) {

@@ -32,6 +32,9 @@ func TestMistakesGetTheirLineAndASuggestion(t *testing.T) {
 		{"- kill: m1\n", 1, "the key steps"},
 		{"name: a\n", 0, "steps is missing"},
 		{"steps: []\n", 1, "at least one step"},
+		{"steps:\n- app: chek\n", 2, "Did you mean check?"},
+		{"steps:\n- app: stop\n", 2, "once in every run"},
+		{"steps:\n- app: rm -rf\n", 2, "one word"},
 		{"steps:\n\t- kill: m1\n", 2, "indent with spaces"},
 		{"name: a\nsteps:\u00a0[compact]\nmembers: 3", 2, "no-break space"},
 		{"```yaml\n" + file("compact", "```"), 1, "Markdown"},
@@ -185,6 +188,7 @@ func TestGeneratedScenariosAreValidAndUseEveryStep(t *testing.T) {
 			delete(unused, step.keyword())
 		}
 	}
+	delete(unused, string(App)) // it needs a script
 	for keyword, isUnused := range unused {
 		if isUnused {
 			t.Errorf("no scenario has the step %s", keyword)

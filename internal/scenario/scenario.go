@@ -64,6 +64,7 @@ const (
 	Writes     Verb = "writes"
 	Wait       Verb = "wait"
 	Expect     Verb = "expect"
+	App        Verb = "app"
 )
 
 // The values of an Expect step.
@@ -85,7 +86,8 @@ type Step struct {
 	Bump   uint64         // the revision bump of a restore
 	Writes int64
 	Wait   time.Duration
-	Quorum bool // whether an Expect step expects quorum
+	Quorum bool   // whether an Expect step expects quorum
+	Call   string // the argument with which an App step calls the application's script
 }
 
 // keyword returns the word that introduces the step in a file.
@@ -104,11 +106,16 @@ func (s Step) Restores() bool {
 // EndsHistory reports whether the step replaces the cluster with one that may lack acknowledged writes.
 func (s Step) EndsHistory() bool { return s.Restores() || s.Method == recovery.RouteForce }
 
+// Disrupts reports whether the step can make clients' requests fail, or discard their writes.
+func (s Step) Disrupts() bool {
+	return slices.Contains([]Verb{Inject, Partition, Cut, Remove, Replace, Restore, Recover}, s.Verb)
+}
+
 // keywords returns the words that can introduce a step, in sorted order.
 func keywords() []string {
 	words := faults.Names() // includes Partition
 	for _, verb := range []Verb{Cut, Heal, Replace, Add, Remove, MoveLeader, Compact, Defragment, Backup, CopyDB, Restore, Recover, Writes,
-		Wait, Expect} {
+		Wait, Expect, App} {
 		words = append(words, string(verb))
 	}
 	slices.Sort(words)

@@ -93,6 +93,7 @@ func stepSchema() object {
 	steps := object{
 		string(Compact): object{"type": "null"},
 		string(Add):     matching(memberPattern),
+		string(App):     matching(namePattern),
 		string(Writes):  upTo(maxWrites),
 		string(Wait):    matching("([0-9.]+(ms|s|m|h))+"),
 		string(Expect):  object{"enum": []string{expectQuorum, expectNoQuorum}},

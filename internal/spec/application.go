@@ -26,6 +26,8 @@ func (s Spec) checkApp() error {
 	}
 	restoresEarlierSnapshot := s.Source == recovery.SavedSnapshot && s.Backup == Before &&
 		(s.RouteOrDefault() == recovery.RouteRestore || s.Route == recovery.RouteReplay)
+	hasSteps := s.Scenario != ""
+	s.Scenario = "" // unlike a Go test, a script can follow one
 	switch {
 	case s.App.Timeout <= 0:
 		return fmt.Errorf("invalid App.Timeout %s: must be greater than 0", s.App.Timeout)
@@ -33,7 +35,7 @@ func (s Spec) checkApp() error {
 		return fmt.Errorf("invalid App.Settle %s: must not be negative", s.App.Settle)
 	case s.FieldWithoutApplication() != "":
 		return fmt.Errorf("an application cannot be combined with Spec.%s", s.FieldWithoutApplication())
-	case !restoresEarlierSnapshot && s.Route != recovery.RouteRestart:
+	case !hasSteps && !restoresEarlierSnapshot && s.Route != recovery.RouteRestart:
 		return errors.New("an application can be tested only with an earlier snapshot, a replay or a restart")
 	}
 	return nil

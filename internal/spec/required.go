@@ -76,6 +76,9 @@ func Required(w Workflow, s Spec, userCheck bool) verify.Required {
 		r = requiredForApplication(r, s)
 	case Scenario:
 		r = verify.Required{}.With(verify.CheckCrashTest)
+		if s.App != nil {
+			r = verify.Required{}.With(verify.CheckApplication)
+		}
 	case InterruptionTest:
 		r = verify.Required{}.With(verify.CheckInterruptions)
 	case Observation:

@@ -37,7 +37,7 @@ func InScenarioFile(s Spec, err error) error {
 
 // checkScenario rejects a scenario with an impossible step, and the fields that its steps replace.
 func (s Spec) checkScenario() error {
-	isOtherWorkflow := s.UserBackup != nil || s.Kubernetes != nil || s.App != nil || s.Runbook != "" || s.Interrupt != ""
+	isOtherWorkflow := s.UserBackup != nil || s.Kubernetes != nil || s.Runbook != "" || s.Interrupt != ""
 	hasOwnDisaster := s.History != "" || s.During != AnyMoment || s.Survivors == Killed || s.Quiet != 0
 	hasOwnRecovery := s.Route != "" || s.RestoreMembers != 0 || s.BumpRevision != 0
 	if isOtherWorkflow || hasOwnDisaster || hasOwnRecovery {
@@ -52,6 +52,11 @@ func (s Spec) checkScenario() error {
 	case s.RestoreEtcd != "" && s.RestoreEtcd != s.Etcd && !slices.ContainsFunc(parsed.Steps, scenario.Step.Restores):
 		return InScenarioFile(s, errors.New("no step restores a backup, so the etcd version cannot change. Specify a single --etcd version"))
 	}
+	for _, step := range parsed.Steps {
+		if step.Verb == scenario.App && s.App == nil {
+			return InScenarioFile(s, &scenario.Error{Line: step.Line, Text: "the step app calls your application's script. Specify it with --app"})
+		}
+	}
 	return InScenarioFile(s, parsed.Check(s.Members))
 }
 
@@ -65,6 +70,9 @@ func (s Spec) scenarioTitle() string {
 	title = cmp.Or(title, "scenario with "+english.Plural(len(parsed.Steps), "step", ""))
 	if s.RestoreEtcd != "" && s.RestoreEtcd != s.Etcd {
 		title += ", restored with etcd " + s.RestoreEtcd
+	}
+	if s.App != nil {
+		title += ", with the application " + s.App.Name
 	}
 	return title + s.optionsText()
 }
@@ -87,9 +95,9 @@ func ScenarioSettings(s Spec, goals report.Goals) (settings []scenario.Setting) 
 	for flag := range strings.FieldsSeq(s.EtcdFlags) {
 		addIf(scenario.IsAllowedEtcdFlag(flag), "etcd-flag", flag)
 	}
-	add("keys", s.Keys)
-	add("value-size", s.ValueBytes)
-	add("workers", s.Workers)
+	addIf(s.App == nil, "keys", s.Keys)
+	addIf(s.App == nil, "value-size", s.ValueBytes)
+	addIf(s.App == nil, "workers", s.Workers)
 	addIf(s.Workload != Writes, "load", s.Workload)
 	add("seed", strconv.FormatUint(s.Seed, 10))
 	if goals.RTO != nil {
@@ -113,3 +121,7 @@ func RequiredForHistory(s Spec, plan recovery.Plan) verify.Required {
 	}
 	return required
 }
+
+// RequiredForApplicationHistory is like RequiredForHistory if an application replaces the workload. The application's own check applies to
+// the scenario as a whole.
+func RequiredForApplicationHistory() verify.Required { return Required(Application, Spec{}, false) }

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -32,6 +33,7 @@ func judgeScenario(ev Evidence, out Output) (Verdict, error) {
 
 // CombineHistories returns the result of Judge for a scenario, given its results for the histories. The outcome is the worst of theirs,
 // and the loss is the largest. The scenario is intact only if it has finished, and its last history has passed the crash test.
+// The histories of an application have waived that test.
 func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 	v := Verdict{Outcome: Intact}
 	steps := ev.Scenario.LastSteps
@@ -50,8 +52,12 @@ func CombineHistories(ev Evidence, histories []Verdict) Verdict {
 	}
 	slices.SortStableFunc(v.Findings, func(a, b Finding) int { return rank(a, v.Outcome) - rank(b, v.Outcome) })
 	v.Findings = v.Findings[:min(len(v.Findings), MaxFindings)]
-	crashTest := Requirement{Check: CheckCrashTest}
-	return v.withResults([]Result{crashTest.result("", lastCrashTest(histories))}).withLost(ev.Lost)
+	if ev.Required.Has(CheckCrashTest) || v.Witness != ByApplication && len(histories) > 0 {
+		crashTest := Requirement{Check: CheckCrashTest}
+		v = v.withResults([]Result{crashTest.result("", lastCrashTest(histories))})
+	}
+	ev.Format = cmp.Or(ev.Format, Format)
+	return v.withLost(ev.Lost).conclude(ev, nil)
 }
 
 // lastCrashTest returns what the verdict of the last history shows about its crash test.
@@ -91,6 +97,7 @@ func (v Verdict) withHistory(history Verdict, label, step string) Verdict {
 		result.Subject = strings.TrimSuffix(strings.TrimPrefix(result.Subject+" in "+label, " in "), " in ")
 		v.Checks = append(v.Checks, result)
 	}
+	v.Witness = cmp.Or(history.Witness, v.Witness)
 	v.RestorePoint = history.RestorePoint
 	v.Compared = history.Compared
 	v.Loss = v.Loss.orWorse(history.Loss)

@@ -1,0 +1,132 @@
+package drill
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/faults"
+	"github.com/etcd-drill/etcd-drill/internal/scenario"
+	"github.com/etcd-drill/etcd-drill/internal/sys/await"
+)
+
+// LastOutage returns what Inject has observed, or nil if a later step may have changed that.
+func (f *fixture) LastOutage() *Outage { return f.outage }
+
+// Inject implements application.Cluster. The engine knows a custom fault only by its traits.
+func (f *fixture) Inject(ctx context.Context, fault faults.Fault) error {
+	e := f.steps.engine
+	steps, err := f.stepsFor(ctx, fault)
+	if err != nil {
+		return fmt.Errorf("%w: %w", ErrUsage, err)
+	}
+	observed := &faults.Outage{Fault: fault.Name(), Target: fault.Target(), SignalAt: time.Now()}
+	for _, step := range steps {
+		if err := f.do(ctx, step); err != nil {
+			return err
+		}
+		observed.Victims = append(observed.Victims, e.step().Members...)
+	}
+	observed.Survivors = e.state.Responding()
+	observed.EffectAt = time.Now()
+	if observed.Proof, err = f.observeQuorum(ctx, fault.Traits()); err != nil {
+		return err
+	}
+	f.outage = &Outage{Outage: observed, cluster: e.cluster}
+	return nil
+}
+
+// stepsFor returns the steps that inject a fault, or the reason why these members cannot have it.
+func (f *fixture) stepsFor(ctx context.Context, fault faults.Fault) ([]scenario.Step, error) {
+	abilities, err := f.drill.opts.Runtime.Abilities(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if err := fault.Traits().Unable(abilities); err != nil {
+		return nil, err
+	}
+	if err := f.drill.checkStartedFor(fault.Traits()); err != nil {
+		return nil, err
+	}
+	target, err := faults.ParseTarget(string(fault.Target()))
+	if err != nil {
+		return nil, err
+	}
+	step := scenario.Step{Verb: scenario.Inject, Fault: fault, Target: strings.Split(string(target), ",")}
+	if fault.Name() == faults.Unlink(target).Name() {
+		step.Fault = faults.New(stillServing{Injury: fault.Injury()}, target)
+	}
+	if partition, ok := fault.Injury().(interface{ Sides() []int }); ok {
+		return f.partitionSteps(step.Target, partition.Sides())
+	}
+	return []scenario.Step{step}, nil
+}
+
+// partitionSteps returns a step for each side of a partition. Without sizes, each victim is a side.
+func (f *fixture) partitionSteps(target scenario.Target, sizes []int) (steps []scenario.Step, err error) {
+	e := f.steps.engine
+	if len(sizes) == 0 && len(target) == 1 {
+		return []scenario.Step{{Verb: scenario.Partition, Target: target}}, nil
+	}
+	victims := []string(target)
+	if len(sizes) == 0 {
+		sizes = slices.Repeat([]int{1}, len(victims))
+	} else if victims, err = faults.Target(target[0]).Choose(e.state.Members(), e.random); err != nil {
+		return nil, err
+	}
+	for _, size := range sizes {
+		if size < 0 {
+			return nil, fmt.Errorf("a side of a partition cannot have %d members", size)
+		}
+		if size > 0 {
+			steps = append(steps, scenario.Step{Verb: scenario.Partition, Target: victims[:size]})
+		}
+		victims = victims[size:]
+	}
+	return steps, nil
+}
+
+// stillServing is faults.Unlink with the traits that describe its victims, which keep working.
+type stillServing struct{ faults.Injury }
+
+// Traits implements faults.Injury.
+func (s stillServing) Traits() faults.Traits {
+	traits := s.Injury.Traits()
+	traits.ComesBack = true
+	traits.Answers = true
+	return traits
+}
+
+// intermittentAfter limits the observation of a slow cluster, which can lose and regain its leader indefinitely.
+const intermittentAfter = 10 * time.Second
+
+// observeQuorum determines whether the cluster has quorum, and takes as long for that as faults.Fault.Inject does.
+func (f *fixture) observeQuorum(ctx context.Context, traits faults.Traits) (faults.Proof, error) {
+	e := f.steps.engine
+	switch e.state.Quorum() {
+	case scenario.Kept:
+		proof := faults.Proof{Reason: "the cluster committed a write after the fault took effect"}
+		return proof, f.do(ctx, scenario.Step{Verb: scenario.Expect, Quorum: true})
+	case scenario.Lost:
+		if err := f.do(ctx, scenario.Step{Verb: scenario.Expect}); err != nil {
+			return faults.Proof{}, err
+		}
+		if traits.ComesBack && len(e.state.Responding()) == 0 { // the step had no member to observe
+			return e.loss.proof, await.Pause(ctx, faults.DefaultWindow)
+		}
+		return e.loss.proof, nil
+	}
+	observeCtx := ctx
+	if traits.Bearable {
+		var cancel context.CancelFunc
+		observeCtx, cancel = context.WithTimeout(ctx, intermittentAfter)
+		defer cancel()
+	}
+	proof, err := faults.ObserveQuorum(observeCtx, e.cluster, e.state.Responding(), e.state.Degraded())
+	if timedOut := await.Err(observeCtx) != nil && ctx.Err() == nil; err != nil && timedOut {
+		return faults.Proof{At: time.Now(), Reason: "the cluster had a leader intermittently"}, nil
+	}
+	return proof, err
+}
