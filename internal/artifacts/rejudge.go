@@ -59,7 +59,10 @@ func (f Folder) newJudgement(verdict verify.Verdict, ev storedEvidence) (Judgeme
 		Older:      ev.Format < thirdFormat,
 		newOutcome: verdict.Outcome,
 	}
-	if err := ReadJSON(f.report(), &result.Report); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	switch err := ReadJSON(f.report(), &result.Report); {
+	case errors.Is(err, fs.ErrNotExist):
+		result.Report = f.rebuildReport(ev.Evidence)
+	case err != nil:
 		return Judgement{}, err
 	}
 	var storedVerdict verify.Verdict
