@@ -2,18 +2,19 @@
 //
 //	func TestRecovery(t *testing.T) { drilltest.Run(t, drill.DefaultSpec()) }
 //
-// In a Ginkgo spec, pass GinkgoTB() as t. To run the phases of a drill one by one, use Open. To test your own application, use Start.
+// In a Ginkgo spec, pass GinkgoTB() as t. [Run] runs a complete drill. [Start] returns a [Cluster] that you break and recover step by
+// step, with your own application or with the workload. [Open] is for running the phases of a drill one by one.
 //
 // Import it only from tests. It re-executes the test binary to run members, to inject faults and to read backups. Those processes
-// run neither the tests nor TestMain.
+// run your init functions in the test's directory, but neither the tests nor TestMain.
 //
 // The API of this package stays compatible in later releases.
 package drilltest
 
 import (
+	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,25 +28,10 @@ import (
 	"github.com/etcd-drill/etcd-drill/harness/release"
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	drillspec "github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/internal/sys/initdir"
 	"github.com/etcd-drill/etcd-drill/internal/sys/userdir"
 	"github.com/etcd-drill/etcd-drill/recovery/offline"
 )
-
-// workerEnv is the environment variable that turns the test binary into a worker. Backups are read in a separate process, because a corrupt
-// database can crash its reader.
-const workerEnv = "ETCD_DRILL_TEST_WORKER"
-
-func init() { //nolint:gochecknoinits // the only hook that runs before the tests without requiring a TestMain
-	linked.Main()
-	if os.Getenv(workerEnv) == "" {
-		return
-	}
-	if err := offline.Serve(os.Stdin, os.Stdout, os.Stderr); err != nil {
-		fmt.Fprintln(os.Stderr, err)
-		os.Exit(1)
-	}
-	os.Exit(0)
-}
 
 // Run runs the drill that the spec describes, and fails the test unless the drill passes. With the -artifacts flag, go test keeps the
 // report and the evidence.
@@ -101,7 +87,7 @@ func setUp(t testing.TB, spec drill.Spec) (drill.Spec, drill.Options) {
 	stateDir, stateErr := userdir.State()
 	cacheDir, cacheErr := userdir.Cache()
 	etcd, restoreEtcd, err := release.Parse(os.Getenv("ETCD_DRILL_ETCD"), "")
-	if err := errors.Join(stateErr, cacheErr, err); err != nil {
+	if err := errors.Join(stateErr, cacheErr, err, os.Setenv(initdir.Variable, testDir)); err != nil {
 		t.Fatal(err)
 	}
 	if spec.Etcd == "" && spec.RestoreEtcd == "" {
@@ -128,6 +114,11 @@ func setUp(t testing.TB, spec drill.Spec) (drill.Spec, drill.Options) {
 		t.Log("runtime: " + runtime.Why)
 	}
 	t.Cleanup(func() { runtime.Close() }) //nolint:errcheck // the drill has cleaned up by then
+	if embedded := config.Linked; spec.UserBackup == nil && embedded.Is(cmp.Or(spec.Etcd, etcd, embedded.Version)) {
+		if err := checkEmbeddedEtcd(t.Context(), runtime); err != nil {
+			t.Fatal(err)
+		}
+	}
 	id := harness.NewRunID()
 	return spec, drill.Options{
 		Runtime:  runtime,
