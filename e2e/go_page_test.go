@@ -16,12 +16,16 @@ var _ = Describe("the Go test on a page", Label("etcd"), func() {
 		root := must(filepath.Abs(".."))
 		dir := tempPath("go-page")
 		Expect(os.Mkdir(dir, 0o700)).To(Succeed())
-		code := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(must(os.ReadFile("../" + page)))
-		Expect(code).NotTo(BeNil())
+		code := must(os.ReadFile("../" + page))
+		if filepath.Ext(page) == ".md" {
+			block := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(code)
+			Expect(block).NotTo(BeNil())
+			code = block[1]
+		}
 		gomod := regexp.MustCompile(`(?m)^module .*$`).ReplaceAllString(string(must(os.ReadFile("../go.mod"))), "module example.com/recovery")
 		gomod += "\nrequire github.com/etcd-drill/etcd-drill v0.0.0\nreplace github.com/etcd-drill/etcd-drill => " + root + "\n"
 		for name, text := range map[string][]byte{"go.mod": []byte(gomod), "go.sum": must(os.ReadFile("../go.sum")),
-			"recovery_test.go": code[1]} {
+			"recovery_test.go": code} {
 			Expect(os.WriteFile(filepath.Join(dir, name), text, 0o600)).To(Succeed())
 		}
 		command := exec.CommandContext(ctx, "go", "test", "-mod=mod", "-vet=off", "-count=1", "-v", ".")
@@ -32,6 +36,7 @@ var _ = Describe("the Go test on a page", Label("etcd"), func() {
 		Expect(string(session.Out.Contents())).To(ContainSubstring(output))
 	},
 		Entry(nil, "docs/go.md", "Ran 1 of 1 Specs"),
+		Entry(nil, Label("full"), "e2e/consumer/restores_test.go", "Ran 1 of 1 Specs"), // the README links to it
 		Entry(nil, Label("full"), "docs/application.md", "--- PASS: TestRestore"),
 	)
 })

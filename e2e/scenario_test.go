@@ -205,6 +205,31 @@ exec "$real" "$@"
 		Expect(p.report().Scenario.Recoveries()).To(HaveLen(2))
 	})
 
+	It("repeats a scenario with new seeds", Label("full"), func(ctx SpecContext) {
+		p := processUser().runSteps("kill: m1; heal: m1", "--members", "1", "--count", "2")
+		p.expectExit(ctx, 0)
+		first, second := must(drill.JudgeAgain(filepath.Join(p.out, "1"))).Report, must(drill.JudgeAgain(filepath.Join(p.out, "2"))).Report
+		Expect([]report.Report{first, second}).To(HaveEach(HaveField("Scenario.Recoveries()", HaveLen(1))))
+		Expect(first.Seed).NotTo(Equal(second.Seed))
+	})
+
+	It("fails if a recovery misses a target from the command line", func(ctx SpecContext) {
+		p := processUser().runSteps("kill: m1; heal: m1", "--members", "1", "--rto", "1ms")
+		p.expectExit(ctx, 1)
+		Expect(p.report().Verdict.Outcome).To(Equal(drill.Intact))
+	})
+
+	It("prints a scenario that means the same in a dry run, and starts nothing", func(ctx SpecContext) {
+		u := processUser()
+		p := u.runScenario(scenarioLibrary+"/larger-site-lost.yaml", "--dry-run", "--rto", "7s")
+		p.expectExit(ctx, 0)
+		Expect(string(p.Out.Contents())).To(And(ContainSubstring("rto: 7s\n"), ContainSubstring("- wipe: ")))
+		Expect(filepath.Join(p.out, "events.jsonl")).NotTo(BeAnExistingFile())
+		again := u.run("rehearse", "--scenario", u.put("printed.yaml", p.Out.Contents()), "--dry-run")
+		again.expectExit(ctx, 0)
+		Expect(again.Out.Contents()).To(Equal(p.Out.Contents()))
+	})
+
 	It("runs a directory in the action, with each file's own targets", Label("full"), func(ctx SpecContext) {
 		u := newUser()
 		u.put("a.yaml", []byte("members: 1\nsteps: [kill: all, heal: all]\nrto: 1ms"))
@@ -245,5 +270,11 @@ var _ = Describe("rehearse --lose", Label("etcd", "scenario", "full"), func() {
 		p := newUser().rehearse("--lose", "m3,m1", "--workers", "4")
 		p.expectExit(ctx, 0)
 		Expect(p.report().Outage.Victims).To(Equal([]string{"m1", "m3"}))
+	})
+
+	It("takes down a follower", func(ctx SpecContext) {
+		p := newUser().rehearse("--lose", "follower", "--workers", "4")
+		p.expectExit(ctx, 0)
+		Expect(p.report().Outage).To(And(HaveField("Victims", HaveLen(1)), HaveField("QuorumLost", false)))
 	})
 })
