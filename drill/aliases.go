@@ -60,6 +60,7 @@ type (
 	//	Verdict        the result of verifying the data
 	//	Failure        the error that ended the run early, or empty
 	//	RTO, Phases    the recovery time and the duration of each phase
+	//	Scenario       the Steps of a scenario, or nil; its method Recoveries returns the RTO, Loss, Plan and cluster IDs of each recovery
 	//	Targets        the result for each of Options.Goals
 	//	Spec, Runtime  what was tested, and where
 	//	Identity       the old, planned and new cluster and member IDs
