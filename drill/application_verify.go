@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 
+	"github.com/etcd-drill/etcd-drill/harness"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
 	"github.com/etcd-drill/etcd-drill/internal/collect"
 	"github.com/etcd-drill/etcd-drill/internal/report"
@@ -95,33 +97,29 @@ func (a *appClients) verifyHealed(ctx context.Context, s *runState, healed Heale
 		evidence.Required = evidence.Required.With(verify.CheckRevision)
 	}
 	evidence.LastRevision = a.lastRevision()
-	if err := a.readHealed(ctx, d, healed, &evidence); err != nil {
+	if err := a.readHealed(ctx, d, healed.Cluster, &evidence); err != nil {
 		return report.LeasedKeys{}, err
 	}
 	d.readVersions(ctx, healed.Cluster, "", &evidence)
 	return a.judge(s, evidence)
 }
 
-// readHealed reads all members at one revision. If the application compacts that revision meanwhile, its requests are held for the next
-// attempt. The requests that the members have already received can still spoil that one.
-func (a *appClients) readHealed(ctx context.Context, d *Drill, healed Healed, evidence *verify.Evidence) error {
+// readHealed reads all members at the revision of the first write. If the application's compactions prevent that, its requests are
+// held, and the write is repeated. The requests that the members have already received can still spoil the second attempt.
+func (a *appClients) readHealed(ctx context.Context, d *Drill, cluster *harness.Cluster, evidence *verify.Evidence) error {
 	const attempts = 3
-	cluster := healed.Cluster
 	read := reading{reader: d.appReader(), cluster: cluster, extent: keysAndHash}
-	read.at.Revision = healed.Canary.Revision
 	for attempt := 1; ; attempt++ {
+		read.at.Revision = evidence.Canary.Revision
 		_, err := read.readInto(ctx, evidence)
-		if !errors.Is(err, rpctypes.ErrCompacted) || attempt == attempts {
+		otherRange := func(m verify.Member) bool { return max(m.HashFrom, 0) != max(evidence.Restored[0].HashFrom, 0) }
+		wasCompacted := errors.Is(err, rpctypes.ErrCompacted) || err == nil && slices.ContainsFunc(evidence.Restored, otherRange)
+		if !wasCompacted || attempt == attempts {
 			return err
 		}
 		a.relay.Hold()
-		keys, err := a.readKeys(ctx, cluster.Members()[0])
-		if err != nil {
-			return err
-		}
-		read.at.Revision = keys.Revision
-		if err := cluster.AwaitReady(ctx, d.opts.ReadyWithin); err != nil { // every member then has that revision
-			return err
+		if evidence.Canary, err = d.awaitServing(ctx, cluster, nil); err != nil {
+			return d.classifyFailure(ctx, err)
 		}
 	}
 }

@@ -122,7 +122,7 @@ func (c *Cluster) Outage() *drill.Outage { return c.cluster.LastOutage() }
 
 // Heal ends all faults without a restore, and replaces a minority that has lost its data. It fails the test unless the cluster has the same
 // ID, its members agree, and its revision is no lower than before the fault. The application's requests wait until then if quorum was lost,
-// or if it compacts the revision that is being compared. The workload's data is verified later, when its history ends.
+// or if its compactions prevent the comparison. The workload's data is verified later, when its history ends.
 func (c *Cluster) Heal() {
 	c.t.Helper()
 	result, err := c.cluster.Heal(c.context())
