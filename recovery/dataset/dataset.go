@@ -24,6 +24,9 @@ import (
 // Snapshot generates it, which temporarily requires twice that much space. Keys and values are deterministic.
 func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) (path string, err error) {
 	path = filepath.Join(dir, fmt.Sprintf("%d-value%d.db", sizeBytes, valueBytes))
+	if puts := putsPerCommit(valueBytes); puts != maxPutsPerCommit { // earlier releases cached oversized snapshots under the plain name
+		path = filepath.Join(dir, fmt.Sprintf("%d-value%d-puts%d.db", sizeBytes, valueBytes, puts))
+	}
 	if _, err := os.Stat(path); err == nil {
 		return path, nil
 	}
@@ -49,8 +52,13 @@ func Snapshot(ctx context.Context, dir string, sizeBytes int64, valueBytes int) 
 	return path, os.Rename(tempFile, path)
 }
 
-// putsPerCommit is the number of writes per backend transaction.
-const putsPerCommit = 1000
+const maxPutsPerCommit = 1000
+
+// putsPerCommit returns the number of writes per backend transaction. A snapshot exceeds its size by up to one transaction, so a
+// transaction holds about 1 MiB at most.
+func putsPerCommit(valueBytes int) int {
+	return min(max((1<<20)/max(valueBytes, 1), 1), maxPutsPerCommit)
+}
 
 // save fills a new database through etcd's MVCC store, then writes a snapshot of it, including the checksum, to path.
 func save(ctx context.Context, database, path string, sizeBytes int64, valueBytes int) (err error) {
@@ -65,7 +73,7 @@ func save(ctx context.Context, database, path string, sizeBytes int64, valueByte
 	values := rand.NewChaCha8([32]byte{})
 	value := make([]byte, valueBytes)
 	for n := 0; be.SizeInUse() < sizeBytes; be.ForceCommit() {
-		for range putsPerCommit {
+		for range putsPerCommit(valueBytes) {
 			values.Read(value) //nolint:errcheck // it never fails
 			store.Put(fmt.Appendf(nil, "/benchmark/%010d", n), value, lease.NoLease)
 			n++

@@ -34,3 +34,14 @@ func TestSnapshotIsCachedAndHasChecksum(t *testing.T) {
 		t.Errorf("got %v, %v; want one file", entries, err)
 	}
 }
+
+func TestLargeValuesDoNotInflateASnapshot(t *testing.T) {
+	const size = 4 << 20
+	path, err := Snapshot(t.Context(), t.TempDir(), size, 64<<10)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Size() < size || info.Size() > 2*size {
+		t.Errorf("got %v, %v; want 4 to 8 MiB", info, err)
+	}
+}
