@@ -6,6 +6,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/internal/external"
 	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 	"github.com/etcd-drill/etcd-drill/recovery"
 	"github.com/etcd-drill/etcd-drill/recovery/intake"
@@ -57,7 +58,7 @@ func (c *backupCheck) run(ctx context.Context) error {
 	c.runUserCheck(ctx)
 	// The crash test kills and restarts the members under load, so the drill must have started them. It also reads all their data again,
 	// which takes too long for a large backup.
-	if c.recovery.runbook != nil || c.skipsHistory() {
+	if c.recovery.runbook != nil || c.skipsHistory() || spec.IsForBenchmark(c.drill.spec.UserBackup) {
 		return nil
 	}
 	return c.runCrashTest(ctx, userData)

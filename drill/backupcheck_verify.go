@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -28,6 +29,9 @@ func (c *backupCheck) verifyData(ctx context.Context) (_ verify.Verdict, err err
 	if c.skipsHistory() {
 		evidence.CrashTestSkipped = "the backup is too large, so etcd-drill did not run the workload on the restored cluster or re-read its data"
 		evidence.Required = evidence.Required.Waive(verify.TooLarge, verify.CheckCrashTest)
+	} else if spec.IsForBenchmark(d.spec.UserBackup) {
+		evidence.CrashTestSkipped = "a benchmark does not run the workload on the restored cluster"
+		evidence.Required = evidence.Required.Waive(verify.Benchmark, verify.CheckCrashTest)
 	}
 	read := d.restoreReading(rec)
 	read.extent = c.extent

@@ -108,6 +108,7 @@ const (
 	NotServed         Waiver = "not-served"
 	NeedsWebhook      Waiver = "needs-webhook"
 	NoTools           Waiver = "no-tools"
+	Benchmark         Waiver = "benchmark"
 )
 
 // Text describes the waiver. It returns "" for a value that is not one of the waivers.
@@ -134,6 +135,7 @@ func (w Waiver) Text() string {
 		NotServed:         "this kube-apiserver does not serve some of the group's resources",
 		NeedsWebhook:      "some of the group's objects need a conversion webhook",
 		NoTools:           "the runtime or the etcd build cannot run etcd's backup tools",
+		Benchmark:         "a benchmark only compares the members with the backup",
 	}[w]
 }
 
