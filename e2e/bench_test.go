@@ -1,30 +1,118 @@
 package e2e
 
 import (
+	"bytes"
+	"encoding/json"
 	"os"
 	"path/filepath"
 	"strings"
 
 	. "github.com/onsi/ginkgo/v2"
 	. "github.com/onsi/gomega"
+	"github.com/onsi/gomega/gbytes"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
-var _ = Describe("a benchmark", Label("bench", "etcd", "smoke", "command:bench"), func() {
-	It("prints every restore with its phases, draws a chart, and leaves nothing else behind", func(ctx SpecContext) {
+// benchmark returns the result that a bench command stored in its --out directory.
+func (p *invocation) benchmark() (b report.Benchmark) {
+	GinkgoHelper()
+	Expect(json.Unmarshal(must(os.ReadFile(filepath.Join(p.out, "bench.json"))), &b)).To(Succeed())
+	return b
+}
+
+// expectNoData checks that a benchmark left no process, and nothing in its default --dir.
+func (p *invocation) expectNoData(ctx SpecContext) {
+	GinkgoHelper()
+	Expect(os.ReadDir(filepath.Join(p.user.home, ".drill"))).To(BeEmpty())
+	Eventually(ctx, p.processes).Should(BeEmpty())
+}
+
+var _ = Describe("a benchmark", Label("bench", "etcd", "command:bench"), func() {
+	It("prints every restore with its phases, and leaves only its reports", Label("smoke"), func(ctx SpecContext) {
 		u := newUser()
 		chart := filepath.Join(u.home, "time.svg")
+		summary := filepath.Join(u.home, "summary.md")
+		u.env = append(u.env, "GITHUB_STEP_SUMMARY="+summary)
 		p := u.call("bench", "--sizes", "1MiB,2MiB", "--members", "1", "--count", "2", "--plot", chart)
 		p.expectExit(ctx, 0)
 		lines := strings.Split(strings.TrimSpace(string(p.Out.Contents())), "\n")
-		const headerLines = 3                             // goos, goarch and cpu
+		const headerLines = 6                             // goos, goarch and cpu, and three comments
 		sizes := []string{"1MiB", "2MiB", "1MiB", "2MiB"} // one line per restore: --count repeats the list of sizes
 		Expect(lines).To(HaveLen(headerLines + len(sizes)))
 		Expect(lines[0]).To(HavePrefix("goos: "))
+		Expect(lines[3]).To(HavePrefix("# etcd: 3."))
 		for i, size := range sizes {
 			Expect(lines[headerLines+i]).To(MatchRegexp(
 				`^BenchmarkRestore/size=%s/members=1 1 \d+ ns/op .*\d+ check-ns \d+ restore-ns .*\d+ elect-ns .*\d+ first-write-ns`, size))
 		}
-		Expect(string(must(os.ReadFile(chart)))).To(ContainSubstring("<svg"))
-		Expect(os.ReadDir(filepath.Join(u.home, ".drill"))).To(BeEmpty())
+		Expect(p.Err).To(gbytes.Say(`(?s)\nPASSED\n.*\n2MiB +2,000 +2 .*too few samples`))
+		Expect(string(must(os.ReadFile(chart)))).To(ContainSubstring("Recovery time by backup size"))
+		Expect(string(must(os.ReadFile(summary)))).To(HavePrefix("## etcd-drill: PASSED"))
+		Expect(filepath.Glob(filepath.Join(u.home, ".drill/*/*"))).To(
+			HaveExactElements(HaveSuffix("/bench.json"), HaveSuffix("/junit.xml"), HaveSuffix("/report.html")))
+
+		latest := u.call("report")
+		latest.expectExit(ctx, 0)
+		Expect(latest.Out).To(gbytes.Say("^restore benchmark"))
+
+		u.call("clean", "--older-than", "1ns").expectExit(ctx, 0)
+		Expect(filepath.Glob(filepath.Join(u.home, ".drill/*/*"))).To(HaveExactElements(HaveSuffix("/bench.json")))
+	})
+
+	It("fails if etcdutl loses a key, and times nothing", Label("sabotage"), func(ctx SpecContext) {
+		u := processUser()
+		p := u.run("bench", "--sizes", "1MiB", "--members", "1", "--etcd", brokenBuild("lose-key"))
+		p.expectExit(ctx, 1)
+		Expect(string(p.Out.Contents())).NotTo(ContainSubstring("BenchmarkRestore"))
+		Expect(must(drill.Judge(filepath.Join(u.home, p.benchmark().Evidence))).Findings).To(ContainElement(HaveField("Kind", verify.Missing)))
+		u.call("report", p.out).expectExit(ctx, 1)
+	})
+
+	It("measures a compressed backup from a pipe behind TLS, and fails if the median misses the RTO", func(ctx SpecContext) {
+		u := processUser()
+		u.stdin = bytes.NewReader(gzipped(must(os.ReadFile(kubernetesBackup))))
+		p := u.run("bench", "-", "--count", "2", "--rto", "1ms")
+		p.expectExit(ctx, 1)
+		b := p.benchmark()
+		Expect(b.Configurations).To(HaveExactElements(And(
+			HaveField("Name", "backup=-/members=1"), HaveField("Keys", BeEquivalentTo(547)), HaveField("Samples", HaveLen(2)))))
+		Expect(b.Warnings).NotTo(ContainElement(ContainSubstring("plain HTTP")))
+		Expect(string(must(os.ReadFile(filepath.Join(p.out, "junit.xml"))))).To(ContainSubstring(`name="rto backup=-/members=1"><failure`))
+		p.expectNoData(ctx)
+		expectNoCopies(p.out)
+
+		again := u.call("report", p.out, "-w", "json")
+		again.expectExit(ctx, 1)
+		Expect(again.Out.Contents()).To(MatchJSON(must(os.ReadFile(filepath.Join(p.out, "bench.json")))))
+	})
+
+	It("fails on a corrupt backup", func(ctx SpecContext) {
+		u := processUser()
+		good := must(os.ReadFile(kubernetesBackup))
+		p := u.run("bench", u.put("backup.db", good[:len(good)/2]))
+		p.expectExit(ctx, 1)
+		Expect(p.benchmark().Configurations).To(HaveExactElements(HaveField("Verification", report.Failed)))
+	})
+
+	It("has no verdict if one sample has to decide a slowdown limit", func(ctx SpecContext) {
+		build := installEmbeddedEtcd()
+		p := processUser().run("bench", "--sizes", "1MiB", "--members", "1", "--count", "1",
+			"--etcd", "base="+build+",pr="+build, "--max-slowdown", "20%")
+		p.expectExit(ctx, 2)
+		Expect(p.Out).To(gbytes.Say(`(?s)/members=1/etcd=base 1 .*/members=1/etcd=pr 1 `))
+		Expect(p.benchmark().Comparisons).To(HaveExactElements(HaveField("Result", report.NoVerdict)))
+	})
+
+	It("keeps its samples and cleans up when it is interrupted", func(ctx SpecContext) {
+		p := processUser().run("bench", "--sizes", "1MiB", "--members", "1", "--count", "1000")
+		Eventually(ctx, p.Out).Should(gbytes.Say("BenchmarkRestore"))
+		p.Interrupt()
+		p.expectExit(ctx, 130)
+		Expect(p.benchmark().HasSamples()).To(BeTrue())
+		p.expectNoData(ctx)
+		p.user.call("report", p.out).expectExit(ctx, 2)
 	})
 })

@@ -59,7 +59,7 @@ func flagTopics(command string) []flagTopic {
 			{title: "Credentials", flags: "cacert cert key user"},
 		},
 		"runbook": {{title: "Restored cluster", flags: "member for data-dir etcd bump-revision no-bump"}},
-		"bench":   {{title: "Measurements", flags: "sizes members etcd value-size count dir"}},
+		"bench":   {{title: "Measurements", flags: "sizes members etcd value-size count dir max-unpacked"}},
 		"clean": {
 			{title: "Cleanup", flags: "run force cache older-than dry-run"},
 			{title: "Kubernetes runtime", flags: "runtime kubeconfig context namespace"},
@@ -69,7 +69,7 @@ func flagTopics(command string) []flagTopic {
 	}
 	return append(own[command], []flagTopic{
 		{title: "Disaster", flags: "fault lose scenario within during survivors disaster history"},
-		{title: "Targets", flags: "rto rpo max-lost canary-max-age"},
+		{title: "Targets", flags: "rto max-slowdown rpo max-lost canary-max-age"},
 		{title: "Test cluster", flags: "members etcd runtime tls auth separate-wal cluster-token etcd-flag"},
 		{title: "Recovery", flags: "recovery runbook backup-command restore-members bump-revision interrupt interrupt-at old-data"},
 		{title: "Workload", flags: "load keys value-size workers"},
@@ -102,12 +102,13 @@ func placeholder(flag string) string {
 		"NAME":      "name context namespace storage-class metrics-name disaster fault runtime for load during interrupt lost unit",
 		"NAME=URL":  "member initial-cluster",
 		"PATH":      "scenario",
+		"PERCENT":   "max-slowdown",
 		"PLAN":      "plan",
 		"POINT":     "interrupt-at",
 		"PREFIX":    "etcd-prefix prefix",
 		"SCRIPT":    "runbook verify backup-command app",
 		"SERVER":    "kube-apiserver",
-		"SIZE":      "sizes volume-size",
+		"SIZE":      "sizes value-size volume-size",
 		"TOKEN":     "cluster-token",
 		"URLS":      "against restored after initial-advertise-peer-urls",
 		"USER":      "user",

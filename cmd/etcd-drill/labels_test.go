@@ -55,7 +55,7 @@ func TestInvalidLabelsAreUsageErrors(t *testing.T) {
 
 func TestEveryCommandWithARunDirectoryAcceptsLabels(t *testing.T) {
 	for _, cmd := range newRoot().Commands() {
-		if cmd.Flags().Lookup("out") != nil && cmd.Name() != "bench" && cmd.Flags().Lookup(labelFlag) == nil {
+		if cmd.Flags().Lookup("out") != nil && cmd.Flags().Lookup(labelFlag) == nil {
 			t.Errorf("%s has no --label", cmd.Name())
 		}
 	}

@@ -72,7 +72,7 @@ func benchFlagHint(name string) string {
 	case "resume":
 		return "Rerun the benchmark. An interrupted run prints the measurements that it completed"
 	case "w", "write-out":
-		return "The output is in Go benchmark format. Use `benchstat -format csv` to convert it to a table"
+		return "The output is in Go benchmark format. For JSON, read bench.json in the run directory"
 	case "page-cache", "revisions", "leases":
 		return "Only snapshot restores are measured. Use --sizes, --members and --etcd to configure the benchmark"
 	case "warm-up":

@@ -34,7 +34,8 @@ func Prune(dir string, before time.Time, dryRun bool) (pruned Pruned, err error)
 	}
 	for _, entry := range entries {
 		f := Folder(filepath.Join(dir, entry.Name()))
-		isOld := (f.belongsTo(entry.Name()) && f.finishedBefore(before)) || f.isOldComparison(entry.Name(), before)
+		isOldTest := f.belongsTo(entry.Name()) && f.finishedBefore(before)
+		isOld := isOldTest || f.isOldComparison(entry.Name(), before) || f.isOldBenchmark(entry.Name(), before)
 		if !entry.IsDir() || !isOld {
 			continue
 		}
@@ -71,7 +72,7 @@ func (f Folder) removeEvidence(remove func(path string) error) (size int64, err 
 	kept := 0
 	for _, entry := range entries {
 		path := filepath.Join(string(f), entry.Name())
-		if path == f.report() || path == f.Comparison() {
+		if path == f.report() || path == f.Comparison() || path == f.benchmark() {
 			kept++
 			continue
 		}

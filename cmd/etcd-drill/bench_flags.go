@@ -1,0 +1,210 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/spf13/pflag"
+	"golang.org/x/term"
+
+	"github.com/etcd-drill/etcd-drill/harness"
+	"github.com/etcd-drill/etcd-drill/harness/release"
+	"github.com/etcd-drill/etcd-drill/internal/benchmark"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// validate checks the command line, fills in the plan, and checks the output locations.
+func (c *benchCommand) validate(flags *pflag.FlagSet, args []string) (err error) {
+	if len(c.etcds) == 0 || len(c.sizes) == 0 {
+		return usage(errors.New("--etcd and --sizes require a value. Check the command for an unset variable"))
+	}
+	for _, name := range []string{"value-size", "max-slowdown", "out"} {
+		if flags.Changed(name) && strings.Trim(flags.Lookup(name).Value.String(), "[]") == "" {
+			return usage(fmt.Errorf("--%s is empty. Check the command for an unset variable", name))
+		}
+	}
+	if c.count < 1 {
+		return usage(fmt.Errorf("invalid --count %d: must be at least 1", c.count))
+	}
+	c.plan = benchmark.Plan{Count: c.count, Dir: c.dir}
+	for _, n := range c.members {
+		if n < 1 || n > harness.MaxMembers {
+			return usage(fmt.Errorf("invalid --members %d: must be between 1 and %d", n, harness.MaxMembers))
+		}
+		if !slices.Contains(c.plan.Members, n) {
+			c.plan.Members = append(c.plan.Members, n)
+		}
+	}
+	if len(args) == 1 {
+		err = c.planBackup(flags, args[0])
+	} else {
+		err = c.planGenerated()
+	}
+	if err != nil {
+		return err
+	}
+	if c.plan.Builds, err = parseBuilds(c.etcds); err != nil {
+		return usage(fmt.Errorf("--etcd: %w", err))
+	}
+	if err := c.planLimits(flags); err != nil {
+		return err
+	}
+	if c.labels, err = parseLabels(flags); err != nil {
+		return err
+	}
+	return c.checkOutputs()
+}
+
+func (c *benchCommand) planBackup(flags *pflag.FlagSet, path string) error {
+	if name := firstGiven(flags, "sizes", "value-size"); name != "" {
+		return usage(fmt.Errorf("--%s describes generated backups, so it cannot be used with a backup. Remove one of them", name))
+	}
+	if path != "-" {
+		if err := requireBackupExists(path); err != nil {
+			return err
+		}
+	} else if term.IsTerminal(int(os.Stdin.Fd())) {
+		return usage(errors.New("cannot read a backup from a terminal. Pipe a backup into `etcd-drill bench -`, or specify a file"))
+	}
+	c.plan.Backup = &benchmark.Backup{Path: path, MaxBytes: int64(c.maxUnpacked)}
+	if !flags.Changed("members") {
+		c.plan.Members = []int{0}
+	}
+	return nil
+}
+
+func (c *benchCommand) planGenerated() (err error) {
+	if c.plan.Sizes, err = parseSizes("sizes", c.sizes); err != nil {
+		return err
+	}
+	if c.plan.ValueSizes, err = parseSizes("value-size", c.valueSizes); err != nil {
+		return err
+	}
+	if value, size := slices.Max(c.plan.ValueSizes), slices.Min(c.plan.Sizes); value > size {
+		return usage(fmt.Errorf("a value of %s does not fit in a backup of %s. Use larger --sizes or a smaller --value-size",
+			benchmark.FormatSize(value), benchmark.FormatSize(size)))
+	}
+	return nil
+}
+
+// parseSizes parses the values of a flag. It drops those that would repeat a benchmark's name.
+func parseSizes(flag string, texts []string) (sizes []int64, err error) {
+	for _, text := range texts {
+		var size byteSize
+		if err := size.Set(text); err != nil {
+			return nil, usage(fmt.Errorf("invalid --%s %s: %w", flag, text, err))
+		}
+		if !slices.ContainsFunc(sizes, func(earlier int64) bool { return benchmark.FormatSize(earlier) == size.String() }) {
+			sizes = append(sizes, int64(size))
+		}
+	}
+	return sizes, nil
+}
+
+// namedBuild matches NAME=ETCD.
+var namedBuild = regexp.MustCompile(`^([A-Za-z0-9][A-Za-z0-9._+@#-]*)=(.*)$`)
+
+// parseBuilds parses the values of --etcd. If there are several, each gets a unique name.
+func parseBuilds(texts []string) (builds []report.BenchBuild, err error) {
+	isTaken := func(name string) bool {
+		return slices.ContainsFunc(builds, func(b report.BenchBuild) bool { return b.Name == name })
+	}
+	for _, text := range texts {
+		var build report.BenchBuild
+		_, statErr := os.Stat(text) // a path may contain "="
+		if match := namedBuild.FindStringSubmatch(text); match != nil && statErr != nil {
+			build.Name, text = match[1], match[2]
+			if text == "" {
+				return nil, fmt.Errorf("the build %q is empty. Check the command for an unset variable", build.Name)
+			}
+			if isTaken(build.Name) {
+				return nil, fmt.Errorf("two builds are named %q. Give each build a different name", build.Name)
+			}
+		}
+		if home, err := os.UserHomeDir(); err == nil && strings.HasPrefix(text, "~/") { // shells expand it only in the first build
+			text = filepath.Join(home, text[2:])
+		}
+		if build.Etcd, _, err = release.Parse(text, ""); err != nil {
+			return nil, err
+		}
+		if build.Name == "" && len(texts) > 1 {
+			build.Name = benchmark.NamePart(build.Etcd)
+			for n := 2; isTaken(build.Name); n++ { // a build may be compared with itself
+				build.Name = fmt.Sprintf("%s#%d", benchmark.NamePart(build.Etcd), n)
+			}
+		}
+		builds = append(builds, build)
+	}
+	return builds, nil
+}
+
+func (c *benchCommand) planLimits(flags *pflag.FlagSet) error {
+	if flags.Changed("rto") {
+		if err := requirePositive("rto", c.rto); err != nil {
+			return err
+		}
+		c.plan.Limits.RTO = c.rto
+	}
+	if c.maxSlowdown == "" {
+		return nil
+	}
+	number, isPercentage := strings.CutSuffix(c.maxSlowdown, "%") // without the sign, 0.2 would be ambiguous
+	percent, err := strconv.ParseFloat(number, 64)
+	isPositive := err == nil && percent > 0 && !math.IsInf(percent, 0)
+	switch {
+	case !isPercentage || !isPositive:
+		return usage(fmt.Errorf("invalid --max-slowdown %s: must be a positive percentage such as 20%%", c.maxSlowdown))
+	case len(c.plan.Builds) < 2:
+		return usage(errors.New("--max-slowdown compares builds within one run. Specify at least two, as in --etcd base=./old,pr=./new"))
+	case slices.Contains(c.etcds, ""):
+		return usage(errors.New("one of the builds in --etcd is empty. Check the command for an unset variable"))
+	}
+	c.plan.Limits.Slowdown = percent / 100
+	if !flags.Changed("count") {
+		c.plan.Count = 0
+	}
+	return nil
+}
+
+// checkOutputs reports an unusable location before the measurements instead of after them.
+func (c *benchCommand) checkOutputs() error {
+	if err := requireEmpty(c.out); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
+		return usage(fmt.Errorf("cannot use --dir %s: %w. Specify a writable directory", c.dir, err))
+	}
+	if c.plot == "" {
+		return nil
+	}
+	if c.plan.Backup != nil && isSameFile(c.plot, c.plan.Backup.Path) {
+		return usage(fmt.Errorf("--plot %s would overwrite the backup. Specify a different file", c.plot))
+	}
+	if err := checkWritable(c.plot); err != nil {
+		return usage(fmt.Errorf("cannot use --plot %s: %w. Specify a writable file", c.plot, err))
+	}
+	return nil
+}
+
+// checkWritable creates a file's parent directories, and checks that the file can be written. It neither changes nor leaves a file.
+func checkWritable(path string) error {
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	_, missing := os.Lstat(path)
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE, 0o644)
+	if err != nil {
+		return err
+	}
+	if err := file.Close(); err != nil || missing == nil {
+		return err
+	}
+	return os.Remove(path)
+}

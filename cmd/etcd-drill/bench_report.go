@@ -1,0 +1,74 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/benchmark"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
+)
+
+// withBenchmarks makes the report command accept the directory of a benchmark.
+func withBenchmarks(cmd *cobra.Command) *cobra.Command {
+	showTest := cmd.RunE
+	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		dir := selectedBenchmark(args)
+		if dir == "" {
+			return showTest(cmd, args)
+		}
+		value := func(name string) string { return cmd.Flags().Lookup(name).Value.String() }
+		return showBenchmark(artifacts.Folder(dir), value("output"), output{format: value("write-out")})
+	}
+	return cmd
+}
+
+// selectedBenchmark returns the directory that the report command's arguments select, or "" if that is not a benchmark.
+func selectedBenchmark(args []string) (selected string) {
+	if len(args) > 0 {
+		if dir, err := resolveRunDir(args); err == nil && artifacts.Folder(dir).IsBenchmark() {
+			return dir
+		}
+		return ""
+	}
+	var latest time.Time
+	for _, dir := range glob.In(drillsDir, "*") {
+		if b, err := artifacts.Folder(dir).ReadBenchmark(); err == nil && b.FinishedAt().After(latest) {
+			selected = dir
+			latest = b.FinishedAt() // not the start, because a failed verification leaves a run that started later
+		} else if start := runStartTime(dir); start.After(latest) {
+			selected = ""
+			latest = start
+		}
+	}
+	return selected
+}
+
+// showBenchmark is showRun for a benchmark. It computes the statistics and the result again from the stored samples.
+func showBenchmark(folder artifacts.Folder, file string, out output) error {
+	stored, err := folder.ReadBenchmark()
+	if err != nil {
+		return err
+	}
+	result := benchmark.Analyze(stored)
+	if file == "-" {
+		return errors.Join(report.WriteBenchmarkHTML(os.Stdout, result), errorForResult(result.Result()))
+	}
+	if file != os.DevNull {
+		if err := folder.RenderBenchmark(result, file); err != nil && file != "" {
+			return err
+		} else if err != nil { // the run directory may be read-only, as in a CI artifact
+			fmt.Fprintf(wrapped(os.Stderr), "Warning: cannot write the HTML report: %v. Use -o FILE to write it elsewhere.\n", err)
+		}
+	}
+	writeText := func(w io.Writer, b report.Benchmark) error {
+		return report.WriteBenchmark(w, b, report.Style{Color: useColor(os.Stdout)})
+	}
+	return errors.Join(printResult(out, result, writeText), errorForResult(result.Result()))
+}

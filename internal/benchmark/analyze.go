@@ -1,0 +1,120 @@
+package benchmark
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/benchstats"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// Analyze returns the benchmark with the medians, comparisons and estimates that follow from its samples. It performs no I/O.
+func Analyze(b report.Benchmark) report.Benchmark {
+	b.Configurations = slices.Clone(b.Configurations)
+	for i := range b.Configurations {
+		summarize(&b.Configurations[i])
+	}
+	b.Comparisons = compareBuilds(b)
+	b.Estimates = estimates(b)
+	return b
+}
+
+// summarize sets a configuration's medians.
+func summarize(c *report.BenchConfiguration) {
+	c.Median = 0
+	c.Interval = nil
+	c.Phases = nil
+	if len(c.Samples) == 0 {
+		return
+	}
+	median := benchstats.Median(totals(*c))
+	c.Median = time.Duration(median.Center)
+	if median.Bounded {
+		c.Interval = &report.Range[time.Duration]{Low: time.Duration(median.Low), High: time.Duration(median.High)}
+	}
+	for _, part := range c.Samples[0].Parts {
+		if part.Name != report.PartAgree { // it follows the first write
+			median := benchstats.Median(phaseTimes(*c, part.Name))
+			c.Phases = append(c.Phases, report.BenchPhase{Name: part.Name, Median: time.Duration(median.Center)})
+		}
+	}
+}
+
+// compareBuilds compares each build with the first. Configurations that differ only in their build are adjacent.
+func compareBuilds(b report.Benchmark) (comparisons []report.BenchComparison) {
+	confidence := benchstats.Confidence
+	if b.Limits.Slowdown > 0 {
+		// Every comparison and every look at the samples is a chance for a wrong decision, so they share the error rate (Bonferroni).
+		planned := len(b.Configurations) / len(b.Builds) * (len(b.Builds) - 1)
+		confidence = 1 - (1-confidence)/float64(max(planned*b.Looks, 1))
+	}
+	for i, candidate := range b.Configurations {
+		base := b.Configurations[i-candidate.Build]
+		if candidate.Build == 0 || len(base.Samples) == 0 || len(candidate.Samples) == 0 {
+			continue
+		}
+		ratio := benchstats.Ratio(totals(base), totals(candidate), confidence)
+		c := report.BenchComparison{
+			Base:       i - candidate.Build,
+			Candidate:  i,
+			Slowdown:   ratio.Center - 1,
+			Confidence: confidence,
+			Phase:      mostIncreasedPhase(base, candidate),
+		}
+		if ratio.Bounded {
+			c.Interval = &report.Range[float64]{Low: ratio.Low - 1, High: ratio.High - 1}
+		}
+		c.Result = decide(b, c.Interval)
+		comparisons = append(comparisons, c)
+	}
+	return comparisons
+}
+
+// decide applies the slowdown limit. Passing needs evidence as much as failing does: the whole interval must be on one side of the limit.
+func decide(b report.Benchmark, slowdown *report.Range[float64]) report.Result {
+	switch {
+	case b.Limits.Slowdown == 0:
+		return ""
+	case b.Failure != "" || slowdown == nil:
+		return report.NoVerdict
+	case slowdown.Low > b.Limits.Slowdown:
+		return report.Failed
+	case slowdown.High <= b.Limits.Slowdown:
+		return report.Passed
+	}
+	return report.NoVerdict
+}
+
+func mostIncreasedPhase(base, candidate report.BenchConfiguration) (name string) {
+	var most float64
+	for _, phase := range candidate.Phases {
+		increase := benchstats.ConsistentIncrease(phaseTimes(base, phase.Name), phaseTimes(candidate, phase.Name))
+		if name == "" || increase > most {
+			name = phase.Name
+			most = increase
+		}
+	}
+	return name
+}
+
+// totals returns the recovery time of each sample in nanoseconds.
+func totals(c report.BenchConfiguration) []float64 {
+	values := make([]float64, len(c.Samples))
+	for i, sample := range c.Samples {
+		values[i] = float64(sample.Total)
+	}
+	return values
+}
+
+// phaseTimes returns the duration of the named phase in each sample, in nanoseconds.
+func phaseTimes(c report.BenchConfiguration, name string) []float64 {
+	values := make([]float64, len(c.Samples))
+	for i, sample := range c.Samples {
+		for _, part := range sample.Parts {
+			if part.Name == name {
+				values[i] += float64(part.Duration)
+			}
+		}
+	}
+	return values
+}

@@ -1,0 +1,84 @@
+package benchmark
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/benchstats"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+const (
+	gibibyte = 1 << 30
+	// minSizes is the number of sizes that an estimate needs.
+	minSizes = 3
+	// indexBytesPerKey is a member's memory for each key, from the table in docs/bench.md.
+	indexBytesPerKey = 430
+)
+
+// estimates returns an estimate for each series of configurations that differ only in size, if it has enough sizes.
+func estimates(b report.Benchmark) (all []report.BenchEstimate) {
+	type settings struct{ valueBytes, members, build int }
+	series := map[settings][]report.BenchConfiguration{}
+	settingsOf := func(c report.BenchConfiguration) settings { return settings{c.ValueBytes, c.Members, c.Build} }
+	for _, c := range b.Configurations {
+		if len(c.Samples) > 0 {
+			series[settingsOf(c)] = append(series[settingsOf(c)], c)
+		}
+	}
+	for i, c := range b.Configurations {
+		if sizes := series[settingsOf(c)]; len(sizes) >= minSizes && sizes[0].Name == c.Name {
+			e := estimate(b, sizes)
+			e.Configuration = i
+			all = append(all, e)
+		}
+	}
+	return all
+}
+
+func estimate(b report.Benchmark, series []report.BenchConfiguration) report.BenchEstimate {
+	valid := linearLimit(b.Machine, series)
+	var points []benchstats.Point
+	sizes := map[int64]bool{}
+	for _, c := range series {
+		if c.SizeBytes > valid {
+			continue
+		}
+		sizes[c.SizeBytes] = true
+		for _, total := range totals(c) {
+			points = append(points, benchstats.Point{X: float64(c.SizeBytes) / gibibyte, Y: total})
+		}
+	}
+	if len(sizes) < minSizes {
+		return report.BenchEstimate{Unavailable: "it needs three different sizes whose copies fit in memory"}
+	}
+	fixed, slope := benchstats.FitLine(points)
+	if !slope.Bounded || slope.Low <= 0 {
+		return report.BenchEstimate{Unavailable: "the samples do not show how the time grows. Use larger --sizes or a higher --count"}
+	}
+	e := report.BenchEstimate{
+		Fixed:      time.Duration(fixed),
+		PerGiB:     time.Duration(slope.Center),
+		Interval:   report.Range[time.Duration]{Low: time.Duration(slope.Low), High: time.Duration(slope.High)},
+		ValidBytes: valid,
+	}
+	if b.Limits.RTO > 0 {
+		largest := func(perGiB float64) int64 {
+			return int64(min(max(float64(b.Limits.RTO)-fixed, 0)/perGiB*gibibyte, float64(valid)))
+		}
+		e.LargestBytes = new(largest(slope.Center))
+		e.LargestInterval = &report.Range[int64]{Low: largest(slope.High), High: largest(slope.Low)}
+	}
+	return e
+}
+
+// linearLimit returns the size up to which the time is expected to grow linearly. Beyond it, the backup, its checked copy, and each
+// member's database and index no longer fit in memory. If the members' memory is unknown, it returns the largest measured size.
+func linearLimit(machine report.BenchMachine, series []report.BenchConfiguration) int64 {
+	largest := slices.MaxFunc(series, func(x, y report.BenchConfiguration) int { return int(x.SizeBytes - y.SizeBytes) })
+	if machine.AvailableBytes == 0 {
+		return largest.SizeBytes
+	}
+	perMember := 1 + indexBytesPerKey*float64(largest.Keys)/float64(max(largest.SizeBytes, 1))
+	return int64(float64(machine.AvailableBytes) / (2 + perMember*float64(largest.Members)))
+}

@@ -1,0 +1,72 @@
+package benchmark
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/shirou/gopsutil/v4/cpu"
+	"github.com/shirou/gopsutil/v4/mem"
+
+	"github.com/etcd-drill/etcd-drill/internal/benchstats"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/sys/exitcause"
+)
+
+// describeMachine describes this machine, for members that run in the named runtime.
+func describeMachine(ctx context.Context, runtimeName string) (report.BenchMachine, error) {
+	m := report.BenchMachine{OS: runtime.GOOS, Arch: runtime.GOARCH, CPUs: runtime.NumCPU(), Runtime: runtimeName}
+	processors, err := cpu.InfoWithContext(ctx)
+	if err != nil {
+		return m, fmt.Errorf("read CPU model: %w", err)
+	}
+	if len(processors) == 0 {
+		return m, errors.New("read CPU model: no CPUs reported")
+	}
+	m.CPU = processors[0].ModelName
+	memory, err := mem.VirtualMemoryWithContext(ctx)
+	if err != nil {
+		return m, fmt.Errorf("read memory size: %w", err)
+	}
+	m.MemoryBytes = int64(memory.Total)
+	// Except on Linux, containers run in a virtual machine with its own memory.
+	if runtimeName == "process" || runtimeName == "docker" && runtime.GOOS == "linux" {
+		m.AvailableBytes = withinContainerLimit(int64(memory.Available))
+	}
+	return m, nil
+}
+
+// withinContainerLimit caps an amount of memory at the limit of the container that runs this process. The page cache counts toward it.
+func withinContainerLimit(bytes int64) int64 {
+	for _, path := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
+		text, _ := os.ReadFile(path) // without the file, there is no limit
+		if limit, err := strconv.ParseInt(strings.TrimSpace(string(text)), 10, 64); err == nil {
+			bytes = min(bytes, limit)
+		}
+	}
+	return bytes
+}
+
+// idleProbe is how long observeLoad watches the CPUs.
+const idleProbe = 100 * time.Millisecond
+
+// observeLoad records how busy the machine is. Call it while no member runs, so that all of the load comes from other processes.
+func (r *run) observeLoad(ctx context.Context) {
+	m := &r.result.Machine
+	if m.Runtime == "kube" { // pods do not run on this machine
+		return
+	}
+	if overloaded := exitcause.Overloaded(); overloaded != "" {
+		m.Overloaded = overloaded
+	}
+	// Some platforms do not report CPU times, which must not stop the benchmark.
+	if percent, err := cpu.PercentWithContext(ctx, idleProbe, false); err == nil && len(percent) == 1 {
+		r.busy = append(r.busy, percent[0]/100)
+		m.Busy = benchstats.Median(r.busy).Center
+	}
+}

@@ -1,0 +1,157 @@
+// Package benchmark implements the bench command. It restores backups repeatedly, and derives medians, comparisons of builds and estimates
+// from the recovery times.
+package benchmark
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"path/filepath"
+	"strings"
+	"time"
+	"unicode"
+
+	"github.com/docker/go-units"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+)
+
+// DefaultValueBytes is the size of the values in a generated backup, unless the user specifies it.
+const DefaultValueBytes = 1024
+
+// Plan describes a benchmark. Every combination of its backups, cluster sizes and builds is measured.
+type Plan struct {
+	// Sizes and ValueSizes describe the backups to generate, in bytes. They are ignored if Backup is set.
+	Sizes      []int64
+	ValueSizes []int64
+	Backup     *Backup
+	// Members lists the cluster sizes. For the user's backup, 0 means the size of the original cluster.
+	Members []int
+	Builds  []report.BenchBuild
+	// Count is the number of samples per configuration. If it is 0, the builds are measured until the samples decide Limits.Slowdown.
+	Count  int
+	Limits report.BenchLimits
+	// Dir receives the members' data, and Datasets the generated backups.
+	Dir      string
+	Datasets string
+
+	// Options returns the options for one restore, with a new run ID.
+	Options func() drill.Options
+	// Progress shows the current activity.
+	Progress func(text string)
+	// Out receives the samples in the Go benchmark format as they are taken.
+	Out io.Writer
+}
+
+// Backup is the user's own backup.
+type Backup struct {
+	// Path is a file or a directory or, if Stream is set, only a name.
+	Path string
+	// Stream holds a backup that was read from a pipe.
+	Stream io.ReadSeeker
+	// MaxBytes limits the extracted size.
+	MaxBytes int64
+}
+
+// patience is how long the builds of one configuration may have been measured before no further batch of samples is started.
+const patience = 10 * time.Minute
+
+// looks returns the numbers of samples after which the run tests whether it can stop. They are fixed in advance, because testing after
+// every sample until the result is significant would eventually find a difference that does not exist.
+func (p Plan) looks() []int {
+	if p.Count > 0 {
+		return []int{p.Count}
+	}
+	return []int{10, 20, 40, 80, 160}
+}
+
+// FormatSize formats a number of bytes as in the names of benchmarks.
+func FormatSize(bytes int64) string { return units.BytesSize(float64(bytes)) }
+
+// NamePart returns text without the characters that delimit the parts of a benchmark's name or line.
+func NamePart(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '/' || r == ' ' || !unicode.IsPrint(r) {
+			return '-'
+		}
+		return r
+	}, strings.Trim(text, "/"))
+}
+
+// name returns the name of a configuration. Only the settings for which there is a list are added to the released form of the name.
+func (p Plan) name(c report.BenchConfiguration) string {
+	name := "size=" + c.Size
+	if p.Backup != nil {
+		name = "backup=" + NamePart(filepath.Base(p.Backup.Path))
+	} else if len(p.ValueSizes) > 1 {
+		name += "/value=" + FormatSize(int64(c.ValueBytes))
+	}
+	if c.Members > 0 {
+		name += fmt.Sprintf("/members=%d", c.Members)
+	}
+	if len(p.Builds) > 1 {
+		name += "/etcd=" + p.Builds[c.Build].Name
+	}
+	return name
+}
+
+// configurations returns every combination to measure, and the requested size of each one's backup. The builds vary fastest.
+func (p Plan) configurations() (all []report.BenchConfiguration, sizes []int64) {
+	add := func(c report.BenchConfiguration, size int64) {
+		for _, c.Members = range p.Members {
+			for c.Build = range p.Builds {
+				c.Name = p.name(c)
+				all = append(all, c)
+				sizes = append(sizes, size)
+			}
+		}
+	}
+	if p.Backup != nil {
+		add(report.BenchConfiguration{}, 0)
+		return all, sizes
+	}
+	for _, size := range p.Sizes {
+		for _, value := range p.ValueSizes {
+			add(report.BenchConfiguration{Size: FormatSize(size), ValueBytes: int(value)}, size)
+		}
+	}
+	return all, sizes
+}
+
+// header returns the configuration lines of the Go benchmark format.
+func (p Plan) header(m report.BenchMachine) string {
+	header := fmt.Sprintf("goos: %s\ngoarch: %s\ncpu: %s\n", m.OS, m.Arch, m.CPU)
+	if p.Backup == nil && len(p.ValueSizes) == 1 && p.ValueSizes[0] != DefaultValueBytes {
+		header += "value-size: " + FormatSize(p.ValueSizes[0]) + "\n"
+	}
+	return header
+}
+
+// sampleLine returns a result line of the Go benchmark format. ns/op is the time to the first write, and PHASE-ns the time of each phase.
+func sampleLine(name string, rto report.RTO) string {
+	var line strings.Builder
+	fmt.Fprintf(&line, "BenchmarkRestore/%s 1 %d ns/op", name, rto.Total)
+	for _, part := range rto.Parts {
+		fmt.Fprintf(&line, " %d %s-ns", part.Duration, strings.ReplaceAll(part.Name, " ", "-"))
+	}
+	return line.String() + "\n"
+}
+
+// spec returns the request to restore a configuration. generated is the path of its backup, unless the plan has the user's backup.
+func (p Plan) spec(c report.BenchConfiguration, generated string) (drill.Spec, error) {
+	etcd := p.Builds[c.Build].Etcd
+	spec := drill.Spec{Members: cmp.Or(c.Members, drill.DefaultSpec().Members), Etcd: etcd, RestoreEtcd: etcd}
+	if p.Backup == nil {
+		spec.UserBackup = &drill.UserBackup{File: generated, AnyVersion: true}
+		return spec, nil
+	}
+	spec.TLS = true // the backup contains secrets, which other users of this machine must not read through the members
+	spec.UserBackup = &drill.UserBackup{File: p.Backup.Path, MaxBytes: p.Backup.MaxBytes, OriginalSize: c.Members == 0}
+	if p.Backup.Stream == nil {
+		return spec, nil
+	}
+	spec.UserBackup.Input = io.NopCloser(p.Backup.Stream) // a restore closes its input
+	_, err := p.Backup.Stream.Seek(0, io.SeekStart)
+	return spec, err
+}

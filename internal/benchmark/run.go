@@ -1,0 +1,232 @@
+package benchmark
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/drill"
+	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/report"
+	"github.com/etcd-drill/etcd-drill/internal/spec"
+	"github.com/etcd-drill/etcd-drill/recovery/dataset"
+)
+
+// run is a benchmark in progress.
+type run struct {
+	Plan
+	result report.Benchmark
+	sizes  []int64   // the requested size of each configuration's generated backup
+	files  []string  // the path of that backup
+	busy   []float64 // the CPU usage of other processes before each round
+	// checked describes the user's backup as it was first checked.
+	checked string
+}
+
+// Run verifies each configuration once and then measures it. After an error, the result holds the samples so far, and its Failure says
+// why it stopped. The caller sets the result's run ID, directory and labels.
+func Run(ctx context.Context, plan Plan) (report.Benchmark, error) {
+	start := time.Now()
+	r := &run{Plan: plan}
+	r.result = report.Benchmark{
+		SchemaVersion: report.SchemaVersion,
+		Execution:     artifacts.NewExecution(start),
+		Builds:        slices.Clone(plan.Builds),
+		Limits:        plan.Limits,
+		Looks:         len(plan.looks()),
+	}
+	if plan.Backup != nil {
+		r.result.Backup = plan.Backup.Path
+	}
+	r.result.Configurations, r.sizes = plan.configurations()
+	err := r.prepare(ctx)
+	if err == nil {
+		err = r.sample(func(round int, configurations []int) error { return r.measureRound(ctx, round, configurations) })
+	}
+	if err != nil {
+		r.result.Failure = cmp.Or(context.Cause(ctx), err).Error()
+	}
+	r.result.Elapsed = time.Since(start)
+	return Analyze(r.result), err
+}
+
+// prepare generates the backups and verifies each configuration, which also warms up the caches.
+func (r *run) prepare(ctx context.Context) (err error) {
+	opts := r.Options()
+	r.result.ToolVersion = opts.Tool
+	r.result.Machine, err = describeMachine(ctx, opts.Runtime.Name())
+	r.result.Machine.Dir = r.Dir
+	if err != nil {
+		return err
+	}
+	if _, err := io.WriteString(r.Out, r.header(r.result.Machine)); err != nil {
+		return err
+	}
+	configurations := r.result.Configurations
+	r.files = make([]string, len(configurations))
+	for i, c := range configurations {
+		if r.Backup != nil {
+			break
+		}
+		r.Progress("generating a " + c.Size + " backup")
+		if r.files[i], err = dataset.Snapshot(ctx, r.Datasets, r.sizes[i], c.ValueBytes); err != nil {
+			return err
+		}
+	}
+	for i, c := range configurations {
+		r.Progress(fmt.Sprintf("verifying configuration %d of %d: %s", i+1, len(configurations), c.Name))
+		if err := r.verify(ctx, i); err != nil {
+			return fmt.Errorf("%s: %w", c.Name, err)
+		}
+	}
+	return report.WriteBenchmarkEnvironment(r.Out, r.result)
+}
+
+// verify restores a configuration and compares its members with the backup. The evidence is kept only if that does not pass.
+func (r *run) verify(ctx context.Context, i int) error {
+	c := &r.result.Configurations[i]
+	s, opts, err := r.request(i)
+	if err != nil {
+		return err
+	}
+	s.UserBackup = spec.ForBenchmark(*s.UserBackup)
+	unchanged := r.watchBackup(&opts)
+	checked, err := drill.Rehearse(ctx, s, opts)
+	if checked.SchemaVersion == 0 { // the check did not start, so the directory is not its own
+		return err
+	}
+	if ctx.Err() != nil {
+		return errors.Join(context.Cause(ctx), os.RemoveAll(opts.Folder))
+	}
+	c.Verification = checked.Result()
+	r.result.Machine.Engine = cmp.Or(checked.Runtime.Engine, r.result.Machine.Engine)
+	r.result.Builds[c.Build].Version = cmp.Or(checked.Runtime.RestoreVersion, checked.Runtime.EtcdVersion)
+	if err != nil || c.Verification != report.Passed {
+		r.result.Evidence = opts.Folder
+		return cmp.Or(err, errors.New(report.WhyNotPassed(checked)))
+	}
+	c.Members = checked.Spec.Members
+	c.Name = r.name(*c)
+	c.SizeBytes = checked.Backup.SizeBytes
+	c.Keys = checked.Backup.Keys
+	for _, warning := range checked.Backup.Warnings {
+		if r.Backup != nil && !slices.Contains(r.result.Warnings, warning) {
+			r.result.Warnings = append(r.result.Warnings, warning)
+		}
+	}
+	return errors.Join(unchanged(), os.RemoveAll(opts.Folder))
+}
+
+// sample calls measure for each round, with the indexes of the configurations in the order in which to restore them. At each look, it drops
+// the configurations that need no more samples.
+func (r *run) sample(measure func(round int, configurations []int) error) error {
+	var groups [][]int // the configurations that differ only in their build
+	for i, c := range r.result.Configurations {
+		if c.Build == 0 {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], i)
+	}
+	round := 1
+	for _, look := range r.looks() {
+		for ; round <= look && len(groups) > 0; round++ {
+			var order []int
+			for _, group := range groups {
+				first := (round - 1) % len(group) // no build always runs first
+				order = slices.Concat(order, group[first:], group[:first])
+			}
+			if err := measure(round, order); err != nil {
+				return err
+			}
+		}
+		soFar := Analyze(r.result)
+		if soFar.Result() == report.Failed {
+			break
+		}
+		groups = slices.DeleteFunc(groups, func(group []int) bool { return !needsSamples(soFar, group) })
+	}
+	return nil
+}
+
+// needsSamples reports whether a comparison of the given configurations is undecided and has time left.
+func needsSamples(b report.Benchmark, group []int) bool {
+	var spent time.Duration
+	for _, i := range group {
+		for _, sample := range b.Configurations[i].Samples {
+			spent += sample.Total
+		}
+	}
+	isUndecided := func(c report.BenchComparison) bool { return c.Base == group[0] && c.Result == report.NoVerdict }
+	return spent < patience && slices.ContainsFunc(b.Comparisons, isUndecided)
+}
+
+func (r *run) measureRound(ctx context.Context, round int, configurations []int) error {
+	r.observeLoad(ctx)
+	looks := r.looks()
+	title := fmt.Sprintf("round %d of %d", round, looks[slices.IndexFunc(looks, func(look int) bool { return look >= round })])
+	if round > looks[0] {
+		title += " (undecided so far)"
+	}
+	for n, i := range configurations {
+		c := &r.result.Configurations[i]
+		r.Progress(fmt.Sprintf("%s, restore %d of %d: %s", title, n+1, len(configurations), c.Name))
+		rto, err := r.measure(ctx, i)
+		if err != nil {
+			return fmt.Errorf("%s: %w", c.Name, err)
+		}
+		c.Samples = append(c.Samples, rto)
+		if _, err := io.WriteString(r.Out, sampleLine(c.Name, rto)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// measure restores a configuration once and returns the recovery time.
+func (r *run) measure(ctx context.Context, i int) (report.RTO, error) {
+	s, opts, err := r.request(i)
+	if err != nil {
+		return report.RTO{}, err
+	}
+	unchanged := r.watchBackup(&opts)
+	rto, err := drill.TimeRestore(ctx, s, opts)
+	return rto, cmp.Or(unchanged(), err)
+}
+
+// request returns the spec and the options for one restore of a configuration.
+func (r *run) request(i int) (drill.Spec, drill.Options, error) {
+	c := r.result.Configurations[i]
+	opts := r.Options()
+	// The benchmark shows a single progress line per restore.
+	opts.Notify = nil
+	opts.Progress = nil
+	opts.Folder = filepath.Join(r.Dir, "bench-"+opts.RunID)
+	gibibytes := time.Duration(max(r.sizes[i], c.SizeBytes) / gibibyte)
+	opts.ReadyWithin = 90*time.Second + gibibytes*30*time.Second // a larger database takes longer to open
+	s, err := r.spec(c, r.files[i])
+	return s, opts, err
+}
+
+// watchBackup returns a function that reports, after the restore with these options, whether the user's backup still has the restore point
+// that was verified. A backup job may have replaced the file, or added a newer one to the directory.
+func (r *run) watchBackup(opts *drill.Options) (unchanged func() error) {
+	var checked string
+	opts.Notify = func(e drill.Event) {
+		if e.Name == drill.EventChecked && r.Backup != nil {
+			checked = e.Text
+		}
+	}
+	return func() error {
+		r.checked = cmp.Or(r.checked, checked)
+		if checked != "" && checked != r.checked {
+			return errors.New("the backup changed during the benchmark. Specify a file that is not replaced")
+		}
+		return nil
+	}
+}

@@ -1,0 +1,254 @@
+package report
+
+import (
+	"slices"
+	"time"
+
+	"github.com/etcd-drill/etcd-drill/internal/verify"
+)
+
+// Benchmark is the result of the bench command. The statistics are derived from the samples by package benchmark.
+type Benchmark struct {
+	SchemaVersion int               `json:"schemaVersion"`
+	ToolVersion   string            `json:"toolVersion"`
+	RunID         string            `json:"runID"`
+	Execution     Execution         `json:"execution"`
+	Labels        map[string]string `json:"labels,omitempty"`
+	Folder        string            `json:"folder"`
+	Elapsed       time.Duration     `json:"elapsedNanoseconds"`
+	Machine       BenchMachine      `json:"machine"`
+	// Backup is the user's backup as it was specified; empty if the backups were generated.
+	Backup string `json:"backup,omitempty"`
+	// Builds lists the etcd builds. The others are compared with the first.
+	Builds []BenchBuild `json:"builds"`
+	Limits BenchLimits  `json:"limits"`
+	// Looks is the number of times that the run planned to test whether the samples decide the slowdown limit.
+	Looks          int                  `json:"looks"`
+	Configurations []BenchConfiguration `json:"configurations"`
+	Comparisons    []BenchComparison    `json:"comparisons"`
+	Estimates      []BenchEstimate      `json:"estimates"`
+	// Failure is the reason why the run stopped early, if it did. Evidence is the directory of a verification that did not pass.
+	Failure  string `json:"failure,omitempty"`
+	Evidence string `json:"evidence,omitempty"`
+	// Warnings are those from the verification of the user's backup.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// BenchMachine describes the machine that ran a benchmark, and its load.
+type BenchMachine struct {
+	OS          string `json:"os"`
+	Arch        string `json:"arch"`
+	CPU         string `json:"cpu"`
+	CPUs        int    `json:"cpus"`
+	MemoryBytes int64  `json:"memoryBytes"`
+	// AvailableBytes is the memory that was available to the members at the start; 0 if they ran on a different machine.
+	AvailableBytes int64  `json:"availableBytes"`
+	Runtime        string `json:"runtime"`
+	Engine         string `json:"engine,omitempty"`
+	// Dir is the directory of the members' data.
+	Dir string `json:"dir"`
+	// Busy is the median fraction of the CPUs that other processes used between the rounds.
+	Busy float64 `json:"busy"`
+	// Overloaded describes the load average if it was too high after any restore.
+	Overloaded string `json:"overloaded,omitempty"`
+}
+
+// BenchBuild is an etcd build in a benchmark.
+type BenchBuild struct {
+	Name    string `json:"name"`              // empty for a single build without a name
+	Etcd    string `json:"etcd"`              // a version, an image or a path; empty for the default
+	Version string `json:"version,omitempty"` // as printed by etcd; empty if the build never ran
+}
+
+// BenchLimits are the thresholds of a benchmark. Zero means no limit.
+type BenchLimits struct {
+	RTO      time.Duration `json:"rtoNanoseconds,omitempty"`
+	Slowdown float64       `json:"slowdown,omitempty"` // 0.2 for 20%
+}
+
+// BenchConfiguration is one combination of a backup, a cluster size and a build.
+type BenchConfiguration struct {
+	// Name is the name in the Go benchmark format, without "BenchmarkRestore/".
+	Name       string `json:"name"`
+	Size       string `json:"size,omitempty"`       // the requested size of a generated backup, for example "16MiB"
+	ValueBytes int    `json:"valueBytes,omitempty"` // 0 for the user's backup
+	Members    int    `json:"members"`
+	Build      int    `json:"build"`     // index in Benchmark.Builds
+	SizeBytes  int64  `json:"sizeBytes"` // of the extracted database
+	Keys       int64  `json:"keys"`
+	// Verification is the result of comparing the restored members with the backup; empty if it did not run.
+	Verification Result `json:"verification,omitempty"`
+	Samples      []RTO  `json:"samples"`
+
+	// Median is the median recovery time, and Interval its 95% confidence interval; nil if there are too few samples.
+	Median   time.Duration         `json:"medianNanoseconds"`
+	Interval *Range[time.Duration] `json:"intervalNanoseconds,omitempty"`
+	// Phases holds the median of each phase up to the first write.
+	Phases []BenchPhase `json:"phases"`
+}
+
+// Range is a confidence interval.
+type Range[T any] struct {
+	Low  T `json:"low"`
+	High T `json:"high"`
+}
+
+// BenchPhase is the median duration of a phase.
+type BenchPhase struct {
+	Name   string        `json:"name"`
+	Median time.Duration `json:"medianNanoseconds"`
+}
+
+// BenchComparison compares a configuration with the one that differs only in using the first build.
+type BenchComparison struct {
+	// Base and Candidate are indexes in Benchmark.Configurations.
+	Base      int `json:"base"`
+	Candidate int `json:"candidate"`
+	// Slowdown is 0.5 if the candidate takes 50% longer. Interval is nil if there are too few samples.
+	Slowdown   float64         `json:"slowdown"`
+	Interval   *Range[float64] `json:"interval,omitempty"`
+	Confidence float64         `json:"confidence"`
+	// Phase is the phase that grew the most.
+	Phase string `json:"phase"`
+	// Result is empty if there is no slowdown limit.
+	Result Result `json:"result,omitempty"`
+}
+
+// BenchEstimate is a straight line through the samples of the configurations that differ only in size.
+type BenchEstimate struct {
+	// Configuration is the index of the first of these configurations.
+	Configuration int `json:"configuration"`
+	// Unavailable is the reason why there is no estimate. The fields below are then zero.
+	Unavailable string               `json:"unavailable,omitempty"`
+	Fixed       time.Duration        `json:"fixedNanoseconds"`
+	PerGiB      time.Duration        `json:"perGiBNanoseconds"`
+	Interval    Range[time.Duration] `json:"perGiBIntervalNanoseconds"`
+	// ValidBytes is the size up to which the estimate applies.
+	ValidBytes int64 `json:"validBytes"`
+	// LargestBytes is the largest database that meets the RTO, up to ValidBytes. It is nil without an RTO.
+	LargestBytes *int64 `json:"largestBytes,omitempty"`
+	// LargestInterval is LargestBytes for the two ends of Interval.
+	LargestInterval *Range[int64] `json:"largestBytesInterval,omitempty"`
+}
+
+// MarshalJSON implements json.Marshaler. Arrays are empty instead of null, and the result is added.
+func (b Benchmark) MarshalJSON() ([]byte, error) {
+	type fields Benchmark
+	b.Configurations = slices.Clone(nonNil(b.Configurations))
+	for i := range b.Configurations {
+		c := &b.Configurations[i]
+		c.Samples = nonNil(c.Samples)
+		c.Phases = nonNil(c.Phases)
+	}
+	b.Comparisons = nonNil(b.Comparisons)
+	b.Estimates = nonNil(b.Estimates)
+	return marshal(struct {
+		Result Result `json:"result"`
+		fields
+	}{b.Result(), fields(b)})
+}
+
+// Result combines the verification with the limits. A run that stopped early has no verdict, unless its verification failed.
+func (b Benchmark) Result() Result {
+	results := []Result{b.verification()}
+	for _, c := range b.Configurations {
+		results = append(results, b.rtoResult(c))
+	}
+	if b.Limits.Slowdown > 0 {
+		results = append(results, b.slowdownResult())
+	}
+	return worstResult(results...)
+}
+
+// Outcome returns the outcome of comparing the restored members with the backups.
+func (b Benchmark) Outcome() verify.Outcome {
+	switch b.verification() {
+	case Passed:
+		return verify.Intact
+	case Failed:
+		return verify.Damaged
+	}
+	return verify.Inconclusive
+}
+
+func (b Benchmark) verification() Result {
+	return worstResult(mapSlice(b.Configurations, func(c BenchConfiguration) Result { return orNoVerdict(c.Verification) })...)
+}
+
+func (b Benchmark) slowdownResult() Result {
+	return worstResult(mapSlice(b.Comparisons, func(c BenchComparison) Result { return orNoVerdict(c.Result) })...)
+}
+
+// rtoResult reports whether a configuration was measured completely and, if there is an RTO, whether its median meets it.
+func (b Benchmark) rtoResult(c BenchConfiguration) Result {
+	switch {
+	case b.Failure != "" || len(c.Samples) == 0:
+		return NoVerdict
+	case b.Limits.RTO > 0 && c.Median > b.Limits.RTO:
+		return Failed
+	}
+	return Passed
+}
+
+func orNoVerdict(r Result) Result {
+	if r != Passed && r != Failed {
+		return NoVerdict
+	}
+	return r
+}
+
+// measured returns the configurations that have samples.
+func (b Benchmark) measured() []BenchConfiguration {
+	return slices.DeleteFunc(slices.Clone(b.Configurations), func(c BenchConfiguration) bool { return len(c.Samples) == 0 })
+}
+
+// FinishedAt returns the time at which the benchmark ended.
+func (b Benchmark) FinishedAt() time.Time { return b.Execution.StartedAt.Add(b.Elapsed) }
+
+// HasSamples reports whether any restore was timed.
+func (b Benchmark) HasSamples() bool { return len(b.measured()) > 0 }
+
+func (b Benchmark) heading() string { return b.Result().label() }
+
+func (b Benchmark) highestValue(target string) (value int64, known bool) {
+	if target != TargetRTO || !b.HasSamples() {
+		return 0, false
+	}
+	return int64(b.slowest().Median), true
+}
+
+// slowest returns the configuration with the highest median. There must be samples.
+func (b Benchmark) slowest() BenchConfiguration {
+	return slices.MaxFunc(b.measured(), func(x, y BenchConfiguration) int { return int(x.Median - y.Median) })
+}
+
+// phase returns the median duration of the named phase.
+func (c BenchConfiguration) phase(name string) time.Duration {
+	if i := slices.IndexFunc(c.Phases, func(p BenchPhase) bool { return p.Name == name }); i >= 0 {
+		return c.Phases[i].Median
+	}
+	return 0
+}
+
+// share returns a phase's fraction of the sum of the phases' medians.
+func (c BenchConfiguration) share(phase BenchPhase) float64 {
+	var sum time.Duration
+	for _, p := range c.Phases {
+		sum += p.Median
+	}
+	return float64(phase.Median) / float64(max(sum, 1))
+}
+
+// spread returns the shortest and the longest sample. There must be samples.
+func (c BenchConfiguration) spread() Range[time.Duration] {
+	totals := mapSlice(c.Samples, func(r RTO) time.Duration { return r.Total })
+	return Range[time.Duration]{Low: slices.Min(totals), High: slices.Max(totals)}
+}
+
+// WhyNotPassed returns a one-line explanation for a drill that did not pass.
+func WhyNotPassed(r Report) string {
+	if r.Result() == Failed && len(r.Verdict.Findings) > 0 {
+		return oneLine(findingText(r.Verdict.Findings[0]))
+	}
+	return r.reason()
+}

@@ -1,0 +1,351 @@
+package report
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"time"
+)
+
+// busyLimit is the fraction of the CPUs that other processes may use before a benchmark's report warns about it.
+const busyLimit = 0.25
+
+// answers returns the answers to the questions that the benchmark was asked.
+func (b Benchmark) answers() []answer {
+	answers := []answer{b.verificationAnswer()}
+	if b.Failure != "" && b.verification() == Passed { // otherwise the first answer has the reason
+		answers = append(answers, answer{Question: "Did it finish?", Short: "no", Text: b.Failure, Class: NoVerdict})
+	}
+	if b.HasSamples() {
+		answers = append(answers, b.timeAnswer())
+	}
+	if len(b.Comparisons) > 0 {
+		answers = append(answers, b.slowdownAnswer())
+	}
+	if len(b.Estimates) > 0 {
+		answers = append(answers, b.growthAnswer())
+	}
+	if largest, found := b.largestAnswer(); found {
+		answers = append(answers, largest)
+	}
+	return answers
+}
+
+func (b Benchmark) verificationAnswer() answer {
+	a := answer{Question: questionMatches, Class: b.verification()}
+	switch a.Class {
+	case Passed:
+		a.Short = "yes"
+		a.Text = "the restored members of each configuration were verified once"
+		return a
+	case Failed:
+		a.Short = "no"
+	default:
+		a.Short = "unknown"
+	}
+	a.Text = b.Failure
+	return a
+}
+
+func (b Benchmark) timeAnswer() answer {
+	slowest := b.slowest()
+	a := answer{Question: questionHowLong, Short: formatSeconds(slowest.Median), Text: "the median"}
+	if len(b.Configurations) > 1 {
+		a.Text += " of the slowest configuration (" + b.describe(slowest, allAxes) + ")"
+	}
+	a.More = []string{"longest phase: " + slowest.longestPhase()}
+	if b.Limits.RTO == 0 {
+		return a
+	}
+	a.Class = worstResult(mapSlice(b.Configurations, b.rtoResult)...)
+	a.More = append(a.More, b.rtoText(slowest))
+	missed := slices.DeleteFunc(b.measured(), func(c BenchConfiguration) bool { return b.rtoResult(c) != Failed })
+	if len(missed) > 0 && len(b.Configurations) > 1 {
+		a.More[1] += fmt.Sprintf(" in %d of %d configurations", len(missed), len(b.Configurations))
+	}
+	return a
+}
+
+func (b Benchmark) rtoText(c BenchConfiguration) string {
+	return "RTO " + CompactDuration(b.Limits.RTO) + " " + limitLabel(b.rtoResult(c))
+}
+
+func limitLabel(r Result) string {
+	switch r {
+	case Passed:
+		return "met"
+	case Failed:
+		return "MISSED"
+	}
+	return "undecided"
+}
+
+// slowdownAnswer describes the comparison that determines the result or, without a limit, the one with the greatest slowdown.
+func (b Benchmark) slowdownAnswer() answer {
+	rank := func(c BenchComparison) int { return slices.Index([]Result{Passed, NoVerdict, Failed}, c.Result) }
+	worst := slices.MaxFunc(b.Comparisons, func(x, y BenchComparison) int {
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.Slowdown, y.Slowdown))
+	})
+	a := answer{Question: "Did it regress?", Class: worst.Result, Text: b.comparisonText(worst)}
+	limit := "the limit of " + formatPercent(b.Limits.Slowdown)
+	switch {
+	case worst.Result == Failed:
+		a.Short = "yes"
+		a.More = []string{"the slowdown significantly exceeds " + limit}
+	case worst.Result == Passed:
+		a.Short = "no"
+		a.More = []string{"every interval is within " + limit}
+	case worst.Result == NoVerdict:
+		a.Short = "unknown"
+		a.More = []string{"the samples cannot decide " + limit}
+		if b.Failure == "" {
+			a.More = append(a.More, b.undecidedRemedy(worst))
+		}
+	default:
+		a.Short = formatChange(worst.Slowdown)
+		a.More = []string{"no limit is set. Use --max-slowdown to fail on a regression"}
+	}
+	if worst.isSlower() {
+		a.More = slices.Insert(a.More, 0, "phase that grew most: "+b.phaseChange(worst))
+	}
+	return a
+}
+
+func (b Benchmark) undecidedRemedy(c BenchComparison) string {
+	if b.Looks == 1 {
+		return "Omit --count to measure until the samples decide"
+	}
+	return fmt.Sprintf("Use a larger backup, an idle machine, or a --count above %d", len(b.Configurations[c.Candidate].Samples))
+}
+
+// isSlower reports whether the candidate is significantly slower than the base, by any amount.
+func (c BenchComparison) isSlower() bool { return c.Interval != nil && c.Interval.Low > 0 }
+
+func (b Benchmark) comparisonText(c BenchComparison) string {
+	candidate := b.Configurations[c.Candidate]
+	text := fmt.Sprintf("%s against %s: %s (%s)", b.Builds[candidate.Build].Name, b.Builds[0].Name, formatChange(c.Slowdown), c.intervalText())
+	if len(b.Configurations) > len(b.Builds) {
+		text += " for " + b.describe(candidate, allAxes&^buildAxis)
+	}
+	return text
+}
+
+func (c BenchComparison) intervalText() string {
+	if c.Interval == nil {
+		return "too few samples"
+	}
+	return formatChange(c.Interval.Low) + " to " + formatChange(c.Interval.High)
+}
+
+func (b Benchmark) phaseChange(c BenchComparison) string {
+	before := b.Configurations[c.Base].phase(c.Phase)
+	after := b.Configurations[c.Candidate].phase(c.Phase)
+	return fmt.Sprintf("%s, %s to %s", stepLabel(c.Phase), formatSeconds(before), formatSeconds(after))
+}
+
+func (b Benchmark) growthAnswer() answer {
+	a := answer{Question: "Time per GiB?", Short: "unknown"}
+	var steepest time.Duration
+	var lines []string
+	for _, e := range b.Estimates {
+		text := "no estimate: " + e.Unavailable
+		if e.Unavailable == "" {
+			steepest = max(steepest, e.PerGiB)
+			a.Short = "~" + formatDuration(steepest)
+			text = fmt.Sprintf("estimate: %s fixed + %s per GiB (%s to %s), up to %s", formatDuration(max(e.Fixed, 0)),
+				formatDuration(e.PerGiB), formatDuration(e.Interval.Low), formatDuration(e.Interval.High), formatRoughSize(e.ValidBytes))
+		}
+		lines = append(lines, b.seriesPrefix(e)+text)
+	}
+	a.Text = lines[0]
+	a.More = lines[1:]
+	return a
+}
+
+// largestAnswer returns the largest database that meets the RTO, if there is an estimate for it.
+func (b Benchmark) largestAnswer() (a answer, found bool) {
+	var lines []string
+	smallest := int64(math.MaxInt64)
+	for _, e := range b.Estimates {
+		if e.LargestBytes == nil {
+			continue
+		}
+		short, text := b.largestText(e)
+		if *e.LargestBytes < smallest {
+			smallest = *e.LargestBytes
+			a.Short = short
+		}
+		lines = append(lines, b.seriesPrefix(e)+"estimate: "+text)
+	}
+	if lines == nil {
+		return a, false
+	}
+	a.Question = "Largest within RTO?"
+	a.Text = lines[0]
+	a.More = lines[1:]
+	return a, true
+}
+
+func (b Benchmark) largestText(e BenchEstimate) (short, text string) {
+	rto := CompactDuration(b.Limits.RTO)
+	size := formatRoughSize(*e.LargestBytes)
+	switch {
+	case *e.LargestBytes == 0:
+		return "none", "the fixed time alone exceeds " + rto
+	case *e.LargestBytes < e.ValidBytes:
+		return "~" + size, fmt.Sprintf("%s (%s to %s) restores within %s",
+			size, formatRoughSize(e.LargestInterval.Low), formatRoughSize(e.LargestInterval.High), rto)
+	case b.Machine.AvailableBytes == 0:
+		return size + "+", fmt.Sprintf("at least %s restores within %s. The members' memory is unknown, so measure larger sizes", size, rto)
+	}
+	return size + "+", fmt.Sprintf("at least %s restores within %s. Larger copies do not fit in memory, so measure them", size, rto)
+}
+
+// seriesPrefix identifies an estimate if there are several.
+func (b Benchmark) seriesPrefix(e BenchEstimate) string {
+	if len(b.Estimates) == 1 {
+		return ""
+	}
+	return b.describe(b.Configurations[e.Configuration], allAxes&^sizeAxis) + ", "
+}
+
+// warnings returns the reasons to distrust the measurements.
+func (b Benchmark) warnings() []string {
+	if !b.HasSamples() {
+		return b.Warnings
+	}
+	var warnings []string
+	const unreliable = ", so the times are unreliable. Repeat the benchmark on an idle machine"
+	switch {
+	case b.Machine.Busy > busyLimit:
+		warnings = append(warnings, fmt.Sprintf("other processes used %.0f%% of this machine's CPUs%s", 100*b.Machine.Busy, unreliable))
+	case b.Machine.Overloaded != "":
+		warnings = append(warnings, b.Machine.Overloaded+unreliable)
+	}
+	if slices.ContainsFunc(b.measured(), func(c BenchConfiguration) bool { return c.Interval == nil }) {
+		warnings = append(warnings, "there are too few samples for a confidence interval. Use --count 6 or more")
+	}
+	spansRTO := func(c BenchConfiguration) bool {
+		return c.Interval != nil && c.Interval.Low <= b.Limits.RTO && b.Limits.RTO < c.Interval.High
+	}
+	if slices.ContainsFunc(b.Configurations, spansRTO) {
+		warnings = append(warnings, "the RTO is within a median's confidence interval, so another run may have a different result")
+	}
+	return append(warnings, b.Warnings...)
+}
+
+func (c BenchConfiguration) longestPhase() string {
+	if len(c.Phases) == 0 {
+		return "-"
+	}
+	longest := slices.MaxFunc(c.Phases, func(x, y BenchPhase) int { return cmp.Compare(x.Median, y.Median) })
+	return fmt.Sprintf("%s, %.0f%%", stepLabel(longest.Name), 100*c.share(longest))
+}
+
+// axes is a set of the settings in which configurations can differ.
+type axes uint
+
+const (
+	sizeAxis axes = 1 << iota
+	valueAxis
+	membersAxis
+	buildAxis
+	allAxes = sizeAxis | valueAxis | membersAxis | buildAxis
+)
+
+// setting describes a configuration's value on one axis. It returns "" if the axis does not apply.
+func (b Benchmark) setting(c BenchConfiguration, axis axes) string {
+	switch axis {
+	case sizeAxis:
+		return c.Size
+	case valueAxis:
+		return formatOr(c.ValueBytes, func(n int) string { return formatValueSize(n) + " values" }, "")
+	case membersAxis:
+		return formatOr(int64(c.Members), func(n int64) string { return pluralize(n, "member") }, "")
+	}
+	return b.Builds[c.Build].Name
+}
+
+// varying returns the axes on which the configurations differ.
+func (b Benchmark) varying() (set axes) {
+	for axis := sizeAxis; axis <= buildAxis; axis <<= 1 {
+		differs := func(c BenchConfiguration) bool { return b.setting(c, axis) != b.setting(b.Configurations[0], axis) }
+		if slices.ContainsFunc(b.Configurations, differs) {
+			set |= axis
+		}
+	}
+	return set
+}
+
+// describe returns the settings on the given axes that distinguish a configuration from the others, or else its number of members.
+func (b Benchmark) describe(c BenchConfiguration, set axes) string {
+	return cmp.Or(b.settings(c, set&b.varying()), b.setting(c, membersAxis))
+}
+
+func (b Benchmark) settings(c BenchConfiguration, set axes) string {
+	var texts []string
+	for axis := sizeAxis; axis <= buildAxis; axis <<= 1 {
+		if text := b.setting(c, axis); set&axis != 0 && text != "" {
+			texts = append(texts, text)
+		}
+	}
+	return strings.Join(texts, ", ")
+}
+
+// title describes the benchmark by the settings that all configurations share.
+func (b Benchmark) title() string {
+	title := "restore benchmark"
+	if b.Backup == "-" {
+		title += " of standard input"
+	} else if b.Backup != "" {
+		title += " of " + b.Backup
+	}
+	if len(b.Configurations) == 0 {
+		return title
+	}
+	if shared := b.settings(b.Configurations[0], allAxes&^b.varying()); shared != "" {
+		title += ", " + shared
+	}
+	return title
+}
+
+// formatSeconds formats a measured time with at least three significant digits, so that differences of a few percent are visible.
+func formatSeconds(d time.Duration) string {
+	if d < 10*time.Second {
+		return fmt.Sprintf("%.2fs", d.Seconds())
+	}
+	return fmt.Sprintf("%.1fs", d.Seconds())
+}
+
+func formatPercent(fraction float64) string { return fmt.Sprintf("%.6g%%", 100*fraction) }
+
+func formatChange(fraction float64) string { return fmt.Sprintf("%+.1f%%", 100*fraction) }
+
+// formatRoughSize formats an estimated size, rounded down.
+func formatRoughSize(bytes int64) string {
+	if bytes < 1<<30 {
+		return fmt.Sprintf("%dMiB", bytes>>20)
+	}
+	return fmt.Sprintf("%.1fGiB", math.Floor(10*float64(bytes)/(1<<30))/10)
+}
+
+// formatValueSize formats a size exactly, in the largest unit that divides it.
+func formatValueSize(bytes int) string {
+	switch {
+	case bytes%(1<<20) == 0:
+		return fmt.Sprintf("%dMiB", bytes>>20)
+	case bytes%(1<<10) == 0:
+		return fmt.Sprintf("%dKiB", bytes>>10)
+	}
+	return fmt.Sprintf("%dB", bytes)
+}
+
+// formatThousands formats a number that is not negative with commas between groups of digits.
+func formatThousands(n int64) string {
+	if n < 1000 {
+		return formatValue(n)
+	}
+	return fmt.Sprintf("%s,%03d", formatThousands(n/1000), n%1000)
+}
