@@ -179,6 +179,7 @@ func (e *engine) finish(ctx context.Context) error {
 // narrate calls run, and records it as a step for the report and the event log.
 func (e *engine) narrate(step report.ScenarioStep, position, progress string, run func() error) error {
 	e.position = position
+	step.History = len(e.histories)
 	step.StartedAt = time.Now()
 	e.story = append(e.story, step)
 	err := e.drill.events.Emit(artifacts.EventScenarioStep, "%s", progress)

@@ -49,7 +49,7 @@ func (r Report) checkRows(state verify.State, label, class string) (rows []check
 		partial := false
 		for _, other := range results {
 			if same(other) {
-				subjects = append(subjects, other.Subject)
+				subjects = append(subjects, r.Scenario.subjectText(other.Subject))
 			} else if other.Check == result.Check {
 				partial = true
 			}
@@ -57,7 +57,7 @@ func (r Report) checkRows(state verify.State, label, class string) (rows []check
 		reason := cmp.Or(result.Reason, "the evidence has no result for this check")
 		row := checkRow{Check: string(result.Check), Label: label, Class: class, Reason: reason}
 		if partial {
-			row.Subjects = "(" + strings.Join(subjects, ", ") + ")"
+			row.Subjects = "(" + strings.Join(slices.Compact(subjects), ", ") + ")"
 		}
 		rows = append(rows, row)
 	}

@@ -24,6 +24,8 @@ type ScenarioStep struct {
 	Text string `json:"text"`           // as in a file
 	// Final is set for the verification that etcd-drill adds to every scenario.
 	Final bool `json:"final,omitempty"`
+	// History is the number of the history to which the step belongs, from 1.
+	History int `json:"history,omitempty"`
 	// Members are the members that the step's target selected.
 	Members   []string      `json:"members,omitempty"`
 	StartedAt time.Time     `json:"startedAt"`
@@ -139,13 +141,37 @@ func (s *Scenario) count(match func(ScenarioRecovery) bool) (n int) {
 // timeText explains the scenario's recovery time.
 func (s *Scenario) timeText() string {
 	text := "from the fault that cost quorum to the first write, excluding wait steps"
-	if s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }) > 0 {
+	switch withQuorum := s.count(func(r ScenarioRecovery) bool { return !r.QuorumLost }); {
+	case withQuorum == 0:
+	case withQuorum == len(s.Recoveries()):
+		text = "from the recovery step to the first write; quorum was not lost"
+	default:
 		text = "from the fault that cost quorum, or else from the recovery step, to the first write, excluding wait steps"
 	}
 	if n := len(s.Recoveries()); n > 1 {
 		text = fmt.Sprintf("the slowest of %d recoveries, %s", n, text)
 	}
 	return text
+}
+
+// subjectText replaces a check's subject in one of several histories with that history's steps. The scenario may be nil.
+func (s *Scenario) subjectText(subject string) string {
+	_, number, _ := strings.Cut(subject, "history ")
+	history, err := strconv.Atoi(number)
+	if s == nil || err != nil {
+		return subject
+	}
+	first := slices.IndexFunc(s.Steps, func(step ScenarioStep) bool { return step.History == history })
+	next := slices.IndexFunc(s.Steps, func(step ScenarioStep) bool { return step.History > history })
+	switch {
+	case first < 0:
+		return subject
+	case next < 0:
+		return fmt.Sprintf("from step %d", first+1)
+	case next == first+1:
+		return fmt.Sprintf("step %d", next)
+	}
+	return fmt.Sprintf("steps %d to %d", first+1, next)
 }
 
 // lossSuffix says which loss is shown if several recoveries can have one. The scenario may be nil.
