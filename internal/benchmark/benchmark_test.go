@@ -268,8 +268,11 @@ func TestNamesAndConfigurationLines(t *testing.T) {
 func TestSummaries(t *testing.T) {
 	busy := replayRecorded(t, comparing(2, "base", "slow"))
 	busy.Machine.Busy = 0.6
+	withoutLimit := comparing(30, "base", "same")
+	withoutLimit.Limits.Slowdown = 0
 	var got bytes.Buffer
 	for _, b := range []report.Benchmark{
+		replayRecorded(t, withoutLimit),
 		replayRecorded(t, comparing(30, "base", "same", "slow")),
 		busy,
 		growing(t, 8*time.Second, 20*time.Second, 16<<20, 128<<20, 256<<20),

@@ -82,11 +82,14 @@ func limitLabel(r Result) string {
 	return "undecided"
 }
 
-// slowdownAnswer describes the comparison that determines the result or, without a limit, the one with the greatest slowdown.
+// slowdownAnswer describes the comparison that determines the result or, without a limit, the least favorable one.
 func (b Benchmark) slowdownAnswer() answer {
 	rank := func(c BenchComparison) int { return slices.Index([]Result{Passed, NoVerdict, Failed}, c.Result) }
+	directionRank := func(c BenchComparison) int {
+		return slices.Index([]string{"faster", "unclear", "slower"}, c.direction())
+	}
 	worst := slices.MaxFunc(b.Comparisons, func(x, y BenchComparison) int {
-		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(x.Slowdown, y.Slowdown))
+		return cmp.Or(cmp.Compare(rank(x), rank(y)), cmp.Compare(directionRank(x), directionRank(y)), cmp.Compare(x.Slowdown, y.Slowdown))
 	})
 	a := answer{Question: "Did it regress?", Class: worst.Result, Text: b.comparisonText(worst)}
 	limit := "the limit of " + formatPercent(b.Limits.Slowdown)
@@ -104,7 +107,7 @@ func (b Benchmark) slowdownAnswer() answer {
 			a.More = append(a.More, b.undecidedRemedy(worst))
 		}
 	default:
-		a.Short = formatChange(worst.Slowdown)
+		a.Short = worst.direction()
 		a.More = []string{"no limit is set. Use --max-slowdown to fail on a regression"}
 	}
 	if worst.isSlower() {
@@ -122,6 +125,17 @@ func (b Benchmark) undecidedRemedy(c BenchComparison) string {
 
 // isSlower reports whether the candidate is significantly slower than the base, by any amount.
 func (c BenchComparison) isSlower() bool { return c.Interval != nil && c.Interval.Low > 0 }
+
+// direction says how the candidate differs from the base, if the difference is significant.
+func (c BenchComparison) direction() string {
+	switch {
+	case c.isSlower():
+		return "slower"
+	case c.Interval != nil && c.Interval.High < 0:
+		return "faster"
+	}
+	return "unclear"
+}
 
 func (b Benchmark) comparisonText(c BenchComparison) string {
 	candidate := b.Configurations[c.Candidate]
@@ -142,7 +156,7 @@ func (c BenchComparison) intervalText() string {
 func (b Benchmark) phaseChange(c BenchComparison) string {
 	before := b.Configurations[c.Base].phase(c.Phase)
 	after := b.Configurations[c.Candidate].phase(c.Phase)
-	return fmt.Sprintf("%s, %s to %s", stepLabel(c.Phase), formatSeconds(before), formatSeconds(after))
+	return fmt.Sprintf("%s, from %s to %s", stepLabel(c.Phase), formatSeconds(before), formatSeconds(after))
 }
 
 func (b Benchmark) growthAnswer() answer {

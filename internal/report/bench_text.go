@@ -63,7 +63,7 @@ func (b Benchmark) environment() []fact {
 		case build.Name == "" || build.Name == build.Version:
 			builds = append(builds, build.Version)
 		default:
-			builds = append(builds, build.Name+" is "+build.Version)
+			builds = append(builds, build.Version+" ("+build.Name+")")
 		}
 	}
 	m := b.Machine
