@@ -62,7 +62,7 @@ func TestScenarioMistakesAreUsageErrors(t *testing.T) {
 		"a.yaml: the file is empty":    {},
 		"version cannot change":        {text: "steps: [compact]", args: "--etcd 3.6,3.7"},
 		"cannot be used with --fault":  {text: "steps: [compact]", args: "--fault kill"},
-		"cannot be used with --app":    {text: "steps: [compact]", args: "--app true"},
+		"a.yaml:1: max-lost cannot":    {text: "max-lost: 0\nsteps: [compact]", args: "--app true"},
 		"no such file":                 {args: "--scenario b.yaml"},
 	} {
 		r, flags := scenarioCommand(t, map[string]string{"a.yaml": c.text}, strings.Fields("--dry-run --scenario . "+c.args)...)
