@@ -49,6 +49,9 @@ func (t *testimony) compare(ctx context.Context, database string) error {
 	seeds := [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}
 	theirs, theirErr := liveKeys(ctx, t.witness.source.Path, want, seeds)
 	ours, ourErr := liveKeys(ctx, database, want, seeds)
+	if err := errors.Join(theirErr, ourErr); err != nil {
+		return err
+	}
 	different := 0
 	for key, hash := range ours {
 		if theirs[key] != hash {
@@ -59,7 +62,7 @@ func (t *testimony) compare(ctx context.Context, database string) error {
 	if different += len(theirs); different > 0 {
 		t.difference = fmt.Sprintf("at revision %d, %s", want, english.Plural(different, "key differs", "keys differ"))
 	}
-	return errors.Join(theirErr, ourErr)
+	return nil
 }
 
 // liveKeys returns a hash of the record of each key that exists at a revision, by a hash of the key.
