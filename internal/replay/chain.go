@@ -38,59 +38,78 @@ func each(links []link, visit func(wal.Entry) error) error {
 
 // reconcile checks that the WALs have one history, and shares their knowledge of what is committed.
 func reconcile(sources []*source) error {
-	for range 2 { // what one log has learned may help a third
-		for _, a := range sources {
-			for _, b := range sources {
-				for _, index := range append(slices.Concat(a.Ends(), b.Ends()), b.Commit) {
-					if term := a.Term(index); index <= b.Commit && term != 0 && term == b.Term(index) {
-						a.Commit = max(a.Commit, index)
-					}
-				}
-			}
-		}
+	for hasLearned := true; hasLearned; { // what one log has learned may help a third
+		hasLearned = shareCommits(sources)
 	}
 	for i, a := range sources {
 		for _, b := range sources[:i] {
-			if err := compare(a, b); err != nil {
+			sharesEntries, err := compare(a, b)
+			if err != nil {
 				return err
+			}
+			if sharesEntries {
+				a.related = append(a.related, b)
+				b.related = append(b.related, a)
 			}
 		}
 	}
 	return nil
 }
 
+// shareCommits raises each WAL's commit index to what any other WAL proves, and reports whether one has changed.
+func shareCommits(sources []*source) (hasChanged bool) {
+	for _, a := range sources {
+		for _, b := range sources {
+			if index := a.lastCommittedIn(b); index > a.Commit {
+				a.Commit = index
+				hasChanged = true
+			}
+		}
+	}
+	return hasChanged
+}
+
+// lastCommittedIn returns the index of the WAL's last entry that another WAL has committed, or 0.
+func (s *source) lastCommittedIn(other *source) (last uint64) {
+	for _, index := range append(slices.Concat(s.Ends(), other.Ends()), other.Commit) {
+		if term := s.Term(index); index <= other.Commit && term != 0 && term == other.Term(index) {
+			last = max(last, index)
+		}
+	}
+	return last
+}
+
 // compare returns an error wrapping ErrForeign if two WALs cannot belong to the same cluster. Equal IDs do not prove that they do, because
 // members that start without their data get the same IDs again.
-func compare(a, b *source) error {
+func compare(a, b *source) (sharesEntries bool, err error) {
 	differ := func(why string, args ...any) error {
 		return fmt.Errorf("%w: %s and %s %s. Remove the one that does not belong to the backup's cluster",
 			ErrForeign, shell.Path(b.name), shell.Path(a.name), fmt.Sprintf(why, args...))
 	}
 	if a.Cluster != b.Cluster && a.Cluster != 0 && b.Cluster != 0 {
-		return differ("are from the clusters %s and %s", b.Cluster, a.Cluster)
+		return false, differ("are from the clusters %s and %s", b.Cluster, a.Cluster)
 	}
 	var common uint64 // the last entry that both have
 	for _, index := range append(slices.Concat(a.Ends(), b.Ends()), min(a.Commit, b.Commit)) {
 		termA, termB := a.Term(index), b.Term(index)
-		if termA != 0 && termB != 0 && termA != termB && index <= min(a.Commit, b.Commit) {
-			return differ("have committed different entries at index %d", index)
+		bothHaveCommitted := termA != 0 && termB != 0 && index <= min(a.Commit, b.Commit)
+		if bothHaveCommitted && termA != termB {
+			return false, differ("have committed different entries at index %d", index)
 		}
 		if termA == termB && a.NextFrom(index) == index && b.NextFrom(index) == index {
 			common = max(common, index)
 		}
 	}
 	if a.Term(common) <= 1 { // the entries that a member writes by itself when it is created
-		return nil
+		return false, nil
 	}
 	const sample = 16 // the last entries may be empty
 	first := common - min(common-1, sample)
 	data := map[uint64][]byte{}
 	if err := a.Read(first, common, func(e wal.Entry) error { data[e.Index] = bytes.Clone(e.Data); return nil }); err != nil {
-		return err
+		return false, err
 	}
-	a.related = append(a.related, b)
-	b.related = append(b.related, a)
-	return b.Read(first, common, func(e wal.Entry) error {
+	return true, b.Read(first, common, func(e wal.Entry) error {
 		if other, exists := data[e.Index]; exists && e.Term > 1 && !bytes.Equal(other, e.Data) {
 			return differ("have different entries at index %d", e.Index)
 		}

@@ -128,21 +128,20 @@ func (c *cluster) applyV2(r wal.V2) {
 
 // publish records the name and client URLs with which a member has started.
 func (c *cluster) publish(id identity.MemberID, attributes member) {
-	if m, exists := c.lookUp(id); exists {
+	c.acceptSpare(id)
+	if m, exists := c.members[id]; exists {
 		m.Name = attributes.Name
 		m.ClientURLs = attributes.ClientURLs
 		c.members[id] = m
 	}
 }
 
-// lookUp returns a member, and accepts a spare learner as one.
-func (c *cluster) lookUp(id identity.MemberID) (member, bool) {
+// acceptSpare makes a spare learner a member. It does nothing for any other ID.
+func (c *cluster) acceptSpare(id identity.MemberID) {
 	if m, isSpare := c.spare[id]; isSpare {
 		c.members[id] = m
 		delete(c.spare, id)
 	}
-	m, exists := c.members[id]
-	return m, exists
 }
 
 // The values of raftpb.ConfChangeType.
@@ -167,7 +166,8 @@ func parseChange(change []byte) (id identity.MemberID, details changeDetails) {
 // changeMembers applies a raftpb.ConfChange, unless etcd would reject it (ValidateConfigurationChange in etcd's membership package).
 func (c *cluster) changeMembers(change []byte) {
 	id, details := parseChange(change)
-	existing, exists := c.lookUp(id)
+	c.acceptSpare(id)
+	existing, exists := c.members[id]
 	urlIsTaken := slices.ContainsFunc(slices.Collect(maps.Values(c.members)), func(other member) bool {
 		return other.ID != uint64(id) &&
 			slices.ContainsFunc(other.PeerURLs, func(url string) bool { return slices.Contains(details.PeerURLs, url) })
