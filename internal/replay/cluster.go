@@ -9,8 +9,10 @@ import (
 	"slices"
 	"strings"
 
+	"go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/etcd-drill/etcd-drill/harness/identity"
-	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 )
 
@@ -71,7 +73,7 @@ func (c *cluster) withPromotions(index uint64, sources []*source) *cluster {
 		for _, s := range sources {
 			isVoter = isVoter || s.Voters[id]
 			for _, e := range s.Changes {
-				if changed, details := parseChange(e.Data); changed == id && details.IsPromote {
+				if change := parseChange(e.Data); change.id == id && change.IsPromote {
 					isVoter = isVoter || e.Index <= s.Commit
 					isPromotedLater = isPromotedLater || e.Index > index
 				}
@@ -87,7 +89,7 @@ func (c *cluster) withPromotions(index uint64, sources []*source) *cluster {
 // apply processes an entry of the kind wal.ClusterRequest or wal.V2Request.
 func (c *cluster) apply(e wal.Entry) {
 	if e.Type == wal.EntryConfChange {
-		c.changeMembers(e.Data)
+		c.changeMembers(parseChange(e.Data))
 		return
 	}
 	c.version = cmp.Or(e.ClusterVersion(), c.version)
@@ -144,48 +146,50 @@ func (c *cluster) acceptSpare(id identity.MemberID) {
 	}
 }
 
-// The values of raftpb.ConfChangeType.
-const (
-	addNode = iota
-	removeNode
-	updateNode
-	addLearnerNode
-)
-
 // changeDetails is the context of a raftpb.ConfChange.
 type changeDetails struct {
 	member
 	IsPromote bool `json:"isPromote"`
 }
 
-func parseChange(change []byte) (id identity.MemberID, details changeDetails) {
-	_ = json.Unmarshal(protofield.First(change, 4).Bytes, &details) // a removal has none
-	return identity.MemberID(protofield.First(change, 3).Varint), details
+// memberChange is a decoded raftpb.ConfChange.
+type memberChange struct {
+	kind raftpb.ConfChangeType
+	id   identity.MemberID
+	changeDetails
+}
+
+func parseChange(data []byte) memberChange {
+	var encoded raftpb.ConfChange
+	_ = proto.Unmarshal(data, &encoded) // the WAL's checksum has shown that etcd wrote it
+	change := memberChange{kind: encoded.GetType(), id: identity.MemberID(encoded.GetNodeId())}
+	_ = json.Unmarshal(encoded.GetContext(), &change.changeDetails) // a removal has none
+	return change
 }
 
 // changeMembers applies a raftpb.ConfChange, unless etcd would reject it (ValidateConfigurationChange in etcd's membership package).
-func (c *cluster) changeMembers(change []byte) {
-	id, details := parseChange(change)
+func (c *cluster) changeMembers(change memberChange) {
+	id, details := change.id, change.changeDetails
 	c.acceptSpare(id)
 	existing, exists := c.members[id]
 	urlIsTaken := slices.ContainsFunc(slices.Collect(maps.Values(c.members)), func(other member) bool {
 		return other.ID != uint64(id) &&
 			slices.ContainsFunc(other.PeerURLs, func(url string) bool { return slices.Contains(details.PeerURLs, url) })
 	})
-	switch kind := protofield.First(change, 2).Varint; {
+	switch kind := change.kind; {
 	case c.removed[id]:
-	case kind == removeNode && exists:
+	case kind == raftpb.ConfChangeRemoveNode && exists:
 		delete(c.members, id)
 		c.removed[id] = true
 	case details.IsPromote && exists:
 		c.promote(id)
-	case kind == removeNode || details.IsPromote || urlIsTaken:
-	case kind == updateNode && exists:
+	case kind == raftpb.ConfChangeRemoveNode || details.IsPromote || urlIsTaken:
+	case kind == raftpb.ConfChangeUpdateNode && exists:
 		existing.PeerURLs = details.PeerURLs
 		c.members[id] = existing
-	case kind == addLearnerNode && !exists && len(c.ids(true)) > 0:
+	case kind == raftpb.ConfChangeAddLearnerNode && !exists && len(c.ids(true)) > 0:
 		c.spare[id] = details.member
-	case (kind == addNode || kind == addLearnerNode) && !exists:
+	case (kind == raftpb.ConfChangeAddNode || kind == raftpb.ConfChangeAddLearnerNode) && !exists:
 		c.members[id] = details.member
 	}
 }

@@ -6,9 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"github.com/etcd-drill/etcd-drill/harness/identity"
 	"github.com/etcd-drill/etcd-drill/internal/memberfiles"
-	"github.com/etcd-drill/etcd-drill/internal/sys/protofield"
 	"github.com/etcd-drill/etcd-drill/internal/wal"
 )
 
@@ -34,7 +35,7 @@ func Members(files *memberfiles.Files) (members []Member) {
 		c = c.withPromotions(start.index, []*source{{Log: log}})
 		committed := max(log.Commit, files.Applied())
 		_ = log.Read(start.index+1, log.Last().Index, func(e wal.Entry) error { // after an error, the list so far is the latest one
-			isRemoval := e.Type == wal.EntryConfChange && protofield.First(e.Data, 2).Varint == removeNode
+			isRemoval := e.Type == wal.EntryConfChange && parseChange(e.Data).kind == raftpb.ConfChangeRemoveNode
 			if kind := e.Kind(); (kind == wal.ClusterRequest || kind == wal.V2Request) && (!isRemoval || e.Index <= committed) {
 				c.apply(e)
 			}
