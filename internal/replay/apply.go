@@ -110,7 +110,8 @@ func (r *replay) try(ctx context.Context, p plan, witnesses []*base, lists bool)
 	}
 	links := p.committed
 	// The deletion that the user is looking for may be a running cluster's last write.
-	if p.doubt == "" || r.IncludeUncommitted || lists && r.Before == 0 {
+	listsEverything := lists && r.Before == 0
+	if p.doubt == "" || r.IncludeUncommitted || listsEverything {
 		links = slices.Concat(p.committed, p.tail)
 	}
 	if err := r.checkSpace(p.base, links, lists); err != nil {

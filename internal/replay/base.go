@@ -110,7 +110,7 @@ func (r *replay) chooseBackup(ctx context.Context) (*base, error) {
 			}
 		}
 		best = b
-		if p.stop == nil || r.isListing() && len(p.committed) > 0 || !r.isListing() && !mayBeMisordered {
+		if r.endsSearch(p, mayBeMisordered) {
 			break
 		}
 	}
@@ -126,6 +126,17 @@ func (r *replay) chooseBackup(ctx context.Context) (*base, error) {
 		return best, r.addLaterBackup(ctx, best, backups)
 	}
 	return best, nil
+}
+
+// endsSearch reports whether no further backup can be better than the one in a usable plan.
+func (r *replay) endsSearch(p plan, mayBeMisordered bool) bool {
+	switch {
+	case p.stop == nil:
+		return true
+	case r.isListing():
+		return len(p.committed) > 0
+	}
+	return !mayBeMisordered
 }
 
 // noBackupError returns the reason why the newest backup that precedes the target cannot be used.
@@ -158,7 +169,8 @@ func (r *replay) addLaterBackup(ctx context.Context, chosen *base, backups []*in
 	for _, p := range peeked {
 		sharesMember := slices.ContainsFunc(r.sources, func(s *source) bool { return slices.Contains(p.MemberIDs(), s.Member) })
 		precedesTarget := r.Before == 0 || p.RestorePoint < r.Before
-		if sharesMember && precedesTarget && p.RaftIndex > latest.RaftIndex && p.RestorePoint >= latest.RestorePoint {
+		isLater := p.RaftIndex > latest.RaftIndex && p.RestorePoint >= latest.RestorePoint
+		if sharesMember && precedesTarget && isLater {
 			latest = p
 		}
 	}

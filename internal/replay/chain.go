@@ -189,7 +189,8 @@ func findStop(end uint64, sources []*source) error {
 	var committed, resumes uint64 // resumes is the first entry after the gap
 	for _, s := range sources {
 		committed = max(committed, s.Commit)
-		if next := s.NextFrom(end + 1); next > 0 && next <= s.Commit && (resumes == 0 || next < resumes) {
+		next := s.NextFrom(end + 1)
+		if isCommitted := next > 0 && next <= s.Commit; isCommitted && (resumes == 0 || next < resumes) {
 			resumes = next
 		}
 	}
@@ -197,7 +198,8 @@ func findStop(end uint64, sources []*source) error {
 		covered := slices.ContainsFunc(sources, func(other *source) bool { return !other.EndIsDamaged() && !s.Last().After(other.Last()) })
 		for _, d := range s.Damage {
 			causesGap := committed > end && d.Next > end+1 && s.First() <= end+1
-			if causesGap || (d.Next == 0 || d.Next > s.Commit) && !covered {
+			mayHideEnd := d.Next == 0 || d.Next > s.Commit
+			if causesGap || mayHideEnd && !covered {
 				return fmt.Errorf("%w: %s cannot be read at offset %d, and no other WAL has the entries after index %d. "+
 					"Add another member's WAL", ErrCorrupt, shell.Path(s.nameOf(d.File)), d.Offset, end)
 			}

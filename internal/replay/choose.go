@@ -29,6 +29,11 @@ func (p plan) reach() uint64 {
 	return p.base.position.Index
 }
 
+// meetsWAL reports whether a WAL has the base's last entry or one that follows it.
+func (p plan) meetsWAL(sources []*source) bool {
+	return p.length() > 0 || p.base.overlapping(sources) != nil
+}
+
 // planFor returns the plan for one base. The sources must have been reconciled, and the base's overlap with them must be known.
 func planFor(b *base, sources []*source, before int64) plan {
 	p := plan{base: b, cluster: b.cluster.withPromotions(b.position.Index, sources)}
@@ -40,7 +45,7 @@ func planFor(b *base, sources []*source, before int64) plan {
 	if p.refusal = p.checkContinuity(sources); p.refusal != nil || p.stop != nil {
 		return p
 	}
-	if b.isBackup && b.own == nil && p.length() == 0 && b.overlapping(sources) == nil {
+	if b.isBackup && b.own == nil && !p.meetsWAL(sources) {
 		p.stop = fmt.Errorf("%w: the WAL ends before %s, at whose Raft index %d it has no matching entry. The backup is newer, or it is from "+
 			"before a restore", ErrForeign, shell.Path(b.name), b.position.Index)
 	}
@@ -107,7 +112,8 @@ func creditDatabases(databases []*base, sources []*source) {
 		}
 		delete(terms, 0)
 		for _, s := range sources {
-			if term := s.Term(b.position.Index); terms[term] && (len(terms) == 1 || s == b.own && !s.EndIsDamaged()) {
+			hasWrittenDatabase := s == b.own && !s.EndIsDamaged()
+			if term := s.Term(b.position.Index); terms[term] && (len(terms) == 1 || hasWrittenDatabase) {
 				s.Commit = max(s.Commit, b.position.Index)
 			}
 		}

@@ -32,8 +32,10 @@ func (p plan) checkContinuity(sources []*source) error {
 	for _, s := range sources {
 		term := s.Term(b.position.Index)
 		mayHaveJoinedInGap := p.stop != nil && term == 0 && s.Last().Index >= b.position.Index
-		isStranger := s.Member != 0 && !known[s.Member] && !mayHaveJoinedInGap && s != b.own
-		hasOtherTerm := term != 0 && b.position.Term != 0 && term != b.position.Term && s.Commit >= b.position.Index
+		isUnlisted := s.Member != 0 && !known[s.Member]
+		isStranger := isUnlisted && !mayHaveJoinedInGap && s != b.own
+		termsAreFinal := term != 0 && b.position.Term != 0 && s.Commit >= b.position.Index
+		hasOtherTerm := termsAreFinal && term != b.position.Term
 		switch {
 		case isStranger:
 			return foreign(s, "its member %s was never part of that cluster", s.Member)
@@ -92,18 +94,25 @@ func (b *base) continuityDoubt() string {
 func (b *base) overlapping(sources []*source) (longest *source) {
 	var earliest uint64
 	for _, s := range sources {
-		term := s.Term(b.position.Index)
-		isSameEntry := term != 0 && (term == b.position.Term || b.position.Term == 0 && s.Commit >= b.position.Index)
 		first, _ := s.Span(b.position.Index)
 		if first == 0 { // the WAL has only a Raft snapshot there
 			first = b.position.Index + 1
 		}
-		if isSameEntry && (longest == nil || first < earliest) {
+		if s.hasEntry(b.position) && (longest == nil || first < earliest) {
 			longest = s
 			earliest = first
 		}
 	}
 	return longest
+}
+
+// hasEntry reports whether the WAL has the entry at a database's position. If the position has no term, any committed entry matches.
+func (s *source) hasEntry(at wal.Position) bool {
+	term := s.Term(at.Index)
+	if at.Term == 0 {
+		return term != 0 && s.Commit >= at.Index
+	}
+	return term == at.Term
 }
 
 // overlap is the result of comparing a base's newest put with the requests up to its index.
@@ -127,7 +136,8 @@ func (b *base) findOverlap(sources []*source) error {
 	// After a compaction, a base may lack a put because its key was deleted.
 	keepsEveryLaterPut := b.newestPut.revision > b.source.Compacted || b.source.Compacted == 0
 	lacksPut := recent.lastLasting > 0 || recent.lastCertain > 0 && keepsEveryLaterPut
-	hasUnloggedPut := hasPuts && (hasWholeHistory || recent.last > 0 && keepsEveryLaterPut && !recent.mayAllHaveFailed(b))
+	mustHaveLoggedPut := recent.last > 0 && keepsEveryLaterPut && !recent.mayAllHaveFailed(b)
+	hasUnloggedPut := hasPuts && (hasWholeHistory || mustHaveLoggedPut)
 	switch {
 	case recent.includeNewest && lacksPut:
 		b.overlap.conflict = fmt.Sprintf("the backup lacks the write of entry %d, although its Raft index is %d. "+
@@ -216,13 +226,18 @@ func summarize(e wal.Entry, newest record) loggedRequest {
 	return loggedRequest{
 		index:     e.Index,
 		hasPut:    len(puts) > 0,
-		isCertain: put != nil && put.GetLease() == 0 && !put.GetIgnoreValue() && !put.GetIgnoreLease(),
+		isCertain: put != nil && !dependsOnState(put),
 		putsNewest: newest.revision > 0 && slices.ContainsFunc(puts, func(put *pb.PutRequest) bool {
 			return bytes.Equal(put.GetKey(), newest.key) && (put.GetIgnoreValue() || bytes.Equal(put.GetValue(), newest.value))
 		}),
 		mayDelete:       mayDelete,
 		liftsRejections: request.GetAlarm().GetAction() == pb.AlarmRequest_DEACTIVATE || request.GetAuthDisable() != nil,
 	}
+}
+
+// dependsOnState reports whether a put fails unless its lease or its key exists.
+func dependsOnState(put *pb.PutRequest) bool {
+	return put.GetLease() != 0 || put.GetIgnoreValue() || put.GetIgnoreLease()
 }
 
 // operationsIn returns the operations that a transaction and its nested transactions may execute.

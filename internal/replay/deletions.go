@@ -153,7 +153,8 @@ func (h *history) addObject(r record, key stored.Key) {
 	}
 	lineage := h.lineages[string(r.key)]
 	d.group = h.groupOf(key, lineage)
-	if (r.isDeletion || stored.IsTerminating(r.value)) && lineage.UID != "" && !strings.HasPrefix(d.group, "namespace ") {
+	isBeingDeleted := r.isDeletion || stored.IsTerminating(r.value)
+	if isBeingDeleted && lineage.UID != "" && !strings.HasPrefix(d.group, "namespace ") {
 		h.cascades[lineage.UID] = d.group
 	}
 	switch {
@@ -269,7 +270,10 @@ func commonPrefix(a, b string) string {
 	for n < min(len(a), len(b)) && a[n] == b[n] {
 		n++
 	}
-	for n > 0 && n < len(a) && !utf8.RuneStart(a[n]) && utf8.ValidString(a) {
+	if n == len(a) || !utf8.ValidString(a) {
+		return a[:n]
+	}
+	for !utf8.RuneStart(a[n]) {
 		n--
 	}
 	return a[:n]

@@ -36,7 +36,8 @@ func Members(files *memberfiles.Files) (members []Member) {
 		committed := max(log.Commit, files.Applied())
 		_ = log.Read(start.index+1, log.Last().Index, func(e wal.Entry) error { // after an error, the list so far is the latest one
 			isRemoval := e.Type == wal.EntryConfChange && parseChange(e.Data).kind == raftpb.ConfChangeRemoveNode
-			if kind := e.Kind(); (kind == wal.ClusterRequest || kind == wal.V2Request) && (!isRemoval || e.Index <= committed) {
+			isDoubtfulRemoval := isRemoval && e.Index > committed
+			if kind := e.Kind(); (kind == wal.ClusterRequest || kind == wal.V2Request) && !isDoubtfulRemoval {
 				c.apply(e)
 			}
 			return nil

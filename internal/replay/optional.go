@@ -56,8 +56,9 @@ func (r *replay) reconsider(ctx context.Context, required choice) (choice, error
 		own.stop = nil
 	}
 	hasBackup := r.named != nil || r.noBackup != nil
+	hasOnlyBackup := r.named != nil && len(r.sources) == 0 && r.isNewest(r.named)
 	switch {
-	case own.refusal != nil && r.named != nil && len(r.sources) == 0 && r.isNewest(r.named):
+	case own.refusal != nil && hasOnlyBackup:
 		return backupAlone(required.chosen), nil
 	case own.refusal != nil:
 		return required, nil //nolint:nilerr // the backup is then required, and its use reports the problem
@@ -72,7 +73,7 @@ func (r *replay) reconsider(ctx context.Context, required choice) (choice, error
 	revision := r.refusedRevision
 	if b := r.named; b != nil {
 		p := planFor(b, r.sources, r.Before)
-		if isContinued := p.length() > 0 || b.overlapping(r.sources) != nil; isContinued && p.reach() > own.reach() {
+		if isContinued := p.meetsWAL(r.sources); isContinued && p.reach() > own.reach() {
 			return required, nil
 		} else if isContinued {
 			return withoutBackup, nil

@@ -50,7 +50,7 @@ func (r *replay) openMembers(ctx context.Context) error {
 			return err
 		}
 		// A directory of backups may contain old copies of data directories, so it is not searched.
-		if _, isMember := memberfiles.Locate(path); i == 0 && len(r.Paths) > 1 && !isMember && (!r.OptionalBackup || !isWipedDataDir(path)) {
+		if i == 0 && r.startsWithBackup() {
 			if !r.OptionalBackup || !r.isRepeated() {
 				r.backup = path
 			}
@@ -85,6 +85,17 @@ func (r *replay) openMembers(ctx context.Context) error {
 	return reconcile(r.sources)
 }
 
+// startsWithBackup reports whether the first path is in the place of a backup, and is no member's directory.
+func (o Options) startsWithBackup() bool {
+	if _, isMember := memberfiles.Locate(o.Paths[0]); isMember || len(o.Paths) == 1 {
+		return false
+	}
+	return !o.OptionalBackup || !isWipedDataDir(o.Paths[0])
+}
+
+// hasNoEntry reports whether a log, which may be nil, belongs to a stopped member and has no readable entry.
+func hasNoEntry(log *wal.Log) bool { return log != nil && !log.Running && log.Last().Index == 0 }
+
 func noWALError(path string) error {
 	return fmt.Errorf("%w in %s. Specify a member's data directory, its --wal-dir, or an archive of either", ErrNoWAL, shell.Path(path))
 }
@@ -100,7 +111,7 @@ func (r *replay) openMember(ctx context.Context, layout memberfiles.Layout, give
 	if err != nil {
 		return err
 	}
-	if log := files.WAL; r.OptionalBackup && log != nil && !log.Running && log.Last().Index == 0 {
+	if r.OptionalBackup && hasNoEntry(files.WAL) {
 		r.skipped = append(r.skipped, fmt.Errorf("%s was skipped, because it has no readable entry", shell.Path(nameOf(layout.WALDir))))
 		files.Close()
 		files.WAL = nil
