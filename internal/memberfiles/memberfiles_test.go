@@ -51,7 +51,7 @@ func newDataDir(t *testing.T, first uint64) string {
 }
 
 // The seeded test of the replay command compares these answers with a real etcd.
-func TestStartAndReachAreSeparate(t *testing.T) {
+func TestWouldStart(t *testing.T) {
 	type databases = map[string]Database
 	at := func(index uint64, version string) Database {
 		return Database{Source: recovery.Source{RaftIndex: index, ClusterVersion: version}}
@@ -60,17 +60,16 @@ func TestStartAndReachAreSeparate(t *testing.T) {
 		first     uint64
 		databases databases
 		starts    Answer
-		reach     Reach
 	}{
-		"intact":                      {1, databases{"db": at(15, "3.7.0")}, Yes, Reach{20, true, Yes}},
-		"a database before the snap":  {1, databases{"db": at(5, "3.7.0")}, No, Reach{20, true, Yes}},
-		"3.5 without a snapshot file": {1, databases{"db": at(5, "3.5.0")}, Yes, Reach{20, true, Yes}},
-		"a database after the WAL":    {1, databases{"db": at(30, "3.7.0")}, Yes, Reach{30, true, Unknown}},
-		"a corrupt database":          {1, databases{"db": {Err: recovery.ErrBadStructure}}, No, Reach{20, false, Yes}},
-		"an unreadable database":      {11, databases{"db": {Err: recovery.ErrUnreadable}}, Unknown, Reach{0, false, Unknown}},
-		"a gap":                       {11, databases{"db": at(5, "3.7.0")}, No, Reach{5, true, No}},
+		"intact":                      {1, databases{"db": at(15, "3.7.0")}, Yes},
+		"a database before the snap":  {1, databases{"db": at(5, "3.7.0")}, No},
+		"3.5 without a snapshot file": {1, databases{"db": at(5, "3.5.0")}, Yes},
+		"a database after the WAL":    {1, databases{"db": at(30, "3.7.0")}, Yes},
+		"a corrupt database":          {1, databases{"db": {Err: recovery.ErrBadStructure}}, No},
+		"an unreadable database":      {11, databases{"db": {Err: recovery.ErrUnreadable}}, Unknown},
+		"a gap":                       {11, databases{"db": at(5, "3.7.0")}, No},
 		"a received database": {
-			11, databases{"db": at(5, "3.7.0"), "000000000000000a.snap.db": at(10, "3.7.0")}, Yes, Reach{20, true, Yes},
+			11, databases{"db": at(5, "3.7.0"), "000000000000000a.snap.db": at(10, "3.7.0")}, Yes,
 		},
 	} {
 		dir := newDataDir(t, c.first)
@@ -81,8 +80,8 @@ func TestStartAndReachAreSeparate(t *testing.T) {
 			d := c.databases[filepath.Base(path)]
 			return d.Source, d.Err
 		})
-		if starts, reason := files.WouldStart(); starts != c.starts || files.Reach() != c.reach {
-			t.Errorf("%s: got %v (%s) and %+v, want %v and %+v", name, starts, reason, files.Reach(), c.starts, c.reach)
+		if starts, reason := files.WouldStart(); starts != c.starts {
+			t.Errorf("%s: got %v (%s), want %v", name, starts, reason, c.starts)
 		}
 	}
 }

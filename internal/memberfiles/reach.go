@@ -52,48 +52,6 @@ func (f *Files) WALProblem() string {
 	return ""
 }
 
-// Reach describes how far a member's files can be recovered without any others.
-type Reach struct {
-	// Index is the last entry that can be recovered, including those that may not have been committed. It is 0 if there is none.
-	Index uint64
-	// HasDatabase is set if there is an intact database.
-	HasDatabase bool
-	// ToEnd is Yes if no file shows a later entry, and Unknown if a later entry may be unreadable.
-	ToEnd Answer
-}
-
-// Reach returns how far the files can be recovered.
-func (f *Files) Reach() (r Reach) {
-	var starts []uint64
-	isUnread := false
-	for _, d := range f.Databases() {
-		if d.IsIntact() {
-			starts = append(starts, d.RaftIndex)
-			r.HasDatabase = true
-		}
-		isUnread = isUnread || !d.IsIntact() && !d.IsCorrupt()
-	}
-	if f.WAL == nil {
-		r.Index = slices.Max(append(starts, 0))
-		return r
-	}
-	if f.WAL.StartsEmpty() {
-		starts = append(starts, 0)
-	}
-	for _, start := range starts {
-		_, last := f.WAL.Span(start + 1)
-		r.Index = max(r.Index, start, last)
-	}
-	isShort := r.Index < max(f.WAL.Last().Index, f.WAL.Commit, f.Applied())
-	switch {
-	case isShort && !isUnread:
-		r.ToEnd = No
-	case !isShort && !f.WAL.EndIsDamaged() && !f.WAL.CutShort && !f.WAL.MayContinue && !f.WALIsBehind():
-		r.ToEnd = Yes
-	}
-	return r
-}
-
 // WritesAfter returns the number of write requests after an index in the WAL.
 func (f *Files) WritesAfter(index uint64) (writes int) {
 	if f.WAL == nil {
