@@ -28,6 +28,8 @@ type Directory struct {
 	Index, Term uint64
 	// Compaction is the revision of the last compaction that has started, or 0.
 	Compaction int64
+	// Compacted is the revision of the last compaction that has finished, or 0.
+	Compacted int64
 
 	buckets []element
 }
@@ -80,6 +82,9 @@ func (f *File) directory(p *page) *Directory {
 		case name == "scheduledCompactRev", name == "finishedCompactRev":
 			at, _ := ParseRevision(e.Value) // an invalid value counts as no compaction
 			d.Compaction = max(d.Compaction, at.Main)
+			if name == "finishedCompactRev" {
+				d.Compacted = at.Main
+			}
 		}
 	}
 	return d
