@@ -18,6 +18,8 @@ type backupCheck struct {
 	runState
 	// command is the etcd-drill subcommand that hints in error messages suggest. The default is "check".
 	command string
+	// onlyServes is set if the backup is opened for reading, and gets no verdict.
+	onlyServes bool
 
 	fetchStarted bool              // fetch has been called
 	received     intake.Received   // the extracted backup file

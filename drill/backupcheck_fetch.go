@@ -115,7 +115,11 @@ func (c *backupCheck) fetchDir() string { return filepath.Join(c.drill.run.WorkD
 // checkOffline checks the backup file without starting etcd, and keeps the checked copy for the restore.
 func (c *backupCheck) checkOffline(ctx context.Context, backup UserBackup) (err error) {
 	d := c.drill
-	if c.source, err = c.received.Check(ctx, d.opts.Worker, offline.KeepCopy(d.checkedCopy()), offline.WithCanary(backup.Canary)); err != nil {
+	checks := []offline.CheckOption{offline.KeepCopy(d.checkedCopy()), offline.WithCanary(backup.Canary)}
+	if c.onlyServes { // what is left in an inconsistent database is worth reading
+		checks = append(checks, offline.AllowInconsistent())
+	}
+	if c.source, err = c.received.Check(ctx, d.opts.Worker, checks...); err != nil {
 		return err
 	}
 	d.policy.largeBackup = c.isLarge()

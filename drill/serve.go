@@ -57,6 +57,7 @@ func Serve(ctx context.Context, spec Spec, opts Options, ready func(ServedBackup
 		return err
 	}
 	check := &backupCheck{runState: runState{drill: d}, command: "open"}
+	check.onlyServes = true
 	if err := check.fetchAndRestore(ctx); err != nil {
 		return err
 	}

@@ -28,6 +28,9 @@ var (
 	ErrTruncated = errors.New("backup is truncated")
 	// ErrBadStructure means that pages, buckets or records are invalid. This includes files that crash the process that reads them.
 	ErrBadStructure = errors.New("backup is corrupt")
+	// ErrInconsistent means that a database without a checksum passes bbolt's check, but contradicts itself or its WAL, as it does after a
+	// disk has lost writes. etcd may start on it with keys missing. See offline.AllowInconsistent.
+	ErrInconsistent = errors.New("database is inconsistent")
 )
 
 // ErrNoSpace means that a file system does not have enough free space.
@@ -107,10 +110,18 @@ func (e *SourceError) Next() string {
 		return "if you trust the file, raise the limit with --max-unpacked"
 	case ErrBadHash:
 		return otherBackup + ". As a last resort, `etcdutl snapshot restore --skip-hash-check` restores the file, including any corrupt values"
+	case ErrInconsistent:
+		return "do not start etcd on it. " + replayRemedy + ". As a last resort, `etcd-drill restore --force` restores what is left"
 	default:
+		if strings.HasSuffix(e.Path, "/snap/db") {
+			return otherBackup + ". " + replayRemedy
+		}
 		return otherBackup
 	}
 }
+
+// replayRemedy is the remedy for a member's corrupt database.
+const replayRemedy = "With the member's WAL, `etcd-drill replay DATA-DIR --save FILE` may recover the data"
 
 // otherBackup is the remedy for a corrupt backup. The inspect command matches its first three words to remove it from messages.
 const otherBackup = "use another backup or another member's db file. Run `etcd-drill inspect DIR` to find one"
@@ -118,7 +129,7 @@ const otherBackup = "use another backup or another member's db file. Run `etcd-d
 // ProvedBad reports whether err proves that a backup is corrupt, rather than that it could not be checked.
 func ProvedBad(err error) bool {
 	for _, fault := range []error{
-		ErrEmpty, ErrNoHash, ErrBadHash, ErrNotBolt, ErrMisaligned, ErrTruncated, ErrBadStructure, ErrBadArchive,
+		ErrEmpty, ErrNoHash, ErrBadHash, ErrNotBolt, ErrMisaligned, ErrTruncated, ErrBadStructure, ErrInconsistent, ErrBadArchive,
 	} {
 		if errors.Is(err, fault) {
 			return true
@@ -138,6 +149,7 @@ func FaultNames() map[string]error {
 		"misaligned":     ErrMisaligned,
 		"truncated":      ErrTruncated,
 		"bad-structure":  ErrBadStructure,
+		"inconsistent":   ErrInconsistent,
 		"source-changed": ErrSourceChanged,
 		"not-backup":     ErrNotBackup,
 	}

@@ -83,7 +83,7 @@ func (c *restoreCommand) addFlags(flags *pflag.FlagSet) {
 			"Repeat the flag, or separate the members with commas (default: the backup's members)")
 	flags.BoolVar(&c.dryRun, "dry-run", false, "show the plan and the command to run on every node, without changing anything")
 	flags.BoolVarP(&c.yes, "yes", "y", false, "do not ask for confirmation")
-	flags.BoolVar(&c.force, "force", false, "restore even if the old cluster still has quorum, or if the backup has no keys")
+	flags.BoolVar(&c.force, "force", false, "restore even if the old cluster still has quorum, or if the backup is empty or inconsistent")
 	flags.BoolVar(&c.undo, "undo", false, "revert to the data from before the last restore, and keep a copy of the restored data")
 	flags.StringVar(&c.discovery.Unit, "unit", "",
 		`systemd unit to stop and start, or "`+node.NoUnit+`" to ignore units (default: only read the settings of etcd's unit)`)

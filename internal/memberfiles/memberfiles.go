@@ -70,9 +70,12 @@ func (l Layout) HasWAL() bool {
 type Database struct {
 	recovery.Source
 	Err error
+	// Suspicion describes a sign of lost keys that an intact database can have too, or is empty.
+	Suspicion string
 }
 
-// IsIntact reports whether the database has been verified. A changed value goes undetected, because the file has no checksum.
+// IsIntact reports whether the database has been examined and no damage was found. A changed value goes undetected, because the file has no
+// checksum, and so do some lost writes.
 func (d *Database) IsIntact() bool { return d != nil && d.Err == nil }
 
 // IsCorrupt reports whether the file has proved not to be a valid database.
@@ -100,8 +103,8 @@ type Files struct {
 	snapshots map[wal.Position]string
 }
 
-// Read describes a member's files. Missing and corrupt files are not an error. Databases are examined only if examine is not nil and the
-// member is not running. The caller must call Close.
+// Read describes a member's files. Missing and corrupt files are not an error. Databases are examined and audited only if examine is not
+// nil and the member is not running. The caller must call Close.
 func Read(layout Layout, examine Examiner) (*Files, error) {
 	f := &Files{Layout: layout, Received: map[uint64]*Database{}, snapshots: map[wal.Position]string{}}
 	var err error
@@ -113,7 +116,9 @@ func Read(layout Layout, examine Examiner) (*Files, error) {
 		if examine != nil && !f.IsRunning() {
 			d.Source, d.Err = examine(path)
 		}
-		d.Path = path
+		if d.Path = path; d.Err == nil {
+			f.Audit(d, path)
+		}
 		return d
 	}
 	entries, err := os.ReadDir(layout.SnapDir)

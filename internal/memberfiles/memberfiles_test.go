@@ -1,10 +1,12 @@
 package memberfiles
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
+	bolt "go.etcd.io/bbolt"
 	etcdwal "go.etcd.io/etcd/server/v3/storage/wal"
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
@@ -50,6 +52,18 @@ func newDataDir(t *testing.T, first uint64) string {
 	return dir
 }
 
+func writeEmptyDatabase(t *testing.T, path string) {
+	t.Helper()
+	db, err := bolt.Open(path, 0o600, &bolt.Options{NoSync: true})
+	check(t, err)
+	check(t, db.Update(func(tx *bolt.Tx) error {
+		_, keyErr := tx.CreateBucket([]byte("key"))
+		_, metaErr := tx.CreateBucket([]byte("meta"))
+		return errors.Join(keyErr, metaErr)
+	}))
+	check(t, db.Close())
+}
+
 // The seeded test of the replay command compares these answers with a real etcd.
 func TestWouldStart(t *testing.T) {
 	type databases = map[string]Database
@@ -66,6 +80,7 @@ func TestWouldStart(t *testing.T) {
 		"3.5 without a snapshot file": {1, databases{"db": at(5, "3.5.0")}, Yes},
 		"a database after the WAL":    {1, databases{"db": at(30, "3.7.0")}, Yes},
 		"a corrupt database":          {1, databases{"db": {Err: recovery.ErrBadStructure}}, No},
+		"an inconsistent database":    {1, databases{"db": {Err: recovery.ErrInconsistent}}, Unknown},
 		"an unreadable database":      {11, databases{"db": {Err: recovery.ErrUnreadable}}, Unknown},
 		"a gap":                       {11, databases{"db": at(5, "3.7.0")}, No},
 		"a received database": {
@@ -74,7 +89,7 @@ func TestWouldStart(t *testing.T) {
 	} {
 		dir := newDataDir(t, c.first)
 		for file := range c.databases {
-			check(t, os.WriteFile(filepath.Join(At(dir, "").SnapDir, file), nil, 0o600))
+			writeEmptyDatabase(t, filepath.Join(At(dir, "").SnapDir, file))
 		}
 		files := read(t, dir, func(path string) (recovery.Source, error) {
 			d := c.databases[filepath.Base(path)]

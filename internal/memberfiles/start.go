@@ -66,10 +66,11 @@ func (f *Files) hasEmptyDatabase() bool {
 	return f.Database != nil && errors.Is(f.Database.Err, recovery.ErrEmpty)
 }
 
-// hasCorruptDatabase reports whether etcd would fail to open the database. bbolt ignores the size of a file that has all used pages.
+// hasCorruptDatabase reports whether etcd would fail to open the database. bbolt ignores the size of a file that has all used pages, and
+// does not notice what Audit finds.
 func (f *Files) hasCorruptDatabase() bool {
-	return f.Database.IsCorrupt() && !f.hasEmptyDatabase() &&
-		!slices.ContainsFunc([]error{recovery.ErrMisaligned, recovery.ErrTruncated}, func(e error) bool { return errors.Is(f.Database.Err, e) })
+	mayOpen := []error{recovery.ErrEmpty, recovery.ErrMisaligned, recovery.ErrTruncated, recovery.ErrInconsistent}
+	return f.Database.IsCorrupt() && !slices.ContainsFunc(mayOpen, func(e error) bool { return errors.Is(f.Database.Err, e) })
 }
 
 // wouldStartFrom is WouldStart for an etcd that starts from the Raft snapshot at an index, or from the first entry if that is 0.

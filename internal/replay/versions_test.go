@@ -58,7 +58,8 @@ func TestInexactIndexOfAWitness(t *testing.T) {
 	t.Parallel()
 	for version, want := range map[string]error{"3.5.0": nil, "3.6.0": ErrDiffers} {
 		early := soleVoter().version(version).put("a")
-		l := early.put("b", "c")
+		put := &pb.RequestOp{Request: &pb.RequestOp_RequestPut{RequestPut: &pb.PutRequest{Key: []byte("b")}}}
+		l := early.request(&pb.InternalRaftRequest{Txn: &pb.TxnRequest{Success: []*pb.RequestOp{put}}}).put("c") // only a replay predicts it
 		database := edited(t, backupOf(t, early), "meta", map[string][]byte{"consistent_index": number(early.last() + 1)})
 		if _, err := replayed(t, Options{}, withDatabase(t, stopped(t, 1, l, l.last()), database)); !errors.Is(err, want) {
 			t.Errorf("etcd %s: got %v, want %v", version, err, want)

@@ -59,7 +59,7 @@ func TestResultIsNeverBelowAnIntactDatabase(t *testing.T) {
 func TestResultIsComparedWithTheDatabase(t *testing.T) {
 	t.Parallel()
 	early := soleVoter().put("a")
-	middle := early.put("b", "c")
+	middle := early.put("b", "c").elect(3) // only the last term's writes are compared with a database before the replay
 	backup := backupOf(t, early)
 	for name, l := range map[string]raftLog{
 		"at the end":          middle,

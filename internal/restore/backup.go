@@ -41,18 +41,29 @@ func liveBackupError(path string) error {
 // openBackup selects and verifies the backup. It writes to scratch only if the backup must be extracted.
 //
 // In a directory, it skips backups that prove to be corrupt, and reports them in its notices. If it finds no intact one, it returns
-// the error about the newest.
+// the error about the newest. Only then does Force accept an inconsistent database, because the flag may be meant for something else.
 func (o Options) openBackup(ctx context.Context, scratch string) (backup, error) {
+	b, err := o.selectBackup(ctx, scratch, offline.InPlace())
+	if !o.Force || !errors.Is(err, recovery.ErrInconsistent) {
+		return b, err
+	}
+	if err := removeIfPresent(scratch); err != nil {
+		return backup{}, err
+	}
+	return o.selectBackup(ctx, scratch, offline.InPlace(), offline.AllowInconsistent())
+}
+
+func (o Options) selectBackup(ctx context.Context, scratch string, checks ...offline.CheckOption) (backup, error) {
 	if intake.InUse(o.Backup) {
 		return backup{}, liveBackupError(o.Backup)
 	}
 	offer := intake.Offer{Path: o.Backup, Dir: scratch, MaxBytes: o.MaxBytes, Worker: o.Worker, Command: "restore"}
-	b, firstErr := receive(ctx, offer)
+	b, firstErr := receive(ctx, offer, checks)
 	if found, ok := errors.AsType[*recovery.SourceError](firstErr); ok && intake.InUse(found.Path) { // the search found nothing else
 		return backup{}, liveBackupError(found.Path)
 	}
 	var skipped []notice
-	for err := firstErr; err != nil; b, err = receive(ctx, offer) {
+	for err := firstErr; err != nil; b, err = receive(ctx, offer, checks) {
 		var corrupt *recovery.SourceError
 		if !recovery.ProvedBad(err) || !errors.As(err, &corrupt) || len(skipped) == maxSkipped {
 			return backup{}, firstErr
@@ -76,10 +87,10 @@ func (o Options) openBackup(ctx context.Context, scratch string) (backup, error)
 }
 
 // receive selects, extracts and verifies a backup.
-func receive(ctx context.Context, offer intake.Offer) (b backup, err error) {
+func receive(ctx context.Context, offer intake.Offer, checks []offline.CheckOption) (b backup, err error) {
 	b.worker = offer.Worker
 	if b.received, err = intake.Receive(ctx, offer); err == nil {
-		b.source, err = b.received.Check(ctx, offer.Worker, offline.InPlace())
+		b.source, err = b.received.Check(ctx, offer.Worker, checks...)
 	}
 	if unusable := new(intake.UnusableCandidateError); errors.As(err, &unusable) && unusable.Path != offer.Path {
 		// If that candidate proves to be corrupt, report it as such, so that it is skipped.
@@ -87,7 +98,7 @@ func receive(ctx context.Context, offer intake.Offer) (b backup, err error) {
 		if err := removeIfPresent(offer.Dir); err != nil {
 			return b, err
 		}
-		if _, corrupt := receive(ctx, offer); recovery.ProvedBad(corrupt) {
+		if _, corrupt := receive(ctx, offer, checks); recovery.ProvedBad(corrupt) {
 			return b, corrupt
 		}
 	}

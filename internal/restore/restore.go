@@ -38,7 +38,7 @@ type Options struct {
 	Members Members
 	// Bump is how far a new plan's revision is above the highest revision seen. If it is 0, a safe distance is chosen.
 	Bump uint64
-	// Force allows a restore while the old cluster has quorum.
+	// Force allows a restore while the old cluster has quorum, and from an empty or inconsistent database.
 	Force bool
 	// AnyDistribution allows a backup from a distribution that has its own restore procedure.
 	AnyDistribution bool

@@ -226,16 +226,20 @@ func TestCheckAccountsForScheduledCompaction(t *testing.T) {
 }
 
 // A copy taken while etcd was writing can be torn even though all its pages are valid.
-func TestCheckWarnsAboutMissingRevision(t *testing.T) {
+func TestCheckObjectsToMissingRevision(t *testing.T) {
 	ctx := recoverytest.Context(t)
 	b := makeBackups(t, ctx, 60)
 	worker := testWorker(t, "serve")
 	warned := func() bool {
-		source, err := Check(ctx, worker, recovery.DBCopy, b.DB)
+		source, err := Check(ctx, worker, recovery.DBCopy, b.DB, AllowInconsistent())
 		if err != nil {
 			t.Fatal(err)
 		}
-		return slices.ContainsFunc(source.Warnings, func(w string) bool { return strings.Contains(w, "is missing") })
+		isWarned := slices.ContainsFunc(source.Warnings, func(w string) bool { return strings.Contains(w, "is missing") })
+		if _, err := Check(ctx, worker, recovery.DBCopy, b.DB); errors.Is(err, recovery.ErrInconsistent) != isWarned {
+			t.Errorf("got %v without the override, and the warnings %q with it", err, source.Warnings)
+		}
+		return isWarned
 	}
 	drop := func(offset int) { // deletes the record that is offset revisions before the last
 		db, err := bolt.Open(b.DB, 0o600, nil)

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -12,23 +13,49 @@ import (
 	"github.com/etcd-drill/etcd-drill/recovery"
 )
 
-// readMemberFiles inspects the other files if the database is in a data directory. It sets source.LoggedVersion and source.V2Keys, and
-// warns about writes that are only in the WAL. An unreadable WAL is only a warning, because a restore does not need the WAL.
-func readMemberFiles(source *recovery.Source) {
+// readMemberFiles audits a database without a checksum, and inspects the other files if the database is in a data directory. An unreadable
+// WAL is only a warning, because a restore does not need the WAL.
+func readMemberFiles(task CheckTask, source *recovery.Source) error {
 	memberDir, inDataDir := strings.CutSuffix(filepath.ToSlash(source.Path), "/snap/db")
 	if !inDataDir {
-		return
-	}
-	warn := func(format string, args ...any) {
-		source.Warnings = append(source.Warnings, fmt.Sprintf(format, args...))
+		return audit(task, &memberfiles.Files{}, source)
 	}
 	files, err := memberfiles.Read(memberfiles.Layout{SnapDir: filepath.Dir(source.Path), WALDir: filepath.Join(memberDir, "wal")}, nil)
 	if err != nil {
-		warn("the WAL cannot be read (%s), so the writes stored only in the WAL were not counted. If the member crashed, a restore would "+
-			"lose them", shell.Escape(err.Error()))
-		return
+		source.Warnings = append(source.Warnings, fmt.Sprintf("the WAL cannot be read (%s), so the writes stored only in the WAL were not "+
+			"counted. If the member crashed, a restore would lose them", shell.Escape(err.Error())))
+		return audit(task, &memberfiles.Files{}, source)
 	}
 	defer files.Close()
+	if err := audit(task, files, source); err != nil {
+		return err
+	}
+	describeWAL(files, source)
+	return nil
+}
+
+// audit searches a database without a checksum for signs of lost writes.
+func audit(task CheckTask, files *memberfiles.Files, source *recovery.Source) error {
+	if source.Hashed() {
+		return nil
+	}
+	database := &memberfiles.Database{Source: *source}
+	files.Audit(database, cmp.Or(task.Copy, source.Path))
+	if database.Suspicion != "" {
+		source.Warnings = append(source.Warnings, database.Suspicion)
+	}
+	if objection := database.Objection(); objection != "" && task.Lenient {
+		source.Warnings = append(source.Warnings, "the database is inconsistent, so keys may be missing or outdated: "+objection)
+		return nil
+	}
+	return database.Err
+}
+
+// describeWAL sets source.LoggedVersion and source.V2Keys, and warns about writes that are only in the WAL.
+func describeWAL(files *memberfiles.Files, source *recovery.Source) {
+	warn := func(format string, args ...any) {
+		source.Warnings = append(source.Warnings, fmt.Sprintf(format, args...))
+	}
 	files.Database = &memberfiles.Database{Source: *source}
 	source.LoggedVersion = files.LoggedVersion()
 	if source.StorageVersion == "" { // etcd 3.6 has no v2 API

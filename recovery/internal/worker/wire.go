@@ -31,8 +31,10 @@ type CheckTask struct {
 	Digests string
 	// Canary is the key whose timestamp becomes the manifest's Heartbeat (see offline.WithCanary). It is empty if there is no such key.
 	Canary string
-	// DatabaseOnly skips the other files of the data directory that contains the database.
+	// DatabaseOnly skips the other files of the data directory that contains the database, and the search for lost writes.
 	DatabaseOnly bool
+	// Lenient turns recovery.ErrInconsistent into a warning.
+	Lenient bool
 	// Concurrent scans the database before its checksum has been verified, so a crash does not show which of the two is wrong. Copy and
 	// Digests must be empty.
 	Concurrent bool
