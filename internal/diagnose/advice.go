@@ -55,7 +55,7 @@ func Decide(f Facts) Diagnosis {
 	if slices.Contains([]Condition{Degraded, MembersDown, MemberNotStarted, QuorumLost, NoDatabase, Partition, Unknown}, d.Condition) {
 		d.Steps = append(c.stopImpostors(), d.Steps...)
 	}
-	d.Steps = c.vet(append(c.askForName(), d.Steps...))
+	d.Steps = c.vet(slices.Concat(c.protect(d.Condition), c.askForName(), d.Steps))
 	d.Notes = append(c.notes(d.Condition), c.usageNotes(d.Steps)...)
 	return d
 }
@@ -129,12 +129,27 @@ func (c cluster) describeFiles() (string, []Step) {
 	case local.is(Unchecked):
 		return "etcd is running on these files, so they were not examined.", []Step{step}
 	case local.is(Stopped):
-		return local.Name + " has its data, and starting it loses nothing. The other members were not contacted.", append([]Step{step}, others...)
+		return c.describeStopped() + " The other members were not contacted.", append([]Step{step}, others...)
+	case local.Local && c.Host.Data.Inconsistent:
+		return local.Name + " must not start on its files. Whether it must be replaced or recovered with replay depends on the other members, " +
+			"which were not contacted.", append([]Step{step}, others...)
 	case local.Local:
 		return local.Name + " cannot start on its files. Whether it must be replaced or restored depends on the other members, which were " +
 			"not contacted.", append([]Step{step}, others...)
 	}
 	return "The files do not show which member they belong to, and no member was contacted.", []Step{step}
+}
+
+// describeStopped says what is known about the files of the stopped member on this host. Without a checksum, nothing proves them complete.
+func (c cluster) describeStopped() string {
+	name := c.members.local().Name
+	switch d := c.Host.Data; {
+	case d.Suspicion != "":
+		return name + " can start on its files, but " + d.Suspicion + "."
+	case !d.Verified:
+		return name + " has a database and a WAL, which may not be intact."
+	}
+	return name + " has its data, and no damage was found."
 }
 
 // bringBack advises on members that do not respond, and that may still have their data.
@@ -159,7 +174,7 @@ func (c cluster) bringBack() (string, []Step) {
 	}
 	switch local.State { //nolint:exhaustive // other states need no restart
 	case Stopped:
-		steps = append(steps, c.control("start", local.Name+" has its data. Start it; this loses nothing.", c.Host.Commands.Start))
+		steps = append(steps, c.control("start", c.describeStopped()+" Start it.", c.Host.Commands.Start))
 	case Hung:
 		steps = append(steps, c.control("start", local.Name+" has locked its data, but does not respond. Unless its log shows that it is "+
 			"still starting, restart it; this loses nothing.", c.Host.Commands.Stop, c.Host.Commands.Start))

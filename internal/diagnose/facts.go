@@ -99,6 +99,10 @@ type Data struct {
 	Verified bool
 	// Damage is why the member must not start on the files.
 	Damage string
+	// Inconsistent is set if that is only because the database has lost writes, which etcd may not notice.
+	Inconsistent bool
+	// Suspicion describes a sign of lost keys that an intact database can have too.
+	Suspicion string
 	// Holds is what the files still contain, whether or not the member can start.
 	Holds Holdings
 	// Full is a directory whose file system lacks the space for another WAL file.
@@ -124,6 +128,8 @@ type Holdings struct {
 	// Database is set if a database may be intact, and WholeWAL if the WAL reaches back to the cluster's first entry.
 	Database bool
 	WholeWAL bool
+	// Remains is set if no database is usable, but the pages of one still have keys, which replay may recover.
+	Remains bool
 	// Forked is set if the members with quorum have a write from before Revision that the database lacks.
 	Forked bool
 }

@@ -33,7 +33,10 @@ const (
 	// archivePrefix is followed by a member's ID and one of the suffixes. The file is in the current directory.
 	archivePrefix  = "etcd-files-"
 	databaseSuffix = "-member.tar.gz"
+	corruptSuffix  = "-corrupt.tar.gz"
 	walSuffix      = "-wal.tar.gz"
+	// copyPrefix starts the name of the untouched copy of a member's corrupt files, in the current directory.
+	copyPrefix = "etcd-copy-"
 )
 
 // maxArchiveAge is the age above which an archive may be from an earlier outage, and no longer stands for its member.
@@ -175,10 +178,15 @@ func (d Data) verify(ctx context.Context, layout datadir.Layout, worker offline.
 	_, whyNoStart := files.WouldStart()
 	if d.Damage = cmp.Or(files.WALProblem(), whyNoStart); files.WALProblem() == "" && files.Database.IsCorrupt() {
 		d.Damage = "its database is corrupt"
+		if objection := files.Database.Objection(); objection != "" {
+			d.Damage = "its database is inconsistent: " + objection
+			d.Inconsistent = true
+		}
 	}
 	d.Verified = d.Damage == "" && files.Database.IsIntact()
 	if files.Database.IsIntact() {
 		versions = []string{files.Database.StorageVersion}
+		d.Suspicion = files.Database.Suspicion
 	}
 	return d, append([]string{files.Version()}, versions...)
 }
@@ -194,6 +202,8 @@ func holdingsOf(files *memberfiles.Files, revision int64) Holdings {
 			h.Index = max(h.Index, database.RaftIndex)
 		}
 	}
+	h.Remains = !h.Database && slices.ContainsFunc(files.Databases(), (*memberfiles.Database).HasRemains)
+	h.Writes = h.Writes || h.Remains
 	if files.WAL != nil && files.WAL.Last().Index > 0 {
 		h.Index = max(h.Index, files.WAL.Commit)
 		h.WholeWAL = files.WAL.StartsEmpty()

@@ -30,6 +30,9 @@ func (c cluster) recoverCluster() (string, []Step) {
 		summary = "No member can start, but a database is intact, so the cluster must be restored from it."
 	case !c.needsBackup():
 		summary = "No member can start, but the WAL reaches back to the first write, so the cluster must be restored from it."
+	case c.hasRemains():
+		summary = "No member has a usable database, but a corrupt one still has keys. The cluster must be restored from what replay " +
+			"recovers, or from a backup."
 	}
 	if c.Host == nil || c.Host.DataDir == "" {
 		if len(survivors) == 0 {
@@ -73,6 +76,10 @@ func (c cluster) recoverWithoutList() (string, []Step) {
 }
 
 func (c cluster) recoveryText() string {
+	if c.needsBackup() && c.hasRemains() {
+		return "Recover the data from the corrupt database's pages and the WAL, and restore this member. If you have a backup, set BACKUP " +
+			"to it first."
+	}
 	if c.needsBackup() {
 		return "Set BACKUP to your backup or to the directory of your backups. Then add the writes in any surviving WAL, and restore " +
 			"this member."
@@ -85,6 +92,12 @@ func (c cluster) recoveryText() string {
 func (c cluster) hasDatabase() bool {
 	return c.hasOwnFiles() && (c.Host.Data.Holds.Database || c.Host.Data.Locked) ||
 		c.members.has(func(m Member) bool { return slices.Contains(c.Archives, archivePrefix+m.ID.String()+databaseSuffix) })
+}
+
+// hasRemains reports whether a corrupt database of this cluster still has keys, on this host or in an archive.
+func (c cluster) hasRemains() bool {
+	return c.hasOwnFiles() && c.Host.Data.Holds.Remains ||
+		c.members.has(func(m Member) bool { return slices.Contains(c.Archives, archivePrefix+m.ID.String()+corruptSuffix) })
 }
 
 // needsBackup reports whether no file on hand is known to be enough for a recovery.
@@ -127,6 +140,12 @@ func (c cluster) restoreSteps(text string) []Step {
 		lastResort.commands = []string{c.restore(`"${BACKUP:?}"`, c.memberFlag())}
 		lastResort.Alternative = true
 		steps = append(steps, lastResort)
+	}
+	if c.needsBackup() && c.Host.Data.Inconsistent {
+		steps = append(steps, Step{
+			Text:        "If nothing else is left, `restore --force` accepts this member's database as it is, with keys missing or outdated.",
+			Alternative: true,
+		})
 	}
 	if len(c.members) > 1 || c.view.partial {
 		steps = append(steps, Step{Text: "Copy the restored file to any other hosts, and run the command that restore prints on each of them. " +
@@ -265,9 +284,14 @@ func (c cluster) archive() []Step {
 		commands = append(commands, fmt.Sprintf("tar -czhf %s.part --exclude '*.tmp' -C %s %s || test $? = 1", file, shell.Path(dir), content))
 		renames = append(renames, fmt.Sprintf("mv %s.part %[1]s", file))
 	}
-	hasDatabase := d.Holds.Database || d.Locked
-	if hasDatabase {
+	hasDatabase := true
+	switch {
+	case d.Holds.Database || d.Locked:
 		pack(prefix+databaseSuffix, c.Host.DataDir, "member")
+	case d.Holds.Remains: // several corrupt databases together may prove what one cannot
+		pack(prefix+corruptSuffix, c.Host.DataDir, "member")
+	default:
+		hasDatabase = false
 	}
 	if d.HasWAL && (!hasDatabase || c.Host.WALDir != "") {
 		pack(prefix+walSuffix, c.ownWAL(), ".")
