@@ -91,16 +91,16 @@ func (c cluster) condition() Condition {
 	}
 	condition := ConditionOf(c.members)
 	local := c.members.local()
-	isBeyondRestart := condition == NoDatabase || condition == QuorumLost
+	needsRepair := local.is(Stopped, Hung) || local.isLost()
 	switch {
 	case c.view.partial && local.is(Hung): // its files will show which cluster it belongs to
 		return MembersDown
-	case !c.members.hasQuorum() && (c.isSplit || c.isHalfRestored() || len(c.rivals()) > 0):
+	case !c.members.hasQuorum() && c.hasSeveralClusters():
 		return Split
 	case differ(c.Hashes) && len(c.members.in(Corrupt)) == 0:
 		return Inconsistent
-	case isBeyondRestart && c.view.partial && (condition == QuorumLost || !c.isDeclaredLost(local)):
-		return Unknown // kubeadm's nodes list only those that existed when they joined
+	case c.mayOverlookSurvivor(condition):
+		return Unknown
 	case condition == NoDatabase && c.hasDatabase():
 		return QuorumLost
 	case c.mayHaveFoundImpostor():
@@ -109,7 +109,7 @@ func (c cluster) condition() Condition {
 		return MemberJoining
 	case condition == MemberLost && c.hasAlarm("CORRUPT") && len(c.Hashes) < len(c.members.voters().in(Serving)):
 		return Inconsistent
-	case c.hasAlarm("NOSPACE") && c.members.hasQuorum() && !local.is(Stopped, Hung) && !local.isLost():
+	case c.hasAlarm("NOSPACE") && c.members.hasQuorum() && !needsRepair:
 		return NoSpaceAlarm
 	case condition == Partition && c.isConnected():
 		return Stalled
@@ -125,10 +125,27 @@ func (c cluster) condition() Condition {
 	return Healthy
 }
 
+func (c cluster) hasSeveralClusters() bool {
+	return c.isSplit || c.isHalfRestored() || len(c.rivals()) > 0
+}
+
+// mayOverlookSurvivor reports whether a condition that calls for a restore rests only on this host's settings. kubeadm's nodes list only
+// those that existed when they joined.
+func (c cluster) mayOverlookSurvivor(condition Condition) bool {
+	if !c.view.partial {
+		return false
+	}
+	return condition == QuorumLost || condition == NoDatabase && !c.isDeclaredLost(c.members.local())
+}
+
 // mayHaveFoundImpostor reports whether this host's settings lead only to a cluster of one, which may be a member that has restarted empty.
 func (c cluster) mayHaveFoundImpostor() bool {
 	local := c.members.local()
-	return local.is(Removed) && len(c.view.list) == 1 && len(c.URLs) == 0 && !c.isDeclaredLost(local) && c.Host.Data.JoinsAs == ""
+	if !local.is(Removed) || len(c.view.list) != 1 {
+		return false
+	}
+	isChosen := len(c.URLs) > 0 || c.isDeclaredLost(local) || c.Host.Data.JoinsAs != ""
+	return !isChosen
 }
 
 // hostCondition returns the problem on this host that must be fixed before anything else, or "".
@@ -184,7 +201,8 @@ func (c cluster) problems(kinds ...node.ProblemKind) []node.Problem {
 	failedTLS := !c.members.local().is(Serving) &&
 		slices.ContainsFunc(slices.Collect(maps.Values(c.Responses)), func(r probe.Response) bool { return isRejection(r.Err) })
 	return slices.DeleteFunc(slices.Clone(c.Host.Problems), func(p node.Problem) bool {
-		counts := p.Certain || p.Kind == node.ProblemClient || p.Kind == node.ProblemCertificate && failedTLS
+		isConfirmed := p.Kind == node.ProblemCertificate && failedTLS
+		counts := p.Certain || p.Kind == node.ProblemClient || isConfirmed
 		return !slices.Contains(kinds, p.Kind) || !counts
 	})
 }
@@ -207,6 +225,9 @@ func (c cluster) unlinked(m Member) members {
 func (c cluster) strangers() []string {
 	return slices.DeleteFunc(slices.Clone(c.URLs), func(url string) bool {
 		r := c.Responses[url]
-		return r.Err == nil && viewOf(r).agrees(c.view) || r.Quorum && r.Err != nil || isIntermediary(r.Err)
+		if r.Err == nil {
+			return viewOf(r).agrees(c.view)
+		}
+		return r.Quorum || isIntermediary(r.Err)
 	})
 }

@@ -117,6 +117,9 @@ func (m Member) isLost() bool { return m.is(Separate, NoData, Corrupt, Lost, Rem
 
 func (m Member) is(states ...State) bool { return slices.Contains(states, m.State) }
 
+// runsAlone reports whether the member runs as a separate cluster of one.
+func (m Member) runsAlone() bool { return m.is(Separate) && m.ownSize == 1 }
+
 func (m Member) votes() bool { return !m.Learner && !m.unlisted }
 
 // responds reports whether the member has identified itself at its client URL.

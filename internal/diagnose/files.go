@@ -58,7 +58,8 @@ func lookAtMember(ctx context.Context, o Options, layout datadir.Layout) (d Data
 	if !running.Locked || !datadir.IsVisiblyLocked(layout) {
 		d = lookAtData(ctx, layout, o.Worker)
 	}
-	if running.Locked && (d.Locked || d.Err != nil || datadir.IsVisiblyLocked(layout)) {
+	mayBeLocked := d.Locked || d.Err != nil || datadir.IsVisiblyLocked(layout)
+	if running.Locked && mayBeLocked {
 		d = running
 	}
 	for _, dir := range []string{layout.DataDir, layout.WALDir} {
@@ -207,7 +208,8 @@ func holdingsOf(files *memberfiles.Files, revision int64) Holdings {
 	if files.WAL != nil && files.WAL.Last().Index > 0 {
 		h.Index = max(h.Index, files.WAL.Commit)
 		h.WholeWAL = files.WAL.StartsEmpty()
-		h.Writes = h.Writes || !h.WholeWAL && revision == 0 || files.WritesAfter(0) > 0
+		hasUnknownPast := !h.WholeWAL && revision == 0
+		h.Writes = h.Writes || hasUnknownPast || files.WritesAfter(0) > 0
 	}
 	return h
 }

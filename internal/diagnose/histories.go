@@ -22,13 +22,14 @@ func (c cluster) choose(m Member) []Step {
 	}
 	steps := append(c.saveSnapshots(members{m}), Step{Text: fmt.Sprintf("%s is at %s, and may have writes that the cluster, which is at %s, "+
 		"lacks. Only one of the two histories can continue.", m.Name, describe(m.Revision), describe(c.view.revision))})
+	mayBeNewer := m.Revision >= c.view.revision || m.is(Ahead)
 	keepCluster := Step{
 		Text:        fmt.Sprintf("To keep the data of %s, and set that of %s aside:", series(others.names()), m.Name),
 		Script:      c.diagnoseHere(members{m}),
-		Alternative: m.unlisted || !c.view.quorum || m.Revision >= c.view.revision || m.is(Ahead),
+		Alternative: m.unlisted || !c.view.quorum || mayBeNewer,
 	}
 	keepMember := Step{Text: fmt.Sprintf("To keep the data of %s instead, restore it with `etcd-drill restore --force`.", m.Name)}
-	if m.responds() && m.response.Quorum && len(others) > 0 && (len(c.view.list) == 1 || m.Revision >= c.view.revision) {
+	if len(others) > 0 && c.canTakeOver(m) {
 		keepMember.Text = fmt.Sprintf("To keep the data of %s instead, run this on the host of each other member:", m.Name)
 		keepMember.Script = c.diagnose([]string{m.ClientURL}, c.login(), lostFlag(others.names()))
 		if !others.local().Local {
@@ -36,7 +37,7 @@ func (c cluster) choose(m Member) []Step {
 		}
 	}
 	keepMember.Alternative = true
-	if m.Local && !m.running && c.hasOwnFiles() && c.members.hasQuorum() {
+	if isStoppedHere := m.Local && !m.running; isStoppedHere && c.hasOwnFiles() && c.members.hasQuorum() {
 		keepMember = c.keepOwnFiles()
 	}
 	if !m.Local && c.view.quorum {
@@ -47,10 +48,17 @@ func (c cluster) choose(m Member) []Step {
 	return append(steps, keepCluster, keepMember)
 }
 
+// canTakeOver reports whether the other members could join a member that runs separately, which needs no restore.
+func (c cluster) canTakeOver(m Member) bool {
+	works := m.responds() && m.response.Quorum
+	return works && (len(c.view.list) == 1 || m.Revision >= c.view.revision)
+}
+
 // rivals returns the members that run as clusters of their own and may be what the user wants to keep, as after a restore to one member.
 func (c cluster) rivals() members {
 	return c.members.in(Separate).where(func(m Member) bool {
-		return m.ownSize == 1 && !c.isDeclaredLost(m) && m.Revision != 1 && (m.Revision == 0 || m.Revision >= c.view.revision)
+		mayBeNewer := m.Revision == 0 || m.Revision > 1 && m.Revision >= c.view.revision
+		return m.runsAlone() && mayBeNewer && !c.isDeclaredLost(m)
 	})
 }
 
@@ -60,7 +68,8 @@ func (c cluster) rivals() members {
 func (c cluster) stopImpostors() []Step {
 	rivals := c.rivals().names()
 	impostors := c.members.listed().where(func(m Member) bool {
-		return m.running && (m.is(NoData) || m.is(Separate) && m.ownSize == 1 && !c.view.partial && !slices.Contains(rivals, m.Name))
+		isDispensable := m.runsAlone() && !c.view.partial && !slices.Contains(rivals, m.Name)
+		return m.running && (m.is(NoData) || isDispensable)
 	})
 	var steps []Step
 	for _, m := range impostors {
@@ -136,8 +145,17 @@ func (c cluster) isHalfRestored() bool {
 
 // awaitsPlan reports whether this host has restored the cluster, and a different member has never run in it.
 func (c cluster) awaitsPlan(m Member) bool {
-	isRestoredHere := c.Host != nil && c.Host.Data.Restored != 0 && c.Host.Data.Restored == c.view.cluster && c.view.running
-	return isRestoredHere && !m.Local && m.unstarted && !m.nameless && (!m.running || m.isLost())
+	isPlanned := m.unstarted && !m.nameless && !m.Local // a member that is added later has no name until it starts
+	isAbsent := !m.running || m.isLost()
+	return c.isRestoredHere() && isPlanned && isAbsent
+}
+
+// isRestoredHere reports whether the running cluster is the one that the last restore on this host has created.
+func (c cluster) isRestoredHere() bool {
+	if c.Host == nil || c.Host.Data.Restored == 0 {
+		return false
+	}
+	return c.view.running && c.view.cluster == c.Host.Data.Restored
 }
 
 // restoredElsewhere returns the members on other hosts that have been restored, and wait for their first quorum.

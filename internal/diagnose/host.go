@@ -102,9 +102,15 @@ func examineHost(ctx context.Context, o Options) (Host, func() *Host) {
 
 func (h Host) layout() datadir.Layout { return datadir.Layout{DataDir: h.DataDir, WALDir: h.WALDir} }
 
+// hasSeenFiles reports whether the member's data directory is known, and could be examined.
+func (h Host) hasSeenFiles() bool { return h.DataDir != "" && h.Data.Err == nil }
+
+// isAtRest reports whether the member's files are known not to be in use.
+func (h Host) isAtRest() bool { return h.hasSeenFiles() && !h.Data.Locked }
+
 // verify reads a stopped member's files completely, and compares them with its settings.
 func (h Host) verify(ctx context.Context, o Options) Host {
-	if h.DataDir == "" || h.Data.Err != nil || h.Data.Locked {
+	if !h.isAtRest() {
 		return h
 	}
 	var versions []string
@@ -119,12 +125,13 @@ func (h Host) verify(ctx context.Context, o Options) Host {
 
 // withOwnEntry takes the name and the addresses of a member without settings from its files.
 func (h Host) withOwnEntry() *Host {
-	if h.FilesOnly {
-		h.Name = h.Data.JoinsAt.Name
-		h.PeerURLs = h.Data.JoinsAt.PeerURLs
+	if !h.FilesOnly {
+		return &h
 	}
+	h.Name = h.Data.JoinsAt.Name
+	h.PeerURLs = h.Data.JoinsAt.PeerURLs
 	for _, entry := range h.Data.List {
-		if h.FilesOnly && (entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1 && h.Data.JoinsAs == "") {
+		if entry.ID == uint64(h.Data.Member) || len(h.Data.List) == 1 && h.Data.JoinsAs == "" {
 			h.Name = cmp.Or(entry.Name, h.Name)
 			h.PeerURLs = entry.PeerURLs
 		}

@@ -13,13 +13,14 @@ import (
 // occupied returns the addresses of the member on this host at which an etcd responds that does not use the member's files.
 func (f Facts) occupied() (urls []string) {
 	h := f.Host
-	if !f.meansHost() || !h.HasAllSettings || h.DataDir == "" || h.Data.Err != nil || h.Data.Locked {
+	if !f.meansHost() || !h.HasAllSettings || !h.isAtRest() {
 		return nil
 	}
 	isAtPeerURL := f.responseAt(h.PeerURLs).Err == nil
 	for _, url := range slices.Concat(h.PeerURLs, h.ClientURLs) {
 		// A client URL alone may be shared with the other members.
-		if r, asked := f.Responses[url]; asked && r.Err == nil && (isAtPeerURL || !viewOf(r).agrees(h.stored())) {
+		r, asked := f.Responses[url]
+		if responds := asked && r.Err == nil; responds && (isAtPeerURL || !viewOf(r).agrees(h.stored())) {
 			urls = append(urls, url)
 		}
 	}
@@ -30,7 +31,7 @@ func (f Facts) occupied() (urls []string) {
 func withoutServers(responses map[string]probe.Response, urls []string) map[string]probe.Response {
 	remaining := maps.Clone(responses)
 	for url, r := range responses {
-		if r.Err == nil && (slices.Contains(urls, url) || overlap(r.Self.PeerURLs, urls) || overlap(r.Self.ClientURLs, urls)) {
+		if r.Err == nil && overlap(urls, slices.Concat([]string{url}, r.Self.PeerURLs, r.Self.ClientURLs)) {
 			remaining[url] = probe.Response{Err: fmt.Errorf("%w: %w", probe.ErrSilent, syscall.ECONNREFUSED)}
 		}
 	}
@@ -44,10 +45,6 @@ func (c *cluster) addHost() {
 	}
 	c.nameEmptyDirectory()
 	h := c.Host
-	wasMember := h.Data.Cluster == c.view.cluster || slices.Contains(c.Lost, h.Name) || h.Data.JoinsAs != "" ||
-		slices.ContainsFunc(h.Configured, func(entry probe.Listed) bool {
-			return c.view.listsAddress(entry.PeerURLs) || c.members.has(func(m Member) bool { return c.respondsAt(m, entry.PeerURLs) })
-		})
 	own := c.ownResponse()
 	switch i := c.findHost(); {
 	case i >= 0:
@@ -57,15 +54,16 @@ func (c *cluster) addHost() {
 			m.Name = h.Name
 			m.nameless = false
 		}
-		if h.DataDir != "" && h.Data.Err == nil && m.is(Down, Silent, NotStarted, Unreachable, Unchecked) {
+		if h.hasSeenFiles() && m.is(Down, Silent, NotStarted, Unreachable, Unchecked) {
 			m.State, m.Detail = c.stateOfData(*m)
 			m.Revision = h.Data.Holds.Revision
 		}
-		if m.is(Hung) && c.hasMoved() && own.Err == nil && viewOf(own).agrees(c.view) { // it serves clients once it has a leader
+		answersPeers := own.Err == nil && viewOf(own).agrees(c.view)
+		if m.is(Hung) && c.hasMoved() && answersPeers { // it serves clients once it has a leader
 			m.State = NoQuorum
 			m.running = true
 		}
-	case !wasMember || h.Name == "" || h.DataDir == "" || len(h.PeerURLs) == 0:
+	case !c.wasMember() || !h.canJoin():
 		c.hasOtherFiles = h.FilesOnly || len(c.URLs) == 0 && h.DataDir != ""
 		c.hasUnnamedFiles = h.isUnnamed()
 		c.Host = nil
@@ -78,9 +76,23 @@ func (c *cluster) addHost() {
 	}
 }
 
+// wasMember reports whether the files, the settings or the user connect the member on this host with this cluster.
+func (c cluster) wasMember() bool {
+	h := c.Host
+	isBeingReplaced := slices.Contains(c.Lost, h.Name) || h.Data.JoinsAs != ""
+	listsMember := slices.ContainsFunc(h.Configured, func(entry probe.Listed) bool {
+		return c.view.listsAddress(entry.PeerURLs) || c.members.has(func(m Member) bool { return c.respondsAt(m, entry.PeerURLs) })
+	})
+	return h.Data.Cluster == c.view.cluster || isBeingReplaced || listsMember
+}
+
+// canJoin reports whether enough is known about the member to add it to a cluster.
+func (h Host) canJoin() bool { return h.Name != "" && h.DataDir != "" && len(h.PeerURLs) > 0 }
+
 // isUnnamed reports whether only a directory was specified, and nothing in it shows which member it belongs to.
 func (h Host) isUnnamed() bool {
-	return h.FilesOnly && len(h.PeerURLs) == 0 && h.Data.Member == 0 && !h.Data.Locked
+	hasIdentity := len(h.PeerURLs) > 0 || h.Data.Member != 0
+	return h.FilesOnly && !hasIdentity && !h.Data.Locked
 }
 
 // nameEmptyDirectory assigns such a directory to the member that the user has declared lost, if there is only one.
@@ -109,7 +121,8 @@ func (c cluster) askForName() (steps []Step) {
 // respondsAt reports whether a member of a cluster of one responds at one of the peer URLs, which its member list may lack.
 func (c cluster) respondsAt(m Member, peerURLs []string) bool {
 	r := c.responseAt(peerURLs)
-	return r.Err == nil && len(r.List) == 1 && m.is(Serving) && viewOf(r).agrees(c.view)
+	isClusterOfOne := r.Err == nil && len(r.List) == 1
+	return isClusterOfOne && m.is(Serving) && viewOf(r).agrees(c.view)
 }
 
 // findHost returns the index of the member on this host, or -1.
@@ -119,14 +132,12 @@ func (c cluster) findHost() int {
 	isOwnCluster := own.agrees(c.view)
 	// Only one of the members that were started with the same defaults can be in the list.
 	isElsewhere := func(m Member) bool { return !isOwnCluster && m.is(Serving) }
+	hasOwnID := func(m Member) bool { return m.ID != 0 && (m.ID == h.Data.Member || m.ID == own.status().Member) }
+	respondsHere := func(m Member) bool { return m.responds() && slices.Contains(h.ClientURLs, m.ClientURL) }
 	for _, matches := range []func(Member) bool{
 		func(m Member) bool { return overlap(m.PeerURLs, h.PeerURLs) },
-		func(m Member) bool {
-			return m.ID != 0 && isOwnCluster && own.cluster == c.view.cluster && (m.ID == h.Data.Member || m.ID == own.status().Member)
-		},
-		func(m Member) bool {
-			return len(c.URLs) == 0 && m.responds() && slices.Contains(h.ClientURLs, m.ClientURL) && own.running
-		},
+		func(m Member) bool { return isOwnCluster && own.cluster == c.view.cluster && hasOwnID(m) },
+		func(m Member) bool { return len(c.URLs) == 0 && own.running && respondsHere(m) },
 		func(m Member) bool { return c.meansHost() && m.Name == h.Name && !m.running },
 		func(Member) bool { return c.view.partial && len(h.Configured) == 0 },
 	} {
@@ -140,7 +151,7 @@ func (c cluster) findHost() int {
 // stateOfData returns the state of the member on this host, which does not respond.
 func (c *cluster) stateOfData(m Member) (state State, detail string) {
 	d := c.Host.Data
-	isOther := d.Member != 0 && m.ID != 0 && (d.Member != m.ID || d.Cluster != c.view.cluster && c.view.cluster != 0)
+	isOther := c.belongsToOther(m)
 	switch {
 	case d.Locked && m.State == Unreachable && m.Detail != "": // it has rejected us; on its own host, silence is not the network's fault
 		return Unreachable, m.Detail
@@ -171,45 +182,66 @@ func (c *cluster) stateOfData(m Member) (state State, detail string) {
 	return Stopped, ""
 }
 
+// belongsToOther reports whether the WAL on this host has the ID of a different member than m, or that of a different cluster.
+func (c cluster) belongsToOther(m Member) bool {
+	d := c.Host.Data
+	if d.Member == 0 || m.ID == 0 {
+		return false
+	}
+	return d.Member != m.ID || d.Cluster != c.view.cluster && c.view.cluster != 0
+}
+
 // hasSeparateFiles reports whether the files on this host are from a different cluster, even if that has the same IDs.
 func (c cluster) hasSeparateFiles() bool {
 	d := c.Host.Data
-	if d.Cluster != c.view.cluster && d.Cluster != 0 && c.view.cluster != 0 {
+	switch stored := c.Host.stored(); {
+	case stored.hasOtherID(c.view):
+		return true
+	case stored.agrees(c.view):
+		return false
+	case d.Member == 0:
 		return true
 	}
 	// A member that has only begun to copy the log knows only the first member, and the first member may not have stored a new one yet.
-	isAlone := len(d.List) == 1 && (d.Member == 0 || d.List[0].ID == uint64(d.Member))
+	isAlone := len(d.List) == 1 && d.List[0].ID == uint64(d.Member)
 	hasOnlyGrown := len(c.members.listed().where(func(m Member) bool { return !m.unstarted })) == 1 && len(c.view.list) > 1
-	return (isAlone && !hasOnlyGrown || d.Member == 0) && !c.Host.stored().agrees(c.view)
+	return isAlone && !hasOnlyGrown
 }
 
 // isAhead reports whether the files on this host have got farther than the cluster with quorum, or have its IDs but a different history.
 func (c cluster) isAhead() bool {
 	holds := c.Host.Data.Holds
-	hasOtherEntries := !c.hasSeparateFiles() && (holds.Index > c.view.applied && c.view.applied > 0 || holds.Forked)
+	if !c.view.quorum || c.view.revision == 0 || !holds.Writes {
+		return false
+	}
+	hasLaterEntries := holds.Index > c.view.applied && c.view.applied > 0
+	hasOtherEntries := !c.hasSeparateFiles() && (hasLaterEntries || holds.Forked)
 	isFarther := holds.Revision > c.view.revision || c.view.revision == 1
-	return c.view.quorum && c.view.revision > 0 && holds.Writes && (isFarther || hasOtherEntries)
+	return isFarther || hasOtherEntries
 }
 
 // hasOwnFiles reports whether this host has files to recover the cluster from, whether or not its member can start on them.
 func (c cluster) hasOwnFiles() bool {
 	local := c.members.local()
 	switch {
-	case !local.Local || c.Host.DataDir == "" || c.Host.Data.Err != nil || c.Host.hasStartedEmpty():
+	case !local.Local || !c.Host.hasSeenFiles() || c.Host.hasStartedEmpty():
 		return false
 	case c.Host.Data.Locked:
 		return !local.is(Separate, NoData)
 	case c.members.hasQuorum(): // the files matter only if the user prefers them to the cluster
 		return c.Host.Data.Holds.Writes
+	case c.hasSeparateFiles(), c.view.partial && c.Host.isUnused():
+		return false
 	}
-	return (c.Host.Data.HasWAL || c.Host.Data.Holds.Database) && !c.hasSeparateFiles() && (!c.view.partial || !c.Host.isUnused())
+	return c.Host.Data.HasWAL || c.Host.Data.Holds.Database
 }
 
 // hasMoved reports whether the settings of the member on this host specify other peer URLs than the member list does. Once a member has
 // data, it needs no advertised peer URL, so a loopback address may be only etcd's default.
 func (c cluster) hasMoved() bool {
 	local := c.members.local()
-	if !local.Local || !c.Host.HasAllSettings || len(c.Host.PeerURLs) == 0 || overlap(local.PeerURLs, c.Host.PeerURLs) {
+	knowsAddress := local.Local && c.Host.HasAllSettings && len(c.Host.PeerURLs) > 0
+	if !knowsAddress || overlap(local.PeerURLs, c.Host.PeerURLs) {
 		return false
 	}
 	return !slices.ContainsFunc(c.Host.PeerURLs, probe.IsLoopback) || slices.ContainsFunc(local.PeerURLs, probe.IsLoopback)

@@ -161,7 +161,9 @@ func (c *cluster) addOutsiders() {
 	for _, entry := range c.Host.Configured {
 		seen := c.responseOf(entry.PeerURLs, nil)
 		isKnown := c.Host.isAt(entry) || c.view.listsAddress(entry.PeerURLs)
-		if seen.Err == nil && !isKnown && !viewOf(seen).agrees(c.view) && (len(seen.List) == 1 || len(c.view.list) == 1) {
+		isSeparate := seen.Err == nil && !viewOf(seen).agrees(c.view)
+		isEitherAlone := len(seen.List) == 1 || len(c.view.list) == 1
+		if isSeparate && !isKnown && isEitherAlone {
 			c.members = append(c.members, c.outsider(entry.Name, entry.PeerURLs, seen))
 		}
 	}
@@ -171,7 +173,10 @@ func (c *cluster) addOutsiders() {
 func (f Facts) responseAt(urls []string) probe.Response {
 	best := probe.Response{Err: probe.ErrSilent}
 	for _, url := range urls {
-		if r, asked := f.Responses[url]; asked && best.Err != nil && (r.Err == nil || errors.Is(best.Err, probe.ErrSilent)) {
+		switch r, asked := f.Responses[url]; {
+		case asked && r.Err == nil:
+			return r
+		case asked && errors.Is(best.Err, probe.ErrSilent):
 			best = r
 		}
 	}
@@ -221,8 +226,9 @@ func (f Facts) acceptsCredentials(url func(probe.Response) string) bool {
 // a proxy does that if its backend is down.
 func isRejection(err error) bool {
 	alert, _ := errors.AsType[*net.OpError](err)
-	return errors.Is(err, fetch.ErrUntrusted) || errors.Is(err, fetch.ErrUnwelcome) || hasExpired(err) ||
-		errors.As(err, new(*tls.CertificateVerificationError)) || alert != nil && alert.Op == "remote error" // see crypto/tls
+	byUs := errors.Is(err, fetch.ErrUntrusted) || hasExpired(err) || errors.As(err, new(*tls.CertificateVerificationError))
+	byServer := errors.Is(err, fetch.ErrUnwelcome) || alert != nil && alert.Op == "remote error" // see crypto/tls
+	return byUs || byServer
 }
 
 func hasExpired(err error) bool {

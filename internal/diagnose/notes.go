@@ -46,7 +46,8 @@ func (c cluster) notes(condition Condition) (notes []string) {
 	if local.is(Stopped) && !c.Host.Data.Verified {
 		add("The files in %s were not completely verified.", shell.Path(c.Host.DataDir))
 	}
-	if c.Host != nil && c.Host.Data.Err != nil && condition != DiskError && (condition != Unknown || !c.hasUnreadFiles()) {
+	isInSummary := condition == DiskError || condition == Unknown && c.hasUnreadFiles()
+	if c.Host != nil && c.Host.Data.Err != nil && !isInSummary {
 		remedy := ""
 		if errors.Is(c.Host.Data.Err, fs.ErrPermission) {
 			remedy = " Run the command as root."

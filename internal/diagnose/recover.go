@@ -90,8 +90,10 @@ func (c cluster) recoveryText() string {
 
 // hasDatabase reports whether a database of this cluster may be intact on this host or in an archive.
 func (c cluster) hasDatabase() bool {
-	return c.hasOwnFiles() && (c.Host.Data.Holds.Database || c.Host.Data.Locked) ||
-		c.members.has(func(m Member) bool { return slices.Contains(c.Archives, archivePrefix+m.ID.String()+databaseSuffix) })
+	if c.hasOwnFiles() && (c.Host.Data.Holds.Database || c.Host.Data.Locked) {
+		return true
+	}
+	return c.members.has(func(m Member) bool { return slices.Contains(c.Archives, archivePrefix+m.ID.String()+databaseSuffix) })
 }
 
 // hasRemains reports whether a corrupt database of this cluster still has keys, on this host or in an archive.

@@ -105,7 +105,8 @@ func (c cluster) planJoin(local Member) joining {
 	}
 	j.role = cmp.Or(c.Host.Data.JoinsAs, j.role)
 	if j.adds {
-		j.removes = c.members.listed().where(func(m Member) bool { return m.Local || m.votes() && m.isLost() && !m.is(Corrupt) })
+		blocksAddition := func(m Member) bool { return m.votes() && m.isLost() && !m.is(Corrupt) }
+		j.removes = c.members.listed().where(func(m Member) bool { return m.Local || blocksAddition(m) })
 		j.asLearner = j.role == asLearner || c.whyNoLearner() == ""
 	}
 	var pairs []string
@@ -235,7 +236,9 @@ func (c cluster) isJoining() bool {
 	if !local.is(Serving, NoQuorum, Hung, Unreachable) || !c.members.hasQuorum() {
 		return false
 	}
-	return local.unstarted && !local.is(Serving) || local.Learner && c.Host.Data.JoinsAs == asVoter && !local.is(Hung)
+	isCopying := local.unstarted && !local.is(Serving)
+	awaitsPromotion := local.Learner && c.Host.Data.JoinsAs == asVoter && !local.is(Hung)
+	return isCopying || awaitsPromotion
 }
 
 func (c cluster) finishJoin() (string, []Step) {
@@ -273,8 +276,9 @@ func (c cluster) startNew() (string, []Step) {
 // needsUpdate reports whether the member on this host works at a new peer URL, and the member list can be corrected.
 func (c cluster) needsUpdate() bool {
 	local := c.members.local()
-	return c.hasMoved() && local.is(Serving, NoQuorum) && c.members.hasQuorum() && c.responseAt(c.Host.PeerURLs).Err == nil &&
-		(!local.answersPeers || len(c.view.list) == 1)
+	worksAtNewURL := c.hasMoved() && local.is(Serving, NoQuorum) && c.responseAt(c.Host.PeerURLs).Err == nil
+	isOldURLUnused := !local.answersPeers || len(c.view.list) == 1
+	return worksAtNewURL && isOldURLUnused && c.members.hasQuorum()
 }
 
 // update returns the step that corrects the member list. It cannot cost quorum, because no peer reaches the member at the old URL.

@@ -158,7 +158,8 @@ func (c cluster) mayHaveOwnWrites(m Member) bool {
 	case c.Host.Data.Err != nil:
 		return true
 	}
-	return c.Host.Data.Holds.Writes && (!c.view.quorum || c.hasSeparateFiles() || c.isAhead())
+	isInCluster := c.view.quorum && !c.hasSeparateFiles() && !c.isAhead()
+	return c.Host.Data.Holds.Writes && !isInCluster
 }
 
 // requireAllMembers is rule 3.

@@ -86,7 +86,8 @@ func (c cluster) wordFor(m Member) string {
 func (c cluster) knownLost(except Member) []string {
 	words := slices.Clone(c.Lost)
 	for _, m := range c.members {
-		if m.isLost() && !m.unlisted && (m.Local || !m.running) && !c.isDeclaredLost(m) {
+		isNews := m.isLost() && !m.unlisted && !c.isDeclaredLost(m)
+		if isNews && (m.Local || !m.running) {
 			words = append(words, c.wordFor(m))
 		}
 	}

@@ -60,15 +60,23 @@ func (v view) agrees(other view) bool {
 		}
 	}
 	switch {
-	case v.cluster != other.cluster && v.cluster != 0 && other.cluster != 0:
+	case v.hasOtherID(other):
 		return false
-	case len(v.list) == 0 || len(other.list) == 0 || v.partial || other.partial || common > 1: // a learner does not serve its list
+	case !v.hasList() || !other.hasList() || common > 1:
 		return true
 	case (len(v.list) == 1) != (len(other.list) == 1):
 		return false
 	}
 	return fetch.CheckOne([]fetch.MemberStatus{v.status(), other.status()}) == nil
 }
+
+// hasOtherID reports whether both cluster IDs are known, and differ.
+func (v view) hasOtherID(other view) bool {
+	return v.cluster != other.cluster && v.cluster != 0 && other.cluster != 0
+}
+
+// hasList reports whether the view has a member list. A learner does not serve its list.
+func (v view) hasList() bool { return len(v.list) > 0 && !v.partial }
 
 // status returns the members of the view in the form in which package fetch compares them.
 func (v view) status() fetch.MemberStatus {
@@ -104,7 +112,8 @@ func isWaiting(r probe.Response) bool { return r.Err == nil && r.NeverHadQuorum(
 // views returns the accounts that may describe the user's cluster.
 func (f Facts) views() (views []view) {
 	for _, url := range slices.Sorted(maps.Keys(f.Responses)) {
-		if r := f.Responses[url]; r.Err == nil && len(r.List) > 0 && f.isMeant(r) && !hasStartedEmpty(r) {
+		r := f.Responses[url]
+		if hasList := r.Err == nil && len(r.List) > 0; hasList && f.isMeant(r) && !hasStartedEmpty(r) {
 			views = append(views, viewOf(r))
 			views[len(views)-1].given = slices.Contains(f.URLs, url)
 		}
@@ -160,16 +169,21 @@ func (f Facts) isGivenUp(v view, all []view) bool {
 	isLost := func(entry probe.Listed) bool { return slices.Contains(f.Lost, entry.Name) }
 	return slices.ContainsFunc(all, func(other view) bool {
 		remains := func(entry probe.Listed) bool { return !isLost(entry) && !other.listsAddress(entry.PeerURLs) }
-		return other.quorum && !other.agrees(v) && !slices.ContainsFunc(other.list, isLost) && slices.ContainsFunc(v.list, isLost) &&
-			!slices.ContainsFunc(v.list, remains) && (len(v.list) == 1 || other.given && other.revision >= max(v.revision, 2))
+		isKept := other.quorum && !other.agrees(v) && !slices.ContainsFunc(other.list, isLost)
+		isDissolved := slices.ContainsFunc(v.list, isLost) && !slices.ContainsFunc(v.list, remains)
+		mayPrevail := len(v.list) == 1 || other.given && other.revision >= max(v.revision, 2)
+		return isKept && isDissolved && mayPrevail
 	})
 }
 
 // meansHost reports whether there is a member on this host, and the user means its cluster.
 func (f Facts) meansHost() bool {
 	h := f.Host
-	if h == nil || len(f.URLs) == 0 || h.FilesOnly || h.knows(f.URLs) {
-		return h != nil
+	if h == nil {
+		return false
+	}
+	if len(f.URLs) == 0 || h.FilesOnly || h.knows(f.URLs) {
+		return true
 	}
 	peerURLs, _ := h.addresses()
 	if !slices.ContainsFunc(f.URLs, probe.IsLoopback) { // every host has the same loopback addresses
@@ -177,7 +191,10 @@ func (f Facts) meansHost() bool {
 	}
 	return slices.ContainsFunc(f.URLs, func(url string) bool {
 		v := viewOf(f.Responses[url])
-		return v.listsAddress(peerURLs) || len(v.list) == 0 && v.cluster != 0 && v.cluster == h.Data.Cluster
+		if len(v.list) == 0 { // a learner does not serve its list
+			return v.cluster != 0 && v.cluster == h.Data.Cluster
+		}
+		return v.listsAddress(peerURLs)
 	})
 }
 
@@ -189,14 +206,15 @@ func (f Facts) isMeant(r probe.Response) bool {
 		return true
 	}
 	own := f.ownView()
-	isDispensable := len(own.list) == 1 && (own.revision == 1 || h.isUnused() || slices.Contains(f.Lost, h.Name))
-	return slices.Contains(h.ClientURLs, r.ClientURL) || !h.Data.HasWAL || isDispensable || slices.ContainsFunc(r.List, h.isAt)
+	isDispensable := own.revision == 1 || h.isUnused() || slices.Contains(f.Lost, h.Name)
+	hasNoCluster := !h.Data.HasWAL || len(own.list) == 1 && isDispensable
+	return hasNoCluster || slices.Contains(h.ClientURLs, r.ClientURL) || slices.ContainsFunc(r.List, h.isAt)
 }
 
 // ownResponse returns the response of the member on this host, if it is running.
 func (f Facts) ownResponse() probe.Response {
 	h := f.Host
-	if h.DataDir != "" && h.Data.Err == nil && !h.Data.Locked {
+	if h.isAtRest() {
 		return probe.Response{Err: probe.ErrSilent}
 	}
 	return f.responseOf(h.PeerURLs, h.ClientURLs)
