@@ -64,7 +64,7 @@ func (c cluster) saveSnapshots(list members) []Step {
 		file := shell.Path(fmt.Sprintf("etcd-%s-%s.db", strings.ReplaceAll(m.Name, "/", "_"), c.stamp()))
 		files = append(files, file)
 		// Unlike the first request, the second has no timeout.
-		step.commands = append(step.commands, fmt.Sprintf("test -e %s || { ETCDCTL_ENDPOINTS=%s; %s; %s; }",
+		step.commands = append(step.commands, fmt.Sprintf("test -e %s || { export ETCDCTL_ENDPOINTS=%s; %s; %s; }",
 			file, shell.Quote(m.ClientURL), c.etcdctl("endpoint status >/dev/null"), c.etcdctl("snapshot save "+file)))
 	}
 	step.Text = fmt.Sprintf("Save the writes of %s, which no other member may have, in %s. `etcd-drill open` can read them later.",
