@@ -29,7 +29,10 @@ func (c *backupCheck) report(runErr error) Report {
 		BumpRevision: out.Spec.BumpRevision,
 	}
 	out.Phases = append(d.events.Durations(artifacts.BackupPhases()), out.Phases...)
-	out.TellAge(d.opts.Goals.RPO != nil)
+	if b := d.spec.UserBackup; b.Living == nil && b.Input == nil && out.Backup.RestorePoint != 0 {
+		out.Title = spec.FileTitle(d.spec, report.DescribeFile(out))
+		out.TellAge(d.opts.Goals.RPO != nil)
+	}
 	return c.finishReport(out, runErr)
 }
 

@@ -60,7 +60,7 @@ func (r Report) splitTitle() (headline string, details []fact) {
 		return r.Title, nil
 	}
 	headline = r.titleWithSize()
-	file := r.describeFile()
+	file := DescribeFile(r)
 	if rest, found := strings.CutPrefix(headline, "backup "+file+", "); found {
 		headline = "backup " + filepath.Base(filepath.Join(r.Backup.Given, r.Backup.Inside)) + ", " + rest
 		details = append(details, fact{Label: "Backup", Value: file})

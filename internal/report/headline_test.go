@@ -128,11 +128,10 @@ func TestTableAdaptsToTheWidth(t *testing.T) {
 
 func TestCheckHasAShortHeadline(t *testing.T) {
 	r := backupSample()
-	r.Title = "backup etcd.db" + TitleRestoredAs + TitleOriginalSize + " by restore.sh on etcd 3.7, TLS"
 	r.Phases[0].StartedAt = begin()
 	r.Backup.Given = "/var/backups/etcd.db"
 	r.Backup.Saved = begin().Add(-time.Hour)
-	r.TellAge(false)
+	r.Title = "backup " + DescribeFile(r) + TitleRestoredAs + TitleOriginalSize + " by restore.sh on etcd 3.7, TLS"
 	if got := r.Headline(); !strings.Contains(got, "restored as 3 members by") {
 		t.Errorf("got the title %q, want the number of members", got)
 	}
