@@ -143,9 +143,10 @@ func (c cluster) restoreSteps(text string) []Step {
 		lastResort.Alternative = true
 		steps = append(steps, lastResort)
 	}
-	if c.needsBackup() && c.Host.Data.Inconsistent {
+	if c.Host.Data.Inconsistent {
 		steps = append(steps, Step{
-			Text:        "If nothing else is left, `restore --force` accepts this member's database as it is, with keys missing or outdated.",
+			Text: "If nothing else is left, keep the copy and use this member's database as it is, with keys missing or outdated. " +
+				"`restore --force` accepts it, and etcd may also start on it.",
 			Alternative: true,
 		})
 	}
