@@ -18,18 +18,42 @@ const envCache = "ETCD_DRILL_CACHE_DIR"
 
 // State returns the directory that holds the records of the user's runs.
 func State() (string, error) {
-	if dir := os.Getenv(StateVariable); dir != "" {
+	dir, isConfigured := preferredState()
+	if isConfigured {
 		return dir, nil
 	}
+	return writableOrTemp(dir, "state", StateVariable)
+}
+
+// ExistingState is like State for a command that only reads. It creates nothing, and may return "".
+func ExistingState() string {
+	dir, isConfigured := preferredState()
+	if isConfigured || unix.Access(dir, unix.W_OK) == nil {
+		return dir
+	}
+	var stat unix.Stat_t
+	if unix.Lstat(privateTemp(), &stat) == nil && isPrivateDir(&stat) {
+		return filepath.Join(privateTemp(), "state")
+	}
+	return dir
+}
+
+// preferredState returns the state directory that a variable specifies, or else the one in the home directory, if there is one.
+func preferredState() (dir string, isConfigured bool) {
+	if dir := os.Getenv(StateVariable); dir != "" {
+		return dir, true
+	}
 	if dir := os.Getenv("XDG_STATE_HOME"); dir != "" {
-		return filepath.Join(dir, "etcd-drill"), nil
+		return filepath.Join(dir, "etcd-drill"), true
 	}
 	home, err := os.UserHomeDir()
-	if err == nil {
-		home = filepath.Join(home, ".local", "state", "etcd-drill")
+	if err != nil {
+		return "", false
 	}
-	return writableOrTemp(home, "state", StateVariable)
+	return filepath.Join(home, ".local", "state", "etcd-drill"), false
 }
+
+func privateTemp() string { return filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid())) }
 
 // Cache returns the directory that holds etcd binaries built from source.
 func Cache() (string, error) {
@@ -49,7 +73,7 @@ func writableOrTemp(dir, kind, variable string) (string, error) {
 	if dir != "" && os.MkdirAll(dir, 0o700) == nil && unix.Access(dir, unix.W_OK) == nil {
 		return dir, nil
 	}
-	private := filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid()))
+	private := privateTemp()
 	err := os.MkdirAll(filepath.Join(private, kind), 0o700)
 	var stat unix.Stat_t
 	if err == nil {
