@@ -288,7 +288,7 @@ func TestConcurrentWriteIsDetected(t *testing.T) {
 		"plain, replaced": {data, true, func(path string) error {
 			return errors.Join(os.WriteFile(path+".new", data, 0o600), os.Rename(path+".new", path))
 		}},
-		"plain, one bit flipped": {data, false, func(path string) error {
+		"plain, one bit flipped": {data, true, func(path string) error {
 			file, err := os.OpenFile(path, os.O_RDWR, 0)
 			if err != nil {
 				return err
