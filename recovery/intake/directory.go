@@ -52,6 +52,8 @@ type Backup struct {
 	sequenceTime nameTime
 	// job identifies a series of backups whose names differ only in the time. For example, the job of etcd-2026-12-17.db.gz is "etcd-#.db".
 	job string
+	// recorded takes precedence over all times in the order of a job's backups.
+	recorded recordedOrder
 
 	// A compressed backup may be extracted before it is chosen, so that it can be compared with the others. This is a trial extraction.
 	trial       *unpacker     // the unpacker's state after a trial extraction
@@ -181,6 +183,7 @@ func (u *unpacker) describeFile(name, fullPath string, timeNames []string) *Back
 	if backup.kind == kindDatabase {
 		backup.db = fullPath
 	}
+	backup.recorded = readRecordedOrder(fullPath, backup.info.Size())
 	modTime := u.modTime(fullPath, backup.info)
 	if filepath.Base(fullPath) == "db" && isSnapDir(filepath.Dir(fullPath)) {
 		backup.markDataDirectory()

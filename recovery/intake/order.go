@@ -14,20 +14,24 @@ const clockJitter = time.Minute
 //
 // A job is a series of backups whose names differ only in the time. Within one job, the times in the names determine the order, because
 // copying changes modification times and because the job's names are comparable even without a zone. A backup moves down only if other
-// evidence proves that it is older than its name indicates.
+// evidence proves that it is older than its name indicates. The backup command's records are such evidence.
 func Sort(backups []*Backup) {
 	slices.SortFunc(backups, newestFirst)
+	sortGroups(backups, func(b *Backup) string { return b.job }, sortJob)
+}
+
+// sortGroups reorders each group's backups among the positions that the group already occupies.
+func sortGroups(backups []*Backup, groupOf func(*Backup) string, sort func([]*Backup)) {
 	positions := map[string][]int{}
 	for i, backup := range backups {
-		positions[backup.job] = append(positions[backup.job], i)
+		positions[groupOf(backup)] = append(positions[groupOf(backup)], i)
 	}
-	// Reorder each job's backups among the positions that the job already occupies.
 	for _, indexes := range positions {
 		var series []*Backup
 		for _, i := range indexes {
 			series = append(series, backups[i])
 		}
-		sortJob(series)
+		sort(series)
 		for n, i := range indexes {
 			backups[i] = series[n]
 		}
@@ -43,6 +47,7 @@ func sortJob(series []*Backup) {
 			series[i], series[i+1] = series[i+1], series[i]
 		}
 	}
+	sortByRecords(series)
 }
 
 func newestFirst(a, b *Backup) int {
@@ -52,6 +57,10 @@ func newestFirst(a, b *Backup) int {
 // predates reports whether b is certainly older than other. Evidence from inside a backup counts only if both were read, so that an
 // intact backup cannot overtake a later one that is corrupt.
 func (b *Backup) predates(other *Backup) bool {
+	// A time in the future says nothing about the order, which leaves only the revisions.
+	if b.isInFuture() && !other.isInFuture() && b.isBehind(other) {
+		return true
+	}
 	ownTime := b.initialTime
 	otherTime := other.initialTime
 	if b.Source.RestorePoint > 0 && other.Source.RestorePoint > 0 {
@@ -70,6 +79,14 @@ func (b *Backup) predates(other *Backup) bool {
 		}
 	}
 	return !ownTime.At.IsZero() && ownTime.latest().Add(clockJitter).Before(earliest)
+}
+
+// isInFuture reports whether the backup's time has not yet come in any zone.
+func (b *Backup) isInFuture() bool { return time.Until(b.Saved) > maxZoneOffset }
+
+// isBehind reports whether both backups were read, and other has a higher revision of the same cluster.
+func (b *Backup) isBehind(other *Backup) bool {
+	return b.Source.RestorePoint > 0 && b.Source.RestorePoint < other.Source.RestorePoint && b.SharesMember(other)
 }
 
 // orderAmbiguous orders backups with an ambiguous date, such as 05-12-2026, within their job. If the job's other names are all day-first or

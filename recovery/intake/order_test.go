@@ -64,6 +64,9 @@ func TestChoiceFollowsTheAgeRule(t *testing.T) {
 		"name in the future": {
 			[]packedFile{fileAt("e-2099-01-01.db", older, december(1, 3)), at("e-2025-12-24.db", newer)}, "e-2025-12-24.db",
 		},
+		"name and modification time in the future": {
+			[]packedFile{fileAt("e-2099-01-01.db", older, copied.AddDate(73, 0, 0)), at("e-2025-12-24.db", newer)}, "e-2025-12-24.db",
+		},
 		"modified in the future": {[]packedFile{fileAt("a.db", older, copied.AddDate(70, 0, 0)), at("b.db", newer)}, "b.db"},
 		"modified in 1970":       {[]packedFile{at("a.db", older), fileAt("b.db", newer, time.Unix(1, 0))}, "b.db"},
 		"stale snapshot in the last archive": {[]packedFile{
