@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 
@@ -18,7 +19,7 @@ import (
 var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 	It("leaves the member its disk space for 30 jobs, and recovers from a shortage by itself", func(ctx SpecContext) {
 		a := newOwnCluster(ctx, "http", "a")[0]
-		mountOrSkip("tmpfs", a.home, "tmpfs", "size=700m,mode=700")
+		mountOrSkip("tmpfs", a.home, "tmpfs", "size=950m,mode=700")
 		a.start()
 		DeferCleanup(a.kill) // before the file system is unmounted
 		client := a.client(ctx)
@@ -27,6 +28,7 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		}
 		must(client.Defragment(ctx, a.clientURL)) // commits the writes, so that the size is final
 		size := must(client.Status(ctx, a.clientURL)).DbSize
+		const walGrowth = 4 * 64_000_000 // the member has two of its six WAL files
 		free := func() int64 {
 			_, bytes := diskspace.Free(a.home)
 			return int64(bytes)
@@ -42,11 +44,11 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 			p := a.call("backup", "backups", a.clientURL, "--keep-last", "1", "--upload", upload)
 			p.expectExit(ctx, code)
 			must(client.Put(ctx, "small", "value"))
-			Expect(free()).To(BeNumerically(">=", diskspace.Reserve+size))
+			Expect(free()).To(BeNumerically(">=", walGrowth+diskspace.Reserve+size))
 			Expect(len(files("*-unverified.db"))).To(BeNumerically("<=", 1))
 			return p.message()
 		}
-		leaveFree("ballast", 288<<20+5*size+size*29/10) // what the manual says that a job needs, and less than three backups
+		leaveFree("ballast", walGrowth+288<<20+5*size+size*29/10) // what the manual says that a job needs, and less than three backups
 
 		By("keeping the backups that were not uploaded, until there is room only to save")
 		for range 19 {
@@ -57,7 +59,7 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 
 		By("writing nothing while there is no room to save")
 		before := files("*.db")
-		leaveFree("other", diskspace.Reserve+size*3/2)
+		leaveFree("other", walGrowth+diskspace.Reserve+size*3/2)
 		for range 9 {
 			Expect(job(2, "false")).To(And(ContainSubstring("to save a snapshot"), ContainSubstring(filepath.Base(before[0]))))
 		}
@@ -78,6 +80,37 @@ var _ = Describe("backup on a member's host", Label("cli", "etcd"), func() {
 		Expect(p.message()).To(ContainSubstring("verify the snapshot: " + diskspace.ErrLow.Error()))
 		Expect(files("*-unverified.db")).To(HaveLen(2))
 		must(client.Put(ctx, "small", "value"))
+	})
+
+	It("recognizes its member under a new host name, but not a different member with the same ID and data", func(ctx SpecContext) {
+		if exec.Command("unshare", "--uts", "true").Run() != nil {
+			Skip("only root can change the host name")
+		}
+		a := newOwnCluster(ctx, "http", "a")[0]
+		startAndFill := func() {
+			a.start()
+			must(a.client(ctx).Put(ctx, "key", "value"))
+		}
+		inContainer := a.user
+		inContainer.program = "unshare"
+		job := func(host string, wantFiles int) string {
+			GinkgoHelper()
+			p := inContainer.call("--uts", "sh", "-c", `echo "$0" >/proc/sys/kernel/hostname && exec "$@"`, host,
+				a.program, "backup", "backups", a.clientURL, "--keep-last", "1")
+			p.expectExit(ctx, 0)
+			Expect(filepath.Glob(filepath.Join(a.home, "backups", "*.db"))).To(HaveLen(wantFiles))
+			return string(p.Out.Contents())
+		}
+		startAndFill()
+		job("first", 1)
+		job("second", 1)
+		a.kill()
+		startAndFill()
+		Expect(job("restarted", 1)).NotTo(ContainSubstring("host name"))
+		a.wipe()
+		startAndFill()
+		must(a.client(ctx).Put(ctx, "key", "value"))
+		Expect(job("twin", 2)).To(ContainSubstring("fixed host name"))
 	})
 
 	It("verifies with the unit's etcd only if it works and nobody but root can change it", func(ctx SpecContext) {

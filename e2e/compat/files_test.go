@@ -67,7 +67,7 @@ func TestReleasedBackupDirectoryKeepsWhatWasPromised(t *testing.T) {
 		g.Expect(err).NotTo(HaveOccurred())
 		want = append(want, file)
 		g.Expect(dir.Prune(source, policy)).To(HaveField("Deleted", HaveLen(1)))
-		g.Expect(dir.PruneUnverified(source, policy)).To(BeEmpty())
+		g.Expect(dir.PruneUnverified(source, policy)).To(HaveField("Deleted", BeEmpty()))
 	}
 	g.Expect(filepath.Glob(filepath.Join(path, "*.db"))).To(ConsistOf(want))
 }

@@ -9,9 +9,10 @@ package backupdir
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"crypto/sha256"
+	"encoding/hex"
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"os"
@@ -26,10 +27,16 @@ import (
 // stateDir holds the lock, the records and the partial snapshot. A search for backups skips hidden directories.
 const stateDir = ".etcd-drill"
 
-// Dir is a backup directory that is locked against other jobs.
+// Dir is a backup directory that is locked against other jobs. Some network file systems enforce the lock only on each host, so a job
+// must not harm one that runs at the same time.
 type Dir struct {
 	path string
 	lock *os.File
+	// job starts the names of this job's temporary files. lockScope is the part of it that all jobs have whose lock excludes this one.
+	job       string
+	lockScope string
+	// CountKeys returns the number of keys without a lease in a snapshot that was not verified. Simulations replace it.
+	CountKeys func(path string) (int64, error)
 	// beforeChange is called before each change to the directory. Tests use it to simulate failures and kills.
 	beforeChange func() error
 }
@@ -58,15 +65,49 @@ func Open(ctx context.Context, path string, waiting func()) (*Dir, error) {
 	if err != nil {
 		return nil, errors.Join(err, lock.Close())
 	}
-	return &Dir{path: path, lock: lock, beforeChange: func() error { return nil }}, nil
+	scope := scopeOf(lock)
+	return &Dir{
+		path:         path,
+		lock:         lock,
+		job:          scope + rand.Text()[:12],
+		lockScope:    scope,
+		CountKeys:    countUnleasedKeys,
+		beforeChange: func() error { return nil },
+	}, nil
 }
 
 // Close releases the lock.
-func (d *Dir) Close() error { return d.lock.Close() }
+func (d *Dir) Close() error {
+	if isAbsent(d.Partial()) {
+		_ = d.remove(d.statePath(d.job + sourceSuffix)) // a later job removes it otherwise
+	}
+	return d.lock.Close()
+}
 
-// Partial returns the path to which a snapshot is saved. Call Salvage first, because a killed job may have left a file there, and then
-// Expect.
-func (d *Dir) Partial() string { return filepath.Join(d.path, stateDir, "snapshot.part") }
+// Partial returns the path to which this job saves its snapshot. Call Expect first.
+func (d *Dir) Partial() string { return d.statePath(d.job + partSuffix) }
+
+func (d *Dir) statePath(name string) string { return filepath.Join(d.path, stateDir, name) }
+
+// ErrChanged means that the file at Partial is not the one that was verified.
+var ErrChanged = errors.New("the snapshot has changed since it was verified")
+
+// CheckDigest returns ErrChanged unless the file at Partial has the given SHA-256 digest, in hexadecimal.
+func (d *Dir) CheckDigest(want string) error {
+	file, err := os.Open(d.Partial())
+	if err != nil {
+		return err
+	}
+	defer file.Close() //nolint:errcheck // read-only
+	hash := sha256.New()
+	if _, err := io.Copy(hash, file); err != nil {
+		return err
+	}
+	if hex.EncodeToString(hash.Sum(nil)) != want {
+		return ErrChanged
+	}
+	return nil
+}
 
 // Commit gives the verified snapshot at Partial its final name, and returns its path.
 func (d *Dir) Commit(b Backup) (string, error) {
@@ -74,37 +115,32 @@ func (d *Dir) Commit(b Backup) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return d.store(record{Backup: b, Sequence: records.of(b.Source).lastSequence() + 1, kind: verified}, b.Source.Cluster.String())
+	return d.store(d.Partial(), record{Backup: b, Sequence: records.of(b.Source).lastSequence() + 1, kind: verified})
 }
 
-// store moves the snapshot at Partial to a new name with the given suffix, and writes its record.
-func (d *Dir) store(r record, suffix string) (_ string, err error) {
-	if r.Checksum, err = readChecksum(d.Partial()); err != nil {
+// store moves a snapshot to a new name, and writes its record. A record without a kind is not written.
+func (d *Dir) store(partial string, r record) (_ string, err error) {
+	if r.Checksum, err = readChecksum(partial); err != nil {
 		return "", err
 	}
-	if r.path, err = d.freeName(r.Time, suffix); err != nil {
+	suffix := unverifiedSuffix
+	if r.kind == verified {
+		suffix = r.Source.Cluster.String()
+	}
+	if r.path, err = d.claimName(r.Time, suffix); err != nil {
 		return "", err
 	}
+	defer d.release(r.path)
 	// The record comes first, because a record without its file is harmless.
-	if err := d.write(d.recordPath(r), r); err != nil {
-		return "", err
-	}
-	if err := d.rename(d.Partial(), r.path); err != nil {
-		return "", err
-	}
-	return r.path, nil
-}
-
-// freeName returns a path that has the time and a suffix in its name, and that does not exist. The time is increased if necessary.
-func (d *Dir) freeName(at time.Time, suffix string) (string, error) {
-	for ; ; at = at.Add(time.Second) {
-		path := filepath.Join(d.path, fmt.Sprintf("etcd-%s-%s.db", at.UTC().Format("20060102T150405Z"), suffix))
-		if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
-			return path, nil
-		} else if err != nil {
+	if r.kind != "" {
+		if err := d.write(d.recordPath(r), r); err != nil {
 			return "", err
 		}
 	}
+	if err := d.rename(partial, r.path); err != nil {
+		return "", err
+	}
+	return r.path, nil
 }
 
 // rename moves a file durably.
@@ -121,11 +157,15 @@ func (d *Dir) rename(from, to string) error {
 	return sync(filepath.Dir(to))
 }
 
+// remove removes a file, unless another job has just done so.
 func (d *Dir) remove(path string) error {
 	if err := d.beforeChange(); err != nil {
 		return err
 	}
-	return os.Remove(path)
+	if err := os.Remove(path); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 func sync(path string) error {

@@ -33,7 +33,8 @@ func contents(t *testing.T, dir string) map[string]string {
 	t.Helper()
 	names := map[string]string{}
 	paths, _ := filepath.Glob(filepath.Join(dir, "*"))
-	for _, path := range append(paths, filepath.Join(dir, stateDir, "snapshot.part")) {
+	partial, _ := filepath.Glob(filepath.Join(dir, stateDir, "*"+partSuffix))
+	for _, path := range append(paths, partial...) {
 		if text, err := os.ReadFile(path); err == nil {
 			names[string(text)] = filepath.Base(path)
 		}
@@ -65,10 +66,10 @@ func (j job) run(t *testing.T, dir string) (saved, committed bool, pruning Pruni
 		}
 		return nil
 	}
-	if _, err := d.Salvage(false); err != nil {
+	if _, err := d.SalvageInterrupted(time.Now(), time.Hour); err != nil {
 		return false, false, pruning
 	}
-	if err := d.Expect(j.backup.Source); err != nil {
+	if err := d.Expect(Backup{Source: j.backup.Source}); err != nil {
 		return false, false, pruning
 	}
 	defer d.Salvage(j.failed) //nolint:errcheck // the directory's content is checked instead

@@ -87,11 +87,15 @@ func (d *Dir) prune(list records, policy Policy) (result Pruning, err error) {
 			doomed = append(doomed, r)
 			continue
 		}
-		result.Notes = append(result.Notes, fmt.Sprintf("%s is kept, because the number of keys then dropped from %d to %d. "+
-			"Delete it if that was intended.", shell.Path(r.path), r.lastingKeys(), *r.KeysAfter))
+		result.Notes = append(result.Notes, r.dropNote())
 	}
 	result.Deleted, err = d.delete(doomed)
 	return result, err
+}
+
+func (r record) dropNote() string {
+	return fmt.Sprintf("%s is kept, because the number of keys then dropped from %d to %d. Delete it if that was intended.",
+		shell.Path(r.path), r.lastingKeys(), *r.KeysAfter)
 }
 
 // delete removes files and their records. It returns the paths of the files that are gone, even after an error.
@@ -111,19 +115,31 @@ func (d *Dir) delete(list records) (deleted []string, err error) {
 // markDrops records which backups were the last before a sharp drop, so that this is still known when their successors have been deleted.
 func (d *Dir) markDrops(list records) error {
 	for i := 1; i < len(list); i++ {
-		next, r := list[i-1], &list[i]
-		after := next.lastingKeys()
-		if r.Unleased == nil { // count as that backup did
-			after = next.Keys
-		}
-		if r.KeysAfter == nil && next.Sequence == r.Sequence+1 && report.IsSharpDrop(r.lastingKeys(), after) {
-			r.KeysAfter = &after
-			if err := d.write(d.recordPath(*r), *r); err != nil {
+		if next := list[i-1]; next.Sequence <= list[i].Sequence+1 {
+			if err := d.markDrop(&list[i], next); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
+}
+
+func (d *Dir) markDrop(r *record, next record) error {
+	if r.KeysAfter != nil || !r.dropsTo(next) {
+		return nil
+	}
+	r.KeysAfter = new(r.keysOf(next))
+	return d.write(d.recordPath(*r), *r)
+}
+
+func (r record) dropsTo(next record) bool { return report.IsSharpDrop(r.lastingKeys(), r.keysOf(next)) }
+
+// keysOf returns the number of keys in a later file, counted as they were for r.
+func (r record) keysOf(next record) int64 {
+	if r.Unleased == nil {
+		return next.Keys
+	}
+	return next.lastingKeys()
 }
 
 func (b Backup) lastingKeys() int64 { return *cmp.Or(b.Unleased, &b.Keys) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -78,19 +79,65 @@ func TestUnverifiedSnapshots(t *testing.T) {
 			}
 			if letter == 'R' {
 				d := openDir(t, dir)
-				check(t, errors.Join(os.WriteFile(d.Partial(), j.content, 0o600), d.Close()))
+				check(t, errors.Join(os.WriteFile(d.statePath("snapshot.part"), j.content, 0o600), d.Close()))
 				continue
 			}
 			j.run(t, dir)
 		}
 		d := openDir(t, dir)
-		if deleted, err := d.PruneUnverified(Source{}, Policy{}); err != nil || len(deleted) > 0 {
-			t.Errorf("%s: deleted %q without a policy (%v)", jobs, deleted, err)
+		if pruning, err := d.PruneUnverified(Source{}, Policy{}); err != nil || len(pruning.Deleted) > 0 {
+			t.Errorf("%s: deleted %q without a policy (%v)", jobs, pruning.Deleted, err)
 		}
 		_, err := d.PruneUnverified(Source{}, Policy{Daily: 1})
 		check(t, errors.Join(err, d.Close()))
 		if got := keptOf(t, dir, len(jobs)); got != want {
 			t.Errorf("%s: kept %s, want %s", jobs, got, want)
+		}
+	}
+}
+
+func TestUnverifiedSnapshotsBeforeDrops(t *testing.T) {
+	const uncountable = -1
+	for name, c := range map[string]struct {
+		jobs string // Verified, or No verdict
+		keys []int64
+		want string
+	}{
+		"wiped":                           {"NNNN", []int64{90, 100, 0, 0}, "1 3"},
+		"wiped, verified, and then grown": {"NVVN", []int64{100, 0, 100, 100}, "0 2 3"},
+		"many drops":                      {"NNNNNNNNNN", []int64{50, 0, 40, 0, 30, 0, 20, 0, 10, 0}, "0 2 4 8 9"},
+		"cannot be counted":               {"NNNN", []int64{100, uncountable, 100, 100}, "1 3"},
+	} {
+		dir := t.TempDir()
+		for i, letter := range c.jobs {
+			d := openDir(t, dir)
+			d.CountKeys = func(path string) (int64, error) {
+				text, err := os.ReadFile(path)
+				id := text[len("snapshot ")] - '0'
+				if c.keys[id] == uncountable {
+					err = os.ErrPermission
+				}
+				return c.keys[id], err
+			}
+			_, err := d.PruneUnverified(Source{}, Policy{Last: 1})
+			check(t, errors.Join(err, d.Expect(Backup{}), os.WriteFile(d.Partial(), snapshot(i), 0o600)))
+			if letter == 'V' {
+				_, err = d.Commit(Backup{Time: time.Unix(int64(i), 0), Unleased: &c.keys[i]})
+				_, pruneErr := d.Prune(Source{}, Policy{Last: 1})
+				check(t, errors.Join(err, pruneErr))
+			} else {
+				_, err = d.Salvage(false)
+				spare, spareErr := d.Spare(Source{})
+				_, pruneErr := d.PruneUnverified(Source{}, Policy{Last: 1})
+				check(t, errors.Join(err, spareErr, pruneErr))
+				if i > 0 && c.keys[i] == 0 && slices.Contains(spare.Unverified.Paths, filepath.Join(dir, contents(t, dir)[string(snapshot(i-1))])) {
+					t.Errorf("%s: the user is told to delete snapshot %d", name, i-1)
+				}
+			}
+			check(t, d.Close())
+		}
+		if got := keptOf(t, dir, len(c.jobs)); got != c.want {
+			t.Errorf("%s: kept %s, want %s", name, got, c.want)
 		}
 	}
 }

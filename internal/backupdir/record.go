@@ -18,7 +18,8 @@ import (
 // Source identifies the cluster from which a backup was taken.
 type Source struct {
 	Cluster identity.ClusterID `json:"cluster"`
-	// Host is set if the cluster has only loopback addresses. Such clusters have the same ID on every host.
+	// Host is set if the cluster has only loopback addresses. Such clusters have the same ID on every host. It is the host name under which
+	// the cluster's first backup was taken.
 	Host string `json:"host,omitempty"`
 }
 
@@ -32,6 +33,22 @@ type Backup struct {
 	Keys int64 `json:"keys"`
 	// Unleased also excludes the keys that have a lease. It is nil for a backup that 0.6.0 wrote.
 	Unleased *int64 `json:"unleasedKeys,omitempty"`
+	// Member is set if Source.Host is, except by releases up to 0.7.0.
+	Member *Member `json:"member,omitempty"`
+}
+
+// Member holds the evidence by which a job with a different host name can recognize the member that a snapshot was saved from.
+type Member struct {
+	// JobHost is the job's host name. IsJobHostStable is set if the previous job had the same one.
+	JobHost         string `json:"jobHost"`
+	IsJobHostStable bool   `json:"jobHostStable,omitempty"`
+	Endpoint        string `json:"endpoint"`
+	// Started is when the member's process started, and Term is its Raft term. Each is zero if it is unknown.
+	Started time.Time `json:"started,omitzero"`
+	Term    uint64    `json:"term,omitempty"`
+	// HashKV covers the history from Compacted to the backup's revision. It is 0 for an unverified snapshot.
+	HashKV    uint32 `json:"hashKV,omitempty"`
+	Compacted int64  `json:"compacted,omitempty"`
 }
 
 // kind is the suffix of a record's name. Release 0.6.0 takes every JSON file for the record of a verified backup.
@@ -42,7 +59,8 @@ const (
 	unverified kind = ".unverified"
 )
 
-// record is what the directory remembers about a file. For an unverified snapshot, Backup has only the source and the time.
+// record is what the directory remembers about a file. For an unverified snapshot, Backup has the time, the arguments of Expect and,
+// once the keys have been counted, Unleased. recovery/intake reads Source, Sequence and Checksum too.
 type record struct {
 	Backup
 	// Sequence orders the files of one source and kind, because the clock may be wrong.
@@ -51,7 +69,8 @@ type record struct {
 	Uploaded bool   `json:"uploaded,omitempty"`
 	// KeysAfter is the number of keys in the next backup if that is far lower, and nil otherwise.
 	KeysAfter *int64 `json:"keysAfter,omitempty"`
-	// Failed is set if the snapshot failed its verification. Follows is then the Sequence of the last verified backup before it.
+	// Failed is set if the snapshot failed its verification. Follows is the Sequence of the last verified backup before an unverified
+	// snapshot. Release 0.7.0 set it only along with Failed.
 	Failed  bool  `json:"failed,omitempty"`
 	Follows int64 `json:"follows,omitempty"`
 
@@ -62,8 +81,13 @@ type record struct {
 // records is a list of records, newest first.
 type records []record
 
-func (list records) of(source Source) records {
-	return slices.DeleteFunc(slices.Clone(list), func(r record) bool { return r.Source != source })
+func (list records) of(source Source) (own records) {
+	for i := range list {
+		if list[i].Source == source {
+			own = append(own, list[i])
+		}
+	}
+	return own
 }
 
 // lastSequence returns the Sequence of the newest record, or 0.
@@ -91,7 +115,8 @@ func (d *Dir) records(kind kind) (list records, err error) {
 		}
 		r := record{kind: kind, path: filepath.Join(d.path, name)}
 		info, err := os.Lstat(r.path)
-		if errors.Is(err, fs.ErrNotExist) {
+		// A job that is storing the file holds its claim until the file exists.
+		if errors.Is(err, fs.ErrNotExist) && isAbsent(d.claimPath(r.path)) && isAbsent(r.path) {
 			if err := d.remove(d.recordPath(r)); err != nil {
 				return nil, err
 			}
@@ -105,7 +130,8 @@ func (d *Dir) records(kind kind) (list records, err error) {
 			list = append(list, r)
 		}
 	}
-	slices.SortFunc(list, func(a, b record) int { return cmp.Compare(b.Sequence, a.Sequence) })
+	// Jobs that run at the same time can use the same Sequence. They must agree on the order, or each would delete the other's backup.
+	slices.SortFunc(list, func(a, b record) int { return cmp.Or(cmp.Compare(b.Sequence, a.Sequence), cmp.Compare(b.path, a.path)) })
 	return list, nil
 }
 
@@ -115,7 +141,7 @@ func (d *Dir) write(path string, r record) error {
 	if err != nil {
 		return err
 	}
-	temp := filepath.Join(d.path, stateDir, "record.part")
+	temp := d.statePath(d.job + recordSuffix)
 	if err := os.WriteFile(temp, text, 0o600); err != nil {
 		return err
 	}
@@ -129,6 +155,36 @@ func (d *Dir) Last(source Source) (Backup, error) {
 		return Backup{}, err
 	}
 	return list[0].Backup, nil
+}
+
+// Series describes the files of one source.
+type Series struct {
+	// Newest is the newest file, even if it was not verified.
+	Newest Backup
+	Files  int
+}
+
+// SeriesOf returns the series of every source that has the cluster ID, the one with the latest time first.
+func (d *Dir) SeriesOf(cluster identity.ClusterID) (all []Series, err error) {
+	backups, err := d.records(verified)
+	if err != nil {
+		return nil, err
+	}
+	snapshots, err := d.records(unverified)
+	seen := map[Source]bool{}
+	for _, r := range slices.Concat(backups, snapshots) {
+		if r.Source.Cluster != cluster || seen[r.Source] {
+			continue
+		}
+		seen[r.Source] = true
+		own, ownSnapshots := backups.of(r.Source), snapshots.of(r.Source)
+		if len(ownSnapshots) > 0 && ownSnapshots[0].Follows >= own.lastSequence() {
+			r = ownSnapshots[0]
+		}
+		all = append(all, Series{Newest: r.Backup, Files: len(own) + len(ownSnapshots)})
+	}
+	slices.SortStableFunc(all, func(a, b Series) int { return b.Newest.Time.Compare(a.Newest.Time) })
+	return all, err
 }
 
 // MarkUploaded records that a verified backup has been uploaded.

@@ -21,8 +21,9 @@ type Spare struct {
 	OtherClusters Files
 }
 
-// Spare lists the files that the backup command has written, except for the newest verified backup of the source. If the source has none,
-// its newest unverified snapshot is omitted instead.
+// Spare lists the files that the backup command has written, except for those that may be the only ones with the source's data. These are
+// the newest verified backup, or else the newest unverified snapshot, and the files from before a drop in keys. The same applies to every
+// source with the same cluster ID.
 func (d *Dir) Spare(source Source) (spare Spare, err error) {
 	backups, err := d.records(verified)
 	if err != nil {
@@ -32,9 +33,19 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 	if err != nil {
 		return spare, err
 	}
-	var newest string
-	if own := slices.Concat(backups.of(source), snapshots.of(source)); len(own) > 0 {
-		newest = own[0].path
+	isNeeded := map[string]bool{}
+	seen := map[Source]bool{}
+	for _, newest := range slices.Concat(backups, snapshots) {
+		if newest.Source.Cluster != source.Cluster || seen[newest.Source] {
+			continue
+		}
+		seen[newest.Source] = true
+		isNeeded[newest.path] = true
+		for _, list := range []records{backups.of(newest.Source), d.withKeyCounts(snapshots.of(newest.Source))} {
+			for i, r := range list { // without a retention policy, no drop has been marked
+				isNeeded[r.path] = isNeeded[r.path] || r.KeysAfter != nil || i > 0 && r.dropsTo(list[i-1])
+			}
+		}
 	}
 	entries, err := os.ReadDir(d.path)
 	for _, entry := range entries {
@@ -43,7 +54,7 @@ func (d *Dir) Spare(source Source) (spare Spare, err error) {
 		info, err := entry.Info()
 		var group *Files
 		switch {
-		case err != nil || path == newest:
+		case err != nil || isNeeded[path]:
 			continue
 		case i >= 0 && backups[i].Source == source:
 			group = &spare.Older

@@ -3,91 +3,122 @@ package backupdir
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
-	"path/filepath"
 	"slices"
+
+	"github.com/dustin/go-humanize/english"
 )
 
 // unverifiedSuffix takes the place of the cluster ID in the name of an unverified snapshot.
 const unverifiedSuffix = "unverified"
 
-// expectedPath returns the path of the record that has the source of the snapshot at Partial.
-func (d *Dir) expectedPath() string { return filepath.Join(d.path, stateDir, "snapshot.source") }
-
-// Expect records the source of the snapshot that is about to be saved to Partial, in case the job is killed.
-func (d *Dir) Expect(source Source) error {
-	if expected, known := d.expected(); known && expected == source {
-		return nil
-	}
-	return d.write(d.expectedPath(), record{Backup: Backup{Source: source}})
-}
-
-func (d *Dir) expected() (source Source, known bool) {
-	var r record
-	text, err := os.ReadFile(d.expectedPath())
-	known = err == nil && json.Unmarshal(text, &r) == nil
-	return r.Source, known
+// Expect records what is known about the snapshot that is about to be saved to Partial, in case it is not verified.
+func (d *Dir) Expect(b Backup) error {
+	return d.write(d.statePath(d.job+sourceSuffix), record{Backup: b})
 }
 
 // Salvage keeps a complete snapshot at Partial as an unverified backup, and returns its path. It removes an incomplete one, and then
 // returns "". failed is set if the snapshot has failed its verification, as opposed to having no verdict.
-func (d *Dir) Salvage(failed bool) (string, error) {
-	info, err := os.Stat(d.Partial())
+func (d *Dir) Salvage(failed bool) (string, error) { return d.salvage(d.job, failed) }
+
+func (d *Dir) salvage(job string, failed bool) (string, error) {
+	partial := d.statePath(job + partSuffix)
+	info, err := os.Stat(partial)
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	if err != nil {
 		return "", err
 	}
-	isComplete, err := hasValidChecksum(d.Partial(), info.Size())
+	isComplete, err := hasValidChecksum(partial, info.Size())
 	if err != nil {
 		return "", err
 	}
 	if !isComplete {
-		return "", d.remove(d.Partial())
+		return "", d.remove(partial)
 	}
-	source, known := d.expected()
-	if !known { // release 0.6.0 saved it, and promised to keep it
-		path, err := d.freeName(info.ModTime(), unverifiedSuffix)
-		if err != nil {
-			return "", err
-		}
-		return path, d.rename(d.Partial(), path)
+	var r record
+	text, err := os.ReadFile(d.statePath(job + sourceSuffix))
+	isKnown := err == nil && json.Unmarshal(text, &r) == nil
+	r.Time = info.ModTime()
+	if !isKnown { // release 0.6.0 saved it, and promised to keep it
+		return d.store(partial, r)
 	}
 	earlier, err := d.records(unverified)
 	if err != nil {
 		return "", err
 	}
-	r := record{Backup: Backup{Source: source, Time: info.ModTime()}, Sequence: earlier.of(source).lastSequence() + 1, kind: unverified}
-	if failed {
-		backups, err := d.records(verified)
-		if err != nil {
-			return "", err
-		}
-		r.Failed = true
-		r.Follows = backups.of(source).lastSequence()
+	backups, err := d.records(verified)
+	if err != nil {
+		return "", err
 	}
-	return d.store(r, unverifiedSuffix)
+	r.kind = unverified
+	r.Sequence = earlier.of(r.Source).lastSequence() + 1
+	r.Failed = failed
+	r.Follows = backups.of(r.Source).lastSequence()
+	return d.store(partial, r)
 }
 
-// PruneUnverified deletes the unverified snapshots of a source, unless the policy keeps all backups. It keeps the newest one. Of those that
-// failed their verification, it keeps the first, and the first of the latest series, which are closest to the start of a problem.
-func (d *Dir) PruneUnverified(source Source, policy Policy) (deleted []string, err error) {
+// PruneUnverified deletes the unverified snapshots of a source, unless the policy keeps all backups. It keeps the newest one, and those
+// from before a drop in keys, as Prune does. Of those that failed their verification, it keeps the first, and the first of the latest
+// series, which are closest to the start of a problem.
+func (d *Dir) PruneUnverified(source Source, policy Policy) (result Pruning, err error) {
 	if policy.KeepsAll() {
-		return nil, nil
+		return result, nil
 	}
-	list, err := d.records(unverified)
-	if list = list.of(source); len(list) == 0 {
-		return nil, err
+	all, err := d.records(unverified)
+	all = all.of(source)
+	list := d.withKeyCounts(all)
+	if uncounted := len(all) - len(list); uncounted > 0 {
+		result.Notes = append(result.Notes, fmt.Sprintf("The keys of %s could not be counted. Such snapshots are not deleted.",
+			english.Plural(uncounted, "unverified snapshot", "")))
 	}
+	if len(list) == 0 {
+		return result, err
+	}
+	if err := d.markUnverifiedDrops(list); err != nil {
+		return result, err
+	}
+	first, firstOfLatest := list.firstFailures()
+	var doomed records
+	for _, r := range list[1:] {
+		switch {
+		case !list.isDeletable(r):
+			result.Notes = append(result.Notes, r.dropNote())
+		case r.path != first && r.path != firstOfLatest:
+			doomed = append(doomed, r)
+		}
+	}
+	result.Deleted, err = d.delete(doomed)
+	return result, err
+}
+
+// markUnverifiedDrops compares each unverified snapshot with the next one, and with the verified backup that directly follows it.
+func (d *Dir) markUnverifiedDrops(list records) error {
+	backups, err := d.records(verified)
+	if err != nil {
+		return err
+	}
+	for _, next := range backups.of(list[0].Source) {
+		if i := slices.IndexFunc(list, func(r record) bool { return r.Follows+1 == next.Sequence }); i >= 0 {
+			if err := d.markDrop(&list[i], next); err != nil {
+				return err
+			}
+		}
+	}
+	return d.markDrops(list)
+}
+
+// firstFailures returns the paths of the first snapshot that failed its verification, and of the first one in the latest series.
+func (list records) firstFailures() (first, firstOfLatest string) {
 	failed := slices.DeleteFunc(slices.Clone(list), func(r record) bool { return !r.Failed })
-	var first, firstOfLatest string
 	for _, r := range failed {
 		first = r.path
 		if r.Follows == failed[0].Follows {
 			firstOfLatest = r.path
 		}
 	}
-	return d.delete(slices.DeleteFunc(list[1:], func(r record) bool { return r.path == first || r.path == firstOfLatest }))
+	return first, firstOfLatest
 }

@@ -32,6 +32,8 @@ const workloadBytes = 32 << 20
 type origin struct {
 	cluster *external.Cluster
 	source  backupdir.Source
+	// member is set if the source has a host name.
+	member *backupdir.Member
 	// revision is the chosen member's revision before the snapshot is saved.
 	revision int64
 	// saveBytes is the size of the database. verifyBytes is the space that its verification needs in addition.
@@ -77,6 +79,9 @@ func (h *host) choose(ctx context.Context, dir *backupdir.Dir) (o origin, err er
 	abilities, err := h.Options.Runtime.Abilities(ctx)
 	o.cluster = cluster
 	o.source = source
+	if source.Host != "" {
+		o.member = describeMember(ctx, cluster)
+	}
 	o.revision = from.Revision
 	o.isHealthy = cluster.Taken().Halted == "" && !o.isSplit
 	o.saveBytes = uint64(from.DBBytes)

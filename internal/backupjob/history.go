@@ -64,7 +64,7 @@ func (j *job) removeOldRuns(ctx context.Context) {
 // startRecord creates the job's run directory.
 func (j *job) startRecord() (*artifacts.Job, error) {
 	if j.Policy.KeepsAll() { // nothing limits the number of runs, so even their reports could fill the disk
-		if err := diskspace.Check(j.Options.Folder, 0); err != nil {
+		if err := diskspace.Check(j.Options.Folder, j.system.walGrowth(j.Options.Folder)); err != nil {
 			return nil, err
 		}
 	}

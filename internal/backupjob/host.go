@@ -15,6 +15,7 @@ import (
 
 	"github.com/etcd-drill/etcd-drill/drill"
 	"github.com/etcd-drill/etcd-drill/internal/artifacts"
+	"github.com/etcd-drill/etcd-drill/internal/backupdir"
 	"github.com/etcd-drill/etcd-drill/internal/node"
 	"github.com/etcd-drill/etcd-drill/internal/spec"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
@@ -29,6 +30,12 @@ type host struct {
 	// record is the job's run directory. If it is nil, recordErr is the reason.
 	record    *artifacts.Job
 	recordErr error
+	// wals holds the WAL directories on this host. It is nil until they have been searched for.
+	wals []string
+}
+
+func (h *host) open(ctx context.Context) (*backupdir.Dir, error) {
+	return backupdir.Open(ctx, h.Dir, h.Waiting)
 }
 
 func (*host) now() time.Time { return time.Now() }

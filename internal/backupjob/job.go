@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/etcd-drill/etcd-drill/drill"
@@ -47,6 +48,12 @@ type system interface {
 	free(dir string) uint64
 	// choose selects the member to save a snapshot from.
 	choose(ctx context.Context, dir *backupdir.Dir) (origin, error)
+	// hashKV returns the member's hash at a revision, and the compaction revision at which it starts. It returns 0 if there is no hash.
+	hashKV(ctx context.Context, from origin, revision int64) (hash uint32, compacted int64)
+	// walGrowth returns the bytes by which the WALs on a directory's file system can still grow.
+	walGrowth(dir string) uint64
+	// open opens the backup directory.
+	open(ctx context.Context) (*backupdir.Dir, error)
 	save(ctx context.Context, from origin, file string) error
 	// verify checks a snapshot. An error means that the verification did not start or was aborted, not that the snapshot is bad.
 	verify(ctx context.Context, from origin, file string) (verification, error)
@@ -70,18 +77,27 @@ type job struct {
 	origin       origin // zero until it has been chosen
 	verification verification
 	result       report.Job
+	// unverifiedNotes explain why the last pruning kept unverified snapshots.
+	unverifiedNotes []string
 }
 
 // run performs the steps. A snapshot that fails its verification is not an error.
 func (j *job) run(ctx context.Context) (err error) {
 	waitCtx, cancel := j.withTimeout(ctx)
 	defer cancel()
-	if j.dir, err = backupdir.Open(waitCtx, j.Dir, j.Waiting); err != nil {
+	if j.dir, err = j.system.open(waitCtx); err != nil {
 		return fmt.Errorf("cannot use the backup directory: %w", err)
 	}
 	defer func() { err = errors.Join(err, j.dir.Close()) }()
-	if err := j.salvageInterrupted(); err != nil {
-		return err
+	salvaged, err := j.dir.SalvageInterrupted(j.system.now(), j.Timeout)
+	// Files are named only at the end, because the job may still delete them.
+	defer func() {
+		j.noteSalvaged(salvaged)
+		j.result.Notes = append(j.result.Notes, j.unverifiedNotes...)
+		err = j.withSpareFiles(err)
+	}()
+	if err != nil {
+		return fmt.Errorf("keep the snapshot of an interrupted job: %w", err)
 	}
 	if err := j.choose(ctx); err != nil {
 		return err
@@ -113,16 +129,13 @@ func (j *job) notef(format string, args ...any) {
 	j.result.Notes = append(j.result.Notes, fmt.Sprintf(format, args...))
 }
 
-// salvageInterrupted keeps the snapshot of a job that was killed.
-func (j *job) salvageInterrupted() error {
-	path, err := j.dir.Salvage(false)
-	if err != nil {
-		return fmt.Errorf("keep the snapshot of an interrupted job: %w", err)
+// noteSalvaged reports the snapshots of killed jobs.
+func (j *job) noteSalvaged(paths []string) {
+	for _, path := range paths {
+		if !slices.Contains(j.result.Deleted, path) {
+			j.notef("The snapshot from an interrupted job was not verified. It was renamed to %s.", shell.Path(path))
+		}
 	}
-	if path != "" {
-		j.notef("The snapshot from an interrupted job was not verified. It was renamed to %s.", shell.Path(path))
-	}
-	return nil
 }
 
 func (j *job) choose(ctx context.Context) (err error) {
@@ -131,7 +144,10 @@ func (j *job) choose(ctx context.Context) (err error) {
 	j.origin, err = j.system.choose(ctx, j.dir)
 	j.result.Warnings = j.origin.warnings
 	j.result.Split = j.origin.isSplit
-	return err
+	if err != nil {
+		return err
+	}
+	return j.identify(ctx)
 }
 
 func (j *job) saveAndVerify(ctx context.Context) (err error) {
@@ -140,7 +156,7 @@ func (j *job) saveAndVerify(ctx context.Context) (err error) {
 	if err := j.requireRoom("save a snapshot", j.Dir, j.origin.saveBytes); err != nil {
 		return err
 	}
-	if err := j.dir.Expect(j.origin.source); err != nil {
+	if err := j.dir.Expect(backupdir.Backup{Source: j.origin.source, Revision: j.origin.revision, Member: j.origin.member}); err != nil {
 		return fmt.Errorf("cannot use the backup directory: %w", err)
 	}
 	if err := j.system.save(ctx, j.origin, j.dir.Partial()); err != nil {
@@ -167,6 +183,13 @@ func (j *job) keepUnverified() (err error) {
 func (j *job) commit(started time.Time) (err error) {
 	backup := j.verification.report.Backup
 	unleased := min(backup.LastingKeys(), backup.Keys-j.verification.leasedKeys) // Kubernetes events normally have leases
+	if err := j.dir.CheckDigest(backup.SHA256); err != nil {
+		return fmt.Errorf("store the backup: %w", err)
+	}
+	if member := j.origin.member; member != nil {
+		member.HashKV = backup.HashKV
+		member.Compacted = backup.Compacted
+	}
 	j.result.File, err = j.dir.Commit(backupdir.Backup{
 		Source:   j.origin.source,
 		Time:     started,
@@ -174,6 +197,7 @@ func (j *job) commit(started time.Time) (err error) {
 		Members:  len(backup.Taken.Members),
 		Keys:     backup.LastingKeys(),
 		Unleased: &unleased,
+		Member:   j.origin.member,
 	})
 	if err != nil {
 		return fmt.Errorf("store the backup: %w", err)
@@ -225,8 +249,9 @@ func (j *job) pruneUnverified() error {
 	if !j.origin.isHealthy {
 		return nil
 	}
-	deleted, err := j.dir.PruneUnverified(j.origin.source, j.Policy)
-	j.result.Deleted = append(j.result.Deleted, deleted...)
+	pruning, err := j.dir.PruneUnverified(j.origin.source, j.Policy)
+	j.result.Deleted = append(j.result.Deleted, pruning.Deleted...)
+	j.unverifiedNotes = pruning.Notes
 	if err != nil {
 		return fmt.Errorf("delete old unverified snapshots: %w", err)
 	}

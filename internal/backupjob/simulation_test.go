@@ -5,11 +5,12 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
+	"strconv"
 	"testing"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/report"
 	"github.com/etcd-drill/etcd-drill/internal/sys/diskspace"
 	"github.com/etcd-drill/etcd-drill/internal/sys/etcdtest"
+	"github.com/etcd-drill/etcd-drill/internal/sys/glob"
 	"github.com/etcd-drill/etcd-drill/internal/verify"
 )
 
@@ -36,49 +38,39 @@ const (
 
 var errKilled = errors.New("killed")
 
-// The bound in docs/backup.md, in addition to the files that the policy keeps.
-const (
-	maxBeforeDrops = 4
-	maxUnverified  = 3
-)
+// world simulates a host with a cluster, a disk and a clock. It implements system, and the backup directory is real.
+type world struct {
+	*shared
+	name   string
+	random *rand.Rand
+	job    *job // the one that is running
 
-// saved is what the oracle knows about a snapshot. The length of its file identifies it, and size is what it takes on the simulated disk.
-type saved struct {
+	hour     int
+	clock    time.Time
 	cluster  identity.ClusterID
 	size     uint64
-	keys     int64 // without leased keys
-	verified bool
-	failed   bool
-}
+	keys     int64
+	leased   int64
+	until    map[trouble]int // the hour at which each trouble ends
+	taken    uint64          // by the shortage
+	killStep string
 
-// world simulates a cluster, a disk and a clock. It implements system, and the backup directory is real.
-type world struct {
-	t      *testing.T
-	random *rand.Rand
-	dir    string
-	policy backupdir.Policy
+	// The cluster is one member with a loopback peer URL.
+	started   time.Time
+	term      uint64
+	history   uint32 // distinguishes its writes from those of any other member
+	revision  int64
+	compacted int64
+	wipedAt   int // the hour
+	// host is the job's host name, which is new for each job while inContainer is set.
+	host        string
+	inContainer bool
 
-	hour       int
-	clock      time.Time
-	cluster    identity.ClusterID
-	size       uint64
-	keys       int64
-	leased     int64
-	until      map[trouble]int // the hour at which each trouble ends
-	taken      uint64          // by the shortage
-	killStep   string
-	restoredAt int // the hour
-
-	snapshots []saved
-	// protected has the cluster's snapshots that must exist, by the reason.
-	protected   map[string]int
-	largestDrop int64
-	// overdue counts the verified backups since the last job that nothing kept from pruning.
-	overdue  int
-	lastTime time.Time // of the cluster's last verified backup
+	// source is the one that the last job chose, and last is the index of the last snapshot, or -1.
+	source backupdir.Source
+	last   int
 	// lastUploaded is the index of the last snapshot that was uploaded.
 	lastUploaded int
-	seen         map[string]int
 }
 
 func (w *world) has(t trouble) bool { return w.hour < w.until[t] }
@@ -103,6 +95,7 @@ func (w *world) advance() {
 	if w.has(kills) {
 		w.killStep = []string{"choose", "save", "saved", "verify", "upload"}[w.random.IntN(5)]
 	}
+	w.revision++
 	switch n := w.random.IntN(2000); {
 	case n < 25:
 		w.keys = w.random.Int64N(w.keys + 1)
@@ -110,28 +103,43 @@ func (w *world) advance() {
 		w.clock = w.clock.Add(time.Duration(w.random.IntN(2000)-1000) * time.Hour)
 	case n < 37:
 		w.cluster++
-		w.overdue = 0
-		w.lastTime = time.Time{}
-		w.largestDrop = 0
-		clear(w.protected)
-		w.restoredAt = w.hour
 		w.seen["restore"]++
+	case n < 45:
+		w.wipe()
+	case n < 55:
+		w.started = w.clock.Add(-time.Minute)
+		w.term++
+	case n < 60:
+		w.inContainer = !w.inContainer
+	case n < 500:
+		w.compacted = w.revision - 1
 	}
-	if w.hour == w.restoredAt+200 { // the operator deletes the backups from before a restore
-		for i, name := range w.files() {
-			if w.snapshots[i].cluster != w.cluster && os.Remove(filepath.Join(w.dir, name)) != nil {
-				w.t.Fatalf("cannot remove %s", name)
-			}
-		}
+	if w.inContainer {
+		w.host = fmt.Sprint(w.name, "-", w.hour)
 	}
+}
+
+// wipe restarts the member without its data. The cluster ID stays the same.
+func (w *world) wipe() {
+	w.started = w.clock.Add(-time.Minute)
+	w.term = 2
+	w.history = w.random.Uint32()
+	w.revision = 1
+	w.compacted = 0
+	w.keys = 0
+	w.leased = 0
+	w.wipedAt = w.hour
 }
 
 func (w *world) verifyBytes() uint64 { return 3*w.size + 160<<20 }
 
-// capacity is the space that the manual asks for. The backups of former clusters are not charged to it.
+// needed is the space that the manual gives for one job.
+func (w *world) needed() uint64 { return 5*w.size + 288<<20 + w.walGrowth("") }
+
+// capacity is the space that the manual asks for. Only the backups of the current source are charged to it.
 func (w *world) capacity() uint64 {
 	files := uint64(w.policy.Last + w.policy.Daily + maxBeforeDrops + maxUnverified)
-	return files*w.size + 5*w.size + 288<<20
+	return files*w.size + w.needed()
 }
 
 // files returns the names of the complete snapshots in the directory, by their index in w.snapshots.
@@ -149,16 +157,21 @@ func (w *world) files() map[int]string {
 	for _, entry := range entries {
 		add(entry.Name())
 	}
-	add(".etcd-drill/snapshot.part")
+	for _, path := range glob.In(w.dir, ".etcd-drill/*.part") {
+		add(filepath.Join(".etcd-drill", filepath.Base(path)))
+	}
 	return names
 }
 
 func (w *world) now() time.Time { return w.clock }
 
 func (w *world) free(string) uint64 {
+	if w.job != nil && w.job.origin.member != nil {
+		w.source = w.job.origin.source
+	}
 	used := w.taken
 	for i := range w.files() {
-		if w.snapshots[i].cluster == w.cluster {
+		if w.snapshots[i].source == w.source {
 			used += w.snapshots[i].size
 		}
 	}
@@ -167,7 +180,7 @@ func (w *world) free(string) uint64 {
 
 // use checks that writing the bytes leaves etcd its reserve.
 func (w *world) use(bytes uint64) {
-	if free := w.free(""); free < bytes+128<<20+w.size {
+	if free := w.free(""); free < bytes+128<<20+w.size+w.walGrowth("") {
 		w.t.Fatalf("hour %d: the job writes %d MiB with %d MiB free", w.hour, bytes>>20, free>>20)
 	}
 }
@@ -183,8 +196,42 @@ func (w *world) choose(context.Context, *backupdir.Dir) (origin, error) {
 	if w.has(unreachable) {
 		return origin{}, errors.New(string(unreachable))
 	}
-	source := backupdir.Source{Cluster: w.cluster}
-	return origin{source: source, saveBytes: w.size, verifyBytes: w.verifyBytes(), isHealthy: !w.has(noQuorum)}, nil
+	return origin{
+		source:      backupdir.Source{Cluster: w.cluster, Host: w.host},
+		member:      &backupdir.Member{Endpoint: "http://" + w.name, Started: w.started, Term: w.term},
+		revision:    w.revision,
+		saveBytes:   w.size,
+		verifyBytes: w.verifyBytes(),
+		isHealthy:   !w.has(noQuorum),
+	}, nil
+}
+
+func (w *world) open(ctx context.Context) (*backupdir.Dir, error) {
+	dir, err := backupdir.Open(ctx, w.dir, func() {})
+	if err == nil {
+		dir.CountKeys = func(path string) (int64, error) {
+			info, err := os.Stat(path)
+			if err != nil {
+				return 0, err
+			}
+			return w.snapshots[info.Size()-sha256.Size-1].keys, nil
+		}
+	}
+	return dir, err
+}
+
+func (w *world) hashKV(_ context.Context, _ origin, revision int64) (hash uint32, compacted int64) {
+	if revision < w.compacted || revision > w.revision {
+		return 0, 0
+	}
+	return crc32.ChecksumIEEE(fmt.Append(nil, w.history, revision, w.compacted)), w.compacted
+}
+
+func (w *world) walGrowth(string) uint64 {
+	if w.hour < w.wipedAt+24 {
+		return 256_000_000
+	}
+	return 0
 }
 
 func (w *world) save(_ context.Context, _ origin, file string) error {
@@ -195,13 +242,16 @@ func (w *world) save(_ context.Context, _ origin, file string) error {
 	w.reach("save")
 	content := make([]byte, len(w.snapshots)+1)
 	sum := sha256.Sum256(content)
-	w.snapshots = append(w.snapshots, saved{cluster: w.cluster, size: w.size, keys: w.keys})
+	w.snapshots = append(w.snapshots, saved{
+		world: w.name, source: w.source, host: w.host, inContainer: w.inContainer, size: w.size, keys: w.keys,
+		time: w.clock, started: w.started, history: w.history, revision: w.revision, compacted: w.compacted,
+	})
 	err := errors.Join(os.WriteFile(file, slices.Concat(content, sum[:]), 0o600), os.Chtimes(file, w.clock, w.clock))
 	w.reach("saved")
 	return err
 }
 
-func (w *world) verify(context.Context, origin, string) (verification, error) {
+func (w *world) verify(ctx context.Context, from origin, file string) (verification, error) {
 	w.use(w.verifyBytes())
 	w.reach("verify")
 	snapshot := &w.snapshots[len(w.snapshots)-1]
@@ -214,10 +264,14 @@ func (w *world) verify(context.Context, origin, string) (verification, error) {
 		outcome = verify.Inconclusive
 	default:
 		snapshot.verified = true
-		w.overdue++
+		w.seriesOf(w.source).overdue++
 	}
-	backup := &report.Backup{Keys: w.keys + w.leased, Taken: &report.SnapshotOrigin{}}
-	return verification{report: report.Report{Backup: backup, Verdict: verify.Verdict{Outcome: outcome}}, leasedKeys: w.leased}, nil
+	content, err := os.ReadFile(file)
+	backup := &report.Backup{
+		Keys: w.keys + w.leased, RestorePoint: w.revision, SHA256: fmt.Sprintf("%x", sha256.Sum256(content)), Taken: &report.SnapshotOrigin{},
+	}
+	backup.HashKV, backup.Compacted = w.hashKV(ctx, from, w.revision)
+	return verification{report: report.Report{Backup: backup, Verdict: verify.Verdict{Outcome: outcome}}, leasedKeys: w.leased}, err
 }
 
 func (w *world) upload(_ context.Context, file string) error {
@@ -236,7 +290,10 @@ func (w *world) upload(_ context.Context, file string) error {
 // runJob runs the real job. A kill runs no code except for releasing the lock.
 func (w *world) runJob() (result report.Job, err error) {
 	j := &job{system: w, Config: Config{Dir: w.dir, Policy: w.policy, Upload: "upload", Timeout: time.Hour}}
+	w.job = j
 	defer func() {
+		w.job = nil
+		result = j.result
 		if cause := recover(); cause == errKilled { //nolint:errorlint // any other panic is a bug
 			err = errKilled
 		} else if cause != nil {
@@ -245,63 +302,6 @@ func (w *world) runJob() (result report.Job, err error) {
 	}()
 	err = j.run(w.t.Context())
 	return j.result, err
-}
-
-// protect updates w.protected for a new snapshot.
-func (w *world) protect(i int) {
-	s := w.snapshots[i]
-	if _, found := w.protected["first failed"]; s.failed && !found {
-		w.protected["first failed"] = i
-	}
-	if !s.verified {
-		w.protected["newest unverified"] = i
-		return
-	}
-	if previous, found := w.protected["newest verified"]; found {
-		if drop := w.snapshots[previous].keys - s.keys; drop > 0 && drop*10 >= w.snapshots[previous].keys {
-			w.protected["before the latest drop"] = previous
-			if drop > w.largestDrop {
-				w.largestDrop = drop
-				w.protected["before the largest drop"] = previous
-			}
-		}
-	}
-	w.protected["newest verified"] = i
-	w.lastTime = w.clock
-}
-
-// checkFiles compares the directory before and after a job.
-func (w *world) checkFiles(before, after map[int]string, reachedCluster bool) {
-	for i, name := range before {
-		s := w.snapshots[i]
-		mustStay := s.cluster != w.cluster || w.policy.KeepsAll() || w.has(noQuorum) || s.verified && i > w.lastUploaded
-		if mustStay && after[i] == "" {
-			w.t.Fatalf("hour %d: %s was deleted", w.hour, name)
-		}
-	}
-	for reason, i := range w.protected {
-		w.seen[reason]++
-		if after[i] == "" {
-			w.t.Fatalf("hour %d: the %s snapshot was deleted", w.hour, reason)
-		}
-	}
-	var verified, unverified int
-	for i, name := range after {
-		switch s := w.snapshots[i]; {
-		case s.verified != strings.HasSuffix(name, fmt.Sprintf("-%s.db", s.cluster)):
-			w.t.Fatalf("hour %d: a snapshot with verified=%t is called %s", w.hour, s.verified, name)
-		case s.cluster != w.cluster || strings.HasSuffix(name, ".part"):
-		case s.verified:
-			verified++
-		default:
-			unverified++
-		}
-	}
-	isOverBound := verified > w.policy.Last+w.policy.Daily+maxBeforeDrops+w.overdue ||
-		unverified > maxUnverified && reachedCluster && !w.has(noQuorum)
-	if isOverBound && !w.policy.KeepsAll() {
-		w.t.Fatalf("hour %d: %d verified and %d unverified files exceed the bound", w.hour, verified, unverified)
-	}
 }
 
 // memoryDir returns a temporary directory, in memory if possible. A job syncs its directory several times.
@@ -314,52 +314,84 @@ func memoryDir(t *testing.T) string {
 	return dir
 }
 
-// simulate runs hourly jobs, and returns how often each situation occurred.
-func simulate(t *testing.T, seed uint64, policy backupdir.Policy, hours int) map[string]int {
-	w := &world{
-		t: t, random: rand.New(rand.NewPCG(seed, 0)), dir: memoryDir(t), policy: policy,
-		clock: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cluster: 1, size: 20 << 20, keys: 1000,
-		until: map[trouble]int{}, protected: map[string]int{}, seen: map[string]int{},
+func newWorld(s *shared, name string, seed uint64) *world {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	random := rand.New(rand.NewPCG(seed, uint64(len(name))))
+	return &world{
+		shared: s, name: name, random: random, clock: start, cluster: 1, size: 20 << 20, keys: 1000, until: map[trouble]int{},
+		started: start, term: 2, history: random.Uint32(), revision: 1000, host: name, inContainer: random.IntN(2) == 0, last: -1,
 	}
-	for w.hour < hours {
-		w.advance()
-		before := w.files()
-		wasShort := w.free("") < 5*w.size+288<<20
-		count := len(w.snapshots)
-		result, err := w.runJob()
-		passed := err == nil && result.File != ""
-		if passed && !w.has(noQuorum) && !w.clock.Before(w.lastTime) {
-			w.overdue = 0
-		}
-		if len(w.snapshots) > count {
-			w.protect(count)
-		}
-		w.checkFiles(before, w.files(), !w.has(unreachable) && w.killStep != "choose")
-		isTroubled := slices.ContainsFunc([]trouble{shortage, noUpload, noQuorum, unreachable, corruption, noVerdict, kills}, w.has)
-		switch {
-		case !passed && !isTroubled && !policy.KeepsAll():
-			t.Fatalf("hour %d: the job failed although nothing is wrong: %v", w.hour, err)
-		case passed && wasShort:
-			w.seen["made room"]++
-		case errors.Is(err, diskspace.ErrLow) && result.UnverifiedFile != "":
-			w.seen["room only to save"]++
-		case errors.Is(err, diskspace.ErrLow):
-			w.seen["no room"]++
-		case errors.Is(err, errKilled):
-			w.seen["killed"]++
-		case passed && !result.Pruned && !isTroubled:
-			w.seen["clock went back"]++
-		}
-	}
-	return w.seen
 }
 
+// runHour lets an hour pass, runs a job and checks the result.
+func (w *world) runHour() {
+	w.advance()
+	w.deleteFormerSeries()
+	before := w.files()
+	wasShort := w.free("") < w.needed()
+	count := len(w.snapshots)
+	result, err := w.runJob()
+	passed := err == nil && result.File != ""
+	if series := w.seriesOf(w.source); passed && !w.has(noQuorum) && !w.clock.Before(series.lastTime) {
+		series.overdue = 0
+	}
+	if len(w.snapshots) > count {
+		w.checkSource(w.snapshots[count], result)
+		w.protect(count)
+	}
+	after := w.files()
+	w.checkKept(before, after)
+	w.checkBound(after, !w.has(unreachable) && w.killStep != "choose")
+	w.checkNamedFiles(result, err)
+	isTroubled := slices.ContainsFunc([]trouble{shortage, noUpload, noQuorum, unreachable, corruption, noVerdict, kills}, w.has)
+	switch {
+	case !passed && !isTroubled && !w.policy.KeepsAll():
+		w.fatalf("the job failed although nothing is wrong: %v", err)
+	case passed && wasShort:
+		w.seen["made room"]++
+	case errors.Is(err, diskspace.ErrLow) && result.UnverifiedFile != "":
+		w.seen["room only to save"]++
+	case errors.Is(err, diskspace.ErrLow):
+		w.seen["no room"]++
+	case errors.Is(err, errKilled):
+		w.seen["killed"]++
+	case passed && !result.Pruned && !isTroubled:
+		w.seen["clock went back"]++
+	}
+}
+
+// simulate runs hourly jobs, and returns how often each situation occurred. Now and then, a neighbor that has a different cluster with the
+// same ID uses the directory too.
+func simulate(t *testing.T, seed uint64, policy backupdir.Policy, hours int) map[string]int {
+	s := &shared{t: t, dir: memoryDir(t), policy: policy, series: map[backupdir.Source]*series{}, seen: map[string]int{}}
+	w := newWorld(s, "main", seed)
+	neighbor := newWorld(s, "neighbor", seed)
+	for w.hour < hours {
+		w.runHour()
+		if w.hour%50 == 0 {
+			neighbor.cluster = w.cluster
+			neighbor.runHour()
+		}
+	}
+	return s.seen
+}
+
+// TestYearOfHourlyJobs runs one seed, or as many as $BACKUP_SEEDS specifies.
 func TestYearOfHourlyJobs(t *testing.T) {
 	etcdtest.SkipIfShort(t)
-	seen := simulate(t, 1, backupdir.Policy{Last: 3, Daily: 2}, 365*24)
+	seeds, _ := strconv.ParseUint(os.Getenv("BACKUP_SEEDS"), 10, 64) // 0 if it is not set
+	seen := map[string]int{}
+	for seed := range max(seeds, 1) {
+		t.Run(fmt.Sprint("seed ", seed+1), func(t *testing.T) {
+			for situation, count := range simulate(t, seed+1, backupdir.Policy{Last: 3, Daily: 2}, 365*24) {
+				seen[situation] += count
+			}
+		})
+	}
 	t.Log(seen)
 	for _, situation := range []string{
 		"made room", "room only to save", "no room", "killed", "clock went back", "restore", "first failed", "before the largest drop",
+		"new host name", "new host name after a restart", "left alone", "wiped after an unverified snapshot",
 	} {
 		if seen[situation] == 0 {
 			t.Errorf("the simulation never reached this situation: %s", situation)

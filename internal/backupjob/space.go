@@ -2,6 +2,7 @@ package backupjob
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"path/filepath"
 
@@ -18,11 +19,13 @@ import (
 // while it defragments or receives a snapshot from the leader.
 //
 // The reserve applies to every file system. A job cannot see all members on its host, and subvolumes share space although their device
-// numbers differ.
-func (o origin) reserve() uint64 { return diskspace.Reserve + o.saveBytes }
+// numbers differ. Only the room for a young WAL, which would rule out small volumes, is limited to a member's file system.
+func (j *job) reserve(dir string) uint64 {
+	return diskspace.Reserve + j.origin.saveBytes + j.system.walGrowth(dir)
+}
 
 func (j *job) hasRoom(dir string, needed uint64) bool {
-	return j.system.free(dir) >= needed+j.origin.reserve()
+	return j.system.free(dir) >= needed+j.reserve(dir)
 }
 
 // makeRoom deletes what earlier jobs should have deleted.
@@ -52,13 +55,30 @@ func (j *job) makeRoom(ctx context.Context) error {
 // requireRoom returns an error that wraps diskspace.ErrLow if writing the needed bytes to dir would not leave the reserve.
 func (j *job) requireRoom(purpose, dir string, needed uint64) error {
 	free := j.system.free(dir)
-	reserve := j.origin.reserve()
+	reserve := j.reserve(dir)
 	if free >= needed+reserve {
 		return nil
 	}
-	return fmt.Errorf("%w to %s in %s: %s is needed, and %s must remain for a running etcd, but only %s is available. Free up %s%s",
+	err := fmt.Errorf("%w to %s in %s: %s is needed, and %s must remain for a running etcd, but only %s is available. Free up %s",
 		diskspace.ErrLow, purpose, shell.Path(dir), humanize.IBytes(needed), humanize.IBytes(reserve), humanize.IBytes(free),
-		humanize.IBytes(needed+reserve-free), j.describeSpare(dir))
+		humanize.IBytes(needed+reserve-free))
+	return &shortageError{error: err, dir: dir}
+}
+
+// shortageError reports a lack of space in a directory.
+type shortageError struct {
+	error
+	dir string
+}
+
+func (e *shortageError) Unwrap() error { return e.error }
+
+// withSpareFiles adds the files that the user can delete to an error from requireRoom.
+func (j *job) withSpareFiles(err error) error {
+	if shortage, found := errors.AsType[*shortageError](err); found {
+		shortage.error = fmt.Errorf("%w%s", shortage.error, j.describeSpare(shortage.dir))
+	}
+	return err
 }
 
 // describeSpare returns a sentence, starting with a period, about the files that the user can delete on the file system of dir. It returns
