@@ -66,6 +66,17 @@ var _ = Describe("backup", Label("cli", "etcd"), func() {
 		Expect(a.results(ctx)).To(Equal([]string{"JOB FAILED", "NO VERDICT", "PASSED"}))
 	})
 
+	It("finds the member of k3s, unless the user has described a different one", func(ctx SpecContext) {
+		cluster, _ := startOwnCluster(ctx, "a")
+		a := cluster[0]
+		const server = "var/lib/rancher/k3s/server"
+		Expect(os.MkdirAll(filepath.Join(a.home, server, "db/etcd"), 0o700)).To(Succeed())
+		a.put(server+"/db/etcd/config", []byte("name: a\nadvertise-client-urls: "+a.clientURL+"\n"))
+		args := []string{"backup", "backups", "--manifest-dir", filepath.Join(a.home, server, "manifests")}
+		a.call(args...).expectExit(ctx, 0)
+		a.call(append(args, "--config-file", a.put("other.yaml", []byte("name: other\n")))...).expectExit(ctx, 64)
+	})
+
 	It("never saves a member that has restarted as an empty cluster", func(ctx SpecContext) {
 		cluster, _ := startOwnCluster(ctx, "a", "b", "c")
 		a, b := cluster[0], cluster[1]

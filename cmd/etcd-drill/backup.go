@@ -49,7 +49,8 @@ specify client URLs. Separate multiple URLs with commas.
 
 Nothing is deleted unless you specify --keep-last or --keep-daily, which also
 limit the unverified snapshots and the run history. The command always leaves
-128 MiB plus the database's size free for a running member.`,
+128 MiB plus the database's size free for a running member, and room for its
+WAL to grow.`,
 		Example: `  etcd-drill backup /var/backups/etcd
   etcd-drill backup /var/backups/etcd --keep-last 24 --keep-daily 7
   etcd-drill backup backups --upload 'rclone copy "$BACKUP" remote:bucket/etcd'
@@ -201,8 +202,7 @@ func (c *backupCommand) locate(ctx context.Context, urls []string) (o diagnose.O
 
 // localMember returns the member on this host, which must have a client URL.
 func (c *backupCommand) localMember(ctx context.Context) (node.Member, error) {
-	c.discovery.Getenv = os.Getenv
-	member, err := node.Discover(ctx, c.discovery)
+	member, err := discoverToRead(ctx, c.discovery)
 	if err == nil && !slices.ContainsFunc(member.ClientURLs, isURL) {
 		err = fmt.Errorf("%w: its client URL is unknown", node.ErrNoMember)
 	}

@@ -81,9 +81,23 @@ func (c *checkCommand) resolveLocal(ctx context.Context, args []string, flags *p
 
 // discoverLocal finds the member on this host. If there is none that it can use, it returns a usage error.
 func (l localFlags) discoverLocal(ctx context.Context) (node.Member, error) {
-	member, err := node.Discover(ctx, node.Options{ManifestDir: l.manifestDir, ConfigFile: l.configFile, Getenv: os.Getenv})
+	member, err := discoverToRead(ctx, node.Options{ManifestDir: l.manifestDir, ConfigFile: l.configFile})
 	if errors.Is(err, node.ErrNoMember) || errors.As(err, new(*node.DistributionError)) {
 		err = usage(fmt.Errorf("%w. To check a cluster, specify its client URL along with --cacert, --cert and --key", err))
+	}
+	return member, err
+}
+
+// discoverToRead finds the member on this host for a command that only reads from it. That includes the member of k3s or RKE2, unless the
+// user has described a member, which may be a different one.
+func discoverToRead(ctx context.Context, o node.Options) (node.Member, error) {
+	o.Getenv = os.Getenv
+	member, err := node.Discover(ctx, o)
+	isDescribed := o.ConfigFile != "" || os.Getenv("ETCD_CONFIG_FILE") != "" || os.Getenv("ETCD_ADVERTISE_CLIENT_URLS") != ""
+	if distribution, isManaged := errors.AsType[*node.DistributionError](err); isManaged && !isDescribed {
+		if own, found := distribution.Member(); found {
+			return own, nil
+		}
 	}
 	return member, err
 }
