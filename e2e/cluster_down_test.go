@@ -22,11 +22,12 @@ import (
 	"github.com/etcd-drill/etcd-drill/internal/sys/shell"
 )
 
-// clusterDownSteps returns the shell blocks under a heading of docs/cluster-down.md, up to the next heading. It omits blocks that only set
-// variables to example values. A spec must run every step, so it states how many it expects.
+// clusterDownSteps returns the shell blocks under a heading of docs/cluster-down.md or docs/copy-keys.md, up to the next heading. It omits
+// blocks that only set variables to example values. A spec must run every step, so it states how many it expects.
 func clusterDownSteps(heading string, count int) (steps []string) {
 	GinkgoHelper()
-	_, section, found := strings.Cut(string(must(os.ReadFile("../docs/cluster-down.md"))), "# "+heading+"\n")
+	pages := string(must(os.ReadFile("../docs/cluster-down.md"))) + string(must(os.ReadFile("../docs/copy-keys.md")))
+	_, section, found := strings.Cut(pages, "# "+heading+"\n")
 	Expect(found).To(BeTrue(), "the page has no heading %q", heading)
 	section, _, _ = strings.Cut(section, "\n#")
 	setsVariables := regexp.MustCompile(`^(export )?\w+=`)
@@ -121,7 +122,7 @@ func (h *memberHost) expectKeys(ctx context.Context, want string) {
 // openAsDocumented runs the commands that precede copying keys back, and returns the open command and the second terminal.
 func openAsDocumented(ctx context.Context, u user, first userShell) (*invocation, userShell) {
 	GinkgoHelper()
-	steps := clusterDownSteps("3. Copy back keys", 2)
+	steps := clusterDownSteps("Copy back keys", 2)
 	must(first.run(ctx, steps[0]))
 	open := u.call(strings.Fields(steps[1])[1:]...)
 	second := first
@@ -142,7 +143,7 @@ var _ = Describe("docs/cluster-down.md", Label("cli", "etcd"), func() {
 	It("restarts the members, and then replaces one", func(ctx SpecContext) {
 		hosts := startHosts(ctx)
 		failed := hosts[2]
-		failed.repeat(ctx, clusterDownSteps("My cluster is down", 2)[1]+" --unit none --manifest-dir none")
+		failed.repeat(ctx, clusterDownSteps("Connect from another host", 1)[0]+" --unit none --manifest-dir none")
 		failed.repeat(ctx, "etcdctl put /a 1")
 		steps := clusterDownSteps("1. Restart the members", 2)
 		for _, h := range hosts {

@@ -58,7 +58,7 @@ func writeReplay(w io.Writer, r replayResult) error {
 	case r.File == "":
 		lines = append(append(lines, ""), r.deletionLines(wrap.WidthOf(w))...)
 	case r.options.Before > 0:
-		lines = append(lines, "", fmt.Sprintf("Saved %s. To copy keys back, run `etcd-drill open %[1]s` and see docs/cluster-down.md. "+
+		lines = append(lines, "", fmt.Sprintf("Saved %s. To copy keys back, run `etcd-drill open %[1]s` and see docs/copy-keys.md. "+
 			"To restore the cluster from it, which discards any later writes, run `etcd-drill restore %[1]s`.", shell.Path(r.File)))
 	default:
 		lines = append(lines, "", fmt.Sprintf("Saved %s. To read it, run `etcd-drill open %[1]s`. To restore the cluster from it, run "+

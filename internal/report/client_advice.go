@@ -7,7 +7,8 @@ const (
 	StopLockHolders = "Stop the clients that hold locks or elect a leader before you restore, because a former leader can find its old key " +
 		"and take over."
 	// StartLastLeaderFirst applies after the restore.
-	StartLastLeaderFirst = "Keep clients that hold locks stopped until the restored leases have expired, and then start the last leader first."
+	StartLastLeaderFirst = "Keep clients that hold locks stopped until the restored leases have expired. " +
+		"Then first start the client that held the lock last."
 	// RestartPasswordClients applies if authentication is enabled. A simple token contains a Raft index, for which the server waits
 	// (server/auth/simple_token.go, isValidSimpleToken), and a restore resets the index.
 	RestartPasswordClients = "With authentication, clients that logged in with a password may hang until you restart them."

@@ -207,5 +207,5 @@ func (d Difference) copyBackLines() []string {
 	if len(d.Groups) == 0 || d.Groups[0].ChangeClass != (ChangeClass{Change: KeyDeleted}) {
 		return nil
 	}
-	return []string{"to copy deleted keys back without a restore, see docs/cluster-down.md"}
+	return []string{"to copy deleted keys back without a restore, see docs/copy-keys.md"}
 }

@@ -42,7 +42,7 @@ func TestDifferenceAnswer(t *testing.T) {
 				"Kubernetes events and leases: 19 keys",
 				"by resource: secrets (1), pods (6), events (19), other keys (1)",
 				"full list: list.jsonl in the run directory",
-				"to copy deleted keys back without a restore, see docs/cluster-down.md",
+				"to copy deleted keys back without a restore, see docs/copy-keys.md",
 			},
 		},
 	} {
