@@ -49,7 +49,7 @@ var _ = Describe("the search for lost writes", Label("cli", "etcd"), func() {
 		}
 
 		a.expectNoChange(func() {
-			Expect(says(1, a.call("inspect", a.dataDir))).To(ContainSubstring("database is inconsistent"))
+			Expect(says(1, a.call("inspect", a.dataDir))).To(MatchRegexp(`database is inconsistent.* replay \S+ --save recovered.db`))
 			Expect(says(1, a.run("check", a.dataDir))).To(ContainSubstring("database is inconsistent"))
 			Expect(says(1, a.call("diagnose", "--data-dir", a.dataDir))).To(MatchRegexp(`database is inconsistent.*keep a copy.* replay `))
 		})
@@ -102,6 +102,8 @@ type life struct {
 	*ownNode
 	random  *rand.Rand
 	checked int
+	// replays is set if the replay command, which has additional rules, must accept each database too.
+	replays bool
 }
 
 // expectNoObjections checks one database that has never been compacted, and seven more in each round.
@@ -110,6 +112,7 @@ func expectNoObjections(ctx context.Context, etcd string, rounds int) {
 	cluster := newOwnCluster(ctx, "http", "a")
 	l := &life{ownNode: cluster[0], random: rand.New(rand.NewPCG(uint64(GinkgoRandomSeed()), 0))}
 	l.etcd = etcd
+	l.replays = rounds > 1
 	l.flags = append(l.flags, "--unsafe-no-fsync=false", "--backend-batch-limit=10", "--heartbeat-interval=10", "--election-timeout=100")
 	l.start()
 	l.killDuringWrites(ctx, "never compacted")
@@ -191,7 +194,7 @@ func (l *life) killDuringWrites(ctx context.Context, state string) {
 	must(client.Put(ctx, "last", state))
 	l.kill()
 	cancel()
-	<-done
+	Expect(<-done).To(HaveOccurred())
 	l.killAndCheck(ctx, state)
 }
 
@@ -225,6 +228,11 @@ func (l *life) killAndCheck(ctx context.Context, state string) {
 		source, err := offline.Check(ctx, worker(), recovery.DBCopy, path, offline.InPlace())
 		Expect(err).NotTo(HaveOccurred(), state)
 		GinkgoWriter.Printf("%s: %s: %q\n", state, path, source.OtherWarnings())
+	}
+	if l.replays {
+		p := l.call("replay", l.dataDir, "--include-uncommitted", "--save", tempPath("replayed.db"), "-w", "json")
+		p.expectExit(ctx, 0)
+		Expect(string(p.Out.Contents())).NotTo(MatchRegexp(`"salvaged"|without --force`), state)
 	}
 	l.checked++
 	l.start()

@@ -76,7 +76,7 @@ func mapFile(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
+	defer file.Close() //nolint:errcheck // read-only file
 	info, err := file.Stat()
 	if err != nil {
 		return nil, err

@@ -151,7 +151,7 @@ func TestAudit(t *testing.T) {
 	}{
 		"a misplaced leaf":           {func(member) {}, misplaceLeaf, "does not fit", "does not fit"},
 		"a subtree, never compacted": {func(member) {}, hollowOutWithoutWitness, "revision 2 is missing", "revision 2 is missing"},
-		"a subtree with an update":   {func(m member) { m.compact(); m.update("k1") }, hollowOutWithoutWitness, "earlier version", "earlier version"},
+		"a subtree with an update":   {func(m member) { m.compact(); m.update("k1") }, hollowOutWithoutWitness, "existing key", "existing key"},
 		"a subtree":                  {member.compact, hollowOut, "earlier transaction", "earlier transaction"},
 		"a subtree without witness":  {member.compact, hollowOutWithoutWitness, "missing or changed", suspected},
 		"after unpredictable writes": {unpredictable, hollowOutWithoutWitness, "never deletes", suspected},

@@ -53,7 +53,9 @@ func preferredState() (dir string, isConfigured bool) {
 	return filepath.Join(home, ".local", "state", "etcd-drill"), false
 }
 
-func privateTemp() string { return filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid())) }
+func privateTemp() string {
+	return filepath.Join(os.TempDir(), fmt.Sprintf("etcd-drill-%d", os.Getuid()))
+}
 
 // Cache returns the directory that holds etcd binaries built from source.
 func Cache() (string, error) {
