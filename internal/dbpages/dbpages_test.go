@@ -28,7 +28,7 @@ func field(message []byte, id protowire.Number, n int) []byte {
 }
 
 func valueAt(revision, pageSize int) []byte {
-	if revision%50 == 0 { // needs overflow pages
+	if revision%60 == 0 { // needs overflow pages
 		return bytes.Repeat([]byte{'v'}, 3*pageSize)
 	}
 	return bytes.Repeat([]byte{'v'}, pageSize/4)
@@ -103,7 +103,7 @@ func TestDamageBecomesAHole(t *testing.T) {
 	tree := f.Tree(f.Current().KeyRoot)
 	leaves := slices.Collect(tree.Spans())
 	leaf := leaves[20]
-	large := slices.Collect(tree.Between(Revision{Main: 100}, Revision{Main: 101}))[0]
+	large := slices.Collect(tree.Between(Revision{Main: 120}, Revision{Main: 121}))[0]
 	branches := slices.Collect(f.children(f.find(tree.Root), End()))
 	branch := branches[1]
 	at := func(data []byte, id PageID) []byte { return data[id*pageSize:][:pageSize] }
